@@ -98,9 +98,14 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     return this.#ask(steps.read(offset, length))
   }
 
-  /** The data of a part, without the holes in it. */
-  sparseRead(offset: number, length: number): Kinds<[...Results, readonly steps.DataExtent[]]>[Kind] {
-    return this.#ask(steps.sparseRead(offset, length))
+  /**
+   * The data of a part, without the holes in it.
+   *
+   * @param length bytes, or a buffer that is as long as the part. That gets the data, and keeps what it has at the holes
+   */
+  sparseRead(offset: number, length: number | Uint8Array): Kinds<[...Results, readonly steps.DataExtent[]]>[Kind] {
+    const isInto = typeof length === 'object'
+    return this.#ask(isInto ? steps.sparseReadInto(length, offset) : steps.sparseRead(offset, length))
   }
 
   /** Where the object has data: the rest are zeros that take no space. */

@@ -1,9 +1,11 @@
 import { union, upTo } from './extents.js'
 import { imageError, headerOf, isMissing, objectName } from './header.js'
 import { inOrder } from './in-order.js'
-import { countObjects, periodOf, toImage } from './layout.js'
+import { periodOf, toImage } from './layout.js'
 import { objectChanges, wholeObject } from './object-changes.js'
 import { changesByMaps } from './object-map.js'
+import { expectNotRemoved } from './removed.js'
+import type { OptionKinds } from '@cephwire/codec'
 import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Header, Moment } from './header.js'
 import type { Extent } from './layout.js'
@@ -27,6 +29,14 @@ export interface ChangeOptions extends OpOptions {
   /** Whether data counts that a clone has from its parent. Default: true. */
   readonly includeParent?: boolean | undefined
 }
+
+export const changeKinds = {
+  signal: 'signal',
+  timeout: 'number',
+  from: 'string',
+  wholeObject: 'boolean',
+  includeParent: 'boolean'
+} as const satisfies OptionKinds<ChangeOptions>
 
 interface Comparison {
   /** 0 for the time when there was no data. */
@@ -66,31 +76,17 @@ export async function* changesSince(
     )
   }
   if (start === image.moment.id) return
-  const byMaps = await readMaps(image, start, options)
+  const byMaps = await changesByMaps(image, start, options)
   const comparison = { from: start, wholeObject, includeParent, byMaps }
   const period = periodOf(image.header.layout)
   const periods = function* (size: number): Generator<Extent> {
     for (let offset = 0; offset < size; offset += period) yield { offset, length: Math.min(period, size - offset) }
   }
-  const found = inOrder(periods(image.moment.size), extent => changesIn(image, extent, comparison, options), {
-    budget: Math.max(1, Math.floor(OBJECTS / image.header.layout.count))
-  })
+  const most = Math.max(1, Math.floor(OBJECTS / image.header.layout.count))
+  const found = inOrder(periods(image.moment.size), extent => changesIn(image, extent, comparison, options), most)
   for await (const changes of found) yield* changes
-}
-
-/** Undefined if the image has no maps of its objects that can tell. */
-async function readMaps(image: ImageAt, from: bigint, options: OpOptions): Promise<Comparison['byMaps']> {
-  const { pool, header } = image
-  const { layout, snapshots } = header
-  if (!image.header.features.has('fast-diff')) return undefined
-  const between = snapshots.filter(({ id }) => id >= from && id < image.moment.id)
-  const moments = [...between, image.moment].map(({ id, size }) => {
-    return { id, objects: countObjects(layout, size) }
-  })
-  // Only the last one counts if nothing was there before.
-  const needed = from === 0n ? moments.slice(-1) : moments
-  const how = { isFromStart: from === 0n, objectSize: layout.objectSize }
-  return changesByMaps(pool, image.header.id, needed, how, options)
+  await expectNotRemoved(image, image.moment.id, options)
+  if (start !== 0n) await expectNotRemoved(image, start, options)
 }
 
 async function changesOfObject(

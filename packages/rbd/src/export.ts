@@ -5,146 +5,113 @@
 
   In version 2 the length of the rest, a u64, stands behind each letter but `e`.
 */
-import { Readable } from 'node:stream'
 import { encode } from '@cephwire/codec'
 import { blob, string, u64, u8 } from '@cephwire/codec/struct'
 import { SnapshotKind } from './cls-rbd.js'
-import { inOrder } from './in-order.js'
+import { changesSince } from './compare.js'
+import { ContentReader } from './content.js'
+import { isZero } from './output.js'
+import type { OptionKinds } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
-import type { Header, SnapshotState } from './header.js'
-import type { Change, ChangeOptions } from './compare.js'
-import type { Image } from './image.js'
+import type { Change, ChangeOptions, ImageAt } from './compare.js'
+import type { Piece } from './content.js'
+import type { SnapshotState } from './header.js'
 import type { Extent } from './layout.js'
-
-/** Bytes that are read ahead. */
-const AHEAD = 32 * 1024 * 1024
-const CHUNK = 4 * 1024 * 1024
-
-const number = (value: number | bigint): Uint8Array => encode(u64, BigInt(value))
-const text = (value: string): Uint8Array => encode(string, value)
-
-/** @param data may be large, and is not copied */
-type FormatRecord = (letter: string, head: readonly Uint8Array[], data?: Uint8Array) => readonly Uint8Array[]
-
-const recordV1: FormatRecord = (letter, head, data) => {
-  const first = Buffer.concat([Buffer.from(letter), ...head])
-  return data === undefined ? [first] : [first, data]
-}
-
-const recordV2: FormatRecord = (letter, head, data) => {
-  const length = [...head, data ?? []].reduce((sum, part) => sum + part.length, 0)
-  return recordV1(letter, [number(length), ...head], data)
-}
-
-const ZEROS = Buffer.alloc(1024 * 1024)
-
-function* zeros(length: number): Generator<Uint8Array> {
-  for (let left = length; left > 0; left -= ZEROS.length) yield left < ZEROS.length ? ZEROS.subarray(0, left) : ZEROS
-}
-
-function isZero(bytes: Uint8Array): boolean {
-  let at = 0
-  for (const { length } of zeros(bytes.length)) {
-    if (ZEROS.compare(bytes, at, at + length, 0, length) !== 0) return false
-    at += length
-  }
-  return true
-}
+import type { Exported } from './output.js'
 
 /** How an image is exported. */
 export interface ExportOptions extends OpOptions {
+  /** 1 is the content. 2 has the whole image with its snapshots and notes, for `rbd import --export-format 2`. Default: 1. */
+  readonly format?: 1 | 2 | undefined
   /** Is called with the share that is done: from 0 to 1. */
   readonly progress?: ((done: number) => void) | undefined
 }
 
 /** Which changes are exported. */
-export type DiffOptions = ExportOptions & Pick<ChangeOptions, 'from' | 'wholeObject'>
+export type DiffOptions = Omit<ExportOptions, 'format'> & Pick<ChangeOptions, 'from' | 'wholeObject'>
 
-async function* diffOf(
-  image: Image,
-  to: SnapshotState | undefined,
-  record: FormatRecord,
-  { from, wholeObject, progress, ...options }: DiffOptions
-): AsyncGenerator<Uint8Array, void, undefined> {
-  const isV2 = record === recordV2
-  yield Buffer.from(`rbd diff v${isV2 ? 2 : 1}\n`)
-  if (from !== undefined) yield* record('f', [text(from)])
-  if (to !== undefined) {
-    yield* record('t', [text(to.name)])
-    if (isV2) yield* record('p', [encode(u8, Number(to.protected))])
-  }
-  yield* record('s', [number(image.size)])
-  const read = async ({ offset, length, exists }: Change): Promise<readonly [end: number, readonly Uint8Array[]]> => {
-    const data = exists ? await image.read(offset, length, options) : undefined
-    const place = [number(offset), number(length)]
-    return [offset + length, data === undefined || isZero(data) ? record('z', place) : record('w', place, data)]
-  }
-  const changes = image.changes({ ...options, from, wholeObject })
-  const records = inOrder(changes, read, { budget: AHEAD, costOf: ({ length }) => length })
-  for await (const [end, pieces] of records) {
-    yield* pieces
-    progress?.(end / image.size)
-  }
-  yield Buffer.from('e')
+const kinds = { signal: 'signal', timeout: 'number', progress: 'function' } as const
+export const exportKinds = { ...kinds, format: 'number' } as const satisfies OptionKinds<ExportOptions>
+export const diffKinds = { ...kinds, from: 'string', wholeObject: 'boolean' } as const satisfies OptionKinds<DiffOptions>
+
+const number = (value: number | bigint): Uint8Array => encode(u64, BigInt(value))
+const text = (value: string): Uint8Array => encode(string, value)
+
+/** @param more bytes of the record that follow */
+function record(version: 1 | 2, letter: string, fields: readonly Uint8Array[], more = 0): Uint8Array {
+  const length = version === 1 ? [] : [number(fields.reduce((sum, { length }) => sum + length, more))]
+  return Buffer.concat([Buffer.from(letter), ...length, ...fields])
 }
 
-export function exportDiff(image: Image, to: SnapshotState | undefined, options: DiffOptions): Readable {
-  return streamOf(diffOf(image, to, recordV1, options))
+const endOf = ({ offset, length }: Extent): number => offset + length
+
+/** The bytes of an image. */
+export async function* exportContent(image: ImageAt, { progress, ...options }: ExportOptions): Exported {
+  const { size } = image.moment
+  for await (const parts of new ContentReader(image, options).readAll([{ offset: 0, length: size }], true)) {
+    yield parts.flatMap(({ pieces }) => pieces)
+    progress?.(size === 0 ? 1 : endOf(parts.at(-1)!) / size)
+  }
 }
 
-export function exportImage(image: Image, header: Header, format: 1 | 2, options: ExportOptions): Readable {
-  return streamOf(format === 1 ? contentOf(image, options) : wholeOf(image, header, options))
+/** What has changed since a snapshot, or all. */
+export async function* exportDiff(
+  image: ImageAt,
+  from: SnapshotState | undefined,
+  { wholeObject, progress, ...options }: Omit<DiffOptions, 'from'>,
+  version: 1 | 2 = 1
+): Exported {
+  const { id, size } = image.moment
+  const to = image.header.snapshots.find(snapshot => snapshot.id === id)
+  const head: Piece[] = [Buffer.from(`rbd diff v${version}\n`)]
+  if (from !== undefined) head.push(record(version, 'f', [text(from.name)]))
+  if (to !== undefined) head.push(record(version, 't', [text(to.name)]))
+  if (to !== undefined && version === 2) head.push(record(version, 'p', [encode(u8, Number(to.protected))]))
+  yield [...head, record(version, 's', [number(size)])]
+
+  const changes = changesSince(image, from?.id ?? 0n, { ...options, wholeObject })
+  // A large change comes in parts. Its record begins with the first part that has other bytes than zeros.
+  let begun: Change | undefined
+  for await (const parts of new ContentReader(image, options).readAll(toRead(changes))) {
+    yield parts.flatMap(part => {
+      const { change } = part.of
+      if (change === begun) return part.pieces
+      const place = [number(change.offset), number(change.length)]
+      if (part.pieces.every(isZero)) return endOf(part) === endOf(part.of) ? [record(version, 'z', place)] : []
+      begun = change
+      return [record(version, 'w', place, change.length), part.offset - change.offset, ...part.pieces]
+    })
+    progress?.(endOf(parts.at(-1)!) / size)
+  }
+  yield [Buffer.from('e')]
+  progress?.(1)
 }
 
-/** A stream of bytes would copy them, to give all that it has at once. */
-const streamOf = (pieces: AsyncGenerator<Uint8Array, void, undefined>): Readable =>
-  Readable.from(pieces, { objectMode: true, highWaterMark: 1 })
-
-async function* contentOf(
-  image: Image,
-  { progress, ...options }: ExportOptions
-): AsyncGenerator<Uint8Array, void, undefined> {
-  const chunks = function* (): Generator<Extent> {
-    for (let offset = 0; offset < image.size; offset += CHUNK) {
-      yield { offset, length: Math.min(CHUNK, image.size - offset) }
-    }
-  }
-  const budget = { budget: AHEAD, costOf: ({ length }: Extent) => length }
-  let at = 0
-  for await (const stored of inOrder(chunks(), extent => image.readStored(extent, options), budget)) {
-    const end = Math.min(at + CHUNK, image.size)
-    for (const { offset, data } of stored) {
-      yield* zeros(offset - at)
-      yield data
-      at = offset + data.length
-    }
-    yield* zeros(end - at)
-    at = end
-    progress?.(at / image.size)
-  }
+/** Of a change that is known to be zeros, no byte is read. */
+async function* toRead(changes: AsyncIterable<Change>): AsyncGenerator<Extent & { readonly change: Change }> {
+  for await (const change of changes) yield { offset: change.offset, length: change.exists ? change.length : 0, change }
 }
 
 /** The image with all its snapshots: each as a diff to the one before. */
-async function* wholeOf(
-  image: Image,
-  { order, featureBits, snapshots }: Header,
+export async function* exportWhole(
+  image: ImageAt,
+  meta: (options: OpOptions) => Promise<ReadonlyMap<string, Uint8Array>>,
   { progress, ...options }: ExportOptions
-): AsyncGenerator<Uint8Array, void, undefined> {
-  yield Buffer.from('rbd image v2\n')
-  const { unit, count } = image.stripe
-  for (const [letter, value] of Object.entries({ O: order, T: featureBits, U: unit, C: count })) {
-    yield* recordV2(letter, [number(value)])
-  }
-  for (const [key, value] of await image.meta(options)) {
-    yield* recordV2('M', [text(key), encode(blob, value)])
-  }
-  yield Buffer.from('E')
+): Exported {
+  const { order, featureBits, layout, snapshots, now } = image.header
   const taken = snapshots.filter(({ kind }) => kind === SnapshotKind.User)
-  const all = [...taken, undefined]
-  yield Buffer.concat([Buffer.from('rbd image diffs v2\n'), number(all.length)])
-  for (const [i, to] of all.entries()) {
-    const moment = to === undefined ? image : image.at(to.name)
-    const share = (done: number): void => progress?.((i + done) / all.length)
-    yield* diffOf(moment, to, recordV2, { ...options, from: taken[i - 1]?.name, progress: share })
+  const moments = [...taken, now]
+  const numbers = { O: order, T: featureBits, U: layout.unit, C: layout.count }
+  yield [
+    Buffer.from('rbd image v2\n'),
+    ...Object.entries(numbers).map(([letter, value]) => record(2, letter, [number(value)])),
+    ...[...(await meta(options))].map(([key, value]) => record(2, 'M', [text(key), encode(blob, value)])),
+    Buffer.from('E'),
+    Buffer.from('rbd image diffs v2\n'),
+    number(moments.length)
+  ]
+  for (const [i, moment] of moments.entries()) {
+    const share = (done: number): void => progress?.((i + done) / moments.length)
+    yield* exportDiff({ ...image, moment }, taken[i - 1], { ...options, progress: share }, 2)
   }
 }

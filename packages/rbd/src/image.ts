@@ -1,21 +1,23 @@
 import { errnoNumber } from '@cephwire/codec'
-import { RadosError } from '@cephwire/rados'
+import { checkOptions, RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { createSnapshot, grow, protect } from './changes.js'
-import { changesSince } from './compare.js'
+import { changeKinds, changesSince } from './compare.js'
+import { ContentReader } from './content.js'
 import { createImage } from './create.js'
 import { detailsOf } from './details.js'
-import { exportDiff, exportImage } from './export.js'
-import { upTo } from './extents.js'
-import { headerOf, isMissing, objectName, readHeader } from './header.js'
+import { diffKinds, exportContent, exportDiff, exportKinds, exportWhole } from './export.js'
+import { headerOf, readHeader } from './header.js'
 import { childrenOf, linkedImage } from './linked-images.js'
-import { countObjects, toObjects } from './layout.js'
+import { countObjects } from './layout.js'
+import { streamOf, writeTo } from './output.js'
 import type { ListedWatcher, OpOptions, Pool, Rados } from '@cephwire/rados'
 import type { Readable } from 'node:stream'
 import type { Change, ChangeOptions, ImageAt } from './compare.js'
 import type { CreateOptions } from './create.js'
-import type { Feature, Header, Moment } from './header.js'
-import type { Extent, ObjectExtent } from './layout.js'
+import type { Feature, Header, Moment, SnapshotState } from './header.js'
+import type { Extent } from './layout.js'
+import type { Destination, Exported } from './output.js'
 import type { ImageDetails } from './details.js'
 import type { LinkedImage } from './linked-images.js'
 import type { DiffOptions, ExportOptions } from './export.js'
@@ -38,12 +40,6 @@ export interface Parent {
   readonly snapshot: bigint
   /** As many bytes of it can be seen. */
   readonly overlap: number
-}
-
-/** Bytes that an object has, and where they are in the image. */
-export interface Stored {
-  readonly offset: number
-  readonly data: Uint8Array
 }
 
 /** Where an image is, and what its header says. */
@@ -151,10 +147,14 @@ export class Image {
 
   /** The image as it was in a snapshot. @throws RadosError with ENOENT */
   at(snapshot: string | bigint): Image {
+    return new Image(this.#source, this.name, this.#snapshot(snapshot))
+  }
+
+  #snapshot(snapshot: string | bigint): SnapshotState {
     const moment = this.#source.header.snapshots.find(({ id, kind, name }) =>
       typeof snapshot === 'bigint' ? id === snapshot : kind === cls.SnapshotKind.User && name === snapshot
     )
-    if (moment !== undefined) return new Image(this.#source, this.name, moment)
+    if (moment !== undefined) return moment
     const place = { pool: this.#source.pool.name, oid: headerOf(this.id) }
     throw new RadosError(errnoNumber('ENOENT')!, place, `There is no snapshot ${snapshot} of ${this.name}`)
   }
@@ -247,39 +247,18 @@ export class Image {
     return openImage(rados, place, { signal: options.signal, timeout: options.timeout })
   }
 
-  /** Reads bytes: fewer where the image ends. What was never written is zeros. @throws RangeError */
+  /**
+   * Reads bytes: fewer where the image ends. What was never written is zeros.
+   *
+   * @throws RangeError; RadosError with ENOENT if the image or the snapshot was removed, as all below do
+   */
   async read(offset: number, length: number, options?: OpOptions): Promise<Uint8Array> {
     if (![offset, length].every(number => Number.isSafeInteger(number) && number >= 0)) {
       throw new RangeError(`There are no ${length} bytes at ${offset}: expected whole numbers of at least 0`)
     }
     const into = Buffer.alloc(Math.max(0, Math.min(length, this.size - offset)))
-    const stored = await this.readStored({ offset, length: into.length }, options)
-    for (const part of stored) into.set(part.data, part.offset - offset)
+    await new ContentReader(this.#present, options).read(offset, into)
     return into
-  }
-
-  /** What is stored of a part of the image, in its order: the rest is zeros. @internal */
-  async readStored(extent: Extent, options?: OpOptions): Promise<readonly Stored[]> {
-    const parts = [...toObjects(this.#source.header.layout, extent)]
-    const stored = await Promise.all(parts.map(part => this.#readObject(part, options)))
-    return stored.flat()
-  }
-
-  async #readObject({ object, offset, length, at }: ObjectExtent, options?: OpOptions): Promise<readonly Stored[]> {
-    const { data } = this.#source
-    const pool = this.#moment.id === cls.HEAD ? data : data.with({ snapshot: this.#moment.id })
-    try {
-      const { results } = await pool
-        .readOp(objectName(this.#source.header, object))
-        .sparseRead(offset, length)
-        .run(options)
-      return results[0].map(found => ({ offset: at + found.offset - offset, data: found.data }))
-    } catch (error) {
-      if (!isMissing(error)) throw error
-      // An object that exists hides the parent completely, also where it is short.
-      const [seen] = upTo([{ offset: at, length }], this.#moment.overlap)
-      return seen === undefined ? [] : (await this.#openParent(options)).readStored(seen, options)
-    }
   }
 
   /** By its id: it may be in the trash, and its snapshot may be one that no user sees. */
@@ -307,22 +286,47 @@ export class Image {
    *
    * @throws RadosError with ENOENT for a missing snapshot, with EINVAL for a later one
    */
-  changes({ from, ...how }: ChangeOptions = {}): AsyncGenerator<Change, void, undefined> {
-    return changesSince(this.#present, from === undefined ? 0n : this.at(from).#moment.id, how)
+  changes(options: ChangeOptions = {}): AsyncGenerator<Change, void, undefined> {
+    checkOptions(options, changeKinds, true)
+    const { from, ...how } = options
+    return changesSince(this.#present, from === undefined ? 0n : this.#snapshot(from).id, how)
+  }
+
+  /** The whole content, as `rbd export` writes it. */
+  export(options: ExportOptions = {}): Readable {
+    return streamOf(this.#export(options))
   }
 
   /**
-   * The whole content, as `rbd export` writes it.
+   * The same for a file or a function, which is faster. Zeros take no room in the file. It gets its name when it is whole and on
+   * the disk; after an error there is none.
    *
-   * @param options `format: 2` has the snapshots, too; it can only be made of an image as it is now
+   * @throws errors of the file system, such as EEXIST
    */
-  export({ format = 1, ...options }: ExportOptions & { readonly format?: 1 | 2 } = {}): Readable {
-    return exportImage(this, this.#source.header, format, options)
+  async exportTo(destination: Destination, options: ExportOptions = {}): Promise<void> {
+    await writeTo(destination, this.#export(options))
   }
 
   /** What has changed since a snapshot, or all, as `rbd export-diff` writes it and `rbd import-diff` reads it. */
   exportDiff(options: DiffOptions = {}): Readable {
-    const to = this.#source.header.snapshots.find(({ id }) => id === this.#moment.id)
-    return exportDiff(this, to, options)
+    return streamOf(this.#exportDiff(options))
+  }
+
+  /** The same for a file or a function, as with {@link Image.exportTo}. */
+  async exportDiffTo(destination: Destination, options: DiffOptions = {}): Promise<void> {
+    await writeTo(destination, this.#exportDiff(options))
+  }
+
+  #export(options: ExportOptions): Exported {
+    checkOptions(options, exportKinds, true)
+    const { format = 1, ...how } = options
+    if (![1, 2].includes(format)) throw new RangeError(`There is no format ${format}: expected 1 or 2`)
+    return format === 1 ? exportContent(this.#present, how) : exportWhole(this.#present, op => this.meta(op), how)
+  }
+
+  #exportDiff(options: DiffOptions): Exported {
+    checkOptions(options, diffKinds, true)
+    const { from, ...how } = options
+    return exportDiff(this.#present, from === undefined ? undefined : this.#snapshot(from), how)
   }
 }

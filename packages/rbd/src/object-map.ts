@@ -5,9 +5,12 @@
 */
 import { u64, versioned } from '@cephwire/codec/struct'
 import * as cls from './cls-rbd.js'
-import { headerOf, isMissing } from './header.js'
+import { headerOf, isErrno } from './header.js'
+import { countObjects } from './layout.js'
 import type { Codec } from '@cephwire/codec'
-import type { OpOptions, Pool } from '@cephwire/rados'
+import type { OpOptions } from '@cephwire/rados'
+import type { ImageAt } from './compare.js'
+import type { Moment } from './header.js'
 import type { ObjectChanges } from './object-changes.js'
 
 const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
@@ -36,38 +39,61 @@ const stateOf = ({ count, states }: ObjectMap, object: number): number =>
 export const mapOf = (id: string, snapshot = cls.HEAD): string =>
   `rbd_object_map.${id}${snapshot === cls.HEAD ? '' : `.${snapshot.toString(16).padStart(16, '0')}`}`
 
+/** Undefined if one of them is missing or invalid. */
+async function loadMaps(
+  { pool, header: { id, layout } }: ImageAt,
+  moments: readonly Moment[],
+  options: OpOptions
+): Promise<readonly ObjectMap[] | undefined> {
+  const load = async (moment: Moment): Promise<ObjectMap | undefined> => {
+    const question = { method: 'object_map_load', input: new Uint8Array(0), output: objectMap }
+    const [map] = await cls.ask(pool, mapOf(id, moment.id), [question], options)
+    const count = countObjects(layout, moment.size)
+    return map.count < count ? undefined : { ...map, count }
+  }
+  try {
+    const questions = moments.map(moment => cls.getFlags(moment.id))
+    const flags = await cls.ask(pool, headerOf(id), questions, options)
+    if (flags.some(bits => bits !== 0n)) return undefined
+    const maps = await Promise.all(moments.map(load))
+    return maps.every(map => map !== undefined) ? maps : undefined
+  } catch (error) {
+    // EINVAL: the checksum of a map is wrong.
+    if (isErrno(error, 'ENOENT', 'EINVAL')) return undefined
+    throw error
+  }
+}
+
+/** Which objects may exist. Only the maps of snapshots are believed, as by librbd when it reads. */
+export async function existingObjects(image: ImageAt, options: OpOptions): Promise<(object: number) => boolean> {
+  const hasMap = image.header.features.has('object-map') && image.moment.id !== cls.HEAD
+  const map = hasMap ? (await loadMaps(image, [image.moment], options))?.[0] : undefined
+  return object => map === undefined || stateOf(map, object) !== ObjectState.None
+}
+
 /**
  * What has changed in whole objects, without asking for each of them.
  *
- * @param moments the snapshot to begin with, unless it is the beginning of time, all between, and the one that is looked at
+ * @param from the snapshot to begin with; 0 for the time when there was no data
  * @returns undefined if the maps cannot tell
  */
 export async function changesByMaps(
-  pool: Pool,
-  id: string,
-  moments: readonly { readonly id: bigint; readonly objects: number }[],
-  { isFromStart, objectSize }: { readonly isFromStart: boolean; readonly objectSize: number },
+  image: ImageAt,
+  from: bigint,
   options: OpOptions
 ): Promise<((object: number) => ObjectChanges) | undefined> {
-  const flags = await cls.ask(
-    pool,
-    headerOf(id),
-    moments.map(moment => cls.getFlags(moment.id)),
-    options
-  )
-  if (flags.some(bits => bits !== 0n)) return undefined
-  const loading = moments.map(async moment => {
-    const question = { method: 'object_map_load', input: new Uint8Array(0), output: objectMap }
-    const [map] = await cls.ask(pool, mapOf(id, moment.id), [question], options)
-    return map.count < moment.objects ? undefined : { ...map, count: moment.objects }
-  })
-  const loaded: readonly (ObjectMap | undefined)[] = await Promise.all(loading).catch((error: unknown) => {
-    if (isMissing(error)) return []
-    throw error
-  })
-  const maps = loaded.filter(map => map !== undefined)
-  if (maps.length < moments.length) return undefined
-  const all = [{ offset: 0, length: objectSize }]
+  const { pool, header, moment } = image
+  if (!header.features.has('fast-diff')) return undefined
+  const isFromStart = from === 0n
+  const between = isFromStart ? [] : header.snapshots.filter(({ id }) => id >= from && id < moment.id)
+  const maps = await loadMaps(image, [...between, moment], options)
+  if (maps === undefined) return undefined
+  if (!isFromStart && moment.id === cls.HEAD) {
+    // The map of the present image has forgotten what changed before a snapshot that was taken since the image was opened.
+    const [{ snaps }] = await cls.ask(pool, headerOf(header.id), [cls.getSnapContext()], options)
+    if (snaps[0] !== header.snapshots.at(-1)?.id) return undefined
+  }
+  const all = [{ offset: 0, length: header.layout.objectSize }]
   return object => {
     const states = maps.map(map => stateOf(map, object))
     const existed = !isFromStart && states[0] !== ObjectState.None

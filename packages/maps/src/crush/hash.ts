@@ -158,10 +158,10 @@ function lnOf(input: number): number {
   return (15 - shift) * 2 ** 44 + lnOfNormal((input + 1) << shift)
 }
 
-let table: Float64Array | undefined
+/** Filled as it is used: all of it would take longer than a program needs for its first object. */
+const table = new Float64Array(0x10000)
 
 /** About 2^44·log2(input + 1), bit for bit as Ceph has it, for an input of 16 bits. */
 export function crushLn(input: number): number {
-  table ??= Float64Array.from({ length: 0x10000 }, (_, i) => lnOf(i))
-  return table[input]!
+  return (table[input] ||= lnOf(input))
 }

@@ -76,11 +76,28 @@ export const mapExtents = (offset: number, length: number): Step<readonly Extent
 
 /** The data of a part, without its holes. */
 export const sparseRead = (offset: number, length: number): Step<readonly DataExtent[]> =>
-  ask(OsdOpCode.SparseRead, extent(offset, length), NOTHING, output => {
-    const { extents, data } = decode(sparseReadOutput, output)
-    let at = 0
-    return extentsOf(extents).map(({ offset, length }) => ({ offset, data: data.subarray(at, (at += length)) }))
-  })
+  ask(OsdOpCode.SparseRead, extent(offset, length), NOTHING, dataExtentsOf)
+
+/** The same for the part that fits into the caller's buffer: each extent is copied to its place there. */
+export function sparseReadInto(buffer: Uint8Array, start: number): Step<readonly DataExtent[]> {
+  const into = toBytes(buffer, 'The buffer')
+  const copy = ({ offset, data }: DataExtent): DataExtent => {
+    const at = offset - start
+    if (at < 0 || at + data.length > into.length) {
+      throw new CodecError(`${data.length} bytes at ${offset}: asked for ${into.length} at ${start}`)
+    }
+    into.set(data, at)
+    return { offset, data: into.subarray(at, at + data.length) }
+  }
+  const read = (output: Uint8Array): readonly DataExtent[] => (into.length === 0 ? [] : dataExtentsOf(output).map(copy))
+  return { copies: true, ...ask(OsdOpCode.SparseRead, extent(start, into.length), NOTHING, read) }
+}
+
+function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {
+  const { extents, data } = decode(sparseReadOutput, output)
+  let at = 0
+  return extentsOf(extents).map(({ offset, length }) => ({ offset, data: data.subarray(at, (at += length)) }))
+}
 
 /** CRC-32C of parts of an object that are as long as `chunk`. It begins with -1, and is not inverted at the end. */
 export function checksum(offset: number, length: number, chunk: number): Step<readonly number[]> {

@@ -1,0 +1,193 @@
+/*
+  The content of an image                    src/librbd/io/ObjectRequest.cc
+
+  An object that exists hides the parent completely, also where it is short. For one that is missing the parent is asked, and
+  what nobody has is zeros.
+*/
+import * as cls from './cls-rbd.js'
+import { isMissing, objectName } from './header.js'
+import { inOrder } from './in-order.js'
+import { toObjects } from './layout.js'
+import { existingObjects } from './object-map.js'
+import { expectNotRemoved } from './removed.js'
+import type { DataExtent, OpOptions } from '@cephwire/rados'
+import type { ImageAt } from './compare.js'
+import type { Extent } from './layout.js'
+
+/** Bytes, or a number of zeros. */
+export type Piece = Uint8Array | number
+
+/** A part of an image that is to be read. */
+interface Wanted {
+  /** In the image. */
+  readonly at: number
+  /** Takes the bytes, and says how many. */
+  readonly into: Uint8Array
+  /** Takes the parts of `into` that were filled, with their offsets in the image, in any order. */
+  readonly stored: DataExtent[]
+}
+
+/** The same within one object. */
+interface WantedOfObject extends Wanted {
+  readonly offset: number
+}
+
+/** An extent, or as much of it as is read at once. */
+interface Part<Whole> extends Extent {
+  readonly of: Whole
+}
+
+interface ReadPart<Whole> extends Part<Whole> {
+  readonly pieces: readonly Piece[]
+}
+
+/** Parts are read in batches of so many bytes, or of so many parts. */
+const BATCH = { bytes: 4 * 1024 * 1024, parts: 128 } as const
+/** Batches that are on their way. */
+const AHEAD = 6
+/** Reads in one operation. */
+const STEPS = 128
+
+/** Reads an image, through its parents. It serves one read, or one export. */
+export class ContentReader {
+  readonly #image: ImageAt
+  readonly #options: OpOptions
+  #parent: Promise<ContentReader> | undefined
+  #mayExist: ((object: number) => boolean) | undefined
+  #hasMissed = false
+
+  constructor(image: ImageAt, options: OpOptions = {}) {
+    this.#image = image
+    this.#options = options
+  }
+
+  /** @param into has zeros */
+  async read(offset: number, into: Uint8Array): Promise<void> {
+    await this.#fill([{ at: offset, into, stored: [] }])
+    await this.#confirmHoles()
+  }
+
+  /**
+   * Reads extents, many at a time, and gives them in their order. The memory of a batch serves again when the next is asked for.
+   *
+   * @param isSparse whether many of their objects may be missing
+   */
+  async *readAll<Whole extends Extent>(
+    extents: AsyncIterable<Whole> | Iterable<Whole>,
+    isSparse = false
+  ): AsyncGenerator<readonly ReadPart<Whole>[], void, undefined> {
+    if (isSparse) this.#mayExist = await existingObjects(this.#image, this.#options)
+    const free: Uint8Array[] = []
+    const read = async (batch: readonly Part<Whole>[]): Promise<readonly [Uint8Array, ReadPart<Whole>[]]> => {
+      const memory = free.pop() ?? new Uint8Array(BATCH.bytes)
+      let used = 0
+      const wanted = batch.map(({ offset, length }): Wanted => {
+        return { at: offset, into: memory.subarray(used, (used += length)), stored: [] }
+      })
+      await this.#fill(wanted)
+      return [memory, batch.map((part, i) => ({ pieces: piecesOf(wanted[i]!), ...part }))]
+    }
+    for await (const [memory, parts] of inOrder(batchesOf(extents), read, AHEAD)) {
+      // Holes need no operation, which would look at it.
+      this.#options.signal?.throwIfAborted()
+      yield parts
+      free.push(memory)
+    }
+    await this.#confirmHoles()
+  }
+
+  async #fill(wanted: readonly Wanted[]): Promise<void> {
+    const byObject = new Map<number, WantedOfObject[]>()
+    for (const { at: start, into, stored } of wanted) {
+      const extent = { offset: start, length: into.length }
+      for (const { object, offset, length, at } of toObjects(this.#image.header.layout, extent)) {
+        if (!byObject.has(object)) byObject.set(object, [])
+        byObject.get(object)!.push({ offset, at, into: into.subarray(at - start, at - start + length), stored })
+      }
+    }
+    const reads: Promise<void>[] = []
+    for (const [object, parts] of byObject) {
+      while (parts.length > 0) reads.push(this.#fillFromObject(object, parts.splice(0, STEPS)))
+    }
+    await Promise.all(reads)
+  }
+
+  async #fillFromObject(object: number, parts: readonly WantedOfObject[]): Promise<void> {
+    if (this.#mayExist?.(object) === false) return this.#fillFromParent(parts)
+    const { data, header, moment } = this.#image
+    const pool = moment.id === cls.HEAD ? data : data.with({ snapshot: moment.id })
+    let op: SparseReads = pool.readOp(objectName(header, object))
+    for (const { offset, into } of parts) op = op.sparseRead(offset, into)
+    try {
+      const { results } = await op.run(this.#options)
+      for (const [i, { offset, at, stored }] of parts.entries()) {
+        for (const found of results[i]!) stored.push({ offset: at + found.offset - offset, data: found.data })
+      }
+    } catch (error) {
+      if (!isMissing(error)) throw error
+      this.#hasMissed = true
+      await this.#fillFromParent(parts)
+    }
+  }
+
+  async #fillFromParent(parts: readonly Wanted[]): Promise<void> {
+    const { overlap } = this.#image.moment
+    const seen = parts.filter(({ at }) => at < overlap)
+    if (seen.length === 0) return
+    const parent = await (this.#parent ??= this.#openParent())
+    await parent.#fill(seen.map(({ at, into, stored }) => ({ at, into: into.subarray(0, overlap - at), stored })))
+  }
+
+  async #openParent(): Promise<ContentReader> {
+    const parent = new ContentReader(await this.#image.openParent(this.#options), this.#options)
+    if (this.#mayExist !== undefined) parent.#mayExist = await existingObjects(parent.#image, this.#options)
+    return parent
+  }
+
+  /** Objects that were missing are holes only if nobody has removed the image meanwhile. */
+  async #confirmHoles(): Promise<void> {
+    if (this.#hasMissed) await expectNotRemoved(this.#image, this.#image.moment.id, this.#options)
+    if (this.#parent !== undefined) await (await this.#parent).#confirmHoles()
+  }
+}
+
+/** A ReadOp with any number of these steps. */
+interface SparseReads {
+  sparseRead(offset: number, into: Uint8Array): SparseReads
+  run(options: OpOptions): Promise<{ readonly results: readonly (readonly DataExtent[])[] }>
+}
+
+/** Small extents are read together, and large ones in parts. */
+async function* batchesOf<Whole extends Extent>(
+  extents: AsyncIterable<Whole> | Iterable<Whole>
+): AsyncGenerator<readonly Part<Whole>[], void, undefined> {
+  let batch: Part<Whole>[] = []
+  let bytes = 0
+  for await (const of of extents) {
+    const end = of.offset + of.length
+    let { offset } = of
+    do {
+      const length = Math.min(BATCH.bytes, end - offset)
+      if (bytes + length > BATCH.bytes || batch.length === BATCH.parts) {
+        yield batch
+        batch = []
+        bytes = 0
+      }
+      batch.push({ offset, length, of })
+      bytes += length
+      offset += length
+    } while (offset < end)
+  }
+  if (batch.length > 0) yield batch
+}
+
+/** What was found, with the holes around it. */
+function piecesOf({ at, into, stored }: Wanted): readonly Piece[] {
+  const pieces: Piece[] = []
+  let done = at
+  for (const { offset, data } of stored.sort((a, b) => a.offset - b.offset)) {
+    pieces.push(offset - done, data)
+    done = offset + data.length
+  }
+  return [...pieces, at + into.length - done].filter(piece => piece !== 0)
+}

@@ -1,0 +1,41 @@
+/*
+  Images that go while they are read         src/librbd/operation/SnapshotRemoveRequest.cc, src/librbd/api/Trash.cc
+
+  An OSD says ENOENT for an object that was never written, and for one that was removed. Only the header can tell them apart.
+  librbd moves a snapshot or an image to the trash before it removes any of its data.
+*/
+import * as cls from './cls-rbd.js'
+import { headerOf, imageError, isMissing } from './header.js'
+import type { OpOptions } from '@cephwire/rados'
+import type { ImageAt } from './compare.js'
+
+/** TRASH_IMAGE_STATE_REMOVING */
+const REMOVING = 2
+
+/**
+ * Makes sure that all objects of an image have been there until now.
+ *
+ * @param snapshot its id, or HEAD
+ * @throws RadosError with ENOENT
+ */
+export async function expectNotRemoved({ pool, header }: ImageAt, snapshot: bigint, options: OpOptions): Promise<void> {
+  const oid = headerOf(header.id)
+  const ask = async <T>(oid: string, question: cls.Question<T>): Promise<T | undefined> => {
+    try {
+      return (await cls.ask(pool, oid, [question], options))[0]
+    } catch (error) {
+      if (isMissing(error)) return undefined
+      throw error
+    }
+  }
+  if (snapshot === cls.HEAD) {
+    // The entry in the trash goes after the header, so it is looked at first.
+    const trashed = await ask('rbd_trash', cls.getTrashed(header.id))
+    if (trashed?.state !== REMOVING && (await ask(oid, cls.getSize(cls.HEAD))) !== undefined) return
+    throw imageError('ENOENT', pool, oid, 'The image was removed after it was opened')
+  }
+  const now = await ask(oid, cls.getSnapshot(snapshot))
+  if (now !== undefined && (now.kind.kind !== cls.SnapshotKind.Trash || now.clones > 0)) return
+  const { name } = header.snapshots.find(({ id }) => id === snapshot)!
+  throw imageError('ENOENT', pool, oid, `Snapshot ${name} was removed after the image was opened`)
+}
