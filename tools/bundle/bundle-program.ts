@@ -11,8 +11,10 @@ const root = join(import.meta.dirname, '../..')
 
 /** What runs whatever is asked. */
 const MAIN = 'packages/cli/src/main.ts'
+/** What all commands run that connect. */
+const CLIENT = 'packages/cli/src/client.ts'
 /** What a command of the cluster needs: it shares one file. Everything else is in files of its own. */
-const SESSION = ['packages/cli/src/commands/mon-command.ts', 'packages/cli/src/client.ts']
+const SESSION = [CLIENT, 'packages/cli/src/commands/mon-command.ts']
 
 export interface Program {
   /** Content by path in the directory of the bundle. */
@@ -91,7 +93,7 @@ function sizesOf(code: string): readonly (readonly [module: string, bytes: numbe
  * stack, names stay, lines are short, and comments say where code is from.
  */
 async function toCommonJs(text: string): Promise<string> {
-  const { code } = await transform(text.replace(/^\/\/ (?=(packages|node_modules|tools)\/)/gm, '//! '), {
+  const { code } = await transform(withPlainBindings(text).replace(/^\/\/ (?=(packages|node_modules|tools)\/)/gm, '//! '), {
     ...common,
     format: 'cjs',
     legalComments: 'inline',
@@ -101,6 +103,18 @@ async function toCommonJs(text: string): Promise<string> {
     supported: { 'dynamic-import': false }
   })
   return code
+}
+
+/**
+ * Chunks hand each other values. esbuild would put two getters in front of each name, for each use of it. No module changes
+ * what it has exported, and chunks have no cycles.
+ */
+function withPlainBindings(chunk: string): string {
+  const imported = (_: string, names: string, from: string): string =>
+    `const {${names.replaceAll(' as ', ': ')}} = require(${from});`
+  const exported = (_: string, names: string): string =>
+    `module.exports = { __esModule: true, ${names.replace(/([\w$]+) as ([\w$]+)/g, '$2: $1')}};`
+  return chunk.replace(/^import \{([^}]*)\} from ("\.\/[^"]+");/gm, imported).replace(/^export \{([^}]*)\};/m, exported)
 }
 
 /** The chunks of each file. The first is what the others are there for: once it has run, compiled code is worth keeping. */
@@ -114,7 +128,8 @@ function groupsOf(chunks: ReadonlyMap<string, Chunk>): ReadonlyMap<string, reado
     )
   }
   group('main.cjs', closure(chunks, [MAIN]))
-  group('session.cjs', closure(chunks, SESSION))
+  const client = [...chunks.values()].find(({ modules }) => modules.includes(CLIENT))!
+  group('session.cjs', [client, ...closure(chunks, SESSION)])
   for (const name of [...left]) group(name.replace(/\.js$/, '.cjs'), [chunks.get(name)!])
   return groups
 }

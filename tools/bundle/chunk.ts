@@ -7,14 +7,16 @@ export interface Chunk {
   readonly name: string
   /** The module that is imported dynamically, or the program's first; undefined for what several share. */
   readonly entry: string | undefined
+  /** Those whose code it has. */
+  readonly modules: readonly string[]
   /** Chunks that are loaded with it, by name. */
   readonly imports: readonly string[]
 }
 
 export function chunksOf({ outputs }: Metafile): ReadonlyMap<string, Chunk> {
-  const chunks = Object.entries(outputs).map(([path, { entryPoint, imports }]) => {
+  const chunks = Object.entries(outputs).map(([path, { entryPoint, imports, inputs }]) => {
     const loaded = imports.filter(({ kind, external }) => kind === 'import-statement' && external !== true)
-    return { name: basename(path), entry: entryPoint, imports: loaded.map(({ path }) => basename(path)) }
+    return { name: basename(path), entry: entryPoint, modules: Object.keys(inputs), imports: loaded.map(({ path }) => basename(path)) }
   })
   return new Map(chunks.map(chunk => [chunk.name, chunk]))
 }

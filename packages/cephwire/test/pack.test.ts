@@ -117,6 +117,12 @@ describe('cephwire, packed and installed in an empty folder', function () {
       expect(await once(server, 'exit')).to.deep.equal([0, null])
     })
 
+    it('keeps the compiled code of a session also after commands of rados', async () => {
+      for (const path of compiled()) rmSync(path)
+      expect(await run('rados', '-c', conf, 'lspools')).to.include({ code: 0 })
+      expect(compiled()).to.have.lengthOf(2)
+    })
+
     it('keeps what V8 has compiled, and does without where it is broken or cannot be kept', async () => {
       const answer = { code: 0, stdout: `${fsid}\n`, stderr: '' }
       await asked()
