@@ -81,6 +81,14 @@ describe('Pool with test OSDs', () => {
     }
   })
 
+  it('reads the data of a part into a buffer, and leaves the rest of that alone', async () => {
+    await pool.writeFull('short', 'hello')
+    const into = Buffer.from('......')
+    const { results } = await pool.readOp('short').sparseRead(2, into).run()
+    expect(results[0].map(({ offset, data }) => [offset, text(data)])).to.deep.equal([[2, 'llo']])
+    expect(text(into)).to.equal('llo...')
+  })
+
   it('gives what was read for good, though another read goes into a buffer', async () => {
     const [one, two] = [1, 2].map(seed => createRandom(seed).bytes(200_000)) as [Uint8Array, Uint8Array]
     await Promise.all([pool.writeFull('one', one), pool.writeFull('two', two)])

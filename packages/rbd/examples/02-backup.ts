@@ -1,7 +1,5 @@
-import { createWriteStream, existsSync } from 'node:fs'
-import { mkdir, rename } from 'node:fs/promises'
+import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { pipeline } from 'node:stream/promises'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 
@@ -9,19 +7,24 @@ const [pool = 'vms', directory = 'backup'] = process.argv.slice(2)
 const rados = await connect()
 const rbd = new Rbd(rados)
 
-for await (const { name } of rbd.list(pool)) {
-  const image = await rbd.open(pool, name)
-  await mkdir(join(directory, name), { recursive: true })
-  let from: string | undefined
-  for (const { id, name: snapshot } of image.snapshots) {
-    const file = join(directory, name, `${String(id).padStart(8, '0')}.diff`)
-    if (!existsSync(file)) {
-      // Only a whole file gets its name.
-      await pipeline(image.at(snapshot).exportDiff({ from }), createWriteStream(`${file}.part`))
-      await rename(`${file}.part`, file)
-      console.log(file)
-    }
-    from = snapshot
+for await (const { name, id } of rbd.list(pool)) {
+  const image = await rbd.open(pool, { id })
+  // Another image may get the same name later, but not the same id.
+  const folder = join(directory, `${name}.${id}`)
+  await mkdir(folder, { recursive: true })
+  const saved = (await readdir(folder)).filter(file => file.endsWith('.diff')).sort()
+  const last = BigInt(saved.at(-1)?.replace('.diff', '') ?? 0)
+  let from = image.snapshots.find(({ id }) => id === last)?.name
+  if (last > 0n && from === undefined) {
+    console.error(`${name}: the snapshot of its last backup is gone. Move ${folder} away to begin again.`)
+    process.exitCode = 1
+    continue
+  }
+  for (const snapshot of image.snapshots.filter(({ id }) => id > last)) {
+    const file = join(folder, `${String(snapshot.id).padStart(12, '0')}.diff`)
+    await image.at(snapshot.id).exportDiffTo(file, { from }) // only a whole file gets its name
+    console.log(file)
+    from = snapshot.name
   }
 }
 await rados.close()

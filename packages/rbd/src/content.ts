@@ -64,7 +64,7 @@ export class ContentReader {
   /** @param into has zeros */
   async read(offset: number, into: Uint8Array): Promise<void> {
     await this.#fill([{ at: offset, into, stored: [] }])
-    await this.#confirmHoles()
+    await this.#confirm()
   }
 
   /**
@@ -88,12 +88,12 @@ export class ContentReader {
       return [memory, batch.map((part, i) => ({ pieces: piecesOf(wanted[i]!), ...part }))]
     }
     for await (const [memory, parts] of inOrder(batchesOf(extents), read, AHEAD)) {
+      yield parts
       // Holes need no operation, which would look at it.
       this.#options.signal?.throwIfAborted()
-      yield parts
       free.push(memory)
     }
-    await this.#confirmHoles()
+    await this.#confirm()
   }
 
   async #fill(wanted: readonly Wanted[]): Promise<void> {
@@ -144,10 +144,11 @@ export class ContentReader {
     return parent
   }
 
-  /** Objects that were missing are holes only if nobody has removed the image meanwhile. */
-  async #confirmHoles(): Promise<void> {
-    if (this.#hasMissed) await expectNotRemoved(this.#image, this.#image.moment.id, this.#options)
-    if (this.#parent !== undefined) await (await this.#parent).#confirmHoles()
+  /** What was read is right only if nobody has removed it meanwhile. */
+  async #confirm(): Promise<void> {
+    const { id } = this.#image.moment
+    if (this.#hasMissed || id !== cls.HEAD) await expectNotRemoved(this.#image, id, this.#options)
+    if (this.#parent !== undefined) await (await this.#parent).#confirm()
   }
 }
 

@@ -1,8 +1,8 @@
 /*
   Images that go while they are read         src/librbd/operation/SnapshotRemoveRequest.cc, src/librbd/api/Trash.cc
 
-  An OSD says ENOENT for an object that was never written, and for one that was removed. Only the header can tell them apart.
-  librbd moves a snapshot or an image to the trash before it removes any of its data.
+  An OSD says ENOENT for an object that was never written, and for one that was removed. It also answers some reads of a
+  snapshot that is gone. Only the header can tell: librbd moves a snapshot or an image to the trash before it removes any data.
 */
 import * as cls from './cls-rbd.js'
 import { headerOf, imageError, isMissing } from './header.js'

@@ -26,7 +26,11 @@ const answers: Readonly<Record<string, Uint8Array>> = {
   parent_get: encode(versioned({ v: 1, compat: 1 }, { pool: s64, namespace: string, image: string, snapshot: u64 }), {
     ...{ pool: -1n, namespace: '', image: '', snapshot: 0n }
   }),
-  parent_overlap_get: encode(bool, false)
+  parent_overlap_get: encode(bool, false),
+  // In the trash, and not being removed: methods of a test OSD cannot say ENOENT.
+  trash_get: encode(versioned({ v: 2, compat: 1 }, { source: u8, name: string, deleted: u64, until: u64, state: u8 }), {
+    ...{ source: 0, name: 'disk', deleted: 0n, until: 0n, state: 0 }
+  })
 }
 
 describe('cephwire rbd without Ceph', () => {

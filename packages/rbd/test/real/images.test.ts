@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -13,6 +13,7 @@ import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
 import type { Image } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
+import type { RunningProgram } from '@cephwire/tools/examples'
 import type { Readable } from 'node:stream'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
@@ -68,6 +69,24 @@ for i in range(${IMAGES}):
             change(image)
         snapshots = [each['name'] for each in image.list_snaps()]
     made.append({'pool': pools.index(io), 'namespace': io.get_namespace(), 'name': name, 'snapshots': snapshots})
+
+# Larger than what is read at once: a change that begins with zeros, one of nothing but zeros, and many small stripes.
+io = cluster.open_ioctx('rbd')
+for name, layout in [('large', {'order': 24}), ('fine', {'order': 22, 'stripe_unit': 4096, 'stripe_count': 2})]:
+    api.create(io, name, 34 << 20, old_format=False, **layout)
+    with rbd.Image(io, name) as image:
+        image.write(bytes(5 << 20) + random.randbytes(4 << 20), 0)
+        image.write(bytes(5 << 20), 16 << 20)
+        image.write(random.randbytes(1 << 20), 33 << 20)
+    made.append({'pool': 0, 'namespace': '', 'name': name, 'snapshots': []})
+
+api.create(io, 'encrypted', 8 << 20)
+with rbd.Image(io, 'encrypted') as image:
+    image.encryption_format(rbd.RBD_ENCRYPTION_FORMAT_LUKS1, 'passphrase')
+    image.write(b'secret' * 1000, 0)
+    image.create_snap('s0')
+    image.write(b'another' * 1000, 100000)
+made.append({'pool': 0, 'namespace': '', 'name': 'encrypted', 'snapshots': ['s0']})
 print(json.dumps(made))
 `
 
@@ -102,10 +121,12 @@ for (const release of releasesUnderTest()) {
     let cluster: Cluster
     let rados: Rados | undefined
     let rbd: Rbd
+    let directory: string
     let made: readonly Made[]
     const pools = ['rbd', 'other'] as const
 
     before(async () => {
+      directory = await mkdtemp(join(tmpdir(), 'cephwire-backup-'))
       // memstore changes snapshots.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
@@ -121,6 +142,7 @@ for (const release of releasesUnderTest()) {
     after(async () => {
       await rados?.close()
       await cluster.stop()
+      await rm(directory, { recursive: true })
     })
 
     /** Each image, now and in each of its snapshots, and what \`rbd\` calls it. */
@@ -144,15 +166,37 @@ for (const release of releasesUnderTest()) {
       return stdout
     }
     const expectSame = (ours: Buffer, right: Buffer, what: string): void => {
+      if (ours.equals(right)) return
       const at = ours.findIndex((byte, i) => byte !== right[i])
       expect([ours.length, at], `length, and the first other byte of ${what}`).to.deep.equal([right.length, -1])
+    }
+
+    const fileOf = async (write: (path: string) => Promise<void>): Promise<Buffer> => {
+      const path = join(directory, 'exported')
+      await write(path)
+      return readFile(path).finally(() => rm(path))
+    }
+    const restore = async (input: Buffer, spec: string): Promise<void> => {
+      const { code, stderr } = await cluster.rbd(['import-diff', '-', spec, '--no-progress'], { input })
+      expect(code, stderr).to.equal(0)
+    }
+    const contentOf = (spec: string): Promise<Buffer> => theirs('export', spec, '-', '--no-progress')
+    const fill = (spec: string, bytes: string): Promise<Buffer> =>
+      theirs('bench', spec, '--io-type', 'write', '--io-size', '1M', '--io-threads', '1', '--io-total', bytes)
+    const runExample = (name: string, ...args: string[]): RunningProgram['ended'] => {
+      const program = readFileSync(new URL(`../../examples/${name}.ts`, import.meta.url), 'utf8')
+      const env = { CEPH_CONF: cluster.conf, PATH: `${directory}:${process.env['PATH']!}` }
+      return runProgram(program, { args, env }).ended
     }
 
     it(`have the content that rbd exports (seed ${seed})`, async () => {
       let count = 0
       await forEach(async (spec, image) => {
         count++
-        expectSame(await bytesOf(image.export()), await theirs('export', spec, '-', '--no-progress'), spec)
+        const right = await contentOf(spec)
+        expectSame(await bytesOf(image.export()), right, spec)
+        expectSame(await fileOf(path => image.exportTo(path)), right, `the file of ${spec}`)
+        expectSame(Buffer.from(await image.read(1, image.size)), right.subarray(1), `a read of ${spec}`)
       })
       measured(`${made.length} images, ${count} states`)
     })
@@ -180,6 +224,7 @@ for (const release of releasesUnderTest()) {
           expect(ours, `${spec} since ${from}`).to.deep.equal(listed)
           const right = await theirs('export-diff', spec, '-', '--no-progress', ...since)
           expectSame(await bytesOf(image.exportDiff({ from })), right, `${spec} since ${from}`)
+          expectSame(await fileOf(path => image.exportDiffTo(path, { from })), right, `the file of ${spec} since ${from}`)
         }
       })
       measured(`${count} diffs`)
@@ -215,40 +260,108 @@ for (const release of releasesUnderTest()) {
       })
     })
 
+    it('are imported by rbd with their snapshots from format 2', async () => {
+      const image = await rbd.open('rbd', 'encrypted')
+      const input = await bytesOf(image.export({ format: 2 }))
+      const { code, stderr } = await cluster.rbd(['import', '--export-format', '2', '-', 'imported'], { input })
+      expect(code, stderr).to.equal(0)
+      for (const at of ['', '@s0']) expectSame(await contentOf(`imported${at}`), await contentOf(`encrypted${at}`), at)
+    })
+
     it('are restored by rbd from what the program of the README has backed up', async () => {
-      const directory = await mkdtemp(join(tmpdir(), 'cephwire-backup-'))
-      try {
-        const program = readFileSync(new URL('../../examples/02-backup.ts', import.meta.url), 'utf8')
-        const { ended } = runProgram(program, { args: ['other', directory], env: { CEPH_CONF: cluster.conf } })
-        const { code, stderr } = await ended
-        expect(code, stderr).to.equal(0)
-        const images = made.filter(
-          ({ pool, namespace, snapshots }) => pool === 1 && namespace === '' && snapshots.length > 0
-        )
-        expect(images).to.have.lengthOf.above(0)
-        for (const { name, snapshots } of images) {
-          await theirs('create', 'rbd/restored', '--size', '1')
-          const files = (await readdir(join(directory, name))).sort()
-          expect(files).to.have.lengthOf(snapshots.length)
-          for (const file of files) {
-            const input = await readFile(join(directory, name, file))
-            const { code, stderr } = await cluster.rbd(['import-diff', '-', 'rbd/restored', '--no-progress'], { input })
-            expect(code, stderr).to.equal(0)
-          }
-          for (const snapshot of snapshots) {
-            const [restored, right] = await Promise.all(
-              ['rbd/restored', `other/${name}`].map(spec =>
-                theirs('export', `${spec}@${snapshot}`, '-', '--no-progress')
-              )
-            )
-            expectSame(restored!, right!, `${name}@${snapshot}`)
-          }
-          await theirs('snap', 'purge', 'rbd/restored', '--no-progress')
-          await theirs('rm', 'rbd/restored', '--no-progress')
+      const { code, stderr } = await runExample('02-backup', 'other', directory)
+      expect(code, stderr).to.equal(0)
+      const images = made.filter(({ pool, snapshots }) => pool === 1 && snapshots.length > 0)
+      expect(images).to.have.lengthOf.above(0)
+      for (const { name, snapshots } of images) {
+        const restored = `rbd/restored-${name}`
+        await theirs('create', restored, '--size', '1')
+        const folder = join(directory, `${name}.${(await rbd.open('other', name)).id}`)
+        const files = (await readdir(folder)).sort()
+        expect(files).to.have.lengthOf(snapshots.length)
+        for (const file of files) await restore(await readFile(join(folder, file)), restored)
+        for (const at of snapshots) {
+          expectSame(await contentOf(`${restored}@${at}`), await contentOf(`other/${name}@${at}`), `${name}@${at}`)
         }
-      } finally {
-        await rm(directory, { recursive: true })
       }
+    })
+
+    it('are not backed up by it on top of a snapshot that has gone', async () => {
+      await theirs('create', 'other/broken', '--size', '1')
+      await theirs('snap', 'create', 'other/broken@monday')
+      expect((await runExample('02-backup', 'other', directory)).stdout).to.match(/^\S+broken\S+\.diff\n$/)
+      await theirs('snap', 'create', 'other/broken@tuesday')
+      await theirs('snap', 'rm', 'other/broken@monday')
+      expect(await runExample('02-backup', 'other', directory)).to.include({ code: 1, stdout: '' })
+    })
+
+    it('are uploaded by the recipe for S3, and found by the one for Kubernetes when they have grown', async () => {
+      const rclone = 'mkdir -p "$(dirname "$2")"; if [ "$1" = rcat ]; then cat >"$2"; else mv "$2" "$3"; fi'
+      await writeFile(join(directory, 'rclone'), `#!/bin/sh\n${rclone}\n`, { mode: 0o755 })
+      await theirs('create', 'other/volume', '--size', '8')
+      await theirs('image-meta', 'set', 'other/volume', 'csi.storage.k8s.io/pvc/namespace', 'shop')
+      await theirs('image-meta', 'set', 'other/volume', 'csi.storage.k8s.io/pvc/name', 'orders')
+      const used = join(directory, 'used.json')
+      expect(await runExample('grown-volumes', 'other', used)).to.include({ code: 0, stdout: '' })
+      await theirs('snap', 'create', 'other/volume@friday')
+      await fill('other/volume', '1M')
+      await theirs('snap', 'create', 'other/volume@saturday')
+      expect(await runExample('grown-volumes', 'other', used)).to.include({ code: 0, stdout: 'shop/orders: +4 MiB\n' })
+      const { stdout } = await runExample('backup-to-s3', 'other', directory, 'saturday', 'friday')
+      const right = await theirs('export-diff', 'other/volume@saturday', '--from-snap', 'friday', '-')
+      expectSame(await readFile(stdout.trim()), right, stdout)
+    })
+
+    it('leave no file, and no diff that rbd takes, wherever an export is interrupted', async () => {
+      const image = await rbd.open('rbd', 'large')
+      const before = await readdir(directory)
+      for (const share of [0, 0.2, 0.5, 0.6]) {
+        for (const method of ['exportTo', 'exportDiffTo'] as const) {
+          const stop = new AbortController()
+          const progress = (done: number): void => (done >= share ? stop.abort('enough') : undefined)
+          const exporting = image[method](join(directory, 'cut'), { signal: stop.signal, progress })
+          expect(await exporting.catch((reason: unknown) => reason), `${method} at ${share}`).to.equal('enough')
+        }
+      }
+      expect(await readdir(directory)).to.deep.equal(before)
+      await theirs('create', 'cut', '--size', '1')
+      const input = (await bytesOf(image.exportDiff())).subarray(0, -1)
+      expect((await cluster.rbd(['import-diff', '-', 'cut'], { input })).code).to.not.equal(0)
+    })
+
+    it('have the changes that came before a snapshot which was taken after they were opened', async () => {
+      await theirs('create', 'later', '--size', '4')
+      await fill('later', '1M')
+      await theirs('snap', 'create', 'later@one')
+      await fill('later', '2M')
+      const image = await rbd.open('rbd', 'later')
+      await theirs('snap', 'create', 'later@two')
+      const right = await theirs('export-diff', 'later', '--from-snap', 'one', '-')
+      expectSame(await bytesOf(image.exportDiff({ from: 'one' })), right, 'later')
+    })
+
+    it('do not become zeros when they or their snapshots are removed', async () => {
+      await theirs('create', 'going', '--size', '4')
+      await fill('going', '1M')
+      await theirs('snap', 'create', 'going@one')
+      const image = await rbd.open('rbd', 'going')
+      const expectGone = async (reading: Promise<unknown>): Promise<void> =>
+        void expect(await reading.then(() => 'it was read', String)).to.match(/ENOENT: .* was removed after/)
+      await theirs('snap', 'rm', 'going@one')
+      await fill('going', '1M')
+      await expectGone(bytesOf(image.at('one').export()))
+      await expectGone(bytesOf(image.at('one').exportDiff()))
+      await expectGone(bytesOf(image.exportDiff({ from: 'one' })))
+      await theirs('rm', 'going')
+      await expectGone(image.read(0, 10))
+      await expectGone(image.extents().next())
+    })
+
+    it('are not exported with a misspelt option', async () => {
+      const image = await rbd.open('rbd', 'encrypted')
+      expect(() => image.exportDiff({ fromSnap: 's0' } as never)).to.throw('fromSnap')
+      expect(() => image.changes({ form: 's0' } as never)).to.throw('did you mean from?')
+      expect(() => image.export({ format: 3 } as never)).to.throw(RangeError)
     })
   })
 }

@@ -1,0 +1,23 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { connect } from '@cephwire/rados'
+import { Rbd } from '@cephwire/rbd'
+
+const [pool = 'kubernetes', file = 'used.json'] = process.argv.slice(2)
+const before = JSON.parse(existsSync(file) ? readFileSync(file, 'utf8') : '{}') as Record<string, number>
+const now: Record<string, number> = {}
+const rados = await connect()
+const rbd = new Rbd(rados)
+
+for await (const { name, id } of rbd.list(pool)) {
+  const image = await rbd.open(pool, { id })
+  let used = 0
+  for await (const { length, exists } of image.changes({ wholeObject: true })) if (exists) used += length
+  now[id] = used
+  const growth = used - (before[id] ?? used)
+  if (growth <= 0) continue
+  const meta = await image.meta()
+  const claim = ['namespace', 'name'].flatMap(key => meta.get(`csi.storage.k8s.io/pvc/${key}`) ?? [])
+  console.log(`${claim.map(part => Buffer.from(part).toString()).join('/') || name}: +${growth / 2 ** 20} MiB`)
+}
+writeFileSync(file, JSON.stringify(now))
+await rados.close()
