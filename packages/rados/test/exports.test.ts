@@ -1,4 +1,5 @@
 import * as rados from '@cephwire/rados'
+import * as layout from '@cephwire/rados/layout'
 import { describeExamples } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 
@@ -19,6 +20,10 @@ describe('@cephwire/rados', () => {
       'WriteOp',
       'connect'
     ])
+  })
+
+  it('exports these names from /layout', () => {
+    expect(Object.keys(layout).sort()).to.deep.equal(['countObjects', 'periodOf', 'toImage', 'toObjects'])
   })
 })
 

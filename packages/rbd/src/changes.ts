@@ -4,10 +4,10 @@
   Each is one operation, or an order of operations that may stop anywhere and leaves no image that loses data.
 */
 import { RadosError } from '@cephwire/rados'
+import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
 import { isSize } from './create.js'
 import { headerOf, imageError, isErrno, readHeader, refuseChange } from './header.js'
-import { countObjects } from './layout.js'
 import { mapOf } from './object-map.js'
 import { asOwner } from './owner.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'

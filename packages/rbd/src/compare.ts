@@ -1,12 +1,12 @@
+import { countObjects, periodOf, toImage } from '@cephwire/rados/layout'
 import { union, upTo } from './extents.js'
 import { imageError, headerOf, isMissing, objectName } from './header.js'
 import { inOrder } from './in-order.js'
-import { countObjects, periodOf, toImage } from './layout.js'
 import { objectChanges, wholeObject } from './object-changes.js'
 import { changesByMaps } from './object-map.js'
 import type { OpOptions, Pool } from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
 import type { Header, Moment } from './header.js'
-import type { Extent } from './layout.js'
 import type { ObjectChanges } from './object-changes.js'
 
 /** A part of an image that may have other bytes than before. */

@@ -11,10 +11,10 @@ import { blob, string, u64, u8 } from '@cephwire/codec/struct'
 import { SnapshotKind } from './cls-rbd.js'
 import { inOrder } from './in-order.js'
 import type { OpOptions } from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
 import type { Header, SnapshotState } from './header.js'
 import type { Change, ChangeOptions } from './compare.js'
 import type { Image } from './image.js'
-import type { Extent } from './layout.js'
 
 /** Bytes that are read ahead. */
 const AHEAD = 32 * 1024 * 1024

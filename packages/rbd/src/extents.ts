@@ -1,4 +1,4 @@
-import type { Extent } from './layout.js'
+import type { Extent } from '@cephwire/rados/layout'
 
 /** Extents in order, those that touch or overlap as one. */
 export function union(...all: readonly (readonly Extent[])[]): readonly Extent[] {

@@ -2,8 +2,8 @@ import { errnoNumber, utimeToMillis } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import type { OpOptions, Pool } from '@cephwire/rados'
+import type { Layout } from '@cephwire/rados/layout'
 import type { ParentSpec } from './cls-rbd.js'
-import type { Layout } from './layout.js'
 
 /** RBD_FEATURE_*: src/include/rbd/features.h. The bit is the place in the list. */
 const FEATURES = [

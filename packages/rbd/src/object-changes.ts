@@ -4,7 +4,7 @@
 import { union, upTo, without } from './extents.js'
 import { HEAD } from './cls-rbd.js'
 import type { Clone, SnapSet } from '@cephwire/rados'
-import type { Extent } from './layout.js'
+import type { Extent } from '@cephwire/rados/layout'
 
 export interface ObjectChanges {
   /** Bytes that may be others. */

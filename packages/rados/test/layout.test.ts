@@ -1,4 +1,4 @@
-import { countObjects, toImage, toObjects } from '../src/layout.js'
+import { countObjects, toImage, toObjects } from '@cephwire/rados/layout'
 import { expect } from 'chai'
 
 describe('The layout of an image', () => {

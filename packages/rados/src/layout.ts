@@ -1,3 +1,9 @@
+/*
+  Ceph's file layout        src/osdc/Striper.cc
+
+  An image is here whatever is spread over numbered objects: a block image, or a striped object.
+*/
+
 /** How the bytes of an image lie in its objects. All in bytes. */
 export interface Layout {
   readonly objectSize: number
