@@ -145,7 +145,14 @@ class RealCluster implements Cluster {
   }
 
   async rados(args: readonly string[], options: RunOptions = {}): Promise<Finished> {
-    return await run(this.#home.command('rados', ...args), options)
+    // Files in the cluster's directory have another path in a chroot.
+    const words = args.map(word => word.replace(this.#home.host, this.#home.inner))
+    const finished = await run(this.#home.command('rados', ...words), options)
+    // `rados --striper` of Pacific sometimes crashes while it exits, when its work is done. What it said before counts.
+    const crash = finished.stderr.search(/\*\*\* Caught|terminate called|pure virtual/)
+    if (crash < 0 || !args.includes('--striper')) return finished
+    const stderr = finished.stderr.slice(0, crash)
+    return { ...finished, stderr, code: /^ ?error /m.test(stderr) ? 1 : 0 }
   }
 
   async rbd(args: readonly string[], options: RunOptions = {}): Promise<Finished> {
