@@ -44,6 +44,22 @@ export class ExtentMismatchError extends RadosError {
   }
 }
 
+/** `ERR_CEPH_RADOS_STRIPER`: the layout or the size of a striped object is missing or damaged. */
+export class StriperFormatError extends RadosError {
+  override readonly code = 'ERR_CEPH_RADOS_STRIPER'
+  /** Such as `striper.size`. */
+  readonly attribute: string
+  /** What is wrong, for people. */
+  readonly likely: string
+
+  constructor(place: ObjectPlace, attribute: string, what: string) {
+    const likely = `the attribute ${attribute} ${what}`
+    super(errnoNumber('EINVAL')!, place, `Not a valid striped object: ${likely}`)
+    this.attribute = attribute
+    this.likely = likely
+  }
+}
+
 /** What an OSD has against an operation. @param result less than 0 */
 export function refusal(result: number, place: ObjectPlace): RadosError {
   return -result < FIRST_MISMATCH

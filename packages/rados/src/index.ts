@@ -8,6 +8,9 @@ export type { StreamOptions } from './streams.js'
 export type { PoolSnapshot } from './pool.js'
 export type { OpOptions, PoolView, ReadOptions, ReadRange, WriteOptions, Written } from './pool-options.js'
 export type { ReadFrom } from './near.js'
+export { Striper } from './striper/striper.js'
+export type { StripedStat } from './striper/striper.js'
+export type { Layout } from './layout.js'
 export { Watch } from './watch.js'
 export type { Missed, Notification, WatchEvent } from './watch.js'
 export type { ListOptions } from './list.js'
@@ -43,6 +46,7 @@ export {
   RadosClosedError,
   RadosError,
   RadosOutcomeUnknownError,
-  RadosTimeoutError
+  RadosTimeoutError,
+  StriperFormatError
 } from './errors.js'
 export type { ObjectPlace, Silence, SilenceReason } from './errors.js'

@@ -75,6 +75,8 @@ export interface LockOptions extends OpOptions {
   readonly tag?: string
   /** Tells the locks of one client apart. Default: a random one. */
   readonly cookie?: string
+  /** Fails with ENOENT if there is no such object. Default: false, the object is made. */
+  readonly mustExist?: boolean
 }
 
 const lockKinds = {
@@ -83,7 +85,8 @@ const lockKinds = {
   duration: 'number',
   description: 'string',
   tag: 'string',
-  cookie: 'string'
+  cookie: 'string',
+  mustExist: 'boolean'
 } as const satisfies OptionKinds<LockOptions>
 
 /** Somebody who holds a lock. */

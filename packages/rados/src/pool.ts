@@ -383,11 +383,16 @@ export class Pool {
    * await using lock = await pool.lock('cluster', 'leader')
    * ```
    *
-   * @throws RadosError with EBUSY while somebody else has it
+   * @throws RadosError with EBUSY while somebody else has it; with EROFS in a snapshot
    */
   async lock(oid: string, name: string, options: LockOptions = {}): Promise<ObjectLock> {
+    if (this.#view.snapshot !== undefined) throw new RadosError(errnoNumber('EROFS')!, { pool: this.name, oid })
     const { held } = this.#client
-    const lock = newLock(this.#lockClass(oid), name, options, () => held.delete(lock))
+    const ifExists: CallLock = async (method, input, op) =>
+      (await this.writeOp(oid).assertExists().exec('lock', method, input).run(op)).results[0]
+    const lock = newLock(options.mustExist === true ? ifExists : this.#lockClass(oid), name, options, () =>
+      held.delete(lock)
+    )
     await lock.take(options)
     held.add(lock)
     return lock

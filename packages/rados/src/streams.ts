@@ -11,7 +11,7 @@ export interface StreamOptions extends OpOptions {
   readonly chunkBytes?: number
 }
 
-const CHUNK_BYTES = 4 * 1024 * 1024
+export const CHUNK_BYTES = 4 * 1024 * 1024
 /** Requests of one stream that are on their way at the same time. */
 const AHEAD = 4
 
@@ -26,7 +26,7 @@ function controllerFor(signal: AbortSignal | undefined): AbortController {
 
 const OVER = new Error('The stream is over')
 
-function checkChunk(bytes: number): void {
+export function checkChunk(bytes: number): void {
   if (!(Number.isInteger(bytes) && bytes > 0)) throw new RangeError(`chunkBytes is ${bytes}, expected at least 1`)
 }
 

@@ -16,6 +16,8 @@ describe('@cephwire/rados', () => {
       'RadosOutcomeUnknownError',
       'RadosTimeoutError',
       'ReadOp',
+      'Striper',
+      'StriperFormatError',
       'Watch',
       'WriteOp',
       'connect'

@@ -1,6 +1,7 @@
 import { connect, RadosError } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
+import { describeStriper } from './striper.js'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
@@ -95,5 +96,7 @@ for (const release of releasesUnderTest()) {
       expect(lock.signal.reason).to.be.instanceOf(RadosError)
       await Promise.all([lock.release(), mine.release()])
     })
+
+    describeStriper(() => ({ cluster, one, two }))
   })
 }

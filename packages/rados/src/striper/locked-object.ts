@@ -1,0 +1,196 @@
+import { abortable, onAbort, systemClock, withDeadline } from '@cephwire/messenger/clock'
+import { errnoNumber } from '@cephwire/mon-client'
+import { RadosError } from '../errors.js'
+import { countObjects, periodOf, toObjects } from '../layout.js'
+import { isTooLarge, LOCK, oidOf, parseHeader, SHARED_TAG, SIZE } from './format.js'
+import type { CephErrorOptions } from '@cephwire/codec'
+import type { Layout } from '../layout.js'
+import type { ObjectLock } from '../locks.js'
+import type { Pool } from '../pool.js'
+import type { OpOptions } from '../pool-options.js'
+import type { Header } from './format.js'
+
+/** Requests of one call that are on their way at the same time. */
+const AT_A_TIME = 16
+/** Most bytes of one read. */
+const MAX_READ = 256 * 1024 * 1024
+/** Milliseconds that a call waits for its lock to be given back. */
+const UNLOCK_WAIT = 5000
+
+/** Readers and writers share the lock. Whoever removes objects needs it alone. */
+export type Access = 'read' | 'write' | 'exclusive'
+
+/** A striped object while this client has its lock. */
+export class LockedObject {
+  readonly #pool: Pool
+  readonly #name: string
+  readonly #first: string
+  readonly #signal: AbortSignal | undefined
+  /** Aborted by the caller's signal, or when the lock is lost. */
+  readonly #stop = new AbortController()
+  readonly #op: OpOptions
+  #stopListening = (): void => undefined
+  #lock: Promise<ObjectLock | undefined> = Promise.resolve(undefined)
+  #header!: Header
+
+  constructor(pool: Pool, name: string, { signal, timeout }: OpOptions) {
+    this.#pool = pool
+    this.#name = name
+    this.#first = oidOf(name, 0)
+    this.#signal = signal
+    this.#op = { timeout, signal: this.#stop.signal }
+  }
+
+  get size(): number {
+    return this.#header.size
+  }
+
+  /** Comes first. Call unlock() even if it fails. */
+  async lock(access: Access): Promise<void> {
+    const { signal, timeout } = this.#op
+    this.#signal?.throwIfAborted()
+    this.#stopListening = onAbort(this.#signal, () => this.#stop.abort(this.#signal!.reason))
+    const kind = access === 'exclusive' ? {} : { shared: true, tag: SHARED_TAG }
+    // A full pool must not stop readers and removers. The request has no signal, because unlock() needs its answer.
+    const taking = this.#pool.with({ full: 'try' }).lock(this.#first, LOCK, { ...kind, mustExist: true, timeout })
+    // A snapshot cannot be locked, and does not change.
+    this.#lock = access === 'read' ? unless('EROFS', taking) : taking
+    const lock = await waitFor(this.#lock, signal)
+    // Not the lock's own reason: that may be ENOENT, which would look like a hole.
+    onAbort(lock?.signal, () =>
+      this.#stop.abort(this.#error('ENOLCK', 'The lock was lost', { cause: lock!.signal.reason }))
+    )
+    await this.#readHeader()
+  }
+
+  /** Never fails: a lock that cannot be given back expires. */
+  async unlock(): Promise<void> {
+    this.#stopListening()
+    const released = this.#lock.then(lock => lock?.release())
+    const deadline = { clock: systemClock, timeout: UNLOCK_WAIT, late: () => this.#error('ETIMEDOUT') }
+    await withDeadline(deadline, signal => waitFor(released, signal)).catch(() => undefined)
+  }
+
+  async read(offset: number, wanted = Infinity): Promise<Uint8Array> {
+    const length = Math.max(0, Math.min(wanted, this.size - offset))
+    if (length > MAX_READ) throw this.#error('EMSGSIZE', `${length} bytes are too many for one read: use a stream`)
+    const bytes = new Uint8Array(length)
+    let missing = 0
+    await withEach(toObjects(this.#header.layout, { offset, length }), async part => {
+      const range = { offset: part.offset, length: part.length, into: bytes.subarray(part.at - offset) }
+      const found = await unless('ENOENT', this.#pool.read(oidOf(this.#name, part.object), range, this.#op))
+      if (found === undefined) missing++
+    })
+    // Missing objects are holes, unless everything is gone: the lock does not protect against `purge` or a deleted pool.
+    if (missing > 0) await this.#pool.stat(this.#first, this.#op)
+    return bytes
+  }
+
+  /** The size grows first, so that remove() finds all objects of a write that was interrupted. */
+  async write(bytes: Uint8Array, offset: number): Promise<void> {
+    const end = offset + bytes.length
+    if (end > this.size) await this.#setSizeIf('<', end, end)
+    await this.#put(bytes, offset)
+  }
+
+  /** Of several who append at once, one gets the place. The others try again after it. */
+  async append(bytes: Uint8Array): Promise<void> {
+    while (!(await this.#setSizeIf('=', this.size, this.size + bytes.length))) await this.#readHeader()
+    await this.#put(bytes, this.size)
+  }
+
+  /** The size shrinks last, so that a call that was interrupted can be repeated. */
+  async truncate(size: number): Promise<void> {
+    this.#checkSize(size)
+    if (size < this.size) {
+      const { layout } = this.#header
+      await this.#downTo(Math.floor(size / periodOf(layout)) * layout.count, (oid, object) => {
+        const left = bytesIn(layout, object, size)
+        if (left > 0) return this.#pool.truncate(oid, left, this.#op)
+        // Pools with erasure codes replace objects, but do not cut them.
+        return object === 0 ? this.#pool.writeFull(oid, '', this.#op) : this.#pool.remove(oid, this.#op)
+      })
+    }
+    await this.#pool.writeOp(this.#first).assertExists().setXattr(SIZE, String(size)).run(this.#op)
+    this.#header = { ...this.#header, size }
+  }
+
+  /** The first object goes last: only it knows of the others. */
+  async remove(): Promise<void> {
+    await this.#downTo(1, oid => this.#pool.remove(oid, this.#op))
+    await this.#pool.remove(this.#first, this.#op)
+  }
+
+  async #readHeader(): Promise<void> {
+    const attributes = await this.#pool.xattrs(this.#first, { ...this.#op, read: 'primary' })
+    this.#header = parseHeader(attributes, { pool: this.#pool.name, oid: this.#first })
+  }
+
+  #put(bytes: Uint8Array, offset: number): Promise<void> {
+    return withEach(toObjects(this.#header.layout, { offset, length: bytes.length }), part => {
+      const data = bytes.subarray(part.at - offset, part.at - offset + part.length)
+      return this.#pool.write(oidOf(this.#name, part.object), data, part.offset, this.#op)
+    })
+  }
+
+  /** Other writers change the size, too. So the OSD compares it first. @returns whether it was set */
+  async #setSizeIf(how: '<' | '=', expected: number, size: number): Promise<boolean> {
+    this.#checkSize(size)
+    const compared = this.#pool.writeOp(this.#first).assertExists().compareXattr(SIZE, BigInt(expected), how)
+    return (await unless('ECANCELED', compared.setXattr(SIZE, String(size)).run(this.#op))) !== undefined
+  }
+
+  /** Changes the objects from the last one down to this one. Missing ones are skipped. */
+  #downTo(lowest: number, change: (oid: string, object: number) => Promise<unknown>): Promise<void> {
+    const count = countObjects(this.#header.layout, this.size)
+    function* objects(): Generator<number, void, undefined> {
+      for (let object = count - 1; object >= lowest; object--) yield object
+    }
+    return withEach(objects(), object => unless('ENOENT', change(oidOf(this.#name, object), object)))
+  }
+
+  #checkSize(size: number): void {
+    if (isTooLarge({ ...this.#header, size })) throw this.#error('EFBIG')
+  }
+
+  #error(errnoName: string, what?: string, options?: CephErrorOptions): RadosError {
+    return new RadosError(errnoNumber(errnoName)!, { pool: this.#pool.name, oid: this.#first }, what, options)
+  }
+}
+
+/** How many of the first `size` bytes are in this object. */
+function bytesIn(layout: Layout, object: number, size: number): number {
+  const { unit, count } = layout
+  const inPeriod = clamp(size - Math.floor(object / count) * periodOf(layout), periodOf(layout))
+  const stripe = unit * count
+  return Math.floor(inPeriod / stripe) * unit + clamp((inPeriod % stripe) - (object % count) * unit, unit)
+}
+
+const clamp = (value: number, most: number): number => Math.max(0, Math.min(value, most))
+
+/** The signal ends the waiting, not the work. */
+const waitFor = <T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> =>
+  abortable(signal, (resolve, reject) => {
+    work.then(resolve, reject)
+    return () => undefined
+  })
+
+/** Gives undefined for this error, and throws others. */
+export async function unless<T>(errnoName: string, work: Promise<T>): Promise<T | undefined> {
+  try {
+    return await work
+  } catch (error) {
+    if (error instanceof RadosError && error.errnoName === errnoName) return undefined
+    throw error
+  }
+}
+
+/** Works on several items at a time. After an error it begins no more, and waits for the others: they need the lock. */
+async function withEach<T>(items: Generator<T, void, undefined>, work: (item: T) => Promise<unknown>): Promise<void> {
+  const worker = async (): Promise<void> => {
+    // An error closes the generator for all workers.
+    for (const item of items) await work(item)
+  }
+  const ended = await Promise.allSettled(Array.from({ length: AT_A_TIME }, worker))
+  for (const end of ended) if (end.status === 'rejected') throw end.reason
+}

@@ -1,0 +1,214 @@
+import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import { buffer } from 'node:stream/consumers'
+import { connect, Striper, StriperFormatError } from '@cephwire/rados'
+import { expect } from 'chai'
+import { collect } from '../support/collect.js'
+import type { Pool } from '@cephwire/rados'
+import type { Cluster } from '@cephwire/tools/ceph'
+
+const UNIT = 65_536
+const layout = { objectSize: 2 * UNIT, unit: UNIT, count: 3 }
+const FIRST = 'a.0000000000000000'
+
+const noise = (length: number): Buffer => createHash('shake128', { outputLength: length }).update(`${length}`).digest()
+const digest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
+const failure = (call: Promise<unknown>): Promise<unknown> =>
+  call.then(
+    () => ({}),
+    (error: unknown) => error
+  )
+
+/** Runs in the cluster of locks.test.ts, with two clients of its pool `data`. */
+export function describeStriper(
+  given: () => { readonly cluster: Cluster; readonly one: Pool; readonly two: Pool }
+): void {
+  describe('of striped objects', () => {
+    let tests = 0
+    let namespace: string
+    let pool: Pool
+    let striper: Striper
+    let other: Striper
+
+    beforeEach(() => {
+      namespace = `striped-${tests++}`
+      pool = given().one.with({ namespace })
+      striper = new Striper(pool, layout)
+      other = new Striper(given().two.with({ namespace }), layout)
+    })
+
+    const rados = async (line: string, input: Buffer = Buffer.alloc(0)): Promise<Buffer> => {
+      const words = ['-p', 'data', '-N', namespace, '--striper', ...line.split(' ')]
+      const { code, stdout, stderr } = await given().cluster.rados(words, { input })
+      if (code !== 0) throw new Error(stderr)
+      return stdout
+    }
+    /** The numbers and contents of the objects that a striped one has. */
+    const partsOf = async (name: string): Promise<readonly string[]> => {
+      const oids = (await collect(pool.list())).map(({ oid }) => oid).filter(oid => oid.startsWith(name))
+      return Promise.all(oids.sort().map(async oid => `${oid.slice(name.length)} ${digest(await pool.read(oid))}`))
+    }
+
+    it('leaves the same objects as rados after writes, holes and cuts in stripes', async () => {
+      // `rados` has no flags for a layout, but follows the one that it finds.
+      await Promise.all(['a', 'b'].map(name => striper.writeFull(name, '')))
+      const data = noise(7 * UNIT + 11)
+      const sizes = [40 * UNIT, 27 * UNIT + 1, 14 * UNIT, 6 * UNIT, 4 * UNIT + 9, UNIT + 1, 0]
+      const changes: readonly (readonly [string, () => Promise<void>])[] = [
+        ['put b -', () => striper.writeFull('a', data)],
+        ['put b - --offset 1300000', () => striper.write('a', data, 1_300_000)],
+        ['append b -', () => striper.append('a', data)],
+        ['put b - --offset 5', () => striper.write('a', data, 5)],
+        ...sizes.map(size => [`truncate b ${size}`, () => striper.truncate('a', size)] as const)
+      ]
+      for (const [line, change] of changes) {
+        await Promise.all([rados(line, line.includes('-') ? data : undefined), change()])
+        expect(await partsOf('a'), line).to.deep.equal(await partsOf('b'))
+        expect(digest(await striper.read('b')), line).to.equal(digest(await rados('get a -')))
+      }
+    })
+
+    it('has the default layout of rados, and each removes all objects of the other', async () => {
+      const data = noise(4_300_000)
+      await Promise.all([new Striper(pool).writeFull('a', data), rados('put b -', data)])
+      expect((await striper.stat('a')).layout).to.deep.equal((await striper.stat('b')).layout)
+      expect(digest(await buffer(striper.createReadStream('b', { offset: 7 })))).to.equal(digest(data.subarray(7)))
+      expect(await striper.read('b', { offset: data.length + 1 })).to.have.lengthOf(0)
+      const [first, ...rest] = await collect(striper.list())
+      expect(await collect(striper.list({ after: first! })))
+        .to.deep.equal(rest)
+        .and.have.lengthOf(1)
+      await Promise.all([rados('rm a'), striper.remove('b')])
+      expect(await partsOf('')).to.deep.equal([])
+    })
+
+    it('reads what rados writes with a unit that does not divide the objects', async () => {
+      for (const count of [1, 2]) {
+        const odd = new Striper(pool, { objectSize: 3 * UNIT, count })
+        await odd.setXattr(`a${count}`, 'striper.layout.stripe_unit', `${2 * UNIT}`)
+        await rados(`put a${count} - --offset 1`, noise(7 * UNIT))
+        expect(digest(await striper.read(`a${count}`, { offset: 1 }))).to.equal(digest(noise(7 * UNIT)))
+      }
+    })
+
+    it('shares its lock with readers of rados, and keeps it from removing', async () => {
+      await striper.writeFull('a', noise(9 * UNIT))
+      const stream = striper.createReadStream('a', { chunkBytes: UNIT })
+      await once(stream, 'readable')
+      expect((await pool.lockers(FIRST, 'striper.lock')).lockers[0]!.expires).to.be.instanceOf(Date)
+      await rados('get a -')
+      expect(String(await failure(rados('rm a')))).to.include('(16)')
+      expect(await failure(other.writeFull('a', ''))).to.include({ errnoName: 'EBUSY' })
+      await once(stream.destroy(), 'close')
+      await rados(`lock get ${FIRST} striper.lock`)
+      expect(await failure(striper.read('a'))).to.include({ errnoName: 'EBUSY' })
+    })
+
+    it('ends a stream with an error, not with zeros, when its lock or its objects are gone', async () => {
+      await striper.write('a', 'x', 30 * UNIT)
+      const client = await connect({ conf: given().cluster.conf })
+      const closing = new Striper((await client.pool('data')).with({ namespace }))
+      const streams = [closing, striper].map(each => each.createReadStream('a', { chunkBytes: UNIT }))
+      await Promise.all(
+        streams.map(stream =>
+          once(
+            stream.on('error', () => undefined),
+            'readable'
+          )
+        )
+      )
+      await client.close()
+      expect(await failure(buffer(streams[0]!))).to.include({ errnoName: 'ENOLCK' })
+      await pool.remove(FIRST)
+      expect(await failure(buffer(streams[1]!))).to.include({ errnoName: 'ENOENT' })
+    })
+
+    it('loses nothing when two clients append or write at once', async () => {
+      const letters = 'abcdefgh'.split('')
+      const by = (i: number): Striper => (i % 2 === 0 ? striper : other)
+      await Promise.all(letters.flatMap((letter, i) => [by(i).append('a', letter), by(i).write('b', letter, 7 - i)]))
+      expect(Buffer.from((await striper.read('a')).sort()).toString()).to.equal('abcdefgh')
+      expect(Buffer.from(await striper.read('b')).toString()).to.equal('hgfedcba')
+    })
+
+    for (const method of ['lock', 'xattrs', 'remove', 'write'] as const) {
+      it(`leaves no lock and no lost objects when it is interrupted in pool.${method}()`, async () => {
+        await other.writeFull('a', noise(9 * UNIT))
+        const stop = new AbortController()
+        const { prototype } = pool.constructor as unknown as {
+          prototype: Record<string, (...args: unknown[]) => unknown>
+        }
+        const interrupting = function (this: Pool, ...args: unknown[]): unknown {
+          const sent = prototype[method]!.apply(this, args)
+          stop.abort()
+          return sent
+        }
+        const watched = pool.with({})
+        Object.assign(watched, { [method]: interrupting, with: () => watched })
+        const error = await failure(new Striper(watched).writeFull('a', noise(20 * UNIT), { signal: stop.signal }))
+        expect(error).to.equal(stop.signal.reason)
+        await other.remove('a')
+        expect(await partsOf('')).to.deep.equal([])
+      })
+    }
+
+    it('reads a snapshot, and does not change it', async () => {
+      await striper.writeFull('a', noise(3 * UNIT))
+      const old = new Striper(pool.with({ snapshot: (await pool.createSnapshot('striped')).id }))
+      await striper.remove('a')
+      expect(digest(await old.read('a'))).to.equal(digest(noise(3 * UNIT)))
+      expect(await failure(old.remove('a'))).to.include({ errnoName: 'EROFS' })
+    })
+
+    it('names a damaged attribute, and leaves the object as it is', async () => {
+      await striper.writeFull('a', 'hello')
+      const damages = {
+        'striper.size': [undefined, '', '-1', '1e3', '5\0', '9007199254740991', '18446744073709551615'],
+        'striper.layout.stripe_unit': ['0', '1', `${4 * UNIT}`],
+        'striper.layout.stripe_count': ['0', '4294967296'],
+        'striper.layout.object_size': [undefined, '0']
+      }
+      for (const [attribute, values] of Object.entries(damages)) {
+        const right = await pool.getXattr(FIRST, attribute)
+        for (const value of values) {
+          await (value === undefined ? pool.removeXattr(FIRST, attribute) : pool.setXattr(FIRST, attribute, value))
+          expect(await failure(striper.read('a')))
+            .to.be.instanceOf(StriperFormatError)
+            .and.include({ attribute })
+          expect(await failure(striper.remove('a'))).to.include({ attribute })
+        }
+        await striper.setXattr('a', attribute, right)
+      }
+      expect(String(await rados('get a -'))).to.equal('hello')
+    })
+
+    it('refuses sizes above its limits', async () => {
+      await striper.write('a', 'x', 2 ** 33)
+      expect(await failure(striper.read('a'))).to.include({ errnoName: 'EMSGSIZE' })
+      expect(await failure(striper.write('a', 'x', 2 ** 50))).to.include({ errnoName: 'EFBIG' })
+      expect(await failure(striper.truncate('a', 2 ** 50))).to.include({ errnoName: 'EFBIG' })
+      await striper.append('a', 'y')
+      expect(String(await rados('stat a'))).to.include(`size ${2 ** 33 + 2}`)
+    })
+
+    it('makes no object for a missing one, or for wrong arguments', async () => {
+      const calls = [
+        ['ENOENT', () => striper.read('a')],
+        ['ENOENT', () => striper.truncate('a', 1)],
+        ['TypeError', () => striper.writeFull(undefined as never, 'x')],
+        ['TypeError', () => striper.append('a', 5 as never)],
+        ['TypeError', () => striper.write('a', 'x', undefined as never)],
+        ['TypeError', () => striper.setXattr('a', 'b', null as never)],
+        ['RangeError', () => striper.read('a', { length: -1 })],
+        ['did you mean timeout', () => striper.writeFull('a', 'x', { timout: 1 } as never)]
+      ] as const
+      for (const [says, call] of calls) expect(String(await failure(call()))).to.include(says)
+      for (const wrong of [{ unit: 4096 }, { count: 0 }, { unit: 3 * UNIT }]) {
+        expect(() => new Striper(pool, wrong)).to.throw(RangeError)
+      }
+      expect(() => new Striper(pool, { stripeCount: 2 } as never)).to.throw('stripeCount')
+      expect(() => new Striper('data' as never)).to.throw(TypeError)
+      expect(await partsOf('')).to.deep.equal([])
+    })
+  })
+}
