@@ -14,6 +14,10 @@ export const radosTool = {
     snap: ['-s', '--snap'],
     snapid: ['-S', '--snapid'],
     format: ['-f', '--format'],
+    output: ['-o', '--output'],
+    objectNameFile: ['--obj-name-file'],
+    omapKeyFile: ['--omap-key-file'],
+    inputFile: ['--input-file'],
     pgid: ['--pgid'],
     offset: ['--offset'],
     blockSize: ['-b', '--block-size'],
@@ -22,6 +26,9 @@ export const radosTool = {
     maxObjects: ['--max-objects'],
     runName: ['--run-name'],
     prefix: ['--prefix'],
+    omapAfter: ['--omap-read-start-after'],
+    omapPrefix: ['--omap-read-filter-prefix'],
+    omapMost: ['--omap-read-max-return'],
     lockTag: ['--lock-tag'],
     lockCookie: ['--lock-cookie'],
     lockDescription: ['--lock-description'],
@@ -31,6 +38,9 @@ export const radosTool = {
   switches: {
     all: ['--all'],
     default: ['--default'],
+    striper: ['--striper'],
+    createPool: ['-C', '--create', '--create-pool'],
+    prettyFormat: ['--pretty-format'],
     noCleanup: ['--no-cleanup'],
     noVerify: ['--no-verify'],
     noHints: ['--no-hints'],
@@ -47,7 +57,7 @@ export const radosTool = {
     help: ['-h', '--help'],
     version: ['-v', '--version']
   },
-  choices: { format: ['plain', 'json', 'json-pretty'] },
+  choices: { format: ['plain', 'json', 'json-pretty', 'xml', 'xml-pretty'] },
   needsValue: (flag: string) => `rados: ${flag} needs a value`,
   unknown: (flag: string) => `rados: there is no flag ${flag}`
 } as const

@@ -1,5 +1,6 @@
+import { createReadStream } from 'node:fs'
 import { readAll } from '../io.js'
-import { tried } from './failure.js'
+import { RadosFailure, tried } from './failure.js'
 import { print } from './job.js'
 import type { PoolJob } from './job.js'
 import type { Io } from '../io.js'
@@ -9,25 +10,34 @@ export async function valueOf(word: string | undefined, io: Io): Promise<Uint8Ar
   return word === undefined ? readAll(io.stdin) : Buffer.from(word)
 }
 
+/** The bytes of a file that a flag names. @throws RadosFailure */
+export async function contentOf(path: string): Promise<Uint8Array> {
+  try {
+    return await readAll(createReadStream(path))
+  } catch (cause) {
+    throw new RadosFailure(`error reading ${path}: ${(cause as Error).message}`, { cause })
+  }
+}
+
 /** `listxattr OBJECT` */
-export async function listXattrs({ pool, words: [oid = ''], io, op }: PoolJob): Promise<void> {
-  const all = await tried(`error getting xattr set ${pool.name}/${oid}`, pool.xattrs(oid, op))
+export async function listXattrs({ pool, objects, words: [oid = ''], io, op }: PoolJob): Promise<void> {
+  const all = await tried(`error getting xattr set ${pool.name}/${oid}`, objects.xattrs(oid, op))
   await print(io, [...all.keys()].map(name => `${name}\n`).join(''))
 }
 
 /** `getxattr OBJECT NAME` */
-export async function getXattr({ pool, words: [oid = '', name = ''], io, op }: PoolJob): Promise<void> {
-  const value = pool.getXattr(oid, name, op)
+export async function getXattr({ pool, objects, words: [oid = '', name = ''], io, op }: PoolJob): Promise<void> {
+  const value = objects.getXattr(oid, name, op)
   await print(io, await tried(`error getting xattr ${pool.name}/${oid}/${name}`, value))
 }
 
 /** `setxattr OBJECT NAME [VALUE]` */
-export async function setXattr({ pool, words: [oid = '', name = '', given], io, op }: PoolJob): Promise<void> {
+export async function setXattr({ pool, objects, words: [oid = '', name = '', given], io, op }: PoolJob): Promise<void> {
   const value = await valueOf(given, io)
-  await tried(`error setting xattr ${pool.name}/${oid}/${name}`, pool.setXattr(oid, name, value, op))
+  await tried<unknown>(`error setting xattr ${pool.name}/${oid}/${name}`, objects.setXattr(oid, name, value, op))
 }
 
 /** `rmxattr OBJECT NAME` */
-export async function removeXattr({ pool, words: [oid = '', name = ''], op }: PoolJob): Promise<void> {
-  await tried(`error removing xattr ${pool.name}/${oid}/${name}`, pool.removeXattr(oid, name, op))
+export async function removeXattr({ pool, objects, words: [oid = '', name = ''], op }: PoolJob): Promise<void> {
+  await tried<unknown>(`error removing xattr ${pool.name}/${oid}/${name}`, objects.removeXattr(oid, name, op))
 }

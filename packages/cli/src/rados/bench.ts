@@ -5,16 +5,18 @@
   has written.
 */
 import { randomInt } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { decode, encode, stringifyJson, utimeFromMillis } from '@cephwire/codec'
+import { decode, encode, utimeFromMillis } from '@cephwire/codec'
 import { record, s32, u64 } from '@cephwire/codec/struct'
 import { AllocHintFlag } from '@cephwire/messages/osd-ops'
 import { tell, write } from '../io.js'
 import { formatLocal } from '../terminal/units.js'
 import { BenchReport, short } from './bench-report.js'
 import { RadosFailure, tried } from './failure.js'
+import { formatOf, formatted } from './format.js'
 import { numberOf, print, sizeOf } from './job.js'
-import { jsonIndent, removeAll } from './pools.js'
+import { removeAll } from './pools.js'
 import { blockSize } from './transfer.js'
 import type { Value } from '@cephwire/codec/struct'
 import type { ListedObject, Pool, WriteOp } from '@cephwire/rados'
@@ -33,6 +35,7 @@ type Notes = Value<typeof notesCodec>
 
 const NOTES = 'benchmark_last_metadata'
 const CONCURRENT = 16
+const OMAP_ENTRIES = 1024
 
 const PREFIX = 'benchmark_data'
 const HOST_PREFIX = `${PREFIX}_${hostname().slice(0, 29)}`
@@ -64,6 +67,12 @@ export async function bench(job: PoolJob): Promise<void> {
   }
   if (mode !== 'write' && (flags.blockSize ?? flags.objectSize) !== undefined) {
     throw new RadosFailure("-b|--block_size option can be used only with 'write' bench test")
+  }
+  if (mode !== 'write' && flags.toXattr === true) throw new RadosFailure('bench: --xattr is only for write')
+  if (flags.output !== undefined) {
+    if (formatOf(flags) === undefined) throw new RadosFailure('bench: --output needs --format')
+    // A wrong path shows before any object is written.
+    await save(flags.output, '')
   }
   await say(job, `hints = ${flags.noHints === true ? 0 : 1}\n`)
   if (mode === 'write') return writeBench(run)
@@ -102,8 +111,8 @@ async function repeat(
       end()
     }
   }
-  const isJson = jsonIndent(job.flags) !== undefined
-  const stop = report.printEachSecond(text => void print(job.io, text).catch(() => undefined), isJson, timeFor(job))
+  const collects = formatOf(job.flags) !== undefined
+  const stop = report.printEachSecond(text => void print(job.io, text).catch(() => undefined), collects, timeFor(job))
   try {
     await Promise.all(Array.from({ length: concurrent }, worker))
   } finally {
@@ -172,16 +181,28 @@ async function readBench(run: Run, notes: Notes, mode: 'seq' | 'rand'): Promise<
   const opSize = Number(notes.opSize)
   const report = new BenchReport(opSize, Number(notes.objectSize))
   const rest = Buffer.alloc(opSize, 'z')
+  const { omapAfter: after = '', omapPrefix: prefix = '' } = flags
+  const most = sizeOf('omap-read-max-return', flags.omapMost, OMAP_ENTRIES)
+  let wrong = 0
   await repeat(run, report, mode === 'seq' ? notes.ops : Infinity, async next => {
     const index = mode === 'seq' ? next : randomInt(notes.ops)
     const { oid, offset } = placeOf(notes, index)
-    const data = await pool.read(oid, { offset, length: opSize })
+    const op = flags.toOmap === true ? pool.readOp(oid).omap({ after, prefix, most }) : undefined
+    if (op !== undefined && flags.toObject !== true) {
+      await op.run()
+      return
+    }
+    const range = { offset, length: opSize }
+    const data = op === undefined ? await pool.read(oid, range) : (await op.read(range).run()).results[1]
     if (flags.noVerify === true) return
     const head = headOf(index, opSize)
     const isRight = rest.subarray(head.length).equals(data.subarray(head.length)) && data.length === opSize
-    if (!isRight || !Buffer.from(head).equals(data.subarray(0, head.length))) await tell(io, `${oid} is not correct!`)
+    if (isRight && Buffer.from(head).equals(data.subarray(0, head.length))) return
+    wrong++
+    await tell(io, `${oid} is not correct!`)
   })
   await printSummary(run.job, report, 'read')
+  if (wrong > 0) throw new RadosFailure('error during benchmark: (5) Input/output error')
 }
 
 async function printSummary(
@@ -190,9 +211,15 @@ async function printSummary(
   what: 'write' | 'read',
   settings: Readonly<Record<string, string>> = {}
 ): Promise<void> {
-  const indent = jsonIndent(job.flags)
-  const json = (): string => `${stringifyJson({ ...settings, ...report.toJson(what) }, indent)}\n`
-  await print(job.io, indent === undefined ? timeFor(job)() + report.summary(what) : json())
+  const { flags, io } = job
+  const format = formatOf(flags)
+  if (format === undefined) return print(io, timeFor(job)() + report.summary(what))
+  const text = `${formatted(format, 'bench', { ...settings, ...report.toJson(what) }).trimEnd()}\n`
+  await (flags.output === undefined ? print(io, text) : save(flags.output, text))
+}
+
+function save(path: string, text: string): Promise<void> {
+  return tried(`error writing ${path}`, writeFile(path, text))
 }
 
 /** What stands in front of a line: nothing, or the time with `--show-time`. */
@@ -202,9 +229,9 @@ function timeFor({ flags }: PoolJob): () => string {
 
 const sayWhen = (job: PoolJob, text: string): Promise<void> => say(job, timeFor(job)() + text)
 
-/** Tells people something. Beside JSON it goes to stderr. */
+/** Tells people something. Beside JSON or XML it goes to stderr. */
 function say({ flags, io }: PoolJob, text: string): Promise<void> {
-  return jsonIndent(flags) === undefined ? print(io, text) : write(io.stderr, text)
+  return formatOf(flags) === undefined ? print(io, text) : write(io.stderr, text)
 }
 
 async function readNotes(pool: Pool, name: string): Promise<Notes | undefined> {

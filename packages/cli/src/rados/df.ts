@@ -1,8 +1,9 @@
-import { stringifyJson, dumpInt } from '@cephwire/codec'
+import { dumpInt } from '@cephwire/codec'
 import { formatBytes } from '../terminal/units.js'
 import { tried } from './failure.js'
+import { formatOf, formatted } from './format.js'
 import { print } from './job.js'
-import { jsonIndent, poolNames } from './pools.js'
+import { poolNames } from './pools.js'
 import type { PoolStats } from '@cephwire/mon-client'
 import type { Job } from './job.js'
 
@@ -34,8 +35,8 @@ export async function df({ rados, flags, io, op }: Job): Promise<void> {
   const stats = await tried('error fetching pool stats', mon.poolStats(asked, op))
   const pools = [...stats].sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
   const total = await tried('error getting total cluster usage', mon.statfs(op))
-  const indent = jsonIndent(flags)
-  if (indent === undefined) {
+  const format = formatOf(flags)
+  if (format === undefined) {
     const rows = pools.map(([name, each]) => [name, ...columns.map(([, text]) => text(each))])
     const totals = [
       ['total_objects', plain(total.objects)],
@@ -53,7 +54,7 @@ export async function df({ rados, flags, io, op }: Job): Promise<void> {
     total_avail: dumpInt(total.kbAvail),
     total_space: dumpInt(total.kb)
   }
-  await print(io, `${stringifyJson(json, indent)}${indent === 0 ? '' : '\n'}`)
+  await print(io, formatted(format, 'stats', json))
 }
 
 function poolToJson(name: string, id: bigint, stats: PoolStats): object {

@@ -40,7 +40,7 @@ function errnoOf(error: unknown): number | undefined {
 
 /** `(2) No such file or directory` */
 function reasonOf(error: unknown, errno: number): string {
-  // A RadosTimeoutError says what is likely.
+  // RadosTimeoutError and StriperFormatError say what is likely.
   const { likely } = error as { readonly likely?: unknown }
   const text = `(${errno}) ${errnoText(errno)}`
   return typeof likely === 'string' ? `${text}: ${likely}` : text

@@ -1,9 +1,10 @@
-import { decodeByteString, dumpInt, stringifyJson } from '@cephwire/codec'
+import { decodeByteString, dumpInt } from '@cephwire/codec'
 import { SNAP_DIR } from '@cephwire/messages/osd-ops'
 import { RadosFailure, tried } from './failure.js'
+import { formatOrJson, formatted } from './format.js'
 import { print } from './job.js'
 import { hashInfoToJson, hex, objectInfoToJson, snapSetToJson } from './kept.js'
-import { jsonIndent, openPool, poolNames, poolOfPg } from './pools.js'
+import { openPool, poolNames, poolOfPg } from './pools.js'
 import type {
   Inconsistencies,
   InconsistentObject,
@@ -23,9 +24,8 @@ export async function listInconsistentPgs({ rados, words: [name = ''], flags, io
   const question = { prefix: 'pg ls', pool: Number(ids[0]), states: ['inconsistent'], format: 'json' }
   const reply = await tried('error listing placement groups', rados.mon.mgrCommand(question, op))
   const { pg_stats: stats = [] } = reply.json<{ readonly pg_stats?: readonly { readonly pgid: string }[] }>()
-  const indent = jsonIndent(flags) ?? 0
   const pgs = stats.map(({ pgid }) => pgid)
-  await print(io, `${stringifyJson(pgs, indent)}${indent === 0 ? '' : '\n'}\n`)
+  await print(io, `${formatted(formatOrJson(flags), 'pgs', pgs)}\n`)
 }
 
 /** `list-inconsistent-obj PGID` */
@@ -47,8 +47,7 @@ async function listWith<T>(
     throw new RadosFailure(`No scrub information available for pg ${pg}`, { cause: error })
   })
   const { epoch, found } = await tried(`error listing what the scrub of pg ${pg} has found`, listing)
-  const indent = jsonIndent(flags) ?? 0
-  await print(io, `${stringifyJson({ epoch, inconsistents: found.map(toJson) }, indent)}${indent === 0 ? '' : '\n'}`)
+  await print(io, formatted(formatOrJson(flags), 'info', { epoch, inconsistents: found.map(toJson) }))
 }
 
 const idToJson = ({ oid: name, namespace: nspace, locator, snapshot }: ScrubbedObject): object => {

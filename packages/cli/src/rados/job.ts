@@ -2,7 +2,7 @@ import { encodeByteString } from '@cephwire/codec'
 import { writeIfRead } from '../io.js'
 import { forTerminal } from '../terminal/escape.js'
 import { RadosFailure } from './failure.js'
-import type { Pool, Rados } from '@cephwire/rados'
+import type { Pool, Rados, Striper } from '@cephwire/rados'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 import type { RadosFlags } from './arguments.js'
@@ -22,6 +22,8 @@ export interface Job {
 export interface PoolJob extends Job {
   /** With the namespace, the locator and the snapshot of the flags. */
   readonly pool: Pool
+  /** The same pool; with `--striper`, its striped objects. */
+  readonly objects: Pool | Striper
 }
 
 /** Prints text or bytes from the cluster: as they are, but escaped on a terminal. */

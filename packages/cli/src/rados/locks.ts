@@ -1,8 +1,8 @@
-import { formatSockaddr, stringifyJson, utimeFromMillis } from '@cephwire/codec'
+import { formatSockaddr, utimeFromMillis } from '@cephwire/codec'
 import { formatLocal } from '../terminal/units.js'
 import { RadosFailure, tried } from './failure.js'
+import { formatOrJson, formatted } from './format.js'
 import { print, sizeOf } from './job.js'
-import { jsonIndent } from './pools.js'
 import type { Locker, LockInfo } from '@cephwire/rados'
 import type { PoolJob } from './job.js'
 
@@ -22,7 +22,7 @@ const actions = { list, info, get, break: breakLock } as const
 
 async function list({ pool, words: [, oid = ''], flags, io, op }: PoolJob): Promise<void> {
   const names = await tried('ERROR: rados_list_locks()', pool.locks(oid, op))
-  await printJson({ objname: oid, locks: names.map(name => ({ name })) }, { flags, io })
+  await print(io, formatted(formatOrJson(flags), 'object', { objname: oid, locks: names.map(name => ({ name })) }))
 }
 
 async function info({ pool, words: [, oid = '', name = ''], flags, io, op }: PoolJob): Promise<void> {
@@ -36,7 +36,10 @@ async function info({ pool, words: [, oid = '', name = ''], flags, io, op }: Poo
     'ERROR: rados_lock_get_lock_info()',
     asked
   )
-  await printJson({ name, type, tag: lock.tag, lockers: lock.lockers.map(lockerToJson) }, { flags, io })
+  await print(
+    io,
+    formatted(formatOrJson(flags), 'lock', { name, type, tag: lock.tag, lockers: lock.lockers.map(lockerToJson) })
+  )
 }
 
 const lockerToJson = ({ client, cookie, description, expires, addr }: Locker): object => ({
@@ -69,9 +72,4 @@ async function breakLock({ pool, words: [, oid = '', name = '', locker = ''], fl
   if (client === undefined) throw new RadosFailure(`ERROR: failed to parse locker name (${locker})`)
   const holder = { client: BigInt(client), cookie: flags.lockCookie ?? '' }
   await tried('ERROR: failed breaking lock', pool.breakLock(oid, name, holder, op))
-}
-
-async function printJson(json: object, { flags, io }: Pick<PoolJob, 'flags' | 'io'>): Promise<void> {
-  const indent = jsonIndent(flags) ?? 0
-  await print(io, `${stringifyJson(json, indent)}${indent === 0 ? '' : '\n'}`)
 }

@@ -1,6 +1,9 @@
-import { connect } from '@cephwire/rados'
+import { decodeByteString } from '@cephwire/codec'
+import { connect, Striper } from '@cephwire/rados'
 import { ExitCode, UsageError } from '../errors.js'
 import { tell } from '../io.js'
+import { radosTool } from './arguments.js'
+import { contentOf } from './attributes.js'
 import { clusterCommands, poolCommands } from './commands.js'
 import { RadosFailure, tried } from './failure.js'
 import { sizeOf, timeoutOf } from './job.js'
@@ -14,24 +17,32 @@ import type { Job } from './job.js'
 /**
  * What a command line does with a connection to the monitors.
  *
- * @throws UsageError
+ * @throws UsageError; RadosFailure
  */
-export function objectJob({ flags, line }: RadosLine, io: Io): (mon: MonClient) => Promise<number> {
-  const [name, ...words] = line.words
+export async function objectJob({ flags, line }: RadosLine, io: Io): Promise<(mon: MonClient) => Promise<number>> {
+  const [name, ...given] = line.words
   if (name === undefined) throw new UsageError('rados: you must give a command. Try --help')
   const onCluster = named(clusterCommands, name)
   const onPool = named(poolCommands, name)
   const [usage] = onCluster ?? onPool ?? []
   if (usage === undefined) throw new UsageError(`unrecognized command ${name}; -h or --help for usage`)
+  const words = await withWordsFromFiles(given, usage, flags)
   const needsPool = onPool !== undefined && flags.pool === undefined && (name !== 'ls' || flags.pgid === undefined)
-  const mistake = needsPool ? 'needs a pool' : mistakeIn(words, usage)
+  const mistake = needsPool
+    ? 'needs a pool'
+    : mistakeIn(words, flags.inputFile === undefined ? usage : usage.replace(/ \[?VALUE]?$/, ''))
   if (mistake !== undefined) {
     const line = `usage: cephwire rados ${onPool === undefined ? '' : '-p POOL '}${name} ${usage}`
     throw new UsageError(`${name} ${mistake}\n${line.trimEnd()}`)
   }
-  if (!['plain', 'json', 'json-pretty', undefined].includes(flags.format)) {
-    throw new UsageError('rados: --format takes plain, json or json-pretty')
+  if (!radosTool.choices.format.some(format => format === (flags.format ?? 'plain'))) {
+    throw new UsageError('rados: --format takes plain, json, json-pretty, xml or xml-pretty')
   }
+  if (flags.createPool === true && flags.pool === undefined) throw new UsageError('rados: --create needs a pool')
+  if (flags.output !== undefined && name !== 'ls' && name !== 'bench')
+    throw new UsageError('rados: --output is for ls and bench')
+  if (flags.inputFile !== undefined && !name.startsWith('setomap'))
+    throw new UsageError('rados: --input-file is for setomapval and setomapheader')
   for (const flag of ['offset', 'blockSize', 'objectSize', 'concurrentIos', 'maxObjects', 'snapid'] as const) {
     sizeOf(
       flag.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`),
@@ -44,10 +55,15 @@ export function objectJob({ flags, line }: RadosLine, io: Io): (mon: MonClient) 
     const rados = await connect({ mon, timeout })
     try {
       const job: Job = { rados, words, flags, io, op: { signal: io.signal } }
+      if (flags.createPool === true)
+        await tried(`error creating pool ${flags.pool!}`, mon.pools.create(flags.pool!, job.op))
       const poolName = flags.pgid === undefined ? flags.pool : await poolOfPgid(rados, flags.pgid, flags, io)
       const pool = poolName === undefined ? undefined : await poolOf(rados, poolName, flags, io)
       if (onCluster !== undefined) await onCluster[1](job)
-      else await onPool![1]({ ...job, pool: pool! })
+      else {
+        const view = name === 'rm' && flags.forceFull === true ? pool!.with({ full: 'force' }) : pool!
+        await onPool![1]({ ...job, pool: view, objects: flags.striper === true ? new Striper(view) : view })
+      }
       return ExitCode.Ok
     } catch (error) {
       if (io.signal.aborted || !(error instanceof RadosFailure)) throw error
@@ -57,6 +73,20 @@ export function objectJob({ flags, line }: RadosLine, io: Io): (mon: MonClient) 
       await rados.close()
     }
   }
+}
+
+/** Puts the content of `--obj-name-file` and `--omap-key-file` where the usage has OBJECT and KEY. @throws RadosFailure */
+async function withWordsFromFiles(
+  given: readonly string[],
+  usage: string,
+  flags: RadosFlags
+): Promise<readonly string[]> {
+  const words = [...given]
+  for (const [at, place] of usage.split(' ').entries()) {
+    const path = place.startsWith('OBJECT') ? flags.objectNameFile : place === 'KEY' ? flags.omapKeyFile : undefined
+    if (path !== undefined) words.splice(at, 0, decodeByteString(await contentOf(path)))
+  }
+  return words
 }
 
 /** The pool of `--pgid`, which must be that of `-p`. @throws RadosFailure */

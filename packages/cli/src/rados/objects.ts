@@ -1,8 +1,9 @@
 import { utimeFromMillis } from '@cephwire/codec'
 import { formatLocal } from '../terminal/units.js'
 import { openPool } from './pools.js'
-import { RadosFailure, tried } from './failure.js'
+import { RadosFailure, succeeds, tried } from './failure.js'
 import { numberOf, print } from './job.js'
+import type { ObjectStat } from '@cephwire/rados'
 import type { PoolJob } from './job.js'
 
 /** `stat OBJECT`: the time in whole seconds, as `rados` prints it. */
@@ -11,8 +12,11 @@ export const stat = (job: PoolJob): Promise<void> => printStat(job, false)
 /** `stat2 OBJECT`: the time in microseconds. */
 export const stat2 = (job: PoolJob): Promise<void> => printStat(job, true)
 
-async function printStat({ pool, words: [oid = ''], io, op }: PoolJob, isExact: boolean): Promise<void> {
-  const { size, mtime, mtimeNsec } = await tried(` error stat-ing ${pool.name}/${oid}`, pool.stat(oid, op))
+async function printStat({ pool, objects, words: [oid = ''], io, op }: PoolJob, isExact: boolean): Promise<void> {
+  const { size, mtime, mtimeNsec } = await tried<ObjectStat>(
+    ` error stat-ing ${pool.name}/${oid}`,
+    objects.stat(oid, op)
+  )
   const time = formatLocal({ ...utimeFromMillis(mtime.getTime()), nsec: isExact ? mtimeNsec : 0 })
   await print(io, `${pool.name}/${oid} mtime ${time}, size ${size}\n`)
 }
@@ -34,9 +38,9 @@ export async function setAllocHint({ pool, words: [oid = '', size = '', each = '
 }
 
 /** `truncate OBJECT SIZE` */
-export async function truncate({ pool, words: [oid = '', length = ''], op }: PoolJob): Promise<void> {
+export async function truncate({ objects, words: [oid = '', length = ''], op }: PoolJob): Promise<void> {
   const size = numberOf('size', length)
-  await tried(`error truncating oid ${oid} to ${size}`, pool.truncate(oid, size, op))
+  await tried<unknown>(`error truncating oid ${oid} to ${size}`, objects.truncate(oid, size, op))
 }
 
 /** `create OBJECT` */
@@ -55,12 +59,16 @@ export async function touch({ pool, words: [oid = '', seconds], op }: PoolJob): 
 }
 
 /** `rm OBJECT...`: ends at the first that cannot be removed. */
-export async function remove({ pool: usual, words, flags, op }: PoolJob): Promise<void> {
+export async function remove({ pool, objects, words, flags, op }: PoolJob): Promise<void> {
   const { namespace = '' } = flags
-  const pool = flags.forceFull === true ? usual.with({ full: 'force' }) : usual
   for (const oid of words) {
     const name = namespace === '' ? oid : `${namespace}/${oid}`
-    await tried(`error removing ${pool.name}>${name}`, pool.remove(oid, op))
+    const removed = objects.remove(oid, op)
+    // For `rados --striper`, a missing object is no error.
+    await tried<unknown>(
+      `error removing ${pool.name}>${name}`,
+      flags.striper === true ? succeeds(removed, 'ENOENT') : removed
+    )
   }
 }
 

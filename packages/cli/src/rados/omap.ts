@@ -1,7 +1,7 @@
 import { encodeByteString } from '@cephwire/codec'
 import { writeFile } from 'node:fs/promises'
 import { tell } from '../io.js'
-import { valueOf } from './attributes.js'
+import { contentOf, valueOf } from './attributes.js'
 import { RadosFailure, tried } from './failure.js'
 import { hexdump } from './hexdump.js'
 import { print } from './job.js'
@@ -41,8 +41,8 @@ export async function getValue({ pool, words: [oid = '', key = '', path], io, op
 }
 
 /** `setomapval OBJECT KEY [VALUE]` */
-export async function setValue({ pool, words: [oid = '', key = '', given], io, op }: PoolJob): Promise<void> {
-  const value = await valueOf(given, io)
+export async function setValue({ pool, words: [oid = '', key = '', given], flags, io, op }: PoolJob): Promise<void> {
+  const value = await (flags.inputFile === undefined ? valueOf(given, io) : contentOf(flags.inputFile))
   await tried(`error setting omap value ${pool.name}/${oid}/${key}`, pool.setOmap(oid, [[key, value]], op))
 }
 
@@ -63,8 +63,9 @@ export async function getHeader({ pool, words: [oid = '', path], io, op }: PoolJ
 }
 
 /** `setomapheader OBJECT VALUE` */
-export async function setHeader({ pool, words: [oid = '', value = ''], op }: PoolJob): Promise<void> {
-  await tried(`error setting omap value ${pool.name}/${oid}`, pool.setOmapHeader(oid, Buffer.from(value), op))
+export async function setHeader({ pool, words: [oid = '', given = ''], flags, op }: PoolJob): Promise<void> {
+  const value = flags.inputFile === undefined ? given : await contentOf(flags.inputFile)
+  await tried(`error setting omap value ${pool.name}/${oid}`, pool.setOmapHeader(oid, value, op))
 }
 
 const dumped = (what: string, bytes: Uint8Array): string => `${what} (${bytes.length} bytes) :\n${hexdump(bytes)}\n`

@@ -1,19 +1,15 @@
-import { stringifyJson } from '@cephwire/codec'
+import { writeFile } from 'node:fs/promises'
+import { encodeByteString } from '@cephwire/codec'
 import { RadosFailure, succeeds, tried } from './failure.js'
+import { formatOf, formattedList } from './format.js'
 import { print, printIfRead } from './job.js'
 import type { ListedObject, Pool, Rados } from '@cephwire/rados'
 import type { Io } from '../io.js'
-import type { RadosFlags } from './arguments.js'
 import type { Job, PoolJob } from './job.js'
 
 /** @param what stands in an error in front of the name */
 export function openPool(rados: Rados, name: string, what: string, { signal }: Io): Promise<Pool> {
   return tried(`error opening ${what} ${name}`, rados.pool(name, { signal }))
-}
-
-/** Spaces for each level of the JSON that `-f` asks for; undefined for plain text. */
-export function jsonIndent({ format }: RadosFlags): number | undefined {
-  return format === 'json' ? 0 : format === 'json-pretty' ? 4 : undefined
 }
 
 /** Names of all pools by their numbers. */
@@ -34,49 +30,48 @@ export async function poolOfPg(rados: Rados, pgid: string, mistake: string, io: 
 /** Objects that are printed at once. */
 const LINES = 1000
 
-/** `ls [--all] [--pgid PGID]` */
-export async function list({ pool, words, flags, io }: PoolJob): Promise<void> {
-  if ((words[0] ?? '-') !== '-') throw new RadosFailure('ls prints to stdout: redirect it to get a file')
-  const { namespace, all, default: usual } = flags
-  const allNamespaces = all === true && usual !== true && namespace === undefined
-  const indent = jsonIndent(flags)
-  const isPlain = indent === undefined
-  const newline = indent === 4 ? '\n' : ''
-  const textOf = (object: ListedObject): string =>
-    isPlain ? lineOf(object, allNamespaces) : newline + objectJson(object, indent)
-  const pg = flags.pgid === undefined ? {} : { pg: flags.pgid }
-  const objects = pool.list({ allNamespaces, signal: io.signal, ...pg })
-  let printed = 0
-  const listed = (async () => {
-    for (let isRead = true; isRead;) {
-      const texts = await some(objects, textOf)
-      if (texts.length === 0) return
-      const before = isPlain ? '' : printed === 0 ? '[' : ','
-      isRead = await printIfRead(io, before + texts.join(isPlain ? '' : ','))
-      printed += texts.length
-    }
+/** `ls [--all] [--pgid PGID] [--output FILE]` */
+export async function list(job: PoolJob): Promise<void> {
+  const { pool, words, flags, io } = job
+  const { output } = flags
+  if ((words[0] ?? '-') !== '-') throw new RadosFailure('ls prints to stdout: use --output to get a file')
+  const chunks = joined(listing(job))
+  if (output !== undefined)
+    return tried(`error listing ${pool.name} into ${output}`, writeFile(output, mapped(chunks, encodeByteString)))
+  const printed = (async () => {
+    for await (const chunk of chunks) if (!(await printIfRead(io, chunk))) return
   })()
-  await tried(`error listing ${pool.name}`, listed)
-  if (!isPlain) await print(io, `${printed === 0 ? '[' : newline}]${newline}`)
+  await tried(`error listing ${pool.name}`, printed)
 }
 
-/** The next ones; none at the end. */
-async function some<T, U>(items: AsyncIterator<T, void, undefined>, map: (item: T) => U): Promise<readonly U[]> {
-  const found: U[] = []
-  while (found.length < LINES) {
-    const next = await items.next()
-    if (next.done === true) break
-    found.push(map(next.value))
+async function* listing({ objects, flags, op }: PoolJob): AsyncGenerator<string, void, undefined> {
+  const { namespace, all, default: usual, pgid: pg } = flags
+  const allNamespaces = all === true && usual !== true && namespace === undefined
+  const listed = objects.list({ allNamespaces, ...op, ...(pg === undefined ? {} : { pg }) })
+  const format = formatOf(flags)
+  if (format === undefined) yield* mapped(listed, object => lineOf(object, allNamespaces))
+  else {
+    yield* formattedList(format, 'objects', mapped(listed, objectToJson))
+    if (flags.prettyFormat === true) yield '\n'
   }
-  return found
+}
+
+async function* mapped<T, U>(items: AsyncIterable<T>, map: (item: T) => U): AsyncGenerator<U, void, undefined> {
+  for await (const item of items) yield map(item)
+}
+
+/** Joins short texts, so that they take fewer writes. */
+async function* joined(texts: AsyncIterable<string>): AsyncGenerator<string, void, undefined> {
+  const waiting: string[] = []
+  for await (const text of texts) if (waiting.push(text) === LINES) yield waiting.splice(0).join('')
+  if (waiting.length > 0) yield waiting.join('')
 }
 
 const lineOf = ({ namespace, oid, locator }: ListedObject, named: boolean): string =>
   `${named ? `${namespace}\t` : ''}${oid}${locator === '' ? '' : `\t${locator}`}\n`
 
-function objectJson({ namespace, oid: name, locator }: ListedObject, indent: number): string {
-  const json = stringifyJson({ namespace, name, ...(locator === '' ? {} : { locator }) }, indent)
-  return json.replace(/^/gm, ' '.repeat(indent))
+function objectToJson({ namespace, oid: name, locator }: ListedObject): object {
+  return { namespace, name, locator: locator === '' ? undefined : locator }
 }
 
 /** `purge POOL --yes-i-really-really-mean-it`: removes all objects. */

@@ -13,10 +13,10 @@ export const radosCommand = (args: readonly string[], io: Io): Promise<number> =
   runTool(args, io, { parse: parseRadosLine, usage: radosUsage, run: runLine })
 
 async function runLine(radosLine: RadosLine, io: Io): Promise<number> {
-  const { line } = radosLine
+  const { flags, line } = radosLine
   const job = await jobOf(radosLine, io)
-  // `bench` removes its objects after ^C, which may take long.
-  const exitCode = await withClient(line, io, job, line.words[0] === 'bench')
+  // `bench` removes its objects after ^C, which may take long. The striper gives its lock back.
+  const exitCode = await withClient(line, io, job, line.words[0] === 'bench' || flags.striper === true)
   return exitCode === ExitCode.Ok || io.signal.aborted ? exitCode : ExitCode.Failed
 }
 

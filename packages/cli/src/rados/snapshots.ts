@@ -1,7 +1,6 @@
-import { stringifyJson } from '@cephwire/codec'
 import { tried } from './failure.js'
+import { formatOf, formatted } from './format.js'
 import { print } from './job.js'
-import { jsonIndent } from './pools.js'
 import type { Clone } from '@cephwire/rados'
 import type { PoolJob } from './job.js'
 
@@ -42,15 +41,15 @@ export async function rollBack({ pool, words: [oid = '', name = ''], io, op }: P
 /** `listsnaps OBJECT`: what is kept of it. */
 export async function listClones({ pool, words: [oid = ''], flags, io, op }: PoolJob): Promise<void> {
   const { seq, clones } = await tried(`error listing snap shots ${pool.name}/${oid}`, pool.clones(oid, op))
-  const indent = jsonIndent(flags)
-  if (indent === undefined) {
+  const format = formatOf(flags)
+  if (format === undefined) {
     const head = `${oid} (seq:${seq}):\ncloneid\tsnaps\tsize\toverlap\n`
     // The object as it is now has no overlap, and its line ends behind the list.
     return print(io, `${head}${clones.map(lineOf).join('')}\n`)
   }
   const names = new Map(pool.snapshots.map(({ id, name }) => [id, name]))
-  const json = stringifyJson({ name: oid, seq, clones: clones.map(clone => cloneToJson(clone, names)) }, indent)
-  await print(io, `${json}${indent === 0 ? '' : '\n'}`)
+  const json = { name: oid, seq, clones: clones.map(clone => cloneToJson(clone, names)) }
+  await print(io, formatted(format, 'object', json))
 }
 
 function lineOf({ id, snapshots, size, overlap }: Clone): string {

@@ -6,6 +6,7 @@ import { whileWaiting } from '../terminal/progress.js'
 import { formatBytes } from '../terminal/units.js'
 import { tried } from './failure.js'
 import { print, sizeOf } from './job.js'
+import type { Readable } from 'node:stream'
 import type { PoolJob } from './job.js'
 
 /** Bytes of one request. */
@@ -19,6 +20,24 @@ export function blockSize({ pool, flags }: PoolJob): number {
 
 /** `get OBJECT FILE [--offset N]`: the file is made when the first bytes are there. */
 export async function get(job: PoolJob): Promise<void> {
+  const source = job.objects.createReadStream(job.words[0]!, {
+    offset: sizeOf('offset', job.flags.offset, 0),
+    chunkBytes: blockSize(job),
+    signal: job.io.signal
+  })
+  // Whoever waits for it hears of the error. After ^C, nobody does.
+  source.on('error', () => undefined)
+  const closed = new Promise(resolve => source.once('close', resolve))
+  try {
+    await receive(job, source)
+  } finally {
+    // A striped object is locked until then.
+    source.destroy()
+    await closed
+  }
+}
+
+async function receive(job: PoolJob, source: Readable): Promise<void> {
   const { pool, io } = job
   const [oid = '', path = ''] = job.words
   const what = `error getting ${pool.name}/${oid}`
@@ -29,13 +48,6 @@ export async function get(job: PoolJob): Promise<void> {
       yield chunk
     }
   }
-  const source = pool.createReadStream(oid, {
-    offset: sizeOf('offset', job.flags.offset, 0),
-    chunkBytes: blockSize(job),
-    signal: io.signal
-  })
-  // Whoever waits for it hears of the error. After ^C, nobody does.
-  source.on('error', () => undefined)
   const text = (): string => `getting ${oid}: ${formatBytes(bytes)}`
   if (path !== '-') {
     await tried(what, once(source, 'readable', { signal: io.signal }))
@@ -53,22 +65,22 @@ export async function get(job: PoolJob): Promise<void> {
 
 /** `put OBJECT FILE [--offset N]`: without an offset the first piece replaces the object, so a small one changes at once. */
 export async function put(job: PoolJob): Promise<void> {
-  const { pool, flags } = job
+  const { objects, flags } = job
   const [oid = ''] = job.words
   const from = sizeOf('offset', flags.offset, 0)
   await send(job, 'putting', async (piece, at, options) => {
     if (piece.length === 0) {
-      await pool.writeFull(oid, piece, options)
-      if (from > 0) await pool.truncate(oid, from, options)
-    } else if (at === 0 && flags.offset === undefined) await pool.writeFull(oid, piece, options)
-    else await pool.write(oid, piece, from + at, options)
+      await objects.writeFull(oid, piece, options)
+      if (from > 0) await objects.truncate(oid, from, options)
+    } else if (at === 0 && flags.offset === undefined) await objects.writeFull(oid, piece, options)
+    else await objects.write(oid, piece, from + at, options)
   })
 }
 
 /** `append OBJECT FILE` */
 export async function append(job: PoolJob): Promise<void> {
-  const { pool, words } = job
-  await send(job, 'appending', (piece, _at, options) => pool.append(words[0]!, piece, options))
+  const { objects, words } = job
+  await send(job, 'appending', (piece, _at, options) => objects.append(words[0]!, piece, options))
 }
 
 /** Takes one piece of what is read. @param at its place in that */

@@ -34,7 +34,8 @@ The rados command: objects in the pools of the cluster. A FILE can be - for stdi
                              measure the speed; -t operations at a time (16), -b bytes of each (4M), -O bytes of an object,
                              --max-objects N, --run-name NAME, --no-verify, --no-hints, --show-time. write fills objects, or
                              what --write-object, --write-omap and --write-xattr say; --reuse-bench takes those of the last
-                             run. seq and rand read what write --no-cleanup has left
+                             run. seq and rand read what write --no-cleanup has left; with --omap they list omaps:
+                             --omap-read-start-after KEY, --omap-read-filter-prefix PREFIX, --omap-read-max-return N
   cleanup                    remove what bench has left; --run-name NAME, --prefix PREFIX
   cppool POOL TARGET         copy all objects of a pool into another one; snapshots stay behind
   list-inconsistent-pg POOL  placement groups in which a scrub has found errors; then list-inconsistent-obj PGID
@@ -42,10 +43,17 @@ The rados command: objects in the pools of the cluster. A FILE can be - for stdi
   purge POOL                 remove all objects of a pool; needs --yes-i-really-really-mean-it
 
   -p, --pool POOL            the pool; most commands need it
+  -C, --create               make the pool first
   -N, --namespace NAME       the namespace of the objects
       --object-locator KEY   the locator of the objects
   -s, --snap SNAP            read from this snapshot of the pool; -S, --snapid NUMBER by its number
-  -f, --format FORMAT        plain, json, json-pretty; for df, ls, listsnaps and bench
+  -f, --format FORMAT        plain, json, json-pretty, xml, xml-pretty; for df, ls, listsnaps, lock, list-inconsistent-* and bench
+      --pretty-format        indent the JSON that lock and list-inconsistent-* print without --format
+  -o, --output FILE          where ls writes to, and bench with --format
+      --striper              large objects that are spread over many, in the format of libradosstriper; for ls, get, put,
+                             append, truncate, rm, stat, stat2 and attributes
+      --obj-name-file FILE   take OBJECT from a file; --omap-key-file FILE for KEY, --input-file FILE for the VALUE of setomapval
+                             and setomapheader
   -b, --block-size BYTES     bytes of one request of get, put and append
 
 Flags for the connection are those of cephwire: -c, -n, --id, -k, -m, --ms-mode, --connect-timeout and options of ceph.conf.

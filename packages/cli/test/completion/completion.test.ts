@@ -37,7 +37,13 @@ describe('--completion without a cluster', () => {
     expect(await offered('decode', '-')).to.deep.equal(['--check', '--explain', '--format', '--list', '--pcap', '-f'])
     expect(await offered('osdmap', 'd')).to.deep.equal(['diff'])
     expect(await offered('rados', 'listo')).to.deep.equal(['listomapkeys', 'listomapvals'])
-    expect(await offered('rados', '-p', 'data', 'ls', '-f', '')).to.deep.equal(['json', 'json-pretty', 'plain'])
+    expect(await offered('rados', '-p', 'data', 'ls', '-f', '')).to.deep.equal([
+      'json',
+      'json-pretty',
+      'plain',
+      'xml',
+      'xml-pretty'
+    ])
     expect(await offered('rados', '-p', '')).to.deep.equal([])
     expect(await offered('rbd', 'ex')).to.deep.equal(['export', 'export-diff'])
     expect(await offered('rbd', '-p', 'vms', 'snap', '')).to.deep.equal(['create', 'ls', 'protect'])

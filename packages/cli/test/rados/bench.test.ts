@@ -62,6 +62,12 @@ describe('cephwire rados bench', () => {
     expect(await rados(`stat ${oid}`)).to.match(/, size 0\n= 0$/)
   })
 
+  it('reads omaps, and fails for objects with the wrong content', async () => {
+    expect(await rados('bench 60 seq --omap --omap-read-max-return 1')).to.match(/reads made: +1\n.*= 0$/s)
+    expect(await rados('bench 60 seq --omap --object')).to.match(/is not correct!\n.*\(5\).*\n= 1$/)
+    expect(await rados('bench 60 seq --xattr')).to.equal('bench: --xattr is only for write\n= 1')
+  })
+
   it('writes again to the objects of the run before', async () => {
     const again = await rados('bench 60 write --reuse-bench --object -b 7 --max-objects 1')
     expect(again)

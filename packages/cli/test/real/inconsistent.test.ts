@@ -72,7 +72,7 @@ for (const release of releasesUnderTest()) {
       after(() => cluster.stop())
 
       const lines = [
-        ...['', '-f json-pretty '].flatMap(format => [
+        ...['', '-f json-pretty ', '-f xml-pretty '].flatMap(format => [
           `${format}list-inconsistent-pg spoilt`,
           ...[0, 1, 2].map(seed => `${format}list-inconsistent-obj ID.${seed}`),
           `${format}list-inconsistent-snapset ID.0`

@@ -1,3 +1,5 @@
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
@@ -66,6 +68,12 @@ const cases: readonly (string | Case)[] = [
   '-f json ls --all',
   '--format=json-pretty ls',
   '-N nobody -f json ls',
+  '-N odd create <&>"\'\t\r\x01\x7fé',
+  '-f xml ls --all',
+  '-N odd rm <&>"\'\t\r\x01\x7fé',
+  '-f xml-pretty ls',
+  '-N nobody -f xml-pretty ls',
+  '-f json --pretty-format ls',
   '--object-locator L get l -',
   'get l -',
   'setxattr a one 1',
@@ -108,6 +116,9 @@ const cases: readonly (string | Case)[] = [
   'lock get a main',
   'lock get a other --lock-type shared --lock-duration 100',
   '-f json-pretty lock info a other',
+  '-f xml-pretty lock info a other',
+  '-f xml lock list a',
+  '--pretty-format lock list a',
   'lock get a other --lock-type many',
   'lock break a main nobody',
   'lock break a main client.1',
@@ -163,7 +174,33 @@ const cases: readonly (string | Case)[] = [
   'cppool {pool} {pool}2',
   '-p {pool}2 ls --all',
   '-p {pool}2 getxattr a two',
-  'purge {pool}'
+  'purge {pool}',
+  '--create ls',
+  '-p {pool}3 --create lssnap',
+  { words: '--striper put s%d -', stdin: 'hello' },
+  { words: '--striper append s%d -', stdin: ' world' },
+  '--striper get s%d -',
+  { words: '--striper put s%d - --offset 41M', stdin: 'far' },
+  '--striper stat s%d',
+  '--striper ls',
+  '--striper -f xml ls --all',
+  'ls',
+  'listxattr s%d.0000000000000000',
+  '--striper setxattr s%d one 1',
+  '--striper listxattr s%d',
+  '--striper getxattr s%d one',
+  '--striper rmxattr s%d one',
+  '--striper truncate s%d 20',
+  '--striper get s%d -',
+  '--striper put s%d /dev/null',
+  '--striper stat2 s%d',
+  '--striper rm s%d',
+  '--striper rm s%d',
+  '--striper get a -',
+  '--striper stat a',
+  '--striper truncate a 1',
+  '--striper listxattr a',
+  'ls'
 ]
 
 /** Names of the same length. */
@@ -249,7 +286,7 @@ for (const release of releasesUnderTest()) {
       for (const [i, given] of cases.entries()) {
         const { words, stdin, releases, ...more }: Case = typeof given === 'string' ? { words: given } : given
         const differs = (releases?.includes(release) ?? true) ? (more.differs ?? []) : []
-        it(`${i + 1}: ${words.replace('\t', '\\t')} ${differs.length === 0 ? 'is the same' : 'differs as the README says'}`, async () => {
+        it(`${i + 1}: ${JSON.stringify(words).slice(1, -1)} ${differs.length === 0 ? 'is the same' : 'differs as the README says'}`, async () => {
           const [ours, real] = await Promise.all(
             (
               [
@@ -267,6 +304,51 @@ for (const release of releasesUnderTest()) {
           }
         })
       }
+
+      it('df, listsnaps and bench print the same elements of XML', async () => {
+        await own(['put', 'kept', '-'], 'hello')
+        await own(['mksnap', 'xml'])
+        await own(['append', 'kept', '-'], '!')
+        const elements = ({ stdout }: Ended): readonly string[] =>
+          [...new Set(stdout.match(/^ *<.*?>/gm))].filter(tag => tag !== ' <seq>')
+        for (const line of ['df', 'listsnaps kept', 'bench 1 write -b 4096 --max-objects 20']) {
+          const words = ['-p', pools.own, '-f', 'xml-pretty', ...line.split(' ')]
+          const real = elements(await theirs(words))
+          expect(real).to.have.length.above(5)
+          expect(elements(await own(words))).to.deep.equal(real)
+        }
+        await own(['rmsnap', 'xml'])
+      })
+
+      it('takes names, keys and values from files, and lists into a file', async () => {
+        const path = (name: string): string => join(cluster.dir, `rados-${name}`)
+        for (const name of ['name', 'key', 'value']) await writeFile(path(name), `${name}\xff\n`, 'latin1')
+        const place = ['-p', pools.own, '-N', 'files']
+        const files = [...place, '--obj-name-file', path('name'), '--omap-key-file', path('key')]
+        await own([...files, 'setomapval', '--input-file', path('value')])
+        const { stdout } = await theirs([...files, 'getomapval'])
+        expect(stdout).to.include('|value..|')
+        expect(await own([...files, 'getomapval'])).to.include({ stdout })
+        await own([...files, 'setomapheader', '--input-file', path('value')])
+        expect((await theirs([...files, 'getomapheader'])).stdout).to.include('|value..|')
+        await Promise.all([own([...place, 'ls', '-o', path('own')]), theirs([...place, 'ls', '-o', path('theirs')])])
+        expect(await readFile(path('own'))).to.deep.equal(await readFile(path('theirs')))
+      })
+
+      it('--striper get gives its lock back after ^C, and when the file cannot be written', async () => {
+        await own(['--striper', 'put', 'held', '-'], 'x'.repeat(1_000_000))
+        const get = ['--striper', '-b', '4096', 'get', 'held']
+        const stop = new AbortController()
+        const write = (_bytes: unknown, written: () => void): void => {
+          stop.abort()
+          written()
+        }
+        const io = { ...fakeIo(), stdout: { write }, signal: stop.signal }
+        await run(['rados', '-c', cluster.conf, '-p', pools.own, ...get, '-'], io)
+        expect(io.stderr.text()).to.equal('Interrupted\n')
+        expect(await own([...get, '/no/such/file'])).to.include({ code: 1 })
+        expect(await theirs(['-p', pools.own, '--striper', 'rm', 'held'])).to.include({ code: 0 })
+      })
 
       it('lock break takes away the lock of the other program', async () => {
         await own(['create', 'locked'])
@@ -335,6 +417,14 @@ for (const release of releasesUnderTest()) {
         ])
         const read = await theirs(['-p', 'codes', 'get', 'large', '-'])
         expect(read.stdout === 'x'.repeat(5_000_000)).to.equal(true)
+      })
+
+      it('--striper put replaces an object in a pool with erasure codes', async () => {
+        const words = ['-p', 'codes', '--striper']
+        for (const content of ['a long content', 'short']) {
+          expect(await own([...words, 'put', 'coded', '-'], content)).to.include({ code: 0 })
+        }
+        expect(await theirs([...words, 'get', 'coded', '-'])).to.include({ stdout: 'short' })
       })
     }
   )

@@ -1,0 +1,90 @@
+/*
+  What `--format` prints        src/common/Formatter.cc
+
+  XML has the same fields as JSON. It also needs names where JSON has none: for the whole, and for the items of lists.
+*/
+import { stringifyJson } from '@cephwire/codec'
+import type { RadosFlags, radosTool } from './arguments.js'
+
+export type Format = Exclude<(typeof radosTool.choices.format)[number], 'plain'>
+
+/** Undefined for plain text. */
+export const formatOf = ({ format }: RadosFlags): Format | undefined =>
+  format === 'plain' ? undefined : (format as Format | undefined)
+
+/** The same for commands that have no plain text. */
+export const formatOrJson = (flags: RadosFlags): Format =>
+  formatOf(flags) ?? (flags.prettyFormat === true ? 'json-pretty' : 'json')
+
+/** @param name of the outermost element in XML */
+export function formatted(format: Format, name: string, value: object): string {
+  switch (format) {
+    case 'json':
+      return stringifyJson(value)
+    case 'json-pretty':
+      return `${stringifyJson(value, 4)}\n`
+    case 'xml':
+      return element(name, value)
+    case 'xml-pretty':
+      return `${element(name, value, '')}\n`
+  }
+}
+
+/** The same in pieces, for a list that may not fit into memory. */
+export async function* formattedList(
+  format: Format,
+  name: string,
+  items: AsyncIterable<object>
+): AsyncGenerator<string, void, undefined> {
+  const isPretty = format.endsWith('-pretty')
+  const newline = isPretty ? '\n' : ''
+  if (format.startsWith('xml')) {
+    yield `<${name}>${newline}`
+    for await (const item of items) yield element(itemOf(name), item, isPretty ? ' ' : undefined)
+    yield `</${name}>${newline}${newline}`
+    return
+  }
+  let isEmpty = true
+  for await (const item of items) {
+    yield (isEmpty ? '[' : ',') + (newline + stringifyJson(item, isPretty ? 4 : 0)).replaceAll('\n', '\n    ')
+    isEmpty = false
+  }
+  yield `${isEmpty ? '[' : newline}]${newline}`
+}
+
+/** Lists whose items are not named like the list without its `s`. */
+const itemNames: Readonly<Record<string, string>> = {
+  cumulative_shard_hashes: 'hash',
+  extra_clones: 'snap',
+  flags: 'flags',
+  missing: 'snap',
+  overlaps: 'section',
+  shard_versions: 'shard',
+  union_shard_errors: 'error'
+}
+
+const itemOf = (list: string): string => itemNames[list] ?? list.slice(0, -1)
+
+/** @param indent undefined: all in one line */
+function element(key: string, value: unknown, indent?: string): string {
+  if (value === undefined) return ''
+  const name = key.replaceAll(' ', '_')
+  const line = (text: string): string => (indent === undefined ? text : `${indent}${text}\n`)
+  if (typeof value !== 'object' || value === null) {
+    return line(`<${name}>${typeof value === 'string' ? escaped(value) : stringifyJson(value)}</${name}>`)
+  }
+  const children = Array.isArray(value)
+    ? value.map((item: unknown) => [itemOf(name), item] as const)
+    : Object.entries(value)
+  const inner = indent === undefined ? undefined : `${indent} `
+  return line(`<${name}>`) + children.map(([key, child]) => element(key, child, inner)).join('') + line(`</${name}>`)
+}
+
+const entities: Readonly<Record<string, string>> = { '<': 'lt', '>': 'gt', '&': 'amp', "'": 'apos', '"': 'quot' }
+
+/** Escapes markup, and the control characters of ASCII except for tab and newline. */
+const escaped = (text: string): string =>
+  text.replace(
+    /[<>&'"]|[^\t\n -~\u0080-\uffff]/g,
+    char => `&${entities[char] ?? `#x${Buffer.from(char).toString('hex')}`};`
+  )
