@@ -50,3 +50,4 @@ export {
   StriperFormatError
 } from './errors.js'
 export type { ObjectPlace, Silence, SilenceReason } from './errors.js'
+export { checkOptions } from '@cephwire/mon-client'

@@ -20,6 +20,7 @@ describe('@cephwire/rados', () => {
       'StriperFormatError',
       'Watch',
       'WriteOp',
+      'checkOptions',
       'connect'
     ])
   })
