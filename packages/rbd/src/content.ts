@@ -4,15 +4,15 @@
   An object that exists hides the parent completely, also where it is short. For one that is missing the parent is asked, and
   what nobody has is zeros.
 */
+import { toObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
 import { isMissing, objectName } from './header.js'
 import { inOrder } from './in-order.js'
-import { toObjects } from './layout.js'
 import { existingObjects } from './object-map.js'
 import { expectNotRemoved } from './removed.js'
 import type { DataExtent, OpOptions } from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
 import type { ImageAt } from './compare.js'
-import type { Extent } from './layout.js'
 
 /** Bytes, or a number of zeros. */
 export type Piece = Uint8Array | number

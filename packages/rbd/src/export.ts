@@ -13,10 +13,10 @@ import { ContentReader } from './content.js'
 import { isZero } from './output.js'
 import type { OptionKinds } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
 import type { Change, ChangeOptions, ImageAt } from './compare.js'
 import type { Piece } from './content.js'
 import type { SnapshotState } from './header.js'
-import type { Extent } from './layout.js'
 import type { Exported } from './output.js'
 
 /** How an image is exported. */

@@ -4,9 +4,9 @@
   Two bits for each object, the first in the highest. Each snapshot has its map, in an object of its own.
 */
 import { u64, versioned } from '@cephwire/codec/struct'
+import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
 import { headerOf, isErrno } from './header.js'
-import { countObjects } from './layout.js'
 import type { Codec } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
 import type { ImageAt } from './compare.js'
