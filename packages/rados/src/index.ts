@@ -46,3 +46,4 @@ export {
   RadosTimeoutError
 } from './errors.js'
 export type { ObjectPlace, Silence, SilenceReason } from './errors.js'
+export { checkOptions } from '@cephwire/mon-client'

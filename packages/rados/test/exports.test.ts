@@ -17,6 +17,7 @@ describe('@cephwire/rados', () => {
       'ReadOp',
       'Watch',
       'WriteOp',
+      'checkOptions',
       'connect'
     ])
   })
