@@ -107,6 +107,14 @@ export const getTrashed = (id: string): Question<Value<typeof trashedImage>> => 
   output: trashedImage
 })
 
+/** cls::rbd::MirrorImage */
+const mirroredImage = versioned({ v: 2, compat: 1 }, { globalId: string, state: u8, mode: u8 })
+export const getMirrored = (id: string): Question<Value<typeof mirroredImage>> => ({
+  method: 'mirror_image_get',
+  input: encode(string, id),
+  output: mirroredImage
+})
+
 export const getCreateTimestamp = question('get_create_timestamp', utimeCodec)
 export const getAccessTimestamp = question('get_access_timestamp', utimeCodec)
 export const getModifyTimestamp = question('get_modify_timestamp', utimeCodec)
@@ -143,11 +151,14 @@ const act =
   <T>(method: string, input: Pick<Codec<T>, 'encode'>) =>
   (value: T): Act => ({ method, input: encode(input as Codec<T>, value) })
 
+/** Fails with ENOENT if the directory of a namespace is missing, or in another state. */
+export const assertDirectory = act('dir_state_assert', u8)
 export const addImage = act('dir_add_image', record({ name: string, id: string }))
 export const removeImage = act('dir_remove_image', record({ name: string, id: string }))
 export const setId = act('set_id', string)
 export const create = act('create', record({ size: u64, order: u8, features: u64, prefix: string, dataPool: s64 }))
 export const setStripe = act('set_stripe_unit_count', record({ unit: u64, count: u64 }))
+export const setMetadata = act('metadata_set', map(string, blob))
 export const setSize = act('set_size', u64)
 export const addSnapshot = act(
   'snapshot_add',

@@ -1,7 +1,9 @@
 import { utimeToMillis } from '@cephwire/codec'
 import * as cls from './cls-rbd.js'
 import { headerOf } from './header.js'
+import { mirroringOf } from './mirroring.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+import type { Mirroring } from './mirroring.js'
 
 /** What an image has besides its content. */
 export interface ImageDetails {
@@ -18,6 +20,8 @@ export interface ImageDetails {
   readonly snapshotLimit: bigint | undefined
   /** The group that it belongs to, with its pool. */
   readonly group: { readonly pool: string; readonly name: string } | undefined
+  /** Undefined for an image that is not mirrored. */
+  readonly mirroring: Mirroring | undefined
 }
 
 /** RBD_OPERATION_FEATURE_*: src/include/rbd/features.h */
@@ -58,7 +62,8 @@ export async function detailsOf(
     opFeatures: named(operations, OP_FEATURES),
     flags: named(flags, FLAGS),
     snapshotLimit: limit === NO_LIMIT ? undefined : limit,
-    group: group.pool < 0n ? undefined : await groupOf(rados, group, options)
+    group: group.pool < 0n ? undefined : await groupOf(rados, group, options),
+    mirroring: await mirroringOf(pool, id, options)
   }
 }
 

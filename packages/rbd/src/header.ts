@@ -6,7 +6,7 @@ import type { ParentSpec } from './cls-rbd.js'
 import type { Layout } from './layout.js'
 
 /** RBD_FEATURE_*: src/include/rbd/features.h. The bit is the place in the list. */
-const FEATURES = [
+export const FEATURES = [
   'layering',
   'striping',
   'exclusive-lock',
@@ -29,7 +29,7 @@ export const bitsOf = (names: Iterable<Feature>): bigint =>
 /** Without these an image would be read wrongly. */
 const KNOWN: readonly Feature[] = ['layering', 'striping', 'data-pool']
 /** Images with others are not changed. */
-const CHANGEABLE: readonly Feature[] = [
+export const CHANGEABLE: readonly Feature[] = [
   ...KNOWN,
   ...(['exclusive-lock', 'object-map', 'fast-diff', 'deep-flatten', 'operations'] as const)
 ]
@@ -73,7 +73,7 @@ export interface Header {
 /** A header that changes at each attempt changes all the time. */
 const ATTEMPTS = 10
 const ENOENT = errnoNumber('ENOENT')!
-const EOPNOTSUPP = errnoNumber('EOPNOTSUPP')!
+const ENOTSUP = errnoNumber('ENOTSUP')!
 
 export const isMissing = (error: unknown): boolean => error instanceof RadosError && error.errno === ENOENT
 
@@ -89,7 +89,7 @@ export const headerOf = (id: string): string => `rbd_header.${id}`
 export const objectName = ({ prefix }: Header, object: number): string =>
   `${prefix}.${object.toString(16).padStart(16, '0')}`
 
-/** @throws RadosError with ENOENT; with EOPNOTSUPP for an image that cannot be read rightly */
+/** @throws RadosError with ENOENT; with ENOTSUP for an image that cannot be read rightly */
 export async function readHeader(pool: Pool, id: string, options?: OpOptions): Promise<Header> {
   const oid = headerOf(id)
   for (let attempt = 1; ; attempt++) {
@@ -142,21 +142,17 @@ const namesOf = (bits: bigint): ReadonlySet<Feature> =>
 function refuse(pool: Pool, id: string, needed: bigint, features: ReadonlySet<Feature>): void {
   const place = { pool: pool.name, oid: headerOf(id) }
   const reason = Object.entries(WHY_NOT).find(([feature]) => features.has(feature as Feature))?.[1]
-  if (reason !== undefined) throw new RadosError(EOPNOTSUPP, place, `The image cannot be read: ${reason}`)
+  if (reason !== undefined) throw new RadosError(ENOTSUP, place, `The image cannot be read: ${reason}`)
   const unknown = needed & ~bitsOf(KNOWN)
   if (unknown === 0n) return
-  throw new RadosError(EOPNOTSUPP, place, `The image cannot be read: it has features 0x${unknown.toString(16)}`)
+  throw new RadosError(ENOTSUP, place, `The image cannot be read: it has features 0x${unknown.toString(16)}`)
 }
 
-/** @throws RadosError with EOPNOTSUPP for an image that only librbd can change rightly */
+/** @throws RadosError with ENOTSUP for an image that only librbd can change rightly */
 export function refuseChange(pool: Pool, { id, features, featureBits }: Header): void {
   const unknown = featureBits & ~bitsOf(CHANGEABLE)
   if (unknown === 0n) return
   const names = [...features].filter(name => !CHANGEABLE.includes(name)).join(', ') || `0x${unknown.toString(16)}`
   const place = { pool: pool.name, oid: headerOf(id) }
-  throw new RadosError(
-    EOPNOTSUPP,
-    place,
-    `The image cannot be changed, since it has features that need librbd: ${names}`
-  )
+  throw new RadosError(ENOTSUP, place, `The image cannot be changed, since it has features that need librbd: ${names}`)
 }

@@ -3,7 +3,7 @@ import { RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { createSnapshot, grow, protect } from './changes.js'
 import { changesSince } from './compare.js'
-import { createImage } from './create.js'
+import { cloneImage } from './clone.js'
 import { detailsOf } from './details.js'
 import { exportDiff, exportImage } from './export.js'
 import { upTo } from './extents.js'
@@ -209,7 +209,7 @@ export class Image {
    *
    * @param size bytes
    * @returns the image as it is then, as the methods below do
-   * @throws RadosError with EINVAL for a smaller size, EBUSY if somebody keeps the image for himself, EOPNOTSUPP for one that
+   * @throws RadosError with EINVAL for a smaller size, EBUSY if somebody keeps the image for himself, ENOTSUP for one that
    * only librbd can change rightly
    */
   async grow(size: number, options: OpOptions = {}): Promise<Image> {
@@ -232,18 +232,13 @@ export class Image {
   /**
    * Makes an image that begins as this snapshot, and has only its own changes. Clients before Mimic cannot read it.
    *
-   * @throws RadosError with EEXIST; with EINVAL for an image that is no snapshot
+   * @param options features, object size and stripes are the parent's by default
+   * @throws as Rbd#create(); RadosError with EINVAL for an image that is no snapshot, ENOSYS without the feature layering,
+   * ENOTSUP as grow()
    */
   async clone(pool: string, name: string, options: CreateOptions = {}): Promise<Image> {
-    const { rados, header, namespace } = this.#source
-    const { id } = this.#moment
-    if (!this.snapshots.some(snapshot => snapshot.id === id)) {
-      const place = { pool: this.#source.pool.name, oid: headerOf(this.id) }
-      throw new RadosError(errnoNumber('EINVAL')!, place, 'Only a snapshot can be cloned: image.at(snapshot).clone()')
-    }
-    const origin = { pool: this.#source.pool, namespace, id: this.id, snapshot: id }
-    const how = { objectSize: header.layout.objectSize, ...options }
-    const place = await createImage(rados, pool, name, this.size, how, origin)
+    const { rados } = this.#source
+    const place = await cloneImage(this.#source, this.#moment.id, { pool, name }, options)
     return openImage(rados, place, { signal: options.signal, timeout: options.timeout })
   }
 

@@ -1,8 +1,9 @@
-import { errnoNumber, utimeToMillis } from '@cephwire/codec'
-import { RadosError } from '@cephwire/rados'
+import { decode, errnoNumber, utimeToMillis } from '@cephwire/codec'
+import { blob, map, record, string } from '@cephwire/codec/struct'
+import { checkOptions, RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { isMissing } from './header.js'
-import { createImage } from './create.js'
+import { checkCreateOptions, createImage, hasFormat1, opKinds } from './create.js'
 import { openImage } from './image.js'
 import { findName } from './linked-images.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
@@ -12,6 +13,7 @@ import type { Image } from './image.js'
 /** An image in a listing. */
 export interface ListedImage {
   readonly name: string
+  /** Empty for an image of format 1, which cannot be opened. */
   readonly id: string
 }
 
@@ -28,6 +30,12 @@ export interface NamespaceOptions extends OpOptions {
   /** Default: the namespace without a name. */
   readonly namespace?: string | undefined
 }
+
+const namespaceKinds = { ...opKinds, namespace: 'string' } as const
+const openKinds = { ...namespaceKinds, snapshot: 'string' } as const
+
+/** The content of `rbd_directory`, a tmap, names the images of format 1. */
+const oldDirectory = record({ header: blob, images: map(string, blob) })
 
 /** TrashImageSource */
 const SOURCES = ['user', 'mirroring', 'migration', 'removing', 'user-parent'] as const
@@ -53,14 +61,17 @@ export class Rbd {
     return all
   }
 
-  /** The images of a pool, by name. */
+  /** The images of a pool, by name. Those of format 1 come first. */
   async *list(pool: string, options: NamespaceOptions = {}): AsyncGenerator<ListedImage, void, undefined> {
+    checkOptions(options, namespaceKinds, true)
+    for (const name of await oldNames(await this.#pool(pool, options), options)) yield { name, id: '' }
     const images = this.#pages(pool, 'rbd_directory', cls.listImages, ([name]) => name, options)
     for await (const [name, id] of images) yield { name, id }
   }
 
   /** Images that were moved to the trash. */
   async *trash(pool: string, options: NamespaceOptions = {}): AsyncGenerator<TrashedImage, void, undefined> {
+    checkOptions(options, namespaceKinds, true)
     const images = this.#pages(pool, 'rbd_trash', cls.listTrash, ([id]) => id, options)
     for await (const [id, { name, source, deleted, until }] of images) {
       const times = { deleted: new Date(utimeToMillis(deleted)), until: new Date(utimeToMillis(until)) }
@@ -87,15 +98,16 @@ export class Rbd {
    * Opens an image to read it.
    *
    * @param image its name, or the id of one that may be in the trash
-   * @throws RadosError with ENOENT; with EOPNOTSUPP for an image that cannot be read rightly, and why
+   * @throws RadosError with ENOENT; with ENOTSUP for an image that cannot be read rightly, and why
    */
   async open(
     pool: string,
     image: string | { readonly id: string },
-    { snapshot, ...options }: NamespaceOptions & { readonly snapshot?: string | undefined } = {}
+    options: NamespaceOptions & { readonly snapshot?: string | undefined } = {}
   ): Promise<Image> {
-    const { namespace = '', ...op } = options
-    const directory = await this.#pool(pool, options)
+    checkOptions(options, openKinds, true)
+    const { snapshot, namespace = '', ...op } = options
+    const directory = await this.#pool(pool, { ...op, namespace })
     const [id, name] =
       typeof image === 'string'
         ? [await idOf(directory, image, op), image]
@@ -108,11 +120,23 @@ export class Rbd {
    * Makes an image.
    *
    * @param size bytes
-   * @throws RadosError with EEXIST, ENOENT for a pool or a namespace that does not exist, EINVAL for what cannot be
+   * @throws RadosError with EEXIST, ENOENT for a pool or a namespace that does not exist, EINVAL for what cannot be, ENOTSUP
+   * for journaling; ConfigError for a wrong option
    */
   async create(pool: string, name: string, size: number, options: CreateOptions = {}): Promise<Image> {
+    checkCreateOptions(options)
     const place = await createImage(this.#rados, pool, name, size, options)
     return openImage(this.#rados, place, { signal: options.signal, timeout: options.timeout })
+  }
+}
+
+async function oldNames(pool: Pool, { signal, timeout }: OpOptions): Promise<Iterable<string>> {
+  try {
+    const bytes = await pool.read('rbd_directory', {}, { signal, timeout })
+    return bytes.length === 0 ? [] : decode(oldDirectory, bytes).images.keys()
+  } catch (error) {
+    if (isMissing(error)) return []
+    throw error
   }
 }
 
@@ -123,12 +147,9 @@ async function idOf(pool: Pool, name: string, options: OpOptions): Promise<strin
   } catch (error) {
     if (!isMissing(error)) throw error
     const place = { pool: pool.name, oid: name }
-    const isOld = await pool.stat(`${name}.rbd`, options).then(
-      () => true,
-      () => false
-    )
+    const isOld = await hasFormat1(pool, name, options)
     if (!isOld) throw new RadosError(errnoNumber('ENOENT')!, place, 'There is no such image', { cause: error })
     const what = 'The image has format 1, which Ceph has given up: rbd migration prepare'
-    throw new RadosError(errnoNumber('EOPNOTSUPP')!, place, what)
+    throw new RadosError(errnoNumber('ENOTSUP')!, place, what)
   }
 }
