@@ -3,9 +3,9 @@
 
   Each is one operation, or an order of operations that may stop anywhere and leaves no image that loses data.
 */
-import { RadosError } from '@cephwire/rados'
+import { checkOptions, RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
-import { isSize } from './create.js'
+import { isName, isSize, opKinds } from './create.js'
 import { headerOf, imageError, isErrno, readHeader, refuseChange } from './header.js'
 import { countObjects } from './layout.js'
 import { mapOf } from './object-map.js'
@@ -27,23 +27,33 @@ export interface Changeable {
   readonly header: Header
 }
 
-/** Changes an image that nobody else changes meanwhile, from what its header says then. */
-function change<T>(
+/**
+ * Changes an image that nobody else changes meanwhile, from what its header says then.
+ *
+ * @param how gets options without the signal: a change that has begun is finished
+ */
+async function change<T>(
   { rados, pool, header: { id } }: Changeable,
   options: OpOptions,
-  how: (header: Header, owned: Owned) => Promise<T>
+  how: (header: Header, owned: Owned, options: OpOptions) => Promise<T>
 ): Promise<T> {
-  return readHeader(pool, id, options).then(header => {
+  checkOptions(options, opKinds, true)
+  // The owner of a refused image keeps its lock.
+  refuseChange(pool, await readHeader(pool, id, options))
+  const locked = async (owned: Owned): Promise<T> => {
+    // The last owner may have changed the features.
+    const header = await readHeader(pool, id, options)
     refuseChange(pool, header)
-    const hasMap = header.features.has('object-map')
-    return asOwner({ rados, pool, id, hasMap }, async owned => how(await readHeader(pool, id, options), owned), options)
-  })
+    if (header.features.has('object-map')) await owned.lockMap()
+    return how(header, owned, { timeout: options.timeout })
+  }
+  return asOwner({ rados, pool, id }, locked, options)
 }
 
 /** @throws RadosError with EINVAL for less than the image has */
 export function grow(image: Changeable, size: number, options: OpOptions): Promise<void> {
   const { pool } = image
-  return change(image, options, async ({ id, features, layout }, owned) => {
+  return change(image, options, async ({ id, features, layout }, owned, options) => {
     for (;;) {
       // Somebody may change it who does not care for locks.
       const { version } = await pool.stat(headerOf(id), options)
@@ -66,10 +76,14 @@ export function grow(image: Changeable, size: number, options: OpOptions): Promi
   })
 }
 
-/** @throws RadosError with EEXIST */
-export function createSnapshot(image: Changeable, name: string, options: OpOptions): Promise<void> {
+/** @throws RadosError with EEXIST; with EINVAL for a wrong name */
+export async function createSnapshot(image: Changeable, name: string, options: OpOptions): Promise<void> {
   const { pool } = image
-  return change(image, options, async ({ id, features }, owned) => {
+  if (!isName(name)) {
+    const why = 'The name of a snapshot has a letter at least, and no / and no @'
+    throw imageError('EINVAL', pool, headerOf(image.header.id), why)
+  }
+  return change(image, options, async ({ id, features }, owned, options) => {
     let snapshot: bigint | undefined
     while (snapshot === undefined) snapshot = await addSnapshot(image, name, owned, options)
     if (!features.has('object-map')) return
@@ -101,10 +115,12 @@ async function addSnapshot(
   }
 }
 
-/** @throws RadosError with ENOENT; with EBUSY for one that is protected */
+/** @throws RadosError with ENOENT; with EBUSY for one that is protected, ENOSYS without the feature layering */
 export function protect(image: Changeable, name: string, options: OpOptions): Promise<void> {
   const { pool } = image
-  return change(image, options, async ({ id, snapshots }, owned) => {
+  return change(image, options, async ({ id, features, snapshots }, owned, options) => {
+    if (!features.has('layering'))
+      throw imageError('ENOSYS', pool, headerOf(id), 'Protection needs the feature layering')
     const found = snapshots.find(each => each.kind === cls.SnapshotKind.User && each.name === name)
     if (found === undefined) {
       throw imageError('ENOENT', pool, headerOf(id), `There is no snapshot ${name}`)

@@ -39,8 +39,10 @@ const PAUSE = 200
 export interface Owned {
   /** An operation on the header that is only done while the lock is held. */
   changeHeader(): WriteOp
-  /** The same for the object map. */
+  /** The same for the object map, after lockMap(). */
   changeMap(): WriteOp
+  /** Locks the object map until the change ends. */
+  lockMap(): Promise<void>
 }
 
 /** Which image is changed. */
@@ -49,7 +51,6 @@ export interface OwnedImage {
   /** With its namespace. */
   readonly pool: Pool
   readonly id: string
-  readonly hasMap: boolean
 }
 
 /**
@@ -62,33 +63,38 @@ export async function asOwner<T>(
   change: (owned: Owned) => Promise<T>,
   options: OpOptions = {}
 ): Promise<T> {
-  const { pool, id, rados, hasMap } = image
+  const { pool, id, rados } = image
   const oid = headerOf(id)
-  const watch = pool.watch(oid, options)
+  // The signal must not end the watch: others put an owner without a watch on the blocklist.
+  const always = { timeout: options.timeout }
+  const watch = pool.watch(oid, always)
   await watch.ready()
   const state = { owns: false }
   const answering = answerOthers(watch, state)
   const tell = (op: number): Promise<unknown> =>
-    pool.notify(oid, encode(ownerMessage, { op, client: rados.mon.globalId, watch: watch.cookie }), options)
+    pool.notify(oid, encode(ownerMessage, { op, client: rados.mon.globalId, watch: watch.cookie }), always)
   try {
     const lock = await takeLock(image, watch, options)
     state.owns = true
     try {
       await tell(NotifyOp.AcquiredLock)
-      const map = hasMap ? await takeMap(pool, id, options) : undefined
+      let map: ObjectLock | undefined
       const asserted = (oid: string, cookie: string, tag: string): WriteOp => {
         const input = encode(assertInput, { name: LOCK, type: EXCLUSIVE, cookie, tag })
         return pool.writeOp(oid).exec('lock', 'assert_locked', input) as unknown as WriteOp
       }
       try {
-        const result = await change({
+        return await change({
           changeHeader: () => asserted(oid, lock.cookie, TAG),
-          changeMap: () => asserted(mapOf(id), '', '')
+          changeMap: () => asserted(mapOf(id), '', ''),
+          lockMap: async () => {
+            map = await takeMap(pool, id, always)
+          }
         })
-        await pool.notify(oid, encode(notifyMessage, { op: NotifyOp.HeaderUpdate }), options)
-        return result
       } finally {
-        await map?.release()
+        // Also after an error: a writer that does not know of a new snapshot would write into it.
+        const update = encode(notifyMessage, { op: NotifyOp.HeaderUpdate })
+        await pool.notify(oid, update, always).finally(() => map?.release())
       }
     } finally {
       state.owns = false
@@ -151,6 +157,9 @@ async function askFor(
   const oid = headerOf(id)
   const watchers = await pool.watchers(oid, options)
   if (!watchers.some(({ client, cookie }) => client === owner.client && `auto ${cookie}` === owner.cookie)) {
+    // An owner that has just finished has no watch either. It gave the lock back first.
+    const { lockers } = await pool.lockers(oid, LOCK, options)
+    if (!lockers.some(({ client, cookie }) => client === owner.client && cookie === owner.cookie)) return 0
     await rados.mon.blocklistAdd(formatEntityAddr({ ...owner.addr, type: 'any' }), options)
     // Somebody else may have been faster.
     await pool.breakLock(oid, LOCK, owner, options).catch(() => undefined)
