@@ -1,11 +1,14 @@
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connect } from '@cephwire/rados'
+import { encode } from '@cephwire/codec'
+import { record, u64 } from '@cephwire/codec/struct'
+import { connect, Pool } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
+import type { CreateOptions } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
@@ -22,6 +25,27 @@ print('ready', flush=True)
 for line in sys.stdin:
     print(eval(line), flush=True)
 `
+
+const restorers: (() => void)[] = []
+
+/** Lets something happen just before the next call of this method of any pool. */
+function beforeNext(method: 'lock' | 'watchers' | 'writeFull', happen: () => Promise<unknown>): void {
+  const real = Reflect.get(Pool.prototype, method)
+  const restore = (): void => void Reflect.set(Pool.prototype, method, real)
+  restorers.push(restore)
+  Reflect.set(Pool.prototype, method, async function (this: Pool, ...args: unknown[]): Promise<unknown> {
+    restore()
+    await happen()
+    return Reflect.apply(real, this, args)
+  })
+}
+
+/** What `rbd info` says, without what differs between two images of one kind. */
+const same = ({ id, ...rest }: Record<string, unknown>): unknown => ({
+  ...rest,
+  ...{ name: '', block_name_prefix: String(rest['block_name_prefix']).replace(String(id), 'ID') },
+  ...{ create_timestamp: '', access_timestamp: '', modify_timestamp: '' }
+})
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`changes of images (${release})`, { release, programs }, () => {
@@ -40,18 +64,59 @@ for (const release of releasesUnderTest()) {
       rados = await connect({ conf: cluster.conf })
       rbd = new Rbd(rados)
     })
+    afterEach(() => restorers.splice(0).forEach(restore => restore()))
     after(async () => {
       await rados?.close()
       await cluster.stop()
     })
 
     const theirs = async (...args: string[]): Promise<string> => {
-      const { code, stdout, stderr } = await cluster.rbd(args, { timeout: 60_000 })
+      const { code, stdout, stderr } = await cluster.rbd(args, { timeout: 60_000, env: { RBD_FORCE_ALLOW_V1: '1' } })
       if (code !== 0) throw new Error(`rbd ${args.join(' ')}: ${stderr}`)
       return stdout.toString()
     }
     const info = async (image: string): Promise<Record<string, unknown>> =>
       JSON.parse(await theirs('info', image, '--format', 'json')) as Record<string, unknown>
+
+    const script = async (...lines: string[]): Promise<void> => {
+      for (const line of lines) await theirs(...line.split(' '))
+    }
+    const blocklist = async (): Promise<unknown> => (await cluster.ceph(['osd', 'blocklist', 'ls'])).stdout.toString()
+
+    /** `rbd object-map check` succeeds for a wrong map, too, and sets a flag. */
+    async function expectRightMaps(...specs: string[]): Promise<void> {
+      for (const spec of specs) {
+        await theirs('object-map', 'check', spec)
+        expect((await info(spec))['flags'], spec).to.deep.equal([])
+      }
+    }
+
+    /** A client of librbd that has written to the image, and has its lock. */
+    async function writerOf(
+      name: string
+    ): Promise<{ say: (line: string) => Promise<unknown>; end: () => Promise<unknown> }> {
+      const python = cluster.python(librbd(name))
+      const exited = once(python, 'exit')
+      const lines = createInterface(python.stdout)[Symbol.asyncIterator]()
+      const heard = async (): Promise<unknown> => (await lines.next()).value
+      expect(await heard()).to.equal('ready')
+      return {
+        say: line => {
+          python.stdin.write(`${line}\n`)
+          return heard()
+        },
+        end: () => {
+          python.stdin.end('image.close()\n')
+          return exited
+        }
+      }
+    }
+
+    async function asUser(name: string, osd: string, work: (rbd: Rbd) => Promise<void>): Promise<void> {
+      const { stdout } = await cluster.ceph(['auth', 'get-or-create-key', name, 'mon', 'profile rbd', 'osd', osd])
+      const user = await connect({ conf: cluster.conf, name, key: stdout.toString().trim() })
+      await work(new Rbd(user)).finally(() => user.close())
+    }
 
     it('are new images as rbd makes them', async () => {
       await theirs('namespace', 'create', 'rbd/space')
@@ -65,6 +130,10 @@ for (const release of releasesUnderTest()) {
         [
           { features: ['layering'] as const, namespace: 'space' },
           ['--image-feature', 'layering', '--namespace', 'space']
+        ],
+        [
+          { features: ['exclusive-lock', 'object-map'], dataPool: 'rbd', stripe: { unit: 2 ** 22, count: 1 } },
+          '--image-feature exclusive-lock,object-map --data-pool rbd --stripe-unit 4M --stripe-count 1'.split(' ')
         ]
       ] as const
       for (const [i, [options, flags]] of kinds.entries()) {
@@ -73,29 +142,17 @@ for (const release of releasesUnderTest()) {
         await theirs('create', `theirs${i}`, '--size', '10000000B', ...flags)
         const [ours, right] = [await info(`rbd/${space}ours${i}`), await info(`rbd/${space}theirs${i}`)]
         expect(ours['id']).to.equal(image.id)
-        const same = ({ id, ...rest }: Record<string, unknown>): unknown => ({
-          ...rest,
-          ...{ name: '', block_name_prefix: String(rest['block_name_prefix']).replace(String(id), 'ID') },
-          ...{ create_timestamp: '', access_timestamp: '', modify_timestamp: '' }
-        })
         expect(same(ours)).to.deep.equal(same(right))
-        if (image.features.has('object-map')) await theirs('object-map', 'check', `rbd/${space}ours${i}`)
+        if (image.features.has('object-map')) await expectRightMaps(`rbd/${space}ours${i}`)
       }
       expect(await rejectionOf(rbd.create('rbd', 'ours0', 1))).to.include({ errnoName: 'EEXIST' })
       expect(await rejectionOf(rbd.create('rbd', 'x', 1, { namespace: 'none' }))).to.include({ errnoName: 'ENOENT' })
-      expect(await theirs('ls')).to.equal('ours0\nours1\ntheirs0\ntheirs1\n')
+      expect(await theirs('ls')).to.equal('ours0\nours1\nours3\ntheirs0\ntheirs1\ntheirs3\n')
     })
 
     it('wait until a client of librbd has written what it has begun, which goes on afterwards', async () => {
       await rbd.create('rbd', 'busy', 8 * 2 ** 20)
-      const python = cluster.python(librbd('busy'))
-      const lines = createInterface(python.stdout)[Symbol.asyncIterator]()
-      const heard = async (): Promise<unknown> => (await lines.next()).value
-      const say = (line: string): Promise<unknown> => {
-        python.stdin.write(`${line}\n`)
-        return heard()
-      }
-      expect(await heard()).to.equal('ready')
+      const { say, end } = await writerOf('busy')
       let image = await rbd.open('rbd', 'busy')
       image = await image.createSnapshot('one')
       expect(await say(`image.write(b'second' * 1000, 0)`)).to.equal('6000')
@@ -105,11 +162,10 @@ for (const release of releasesUnderTest()) {
       image = await image.createSnapshot('two')
       expect(await rejectionOf(image.createSnapshot('two'))).to.include({ errnoName: 'EEXIST' })
       expect(await rejectionOf(image.grow(1))).to.include({ errnoName: 'EINVAL' })
-      python.stdin.end()
-      await once(python, 'exit')
+      await end()
       expect(Buffer.from(await image.at('one').read(0, 10)).toString()).to.equal('firstfirst')
       expect(Buffer.from(await image.at('two').read(0, 10)).toString()).to.equal('secondseco')
-      for (const spec of ['busy', 'busy@one', 'busy@two']) await theirs('object-map', 'check', spec)
+      await expectRightMaps('busy', 'busy@one', 'busy@two')
       const changed = JSON.parse(
         await theirs('diff', '--from-snap', 'one', 'busy@two', '--format', 'json')
       ) as unknown[]
@@ -135,7 +191,7 @@ for (const release of releasesUnderTest()) {
         await Promise.all(images.flatMap((image, i) => [image.createSnapshot(`s${i}`), image.createSnapshot(`t${i}`)]))
         const names = (await rbd.open('rbd', 'shared')).snapshots.map(({ name }) => name)
         expect(names).to.have.members(['s0', 's1', 's2', 't0', 't1', 't2'])
-        await theirs('object-map', 'check', 'shared')
+        await expectRightMaps('shared')
       } finally {
         for (const other of others) await other.close()
       }
@@ -147,9 +203,11 @@ for (const release of releasesUnderTest()) {
       await once(python.stdout, 'data')
       python.kill('SIGKILL')
       await once(python, 'exit')
-      const image = await rbd.open('rbd', 'orphan')
-      expect((await image.createSnapshot('after')).snapshots).to.have.lengthOf(1)
-      expect((await cluster.ceph(['osd', 'blocklist', 'ls'])).stdout.toString()).to.match(/127\.0\.0\.1:0\/\d+/)
+      await asUser('client.heir', 'profile rbd pool=rbd', async rbd => {
+        const image = await rbd.open('rbd', 'orphan')
+        expect((await image.createSnapshot('after')).snapshots).to.have.lengthOf(1)
+      })
+      expect(await blocklist()).to.match(/127\.0\.0\.1:0\/\d+/)
     })
 
     it('leave no half of an image when they are interrupted', async () => {
@@ -164,15 +222,224 @@ for (const release of releasesUnderTest()) {
       await theirs('ls', '-l', 'other')
     })
 
-    it('are refused for images that only librbd can change rightly', async () => {
-      await theirs('create', 'journaled', '--size', '1M', '--image-feature', 'exclusive-lock,journaling')
-      const image = await rbd.open('rbd', 'journaled')
-      const error = await rejectionOf(image.createSnapshot('x'))
-      expect(error).to.include({ errno: 95 })
-      expect(error.message).to.include('journaling')
-      await theirs('create', 'moving', '--size', '1M')
-      await theirs('migration', 'prepare', 'moving', 'other/moved')
-      expect(await rejectionOf(rbd.open('other', 'moved'))).to.include({ errno: 95 })
+    it('are clones that inherit what those of rbd inherit', async () => {
+      await script(
+        'create base -s 1M --object-size 64K --stripe-unit 4K --stripe-count 3 --data-pool other --image-feature layering',
+        'image-meta set base colour blue',
+        'image-meta set base .rbd_private secret',
+        'snap create base@s',
+        'clone base@s heir --rbd-default-clone-format 2'
+      )
+      const parent = await rbd.open('rbd', 'base', { snapshot: 's' })
+      const clone = await parent.clone('rbd', 'our-heir', { objectSize: undefined })
+      expect(same(await info('our-heir'))).to.deep.equal(same(await info('heir')))
+      expect(await clone.meta()).to.deep.equal(await (await rbd.open('rbd', 'heir')).meta())
+    })
+
+    it('need layering for clones and for protection', async () => {
+      const image = await (await rbd.create('rbd', 'flat', 1, { features: [] })).createSnapshot('s')
+      expect(await rejectionOf(image.protect('s'))).to.include({ errnoName: 'ENOSYS' })
+      const cloning = image.at('s').clone('rbd', 'x', { features: ['layering'] })
+      expect(await rejectionOf(cloning)).to.include({ errnoName: 'ENOSYS' })
+    })
+
+    it('are refused for wrong options and names', async () => {
+      for (const [options, message] of [
+        [{ features: ['layring'] }, 'no feature layring'],
+        [{ features: ['exclusive-lock', 'journaling'] }, 'journaling needs librbd'],
+        [{ features: ['object-map'] }, 'needs exclusive-lock'],
+        [{ features: 'layering' }, 'Option features'],
+        [{ features: {} }, 'Option features'],
+        [{ datapool: 'other' }, 'did you mean dataPool'],
+        [{ objectSize: '4096' }, 'Option objectSize'],
+        [{ namespace: 'none' }, 'no namespace none']
+      ] as const) {
+        expect((await rejectionOf(rbd.create('other', 'x', 1, options as CreateOptions))).message).to.include(message)
+      }
+      const image = await rbd.create('other', 'x', 1)
+      for (const name of ['', 'a@b', 'a/b', undefined as never]) {
+        expect(await rejectionOf(image.createSnapshot(name))).to.include({ errnoName: 'EINVAL' })
+        expect(await rejectionOf(rbd.create('other', name, 1))).to.include({ errnoName: 'EINVAL' })
+      }
+      expect(await rejectionOf(image.grow(2, { shrink: true } as never))).to.include({ option: 'shrink' })
+      expect(await rejectionOf(rbd.open('other', 'x', { snap: 's' } as never))).to.include({ option: 'snap' })
+      expect(await rejectionOf(rbd.list('other', { ns: 's' } as never).next())).to.include({ option: 'ns' })
+    })
+
+    it('are refused for a data pool without overwrites, or with pool snapshots', async () => {
+      // One OSD cannot serve this pool. An empty image does not need that.
+      await cluster.ceph(['osd', 'pool', 'create', 'coded', '1', '1', 'erasure'])
+      try {
+        const create = (name: string): Promise<unknown> => rbd.create('rbd', name, 1, { dataPool: 'coded' })
+        expect((await rejectionOf(create('coded'))).message).to.include('allow_ec_overwrites')
+        await cluster.ceph(['osd', 'pool', 'set', 'coded', 'allow_ec_overwrites', 'true'])
+        await create('coded')
+        await (await rados!.pool('coded')).createSnapshot('s')
+        expect((await rejectionOf(create('late'))).message).to.include('pool snapshots')
+      } finally {
+        // rbd looks for clones in all pools, and would wait for this one.
+        await cluster.ceph(['osd', 'pool', 'rm', 'coded', 'coded', '--yes-i-really-really-mean-it'])
+      }
+    })
+
+    it('need only the profile rbd for one namespace, and reading needs only rbd-read-only', async () => {
+      const namespace = 'tenant'
+      await script('namespace create rbd/tenant')
+      await asUser('client.tenant', 'profile rbd pool=rbd namespace=tenant', async rbd => {
+        const image = await rbd.create('rbd', 'disk', 1, { namespace })
+        await image.grow(4096)
+        await image.createSnapshot('s')
+        await (await image.protect('s')).at('s').clone('rbd', 'copy', { namespace })
+      })
+      await asUser('client.reader', 'profile rbd-read-only pool=rbd', async rbd => {
+        expect((await rbd.list('rbd', { namespace }).next()).value).to.include({ name: 'copy' })
+        const image = await rbd.open('rbd', 'copy', { namespace })
+        expect(await image.read(0, 4096)).to.have.lengthOf(4096)
+        await Promise.all([image.details(), image.meta(), image.watchers(), image.exportDiff().toArray()])
+        expect(await rejectionOf(image.grow(8192))).to.include({ errnoName: 'EPERM' })
+      })
+    })
+
+    it('make one image when several clients create the same name', async () => {
+      const results = await Promise.allSettled([
+        script('create twin -s 1M'),
+        ...[1, 2, 3].map(() => rbd.create('rbd', 'twin', 2 ** 20))
+      ])
+      const errors = results.flatMap(result => (result.status === 'rejected' ? [String(result.reason)] : []))
+      expect(errors).to.have.lengthOf(3)
+      for (const error of errors) expect(error).to.match(/EEXIST|File exists/)
+      await expectRightMaps('twin')
+    })
+
+    it('make rbd wait, which then makes its own', async () => {
+      const image = await rbd.create('rbd', 'both', 2 ** 20)
+      const pool = await rados!.pool('rbd')
+      let resizing: Promise<void> | undefined
+      beforeNext('writeFull', async () => {
+        const watch = pool.watch(`rbd_header.${image.id}`)
+        await watch.ready()
+        resizing = script('resize both -s 20M')
+        // rbd has found the lock, and asks its owner.
+        for await (const { kind } of watch) if (kind === 'notify') break
+        await watch.close()
+      })
+      await image.createSnapshot('ours')
+      await resizing
+      expect((await image.refresh()).size).to.equal(20 * 2 ** 20)
+      await Promise.all([script('snap create both@theirs'), image.grow(2 ** 25), image.createSnapshot('more')])
+      expect(await info('both')).to.include({ size: 2 ** 25, snapshot_count: 3 })
+      await expectRightMaps('both', 'both@ours', 'both@theirs', 'both@more')
+    })
+
+    it('do not shut out an owner that has just closed the image', async () => {
+      const image = await rbd.create('rbd', 'left', 2 ** 20)
+      const before = await blocklist()
+      beforeNext('watchers', (await writerOf('left')).end)
+      await image.grow(2 ** 21)
+      expect(await blocklist()).to.equal(before)
+    })
+
+    it('finish a snapshot that has begun when the signal comes, and keep their watch meanwhile', async () => {
+      const image = await rbd.create('rbd', 'aborted', 2 ** 20)
+      const stop = new AbortController()
+      let watchers = 0
+      beforeNext('writeFull', async () => {
+        stop.abort(new Error('enough'))
+        await image.refresh()
+        watchers = (await image.watchers()).length
+      })
+      expect(await rejectionOf(image.createSnapshot('s', { signal: stop.signal }))).to.equal(stop.signal.reason)
+      expect(watchers).to.equal(1)
+      await expectRightMaps('aborted@s')
+    })
+
+    it('keep the content of a snapshot whose map could not be written', async () => {
+      const image = await rbd.create('rbd', 'cut', 2 ** 20)
+      const { say, end } = await writerOf('cut')
+      beforeNext('writeFull', () => Promise.reject(new Error('cut off')))
+      await rejectionOf(image.createSnapshot('s'))
+      await say(`image.write(b'later', 0)`)
+      await end()
+      expect(Buffer.from(await (await image.refresh()).at('s').read(0, 5)).toString()).to.equal('first')
+      expect((await theirs('export', 'cut@s', '-')).slice(0, 5)).to.equal('first')
+    })
+
+    it('go by the features that the image has once they have its lock', async () => {
+      const image = await rbd.create('rbd', 'turned', 2 ** 20, { features: ['exclusive-lock'] })
+      beforeNext('lock', () => script('feature enable turned object-map', 'object-map rebuild turned'))
+      await image.grow(2 ** 24)
+      await expectRightMaps('turned')
+      beforeNext('lock', () => script('feature enable turned journaling'))
+      expect(await rejectionOf(image.grow(2 ** 25))).to.include({ errnoName: 'ENOTSUP' })
+    })
+
+    describe('are refused with the reason, and leave the header as it was,', () => {
+      before(() => script('mirror pool enable rbd image', 'mirror pool peer add rbd client.mirror@far'))
+
+      async function expectRefusal(work: Promise<unknown>, reason: string): Promise<void> {
+        const error = await rejectionOf(work)
+        expect(error).to.include({ errnoName: 'ENOTSUP' })
+        expect(error.message).to.include(reason)
+      }
+
+      /** Opens a new image, lets `spoil` change it, and tries each change. @returns its id */
+      async function expectNoChanges(
+        name: string,
+        reason: string,
+        spoil: (pool: Pool, header: string) => Promise<unknown>
+      ): Promise<string> {
+        const image = await (await rbd.create('rbd', name, 2 ** 20)).createSnapshot('s')
+        const [pool, header] = [await rados!.pool('rbd'), `rbd_header.${image.id}`]
+        await spoil(pool, header)
+        const { version } = await pool.stat(header)
+        await expectRefusal(image.grow(2 ** 21), reason)
+        await expectRefusal(image.createSnapshot('t'), reason)
+        await expectRefusal(image.protect('s'), reason)
+        await expectRefusal(image.at('s').clone('rbd', `${name}-clone`), reason)
+        expect(await pool.stat(header)).to.include({ version })
+        expect(await rejectionOf(rbd.open('rbd', `${name}-clone`))).to.include({ errnoName: 'ENOENT' })
+        return image.id
+      }
+
+      it('for an image with journaling', async () => {
+        await expectNoChanges('journaled', 'journaling', () => script('feature enable journaled journaling'))
+      })
+
+      for (const [mode, reason] of [
+        ['journal', 'journaling'],
+        ['snapshot', 'non-primary']
+      ] as const) {
+        it(`for a mirrored copy in ${mode} mode, which can be read`, async () => {
+          await expectNoChanges(mode, reason, () =>
+            script(`mirror image enable ${mode} ${mode}`, `mirror image demote ${mode}`)
+          )
+          const image = await rbd.open('rbd', mode)
+          expect((await image.details()).mirroring).to.include({ mode, primary: false })
+          expect(await image.read(0, 5)).to.have.lengthOf(5)
+        })
+      }
+
+      it('for the source of a migration; neither it nor the target can be opened', async () => {
+        const id = await expectNoChanges('moving', 'migrated', () => script('migration prepare moving other/moved'))
+        await expectRefusal(rbd.open('rbd', { id }), 'migrated')
+        await expectRefusal(rbd.open('other', 'moved'), 'migrated')
+      })
+
+      it('for an image with a dirty cache, which cannot be opened', async () => {
+        // The cache is a plugin of librbd, which sets this feature.
+        const input = encode(record({ features: u64, mask: u64 }), { features: 2048n, mask: 2048n })
+        await expectNoChanges('dirty', 'cache', (pool, header) =>
+          pool.exec(header, 'rbd', 'set_features', input, { writes: true })
+        )
+        await expectRefusal(rbd.open('rbd', 'dirty'), 'cache')
+      })
+
+      it('for an image of format 1, which is listed and keeps its name', async () => {
+        await script('create old -s 1M --image-format 1')
+        await expectRefusal(rbd.open('rbd', 'old'), 'format 1')
+        expect(await rejectionOf(rbd.create('rbd', 'old', 1))).to.include({ errnoName: 'EEXIST' })
+        expect((await rbd.list('rbd').next()).value).to.deep.equal({ name: 'old', id: '' })
+      })
     })
   })
 }
