@@ -1,7 +1,7 @@
 import { errnoNumber } from '@cephwire/codec'
-import { RadosFailure, tried } from '../rados/failure.js'
-import { openHead, openPool, snapshotOf } from './job.js'
-import { invalid, parseSpec } from './target.js'
+import { RadosFailure } from '../rados/failure.js'
+import { explained, openHead, openPool, snapshotOf } from './job.js'
+import { DEFAULT_POOL, invalid, parseSpec } from './target.js'
 import type { CreateOptions, Feature } from '@cephwire/rbd'
 import type { RbdFlags } from './arguments.js'
 import type { Job } from './job.js'
@@ -44,7 +44,7 @@ export async function create(job: Job): Promise<void> {
   const { pool, namespace, image = '' } = target
   const [size, layout] = [sizeOf(flags), layoutOf(flags)]
   await openPool(job)
-  await tried('rbd: create error', rbd.create(pool, image, size, { ...layout, ...op, namespace }))
+  await explained('rbd: create error', rbd.create(pool, image, size, { ...layout, ...op, namespace }))
 }
 
 /** `resize IMAGE --size SIZE`: only to a larger size */
@@ -54,13 +54,13 @@ export async function resize(job: Job): Promise<void> {
   const exitCode = errnoNumber('EINVAL')!
   if (size === image.size) throw new RadosFailure('rbd: new size is equal to original size ', { exitCode })
   if (size < image.size) throw new RadosFailure('rbd: cephwire does not shrink images', { exitCode })
-  await tried('rbd: resize error', image.grow(size, job.op))
+  await explained('rbd: resize error', image.grow(size, job.op))
 }
 
 /** `snap create IMAGE@SNAP` */
 export async function createSnapshot(job: Job): Promise<void> {
   const image = await openHead(job)
-  await tried('rbd: failed to create snapshot', image.createSnapshot(job.target.snap!, job.op))
+  await explained('rbd: failed to create snapshot', image.createSnapshot(job.target.snap!, job.op))
 }
 
 /** `snap protect IMAGE@SNAP` */
@@ -70,14 +70,16 @@ export async function protectSnapshot(job: Job): Promise<void> {
   if (image.snapshots.some(({ name, protected: isProtected }) => name === snap && isProtected)) {
     throw new RadosFailure('rbd: snap is already protected', { exitCode: errnoNumber('EBUSY')! })
   }
-  await tried('rbd: protecting snap failed', image.protect(snap, job.op))
+  await explained('rbd: protecting snap failed', image.protect(snap, job.op))
 }
 
 /** `clone IMAGE@SNAP IMAGE` */
 export async function clone(job: Job): Promise<void> {
   const { target, flags, op } = job
-  const { pool = target.pool, namespace = '', image = '' } = parseSpec(target.path)
+  const { pool = DEFAULT_POOL, namespace = '', image = '', snap } = parseSpec(target.path)
+  if (snap !== undefined) throw invalid("destination snapshot name specified for a command that doesn't use it")
+  await openPool({ ...job, target: { ...target, pool, namespace } })
   const none = 'rbd: clone error: (2) No such file or directory'
   const snapshot = snapshotOf(await openHead(job), target.snap, none)
-  await tried('rbd: clone error', snapshot.clone(pool, image, { ...layoutOf(flags), ...op, namespace }))
+  await explained('rbd: clone error', snapshot.clone(pool, image, { ...layoutOf(flags), ...op, namespace }))
 }

@@ -2,7 +2,7 @@ import { tell } from '../io.js'
 import { tried } from '../rados/failure.js'
 import { withEach } from '../rados/pools.js'
 import { formatBytes } from '../terminal/units.js'
-import { answer, ending, missing, openPool } from './job.js'
+import { answer, ending, missing, openHead, openPool } from './job.js'
 import { forEachImage } from './list.js'
 import { invalid } from './target.js'
 import { textTable } from './text.js'
@@ -33,6 +33,7 @@ export async function diskUsage(job: Job): Promise<void> {
       if (target.image !== undefined && images.length === 0) {
         throw missing(`specified image ${target.image} is not found.`)
       }
+      if (target.image !== undefined) return usageOfAll(job, [await openHead(job)])
       return usageOfAll(job, await forEachImage(job, images, image => Promise.resolve(image)))
     })()
   )

@@ -1,7 +1,7 @@
 import { formatEntityAddr } from '@cephwire/codec'
 import { tried } from '../rados/failure.js'
 import { formatBytes } from '../terminal/units.js'
-import { answer, openHead, openImage, snapshotOf } from './job.js'
+import { answer, explained, openHead, openImage, snapshotOf } from './job.js'
 import { specOf } from './list.js'
 import { formatTime, textTable } from './text.js'
 import type { Job } from './job.js'
@@ -12,7 +12,7 @@ export async function info(job: Job): Promise<void> {
   const image = await openImage(job)
   const details = await tried('rbd: info', image.details(op))
   const { dataPool, features, stripe, objectSize } = image
-  const parent = await tried('rbd: info', image.linkedParent(op))
+  const parent = await explained('rbd: info', image.linkedParent(op))
   const snap = image.snapshots.find(({ name }) => name === target.snap)
   const times = { create: details.created, access: details.accessed, modify: details.modified }
   const timestamps = Object.fromEntries(
@@ -25,6 +25,8 @@ export async function info(job: Job): Promise<void> {
   const group = details.group && `${details.group.pool}/${details.group.name}`
   const isStriped = features.has('striping')
   const journal = features.has('journaling') ? image.id : undefined
+  const { mirroring } = details
+  const mirrorState = mirroring?.state ?? (journal === undefined ? undefined : 'disabled')
   const json = (): object => ({
     ...{ name: image.name, id: image.id, size: image.size, objects: image.objectCount, order, object_size: objectSize },
     ...{ snapshot_count: details.snapshotCount, data_pool: dataPoolName, block_name_prefix: image.objectPrefix },
@@ -36,7 +38,13 @@ export async function info(job: Job): Promise<void> {
       ...{ snapshot: parent.snapshot, trash: parent.inTrash, overlap: image.parent!.overlap }
     },
     ...(isStriped ? { stripe_unit: stripe.unit, stripe_count: stripe.count } : {}),
-    journal
+    journal,
+    mirroring: mirrorState && {
+      mode: mirroring?.mode ?? 'journal',
+      state: mirrorState,
+      global_id: mirroring?.globalId,
+      primary: mirroring?.primary
+    }
   })
   const text = (): string => {
     const lines: readonly (readonly [name: string, value: string | undefined])[] = [
@@ -56,7 +64,11 @@ export async function info(job: Job): Promise<void> {
       ['overlap', parent && formatBytes(image.parent!.overlap)],
       ['stripe unit', isStriped ? formatBytes(stripe.unit) : undefined],
       ['stripe count', isStriped ? String(stripe.count) : undefined],
-      ['journal', journal]
+      ['journal', journal],
+      ['mirroring state', mirrorState],
+      ['mirroring mode', mirroring?.mode],
+      ['mirroring global id', mirroring?.globalId],
+      ['mirroring primary', mirroring?.primary.toString()]
     ]
     return [
       `rbd image '${image.name}':`,

@@ -46,18 +46,18 @@ export async function openHead(job: Job): Promise<Image> {
   await openPool(job)
   const { imageId: id } = flags
   const what = id === undefined ? `image ${name}` : `image with id ${id}`
-  return opened(what, rbd.open(pool, id === undefined ? name : { id }, { ...op, namespace }))
+  return explained(`rbd: error opening ${what}`, rbd.open(pool, id === undefined ? name : { id }, { ...op, namespace }))
 }
 
-/** Says why an image cannot be read, which the number of the error does not tell. */
-export async function opened(what: string, opening: Promise<Image>): Promise<Image> {
+/** Like tried(), but also says why an image is refused, which the number of the error does not tell. */
+export async function explained<T>(what: string, work: Promise<T>): Promise<T> {
   try {
-    return await tried(`rbd: error opening ${what}`, opening)
+    return await tried(what, work)
   } catch (error) {
     const { cause } = error as { readonly cause?: { readonly errnoName?: string; readonly message: string } }
-    if (cause?.errnoName !== 'EOPNOTSUPP') throw error
+    if (cause?.errnoName !== 'ENOTSUP') throw error
     const { message, exitCode } = error as RadosFailure
-    throw new RadosFailure(`${message}: ${cause.message.replace(/^EOPNOTSUPP: /, '')}`, { cause, exitCode })
+    throw new RadosFailure(`${message}: ${cause.message.replace(/^ENOTSUP: /, '')}`, { cause, exitCode })
   }
 }
 
@@ -76,13 +76,13 @@ export function snapshotOf(image: Image, snap: string | undefined, otherwise: st
 
 /** Adds the line with which a command ends, such as `rbd: du failed`. */
 export function ending<T>(line: string, work: Promise<T>): Promise<T> {
-  const explained = work.catch((error: unknown) => {
+  const ended = work.catch((error: unknown) => {
     if (!(error instanceof RadosFailure)) throw error
     const { exitCode, message } = error
     const last = `${line}: (${exitCode}) ${errnoText(exitCode)}`
     throw new RadosFailure(`${message}\n${last}`, { cause: error, exitCode })
   })
-  return tried(line, explained)
+  return tried(line, ended)
 }
 
 /** Prints JSON if `--format json` asks for it, and text otherwise. */

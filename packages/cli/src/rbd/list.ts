@@ -2,7 +2,7 @@ import { RadosFailure, tried } from '../rados/failure.js'
 import { tell } from '../io.js'
 import { withEach } from '../rados/pools.js'
 import { formatBytes } from '../terminal/units.js'
-import { answer, ending, isMissing, openPool, opened } from './job.js'
+import { answer, ending, explained, isMissing, openPool } from './job.js'
 import { invalid } from './target.js'
 import { formatTime, textTable } from './text.js'
 import type { Pool } from '@cephwire/rados'
@@ -107,16 +107,21 @@ export async function forEachImage<T>(
 ): Promise<readonly T[]> {
   const results: (T | undefined)[] = images.map(() => undefined)
   await withEach(images.entries(), async ([i, listed]) => {
-    const image = await openListed(job, listed)
-    if (image !== undefined) results[i] = await look(image)
+    results[i] = await withListed(job, listed, look)
   })
   return results.filter(result => result !== undefined)
 }
 
-async function openListed({ rbd, target, io, op }: Job, { id, name }: ListedImage): Promise<Image | undefined> {
+async function withListed<T>(
+  { rbd, target, io, op }: Job,
+  { id, name }: ListedImage,
+  look: (image: Image) => Promise<T>
+): Promise<T | undefined> {
   const { pool, namespace } = target
   try {
-    return await opened(name, rbd.open(pool, { id }, { ...op, namespace }))
+    // Looking at a clone opens its parent, which may be refused, too.
+    const looking = rbd.open(pool, id === '' ? name : { id }, { ...op, namespace }).then(look)
+    return await explained(`rbd: error opening ${name}`, looking)
   } catch (error) {
     if (!(error instanceof RadosFailure)) throw error
     if (!isMissing(error.cause)) await tell(io, error.message)

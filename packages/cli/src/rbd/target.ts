@@ -18,7 +18,7 @@ const EINVAL = errnoNumber('EINVAL')!
 /** What `rbd` says of wrong words, and exits with EINVAL. */
 export const invalid = (message: string): RadosFailure => new RadosFailure(`rbd: ${message}`, { exitCode: EINVAL })
 
-const DEFAULT_POOL = 'rbd'
+export const DEFAULT_POOL = 'rbd'
 
 /** `[POOL[/NAMESPACE]]`, or flags. @throws RadosFailure */
 export function poolTarget(flags: RbdFlags, [spec = '']: readonly string[]): Target {

@@ -24,7 +24,23 @@ const made = [
   'namespace create rbd/space',
   'create rbd/space/inner --size 1M',
   'snap create rbd/space/inner@s --no-progress',
-  'clone rbd/space/inner@s other/inner --rbd-default-clone-format 2'
+  'clone rbd/space/inner@s other/inner --rbd-default-clone-format 2',
+  'mirror pool enable odd image',
+  'mirror pool peer add odd client.mirror@far',
+  'create odd/journaled --size 1M --image-feature layering,exclusive-lock,journaling',
+  'snap create odd/journaled@s --no-progress',
+  ...['journal', 'snapshot'].flatMap(mode => [
+    ...[mode, `${mode}-copy`].flatMap(name => [
+      `create odd/${name} --size 1M`,
+      `mirror image enable odd/${name} ${mode}`
+    ]),
+    `mirror image demote odd/${mode}-copy`
+  ]),
+  'create odd/old --size 1M --image-format 1',
+  'create odd/moving --size 1M',
+  'snap create odd/moving@s --no-progress',
+  'clone odd/moving@s odd/child --rbd-default-clone-format 2',
+  'migration prepare odd/moving odd/moved'
 ]
 
 /** Each for both programs. None changes anything. */
@@ -47,6 +63,14 @@ const lines = [
   'info other/child',
   'info --pool other --image inner --format json --pretty-format',
   'info --image-id none',
+  'info odd/journaled',
+  'info odd/journaled --format json',
+  'info odd/journal',
+  'info odd/journal-copy --format json',
+  'info odd/snapshot --format json',
+  'info odd/snapshot-copy',
+  'ls odd',
+  'snap ls odd/snapshot-copy',
   'snap ls disk',
   'snap ls disk --format json',
   'snap ls striped',
@@ -99,8 +123,15 @@ const changes = [
   'clone POOL/a@s POOL/clone',
   'clone POOL/a@s',
   'clone POOL/a@none POOL/d',
+  'clone POOL/a@s POOL/d@s',
+  'clone POOL/a@s none/d',
+  'clone POOL/a@s POOL/none/d',
+  'clone POOL/a@s POOL/d --image-feature exclusive-lock',
+  'create POOL/d --size 1M --image-feature object-map',
   'ls -l POOL',
-  'children POOL/a@s'
+  'children POOL/a@s',
+  'clone POOL/a@s of-POOL',
+  'status rbd/of-POOL'
 ]
 
 for (const release of releasesUnderTest()) {
@@ -113,9 +144,10 @@ for (const release of releasesUnderTest()) {
       // memstore changes snapshots.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
-      for (const pool of ['rbd', 'other', 'ours', 'them']) await cluster.ceph(['osd', 'pool', 'create', pool, '8'])
+      for (const pool of ['rbd', 'other', 'odd', 'ours', 'them'])
+        await cluster.ceph(['osd', 'pool', 'create', pool, '8'])
       for (const line of made) {
-        const { code, stderr } = await cluster.rbd(line.split(' '))
+        const { code, stderr } = await cluster.rbd(line.split(' '), { env: { RBD_FORCE_ALLOW_V1: '1' } })
         expect(code, `${line}: ${stderr}`).to.equal(0)
       }
     })
@@ -139,6 +171,33 @@ for (const release of releasesUnderTest()) {
         theirs.push([line, real.code, real.stdout.toString(), errors].join('\n').replaceAll('them', 'ours'))
       }
       expect(ours).to.deep.equal(theirs)
+    })
+
+    for (const [line, reason] of [
+      ['info odd/old', 'format 1'],
+      ['info odd/moved', 'being migrated'],
+      ['du odd/moved', 'being migrated'],
+      ['resize odd/snapshot-copy --size 2M', 'non-primary'],
+      ['snap create odd/journal-copy@s', 'journaling'],
+      ['snap protect odd/journaled@s', 'journaling'],
+      ['clone odd/journaled@s odd/new', 'journaling'],
+      ['create odd/new --size 1M --image-feature exclusive-lock,journaling', 'journaling']
+    ] as const) {
+      it(`${line} is refused with the reason`, async () => {
+        const io = fakeIo()
+        expect(await run(['rbd', '-c', cluster.conf, ...line.split(' ')], io)).to.equal(95)
+        expect(io.stderr.text()).to.include(reason)
+      })
+    }
+
+    it('ls -l names the images that it cannot open, and lists the others', async () => {
+      const io = fakeIo()
+      expect(await run(['rbd', '-c', cluster.conf, 'ls', '-l', 'odd'], io)).to.equal(0)
+      expect(io.stdout.text()).to.include('journaled@s').and.include('snapshot-copy')
+      expect(io.stderr.text())
+        .to.match(/old: .*format 1/)
+        .and.match(/moved: .*migrated/)
+        .and.match(/child: .*migrated/)
     })
 
     for (const line of lines) {
