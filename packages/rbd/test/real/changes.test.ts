@@ -36,7 +36,7 @@ function beforeNext(method: 'lock' | 'watchers' | 'writeFull', happen: () => Pro
   Reflect.set(Pool.prototype, method, async function (this: Pool, ...args: unknown[]): Promise<unknown> {
     restore()
     await happen()
-    return Reflect.apply(real, this, args)
+    return Reflect.apply(real, this, args) as unknown
   })
 }
 
