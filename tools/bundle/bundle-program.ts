@@ -93,15 +93,18 @@ function sizesOf(code: string): readonly (readonly [module: string, bytes: numbe
  * stack, names stay, lines are short, and comments say where code is from.
  */
 async function toCommonJs(text: string): Promise<string> {
-  const { code } = await transform(withPlainBindings(text).replace(/^\/\/ (?=(packages|node_modules|tools)\/)/gm, '//! '), {
-    ...common,
-    format: 'cjs',
-    legalComments: 'inline',
-    minifyWhitespace: true,
-    minifySyntax: true,
-    lineLimit: 120,
-    supported: { 'dynamic-import': false }
-  })
+  const { code } = await transform(
+    withPlainBindings(text).replace(/^\/\/ (?=(packages|node_modules|tools)\/)/gm, '//! '),
+    {
+      ...common,
+      format: 'cjs',
+      legalComments: 'inline',
+      minifyWhitespace: true,
+      minifySyntax: true,
+      lineLimit: 120,
+      supported: { 'dynamic-import': false }
+    }
+  )
   return code
 }
 

@@ -16,7 +16,12 @@ export interface Chunk {
 export function chunksOf({ outputs }: Metafile): ReadonlyMap<string, Chunk> {
   const chunks = Object.entries(outputs).map(([path, { entryPoint, imports, inputs }]) => {
     const loaded = imports.filter(({ kind, external }) => kind === 'import-statement' && external !== true)
-    return { name: basename(path), entry: entryPoint, modules: Object.keys(inputs), imports: loaded.map(({ path }) => basename(path)) }
+    return {
+      name: basename(path),
+      entry: entryPoint,
+      modules: Object.keys(inputs),
+      imports: loaded.map(({ path }) => basename(path))
+    }
   })
   return new Map(chunks.map(chunk => [chunk.name, chunk]))
 }

@@ -2,13 +2,14 @@ import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
+import type { Image } from '@cephwire/rbd'
 
 const [pool = 'vms', directory = 'backup'] = process.argv.slice(2)
 const rados = await connect()
 const rbd = new Rbd(rados)
 
-for await (const { name, id } of rbd.list(pool)) {
-  const image = await rbd.open(pool, { id })
+async function backUp(image: Image): Promise<void> {
+  const { name, id } = image
   // Another image may get the same name later, but not the same id.
   const folder = join(directory, `${name}.${id}`)
   await mkdir(folder, { recursive: true })
@@ -16,15 +17,22 @@ for await (const { name, id } of rbd.list(pool)) {
   const last = BigInt(saved.at(-1)?.replace('.diff', '') ?? 0)
   let from = image.snapshots.find(({ id }) => id === last)?.name
   if (last > 0n && from === undefined) {
-    console.error(`${name}: the snapshot of its last backup is gone. Move ${folder} away to begin again.`)
-    process.exitCode = 1
-    continue
+    throw new Error(`The snapshot of its last backup is gone. Move ${folder} away to begin again.`)
   }
   for (const snapshot of image.snapshots.filter(({ id }) => id > last)) {
     const file = join(folder, `${String(snapshot.id).padStart(12, '0')}.diff`)
     await image.at(snapshot.id).exportDiffTo(file, { from }) // only a whole file gets its name
     console.log(file)
     from = snapshot.name
+  }
+}
+
+for await (const { name } of rbd.list(pool)) {
+  try {
+    await backUp(await rbd.open(pool, name))
+  } catch (error) {
+    console.error(`${name}: ${String(error)}`)
+    process.exitCode = 1
   }
 }
 await rados.close()

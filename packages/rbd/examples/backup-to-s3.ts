@@ -3,15 +3,16 @@ import { once } from 'node:events'
 import { pipeline } from 'node:stream/promises'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
+import type { Image } from '@cephwire/rbd'
 
 const [pool = 'vms', bucket = 's3:backup', today = 'tuesday', yesterday] = process.argv.slice(2)
 const rados = await connect()
 const rbd = new Rbd(rados)
 
-for await (const { name, id } of rbd.list(pool)) {
-  const image = await rbd.open(pool, { id })
+async function backUp(image: Image): Promise<void> {
+  const { name, id } = image
   const snapshots = image.snapshots.map(({ name }) => name)
-  if (!snapshots.includes(today)) continue
+  if (!snapshots.includes(today)) return
   const from = snapshots.find(name => name === yesterday)
   const key = `${bucket}/${name}.${id}/${today}.${from === undefined ? 'full' : 'diff'}`
   // rclone cannot tell a stream that broke from one that is whole. So the object gets its name afterwards.
@@ -20,5 +21,14 @@ for await (const { name, id } of rbd.list(pool)) {
   if (upload.exitCode !== 0) throw new Error(`The upload of ${key} has failed`)
   execFileSync('rclone', ['moveto', `${key}.part`, key])
   console.log(key)
+}
+
+for await (const { name } of rbd.list(pool)) {
+  try {
+    await backUp(await rbd.open(pool, name))
+  } catch (error) {
+    console.error(`${name}: ${String(error)}`)
+    process.exitCode = 1
+  }
 }
 await rados.close()

@@ -1,4 +1,5 @@
 import { periodOf, toImage } from '@cephwire/rados/layout'
+import { opKinds } from './create.js'
 import { union, upTo } from './extents.js'
 import { imageError, headerOf, isMissing, objectName } from './header.js'
 import { inOrder } from './in-order.js'
@@ -31,8 +32,7 @@ export interface ChangeOptions extends OpOptions {
 }
 
 export const changeKinds = {
-  signal: 'signal',
-  timeout: 'number',
+  ...opKinds,
   from: 'string',
   wholeObject: 'boolean',
   includeParent: 'boolean'

@@ -10,6 +10,7 @@ import { blob, string, u64, u8 } from '@cephwire/codec/struct'
 import { SnapshotKind } from './cls-rbd.js'
 import { changesSince } from './compare.js'
 import { ContentReader } from './content.js'
+import { opKinds } from './create.js'
 import { isZero } from './output.js'
 import type { OptionKinds } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
@@ -30,9 +31,13 @@ export interface ExportOptions extends OpOptions {
 /** Which changes are exported. */
 export type DiffOptions = Omit<ExportOptions, 'format'> & Pick<ChangeOptions, 'from' | 'wholeObject'>
 
-const kinds = { signal: 'signal', timeout: 'number', progress: 'function' } as const
+const kinds = { ...opKinds, progress: 'function' } as const
 export const exportKinds = { ...kinds, format: 'number' } as const satisfies OptionKinds<ExportOptions>
-export const diffKinds = { ...kinds, from: 'string', wholeObject: 'boolean' } as const satisfies OptionKinds<DiffOptions>
+export const diffKinds = {
+  ...kinds,
+  from: 'string',
+  wholeObject: 'boolean'
+} as const satisfies OptionKinds<DiffOptions>
 
 const number = (value: number | bigint): Uint8Array => encode(u64, BigInt(value))
 const text = (value: string): Uint8Array => encode(string, value)

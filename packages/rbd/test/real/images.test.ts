@@ -224,7 +224,11 @@ for (const release of releasesUnderTest()) {
           expect(ours, `${spec} since ${from}`).to.deep.equal(listed)
           const right = await theirs('export-diff', spec, '-', '--no-progress', ...since)
           expectSame(await bytesOf(image.exportDiff({ from })), right, `${spec} since ${from}`)
-          expectSame(await fileOf(path => image.exportDiffTo(path, { from })), right, `the file of ${spec} since ${from}`)
+          expectSame(
+            await fileOf(path => image.exportDiffTo(path, { from })),
+            right,
+            `the file of ${spec} since ${from}`
+          )
         }
       })
       measured(`${count} diffs`)
