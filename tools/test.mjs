@@ -17,6 +17,7 @@ const longest = [
   '@cephwire/cli',
   '@cephwire/maps',
   '@cephwire/rados',
+  '@cephwire/rbd',
   '@cephwire/tools',
   '@cephwire/test-monitor',
   '@cephwire/messenger',
