@@ -5,19 +5,21 @@ import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import type { Image } from '@cephwire/rbd'
 
-const [pool = 'vms', bucket = 's3:backup', today = 'tuesday', yesterday] = process.argv.slice(2)
+const [pool = 'vms', bucket = 's3:backup'] = process.argv.slice(2)
 const rados = await connect()
 const rbd = new Rbd(rados)
 
 async function backUp(image: Image): Promise<void> {
-  const { name, id } = image
-  const snapshots = image.snapshots.map(({ name }) => name)
-  if (!snapshots.includes(today)) return
-  const from = snapshots.find(name => name === yesterday)
-  const key = `${bucket}/${name}.${id}/${today}.${from === undefined ? 'full' : 'diff'}`
+  const folder = `${bucket}/${image.name}.${image.id}`
+  const saved = execFileSync('rclone', ['lsf', folder], { encoding: 'utf8' }).match(/^\d+(?=\.(full|diff)$)/gm)
+  const last = BigInt(saved?.sort().at(-1) ?? 0)
+  const newest = image.snapshots.at(-1)
+  if (newest === undefined || newest.id <= last) return
+  const from = image.snapshots.find(({ id }) => id === last)?.name
+  const key = `${folder}/${String(newest.id).padStart(12, '0')}.${from === undefined ? 'full' : 'diff'}`
   // rclone cannot tell a stream that broke from one that is whole. So the object gets its name afterwards.
   const upload = spawn('rclone', ['rcat', `${key}.part`], { stdio: ['pipe', 'inherit', 'inherit'] })
-  await Promise.all([pipeline(image.at(today).exportDiff({ from }), upload.stdin), once(upload, 'close')])
+  await Promise.all([pipeline(image.at(newest.id).exportDiff({ from }), upload.stdin), once(upload, 'close')])
   if (upload.exitCode !== 0) throw new Error(`The upload of ${key} has failed`)
   execFileSync('rclone', ['moveto', `${key}.part`, key])
   console.log(key)

@@ -8,7 +8,7 @@ import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
 import { isName, isSize, opKinds } from './create.js'
 import { headerOf, imageError, isErrno, readHeader, refuseChange } from './header.js'
-import { mapOf } from './object-map.js'
+import { expectWholeMap, mapOf } from './object-map.js'
 import { asOwner } from './owner.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 import type { Header } from './header.js'
@@ -53,7 +53,10 @@ async function change<T>(
 /** @throws RadosError with EINVAL for less than the image has */
 export function grow(image: Changeable, size: number, options: OpOptions): Promise<void> {
   const { pool } = image
-  return change(image, options, async ({ id, features, layout }, owned, options) => {
+  return change(image, options, async (header, owned, options) => {
+    const { id, features, layout } = header
+    // A damaged map would grow into a valid one, which says that no object exists.
+    if (features.has('object-map')) await expectWholeMap({ pool, header }, options)
     for (;;) {
       // Somebody may change it who does not care for locks.
       const { version } = await pool.stat(headerOf(id), options)

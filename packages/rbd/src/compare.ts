@@ -5,7 +5,7 @@ import { imageError, headerOf, isMissing, objectName } from './header.js'
 import { inOrder } from './in-order.js'
 import { objectChanges, wholeObject } from './object-changes.js'
 import { changesByMaps } from './object-map.js'
-import { expectNotRemoved } from './removed.js'
+import { expectNotRemoved, expectParents } from './removed.js'
 import type { OptionKinds } from '@cephwire/codec'
 import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
@@ -87,6 +87,7 @@ export async function* changesSince(
   for await (const changes of found) yield* changes
   await expectNotRemoved(image, image.moment.id, options)
   if (start !== 0n) await expectNotRemoved(image, start, options)
+  else if (includeParent) await expectParents(image, options)
 }
 
 async function changesOfObject(

@@ -51,7 +51,8 @@ interface Source {
   /** Where its objects are. */
   readonly data: Pool
   readonly header: Header
-  parent: Promise<Image> | undefined
+  /** Once it is open. */
+  parent: Image | undefined
 }
 
 /** Where to find an image. */
@@ -257,17 +258,18 @@ export class Image {
   }
 
   /** By its id: it may be in the trash, and its snapshot may be one that no user sees. */
-  #openParent(options?: OpOptions): Promise<Image> {
+  async #openParent(options?: OpOptions): Promise<Image> {
     const { rados, header } = this.#source
     const { pool, namespace, image: id, snapshot } = header.parent!
     const place = { pool, namespace, id, name: id }
-    const opened = (this.#source.parent ??= openImage(rados, place, options).then(image => image.at(snapshot)))
-    opened.catch(() => (this.#source.parent = undefined))
-    return opened
+    return (this.#source.parent ??= (await openImage(rados, place, options)).at(snapshot))
   }
 
+  /** For one call: what opens the parent has that call's signal. */
   get #present(): ImageAt {
-    const openParent = async (options?: OpOptions): Promise<ImageAt> => (await this.#openParent(options)).#present
+    let parent: Promise<ImageAt> | undefined
+    const openParent = (options?: OpOptions): Promise<ImageAt> =>
+      (parent ??= this.#openParent(options).then(image => image.#present))
     return { ...this.#source, moment: this.#moment, openParent }
   }
 

@@ -6,7 +6,7 @@
 import { u64, versioned } from '@cephwire/codec/struct'
 import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
-import { headerOf, isErrno } from './header.js'
+import { headerOf, imageError, isErrno } from './header.js'
 import type { Codec } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
 import type { ImageAt } from './compare.js'
@@ -41,7 +41,7 @@ export const mapOf = (id: string, snapshot = cls.HEAD): string =>
 
 /** Undefined if one of them is missing or invalid. */
 async function loadMaps(
-  { pool, header: { id, layout } }: ImageAt,
+  { pool, header: { id, layout } }: Pick<ImageAt, 'pool' | 'header'>,
   moments: readonly Moment[],
   options: OpOptions
 ): Promise<readonly ObjectMap[] | undefined> {
@@ -62,6 +62,14 @@ async function loadMaps(
     if (isErrno(error, 'ENOENT', 'EINVAL')) return undefined
     throw error
   }
+}
+
+/** @throws RadosError with EINVAL if the map of an image is lost or too short, and no flag says so */
+export async function expectWholeMap(image: Pick<ImageAt, 'pool' | 'header'>, options: OpOptions): Promise<void> {
+  const { pool, header } = image
+  const [flags] = await cls.ask(pool, headerOf(header.id), [cls.getFlags(cls.HEAD)], options)
+  if (flags !== 0n || (await loadMaps(image, [header.now], options)) !== undefined) return
+  throw imageError('EINVAL', pool, mapOf(header.id), 'The object map is damaged: rbd object-map rebuild')
 }
 
 /** Which objects may exist. Only the maps of snapshots are believed, as by librbd when it reads. */

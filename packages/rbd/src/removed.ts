@@ -39,3 +39,11 @@ export async function expectNotRemoved({ pool, header }: ImageAt, snapshot: bigi
   const { name } = header.snapshots.find(({ id }) => id === snapshot)!
   throw imageError('ENOENT', pool, oid, `Snapshot ${name} was removed after the image was opened`)
 }
+
+/** The same for all parents of a clone: they can be removed once somebody has flattened it. */
+export async function expectParents(image: ImageAt, options: OpOptions): Promise<void> {
+  if (image.moment.overlap === 0) return
+  const parent = await image.openParent(options)
+  await expectNotRemoved(parent, parent.moment.id, options)
+  await expectParents(parent, options)
+}

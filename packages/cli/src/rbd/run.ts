@@ -9,6 +9,7 @@ import { rbdTool } from './arguments.js'
 import { aliases, commands } from './commands.js'
 import { imageTarget, invalid, poolTarget } from './target.js'
 import { rbdUsage } from './usage.js'
+import type { MonClient } from '@cephwire/mon-client'
 import type { Io } from '../io.js'
 import type { RbdFlags, RbdLine } from './arguments.js'
 import type { Command } from './commands.js'
@@ -30,7 +31,7 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
     throw invalid('--pretty-format only works when --format is json or xml')
   }
   const timeout = timeoutOf(line)
-  return withClient(line, io, async mon => {
+  const job = async (mon: MonClient): Promise<number> => {
     const rados = await connect({ mon, timeout })
     try {
       await command.run({ rados, rbd: new Rbd(rados), target, flags, io, op: { signal: io.signal } })
@@ -42,7 +43,9 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
     } finally {
       await rados.close()
     }
-  })
+  }
+  // After ^C a change is finished or undone, which needs the client.
+  return withClient(line, io, job, true)
 }
 
 /** The command, of one word or two, and the words behind it. */

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { run } from '@cephwire/cli'
+import { Pool } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
@@ -198,6 +199,24 @@ for (const release of releasesUnderTest()) {
         .to.match(/old: .*format 1/)
         .and.match(/moved: .*migrated/)
         .and.match(/child: .*migrated/)
+    })
+
+    it('finishes a snapshot that has begun when ^C comes', async () => {
+      await cluster.rbd(['create', 'ours/stopped', '--size', '1M'])
+      const stop = new AbortController()
+      const read = Reflect.get(Pool.prototype, 'read')
+      // The object map is read after the header has got the snapshot.
+      Pool.prototype.read = function (...args) {
+        const reading = read.apply(this, args)
+        stop.abort()
+        return reading
+      }
+      const words = ['rbd', '-c', cluster.conf, 'snap', 'create', 'ours/stopped@s']
+      await run(words, fakeIo({ signal: stop.signal })).finally(() => (Pool.prototype.read = read))
+      expect(stop.signal.aborted).to.equal(true)
+      await cluster.rbd(['object-map', 'check', 'ours/stopped@s'])
+      const { stdout } = await cluster.rbd(['info', 'ours/stopped@s', '--format', 'json'])
+      expect(JSON.parse(stdout.toString())).to.deep.include({ flags: [] })
     })
 
     for (const line of lines) {

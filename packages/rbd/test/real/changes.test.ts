@@ -57,7 +57,7 @@ for (const release of releasesUnderTest()) {
       const settings = {
         osd_objectstore: 'bluestore',
         bluestore_block_size: String(2 ** 32),
-        osd_client_watch_timeout: '5'
+        osd_client_watch_timeout: '12'
       }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
       for (const pool of ['rbd', 'other']) await cluster.ceph(['osd', 'pool', 'create', pool, '8'])
@@ -264,6 +264,14 @@ for (const release of releasesUnderTest()) {
       expect(await rejectionOf(image.grow(2, { shrink: true } as never))).to.include({ option: 'shrink' })
       expect(await rejectionOf(rbd.open('other', 'x', { snap: 's' } as never))).to.include({ option: 'snap' })
       expect(await rejectionOf(rbd.list('other', { ns: 's' } as never).next())).to.include({ option: 'ns' })
+    })
+
+    it('do not make an empty object map out of one that is lost', async () => {
+      const image = await rbd.create('rbd', 'unmapped', 2 ** 20)
+      await (await rados!.pool('rbd')).remove(`rbd_object_map.${image.id}`)
+      expect((await rejectionOf(image.grow(2 ** 24))).message).to.include('rbd object-map rebuild')
+      const empty = await rbd.create('rbd', 'empty', 0)
+      expect((await empty.grow(2 ** 24)).size).to.equal(2 ** 24)
     })
 
     it('are refused for a data pool without overwrites, or with pool snapshots', async () => {

@@ -80,6 +80,12 @@ for name, layout in [('large', {'order': 24}), ('fine', {'order': 22, 'stripe_un
         image.write(random.randbytes(1 << 20), 33 << 20)
     made.append({'pool': 0, 'namespace': '', 'name': name, 'snapshots': []})
 
+# With erasure codes, and stripes that lie after the end of their object.
+api.create(io, 'coded', 1 << 20, 18, old_format=False, data_pool='coded', stripe_unit=65536, stripe_count=2)
+with rbd.Image(io, 'coded') as image:
+    image.write(b'short' * 1000, 0)
+made.append({'pool': 0, 'namespace': '', 'name': 'coded', 'snapshots': []})
+
 api.create(io, 'encrypted', 8 << 20)
 with rbd.Image(io, 'encrypted') as image:
     image.encryption_format(rbd.RBD_ENCRYPTION_FORMAT_LUKS1, 'passphrase')
@@ -129,8 +135,11 @@ for (const release of releasesUnderTest()) {
       directory = await mkdtemp(join(tmpdir(), 'cephwire-backup-'))
       // memstore changes snapshots.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
-      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
+      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
       for (const pool of pools) await cluster.ceph(['osd', 'pool', 'create', pool, '8'])
+      await cluster.ceph(['osd', 'erasure-code-profile', 'set', 'small', 'k=2', 'm=1', 'crush-failure-domain=osd'])
+      await cluster.ceph(['osd', 'pool', 'create', 'coded', '2', '2', 'erasure', 'small'])
+      await cluster.ceph(['osd', 'pool', 'set', 'coded', 'allow_ec_overwrites', 'true'])
       const python = cluster.python(generator)
       const output = bytesOf(python.stdout)
       const [code] = (await once(python, 'exit')) as [number]
@@ -300,7 +309,7 @@ for (const release of releasesUnderTest()) {
     })
 
     it('are uploaded by the recipe for S3, and found by the one for Kubernetes when they have grown', async () => {
-      const rclone = 'mkdir -p "$(dirname "$2")"; if [ "$1" = rcat ]; then cat >"$2"; else mv "$2" "$3"; fi'
+      const rclone = 'case $1 in lsf) mkdir -p "$2"; ls "$2";; rcat) cat >"$2";; moveto) mv "$2" "$3";; esac'
       await writeFile(join(directory, 'rclone'), `#!/bin/sh\n${rclone}\n`, { mode: 0o755 })
       await theirs('create', 'other/volume', '--size', '8')
       await theirs('image-meta', 'set', 'other/volume', 'csi.storage.k8s.io/pvc/namespace', 'shop')
@@ -308,10 +317,12 @@ for (const release of releasesUnderTest()) {
       const used = join(directory, 'used.json')
       expect(await runExample('grown-volumes', 'other', used)).to.include({ code: 0, stdout: '' })
       await theirs('snap', 'create', 'other/volume@friday')
+      const bucket = join(directory, 'bucket')
+      expect((await runExample('backup-to-s3', 'other', bucket)).stdout).to.match(/volume\S+\.full$/m)
       await fill('other/volume', '1M')
       await theirs('snap', 'create', 'other/volume@saturday')
       expect(await runExample('grown-volumes', 'other', used)).to.include({ code: 0, stdout: 'shop/orders: +4 MiB\n' })
-      const { stdout } = await runExample('backup-to-s3', 'other', directory, 'saturday', 'friday')
+      const { stdout } = await runExample('backup-to-s3', 'other', bucket)
       const right = await theirs('export-diff', 'other/volume@saturday', '--from-snap', 'friday', '-')
       expectSame(await readFile(stdout.trim()), right, stdout)
     })
@@ -359,6 +370,17 @@ for (const release of releasesUnderTest()) {
       await theirs('rm', 'going')
       await expectGone(image.read(0, 10))
       await expectGone(image.extents().next())
+    })
+
+    it('do not lose the extents of a parent that is removed after they were flattened', async () => {
+      await theirs('create', 'base', '--size', '4')
+      await fill('base', '1M')
+      await theirs('snap', 'create', 'base@s')
+      const clone = await (await rbd.open('rbd', 'base')).at('s').clone('rbd', 'flat')
+      const extents = clone.extents()
+      await extents.next()
+      for (const line of ['flatten flat', 'snap rm base@s', 'rm base']) await theirs(...line.split(' '))
+      expect(await extents.next().then(() => 'it has ended', String)).to.include('was removed after')
     })
 
     it('are not exported with a misspelt option', async () => {
