@@ -14,6 +14,7 @@ const usage = `npm run bench -- [options]
   --json FILE      write the results as JSON
   --compare FILE   show the results of an earlier --json, too
   --checkout DIR   measure the built packages of another checkout
+  --beside DIR     compare with the built packages of another checkout, and not with Ceph's programs
 
 Needs Ceph, a C compiler and librados: apt install ceph-mon ceph-mgr ceph-osd ceph-common gcc librados-dev`
 
@@ -24,6 +25,7 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '3' },
     json: { type: 'string' },
     compare: { type: 'string' },
+    beside: { type: 'string' },
     checkout: { type: 'string', default: join(import.meta.dirname, '../..') }
   }
 })
@@ -44,8 +46,9 @@ const before = values.compare === undefined ? undefined : (JSON.parse(readFileSy
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
 
 const directory = await makeDirectory(values.checkout)
+const beside = values.beside === undefined ? undefined : await makeDirectory(values.beside)
 const results: Result[] = []
-for (const group of wanted) results.push(...(await measure(group, Number(values.rounds), directory)))
+for (const group of wanted) results.push(...(await measure(group, Number(values.rounds), directory, beside)))
 const report: Report = { date: new Date().toISOString().slice(0, 10), machine: describeMachine(), results }
 console.log(`${formatTable(results, before?.results)}\n\n${report.date}, ${report.machine}`)
 if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(report, null, 2)}\n`)

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import blankTypes from 'ts-blank-space'
 import { startCluster } from '../ceph/index.js'
@@ -24,7 +24,7 @@ const PROCESSES = 5
 export async function makeDirectory(checkout: string): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), 'cephwire-bench-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
-  symlinkSync(join(checkout, 'node_modules'), join(directory, 'node_modules'))
+  symlinkSync(resolve(checkout, 'node_modules'), join(directory, 'node_modules'))
   for (const name of ['client', 'import']) {
     writeFileSync(join(directory, `${name}.mjs`), blankTypes(readFileSync(join(programs, `${name}.mts`), 'utf8')))
   }
@@ -33,13 +33,18 @@ export async function makeDirectory(checkout: string): Promise<string> {
   return directory
 }
 
-/** Measures the works of a group in a cluster of its own. */
-export async function measure({ init, prepare, works }: Group, rounds: number, cwd: string): Promise<Result[]> {
+/** Measures the works of a group in a cluster of its own. @param beside a second directory, whose programs are the others */
+export async function measure(
+  { init, prepare, works }: Group,
+  rounds: number,
+  directory: string,
+  beside?: string
+): Promise<Result[]> {
   const cluster = await startCluster(init)
   const env = { ...process.env, CEPH_CONF: cluster.conf }
 
   /** What a program prints as JSON, and how long it has taken from its start to its end. */
-  async function run(command: string): Promise<Figures> {
+  async function run(command: string, cwd = directory): Promise<Figures> {
     const [program, ...args] = command.split(' ')
     const start = performance.now()
     const { stdout } = await runFile(program!, args, { cwd, env })
@@ -49,8 +54,9 @@ export async function measure({ init, prepare, works }: Group, rounds: number, c
 
   /** Each program goes first every second time. */
   async function runBoth({ ours, other }: Work, turn: number): Promise<readonly [ours: Figures, theirs: Figures]> {
-    if (turn % 2 === 0) return [await run(ours), await run(other)]
-    const theirs = await run(other)
+    const runOther = (): Promise<Figures> => (beside === undefined ? run(other) : run(ours, beside))
+    if (turn % 2 === 0) return [await run(ours), await runOther()]
+    const theirs = await runOther()
     return [await run(ours), theirs]
   }
 
@@ -67,7 +73,8 @@ export async function measure({ init, prepare, works }: Group, rounds: number, c
           figure,
           figures.map(([ours, theirs]) => [ours[figure]!, theirs[figure]!])
         )
-        results.push({ name, figure, other: work.other.replace(/^\.\/(\S+).*/, '$1'), ...compared })
+        const other = beside === undefined ? work.other.replace(/^\.\/(\S+).*/, '$1') : 'other checkout'
+        results.push({ name, figure, other, ...compared })
         console.error(`${name}: ${compared.ratio[0].toFixed(2)}`)
       }
     }
