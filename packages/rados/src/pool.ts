@@ -443,7 +443,10 @@ export class Pool {
     oid: string,
     request: readonly Step<unknown>[],
     options: ReadOptions & WriteOptions = {},
-    more: Partial<Pick<Request, 'locator' | 'writes' | 'frees' | 'upkeep' | 'flags' | 'snapid' | 'link'>> = {}
+    {
+      flags = 0,
+      ...more
+    }: Partial<Pick<Request, 'locator' | 'writes' | 'frees' | 'upkeep' | 'flags' | 'snapid' | 'link'>> = {}
   ): Promise<Outcome> {
     checkOptions(options, opOptionKinds)
     const { signal, timeout = this.#client.timeout, mtime, ordered = false } = options
@@ -453,7 +456,6 @@ export class Pool {
     if (writes && snapshot !== undefined) throw new RadosError(errnoNumber('EROFS')!, place)
     // OSDs refuse that, librados does not.
     if (request.length === 0) return { result: 0, version: 0n, outputs: [] }
-    const flags = (full === undefined ? 0 : fullFlags[full]) | (ordered ? OsdFlag.RwOrdered : 0)
     try {
       return await this.#client.objecter.submit({
         client: this.#client,
@@ -469,8 +471,8 @@ export class Pool {
         copy: ordered || request.some(steps.needsPrimary) ? undefined : this.#client.copyFor(options.read ?? read),
         signal,
         timeout,
-        ...more,
-        flags: (more.flags ?? 0) | flags
+        flags: flags | (full === undefined ? 0 : fullFlags[full]) | (ordered ? OsdFlag.RwOrdered : 0),
+        ...more
       })
     } catch (error) {
       if (error instanceof RadosError) Error.captureStackTrace(error)

@@ -22,7 +22,6 @@ const RJENKINS = 2
 /** The hash of a text, a u32. */
 function hashObjectName(name: string): number {
   const bytes = encodeByteString(name)
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   let [a, b, c] = [GOLDEN_RATIO | 0, GOLDEN_RATIO | 0, 0]
   const mix = (): void => {
     a = (a - b - c) ^ (c >>> 13)
@@ -35,22 +34,22 @@ function hashObjectName(name: string): number {
     b = (b - c - a) ^ (a << 10)
     c = (c - a - b) ^ (b >>> 15)
   }
-  let at = 0
-  for (; at + 12 <= bytes.length; at += 12) {
-    a = (a + view.getInt32(at, true)) | 0
-    b = (b + view.getInt32(at + 4, true)) | 0
-    c = (c + view.getInt32(at + 8, true)) | 0
-    mix()
-  }
-  /** Up to four bytes as a word. */
-  const rest = (from: number): number => {
+  /** Four bytes, or as many as are left. A DataView of a short name would cost more than its hash. */
+  const wordAt = (from: number): number => {
     let word = 0
     for (let i = Math.min(4, bytes.length - from) - 1; i >= 0; i--) word = (word << 8) | bytes[from + i]!
     return word
   }
-  a = (a + rest(at)) | 0
-  b = (b + rest(at + 4)) | 0
-  c = (c + bytes.length + (rest(at + 8) << 8)) | 0
+  let at = 0
+  for (; at + 12 <= bytes.length; at += 12) {
+    a = (a + wordAt(at)) | 0
+    b = (b + wordAt(at + 4)) | 0
+    c = (c + wordAt(at + 8)) | 0
+    mix()
+  }
+  a = (a + wordAt(at)) | 0
+  b = (b + wordAt(at + 4)) | 0
+  c = (c + bytes.length + (wordAt(at + 8) << 8)) | 0
   mix()
   return c >>> 0
 }
