@@ -18,6 +18,7 @@ import { Inflight } from './inflight.js'
 import { Links } from './links.js'
 import { mayPass, messageOf, objectKey, outputsOf, placeOf, silenceOf } from './op.js'
 import { OsdSession } from './osd-session.js'
+import { PendingWrites } from './pending-writes.js'
 import { isFull, targetIn } from './target.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { MOSDOpReply, MWatchNotify } from '@cephwire/messages'
@@ -68,6 +69,7 @@ export class Objecter {
   /** By object: the first operation that cannot be sent now. */
   readonly #waiting = new Map<string, Op>()
   readonly #sessions = new Map<number, { readonly session: OsdSession<Op>; readonly addrs: string }>()
+  readonly #writes = new PendingWrites()
   readonly #links = new Links()
   /** By cookie: who watches, and who notifies. */
   readonly #listeners = new Map<bigint, TakeEvent>()
@@ -102,7 +104,7 @@ export class Objecter {
   /** Does an operation. Those on one object are done in the order of the calls. @throws RadosError; the signal's reason */
   submit(given: Request): Promise<Outcome> {
     return new Promise((resolve, reject) => {
-      const request = given.copy !== undefined && this.#isWritten(given) ? { ...given, copy: undefined } : given
+      const request = this.#writes.after(given)
       const { signal, timeout, link, since = systemClock.now() } = request
       signal?.throwIfAborted()
       link?.signal.throwIfAborted()
@@ -133,6 +135,7 @@ export class Objecter {
       }
       if (signal !== undefined) cancels.push(onAbort(signal, () => this.#fail(op, signal.reason)))
       if (link !== undefined) cancels.push(onAbort(link.signal, () => this.#fail(op, link.signal.reason)))
+      if (request.writes && request.upkeep !== true) cancels.push(this.#writes.add(request.oid))
       this.#ops.set(tid, op)
       this.#deadlines.begun(op)
       if (op.isUncounted) this.#begin(op)
@@ -145,12 +148,6 @@ export class Objecter {
     const map = this.map.newest
     const passes = frees || !writes || (flags & (OsdFlag.FullTry | OsdFlag.FullForce)) !== 0
     return passes && map !== undefined && isFull(map, locator.pool)
-  }
-
-  /** Whether writes to an object are on their way: only the OSD that leads knows their order. */
-  #isWritten(request: Request): boolean {
-    const key = objectKey({ request })
-    return [...this.#ops.values()].some(op => op.request.writes && objectKey(op) === key)
   }
 
   #throwIfOver({ client, place }: Request): void {

@@ -9,6 +9,7 @@ import { listObjects, seedIn } from './list.js'
 import { breakLock, lockInfo, lockNames, newLock } from './locks.js'
 import { notify } from './notify.js'
 import { ReadOp, WriteOp } from './operation.js'
+import { ORDERED } from './pending-writes.js'
 import { fullFlags, opOptionKinds, rangeKinds, viewKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import { createReadStream, createWriteStream } from './streams.js'
@@ -471,7 +472,7 @@ export class Pool {
         copy: ordered || request.some(steps.needsPrimary) ? undefined : this.#client.copyFor(options.read ?? read),
         signal,
         timeout,
-        flags: flags | (full === undefined ? 0 : fullFlags[full]) | (ordered ? OsdFlag.RwOrdered : 0),
+        flags: flags | (full === undefined ? 0 : fullFlags[full]) | (ordered && !writes ? ORDERED : 0),
         ...more
       })
     } catch (error) {

@@ -91,7 +91,7 @@ for (const release of releasesUnderTest()) {
         const text = await until(
           tmux,
           'the monitor that is down',
-          text => text.includes(out) && silent.test(text) && told(text)
+          text => text.includes(out) && silent.test(text) && told(text) && sessionOf(text) !== ''
         )
         expect(left).to.include(sessionOf(text))
         if (i === 0) expect(text).to.match(new RegExp(`^session .*, before that mon\\.${stopped}$`, 'm'))

@@ -97,6 +97,21 @@ for (const release of releasesUnderTest()) {
       expect(await Promise.all(oids.map(read))).to.deep.equal(oids)
     })
 
+    it('lets no read overtake a write that waits for the repair of its object', async () => {
+      await ceph('osd pool create degraded 1 1 replicated sites')
+      const rados = await connected()
+      const pool = await rados.pool('degraded')
+      const oids = Array.from({ length: 10 }, (_, i) => `o${i}`)
+      for (const oid of oids) await pool.writeFull(oid, 'old')
+      // The second copy is made only when a write needs it.
+      await ceph('osd set norecover')
+      await ceph('osd pool set degraded size 2')
+      await rados.pool('degraded')
+      const reads = oids.map(async oid => (await Promise.all([pool.writeFull(oid, 'new'), pool.read(oid)]))[1])
+      await ceph('osd unset norecover')
+      expect((await Promise.all(reads)).map(bytes => Buffer.from(bytes).toString())).to.eql(oids.map(() => 'new'))
+    })
+
     it('answers reads from the other site while the near one is gone', async () => {
       const rados = await connected({ read: 'nearest', crushLocation: 'datacenter=east' })
       const pool = await rados.pool('data')

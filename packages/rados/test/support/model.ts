@@ -74,12 +74,14 @@ export async function followModel(init: ModelInit): Promise<ModelCounts> {
     const expected: PythonAnswer = now === undefined ? MISSING : { value: right(now) }
     counts.reads++
     // Only our own operations on one object have an order.
-    const isPythons = python !== undefined && (busy.get(oid) ?? 1) === 1 && counts.byPython < counts.reads / 2
+    const isAlone = (busy.get(oid) ?? 1) === 1
+    const isPythons = python !== undefined && isAlone && counts.byPython < counts.reads / 2
     if (isPythons) counts.byPython++
     const answer = isPythons
       ? await lastAnswer(() => python.ask(expression, oid), expected)
       : await answerOf(() => ours(pool, oid))
-    expect(answer, `${oid}: ${expression}, ${isPythons ? 'by python3-rados' : 'by ours'}`).to.deep.equal(expected)
+    const how = isPythons ? 'by python3-rados' : isAlone ? 'by ours' : 'by ours, while writes were on their way'
+    expect(answer, `${oid}: ${expression}, ${how}`).to.deep.equal(expected)
   }
 
   /** Writes to one object are done in their order, so the truth of an answer is known when it is asked for. */
