@@ -58,7 +58,10 @@ export function daemonConf(init: ConfInit): string {
     ['osd_objectstore', 'memstore'],
     ['memstore_device_bytes', '268435456'],
     ['osd_crush_chooseleaf_type', '0'],
-    ['osd_pool_default_size', '1']
+    ['osd_pool_default_size', '1'],
+    // The autoscaler splits pools after a minute, in the middle of whatever test runs then. In Pacific a placement group
+    // with one copy may come out of that as `laggy`, and never answers again.
+    ['osd_pool_default_pg_autoscale_mode', 'off']
   ])
 }
 
