@@ -10,9 +10,18 @@ export function joinSmall(pieces: readonly Uint8Array[]): Uint8Array[] {
     if (piece !== undefined && piece.length < LARGE_BYTES) continue
     // Up to here all are small.
     if (i === from + 1) joined.push(pieces[from]!)
-    else if (i > from) joined.push(Buffer.concat(pieces.slice(from, i)))
+    else if (i > from) joined.push(join(pieces, from, i))
     if (piece !== undefined) joined.push(piece)
     from = i + 1
   }
   return joined
+}
+
+/** Buffer.concat() checks each piece, which takes longer than to copy it. */
+function join(pieces: readonly Uint8Array[], from: number, to: number): Uint8Array {
+  let length = 0
+  for (let i = from; i < to; i++) length += pieces[i]!.length
+  const bytes = Buffer.allocUnsafe(length)
+  for (let i = from, at = 0; i < to; at += pieces[i++]!.length) bytes.set(pieces[i]!, at)
+  return bytes
 }
