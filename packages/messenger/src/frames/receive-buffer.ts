@@ -6,30 +6,29 @@ const EMPTY: Uint8Array = new Uint8Array(0)
 
 /** Set aside for a piece when little of it has come: a peer may declare more than it sends. */
 const FIRST_BYTES = 2 * 1024 * 1024
-/** Memory that is worth keeping for the next piece. */
+/** Memory that is worth keeping for later pieces: the least for one of them, and the most for all together. */
 const SPARE_BYTES = { least: 64 * 1024, most: 8 * 1024 * 1024 } as const
 
 /** Memory that a piece has for itself. */
 const given = new WeakSet<ArrayBufferLike>()
-/** The last that came back. */
-let spare = EMPTY
+/** What came back, the oldest first. */
+const spares: ArrayBufferLike[] = []
 
 /**
  * Takes back the memory of a message that was received, for whoever keeps nothing of it. The next large message may write
  * over it, which saves the garbage collector most of its work.
  */
 export function reuseMemory({ buffer }: Uint8Array): void {
-  if (given.delete(buffer)) spare = new Uint8Array(buffer)
+  if (!given.delete(buffer)) return
+  spares.push(buffer)
+  while (spares.reduce((sum, { byteLength }) => sum + byteLength, 0) > SPARE_BYTES.most) spares.shift()
 }
 
 /** Memory to be written over: for large pieces, zeros would cost as much as a copy. */
 function setAside(length: number): Uint8Array {
   // Whoever keeps a piece keeps its memory, which may not be much longer.
-  if (spare.length < length || spare.length > 1.25 * length)
-    return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer)
-  const memory = spare.subarray(0, length)
-  spare = EMPTY
-  return memory
+  const fit = spares.findLastIndex(({ byteLength }) => byteLength >= length && byteLength <= 1.25 * length)
+  return new Uint8Array(fit < 0 ? Buffer.allocUnsafeSlow(length).buffer : spares.splice(fit, 1)[0]!, 0, length)
 }
 
 /** Takes bytes as they come, and gives them in pieces of exact sizes. A piece that came in one chunk is not copied. */
@@ -105,22 +104,37 @@ export class ReceiveBuffer {
 }
 
 /** All sockets read into this one: Node would make 64 KiB for each read. */
-const readBuffer = Buffer.allocUnsafeSlow(256 * 1024)
+const readBuffer = Buffer.allocUnsafeSlow(64 * 1024)
+/** After one large piece comes another, most of the time. So much of it tells where the rest belongs. */
+const headBuffer = readBuffer.subarray(0, 1024)
 
 /** How a socket reads, as `onread` of its constructor: to where the bytes belong, or else into the one buffer. */
 export class SocketReads {
   /** Where the next bytes belong, if that is known. */
   room: Uint8Array | undefined
-  readonly buffer = (): Uint8Array => this.room ?? readBuffer
-  readonly callback: (length: number, buffer: Uint8Array) => boolean
+  #hasFilledRoom = false
+  readonly #received: (chunk: Uint8Array) => void
 
   /** @param received gets each chunk, which does not change afterwards */
   constructor(received: (chunk: Uint8Array) => void) {
-    this.callback = (length, buffer) => {
-      const bytes = buffer.subarray(0, length)
-      if (this.room !== undefined) this.room = length < this.room.length ? this.room.subarray(length) : undefined
-      received(buffer === readBuffer ? Buffer.from(bytes) : bytes)
-      return true
+    this.#received = received
+  }
+
+  /** Node asks right after a read, so a room that the reader names then serves for the read after the next. */
+  readonly buffer = (): Uint8Array => this.room ?? (this.#hasFilledRoom ? headBuffer : readBuffer)
+
+  readonly callback = (length: number, buffer: Uint8Array): boolean => {
+    const { room } = this
+    const bytes = buffer.subarray(0, length)
+    const isLent = buffer === readBuffer || buffer === headBuffer
+    this.#hasFilledRoom = length === room?.length && !isLent
+    this.room = room !== undefined && length < room.length ? room.subarray(length) : undefined
+    if (!isLent) this.#received(bytes)
+    else if (room === undefined || length > room.length) this.#received(Buffer.from(bytes))
+    else {
+      room.set(bytes)
+      this.#received(room.subarray(0, length))
     }
+    return true
   }
 }
