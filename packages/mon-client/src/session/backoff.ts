@@ -15,7 +15,7 @@ const PART = 1 / 10
 const ANSWERED = 20
 /** The rest after more of them, if connections do not break otherwise: then it is the monitor that ends them. */
 const REST = 50
-/** The same after sessions without an answer. Each rest is twice as long as the last. */
+/** The same after two sessions in a row without an answer: one may be bad luck. Each rest is twice as long as the last. */
 const REST_IN_VAIN = 200
 /** The shortest pause before monitors are tried again whose connections broke. */
 const SHORTEST_PAUSE = 25
@@ -44,6 +44,8 @@ export class Backoff {
   #goodUntil: number
   #brokeAt = -Infinity
   #shortSessions = 0
+  /** Whether the last session that was lost had brought answers. */
+  #wasAnswered = false
   #rest = 0
 
   /** @param healthy milliseconds of a session that make up for one round: mon_client_ping_interval */
@@ -124,7 +126,8 @@ export class Backoff {
     const short = lasted < interval
     if (!short || answered) this.#goodUntil = now
     this.#shortSessions = short ? this.#shortSessions + 1 : 0
-    this.#rest = this.#shortSessions < 2 ? 0 : Math.min(this.#restAfter(answered), interval)
+    this.#rest = this.#shortSessions < 2 ? 0 : Math.min(this.#restAfter(answered || this.#wasAnswered), interval)
+    this.#wasAnswered = answered
     const times = 1 + Math.floor(lasted / this.#healthy)
     this.#multiple = Math.max(this.#multiple / backoff ** times, this.#least)
   }

@@ -66,6 +66,16 @@ describe('Backoff', () => {
     expect(backoff.rest).to.equal(0)
   })
 
+  it('does not rest after one session without an answer, but after the second in a row', () => {
+    const backoff = new Backoff(hunting, createFakeClock(), 10_000)
+    const rests = [true, true, false, true, false, false].map(answered => {
+      backoff.sessionOpened()
+      backoff.sessionLost(answered)
+      return backoff.rest
+    })
+    expect(rests).to.deep.equal([0, 0, 0, 0, 0, 200])
+  })
+
   it('opens some 40 sessions in the first five seconds in which they break as their handshakes do', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
