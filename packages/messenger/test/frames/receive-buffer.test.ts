@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { createRandom } from '@cephwire/codec/testing'
-import { ReceiveBuffer, reuseMemory } from '../../src/frames/receive-buffer.js'
+import { ReceiveBuffer, reuseMemory, SocketReads } from '../../src/frames/receive-buffer.js'
 import { concat, pattern } from '../support/bytes.js'
 
 /** Bytes that are copied meanwhile. */
@@ -38,6 +38,13 @@ function receive(size: number, fill = 0): Uint8Array {
 }
 
 describe('ReceiveBuffer', () => {
+  // Pushes out the memory that other tests have given back, and takes its own again.
+  beforeEach(() => {
+    const all = (): Uint8Array[] => Array.from({ length: 4 }, () => receive(2 * 1024 * 1024))
+    all().forEach(reuseMemory)
+    all()
+  })
+
   it('gives views of what came in one chunk', () => {
     const buffer = new ReceiveBuffer()
     const chunk = pattern(100)
@@ -181,6 +188,20 @@ describe('ReceiveBuffer', () => {
     expect(receive(800_000).buffer).to.equal(freed.buffer)
   })
 
+  it('has memory for pieces of several sizes that come in turn', () => {
+    const sizes = [300_000, 600_000, 1_200_000]
+    const first = sizes.map(size => receive(size))
+    first.forEach(reuseMemory)
+    for (const [i, size] of sizes.entries()) expect(receive(size).buffer === first[i]!.buffer).to.equal(true)
+  })
+
+  it('keeps 8 MiB for later pieces, and lets the oldest go', () => {
+    const pieces = Array.from({ length: 6 }, () => receive(1_900_000))
+    pieces.forEach(reuseMemory)
+    const later = pieces.map(() => receive(1_900_000).buffer)
+    expect(pieces.map(({ buffer }) => later.includes(buffer))).to.deep.equal([false, false, true, true, true, true])
+  })
+
   it('uses no memory again that a piece shares with others', () => {
     const buffer = new ReceiveBuffer()
     const chunk = pattern(100_000)
@@ -188,5 +209,44 @@ describe('ReceiveBuffer', () => {
     reuseMemory(buffer.take(70_000)!)
     buffer.take(90_000)
     expect(buffer.room!.buffer).to.not.equal(chunk.buffer)
+  })
+})
+
+describe('SocketReads', () => {
+  /** Takes pieces of these sizes from a socket that reads as Node does. Says how many bytes came in memory of their own. */
+  function read(sizes: readonly number[], mostAtOnce: () => number): { pieces: Uint8Array[]; copied: number } {
+    const sent = pattern(sizes.reduce((sum, size) => sum + size, 0))
+    const received = new ReceiveBuffer()
+    let [at, copied] = [0, 0]
+    const reads = new SocketReads(chunk => {
+      if (chunk.buffer !== received.room?.buffer) copied += chunk.length
+      received.push(chunk)
+    })
+    let next = reads.buffer()
+    const pieces = sizes.map(size => {
+      for (let piece = received.take(size); ; piece = received.take(size)) {
+        if (piece !== undefined) return piece
+        reads.room = received.room
+        const bytes = sent.subarray(at, at + Math.min(next.length, mostAtOnce()))
+        next.set(bytes)
+        at += bytes.length
+        reads.callback(bytes.length, next)
+        next = reads.buffer()
+      }
+    })
+    expect(Buffer.concat(pieces).equals(sent), `the bytes of ${sizes.join()}`).to.equal(true)
+    return { pieces, copied }
+  }
+
+  it('needs a kilobyte of new memory for each large piece after the first', () => {
+    const { copied } = read([32, 500_000, 32, 500_000, 32, 500_000], () => Infinity)
+    expect(copied).to.equal(64 * 1024 + 2 * 1024)
+  })
+
+  it('gives the bytes that came, whatever the sizes of pieces and reads are (seed 7)', () => {
+    const random = createRandom(7)
+    const size = (): number => 1 + random.below(2 ** (1 + random.below(18)))
+    for (let round = 0; round < 50; round++)
+      expect(read(Array.from({ length: 20 }, size), size).pieces).to.have.length(20)
   })
 })
