@@ -1,5 +1,6 @@
 import * as rados from '@cephwire/rados'
 import * as layout from '@cephwire/rados/layout'
+import * as work from '@cephwire/rados/work'
 import { describeExamples } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 
@@ -27,6 +28,10 @@ describe('@cephwire/rados', () => {
 
   it('exports these names from /layout', () => {
     expect(Object.keys(layout).sort()).to.deep.equal(['countObjects', 'periodOf', 'toImage', 'toObjects'])
+  })
+
+  it('exports these names from /work', () => {
+    expect(Object.keys(work).sort()).to.deep.equal(['inOrder', 'unless', 'withEach'])
   })
 })
 

@@ -1,15 +1,14 @@
 import { periodOf, toImage } from '@cephwire/rados/layout'
-import { opKinds } from './create.js'
+import { inOrder, unless } from '@cephwire/rados/work'
 import { union, upTo } from './extents.js'
-import { imageError, headerOf, isMissing, objectName } from './header.js'
-import { inOrder } from './in-order.js'
+import { imageError, headerOf, objectName, opKinds } from './header.js'
 import { objectChanges, wholeObject } from './object-changes.js'
 import { changesByMaps } from './object-map.js'
 import { expectNotRemoved, expectParents } from './removed.js'
 import type { OptionKinds } from '@cephwire/codec'
-import type { OpOptions, Pool } from '@cephwire/rados'
+import type { OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
-import type { Header, Moment } from './header.js'
+import type { ImageAt } from './header.js'
 import type { ObjectChanges } from './object-changes.js'
 
 /** A part of an image that may have other bytes than before. */
@@ -50,17 +49,6 @@ interface Comparison {
 /** Objects that are asked at a time. */
 const OBJECTS = 64
 
-/** An image at one time, and its objects. */
-export interface ImageAt {
-  /** With the namespace. */
-  readonly pool: Pool
-  /** Where its objects are. */
-  readonly data: Pool
-  readonly header: Header
-  readonly moment: Moment
-  readonly openParent: (options?: OpOptions) => Promise<ImageAt>
-}
-
 /** The parts that are not as they were. @param start the snapshot; 0 for the time when there was no data */
 export async function* changesSince(
   image: ImageAt,
@@ -99,14 +87,10 @@ async function changesOfObject(
   const known = byMaps?.(object)
   const isSame = known?.data.length === 0 && known.zeros.length === 0
   if (known !== undefined && (isWhole || isSame)) return known
-  try {
-    const clones = await image.data.clones(objectName(image.header, object), options)
-    const changes = objectChanges(clones, from, image.moment.id)
-    return isWhole ? wholeObject(changes, clones, image.moment.id, image.header.layout.objectSize) : changes
-  } catch (error) {
-    if (isMissing(error)) return { data: [], zeros: [] }
-    throw error
-  }
+  const clones = await unless('ENOENT', image.data.clones(objectName(image.header, object), options))
+  if (clones === undefined) return { data: [], zeros: [] }
+  const changes = objectChanges(clones, from, image.moment.id)
+  return isWhole ? wholeObject(changes, clones, image.moment.id, image.header.layout.objectSize) : changes
 }
 
 /** @param extent of the objects that are filled at the same time */

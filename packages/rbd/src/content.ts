@@ -5,14 +5,14 @@
   what nobody has is zeros.
 */
 import { toObjects } from '@cephwire/rados/layout'
+import { inOrder, unless } from '@cephwire/rados/work'
 import * as cls from './cls-rbd.js'
-import { isMissing, objectName } from './header.js'
-import { inOrder } from './in-order.js'
+import { objectName } from './header.js'
 import { existingObjects } from './object-map.js'
 import { expectNotRemoved } from './removed.js'
 import type { DataExtent, OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
-import type { ImageAt } from './compare.js'
+import type { ImageAt } from './header.js'
 
 /** Bytes, or a number of zeros. */
 export type Piece = Uint8Array | number
@@ -118,15 +118,13 @@ export class ContentReader {
     const pool = moment.id === cls.HEAD ? data : data.with({ snapshot: moment.id })
     let op: SparseReads = pool.readOp(objectName(header, object))
     for (const { offset, into } of parts) op = op.sparseRead(offset, into)
-    try {
-      const { results } = await op.run(this.#options)
-      for (const [i, { offset, at, stored }] of parts.entries()) {
-        for (const found of results[i]!) stored.push({ offset: at + found.offset - offset, data: found.data })
-      }
-    } catch (error) {
-      if (!isMissing(error)) throw error
+    const done = await unless('ENOENT', op.run(this.#options))
+    if (done === undefined) {
       this.#hasMissed = true
-      await this.#fillFromParent(parts)
+      return this.#fillFromParent(parts)
+    }
+    for (const [i, { offset, at, stored }] of parts.entries()) {
+      for (const found of done.results[i]!) stored.push({ offset: at + found.offset - offset, data: found.data })
     }
   }
 

@@ -6,8 +6,9 @@ import { encode } from '@cephwire/codec'
 import { string } from '@cephwire/codec/struct'
 import { checkOptions } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
+import { unless } from '@cephwire/rados/work'
 import * as cls from './cls-rbd.js'
-import { bitsOf, CHANGEABLE, FEATURES, headerOf, imageError, isErrno, isMissing } from './header.js'
+import { bitsOf, CHANGEABLE, FEATURES, headerOf, imageError, isErrno, isMissing, opKinds } from './header.js'
 import { mapOf } from './object-map.js'
 import type { OptionKinds } from '@cephwire/codec'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
@@ -30,8 +31,6 @@ export interface CreateOptions extends OpOptions {
    */
   readonly features?: readonly Feature[] | undefined
 }
-
-export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<OpOptions>
 
 const createKinds = {
   ...opKinds,
@@ -152,13 +151,7 @@ function featuresOf(pool: Pool, name: string, wanted: readonly Feature[]): Set<F
 
 /** Whether an image of format 1 has this name. */
 export async function hasFormat1(pool: Pool, name: string, options: OpOptions): Promise<boolean> {
-  try {
-    await pool.stat(`${name}.rbd`, options)
-    return true
-  } catch (error) {
-    if (isMissing(error)) return false
-    throw error
-  }
+  return (await unless('ENOENT', pool.stat(`${name}.rbd`, options))) !== undefined
 }
 
 /** The parent knows its child first: so its snapshot stays as long as the child may need it. */

@@ -1,6 +1,7 @@
 import { errnoNumber, utimeToMillis } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
+import type { OptionKinds } from '@cephwire/codec'
 import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Layout } from '@cephwire/rados/layout'
 import type { ParentSpec } from './cls-rbd.js'
@@ -69,6 +70,19 @@ export interface Header {
   /** The oldest first. */
   readonly snapshots: readonly SnapshotState[]
 }
+
+/** An image at one time, and its objects. */
+export interface ImageAt {
+  /** With the namespace. */
+  readonly pool: Pool
+  /** Where its objects are. */
+  readonly data: Pool
+  readonly header: Header
+  readonly moment: Moment
+  readonly openParent: (options?: OpOptions) => Promise<ImageAt>
+}
+
+export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<OpOptions>
 
 /** A header that changes at each attempt changes all the time. */
 const ATTEMPTS = 10

@@ -1,5 +1,6 @@
+import { unless } from '@cephwire/rados/work'
 import * as cls from './cls-rbd.js'
-import { headerOf, isMissing } from './header.js'
+import { headerOf } from './header.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 
 /** An image that another one was cloned from, or a clone of it. */
@@ -20,19 +21,10 @@ export async function findName(
   id: string,
   options?: OpOptions
 ): Promise<Pick<LinkedImage, 'name' | 'inTrash'> | undefined> {
-  const listed = await unlessMissing(cls.ask(pool, 'rbd_directory', [cls.getName(id)], options))
+  const listed = await unless('ENOENT', cls.ask(pool, 'rbd_directory', [cls.getName(id)], options))
   if (listed !== undefined) return { name: listed[0], inTrash: false }
-  const trashed = await unlessMissing(cls.ask(pool, 'rbd_trash', [cls.getTrashed(id)], options))
+  const trashed = await unless('ENOENT', cls.ask(pool, 'rbd_trash', [cls.getTrashed(id)], options))
   return trashed && { name: trashed[0].name, inTrash: true }
-}
-
-async function unlessMissing<T>(work: Promise<T>): Promise<T | undefined> {
-  try {
-    return await work
-  } catch (error) {
-    if (isMissing(error)) return undefined
-    throw error
-  }
 }
 
 type Place = Pick<LinkedImage, 'poolId' | 'namespace' | 'id'>
@@ -42,7 +34,7 @@ export async function linkedImage(
   { poolId, namespace, id }: Place,
   options?: OpOptions
 ): Promise<LinkedImage> {
-  const pool = (await unlessMissing(rados.pool(poolId, options)))?.with({ namespace })
+  const pool = (await unless('ENOENT', rados.pool(poolId, options)))?.with({ namespace })
   const found = pool && (await findName(pool, id, options))
   return { poolId, pool: pool?.name ?? '', namespace, id, name: '', inTrash: false, ...found }
 }
@@ -57,16 +49,16 @@ export async function childrenOf(
   const found: Place[] = []
   for (const snapshot of snapshots) {
     const asked = cls.ask(pool, headerOf(id), [cls.listChildren(snapshot.id)], options)
-    const [children = []] = (await unlessMissing(asked)) ?? []
+    const [children = []] = (await unless('ENOENT', asked)) ?? []
     found.push(...children.map(({ pool: poolId, image: id, namespace }) => ({ poolId, id, namespace })))
   }
   // Clones of version 1 are only known in their own pools, and only protected snapshots have any.
   const mayHaveOld = snapshots.filter(snapshot => snapshot.protected)
   for (const poolId of mayHaveOld.length === 0 ? [] : await poolIds(rados, options)) {
-    const other = (await unlessMissing(rados.pool(poolId, options)))?.with({ namespace })
+    const other = (await unless('ENOENT', rados.pool(poolId, options)))?.with({ namespace })
     for (const snapshot of other === undefined ? [] : mayHaveOld) {
       const question = cls.listOldChildren({ pool: pool.id, image: id, snapshot: snapshot.id })
-      const [ids = []] = (await unlessMissing(cls.ask(other!, 'rbd_children', [question], options))) ?? []
+      const [ids = []] = (await unless('ENOENT', cls.ask(other!, 'rbd_children', [question], options))) ?? []
       found.push(...ids.map(id => ({ poolId, namespace, id })))
     }
   }

@@ -9,7 +9,7 @@ import * as cls from './cls-rbd.js'
 import { headerOf, imageError, isErrno } from './header.js'
 import type { Codec } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
-import type { ImageAt } from './compare.js'
+import type { ImageAt } from './header.js'
 import type { Moment } from './header.js'
 import type { ObjectChanges } from './object-changes.js'
 

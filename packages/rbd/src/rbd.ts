@@ -1,9 +1,10 @@
 import { decode, errnoNumber, utimeToMillis } from '@cephwire/codec'
 import { blob, map, record, string } from '@cephwire/codec/struct'
 import { checkOptions, RadosError } from '@cephwire/rados'
+import { unless } from '@cephwire/rados/work'
 import * as cls from './cls-rbd.js'
-import { isMissing } from './header.js'
-import { checkCreateOptions, createImage, hasFormat1, opKinds } from './create.js'
+import { isMissing, opKinds } from './header.js'
+import { checkCreateOptions, createImage, hasFormat1 } from './create.js'
 import { openImage } from './image.js'
 import { findName } from './linked-images.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
@@ -55,7 +56,7 @@ export class Rbd {
 
   /** The namespaces of a pool, without the one that has no name. */
   async namespaces(pool: string, options: OpOptions = {}): Promise<readonly string[]> {
-    const names = this.#pages(pool, 'rbd_namespace', cls.listNamespaces, name => name, options)
+    const names = entriesOf(await this.#pool(pool, options), 'rbd_namespace', cls.listNamespaces, name => name, options)
     const all: string[] = []
     for await (const name of names) all.push(name)
     return all
@@ -64,33 +65,19 @@ export class Rbd {
   /** The images of a pool, by name. Those of format 1 come first. */
   async *list(pool: string, options: NamespaceOptions = {}): AsyncGenerator<ListedImage, void, undefined> {
     checkOptions(options, namespaceKinds, true)
-    for (const name of await oldNames(await this.#pool(pool, options), options)) yield { name, id: '' }
-    const images = this.#pages(pool, 'rbd_directory', cls.listImages, ([name]) => name, options)
+    const directory = await this.#pool(pool, options)
+    for (const name of await oldNames(directory, options)) yield { name, id: '' }
+    const images = entriesOf(directory, 'rbd_directory', cls.listImages, ([name]) => name, options)
     for await (const [name, id] of images) yield { name, id }
   }
 
   /** Images that were moved to the trash. */
   async *trash(pool: string, options: NamespaceOptions = {}): AsyncGenerator<TrashedImage, void, undefined> {
     checkOptions(options, namespaceKinds, true)
-    const images = this.#pages(pool, 'rbd_trash', cls.listTrash, ([id]) => id, options)
+    const images = entriesOf(await this.#pool(pool, options), 'rbd_trash', cls.listTrash, ([id]) => id, options)
     for await (const [id, { name, source, deleted, until }] of images) {
       const times = { deleted: new Date(utimeToMillis(deleted)), until: new Date(utimeToMillis(until)) }
       yield { id, name, source: SOURCES[source] ?? 'unknown', ...times }
-    }
-  }
-
-  async *#pages<T>(
-    pool: string,
-    oid: string,
-    question: (after: string) => cls.Question<Iterable<T>>,
-    keyOf: (entry: T) => string,
-    { namespace, ...options }: NamespaceOptions
-  ): AsyncGenerator<T, void, undefined> {
-    try {
-      yield* cls.pages(await this.#pool(pool, { namespace, ...options }), oid, question, keyOf, options)
-    } catch (error) {
-      // A pool that never had one.
-      if (!(isMissing(error) && (error as RadosError).oid === oid)) throw error
     }
   }
 
@@ -130,14 +117,24 @@ export class Rbd {
   }
 }
 
-async function oldNames(pool: Pool, { signal, timeout }: OpOptions): Promise<Iterable<string>> {
+async function* entriesOf<T>(
+  pool: Pool,
+  oid: string,
+  question: (after: string) => cls.Question<Iterable<T>>,
+  keyOf: (entry: T) => string,
+  { signal, timeout }: OpOptions
+): AsyncGenerator<T, void, undefined> {
   try {
-    const bytes = await pool.read('rbd_directory', {}, { signal, timeout })
-    return bytes.length === 0 ? [] : decode(oldDirectory, bytes).images.keys()
+    yield* cls.pages(pool, oid, question, keyOf, { signal, timeout })
   } catch (error) {
-    if (isMissing(error)) return []
-    throw error
+    // A pool that never had this object.
+    if (!isMissing(error)) throw error
   }
+}
+
+async function oldNames(pool: Pool, { signal, timeout }: OpOptions): Promise<Iterable<string>> {
+  const bytes = await unless('ENOENT', pool.read('rbd_directory', {}, { signal, timeout }))
+  return bytes === undefined || bytes.length === 0 ? [] : decode(oldDirectory, bytes).images.keys()
 }
 
 async function idOf(pool: Pool, name: string, options: OpOptions): Promise<string> {

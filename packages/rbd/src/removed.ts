@@ -4,10 +4,11 @@
   An OSD says ENOENT for an object that was never written, and for one that was removed. It also answers some reads of a
   snapshot that is gone. Only the header can tell: librbd moves a snapshot or an image to the trash before it removes any data.
 */
+import { unless } from '@cephwire/rados/work'
 import * as cls from './cls-rbd.js'
-import { headerOf, imageError, isMissing } from './header.js'
+import { headerOf, imageError } from './header.js'
 import type { OpOptions } from '@cephwire/rados'
-import type { ImageAt } from './compare.js'
+import type { ImageAt } from './header.js'
 
 /** TRASH_IMAGE_STATE_REMOVING */
 const REMOVING = 2
@@ -20,14 +21,8 @@ const REMOVING = 2
  */
 export async function expectNotRemoved({ pool, header }: ImageAt, snapshot: bigint, options: OpOptions): Promise<void> {
   const oid = headerOf(header.id)
-  const ask = async <T>(oid: string, question: cls.Question<T>): Promise<T | undefined> => {
-    try {
-      return (await cls.ask(pool, oid, [question], options))[0]
-    } catch (error) {
-      if (isMissing(error)) return undefined
-      throw error
-    }
-  }
+  const ask = async <T>(oid: string, question: cls.Question<T>): Promise<T | undefined> =>
+    (await unless('ENOENT', cls.ask(pool, oid, [question], options)))?.[0]
   if (snapshot === cls.HEAD) {
     // The entry in the trash goes after the header, so it is looked at first.
     const trashed = await ask('rbd_trash', cls.getTrashed(header.id))

@@ -1,8 +1,8 @@
 import { PoolFlag } from '@cephwire/maps'
+import { withEach } from '@cephwire/rados/work'
 import { tell } from '../io.js'
 import { RadosFailure, tried } from './failure.js'
 import { print } from './job.js'
-import { withEach } from './pools.js'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { Job } from './job.js'
 

@@ -45,14 +45,3 @@ function reasonOf(error: unknown, errno: number): string {
   const text = `(${errno}) ${errnoText(errno)}`
   return typeof likely === 'string' ? `${text}: ${likely}` : text
 }
-
-/** Gives false for this error, and throws others. */
-export async function succeeds(work: Promise<unknown>, unless: string): Promise<boolean> {
-  try {
-    await work
-    return true
-  } catch (error) {
-    if ((error as { readonly errnoName?: unknown }).errnoName === unless) return false
-    throw error
-  }
-}

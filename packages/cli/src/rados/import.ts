@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises'
 import { CodecError, decode, encodeByteString, formatPgId } from '@cephwire/codec'
 import { NO_SNAP, reverseBits, SNAP_DIR } from '@cephwire/messages/osd-ops'
+import { unless } from '@cephwire/rados/work'
 import { BytesIn } from '../bytes-in.js'
 import { FileError } from '../errors.js'
 import { tell } from '../io.js'
@@ -13,7 +14,7 @@ import {
   pgBeginCodec,
   sectionsOf
 } from './dump.js'
-import { RadosFailure, succeeds, tried } from './failure.js'
+import { RadosFailure, tried } from './failure.js'
 import { print } from './job.js'
 import type { HObject } from '@cephwire/messages/osd-ops'
 import type { Pool } from '@cephwire/rados'
@@ -97,13 +98,14 @@ async function begin({ flags, op }: PoolJob, pool: Pool, { oid, nspace, snap }: 
   if (snap !== NO_SNAP) return { says: 'Skipping non-head for', writes: false }
   const keeps = flags.noOverwrite === true
   if (flags.dryRun === true) {
-    const exists = await succeeds(pool.stat(oid, op), 'ENOENT')
+    const exists = (await unless('ENOENT', pool.stat(oid, op))) !== undefined
     return { says: !exists ? 'Write' : keeps ? 'Skipping existing' : '***Overwrite***', writes: false }
   }
-  const create = (): Promise<boolean> => succeeds(pool.writeOp(oid).create({ exclusive: true }).run(op), 'EEXIST')
+  const create = async (): Promise<boolean> =>
+    (await unless('EEXIST', pool.writeOp(oid).create({ exclusive: true }).run(op))) !== undefined
   if (await create()) return { says: 'Write', writes: true }
   if (keeps) return { says: 'Skipping existing', writes: false }
-  await succeeds(pool.remove(oid, op), 'ENOENT')
+  await unless('ENOENT', pool.remove(oid, op))
   // Somebody else may be faster.
   const isMade = await create()
   return { says: isMade ? '***Overwrite***' : 'Skipping in-use object', writes: isMade }
@@ -172,7 +174,7 @@ class ObjectWriter {
 
   /** Pools with erasure codes have no omaps: the object is imported all the same. */
   async #omap(what: string, op: ReturnType<Pool['writeOp']>): Promise<void> {
-    if (await succeeds(op.run(this.#job.op), 'ENOTSUP')) return
+    if ((await unless('ENOTSUP', op.run(this.#job.op))) !== undefined) return
     await tell(this.#job.io, `${what} failed: (95) Operation not supported`)
   }
 

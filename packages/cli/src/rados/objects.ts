@@ -1,7 +1,8 @@
 import { utimeFromMillis } from '@cephwire/codec'
+import { unless } from '@cephwire/rados/work'
 import { formatLocal } from '../terminal/units.js'
 import { openPool } from './pools.js'
-import { RadosFailure, succeeds, tried } from './failure.js'
+import { RadosFailure, tried } from './failure.js'
 import { numberOf, print } from './job.js'
 import type { ObjectStat } from '@cephwire/rados'
 import type { PoolJob } from './job.js'
@@ -67,7 +68,7 @@ export async function remove({ pool, objects, words, flags, op }: PoolJob): Prom
     // For `rados --striper`, a missing object is no error.
     await tried<unknown>(
       `error removing ${pool.name}>${name}`,
-      flags.striper === true ? succeeds(removed, 'ENOENT') : removed
+      flags.striper === true ? unless<unknown>('ENOENT', removed) : removed
     )
   }
 }

@@ -1,6 +1,7 @@
+import { unless, withEach } from '@cephwire/rados/work'
 import { writeFile } from 'node:fs/promises'
 import { encodeByteString } from '@cephwire/codec'
-import { RadosFailure, succeeds, tried } from './failure.js'
+import { RadosFailure, tried } from './failure.js'
 import { formatOf, formattedList } from './format.js'
 import { print, printIfRead } from './job.js'
 import type { ListedObject, Pool, Rados } from '@cephwire/rados'
@@ -87,34 +88,10 @@ export async function purge({ rados, words: [name = ''], flags, io }: Job): Prom
   await print(io, `Removed ${removed} object${removed === 1 ? '' : 's'}\nsuccessfully purged pool ${name}\n`)
 }
 
-/** Objects that something is done with at a time. */
-const AT_A_TIME = 16
-
 type Objects = AsyncIterable<ListedObject> | Iterable<ListedObject>
-
-/** Does the same with several items at a time, until it fails with one. Gives their number. */
-export async function withEach<T>(
-  items: AsyncIterable<T> | Iterable<T>,
-  work: (item: T) => Promise<unknown>
-): Promise<number> {
-  const running = new Set<Promise<unknown>>()
-  let count = 0
-  for await (const item of items) {
-    count++
-    const one = work(item)
-    running.add(one)
-    one.then(
-      () => running.delete(one),
-      () => undefined
-    )
-    if (running.size >= AT_A_TIME) await Promise.race(running)
-  }
-  await Promise.all(running)
-  return count
-}
 
 /** Removes objects, each with its namespace and locator. Those that are gone already count as well. */
 export const removeAll = (pool: Pool, objects: Objects): Promise<number> =>
   withEach(objects, ({ oid, namespace, locator }) =>
-    tried(`error removing ${pool.name}>${oid}`, succeeds(pool.with({ namespace, locator }).remove(oid), 'ENOENT'))
+    tried(`error removing ${pool.name}>${oid}`, unless('ENOENT', pool.with({ namespace, locator }).remove(oid)))
   )

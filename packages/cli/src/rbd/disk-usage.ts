@@ -1,6 +1,6 @@
+import { withEach } from '@cephwire/rados/work'
 import { tell } from '../io.js'
 import { tried } from '../rados/failure.js'
-import { withEach } from '../rados/pools.js'
 import { formatBytes } from '../terminal/units.js'
 import { answer, ending, missing, openHead, openPool } from './job.js'
 import { forEachImage } from './list.js'

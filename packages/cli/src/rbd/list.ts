@@ -1,6 +1,6 @@
+import { withEach } from '@cephwire/rados/work'
 import { RadosFailure, tried } from '../rados/failure.js'
 import { tell } from '../io.js'
-import { withEach } from '../rados/pools.js'
 import { formatBytes } from '../terminal/units.js'
 import { answer, ending, explained, isMissing, openPool } from './job.js'
 import { invalid } from './target.js'

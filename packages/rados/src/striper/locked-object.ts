@@ -2,6 +2,7 @@ import { abortable, onAbort, systemClock, withDeadline } from '@cephwire/messeng
 import { errnoNumber } from '@cephwire/mon-client'
 import { RadosError } from '../errors.js'
 import { countObjects, periodOf, toObjects } from '../layout.js'
+import { unless, withEach } from '../work.js'
 import { isTooLarge, LOCK, oidOf, parseHeader, SHARED_TAG, SIZE } from './format.js'
 import type { CephErrorOptions } from '@cephwire/codec'
 import type { Layout } from '../layout.js'
@@ -10,8 +11,6 @@ import type { Pool } from '../pool.js'
 import type { OpOptions } from '../pool-options.js'
 import type { Header } from './format.js'
 
-/** Requests of one call that are on their way at the same time. */
-const AT_A_TIME = 16
 /** Most bytes of one read. */
 const MAX_READ = 256 * 1024 * 1024
 /** Milliseconds that a call waits for its lock to be given back. */
@@ -126,8 +125,8 @@ export class LockedObject {
     this.#header = parseHeader(attributes, { pool: this.#pool.name, oid: this.#first })
   }
 
-  #put(bytes: Uint8Array, offset: number): Promise<void> {
-    return withEach(toObjects(this.#header.layout, { offset, length: bytes.length }), part => {
+  async #put(bytes: Uint8Array, offset: number): Promise<void> {
+    await withEach(toObjects(this.#header.layout, { offset, length: bytes.length }), part => {
       const data = bytes.subarray(part.at - offset, part.at - offset + part.length)
       return this.#pool.write(oidOf(this.#name, part.object), data, part.offset, this.#op)
     })
@@ -141,12 +140,12 @@ export class LockedObject {
   }
 
   /** Changes the objects from the last one down to this one. Missing ones are skipped. */
-  #downTo(lowest: number, change: (oid: string, object: number) => Promise<unknown>): Promise<void> {
+  async #downTo(lowest: number, change: (oid: string, object: number) => Promise<unknown>): Promise<void> {
     const count = countObjects(this.#header.layout, this.size)
     function* objects(): Generator<number, void, undefined> {
       for (let object = count - 1; object >= lowest; object--) yield object
     }
-    return withEach(objects(), object => unless('ENOENT', change(oidOf(this.#name, object), object)))
+    await withEach(objects(), object => unless('ENOENT', change(oidOf(this.#name, object), object)))
   }
 
   #checkSize(size: number): void {
@@ -174,23 +173,3 @@ const waitFor = <T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<
     work.then(resolve, reject)
     return () => undefined
   })
-
-/** Gives undefined for this error, and throws others. */
-export async function unless<T>(errnoName: string, work: Promise<T>): Promise<T | undefined> {
-  try {
-    return await work
-  } catch (error) {
-    if (error instanceof RadosError && error.errnoName === errnoName) return undefined
-    throw error
-  }
-}
-
-/** Works on several items at a time. After an error it begins no more, and waits for the others: they need the lock. */
-async function withEach<T>(items: Generator<T, void, undefined>, work: (item: T) => Promise<unknown>): Promise<void> {
-  const worker = async (): Promise<void> => {
-    // An error closes the generator for all workers.
-    for (const item of items) await work(item)
-  }
-  const ended = await Promise.allSettled(Array.from({ length: AT_A_TIME }, worker))
-  for (const end of ended) if (end.status === 'rejected') throw end.reason
-}
