@@ -24,6 +24,8 @@ import type { OpOptions } from './pool-options.js'
 
 /** ClsLockType */
 const LockType = { None: 0, Exclusive: 1, Shared: 2 } as const
+/** LOCK_FLAG_MAY_RENEW: takes the lock, or renews it. */
+const MAY_RENEW = 1
 /** LOCK_FLAG_MUST_RENEW: refused with ENOENT for a lock that is not held. */
 const MUST_RENEW = 2
 
@@ -140,7 +142,7 @@ export class ObjectLock implements AsyncDisposable {
 
   /** @param since when it was asked for: the OSD counts from a later time */
   #renewLater(since: number, duration: number, renew: (timeout: number) => Promise<unknown>): void {
-    this.#stopRenewing = later(systemClock, duration / 3, () => {
+    this.#stopRenewing = later(systemClock, since + duration / 3 - systemClock.now(), () => {
       const now = systemClock.now()
       renew(Math.max(1, since + duration - now)).then(
         () => this.#released ?? this.#renewLater(now, duration, renew),
@@ -157,9 +159,14 @@ export class ObjectLock implements AsyncDisposable {
       const input = { name: this.#name, type, cookie, tag, description, duration: utimeFromMillis(duration), flags }
       return this.#call('lock', encode(lockInput, input), { ...options, writes: true })
     }
-    const since = systemClock.now()
+    let since = systemClock.now()
     try {
       await ask(0, op)
+      // After an answer that took so long, the lock may have ended, and somebody else may have it.
+      if (duration > 0 && systemClock.now() - since > duration / 2) {
+        since = systemClock.now()
+        await ask(MAY_RENEW, { signal: op.signal, timeout: duration })
+      }
     } catch (error) {
       // Unless an OSD has refused it, this client may have the lock, and nobody would give it back.
       const isRefused = error instanceof RadosError && error.code === 'ERR_CEPH_RADOS'
