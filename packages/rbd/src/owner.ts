@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { decode, encode, errnoNumber, formatEntityAddr } from '@cephwire/codec'
 import { bool, s32, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
 import { RadosError } from '@cephwire/rados'
-import { headerOf } from './header.js'
+import { headerOf, isErrno } from './header.js'
 import { mapOf } from './object-map.js'
 import type { Locker, ObjectLock, OpOptions, Pool, Rados, Watch, WriteOp } from '@cephwire/rados'
 
@@ -143,8 +143,9 @@ async function takeLock(image: OwnedImage, watch: Watch, options: OpOptions): Pr
   }
 }
 
+/** EEXIST: this client has the lock still. */
 const unlessBusy = (error: unknown): undefined => {
-  if (!(error instanceof RadosError && error.errno === EBUSY)) throw error
+  if (!isErrno(error, 'EBUSY', 'EEXIST')) throw error
 }
 
 /** @returns what the owner says: 0 when it gives the lock up */
@@ -160,7 +161,10 @@ async function askFor(
     // An owner that has just finished has no watch either. It gave the lock back first.
     const { lockers } = await pool.lockers(oid, LOCK, options)
     if (!lockers.some(({ client, cookie }) => client === owner.client && cookie === owner.cookie)) return 0
-    await rados.mon.blocklistAdd(formatEntityAddr({ ...owner.addr, type: 'any' }), options)
+    const addr = formatEntityAddr({ ...owner.addr, type: 'any' })
+    // This client may have failed to give it back. It writes no objects, and its changes of the header need the lock.
+    const isOurs = owner.client === rados.mon.globalId || addr === rados.mon.addr
+    if (!isOurs) await rados.mon.blocklistAdd(addr, options)
     // Somebody else may have been faster.
     await pool.breakLock(oid, LOCK, owner, options).catch(() => undefined)
     return 0

@@ -347,6 +347,16 @@ for (const release of releasesUnderTest()) {
       expect(await blocklist()).to.equal(before)
     })
 
+    it('do not shut out their own client when it could not give the locks back', async () => {
+      const image = await rbd.create('rbd', 'kept', 2 ** 20)
+      const pool = await rados!.pool('rbd')
+      const before = await blocklist()
+      await pool.lock(`rbd_header.${image.id}`, 'rbd_lock', { cookie: 'auto 0', tag: 'internal', duration: 0 })
+      await pool.lock(`rbd_object_map.${image.id}`, 'rbd_lock', { cookie: '', duration: 0 })
+      expect((await image.createSnapshot('s')).snapshots).to.have.lengthOf(1)
+      expect(await blocklist()).to.equal(before)
+    })
+
     it('finish a snapshot that has begun when the signal comes, and keep their watch meanwhile', async () => {
       const image = await rbd.create('rbd', 'aborted', 2 ** 20)
       const stop = new AbortController()
