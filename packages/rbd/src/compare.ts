@@ -21,11 +21,13 @@ export interface Change extends Extent {
 export interface ChangeOptions extends OpOptions {
   /** The name of a snapshot. Default: the time when the image had no data. */
   readonly from?: string | undefined
-  /**
-   * Whether an object counts with all its bytes when one of them has changed. Needs no request for each object if the image has
-   * the feature `fast-diff`. Default: false.
-   */
+  /** Whether an object counts with all its bytes when one of them has changed. Default: false. */
   readonly wholeObject?: boolean | undefined
+  /**
+   * Whether to believe the maps of an image with the feature `fast-diff` when they say that an object has not changed. With
+   * `wholeObject`, no object is asked then. Not for backups: it misses what `rbd snap rollback` has changed. Default: false.
+   */
+  readonly fastDiff?: boolean | undefined
   /** Whether data counts that a clone has from its parent. Default: true. */
   readonly includeParent?: boolean | undefined
 }
@@ -34,6 +36,7 @@ export const changeKinds = {
   ...opKinds,
   from: 'string',
   wholeObject: 'boolean',
+  fastDiff: 'boolean',
   includeParent: 'boolean'
 } as const satisfies OptionKinds<ChangeOptions>
 
@@ -43,7 +46,7 @@ interface Comparison {
   readonly wholeObject: boolean
   readonly includeParent: boolean
   /** What the maps of objects say of each: whether it has changed at all. */
-  readonly byMaps: ((object: number) => ObjectChanges) | undefined
+  readonly byMaps: ((object: number) => ObjectChanges | undefined) | undefined
 }
 
 /** Objects that are asked at a time. */
@@ -53,7 +56,7 @@ const OBJECTS = 64
 export async function* changesSince(
   image: ImageAt,
   start: bigint,
-  { wholeObject = false, includeParent = true, ...options }: Omit<ChangeOptions, 'from'>
+  { wholeObject = false, fastDiff = false, includeParent = true, ...options }: Omit<ChangeOptions, 'from'>
 ): AsyncGenerator<Change, void, undefined> {
   if (start > image.moment.id) {
     throw imageError(
@@ -64,7 +67,7 @@ export async function* changesSince(
     )
   }
   if (start === image.moment.id) return
-  const byMaps = await changesByMaps(image, start, options)
+  const byMaps = await changesByMaps(image, start, fastDiff, options)
   const comparison = { from: start, wholeObject, includeParent, byMaps }
   const period = periodOf(image.header.layout)
   const periods = function* (size: number): Generator<Extent> {

@@ -9,8 +9,7 @@ import * as cls from './cls-rbd.js'
 import { headerOf, imageError, isErrno } from './header.js'
 import type { Codec } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
-import type { ImageAt } from './header.js'
-import type { Moment } from './header.js'
+import type { ImageAt, Moment } from './header.js'
 import type { ObjectChanges } from './object-changes.js'
 
 const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
@@ -83,13 +82,16 @@ export async function existingObjects(image: ImageAt, options: OpOptions): Promi
  * What has changed in whole objects, without asking for each of them.
  *
  * @param from the snapshot to begin with; 0 for the time when there was no data
- * @returns undefined if the maps cannot tell
+ * @param fastDiff whether to believe that an object is clean. A rollback brings back the map of a snapshot as it was, and so
+ * calls objects clean that it has changed: src/librbd/object_map/SnapshotRollbackRequest.cc
+ * @returns undefined if the maps cannot tell, of all objects or of one
  */
 export async function changesByMaps(
   image: ImageAt,
   from: bigint,
+  fastDiff: boolean,
   options: OpOptions
-): Promise<((object: number) => ObjectChanges) | undefined> {
+): Promise<((object: number) => ObjectChanges | undefined) | undefined> {
   const { pool, header, moment } = image
   if (!header.features.has('fast-diff')) return undefined
   const isFromStart = from === 0n
@@ -107,7 +109,7 @@ export async function changesByMaps(
     const existed = !isFromStart && states[0] !== ObjectState.None
     const exists = states.at(-1) !== ObjectState.None
     const isSame = existed ? states.slice(1).every(state => state === ObjectState.ExistsClean) : !exists
-    if (isSame) return { data: [], zeros: [] }
+    if (isSame) return exists && !fastDiff ? undefined : { data: [], zeros: [] }
     return exists ? { data: all, zeros: [] } : { data: [], zeros: all }
   }
 }

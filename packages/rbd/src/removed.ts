@@ -19,7 +19,13 @@ const REMOVING = 2
  * @param snapshot its id, or HEAD
  * @throws RadosError with ENOENT
  */
-export async function expectNotRemoved({ pool, header }: ImageAt, snapshot: bigint, options: OpOptions): Promise<void> {
+export async function expectNotRemoved(
+  { rados, pool, data, header }: ImageAt,
+  snapshot: bigint,
+  options: OpOptions
+): Promise<void> {
+  // The header outlives a pool that has only its objects.
+  if (data.id !== pool.id) await rados.pool(data.id, options)
   const oid = headerOf(header.id)
   const ask = async <T>(oid: string, question: cls.Question<T>): Promise<T | undefined> =>
     (await unless('ENOENT', cls.ask(pool, oid, [question], options)))?.[0]

@@ -7,7 +7,7 @@ import type { Job } from './job.js'
 export async function diff(job: Job): Promise<void> {
   const { flags, op } = job
   const image = await openImage(job)
-  const how = { ...op, from: flags.fromSnap, wholeObject: flags.wholeObject }
+  const how = { ...op, from: flags.fromSnap, wholeObject: flags.wholeObject, fastDiff: flags.wholeObject }
   const listed = (async () => {
     const found: { readonly offset: number; readonly length: number; readonly exists: string }[] = []
     for await (const { offset, length, exists } of image.changes(how)) {

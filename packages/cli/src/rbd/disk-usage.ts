@@ -76,7 +76,8 @@ async function usageOf({ target, flags, op }: Job, image: Image): Promise<readon
   for (let i = first; i < end; i++) {
     const snap = moments[i]
     const moment = snap === undefined ? image : image.at(snap.id)
-    const how = { from: moments[i - 1]?.name, wholeObject: flags.exact !== true, includeParent: false }
+    const wholeObject = flags.exact !== true
+    const how = { from: moments[i - 1]?.name, wholeObject, fastDiff: wholeObject, includeParent: false }
     const counted = (async () => {
       let used = 0
       for await (const { length, exists } of moment.changes({ ...op, ...how })) if (exists) used += length

@@ -250,7 +250,7 @@ for (const release of releasesUnderTest()) {
           const words = ['diff', spec, '--whole-object', ...since, '--format', 'json']
           const listed = JSON.parse((await theirs(...words)).toString()) as Listed[]
           const ours: Listed[] = []
-          for await (const { offset, length, exists } of image.changes({ from, wholeObject: true })) {
+          for await (const { offset, length, exists } of image.changes({ from, wholeObject: true, fastDiff: true })) {
             ours.push({ offset, length, exists: String(exists) })
           }
           // Without maps of its objects, rbd also lists parts of them.

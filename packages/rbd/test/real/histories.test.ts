@@ -1,0 +1,167 @@
+import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import { text } from 'node:stream/consumers'
+import { connect } from '@cephwire/rados'
+import { Rbd } from '@cephwire/rbd'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { measured } from '@cephwire/tools/measured'
+import { expect } from 'chai'
+import type { Rados } from '@cephwire/rados'
+import type { ChangeOptions, Image } from '@cephwire/rbd'
+import type { Cluster } from '@cephwire/tools/ceph'
+
+const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
+const seed = Number(process.env['CEPHWIRE_SEED'] ?? 1291)
+const IMAGES = Number(process.env['CEPHWIRE_IMAGES'] ?? 8)
+
+/** Does to images what their operators do over the years, and says what librbd reads in each snapshot at the end. */
+const generator = `
+import hashlib, json, random, rados, rbd, sys
+cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2'})
+cluster.connect()
+io, api, made = cluster.open_ioctx('rbd'), rbd.RBD(), []
+OBJECT = 1 << 16
+
+def live(name, steps):
+    with rbd.Image(io, name) as image:
+        for method, *args in steps:
+            getattr(image, method)(*args)
+        snapshots = [each['name'] for each in image.list_snaps()]
+        digests = []
+        for snapshot in snapshots + [None]:
+            image.set_snap(snapshot)
+            digests.append(hashlib.sha256(image.read(0, image.size())).hexdigest())
+    history = [[method, *[len(arg) if isinstance(arg, bytes) else arg for arg in args]] for method, *args in steps]
+    made.append({'name': name, 'digests': digests, 'history': json.dumps(history)})
+
+def at_random(size, is_clone):
+    steps, sizes = [], {}
+    for i in range(24):
+        what, at = random.randrange(16), random.randrange(size)
+        if what < 4:
+            steps.append(['write', bytes([i + 1]) * min(size - at, random.choice([512, 5000, 100000])), at])
+        elif what < 6:
+            steps.append(['discard', at - at % OBJECT, min(size - at + at % OBJECT, random.choice([4096, OBJECT]))])
+        elif what == 6:
+            size = random.randrange(1, 12) * OBJECT // 2
+            steps.append(['resize', size])
+        elif what < 12 or not sizes:
+            sizes['s%d' % i] = size
+            steps.append(['create_snap', 's%d' % i])
+        elif what < 14:
+            snapshot = random.choice(list(sizes))
+            size = sizes[snapshot]
+            steps.append(['rollback_to_snap', snapshot])
+        elif what == 14:
+            snapshot = random.choice(list(sizes))
+            del sizes[snapshot]
+            steps.append(['remove_snap', snapshot])
+        elif is_clone:
+            is_clone = False
+            steps.append(['flatten'])
+    return steps
+
+api.create(io, 'rolled', 4 * OBJECT, 16)
+live('rolled', [['write', b'old', 0], ['create_snap', 'a'], ['create_snap', 'b'], ['write', b'new', 0], ['create_snap', 'c'],
+                ['rollback_to_snap', 'b'], ['create_snap', 'd']])
+api.create(io, 'base', 4 * OBJECT, 16)
+live('base', [['write', b'parent' * 30000, 0], ['create_snap', 's']])
+for i in range(${IMAGES}):
+    random.seed(${seed} + i)
+    name, is_clone = 'image%d' % i, i % 2 == 1
+    kind = random.choice([{}, {}, {'features': rbd.RBD_FEATURE_LAYERING}, {'stripe_unit': 8192, 'stripe_count': 3}])
+    if is_clone:
+        api.clone(io, 'base', 's', io, name, **kind)
+    else:
+        api.create(io, name, 4 * OBJECT, 16, **kind)
+    live(name, at_random(4 * OBJECT, is_clone))
+print(json.dumps(made))
+`
+
+interface Made {
+  readonly name: string
+  /** Of each snapshot, and of the image as it is now. */
+  readonly digests: readonly string[]
+  readonly history: string
+}
+
+const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
+
+/** What somebody has who brings an earlier copy up to date with the changes, as `rbd import-diff` does. */
+async function restore(earlier: Uint8Array, image: Image, options: ChangeOptions): Promise<Uint8Array> {
+  const copy = new Uint8Array(image.size)
+  copy.set(earlier.subarray(0, image.size))
+  for await (const { offset, length, exists } of image.changes(options)) {
+    copy.set(exists ? await image.read(offset, length) : new Uint8Array(length), offset)
+  }
+  return copy
+}
+
+for (const release of releasesUnderTest()) {
+  describeWithCeph(`images with a history (${release})`, { release, programs }, function () {
+    this.timeout(300_000 + IMAGES * 10_000)
+    let cluster: Cluster
+    let rados: Rados | undefined
+    let rbd: Rbd
+    let made: readonly Made[]
+
+    before(async () => {
+      // memstore changes snapshots.
+      const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
+      cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
+      await cluster.ceph(['osd', 'pool', 'create', 'rbd', '4'])
+      const python = cluster.python(generator)
+      const [output, ended] = await Promise.all([text(python.stdout), once(python, 'exit')])
+      expect(ended[0], 'librbd').to.equal(0)
+      made = JSON.parse(output) as Made[]
+      rados = await connect({ conf: cluster.conf })
+      rbd = new Rbd(rados)
+    })
+    after(async () => {
+      await rados?.close()
+      await cluster.stop()
+    })
+
+    for (const wholeObject of [false, true]) {
+      const what = wholeObject ? 'changed objects' : 'changes'
+      it(`are restored from their ${what}, after rollbacks, removed snapshots and flattening (seed ${seed})`, async () => {
+        const wrong: string[] = []
+        let count = 0
+        for (const { name, digests, history } of made) {
+          const image = await rbd.open('rbd', name)
+          const earlier = new Map<string | undefined, Uint8Array>([[undefined, new Uint8Array(0)]])
+          const before = wrong.length
+          for (const [i, to] of [...image.snapshots.map(({ name }) => name), undefined].entries()) {
+            const then = to === undefined ? image : image.at(to)
+            const content = await then.read(0, then.size)
+            if (digestOf(content) !== digests[i]) wrong.push(`${name} at ${to}`)
+            for (const [from, bytes] of earlier) {
+              count++
+              const restored = await restore(bytes, then, { from, wholeObject })
+              if (digestOf(restored) !== digests[i]) wrong.push(`${name} from ${from} to ${to}`)
+            }
+            earlier.set(to, content)
+          }
+          if (wrong.length > before) wrong.push(history)
+        }
+        expect(wrong, wrong.join('\n')).to.deep.equal([])
+        measured(`${made.length} images, ${count} diffs`)
+      })
+    }
+
+    it('lose what a rollback has changed only if the caller asks for fastDiff', async () => {
+      const image = await rbd.open('rbd', 'rolled', { snapshot: 'd' })
+      expect(await image.changes({ from: 'c', fastDiff: true }).next()).to.include({ done: true })
+      expect(Buffer.concat(await image.exportDiff({ from: 'c' }).toArray()).includes('old')).to.equal(true)
+    })
+
+    it('do not become zeros when the pool of their objects is deleted', async () => {
+      await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
+      const image = await rbd.create('rbd', 'elsewhere', 2 ** 20, { dataPool: 'data' })
+      await cluster.ceph(['osd', 'pool', 'rm', 'data', 'data', '--yes-i-really-really-mean-it'])
+      for (const stream of [image.export(), image.exportDiff()]) {
+        expect(await stream.toArray().then(() => 'it was read', String)).to.include('There is no such pool')
+      }
+    })
+  })
+}
