@@ -98,7 +98,7 @@ function groupOf(map: OSDMap, osds: PgOsds, pool: PgPool, pg: PgId): Group {
   const known = groups.get(osds)
   if (known !== undefined) return known
   const { acting, up, actingPrimary, upPrimary } = osds
-  const shard = pool.type === PoolType.Erasure ? acting.indexOf(actingPrimary) : -1
+  const shard = pool.type === PoolType.Erasure ? leadingShard(pool, osds) : -1
   // src/osd/osd_types.cc, PastIntervals::is_new_interval(): then OSDs forget watches, too.
   const { pgNum, pgNumPending, size, minSize, lastForceOpResend, peeringCrush } = pool
   const places = [actingPrimary, formatPgId(pg), shard, acting.join(), upPrimary, up.join()]
@@ -110,6 +110,12 @@ function groupOf(map: OSDMap, osds: PgOsds, pool: PgPool, pg: PgId): Group {
   const group: Group = { shard, intervals: [interval, `${interval} full`] }
   groups.set(osds, group)
   return group
+}
+
+/** While data moves, an OSD may have several shards. With EC_OPTIMIZATIONS not all of them can lead: Objecter::_calc_target() */
+function leadingShard({ nonprimaryShards }: PgPool, { acting, actingPrimary }: PgOsds): number {
+  const shard = acting.findIndex((osd, shard) => osd === actingPrimary && !nonprimaryShards.has(shard))
+  return shard < 0 ? acting.indexOf(actingPrimary) : shard
 }
 
 /** Whether nothing can be written to a pool. */

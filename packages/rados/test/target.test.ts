@@ -39,6 +39,14 @@ describe('targetIn()', () => {
     expect(targetIn(map, subject())).to.include({ osd: 1, shard: -1, epoch: map.epoch })
   })
 
+  it('is the shard that can lead, of two that one OSD has in a pool with optimized erasure codes', () => {
+    const coded = { type: PoolType.Erasure, size: 4, flags: PoolFlag.EC_OPTIMIZATIONS, nonprimaryShards: new Set([1]) }
+    const pools = new Map([[pool, { ...map.pools.get(pool)!, ...coded }]])
+    // Shards 0, 2, 3 and 1.
+    const pgTemp = new Map([[`${pool}.0`, [CRUSH_ITEM_NONE, 1, 2, 1]]])
+    expect(targetIn({ ...map, pools, pgTemp, pgUpmap: new Map() }, subject())).to.include({ osd: 1, shard: 2 })
+  })
+
   it('has another interval when other OSDs serve the placement group, and with a split', () => {
     const interval = (map: OSDMap): string => (targetIn(map, subject()) as { readonly interval: string }).interval
     const others = { ...map, pgUpmap: new Map([[`${pool}.0`, [1, 0]]]) }
