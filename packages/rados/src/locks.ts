@@ -164,8 +164,10 @@ export class ObjectLock implements AsyncDisposable {
       await ask(0, op)
       // After an answer that took so long, the lock may have ended, and somebody else may have it.
       if (duration > 0 && systemClock.now() - since > duration / 2) {
+        const { signal, timeout = 0 } = op
+        const left = timeout === 0 ? Infinity : Math.max(1, since + timeout - systemClock.now())
         since = systemClock.now()
-        await ask(MAY_RENEW, { signal: op.signal, timeout: duration })
+        await ask(MAY_RENEW, { signal, timeout: Math.min(duration, left) })
       }
     } catch (error) {
       // Unless an OSD has refused it, this client may have the lock, and nobody would give it back.

@@ -43,7 +43,7 @@ export interface PoolSnapshot {
   readonly time: Date
 }
 
-/** The objects of a pool. Data that is text is written as UTF-8. */
+/** The objects of a pool. Data that is text is written as UTF-8. Bytes are not copied: leave them alone until the write is done. */
 export class Pool {
   readonly id: bigint
   readonly name: string
@@ -66,6 +66,11 @@ export class Pool {
     const pool = this.#client.objecter.map.newest?.pools.get(this.id)
     const isFree = pool?.type !== PoolType.Erasure || (pool.flags & PoolFlag.EC_OVERWRITES) !== 0n
     return isFree ? 1 : Math.max(1, pool.stripeWidth)
+  }
+
+  /** Whether this client has heard that the pool is gone. Its objects then give ENOENT, as missing ones do. */
+  get isDeleted(): boolean {
+    return this.#client.objecter.map.newest?.pools.has(this.id) === false
   }
 
   /** The same pool with another namespace or locator. */

@@ -1,7 +1,7 @@
 import { install } from '@sinonjs/fake-timers'
 import { expect } from 'chai'
 import { RadosError } from '../src/errors.js'
-import { ObjectLock } from '../src/locks.js'
+import { newLock } from '../src/locks.js'
 import type { Clock } from '@sinonjs/fake-timers'
 
 const EBUSY = 16
@@ -24,7 +24,7 @@ describe('A lock of 9 seconds whose answer comes late', () => {
       else if (later !== undefined) throw later
       return new Uint8Array(0)
     }
-    return new ObjectLock(call, 'name', 'cookie', () => undefined).take({ duration: 9000 })
+    return newLock(call, 'name', {}, () => undefined).take({ duration: 9000 })
   }
 
   it('is renewed by the time when it was asked for', async () => {

@@ -2,7 +2,7 @@ import { errnoNumber, utimeToMillis } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import type { OptionKinds } from '@cephwire/codec'
-import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Layout } from '@cephwire/rados/layout'
 import type { ParentSpec } from './cls-rbd.js'
 
@@ -73,7 +73,6 @@ export interface Header {
 
 /** An image at one time, and its objects. */
 export interface ImageAt {
-  readonly rados: Rados
   /** With the namespace. */
   readonly pool: Pool
   /** Where its objects are. */

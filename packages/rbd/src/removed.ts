@@ -20,12 +20,12 @@ const REMOVING = 2
  * @throws RadosError with ENOENT
  */
 export async function expectNotRemoved(
-  { rados, pool, data, header }: ImageAt,
+  { pool, data, header }: ImageAt,
   snapshot: bigint,
   options: OpOptions
 ): Promise<void> {
   // The header outlives a pool that has only its objects.
-  if (data.id !== pool.id) await rados.pool(data.id, options)
+  if (data.isDeleted) throw imageError('ENOENT', data, '', 'The pool was deleted after the image was opened')
   const oid = headerOf(header.id)
   const ask = async <T>(oid: string, question: cls.Question<T>): Promise<T | undefined> =>
     (await unless('ENOENT', cls.ask(pool, oid, [question], options)))?.[0]
