@@ -1,0 +1,55 @@
+import { execFile } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { run } from '@cephwire/cli'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { expect } from 'chai'
+import { temporaryDirectory } from './support/files.js'
+import { fakeIo } from './support/io.js'
+import type { TestCluster } from '@cephwire/test-monitor'
+
+const main = new URL('../src/main.ts', import.meta.url).pathname
+
+describe('The streams of the process', () => {
+  const file = temporaryDirectory()
+  const content = randomBytes(3_000_000)
+  let cluster: TestCluster
+  let rados: readonly string[]
+
+  before(async () => {
+    cluster = await createTestMonitor({ osds: 1 })
+    cluster.state.osdmap.addPool('data', { pgNum: 1 })
+    rados = ['rados', '-c', await cluster.writeConf(dirname(file('ceph.conf'))), '-p', 'data']
+    expect(await run([...rados, 'put', 'object', file('in', content)], fakeIo())).to.equal(0)
+  })
+  after(() => cluster.stop())
+
+  /** Runs a line of the shell, in which "$@" is `cephwire rados`. */
+  function shell(line: string): Promise<{ code: unknown; stderr: string }> {
+    const node = [process.execPath, '--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript']
+    return new Promise(resolve => {
+      execFile('sh', ['-c', line, 'sh', ...node, main, ...rados], (error, _stdout, stderr) => {
+        resolve({ code: error?.code ?? 0, stderr })
+      })
+    })
+  }
+
+  it('add to a file that the shell has opened', async () => {
+    const path = file('out', Buffer.from('before'))
+    expect(await shell(`"$@" -b 1M get object - >>${path}`)).to.deep.equal({ code: 0, stderr: '' })
+    expect(readFileSync(path).equals(Buffer.concat([Buffer.from('before'), content]))).to.equal(true)
+  })
+
+  it('fail the command when a file takes only a part of the last write', async () => {
+    const { code, stderr } = await shell(`ulimit -f 2000; "$@" get object - >${file('cut')}`)
+    expect(stderr).to.include('File too large')
+    expect(code).to.equal(1)
+  })
+
+  it('do not take a directory for an empty input, which would empty the object', async () => {
+    const { code, stderr } = await shell(`"$@" put object - <${dirname(file('in'))}`)
+    expect(stderr).to.include('Is a directory')
+    expect(code).to.equal(1)
+  })
+})
