@@ -15,7 +15,7 @@ import { formatLocal } from '../terminal/units.js'
 import { BenchReport, short } from './bench-report.js'
 import { RadosFailure, tried } from './failure.js'
 import { formatOf, formatted } from './format.js'
-import { numberOf, print, sizeOf } from './job.js'
+import { isAllNamespaces, numberOf, print, sizeOf } from './job.js'
 import { removeAll } from './pools.js'
 import { blockSize } from './transfer.js'
 import type { Value } from '@cephwire/codec/struct'
@@ -276,7 +276,7 @@ export async function cleanUp(job: PoolJob): Promise<void> {
     throw new RadosFailure(`Specified --prefix invalid, it must begin with "${PREFIX}"\n${why}`)
   }
   const [noted, used] = [new Set<string>(), new Set<string>()]
-  for await (const { oid, namespace } of pool.list({ allNamespaces: flags.all === true, signal: io.signal })) {
+  for await (const { oid, namespace } of pool.list({ allNamespaces: isAllNamespaces(flags), signal: io.signal })) {
     if (oid === runName) noted.add(namespace)
     if (oid.startsWith(prefix)) used.add(namespace)
   }

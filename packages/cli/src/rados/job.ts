@@ -26,6 +26,10 @@ export interface PoolJob extends Job {
   readonly objects: Pool | Striper
 }
 
+/** `-N` and `--default` win against `--all`. */
+export const isAllNamespaces = (flags: RadosFlags): boolean =>
+  flags.all === true && flags.default !== true && flags.namespace === undefined
+
 /** Prints text or bytes from the cluster: as they are, but escaped on a terminal. */
 export async function print(io: Io, output: string | Uint8Array): Promise<void> {
   await printIfRead(io, output)

@@ -26,6 +26,7 @@ export async function objectJob({ flags, line }: RadosLine, io: Io): Promise<(mo
   const onPool = named(poolCommands, name)
   const [usage] = onCluster ?? onPool ?? []
   if (usage === undefined) throw new UsageError(`unrecognized command ${name}; -h or --help for usage`)
+  checkUtf8([...given, flags.namespace, flags.objectLocator])
   const words = await withWordsFromFiles(given, usage, flags)
   const needsPool = onPool !== undefined && flags.pool === undefined && (name !== 'ls' || flags.pgid === undefined)
   const mistake = needsPool
@@ -35,21 +36,7 @@ export async function objectJob({ flags, line }: RadosLine, io: Io): Promise<(mo
     const line = `usage: cephwire rados ${onPool === undefined ? '' : '-p POOL '}${name} ${usage}`
     throw new UsageError(`${name} ${mistake}\n${line.trimEnd()}`)
   }
-  if (!radosTool.choices.format.some(format => format === (flags.format ?? 'plain'))) {
-    throw new UsageError('rados: --format takes plain, json, json-pretty, xml or xml-pretty')
-  }
-  if (flags.createPool === true && flags.pool === undefined) throw new UsageError('rados: --create needs a pool')
-  if (flags.output !== undefined && name !== 'ls' && name !== 'bench')
-    throw new UsageError('rados: --output is for ls and bench')
-  if (flags.inputFile !== undefined && !name.startsWith('setomap'))
-    throw new UsageError('rados: --input-file is for setomapval and setomapheader')
-  for (const flag of ['offset', 'blockSize', 'objectSize', 'concurrentIos', 'maxObjects', 'snapid'] as const) {
-    sizeOf(
-      flag.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`),
-      flags[flag],
-      0
-    )
-  }
+  checkFlags(name, flags)
   const timeout = timeoutOf(line)
   return async mon => {
     const rados = await connect({ mon, timeout })
@@ -73,6 +60,38 @@ export async function objectJob({ flags, line }: RadosLine, io: Io): Promise<(mo
       await rados.close()
     }
   }
+}
+
+/** @throws UsageError for a flag that this command would not obey; RadosFailure */
+function checkFlags(name: string, flags: RadosFlags): void {
+  if (!radosTool.choices.format.some(format => format === (flags.format ?? 'plain'))) {
+    throw new UsageError('rados: --format takes plain, json, json-pretty, xml or xml-pretty')
+  }
+  if (flags.createPool === true && flags.pool === undefined) throw new UsageError('rados: --create needs a pool')
+  if (flags.output !== undefined && name !== 'ls' && name !== 'bench')
+    throw new UsageError('rados: --output is for ls and bench')
+  if (flags.inputFile !== undefined && !name.startsWith('setomap'))
+    throw new UsageError('rados: --input-file is for setomapval and setomapheader')
+  if ((flags.dryRun ?? flags.noOverwrite) === true && name !== 'import')
+    throw new UsageError('rados: --dry-run and --no-overwrite are for import')
+  // Only the objects that exist now can be listed.
+  if ((flags.snap ?? flags.snapid) !== undefined && (name === 'export' || name === 'cppool'))
+    throw new UsageError(`rados: ${name} takes no snapshot: it would miss the objects that were removed since`)
+  for (const flag of ['offset', 'blockSize', 'objectSize', 'concurrentIos', 'maxObjects', 'snapid'] as const) {
+    sizeOf(
+      flag.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`),
+      flags[flag],
+      0
+    )
+  }
+}
+
+/** Node puts U+FFFD in the place of other bytes, so two names would become one. @throws UsageError */
+function checkUtf8(words: readonly (string | undefined)[]): void {
+  const word = words.find(word => word?.includes('\ufffd'))
+  if (word === undefined) return
+  const how = 'give such bytes with --obj-name-file, --omap-key-file or on stdin'
+  throw new UsageError(`rados: ${JSON.stringify(word)} is not UTF-8: ${how}`)
 }
 
 /** Puts the content of `--obj-name-file` and `--omap-key-file` where the usage has OBJECT and KEY. @throws RadosFailure */

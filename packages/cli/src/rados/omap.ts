@@ -73,6 +73,7 @@ const dumped = (what: string, bytes: Uint8Array): string => `${what} (${bytes.le
 /** Writes the bytes into a file, or dumps them on stdout. */
 async function put(what: string, bytes: Uint8Array, path: string | undefined, io: Io): Promise<void> {
   if (path === undefined) return print(io, dumped(what, bytes))
+  if (path === '-') return print(io, bytes)
   await tell(io, `Writing to ${path}`)
   await tried(`error writing ${path}`, writeFile(path, bytes))
 }

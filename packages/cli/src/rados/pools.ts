@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import { encodeByteString } from '@cephwire/codec'
 import { RadosFailure, tried } from './failure.js'
 import { formatOf, formattedList } from './format.js'
-import { print, printIfRead } from './job.js'
+import { isAllNamespaces, print, printIfRead } from './job.js'
 import type { ListedObject, Pool, Rados } from '@cephwire/rados'
 import type { Io } from '../io.js'
 import type { Job, PoolJob } from './job.js'
@@ -46,8 +46,8 @@ export async function list(job: PoolJob): Promise<void> {
 }
 
 async function* listing({ objects, flags, op }: PoolJob): AsyncGenerator<string, void, undefined> {
-  const { namespace, all, default: usual, pgid: pg } = flags
-  const allNamespaces = all === true && usual !== true && namespace === undefined
+  const { pgid: pg } = flags
+  const allNamespaces = isAllNamespaces(flags)
   const listed = objects.list({ allNamespaces, ...op, ...(pg === undefined ? {} : { pg }) })
   const format = formatOf(flags)
   if (format === undefined) yield* mapped(listed, object => lineOf(object, allNamespaces))

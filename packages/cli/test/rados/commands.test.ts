@@ -46,6 +46,40 @@ describe('cephwire rados', () => {
     expect(await printed('stat large')).to.match(/^data\/large mtime \S+, size 200002\n$/)
   })
 
+  it('does nothing with a flag that the command would not obey, or with a word that was not UTF-8', async () => {
+    await printed(`put kept ${file('kept', Buffer.from('as it was'))}`)
+    for (const [line, why] of [
+      ['purge data --dry-run --yes-i-really-really-mean-it', 'are for import'],
+      ['rm --dry-run kept', 'are for import'],
+      ['put --no-overwrite kept -', 'are for import'],
+      ['-s any export -', 'takes no snapshot'],
+      ['put caf\ufffd -', 'is not UTF-8'],
+      ['setxattr kept name \ufffd', 'is not UTF-8']
+    ] as const) {
+      const { code, stderr } = await rados(line)
+      expect(code, line).to.equal(1)
+      expect(stderr.text(), line).to.include(why)
+    }
+    expect(await printed('get kept -')).to.equal('as it was')
+    await printed('rm kept')
+  })
+
+  it('writes the value of a key to stdout for the file -', async () => {
+    await printed('setomapval keyed key value')
+    expect(await printed('getomapval keyed key -')).to.equal('value')
+    await printed('rm keyed')
+  })
+
+  it('cleans up only the namespace that is named, also with --all', async () => {
+    for (const space of ['mine', 'theirs']) await printed(`-N ${space} create benchmark_data_host_1_object0`)
+    await rados('--all -N mine cleanup --prefix benchmark_data')
+    expect([await printed('-N mine ls'), await printed('-N theirs ls')]).to.deep.equal([
+      '',
+      'benchmark_data_host_1_object0\n'
+    ])
+    await printed('-N theirs rm benchmark_data_host_1_object0')
+  })
+
   it('reads from a snapshot by its number, and says where an object has data', async () => {
     await rados('put then -', { stdin: Buffer.from('old') })
     expect(await printed('mksnap one')).to.equal('created pool data snap one\n')
