@@ -135,10 +135,16 @@ const names: ReadonlySet<string> = new Set(
   setuser_match_path thp`.split(/\s+/)
 )
 
-/** No argument of a monitor's or manager's command begins with one of these. */
+/** What begins with one of these is an option, unless it is among the arguments below. */
 const prefixes = 'auth_ cephx_ client_ clog_ compressor_ crush_ debug_ err_ jaeger_ journaler_ leveldb_ librados_ log_ \
 mds_ mgr_ mon_ ms_ objecter_ osd_ osdc_ rados_ rbd_ rgw_ rocksdb_ bluestore_ bluefs_ bdev_ filestore_ journal_'.split(
   ' '
+)
+
+/** Arguments of commands that only look like options. A test compares them with what real clusters describe. */
+const commandArguments: ReadonlySet<string> = new Set(
+  `auth_id auth_mode auth_protocol cephx_key client_addr client_id client_ip client_name crush_bucket crush_rule mds_rank
+  osd_id`.split(/\s+/)
 )
 
 /** Options that need no value: `--log-to-stderr`, `--no-log-to-stderr`. */
@@ -155,7 +161,7 @@ const flags: ReadonlySet<string> = new Set(
 
 /** Whether this is an option of Ceph's configuration. Options that only daemons know are recognized by their prefix. */
 function isConfigOption(name: string): boolean {
-  return names.has(name) || prefixes.some(prefix => name.startsWith(prefix))
+  return names.has(name) || (prefixes.some(prefix => name.startsWith(prefix)) && !commandArguments.has(name))
 }
 
 /** Whether an option is true or false. */

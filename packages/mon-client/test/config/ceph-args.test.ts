@@ -1,3 +1,5 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
 import { expect } from 'chai'
 import { parseCephArgs, splitCephArgs } from '../../src/config/ceph-args.js'
 import { ConfigError } from '../../src/errors.js'
@@ -53,6 +55,19 @@ describe('parseCephArgs()', () => {
     ]) {
       expect(parse(text)).to.deep.equal({ set: [], rest: text })
     }
+  })
+
+  it('leaves each argument that a release describes, but for those that are options to ceph, too', () => {
+    const folder = new URL('../../../commands/descriptions/', import.meta.url)
+    const names = new Set<string>()
+    for (const file of readdirSync(folder)) {
+      const text = gunzipSync(readFileSync(new URL(file, folder))).toString()
+      for (const [, name] of text.matchAll(/"name": ?"([^"]+)"/g)) names.add(name!)
+    }
+    expect(names).to.include('client_addr')
+    const aliases = ['cluster', 'conf', 'id', 'keyring', 'name', 'user', 'mon_host']
+    const taken = [...names].filter(name => parse(`--${name} value`).set.length > 0 && !aliases.includes(name))
+    expect(taken).to.have.members(['host', 'key'])
   })
 
   it('stops at --', () => {
