@@ -1,4 +1,4 @@
-import { access, stat } from 'node:fs/promises'
+import { access, constants, stat } from 'node:fs/promises'
 import { KeyringError } from '@cephwire/auth'
 import { ConfigError, loadCredentials } from '@cephwire/mon-client'
 import { messageOf } from '../errors.js'
@@ -30,17 +30,19 @@ export async function examineKeyring(
   }
 }
 
-/** The file that the key is read from: the first that exists. */
+/** The file that the key is read from: the first that can be read, or else the first that this user may not read. */
 async function fileOf(key: KeySource): Promise<string | undefined> {
   const paths = key.kind === 'key' ? [] : key.kind === 'keyfile' ? [key.path] : key.paths
+  let refused: string | undefined
   for (const path of paths) {
-    const exists = await access(path).then(
-      () => true,
-      (error: unknown) => (error as NodeJS.ErrnoException).code === 'EACCES'
-    )
-    if (exists) return path
+    try {
+      await access(path, constants.R_OK)
+      return path
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'EACCES') refused ??= path
+    }
   }
-  return undefined
+  return refused
 }
 
 const OTHERS_READ = 0o004

@@ -1,6 +1,6 @@
 import { formatAuthEntity, isKey, Keyring, KeyringError, parseAuthEntity, parseKey } from '@cephwire/auth'
 import { ConfigError } from '../errors.js'
-import { isMissing, readSmallFile } from './files.js'
+import { didNotOpen, isMissing, readSmallFile } from './files.js'
 import type { AuthEntity, CryptoKey } from '@cephwire/auth'
 import type { AuthMethod, ResolvedConfig } from './resolve-config.js'
 
@@ -124,18 +124,20 @@ function loadKey({ keySource }: Pick<ResolvedConfig, 'keySource'>, entity: AuthE
   }
 }
 
-/** As Ceph does, the first file that exists is the keyring, whatever it holds. */
+/** As Ceph does, the first file that opens is the keyring, whatever it holds: ceph_resolve_file_search() */
 function keyOfKeyrings(paths: readonly string[], entity: AuthEntity): CryptoKey {
+  let refused: ConfigError | undefined
   for (const file of paths) {
     refuseKey(file, 'keyring')
     try {
       const bytes = readSmallFile(file, { what: 'keyring', maxBytes: MAX_KEYRING_BYTES })
       return erasing(bytes, bytes => Keyring.parse(bytes, { file }).require(entity))
     } catch (error) {
-      if (error instanceof ConfigError && isMissing(error)) continue
-      throw error
+      if (!(error instanceof ConfigError && didNotOpen(error))) throw error
+      if (!isMissing(error)) refused ??= error
     }
   }
+  if (refused !== undefined) throw refused
   throw new NoKeyringError(
     `No keyring for ${formatAuthEntity(entity)}, looked for ${paths.join(', ')}: give its path, or the key`
   )

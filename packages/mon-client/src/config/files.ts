@@ -147,3 +147,8 @@ function reason(error: unknown): string {
 export function isMissing(error: unknown): boolean {
   return error instanceof ConfigError && (error.cause as NodeJS.ErrnoException | undefined)?.code === 'ENOENT'
 }
+
+/** Whether a file is missing or out of this user's reach. */
+export function didNotOpen({ cause }: ConfigError): boolean {
+  return Object.hasOwn(reasons, (cause as NodeJS.ErrnoException | undefined)?.code ?? '')
+}

@@ -50,6 +50,14 @@ describe('loadCredentials()', () => {
     expect(entity).to.include({ id: 'admin' })
   })
 
+  it('goes on behind a keyring that it cannot open, and names that one if there is no other', async () => {
+    // Root opens every file, but not this path.
+    const closed = `${write('file', '')}/keyring`
+    const { key } = await load(keyring(closed, write('open', section('client.admin', KEY))))
+    expect(key!.toBase64()).to.equal(KEY)
+    expect(await failure(keyring(closed, temporary('none')))).to.include({ file: closed })
+  })
+
   it('does not look further when the first that exists lacks the entity, and names those that are there', async () => {
     const first = write('lacks', section('client.other', OTHER))
     const error = await failure(keyring(first, write('has', section('client.admin', KEY))))
