@@ -63,8 +63,11 @@ export function parseToolLine<Valued extends Spellings, Switches extends Spellin
     const spelling = flag.startsWith('--') ? flag.replaceAll('_', '-') : flag
     const name = nameOf.get(spelling)
     if (name === undefined) others.push(word)
-    else if (Object.hasOwn(switches, name)) given[name] = true
-    else if (equals >= 0) given[name] = word.slice(equals + 1)
+    else if (Object.hasOwn(switches, name)) {
+      // `--yes-i-really-really-mean-it=false` must not say yes.
+      if (equals >= 0) throw new UsageError(`${flag} takes no value`)
+      given[name] = true
+    } else if (equals >= 0) given[name] = word.slice(equals + 1)
     else if (i + 1 < end) given[name] = args[++i]!
     else throw new UsageError(needsValue(word))
   }

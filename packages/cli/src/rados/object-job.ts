@@ -26,7 +26,7 @@ export async function objectJob({ flags, line }: RadosLine, io: Io): Promise<(mo
   const onPool = named(poolCommands, name)
   const [usage] = onCluster ?? onPool ?? []
   if (usage === undefined) throw new UsageError(`unrecognized command ${name}; -h or --help for usage`)
-  checkUtf8([...given, flags.namespace, flags.objectLocator])
+  checkUtf8([...given, flags.namespace, flags.objectLocator, flags.targetNamespace, flags.targetLocator])
   const words = await withWordsFromFiles(given, usage, flags)
   const needsPool = onPool !== undefined && flags.pool === undefined && (name !== 'ls' || flags.pgid === undefined)
   const mistake = needsPool
@@ -74,6 +74,10 @@ function checkFlags(name: string, flags: RadosFlags): void {
     throw new UsageError('rados: --input-file is for setomapval and setomapheader')
   if ((flags.dryRun ?? flags.noOverwrite) === true && name !== 'import')
     throw new UsageError('rados: --dry-run and --no-overwrite are for import')
+  if (flags.dryRun === true && flags.createPool === true)
+    throw new UsageError('rados: --dry-run cannot --create a pool')
+  if (name === 'purge' && (flags.namespace ?? flags.default ?? flags.pgid ?? flags.snap ?? flags.snapid) !== undefined)
+    throw new UsageError('rados: purge empties the whole pool: it takes no namespace, placement group or snapshot')
   // Only the objects that exist now can be listed.
   if ((flags.snap ?? flags.snapid) !== undefined && (name === 'export' || name === 'cppool'))
     throw new UsageError(`rados: ${name} takes no snapshot: it would miss the objects that were removed since`)

@@ -50,6 +50,9 @@ describe('cephwire rados', () => {
     await printed(`put kept ${file('kept', Buffer.from('as it was'))}`)
     for (const [line, why] of [
       ['purge data --dry-run --yes-i-really-really-mean-it', 'are for import'],
+      ['purge data --yes-i-really-really-mean-it=false', 'takes no value'],
+      ['purge data -N other --yes-i-really-really-mean-it', 'empties the whole pool'],
+      ['--create import --dry-run -', 'cannot --create'],
       ['rm --dry-run kept', 'are for import'],
       ['put --no-overwrite kept -', 'are for import'],
       ['-s any export -', 'takes no snapshot'],
