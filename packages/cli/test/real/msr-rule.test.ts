@@ -103,14 +103,23 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
     it('has them where `ceph osd map` says, also when an OSD is out', async () => {
       for (const change of ['osd set norebalance', 'osd out 1']) {
         await ceph(change)
-        const { map } = await newestMap()
+        let { map } = await newestMap()
         const pool = [...map.poolNames].find(([, name]) => name === 'wide')![0]
         for (const name of NAMES) {
-          const answer = await mon.command({ prefix: 'osd map', pool: 'wide', object: name, format: 'json' })
+          const ask = async (): Promise<{ readonly epoch: number }> =>
+            (await mon.command({ prefix: 'osd map', pool: 'wide', object: name, format: 'json' })).json<{
+              epoch: number
+            }>()
+          let answer = await ask()
+          // OSDs go on changing the map for a while: they ask for a pg_temp.
+          while (answer.epoch !== map.epoch) {
+            map = (await newestMap()).map
+            answer = await ask()
+          }
           const { pg } = osdMapObjectToPg(map, { pool, name })!
           const { up, upPrimary, acting, actingPrimary } = osdMapPgToOsds(map, pg)
           const placed = { up, up_primary: upPrimary, acting, acting_primary: actingPrimary }
-          expect(answer.json(), name).to.deep.include(placed)
+          expect(answer, name).to.deep.include(placed)
         }
       }
     })
