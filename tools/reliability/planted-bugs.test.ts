@@ -37,10 +37,10 @@ const bugs: readonly Mutant[] = [
     'const started = this.#clock.now() + (Date.now() - this.#clock.now()) % 10_000'
   ),
   bug(
-    'close() forgets who waits',
+    'destroy() does not reject the requests in flight',
     REQUESTS,
-    'for (const waiting of [...this.#waiting.values()]) this.#fail(waiting, anew)',
-    'void anew'
+    'for (const waiting of [...this.#waiting.values()]) this.#fail(waiting, () => errorOf(waiting))',
+    'void errorOf'
   ),
   bug(
     'a silent connection is believed in',

@@ -83,7 +83,7 @@ export async function withClient(
     return await fail(io, error, 'command')
   } finally {
     letGo()
-    await client.close()
+    await client.destroy()
   }
 }
 

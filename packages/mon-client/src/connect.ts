@@ -29,11 +29,11 @@ export async function connect(options: MonClientOptions = {}): Promise<MonClient
   const client = new MonClient(config, credentials, Object.assign({}, options, { clock, dial }))
   await new ProcessHold(!ref).during(() => openInTime(client, config.connectTimeout, clock, signal))
   if (signal?.aborted === true) {
-    await client.close()
+    await client.destroy()
     throw signal.reason
   }
   // The option `signal` ends the client for good; a client that ends first lets go of it.
-  const letGo = onAbort(signal, () => void client.close())
+  const letGo = onAbort(signal, () => void client.destroy())
   void client.closed.then(letGo)
   return client
 }
@@ -55,17 +55,26 @@ async function openInTime(
     await inTime('connect', { timeout, signal }, clock, signal => client.open(signal), remember)
   } catch (error) {
     const all = client.attempts
-    await client.close()
-    throw error instanceof MonTimeoutError && all.length > 0 ? whyNoSession(beforeDeadline, all, error) : error
+    await client.destroy()
+    if (!(error instanceof MonTimeoutError) || all.length === 0) throw error
+    throw whyNoSession(beforeDeadline, all, error, client.hasLeftMsgr1 ? MSGR2_ADVICE : '')
   }
 }
 
+const MSGR2_ADVICE =
+  ': the monitors answer on msgr1 but not on msgr2. Open their msgr2 port, or set msMode to legacy, which is unencrypted'
+
 /** What the deadline has cut short says less than the attempts before it. */
-function whyNoSession(before: readonly MonHuntAttempt[], all: readonly MonHuntAttempt[], late: MonTimeoutError): Error {
+function whyNoSession(
+  before: readonly MonHuntAttempt[],
+  all: readonly MonHuntAttempt[],
+  late: MonTimeoutError,
+  advice: string
+): Error {
   const refused = all.find(({ error }) => isRefusal(error))
   if (refused !== undefined) return refused.error as Error
   // Of each monitor the last error before the deadline counts, if it has one.
   const last = new Map([...all, ...before].map(attempt => [attempt.addr, attempt]))
   const cause = before.at(-1)?.error ?? late
-  return new MonHuntError(`No session within ${late.timeout} ms`, [...last.values()], { cause })
+  return new MonHuntError(`No session within ${late.timeout} ms${advice}`, [...last.values()], { cause })
 }

@@ -80,7 +80,7 @@ describe('MonClient', () => {
   })
 
   afterEach(async () => {
-    await client.close()
+    await client.destroy()
     expect(clock.sleepers).to.equal(0)
   })
 
@@ -162,7 +162,7 @@ describe('MonClient', () => {
       connection().receive(monMapMessage(monmapOf(MONITORS, epoch)))
       await settle()
     }
-    await client.close()
+    await client.destroy()
     await watching
     expect(epochs).to.deep.equal([1, 2, 5, 6])
     expect(client.monmap.epoch).to.equal(6)
@@ -179,7 +179,7 @@ describe('MonClient', () => {
   })
 
   it('stays where it is when the map has never had its address', async () => {
-    await client.close()
+    await client.destroy()
     monmap = monmapOf({ x: 9999 })
     connection().receive(monMapMessage(monmapOf({ x: 9999, y: 9998 }, 2)))
     await settle()
@@ -195,7 +195,7 @@ describe('MonClient', () => {
     await settle()
     expect(client.fsid).to.equal(FSID)
     expect(connections).to.have.lengthOf(2)
-    await client.close()
+    await client.destroy()
     await status
     expect(causes).to.deep.equal(['FsidMismatchError'])
   })
@@ -223,14 +223,14 @@ describe('MonClient', () => {
     expect(sent(monCommand.type)).to.deep.equal([])
   })
 
-  it('ends everything when it is closed, whether it hunts or not', async () => {
+  it('ends everything when it is destroyed, whether it hunts or not', async () => {
     openable = () => false
     const waiting = [rejection(client.command('fsid')), rejection(client.getVersion('osdmap'))]
     await settle()
     connection().destroy(new Error('reset'))
     await settle()
     waiting.push(rejection(client.command('fsid')))
-    await Promise.all([client.close(), client.close()])
+    await Promise.all([client.destroy(), client.destroy()])
     for (const error of await Promise.all(waiting)) expect(error).to.be.instanceOf(MonClientClosedError)
     expect(await rejection(client.getVersion('osdmap'))).to.be.instanceOf(MonClientClosedError)
     expect(client.state).to.equal('closed')

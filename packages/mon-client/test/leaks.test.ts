@@ -196,7 +196,7 @@ const program = (options: readonly object[]): string => `
     while (clients[2].state !== 'hunting') await new Promise(resolve => setImmediate(resolve))
     const states = clients.map(({ state }) => state)
     const closing = ownTime()
-    await Promise.all(clients.map(mon => mon.close()))
+    await Promise.all(clients.map(mon => mon.destroy()))
     const closed = closing()
     await Promise.all(settled)
     const ending = ownTime()

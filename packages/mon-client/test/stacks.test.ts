@@ -35,7 +35,7 @@ describe('The stack of an error', () => {
     fake = await FakeClient.open()
     client = fake.client
   })
-  afterEach(() => client.close())
+  afterEach(() => client.destroy())
 
   it('has a line of the caller when a command is refused', () =>
     expectMyLine(
@@ -53,7 +53,7 @@ describe('The stack of an error', () => {
     await expectMyLine(
       MonClientClosedError,
       () => client.command('x'),
-      () => client.close()
+      () => client.destroy()
     )
   })
 
@@ -61,7 +61,7 @@ describe('The stack of an error', () => {
     expectMyLine(
       MonClientClosedError,
       () => client.waitForMap('osdmap', 9),
-      () => client.close()
+      () => client.destroy()
     ))
 
   const calls: Readonly<Record<string, () => Promise<unknown>>> = {

@@ -52,7 +52,7 @@ export async function askCluster(
     signal.throwIfAborted()
     return Object.fromEntries(answers) as Answers
   } finally {
-    await client.close()
+    await client.destroy()
   }
 }
 

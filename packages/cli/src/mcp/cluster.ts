@@ -71,7 +71,7 @@ export class Cluster {
     const connected = this.#connected
     this.#closed.abort()
     // A connection that failed needs no end.
-    await connected?.then(({ client }) => client.close()).catch(() => undefined)
+    await connected?.then(({ client }) => client.destroy()).catch(() => undefined)
   }
 }
 

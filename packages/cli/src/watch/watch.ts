@@ -33,7 +33,7 @@ export async function watchCommand(line: CommandLine, io: Io): Promise<number> {
         }
       })
     } finally {
-      await client.close()
+      await client.destroy()
       await told
     }
     return ExitCode.Ok

@@ -28,7 +28,11 @@ export interface SessionInit {
 export interface Self {
   /** An EntityType. Default: a client. */
   readonly type?: EntityType
-  /** Our address. Default: the one that the peer sees, with type `any` and a nonce. */
+  /**
+   * Our address. Default: the one that the peer sees, with type `any` and a nonce. A client with several connections must pass
+   * the `selfAddr` of its first connection to all later ones: the blocklist fences an address, and another route gives another
+   * default.
+   */
   readonly addr?: EntityAddr
   /** u32 that tells clients on one host apart. Default: random. */
   readonly nonce?: number

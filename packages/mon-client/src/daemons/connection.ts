@@ -13,7 +13,7 @@ import type { ResolvedConfig } from '../config/resolve-config.js'
 import type { Core } from '../core.js'
 import type { MsMode } from '../options.js'
 import type { WaitOptions } from '../requests/request.js'
-import type { MonSessionInit } from '../session/mon-connection.js'
+import type { CommonSessionInit, MonSessionInit } from '../session/mon-connection.js'
 import type { Daemon } from './locate.js'
 import type { DaemonCredentials, TellOwner } from './tell-daemon.js'
 
@@ -86,10 +86,7 @@ export function daemonsOf(core: Core): Daemons {
 }
 
 /** What all connections to daemons of one client have in common. */
-export type DaemonSessionInit = Pick<
-  MonSessionInit,
-  'credentials' | 'keepalive' | 'clock' | 'dial' | 'nonce' | 'features' | 'limits'
->
+export type DaemonSessionInit = CommonSessionInit & Pick<MonSessionInit, 'credentials'>
 
 /** How to connect to a daemon. */
 export interface ConnectToOptions extends WaitOptions {

@@ -26,8 +26,7 @@ export async function blocklistAdd(core: Core, addr: string, options: BlocklistA
   const add = async (signal: AbortSignal): Promise<void> => {
     const rest = { signal, timeout: 0 }
     const run = ({ json }: PreparedCommand): Promise<unknown> =>
-      requests.run(commandRequest(monmaps.monmap.fsid, json, rest))
-    sent = true
+      requests.run({ ...commandRequest(monmaps.monmap.fsid, json, rest), onSent: () => void (sent = true) })
     try {
       await run(blocklist)
     } catch (error) {

@@ -38,17 +38,19 @@ export async function clusterLog(core: Core, text: string, options: ClusterLogOp
   const request = logRequest(core.monmaps.monmap.fsid, sender, text, utimeFromMillis(since), how)
   let seq: bigint | undefined
   const encode: typeof request.encode = tid => request.encode((seq = tid))
+  let sent = false
+  const onSent = (): void => void (sent = true)
   const sought = { rank: `client.${sender.globalId}`, seq: () => seq, since, channel: how.channel ?? 'cluster' }
   const write = async (signal: AbortSignal): Promise<void> => {
     const settled = new AbortController()
     const both = AbortSignal.any([signal, settled.signal])
-    const acknowledged = requests.run({ ...request, encode, signal: both, timeout: 0 })
+    const acknowledged = requests.run({ ...request, encode, onSent, signal: both, timeout: 0 })
     const patience = clock.sleep(PATIENCE, { signal: both })
     try {
       await Promise.race([acknowledged, patience])
       for (let logged = await look(core, sought, both); logged !== true; logged = await look(core, sought, both)) {
         if (logged === undefined) return await acknowledged
-        if (seq !== undefined) keeper.send(request.encode(seq))
+        if (seq !== undefined && keeper.send(request.encode(seq))) onSent()
         await clock.sleep(PAUSE, { signal: both })
       }
     } finally {
@@ -57,8 +59,8 @@ export async function clusterLog(core: Core, text: string, options: ClusterLogOp
     }
   }
   await requests.inTime('log', { signal, timeout }, write, () => ({
-    mayHaveExecuted: seq !== undefined,
-    ...inquiry.explain({ what: 'log', hints: { caps: 'mon w' }, attempts: Number(seq !== undefined) })
+    mayHaveExecuted: sent,
+    ...inquiry.explain({ what: 'log', hints: { caps: 'mon w' }, attempts: Number(sent) })
   }))
 }
 

@@ -27,6 +27,27 @@ export interface PoolOpResult {
   readonly epoch: number
 }
 
+/** A pool: a string is always its name, even `'8'`, and a number or a bigint is its id. */
+export type PoolRef = string | number | bigint
+
+/** The largest pool id that MPoolOp can carry. A larger id would wrap around to another pool. */
+const MAX_POOL_ID = 0xffff_ffff
+
+/** @throws TypeError for a value that is neither a name nor an integer; RangeError for an id that no pool can have */
+export function checkPoolRef(pool: unknown): void {
+  if (typeof pool === 'string') return
+  if (typeof pool !== 'bigint' && !Number.isInteger(pool)) {
+    throw new TypeError('The pool must be a name (string) or an id (integer or bigint)')
+  }
+  const id = Number(pool)
+  if (id < 0 || id > MAX_POOL_ID) throw new RangeError(`The pool id must be between 0 and ${MAX_POOL_ID}, got ${id}`)
+}
+
+/** @throws TypeError unless the name is a string */
+function checkName(name: unknown, of: 'pool' | 'snapshot'): void {
+  if (typeof name !== 'string') throw new TypeError(`The ${of} name must be a string`)
+}
+
 /** What is used of a pool in the answer to `osd pool ls detail`. */
 interface ListedPool {
   readonly pool_id: number
@@ -44,6 +65,7 @@ const createPoolOptions = {
 } as const satisfies OptionKinds<CreatePoolOptions>
 
 export async function createPool(core: Core, name: string, given: CreatePoolOptions): Promise<PoolOpResult> {
+  checkName(name, 'pool')
   checkOptions(given, createPoolOptions)
   const { crushRule, ...options } = given
   return inSteps(core, 'pool create', options, async steps => {
@@ -74,13 +96,15 @@ const snapChanges = {
 export function changeSnap(
   core: Core,
   change: keyof typeof snapChanges,
-  id: number,
+  ref: PoolRef,
   name: string,
   options: RequestOptions
 ): Promise<PoolOpResult> {
+  checkPoolRef(ref)
+  checkName(name, 'snapshot')
   const { done, errno, why } = snapChanges[change]
   return inSteps(core, `pool ${change}`, options, async steps => {
-    const { pool_name: pool, pool_snaps: snaps } = await steps.pool(id)
+    const { pool_name: pool, pool_snaps: snaps } = await steps.pool(ref)
     const nothingToDo = (): MonCommandError => steps.refused(errno, `pool ${pool} snap ${name} ${why}`)
     if (snaps.some(snap => snap.name === name) === (change === 'mksnap')) throw nothingToDo()
     const { epoch, status } = await steps.change({ prefix: `osd pool ${change}`, pool, snap: name })
@@ -130,12 +154,11 @@ class Steps {
 
   run<T>(request: BareRequest<T>): Promise<T> {
     this.attempts = 0
-    const encode: typeof request.encode = tid => {
+    const onSent = (): void => {
       this.attempts++
       this.isChanging ||= request.readOnly !== true
-      return request.encode(tid)
     }
-    return this.#core.requests.run({ ...request, ...this.#options, encode })
+    return this.#core.requests.run({ ...request, ...this.#options, onSent })
   }
 
   async #ask<T>(command: Exclude<MonCommand, string>): Promise<T> {
@@ -148,10 +171,13 @@ class Steps {
   }
 
   /** @throws MonCommandError with ENOENT */
-  async pool(id: number): Promise<ListedPool> {
-    const pool = (await this.pools()).find(({ pool_id }) => pool_id === id)
-    if (pool === undefined) throw this.refused('ENOENT', `there is no pool ${id}`)
-    return pool
+  async pool(ref: PoolRef): Promise<ListedPool> {
+    const isName = typeof ref === 'string'
+    const pool = (await this.pools()).find(({ pool_id, pool_name }) =>
+      isName ? pool_name === ref : pool_id === Number(ref)
+    )
+    if (pool !== undefined) return pool
+    throw this.refused('ENOENT', isName ? `there is no pool named '${ref}'` : `there is no pool ${ref}`)
   }
 
   /** @throws MonCommandError with ENOENT */

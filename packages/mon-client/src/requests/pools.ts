@@ -2,17 +2,17 @@ import { Reader } from '@cephwire/codec'
 import { decodeFront, encodeMessage, poolOp, PoolOpCode, poolOpReply } from '@cephwire/messages'
 import { MonCommandError } from '../errors.js'
 import { checkOptions } from '../options.js'
-import { changeSnap, createPool, inSteps } from './named-pools.js'
+import { changeSnap, checkPoolRef, createPool, inSteps } from './named-pools.js'
 import { requestOptions } from './request.js'
 import type { MPoolOp, MPoolOpReply } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
 import type { Core } from '../core.js'
-import type { CreatePoolOptions, PoolOpResult } from './named-pools.js'
+import type { CreatePoolOptions, PoolOpResult, PoolRef } from './named-pools.js'
 import type { BareRequest, RequestOptions } from './request.js'
 
 /**
  * Operations on pools as librados has them. They throw as `command` does: EPERM or EACCES without write caps, ENOENT for a
- * pool that does not exist.
+ * pool that does not exist. A pool is given by its name or id: a string is always a name.
  *
  * Of several clients that create the same pool or snapshot at once, one succeeds, and the others get EEXIST. A request whose
  * session is lost goes again: to find one's own work is a success.
@@ -27,7 +27,7 @@ export interface PoolOps {
    * Deletes a pool and everything in it, for good. Several clients that do so at the same moment all succeed. Refused with
    * EPERM unless mon_allow_pool_delete is on, EBUSY for a pool of a file system.
    */
-  delete(pool: number | bigint, options?: RequestOptions): Promise<PoolOpResult>
+  delete(pool: PoolRef, options?: RequestOptions): Promise<PoolOpResult>
   /**
    * Takes a snapshot of a whole pool. Refused with EEXIST for a name in use, EINVAL for a pool that has had unmanaged
    * snapshots, ENOTSUP for a pool of a file system.
@@ -35,40 +35,51 @@ export interface PoolOps {
    * If the session is lost or the monitors elect a leader meanwhile, success may mean that another client took the snapshot
    * during this call: `resend: false` makes that a MonOutcomeUnknownError.
    */
-  createSnap(pool: number | bigint, name: string, options?: RequestOptions): Promise<PoolOpResult>
+  createSnap(pool: PoolRef, name: string, options?: RequestOptions): Promise<PoolOpResult>
   /** Deletes a snapshot of a whole pool. Refused with ENOENT for a missing one, and otherwise as createSnap is. */
-  deleteSnap(pool: number | bigint, name: string, options?: RequestOptions): Promise<PoolOpResult>
+  deleteSnap(pool: PoolRef, name: string, options?: RequestOptions): Promise<PoolOpResult>
   /**
    * Takes a number for a snapshot that the caller manages: nobody else gets the same. If the session is lost, one more may be
    * taken, but not with `resend: false`. Refused with EINVAL for a pool that has had snapshots of the other kind, ENOTSUP
    * for a pool of a file system.
    */
-  createUnmanagedSnap(pool: number | bigint, options?: RequestOptions): Promise<UnmanagedSnap>
+  createUnmanagedSnap(pool: PoolRef, options?: RequestOptions): Promise<UnmanagedSnap>
   /** Gives such a number back; twice does no harm. Refused with ENOENT for a number that was never given out. */
-  deleteUnmanagedSnap(pool: number | bigint, snapid: bigint, options?: RequestOptions): Promise<PoolOpResult>
+  deleteUnmanagedSnap(pool: PoolRef, snapid: bigint, options?: RequestOptions): Promise<PoolOpResult>
 }
 
 export function createPoolOps(core: Core): PoolOps {
-  /** Async, so that invalid arguments reject. */
-  const run = async <T>(options: RequestOptions, request: (fsid: string) => BareRequest<T>): Promise<T> => {
-    checkOptions(options, requestOptions)
-    return core.requests.run({ ...options, ...request(core.monmaps.monmap.fsid) })
-  }
+  const { calls, requests, monmaps } = core
   const ops = poolRequests
+  /** Resolves the pool to its id first, so that a resent request cannot reach a new pool of the same name. */
+  const withListedId = <T>(what: string, pool: PoolRef, options: RequestOptions, request: RequestFor<T>): Promise<T> =>
+    inSteps(core, what, options, async steps =>
+      steps.run(request(monmaps.monmap.fsid, (await steps.pool(pool)).pool_id))
+    )
+  const unmanaged = <T>(what: string, pool: PoolRef, options: RequestOptions, request: RequestFor<T>): Promise<T> =>
+    calls.run(() => {
+      checkPoolRef(pool)
+      if (typeof pool === 'string') return withListedId(what, pool, options, request)
+      checkOptions(options, requestOptions)
+      return requests.run({ ...options, ...request(monmaps.monmap.fsid, Number(pool)) })
+    })
   return {
-    create: (name, options = {}) => createPool(core, name, options),
+    create: (name, options = {}) => calls.run(() => createPool(core, name, options)),
     delete: (pool, options = {}) =>
-      inSteps(core, 'pool delete', options, async steps => {
-        await steps.pool(Number(pool))
-        return steps.run(ops.delete(core.monmaps.monmap.fsid, Number(pool)))
+      calls.run(() => {
+        checkPoolRef(pool)
+        return withListedId('pool delete', pool, options, ops.delete)
       }),
-    createSnap: (pool, name, options = {}) => changeSnap(core, 'mksnap', Number(pool), name, options),
-    deleteSnap: (pool, name, options = {}) => changeSnap(core, 'rmsnap', Number(pool), name, options),
-    createUnmanagedSnap: (pool, options = {}) => run(options, fsid => ops.createUnmanagedSnap(fsid, Number(pool))),
+    createSnap: (pool, name, options = {}) => calls.run(() => changeSnap(core, 'mksnap', pool, name, options)),
+    deleteSnap: (pool, name, options = {}) => calls.run(() => changeSnap(core, 'rmsnap', pool, name, options)),
+    createUnmanagedSnap: (pool, options = {}) =>
+      unmanaged('pool selfmanaged mksnap', pool, options, ops.createUnmanagedSnap),
     deleteUnmanagedSnap: (pool, snapid, options = {}) =>
-      run(options, fsid => ops.deleteUnmanagedSnap(fsid, Number(pool), snapid))
+      unmanaged('pool selfmanaged rmsnap', pool, options, (fsid, id) => ops.deleteUnmanagedSnap(fsid, id, snapid))
   }
 }
+
+type RequestFor<T> = (fsid: string, pool: number) => BareRequest<T>
 
 /** A new snapshot whose number the caller keeps. */
 export interface UnmanagedSnap extends PoolOpResult {

@@ -1,3 +1,4 @@
+import { ConfigError } from '../errors.js'
 import type { OptionKinds } from '@cephwire/codec'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 
@@ -21,12 +22,20 @@ export type WaitOptions = Pick<RequestOptions, 'signal' | 'timeout'>
 export const waitOptions = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<WaitOptions>
 export const requestOptions = { ...waitOptions, resend: 'boolean' } as const satisfies OptionKinds<RequestOptions>
 
+/** @throws ConfigError unless the timeout is a finite number of milliseconds, 0 or more */
+export function checkTimeout(timeout: number): void {
+  if (Number.isFinite(timeout) && timeout >= 0) return
+  throw new ConfigError('Option timeout: expected a finite number of at least 0', { option: 'timeout' })
+}
+
 /** A request before it has a tid. */
 export interface Request<T> extends RequestOptions {
   /** For messages: `command osd pool create`. */
   readonly what: string
   /** Makes the message for a tid, each time that it is sent. */
   readonly encode: (tid: bigint) => OutgoingMessage
+  /** Called each time that a session has taken the message. `encode` is also called while there is no session. */
+  readonly onSent?: () => void
   /** By the clock: when its caller has begun to wait, if that was earlier. Its timeout counts from there. */
   readonly since?: number
   /** Bytes of the caller that it keeps until it is answered. Default: 0. */

@@ -4,27 +4,26 @@ import type { Clock } from '@cephwire/messenger'
 import type { MonMapKeeper } from './monmap.js'
 import type { MonTarget } from './targets.js'
 
+type Monitors = Pick<MonMapKeeper, 'configured' | 'targets' | 'nameOf' | 'isDowngrade'>
+
 /** Milliseconds to wait for names of hosts when the monitors of a monmap can be tried. */
 const PATIENCE = 250
 
 /** Whom to try next: the monitors of the monmap, and those of the configuration, as the map may be out of date. */
 export class Candidates {
-  readonly #monitors: Pick<MonMapKeeper, 'configured' | 'targets' | 'nameOf'>
+  readonly #monitors: Monitors
   readonly #clock: Clock
   #configured: readonly MonTarget[] = []
   /** Names that are being looked up: there is never a second question beside it. */
   #asked: Promise<void> | undefined
 
-  constructor(monitors: Pick<MonMapKeeper, 'configured' | 'targets' | 'nameOf'>, clock: Clock) {
+  constructor(monitors: Monitors, clock: Clock) {
     this.#monitors = monitors
     this.#clock = clock
   }
 
-  /**
-   * @param last the monitor of the last session
-   * @throws the signal's reason; without a monmap as resolveMonitors()
-   */
-  async next(last: MonTarget | undefined, signal: AbortSignal): Promise<readonly MonTarget[]> {
+  /** @throws the signal's reason; without a monmap as resolveMonitors() */
+  async next(signal: AbortSignal): Promise<readonly MonTarget[]> {
     const known = this.#monitors.targets
     if (known.length === 0) return this.#monitors.configured(signal)
     try {
@@ -35,14 +34,13 @@ export class Candidates {
       // Names that do not resolve, or not yet, do not matter.
       if (signal.aborted) throw error
     }
-    const isStepBack = (target: MonTarget): boolean =>
-      target.addr.type === 'legacy' &&
-      last?.addr.type === 'msgr2' &&
-      known.some(({ name, addr }) => addr.type === 'msgr2' && name === this.#monitors.nameOf(target))
-    // A monitor whose msgr2 has served is not tried on msgr1: the session would stay there, and lose its encryption.
+    // Falling back to msgr1 would let anything that blocks the msgr2 port turn encryption off. An address that the monmap
+    // does not list stays a candidate, because the monitor there may have a newer monmap.
+    const isFallback = (target: MonTarget): boolean =>
+      this.#monitors.isDowngrade(target) && known.some(({ name }) => name === this.#monitors.nameOf(target))
     return unionOfTargets(
       known,
-      this.#configured.filter(target => !isStepBack(target))
+      this.#configured.filter(target => !isFallback(target))
     )
   }
 

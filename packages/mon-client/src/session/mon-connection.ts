@@ -26,6 +26,11 @@ export interface MonSessionInit {
    * end the older one.
    */
   readonly otherNonce?: () => number
+  /**
+   * Returns the host part of our address, once the first session has learned it. Every later connection presents that host,
+   * whatever its source address is, so one blocklist entry fences the client at every daemon: AsyncMessenger::learned_addr.
+   */
+  readonly learnedHost?: () => string | undefined
   /** Undefined for all. */
   readonly features?: Features | undefined
   /** What peers may send, where it is not the default. */
@@ -162,16 +167,15 @@ export async function connectToMonitor(
 /** `pg dump` of a large cluster has more than the messenger allows (docs/limits.md). */
 const MAX_ANSWER_BYTES = 256 * 1024 * 1024
 
+/** The settings that connections to monitors and to other daemons share. */
+export type CommonSessionInit = Pick<
+  MonSessionInit,
+  'keepalive' | 'clock' | 'nonce' | 'learnedHost' | 'dial' | 'features' | 'limits'
+>
+
 /** How every connection of a client is opened, to monitors and to other daemons. */
 export function commonInit(
-  {
-    keepalive,
-    clock,
-    nonce,
-    dial,
-    features,
-    limits
-  }: Pick<MonSessionInit, 'keepalive' | 'clock' | 'nonce' | 'dial' | 'features' | 'limits'>,
+  { keepalive, clock, nonce, learnedHost, dial, features, limits }: CommonSessionInit,
   signal: AbortSignal
 ): Omit<ConnectInit, 'addr' | 'peerType' | 'authenticator' | 'preferredModes'> {
   return {
@@ -179,15 +183,18 @@ export function commonInit(
     clock,
     signal,
     limits: { maxDataBytes: MAX_ANSWER_BYTES, ...limits },
-    ...(nonce === undefined ? {} : { self: { nonce } }),
+    ...(nonce === undefined ? {} : { self: selfOf(nonce, learnedHost?.()) }),
     ...(dial === undefined ? {} : { dial }),
     ...(features === undefined ? {} : { features })
   }
 }
 
+const selfOf = (nonce: number, host: string | undefined): NonNullable<ConnectInit['self']> =>
+  host === undefined ? { nonce } : { addr: { type: 'any', host, port: 0, nonce } }
+
 function createAuthenticator(method: AuthMethod, init: MonSessionInit, tickets: TicketStore): MonAuthenticator {
   const { entity, key } = init.credentials
-  if (method === 'none' || key === undefined) return authNone({ entity })
+  if (method === 'none' || key === undefined) return authNone({ entity, globalId: tickets.globalId })
   return cephx({ entity, key, tickets, clock: init.clock })
 }
 

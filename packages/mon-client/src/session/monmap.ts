@@ -83,10 +83,26 @@ export class MonMapKeeper {
     return nameInMonMap(this.monmap, target)
   }
 
-  /** Whether a session may stay with this monitor. With a targetRank any monitor can say which one is right. */
+  /** Returns whether a session may stay at this address. Any other address is only good for fetching the monmap. */
   suits(target: MonTarget): boolean {
+    return this.#hasTargetRank(target) && !this.isDowngrade(target)
+  }
+
+  #hasTargetRank(target: MonTarget): boolean {
     const wanted = this.monmap.ranks[this.#config.targetRank ?? -1]
     return wanted === undefined || this.nameOf(target) === wanted
+  }
+
+  /**
+   * Returns whether the address is the msgr1 address of a monitor that has msgr2, unless the mode is `legacy`. A session there
+   * would be unencrypted without need: MonClient::handle_monmap.
+   */
+  isDowngrade(target: MonTarget): boolean {
+    if (target.addr.type !== 'legacy' || this.#config.msMode === 'legacy') return false
+    const monitors = monitorsOfMonMap(this.monmap)
+    const own = monitors.filter(({ addrs }) => addrs.some(addr => sameEntityAddr(addr, target.addr)))
+    // An address that the monmap does not list may lead to any of its monitors.
+    return (own.length > 0 ? own : monitors).some(({ addrs }) => msgr2Addr(addrs) !== undefined)
   }
 
   /** Monitors of the configuration. @throws as resolveMonitors(); ConfigError when the mode allows none of their addresses */
@@ -107,7 +123,7 @@ export class MonMapKeeper {
     const known = monitorsOfMonMap(this.#monmap).flatMap(({ addrs }) => addrs)
     const knows = ({ addr }: MonTarget): boolean => known.some(other => sameEntityAddr(other, addr))
     return targets.map(target =>
-      knows(target) && !this.suits(target) ? { ...target, priority: target.priority + LAST } : target
+      knows(target) && !this.#hasTargetRank(target) ? { ...target, priority: target.priority + LAST } : target
     )
   }
 

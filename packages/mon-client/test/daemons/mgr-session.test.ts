@@ -42,7 +42,7 @@ describe('A command of the manager', () => {
     cluster = await createTestCluster({ monitors: 1, managers: 1 })
   })
   afterEach(async () => {
-    await Promise.all(clients.splice(0).map(client => client.close()))
+    await Promise.all(clients.splice(0).map(client => client.destroy()))
     await cluster.stop()
   })
 
@@ -78,7 +78,7 @@ describe('A command of the manager', () => {
     await Promise.all(Array.from({ length: 1000 }, () => client.command('osd df')))
     expect((await client.command('osd echo', { input: Buffer.from('input') })).text()).to.equal('input')
     expect(manager!.connections).to.have.length(1)
-    await client.close()
+    await client.destroy()
     while (manager!.connections.length > 0) await new Promise(resolve => setImmediate(resolve))
   })
 
@@ -164,7 +164,7 @@ describe('A command of the manager', () => {
     while (cluster.managers[0]!.connections.length === 0) await new Promise(resolve => setImmediate(resolve))
     giveUp.abort(reason)
     expect(await given).to.equal(reason)
-    await client.close()
+    await client.destroy()
     expect(await closed).to.include({ code: 'ERR_CEPH_MON_CLIENT_CLOSED' })
     expect(await rejection(client.command('osd df'))).to.include({ code: 'ERR_CEPH_MON_CLIENT_CLOSED' })
   })

@@ -26,7 +26,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, commandTimeout: 5000 })
   })
   afterEach(async () => {
-    await client.close()
+    await client.destroy()
     await cluster.stop()
   })
 
@@ -115,7 +115,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     setTimeout(() => giveUp.abort(reason), 20)
     expect(await error).to.equal(reason)
     const closed = rejection(client.tell('osd.0', 'version'))
-    await client.close()
+    await client.destroy()
     expect(await closed).to.include({ code: 'ERR_CEPH_MON_CLIENT_CLOSED' })
     expect(await rejection(client.tell('osd.0', 'version'))).to.include({ code: 'ERR_CEPH_MON_CLIENT_CLOSED' })
   })

@@ -5,6 +5,7 @@ import { ConMode } from '@cephwire/messenger'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { patience } from '@cephwire/tools/own-time'
 import { rejection } from '../support/canary.js'
+import { tap } from './support/tap.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
@@ -147,7 +148,53 @@ for (const release of releasesUnderTest()) {
       await client.close()
     })
 
-    it('ends what waits when it is closed, at once, and takes nothing more', async () => {
+    it('executes the commands in flight before close() resolves', async () => {
+      const client = await connect({ conf: cluster.conf })
+      const calls = Array.from({ length: 20 }, (_, i) => client.command(`config-key set drained/${i} yes`))
+      await client.close()
+      await Promise.all(calls)
+      const { stdout } = await cluster.ceph(['config-key', 'dump', 'drained/'])
+      expect(Object.keys(JSON.parse(stdout.toString()) as object)).to.have.lengthOf(20)
+    })
+
+    it('executes a command that was in flight on a lost session before one called during the hunt', async () => {
+      const wire = tap()
+      const client = await connect({ conf: cluster.conf, dial: wire.dial })
+      const set = (val: string): Promise<unknown> => client.command({ prefix: 'config-key set', key: 'order', val })
+      const first = set('first')
+      wire.cut()
+      for await (const { state } of client.status()) if (state === 'hunting') break
+      await Promise.all([first, set('second')])
+      expect((await client.command({ prefix: 'config-key get', key: 'order' })).text()).to.equal('second')
+      await client.close()
+    })
+
+    describe('with only msgr1 addresses in mon_host', () => {
+      const monHost = (): string => cluster.monitors.map(({ v1 }) => `v1:${v1.host}:${v1.port}`).join()
+      const getKey = { prefix: 'auth get-key', entity: 'client.admin' } as const
+
+      it('moves to encrypted msgr2 before the first command, and stays there after a lost session', async () => {
+        const wire = tap()
+        const client = await connect({ conf: cluster.conf, monHost: monHost(), dial: wire.dial })
+        for (let session = 0; session < 2; session++) {
+          expect((await client.command(getKey)).text()).to.equal(cluster.adminKey)
+          expect(client.session).to.include(spoken.secure)
+          wire.cut()
+        }
+        await client.close()
+        expect(wire.received().includes(cluster.adminKey)).to.equal(false)
+      })
+
+      it('stays on msgr1, where the reply is readable, if the mode is legacy', async () => {
+        const wire = tap()
+        const client = await connect({ conf: cluster.conf, monHost: monHost(), msMode: 'legacy', dial: wire.dial })
+        await client.command(getKey)
+        await client.close()
+        expect(wire.received().includes(cluster.adminKey)).to.equal(true)
+      })
+    })
+
+    it('ends what waits when it is destroyed, at once, and takes nothing more', async () => {
       const client = await connect({ conf: cluster.conf })
       const waiting = Array.from({ length: 20 }, () => rejection(client.command('quorum_status')))
       const states: string[] = []
@@ -156,7 +203,7 @@ for (const release of releasesUnderTest()) {
       })()
       await new Promise(resolve => setImmediate(resolve))
       const started = performance.now()
-      await Promise.all([client.close(), client.close()])
+      await Promise.all([client.destroy(), client.destroy()])
       expect(performance.now() - started).to.be.lessThan(patience(500))
       for (const error of await Promise.all(waiting)) expect(error).to.be.instanceOf(MonClientClosedError)
       expect(await rejection(client.command('fsid'))).to.be.instanceOf(MonClientClosedError)

@@ -54,7 +54,7 @@ describe('waitForMap()', () => {
     fake = await FakeClient.open()
   })
   afterEach(async () => {
-    await fake.client.close()
+    await fake.client.destroy()
     expect(fake.clock.sleepers).to.equal(0)
   })
 
@@ -131,7 +131,7 @@ describe('waitForMap()', () => {
     expect(await cancelled).to.equal(reason)
     expect(await rejection(fake.client.waitForMap('osdmap', 7, { signal: abort.signal }))).to.equal(reason)
     const closed = rejection(fake.client.waitForMap('osdmap', 7), MonClientClosedError)
-    await fake.client.close()
+    await fake.client.destroy()
     await closed
     await rejection(fake.client.waitForMap('osdmap', 7), MonClientClosedError)
     await rejection(fake.client.waitForMap('monmap', 1), MonClientClosedError)

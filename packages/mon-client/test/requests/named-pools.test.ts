@@ -1,9 +1,10 @@
-import { decodeFront, monCommand } from '@cephwire/messages'
+import { decodeFront, monCommand, poolOp } from '@cephwire/messages'
 import { expect } from 'chai'
 import { MonCommandError, MonOutcomeUnknownError, MonTimeoutError } from '../../src/errors.js'
 import { rejection } from '../support/canary.js'
 import { ack, FakeClient, settle } from '../support/fake-client.js'
 import { received } from '../support/monmaps.js'
+import type { PoolRef } from '../../src/requests/named-pools.js'
 import type { PoolOps } from '../../src/requests/pools.js'
 
 interface Sent {
@@ -20,7 +21,7 @@ describe('Pools and their snapshots', () => {
     fake = await FakeClient.open()
   })
   afterEach(async () => {
-    await fake.client.close()
+    await fake.client.destroy()
     expect(fake.clock.sleepers).to.equal(0)
   })
 
@@ -50,6 +51,34 @@ describe('Pools and their snapshots', () => {
       await answer('osd pool ls', [data])
       expect(await changing).to.include({ errnoName })
       expect(commands()).to.have.lengthOf(1)
+    })
+  }
+
+  const numbered = [data, { ...data, pool_id: 7, pool_name: '4' }]
+  const byId: Readonly<Record<string, (pool: PoolRef) => Promise<unknown>>> = {
+    delete: pool => pools().delete(pool),
+    createUnmanagedSnap: pool => pools().createUnmanagedSnap(pool),
+    deleteUnmanagedSnap: pool => pools().deleteUnmanagedSnap(pool, 2n)
+  }
+  const byName: typeof byId = {
+    createSnap: pool => pools().createSnap(pool, 'friday'),
+    deleteSnap: pool => pools().deleteSnap(pool, 'monday')
+  }
+  for (const [method, call] of Object.entries({ ...byId, ...byName })) {
+    it(`take a string of digits for the pool's name, not its id: ${method}()`, async () => {
+      call('4').catch(() => undefined)
+      await answer('osd pool ls', numbered)
+      if (method in byName) expect(commands().at(-1)).to.include({ pool: '4' })
+      else expect(fake.sent(poolOp.type).map(sent => decodeFront(poolOp, received(sent)).pool)).to.deep.equal([7])
+      const missing = rejection(call('7'), MonCommandError)
+      await answer('osd pool ls', numbered)
+      expect((await missing).message).to.include("ENOENT: there is no pool named '7'")
+    })
+
+    it(`refuse a value that would only convert to a pool id: ${method}()`, async () => {
+      for (const pool of [true, null, undefined, [4], 4.5, NaN]) await rejection(call(pool as never), TypeError)
+      for (const pool of [-1, 2 ** 32 + 4, 2n ** 32n + 4n]) await rejection(call(pool), RangeError)
+      expect([...commands(), ...fake.sent(poolOp.type)]).to.deep.equal([])
     })
   }
 
@@ -126,7 +155,7 @@ describe('Pools and their snapshots', () => {
     await answer('osd pool ls', [data])
     await answer('osd crush rule dump', [{ rule_id: 2, rule_name: 'ssd' }])
     expect(commands().at(-1)).to.include({ prefix: 'osd pool create', rule: 'ssd' })
-    await fake.client.close()
+    await fake.client.destroy()
     await creating
   })
 

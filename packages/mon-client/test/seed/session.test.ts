@@ -206,7 +206,7 @@ describe('Row by row, sessions', () => {
         peers.network.reset()
         await peers.clock.advance(4000)
       }
-      await peers.clock.run(Promise.all([client.close(), client.close()]), 500)
+      await peers.clock.run(Promise.all([client.destroy(), client.destroy()]), 500)
       await peers.settle()
       const closed = MonClientClosedError.name
       expect(settled).to.have.members([

@@ -27,7 +27,8 @@ describe('Candidates', () => {
         return targets
       },
       configured: () => configured(),
-      nameOf: ({ name }: MonTarget) => name
+      nameOf: ({ name }: MonTarget) => name,
+      isDowngrade: ({ addr }: MonTarget) => addr.type === 'legacy'
     }
     candidates = new Candidates(monitors, clock)
   })
@@ -35,15 +36,14 @@ describe('Candidates', () => {
 
   it('are those of the configuration, and behind a monmap only those that it does not have', async () => {
     configured = () => Promise.resolve([at('a'), at('c')])
-    expect(shown(await candidates.next(undefined, signal))).to.deep.equal(['a msgr2', 'b msgr2', 'c msgr2'])
+    expect(shown(await candidates.next(signal))).to.deep.equal(['a msgr2', 'b msgr2', 'c msgr2'])
     targets = []
-    expect(shown(await candidates.next(undefined, signal))).to.deep.equal(['a msgr2', 'c msgr2'])
+    expect(shown(await candidates.next(signal))).to.deep.equal(['a msgr2', 'c msgr2'])
   })
 
-  it('do not go back to msgr1, which does not encrypt, where msgr2 has served', async () => {
+  it('leave out the msgr1 address of a monitor that has msgr2', async () => {
     configured = () => Promise.resolve([at('a'), at('a', 'legacy'), at('z', 'legacy')])
-    expect(shown(await candidates.next(at('b'), signal))).to.deep.equal(['a msgr2', 'b msgr2', 'z legacy'])
-    expect(shown(await candidates.next(at('b', 'legacy'), signal))).to.include('a legacy')
+    expect(shown(await candidates.next(signal))).to.deep.equal(['a msgr2', 'b msgr2', 'z legacy'])
   })
 
   it('do not wait for names that nobody answers, and have them when they come', async () => {
@@ -51,14 +51,14 @@ describe('Candidates', () => {
     let asked = 0
     configured = () => new Promise(answer => (asked++, (resolve = answer)))
     for (let i = 0; i < 3; i++) {
-      const next = candidates.next(undefined, signal)
+      const next = candidates.next(signal)
       await clock.advance(250)
       expect(shown(await next)).to.deep.equal(['a msgr2', 'b msgr2'])
     }
     expect(asked).to.equal(1)
     resolve([at('c')])
-    expect(shown(await candidates.next(undefined, signal))).to.include('c msgr2')
+    expect(shown(await candidates.next(signal))).to.include('c msgr2')
     configured = () => Promise.reject(new Error('no such name'))
-    expect(shown(await candidates.next(undefined, signal))).to.include('c msgr2')
+    expect(shown(await candidates.next(signal))).to.include('c msgr2')
   })
 })

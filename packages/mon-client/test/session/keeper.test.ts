@@ -67,6 +67,7 @@ describe('SessionKeeper', () => {
       epoch: 0,
       got: () => undefined,
       suits: ({ name }) => suits(name),
+      isDowngrade: () => false,
       follow: () => undefined,
       nameOf: ({ name }) => name
     }
@@ -400,6 +401,7 @@ const oneMonitor: KnownMonitors = {
   epoch: 0,
   got: () => undefined,
   suits: () => true,
+  isDowngrade: () => false,
   follow: () => undefined,
   nameOf: ({ name }) => name
 }

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events'
 import { CephError } from '@cephwire/codec'
 import { MonClientClosedError, MonCommandError, MonOutcomeUnknownError, MonTimeoutError } from '../../src/errors.js'
-import { MAX_ENDINGS } from '../../src/requests/requests.js'
+import { MAX_SESSIONS_ENDED } from '../../src/requests/poison.js'
 import type { MonClient } from '../../src/index.js'
 import type { SimProcess } from './process.js'
 
@@ -164,6 +164,7 @@ export class Ledger {
     if (signal?.aborted === true && error === signal.reason) return 'cancelled'
     if (error instanceof MonClientClosedError) {
       if (entry.client.state !== 'closed') this.#wrong(entry, 'rejected as closed by a client that is open')
+      entry.neverSent = token !== undefined && !error.mayHaveExecuted
       return 'closed'
     }
     if (error instanceof MonTimeoutError) {
@@ -172,7 +173,7 @@ export class Ledger {
     }
     if (error instanceof MonOutcomeUnknownError) {
       // So many sessions in a row may end right behind a request by chance. Then it is given up, for the sake of the others.
-      if (resend !== false && (error.sessions ?? 0) < MAX_ENDINGS) {
+      if (resend !== false && (error.sessions ?? 0) < MAX_SESSIONS_ENDED) {
         this.#wrong(entry, 'outcome unknown, but it may be sent again')
       }
       return 'unknown'

@@ -1,6 +1,6 @@
 import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
-import { loadWords } from '../../src/requests/described-commands.js'
+import { loadWords } from '../../src/requests/command-router.js'
 import { loadDaemons } from '../../src/requests/tell.js'
 import { loadDecoders } from '../../src/watch/watch.js'
 import { simulate } from './simulate.js'

@@ -25,6 +25,8 @@ export interface WorldInit {
 
 /** How long close() may take: what the messenger allows for what is still to be written, and something. */
 const CLOSE_LIMIT = 500
+/** Time that close() is given to wait for the calls in flight. */
+const DRAIN_MS = 2000
 /** How much later than by its options a dead session may be noticed. */
 const SESSION_SLACK = 1000
 /** The longest timeout of any request, and something. */
@@ -256,11 +258,13 @@ export class World {
     const { clock } = this.#process
     this.#client = undefined
     const began = clock.now()
+    // Every second client first drains for a while.
+    const drainMs = this.#closings.length % 2 === 0 ? DRAIN_MS : 0
     const closed = async (): Promise<void> => {
-      await client.close()
+      await (drainMs > 0 ? client.close({ timeout: drainMs }) : client.destroy())
       this.#trace(() => `closed ${client.globalId}`)
       const took = this.#ranSince(began)
-      if (took > CLOSE_LIMIT) this.#fail(`close() took ${took} ms`)
+      if (took > drainMs + CLOSE_LIMIT) this.#fail(`close() took ${took} ms`)
       if (client.state !== 'closed') this.#fail(`a closed client is ${client.state}`)
       const outcome = await this.#asker.command(client, { prefix: 'sim read', ...PLAIN })
       if (outcome !== 'closed') this.#fail(`a closed client's command: ${outcome}`)
@@ -269,7 +273,7 @@ export class World {
       for (const what of ledger.pending(client)) this.#fail(`close() leaves ${what}`)
     }
     this.#closings.push(closed())
-    if (client.state !== 'closed') this.#fail(`a client that is being closed is ${client.state}`)
+    if (drainMs === 0 && client.state !== 'closed') this.#fail(`a client that is being destroyed is ${client.state}`)
   }
 
   /** A monitor has been out of reach: nobody may have taken that for a session for longer than keepalives allow. */

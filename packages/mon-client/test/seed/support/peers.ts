@@ -229,7 +229,7 @@ export class Peers {
 
   /** Ends clients and monitors; nothing is left. */
   async stop(): Promise<void> {
-    await this.clock.run(Promise.all(this.#clients.map(client => client.close())), 1000)
+    await this.clock.run(Promise.all(this.#clients.map(client => client.destroy())), 1000)
     for (const connection of this.#all) connection.drop()
     await this.clock.run(
       Promise.all([...this.#ports.map(port => port.close()), ...this.#all.map(({ ended }) => ended)])

@@ -17,7 +17,7 @@ describe('MonClient#command()', () => {
   beforeEach(async () => {
     fake = await FakeClient.open()
   })
-  afterEach(() => fake.client.close())
+  afterEach(() => fake.client.destroy())
 
   const sent = (): readonly (string | undefined)[] =>
     fake.sent(monCommand.type).map(message => decodeFront(monCommand, received(message)).cmd[0])
@@ -50,6 +50,38 @@ describe('MonClient#command()', () => {
       '{"prefix":"osd reweight","id":1,"weight":1.0}',
       '{"prefix":"status","format":"json"}'
     ])
+  })
+
+  it('keeps the order of the calls when an earlier command waits for the descriptions', async () => {
+    const later = { prefix: 'osd pool set', pool: 'k8s', var: 'size', val: '2' } as const
+    for (const command of ['osd pool create k8s 128', later]) fake.client.command(command).catch(() => undefined)
+    expect(sent()).to.deep.equal([DESCRIBE])
+    await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    expect(sent().map(json => (JSON.parse(json!) as typeof later).prefix)).to.deep.equal([
+      'get_command_descriptions',
+      'osd pool create',
+      'osd pool set'
+    ])
+  })
+
+  it('sends a built-in command that waited for its turn even if the descriptions cannot be fetched', async () => {
+    const line = rejection(fake.client.command('osd pool create k8s 128'))
+    const fsid = fake.client.command('fsid')
+    await fake.receive(ack(fake.sent(monCommand.type)[0]!.tid, 'access denied', -13))
+    expect(await line).to.include({ errnoName: 'EACCES' })
+    await answer('done')
+    expect((await fsid).text()).to.equal('done')
+  })
+
+  it('resends a command that was in flight before one that was called during the hunt', async () => {
+    const set = (val: string): void =>
+      void fake.client.command({ prefix: 'config-key set', key: 'k', val }).catch(() => undefined)
+    set('first')
+    fake.connection.destroy(new Error('reset'))
+    set('second')
+    await fake.clock.advance(1000)
+    expect(fake.connections).to.have.lengthOf(2)
+    expect(sent().map(json => (JSON.parse(json!) as { val: string }).val)).to.deep.equal(['first', 'second'])
   })
 
   it('asks the cluster for its commands before the first line with arguments, and sends what ceph sends', async () => {
@@ -108,7 +140,7 @@ describe('MonClient#command()', () => {
   })
 
   it('leaves nothing behind when the client is closed already', async () => {
-    await fake.client.close()
+    await fake.client.destroy()
     await rejection(fake.client.command('osd pool create k8s 128'), MonClientClosedError)
     await loaded()
   })
@@ -140,7 +172,7 @@ describe('MonClient#command() with a command of a test monitor', () => {
       const fields = { prefix: 'coffee brew', cups: 'many' }
       expect(await rejection(client.command(fields as never), InvalidCommandError)).to.include({ argument: 'cups' })
     } finally {
-      await client.close()
+      await client.destroy()
       await cluster.stop()
     }
   })

@@ -4,7 +4,8 @@ import { ConnectionFaultError, FrameTooLargeError } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
 import { MonClientClosedError, MonOutcomeUnknownError } from '../../src/errors.js'
-import { MAX_ENDINGS, Requests } from '../../src/requests/requests.js'
+import { MAX_SESSIONS_ENDED } from '../../src/requests/poison.js'
+import { Requests } from '../../src/requests/requests.js'
 import { answerCommand } from '../seed/support/answers.js'
 import { Peers } from '../seed/support/peers.js'
 import { rejection } from '../support/canary.js'
@@ -88,7 +89,7 @@ describe('A request over which sessions end', () => {
   })
 
   for (const [name, ends, most] of [
-    ['that monitors drop', () => reset, MAX_ENDINGS],
+    ['that monitors drop', () => reset, MAX_SESSIONS_ENDED],
     ['whose answer is too large', tooLarge, 1]
   ] as const) {
     for (const guilty of [1n, 5n, 10n]) {
@@ -102,7 +103,7 @@ describe('A request over which sessions end', () => {
         expect(error).to.include({ sessions: most, mayHaveExecuted: true, what: `command ${guilty}` })
         expect(error.message).to.include(`ended right behind command ${guilty}`)
         expect(error.message).to.include(ends(guilty).message)
-        expect(played.sessions).to.be.at.most(most + 3)
+        expect(played.sessions).to.be.at.most(most + 4)
       })
     }
   }
@@ -152,6 +153,24 @@ describe('A request over which sessions end', () => {
     await clockTurn()
     await played.play(() => undefined)
     expect(await good).to.equal('answer 2')
+  })
+
+  it('never changes the order of requests on a session, whichever sessions are lost', async () => {
+    for (let seed = 1; seed <= 100; seed++) {
+      const random = seeded(seed)
+      played = new Played()
+      const calls = [played.run()]
+      let last = { session: 0, tid: 0n }
+      await played.play(tid => {
+        if (last.session === played.sessions) expect(Number(tid), `seed ${seed}`).to.be.above(Number(last.tid))
+        last = { session: played.sessions, tid }
+        if (random() < 0.7) return undefined
+        // Called during the hunt that follows.
+        if (calls.length < 20) setImmediate(() => calls.push(played.run().catch(() => 'given up')))
+        return reset
+      })
+      await Promise.allSettled(calls)
+    }
   })
 
   it('was not executed when it only asks', async () => {
@@ -230,10 +249,10 @@ describe('A client with a command over which each monitor drops the session', ()
     await peers.clock.run(Promise.all(others))
     const error = await peers.clock.run(bad)
     expect(peers.clock.now() - began).to.be.lessThan(3000)
-    expect(error).to.include({ mayHaveExecuted: true, sessions: MAX_ENDINGS })
+    expect(error).to.include({ mayHaveExecuted: true, sessions: MAX_SESSIONS_ENDED })
     expect(error.cause).to.be.instanceOf(ConnectionFaultError)
     expect(peers.heardOf(monCommand.type).filter(({ message }) => message.tid === 1n)).to.have.length.of.at.most(
-      MAX_ENDINGS + 2
+      MAX_SESSIONS_ENDED + 2
     )
     await peers.stop()
   })

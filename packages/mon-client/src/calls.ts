@@ -1,0 +1,44 @@
+import { MonClientClosedError } from './errors.js'
+
+/**
+ * Counts the public calls in flight, so that `close()` can wait for them. A call may take several requests, such as creating a
+ * pool, and all of them are sent although the client already refuses new calls.
+ */
+export class Calls {
+  #inFlight = 0
+  #drained: Promise<void> | undefined
+  #resolveDrained = (): void => undefined
+
+  /** Number of calls in flight. */
+  get size(): number {
+    return this.#inFlight
+  }
+
+  /** @throws MonClientClosedError after `drain()` */
+  throwIfDraining(): void {
+    if (this.#drained !== undefined) throw new MonClientClosedError()
+  }
+
+  /**
+   * Runs a call and counts it until it settles.
+   *
+   * @throws MonClientClosedError after `drain()`, without running the call
+   */
+  async run<T>(call: () => T | Promise<T>): Promise<T> {
+    this.throwIfDraining()
+    this.#inFlight++
+    try {
+      return await call()
+    } finally {
+      if (--this.#inFlight === 0) this.#resolveDrained()
+    }
+  }
+
+  /** Refuses new calls. Resolves when the calls in flight have settled. */
+  drain(): Promise<void> {
+    return (this.#drained ??= new Promise(resolve => {
+      if (this.#inFlight === 0) resolve()
+      else this.#resolveDrained = resolve
+    }))
+  }
+}

@@ -1,0 +1,160 @@
+import { MonClient, MonClientClosedError, MonTimeoutError, custom } from '@cephwire/mon-client'
+import { expect } from 'chai'
+import { loadWords } from '../src/requests/command-router.js'
+import { loadDaemons } from '../src/requests/tell.js'
+import { rejection } from './support/canary.js'
+import { NOTHING, SmallWorld } from './support/small-world.js'
+
+type Call = (client: MonClient) => Promise<unknown>
+
+/** Each public method that sends something, and whether it changes the cluster. */
+const calls: Readonly<Record<string, readonly [call: Call, changes: boolean]>> = {
+  command: [client => client.command('config-key set key value'), true],
+  getVersion: [client => client.getVersion('osdmap'), false],
+  statfs: [client => client.statfs(), false],
+  poolStats: [client => client.poolStats(['data']), false],
+  getOsdMaps: [client => client.getOsdMaps(2, 3), false],
+  log: [client => client.log('text'), true],
+  blocklistAdd: [client => client.blocklistAdd('10.0.0.1:0/1234'), true],
+  waitForMap: [client => client.waitForMap('osdmap', 1), false],
+  ping: [client => client.ping('a'), false],
+  tell: [client => client.tell('mon.a', 'version'), false],
+  tellTargets: [client => client.tellTargets('osd.*'), false],
+  connectTo: [async client => (await client.connectTo('mon.a')).destroy(), false],
+  mgrCommand: [client => client.mgrCommand({ prefix: 'config-key set', key: 'key', val: 'value' }), true],
+  getConfig: [client => client.getConfig(), false],
+  keepalive: [client => client.keepalive(), false],
+  'pools.create': [client => client.pools.create('new'), true],
+  'pools.delete': [client => client.pools.delete('doomed'), true],
+  'pools.createSnap': [client => client.pools.createSnap('data', 'friday'), true],
+  'pools.deleteSnap': [client => client.pools.deleteSnap('data', 'monday'), true],
+  'pools.createUnmanagedSnap': [client => client.pools.createUnmanagedSnap('images'), true],
+  'pools.deleteUnmanagedSnap': [client => client.pools.deleteUnmanagedSnap('images', 2n), true]
+}
+
+/** Methods that wait for no reply. */
+const others = ['constructor', 'status', 'onMessage', 'registerService', 'close', 'destroy', 'open']
+
+describe('Closing a client', () => {
+  let world: SmallWorld
+  let client: MonClient
+  const run = <T>(promise: Promise<T>): Promise<T> => world.clock.run(promise)
+  const hang = (options = {}): Promise<unknown> => client.command(custom({ prefix: 'hang' }), options)
+
+  // Modules load in real time, while the clock of these tests jumps.
+  before(() => Promise.all([loadWords(), loadDaemons()]))
+  beforeEach(async () => {
+    world = await SmallWorld.start(1, { managers: 1 })
+    world.cluster.commands.register({ signature: 'hang', handler: () => new Promise(() => undefined) })
+    const admin = await run(world.connect())
+    await run(admin.command('config set mon mon_allow_pool_delete true'))
+    for (const pool of ['data', 'doomed', 'images']) await run(admin.pools.create(pool))
+    await run(admin.pools.createSnap('data', 'monday'))
+    await run(admin.pools.createUnmanagedSnap('images'))
+    await run(admin.close())
+    client = await run(world.connect())
+  })
+  afterEach(async () => {
+    await run(client.destroy())
+    await world.end()
+  })
+
+  it('is tested for every public method', () => {
+    const methods = Object.entries(Object.getOwnPropertyDescriptors(MonClient.prototype))
+      .filter(([name, { value }]) => typeof value === 'function' && !others.includes(name))
+      .map(([name]) => name)
+    const ofPools = Object.keys(client.pools).map(name => `pools.${name}`)
+    expect(Object.keys(calls)).to.have.members([...methods, ...ofPools])
+  })
+
+  for (const [name, [call, changes]] of Object.entries(calls)) {
+    it(`with close() lets ${name}() in flight succeed, and refuses a new call`, async () => {
+      const inFlight = call(client)
+      const closed = client.close()
+      const refused = rejection(call(client), MonClientClosedError)
+      await run(Promise.all([inFlight, closed]))
+      expect(await refused).to.include({ mayHaveExecuted: false })
+      expect(client.state).to.equal('closed')
+      expect((await world.left()).connections).to.equal(0)
+    })
+
+    it(`with destroy() tells ${name}() in flight that it ${changes ? 'may have' : 'has not'} changed the cluster`, async () => {
+      const errors: MonClientClosedError[] = []
+      for (let delay = 0; errors.length === delay; delay++) {
+        const attempt = await run(world.connect())
+        const outcome = call(attempt).catch((error: unknown) => error)
+        await world.clock.advance(delay)
+        await run(attempt.destroy())
+        const error = await outcome
+        if (error instanceof MonClientClosedError) errors.push(error)
+        if (errors.at(-1)?.mayHaveExecuted === true) break
+      }
+      expect(errors.at(-1)).to.include({ mayHaveExecuted: changes })
+      for (const { message } of errors.slice(1)) expect(message).not.to.include('connect again')
+    })
+  }
+
+  for (const [name, [call]] of Object.entries(calls).filter(([, [, changes]]) => changes)) {
+    it(`with destroy() tells ${name}() that it has changed nothing if there was no session`, async () => {
+      world.network.fault('refuse')
+      world.network.reset()
+      await world.clock.advance(100)
+      const error = rejection(call(client), MonClientClosedError)
+      await world.clock.advance(5000)
+      await run(client.destroy())
+      expect(await error).to.include({ mayHaveExecuted: false })
+    })
+  }
+
+  it('with close() sends a command in flight again after a lost session', async () => {
+    const inFlight = client.command({ prefix: 'config-key set', key: 'key', val: 'value' })
+    const closed = client.close()
+    world.network.reset()
+    await run(Promise.all([inFlight, closed]))
+  })
+
+  it('with close() waits for a call only up to the timeout of that call', async () => {
+    const error = rejection(hang({ timeout: 5000 }), MonTimeoutError)
+    const began = world.clock.now()
+    await run(client.close())
+    expect(world.clock.now() - began).to.be.within(5000, 5200)
+    await error
+  })
+
+  it('with close() aborts the calls in flight after its own timeout', async () => {
+    const error = rejection(hang(), MonClientClosedError)
+    const began = world.clock.now()
+    await run(client.close({ timeout: 1000 }))
+    expect(world.clock.now() - began).to.be.within(1000, 1200)
+    expect(await error).to.include({ mayHaveExecuted: true })
+    expect(await world.left()).to.deep.equal(NOTHING)
+  })
+
+  for (const when of ['before', 'during'] as const) {
+    it(`with close() destroys the client and rejects with the reason of a signal aborted ${when} the wait`, async () => {
+      const error = rejection(hang(), MonClientClosedError)
+      const controller = new AbortController()
+      const reason = new Error('no time left')
+      if (when === 'before') controller.abort(reason)
+      const closed = rejection(client.close({ signal: controller.signal }))
+      await world.clock.advance(100)
+      controller.abort(reason)
+      expect(await run(closed)).to.equal(reason)
+      expect(client.state).to.equal('closed')
+      await error
+    })
+  }
+
+  it('with destroy() cuts a close() short', async () => {
+    const error = rejection(hang({ timeout: 0 }), MonClientClosedError)
+    const closed = client.close()
+    await world.clock.advance(10_000)
+    expect(client.state).to.equal('have_session')
+    await run(Promise.all([client.destroy(), closed, error]))
+  })
+
+  it('with an invalid timeout is refused, and leaves the client open', async () => {
+    await rejection(client.close({ timeout: -1 }))
+    await run(client.command('fsid'))
+  })
+})
