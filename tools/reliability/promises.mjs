@@ -182,7 +182,7 @@ export const promises = [
     id: 'A23',
     name: 'clean end',
     promised:
-      'A client that is ended at any step is closed within 0.5 s and leaves nothing; its process ends within 1 s',
+      'A client that is destroyed at any step is closed within 0.5 s and leaves nothing; its process ends within 1 s',
     env: { CEPHWIRE_EVERY_TURN: '1' },
     proofs: [
       of('mon-client', ['test/closes.test.ts']),
