@@ -1,4 +1,4 @@
-import { CephError, errnoName } from '@cephwire/codec'
+import { CephError, errnoName, errnoText, redactKeys } from '@cephwire/codec'
 import type { CephErrorOptions } from '@cephwire/codec'
 import type { AuthBadMethod } from '@cephwire/messenger'
 
@@ -58,7 +58,10 @@ export class AuthMethodRejectedError extends AuthError {
     const who = refusal.entity === undefined ? '' : ` for ${refusal.entity}`
     const { service: peer = 'Monitor' } = refusal
     const likely = refusal.result === EACCES ? `: ${causes(refusal)}` : ''
-    super(`${peer} refused authentication method ${refusal.method}${who} with ${name}${likely}`, options)
+    super(
+      `${peer} refused authentication method ${refusal.method}${who} with ${name} (${errnoText(refusal.result)})${likely}`,
+      options
+    )
     this.method = refusal.method
     this.result = refusal.result
     this.errnoName = name
@@ -101,7 +104,7 @@ export class KeyringError extends AuthError {
           : `line ${line}: `
         : `${file}${line === undefined ? '' : `:${line}`}: `
     super(at + reason, place)
-    this.file = file
+    this.file = file && redactKeys(file)
     this.line = line
     this.missingEntity = place.missingEntity
     this.hideUnset()

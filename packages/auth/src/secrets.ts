@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { LimitError, ownBytes } from '@cephwire/codec'
 import { AuthError } from './errors.js'
 import type { AuthSecrets, ConMode } from '@cephwire/messenger'
@@ -38,9 +39,34 @@ export function hiddenSecrets(
   connectionSecret: Uint8Array | undefined,
   more: Pick<AuthSecrets, 'signMessage' | 'globalId'> = {}
 ): AuthSecrets {
-  const hidden = {}
-  for (const [name, value] of Object.entries({ sessionKey: sessionKey?.exportSecret(), connectionSecret, ...more })) {
-    if (value !== undefined) Object.defineProperty(hidden, name, { value })
+  return new HiddenSecrets({ sessionKey: sessionKey?.exportSecret(), connectionSecret, ...more }) as AuthSecrets
+}
+
+/** Keeps the secrets in a private field: `%o` prints non-enumerable properties, too. */
+class HiddenSecrets {
+  readonly #secrets: { readonly [Name in keyof AuthSecrets]?: AuthSecrets[Name] | undefined }
+
+  constructor(secrets: { readonly [Name in keyof AuthSecrets]?: AuthSecrets[Name] | undefined }) {
+    this.#secrets = secrets
   }
-  return hidden
+
+  get sessionKey(): AuthSecrets['sessionKey'] {
+    return this.#secrets.sessionKey
+  }
+
+  get connectionSecret(): AuthSecrets['connectionSecret'] {
+    return this.#secrets.connectionSecret
+  }
+
+  get signMessage(): AuthSecrets['signMessage'] {
+    return this.#secrets.signMessage
+  }
+
+  get globalId(): AuthSecrets['globalId'] {
+    return this.#secrets.globalId
+  }
+
+  [inspect.custom](): string {
+    return 'AuthSecrets'
+  }
 }

@@ -35,7 +35,9 @@ describe('authNone()', () => {
   it('tells a refusal', () => {
     const error = authNone({ entity }).refused({ method: 1, result: -95, allowedMethods: [2], allowedModes: [1] })
     expect(error).to.be.instanceOf(AuthMethodRejectedError)
-    expect(error.message).to.equal('Monitor refused authentication method 1 for client.admin with ENOTSUP')
+    expect(error.message).to.equal(
+      'Monitor refused authentication method 1 for client.admin with ENOTSUP (Operation not supported)'
+    )
   })
 })
 
@@ -59,7 +61,7 @@ describe('authNoneService()', () => {
   it('tells who has refused', () => {
     const error = authNoneService(init).refused!({ method: 1, result: -95, allowedMethods: [2], allowedModes: [1] })
     expect(error).to.be.instanceOf(AuthMethodRejectedError)
-    expect(error.message).to.equal('osd refused authentication method 1 with ENOTSUP')
+    expect(error.message).to.equal('osd refused authentication method 1 with ENOTSUP (Operation not supported)')
   })
 })
 

@@ -11,7 +11,7 @@ const fsid = [`${src}/client.ts`, `${src}/commands/mon-command.ts`]
 const lazy = [
   /^packages\/test-monitor\//,
   /^packages\/maps\/src\/(crush|feature-map|fsmap|health|mgrmap|osdmap|servicemap)(\/|\.ts$)/,
-  /^packages\/mon-client\/src\/(daemons\/(?!target)|watch\/decoded-maps)/,
+  /^packages\/mon-client\/src\/(daemons\/(?!target)|watch\/decoded-maps|config\/generated\/)/,
   /^packages\/commands\/src\/(described|line|words\/)/,
   /^packages\/cli\/src\/(argparse\/(?!flags)|terminal\/(?!escape|progress)|(completion|daemonperf|decode|doctor|mcp|pcap|top|watch)\/)/,
   /^node_modules\/(?!buffer-layout\/)/

@@ -2,7 +2,7 @@ import { connect, parseCephArgs } from '@cephwire/mon-client'
 import { ExitCode, failureOf } from './errors.js'
 import { tell, write } from './io.js'
 import { whileWaiting } from './terminal/progress.js'
-import type { ConfigOverride, MonClient, MonClientOptions } from '@cephwire/mon-client'
+import type { ConfigOverride, Environment, MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { Flags } from './argparse/flags.js'
 import type { Stage } from './errors.js'
 import type { Io } from './io.js'
@@ -16,12 +16,16 @@ export interface CommandLine {
   readonly words: readonly string[]
 }
 
-/** @throws ConfigError for an option without its value */
-export function commandLine(flags: Flags): CommandLine {
+/**
+ * Separates the configuration options from the words of the command.
+ *
+ * @throws ConfigError for an option without its value
+ */
+export async function commandLine(flags: Flags): Promise<CommandLine> {
   // Options after `injectargs` are for a daemon.
   const at = flags.rest.indexOf('injectargs')
   const end = at < 0 ? flags.rest.length : at
-  const { overrides, rest } = parseCephArgs([...flags.connection, ...flags.rest.slice(0, end)])
+  const { overrides, rest } = await parseCephArgs([...flags.connection, ...flags.rest.slice(0, end)])
   const words = [...withoutDashes(rest), ...withoutDashes(flags.rest.slice(end))]
   return { flags, overrides, words: flags.status ? ['status', ...words] : words }
 }
@@ -32,18 +36,29 @@ function withoutDashes(words: readonly string[]): readonly string[] {
   return dashes < 0 ? words : words.toSpliced(dashes, 1)
 }
 
-/** What the command line says about the cluster and the client's name. */
-export function connectionOptions(flags: Flags, overrides: readonly ConfigOverride[]): MonClientOptions {
-  const { conf, cluster, id, name, ...config } = Object.fromEntries(
-    overrides.map(({ option, value }) => [option, value])
-  )
+/**
+ * Returns the options of connect() for a command line. CEPH_ARGS is part of that line already, in the place where the
+ * corresponding program of Ceph puts it, so the client does not read the variable again.
+ */
+export function connectionOptions(
+  { flags, overrides }: Pick<CommandLine, 'flags' | 'overrides'>,
+  env: Environment
+): MonClientOptions {
+  const values: Record<string, string> = {}
+  for (const { option, value } of overrides) {
+    if (option === 'id') values['name'] = `${values['name']?.split('.')[0] ?? 'client'}.${value}`
+    // The last value counts, but none replaces a request for encryption.
+    else if (!(/^ms_.*mode$/.test(option) && values[option] === 'secure')) values[option] = value
+  }
+  const { conf, cluster, name, ...config } = values
   const options = {
     conf,
     cluster,
-    name: name ?? (id === undefined ? undefined : `client.${id}`),
+    name,
     msMode: flags.msMode,
     connectTimeout: flags.connectTimeout === undefined ? undefined : flags.connectTimeout * 1000,
-    config
+    config,
+    env: { ...env, CEPH_ARGS: undefined }
   }
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
 }
@@ -61,7 +76,6 @@ export async function withClient(
   use: (client: MonClient) => Promise<number>,
   outlives = false
 ): Promise<number> {
-  const { flags, overrides } = line
   await warnOfKey(line, io)
   let client: MonClient
   const end = new AbortController()
@@ -70,7 +84,7 @@ export async function withClient(
   if (io.signal.aborted) interrupt()
   io.signal.addEventListener('abort', interrupt, { once: true })
   try {
-    const connecting = connect({ ...connectionOptions(flags, overrides), signal: end.signal })
+    const connecting = connect({ ...connectionOptions(line, io.env), signal: end.signal })
     client = await whileWaiting('connecting to the cluster', io, connecting)
     if (outlives) letGo()
   } catch (error) {

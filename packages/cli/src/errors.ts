@@ -73,6 +73,7 @@ interface Rule {
 
 const INITIALIZING = 'Error initializing cluster client'
 const CONNECTING = 'Error connecting to the cluster'
+const PERMISSION_DENIED = 'Permission denied'
 const denied: Rule = { exitCode: ExitCode.PermissionDenied, say: 'Error EACCES' }
 
 /** By the code of the error. */
@@ -114,9 +115,11 @@ export function failureOf(error: unknown, stage: Stage): Failure {
   if (code === 'ERR_CEPH_MON_COMMAND') {
     return { exitCode: (error as { errno: number }).errno, line: escapeLine(`Error ${message}`), needsDoctor: false }
   }
+  // Scripts look for the text of strerror(), which an error about a keyring without the entity's key does not have.
+  const reason = rule === denied && !message.includes(PERMISSION_DENIED) ? `${PERMISSION_DENIED}: ${message}` : message
   return {
     exitCode,
-    line: escapeLine(`${say}: ${message}`),
+    line: escapeLine(`${say}: ${reason}`),
     needsDoctor: rule === denied || say === CONNECTING || exitCode === ExitCode.TimedOut
   }
 }

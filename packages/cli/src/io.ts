@@ -1,3 +1,4 @@
+import { redactKeys } from '@cephwire/codec'
 import { escapeText } from './terminal/escape.js'
 
 /** What a command needs of stdin. */
@@ -9,7 +10,7 @@ export interface Input extends AsyncIterable<Uint8Array> {
 export interface Output {
   readonly isTTY?: boolean
   /** The size of a terminal. */
-  readonly columns?: number
+  readonly columns?: number | undefined
   readonly rows?: number
   write(bytes: string | Uint8Array, written: (error?: Error | null) => void): unknown
 }
@@ -38,6 +39,33 @@ export function withSignal(io: Io, signal: AbortSignal): Io {
     },
     env: io.env,
     signal: AbortSignal.any([io.signal, signal])
+  }
+}
+
+/** Returns an Io that hides keys on stderr. Messages quote arguments, and an argument may be a key in the wrong place. */
+export function withRedactedStderr(io: Io): Io {
+  const stderr: Output = {
+    get isTTY() {
+      return io.stderr.isTTY === true
+    },
+    get columns() {
+      return io.stderr.columns
+    },
+    write(bytes, written) {
+      if (typeof bytes === 'string') return io.stderr.write(redactKeys(bytes), written)
+      return io.stderr.write(Buffer.from(redactKeys(Buffer.from(bytes).toString('latin1')), 'latin1'), written)
+    }
+  }
+  return {
+    get stdin() {
+      return io.stdin
+    },
+    get stdout() {
+      return io.stdout
+    },
+    stderr,
+    env: io.env,
+    signal: io.signal
   }
 }
 

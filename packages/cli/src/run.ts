@@ -1,6 +1,6 @@
 import { parseFlags, withCephArgs } from './argparse/flags.js'
 import { ExitCode, failureOf } from './errors.js'
-import { write } from './io.js'
+import { withRedactedStderr, write } from './io.js'
 import { clusterCommands, localCommands, managerCommands, socketCommands, tools } from './own-commands.js'
 import { usage } from './usage.js'
 import { version } from './version.js'
@@ -14,7 +14,8 @@ import type { ClusterCommand } from './own-commands.js'
  * @param argv without the program's name
  * @returns the exit code
  */
-export async function run(argv: readonly string[], io: Io): Promise<number> {
+export async function run(argv: readonly string[], processIo: Io): Promise<number> {
+  const io = withRedactedStderr(processIo)
   try {
     return await dispatch(argv, io)
   } catch (error) {
@@ -48,7 +49,7 @@ async function dispatch(argv: readonly string[], io: Io): Promise<number> {
   if (flags.help) return (await import('./commands/help.js')).printHelp(flags, io)
   const daemon = flags.adminSocket === undefined ? named(socketCommands, flags.rest[0]) : socketCommands['daemon']
   if (daemon !== undefined) return (await daemon())(flags, io)
-  const line = (await import('./client.js')).commandLine(flags)
+  const line = await (await import('./client.js')).commandLine(flags)
   return (await clusterCommandOf(line)())(line, io)
 }
 
@@ -58,7 +59,7 @@ async function toolBehindFlags(
 ): Promise<{ readonly name: string; readonly args: readonly string[] } | undefined> {
   for (const name of Object.keys(tools).filter(name => argv.includes(name))) {
     const { argumentsAround } = await import('./argparse/tool-line.js')
-    const args = argumentsAround(await tools[name]!(), argv)
+    const args = await argumentsAround(await tools[name]!(), argv)
     if (args !== undefined) return { name, args }
   }
   return undefined

@@ -13,19 +13,30 @@ interface CommonFlags {
   readonly version?: true
 }
 
+/**
+ * Merges CEPH_ARGS into a command line as `rados` and `rbd` do (env_to_vec): its options come first, so those of the command
+ * line win. With `ceph` it is the other way round.
+ */
+function withCephArgsFirst(args: readonly string[], cephArgs = ''): readonly string[] {
+  const split = (words: readonly string[]): readonly [options: readonly string[], positional: readonly string[]] =>
+    words.includes('--') ? [words.slice(0, words.indexOf('--')), words.slice(words.indexOf('--') + 1)] : [words, []]
+  const [envOptions, envPositional] = split(splitCephArgs(cephArgs))
+  const [options, positional] = split(args)
+  return [...envOptions, ...options, '--', ...envPositional, ...positional]
+}
+
 /** Runs `rados` or `rbd`. Errors are reported on stderr. @returns the exit code */
 export async function runTool<Flags extends CommonFlags>(
   args: readonly string[],
   io: Io,
   tool: {
-    readonly parse: (args: readonly string[]) => ToolLine<Flags>
+    readonly parse: (args: readonly string[]) => Promise<ToolLine<Flags>>
     readonly usage: string
     readonly run: (line: ToolLine<Flags>, io: Io) => Promise<number>
   }
 ): Promise<number> {
   try {
-    // What is on the command line wins, other than with `ceph`.
-    const line = tool.parse([...splitCephArgs(io.env['CEPH_ARGS'] ?? ''), ...args])
+    const line = await tool.parse(withCephArgsFirst(args, io.env['CEPH_ARGS']))
     if (line.flags.help === true) await write(io.stdout, tool.usage)
     else if (line.flags.version === true) await write(io.stdout, `cephwire version ${version()}\n`)
     else return await tool.run(line, io)

@@ -1,3 +1,5 @@
+import { redactKeys } from './redact.js'
+
 /** Facts shared by every error of these packages. */
 export interface CephErrorOptions {
   /** What led to this error. */
@@ -17,7 +19,8 @@ export abstract class CephError extends Error {
   readonly cephError = true as const
 
   constructor(message: string, options: CephErrorOptions = {}) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause })
+    // Messages quote the caller's input, which may be a key in the wrong place.
+    super(redactKeys(message), options.cause === undefined ? undefined : { cause: options.cause })
     this.name = new.target.name
   }
 

@@ -23,6 +23,7 @@ export {
   TrailingBytesError,
   TruncatedError
 } from './errors.js'
+export { containsKey, redactKeys } from './redact.js'
 export type { CephErrorOptions, CodecErrorPlace } from './errors.js'
 export { nearName, wrongOption } from './options.js'
 export type { OptionKind, OptionKinds, WrongOption } from './options.js'

@@ -62,6 +62,8 @@ describe('@cephwire/codec', () => {
       'haveFeature',
       'isIPv4',
       'isError',
+      'containsKey',
+      'redactKeys',
       'nearName',
       'wrongOption',
       'isIPv6',

@@ -3,7 +3,7 @@ import { onAbort } from '@cephwire/messenger/clock'
 import { inTime } from './abort.js'
 import { MonClient } from './client.js'
 import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'
-import { readConfig } from './config/resolve-config.js'
+import { resolveConfig } from './config/resolve-config.js'
 import { MonHuntError, MonTimeoutError } from './errors.js'
 import { ProcessHold } from './process-hold.js'
 import { isRefusal } from './session/hunt.js'
@@ -20,7 +20,7 @@ import type { MonClientOptions } from './options.js'
  * credentials; MonHuntError when no monitor gives a session; MonTimeoutError; the signal's reason
  */
 export async function connect(options: MonClientOptions = {}): Promise<MonClient> {
-  const config = readConfig(options, process.env)
+  const config = await resolveConfig(options)
   const { signal } = options
   signal?.throwIfAborted()
   const credentials = new RenewedCredentials(readCredentials(config), () => loadCredentials(config))

@@ -1,6 +1,5 @@
-import { CephError, nearName, parseUuid, wrongOption } from '@cephwire/codec'
+import { CephError, parseUuid, redactKeys, wrongOption } from '@cephwire/codec'
 import { defaultMessengerLimits } from '@cephwire/messenger'
-import { normalizeOptionName } from './config/ceph-conf.js'
 import { ConfigError } from './errors.js'
 import type { Features, OptionKind, OptionKinds } from '@cephwire/codec'
 import type { Clock, Dial, MessengerLimits } from '@cephwire/messenger'
@@ -55,6 +54,9 @@ export interface KeepaliveOptions {
   readonly timeout?: number
 }
 
+/** Environment variables: CEPH_ARGS, CEPH_CONF, CEPH_KEYRING; HOME, NODE_NAME and PID for metavariables. */
+export type Environment = Readonly<Record<string, string | undefined>>
+
 /** The options of a client. Times are milliseconds. */
 export interface MonClientOptions {
   /** Path of ceph.conf, or several with commas between them: the first that exists is read. As `-c`. */
@@ -71,7 +73,11 @@ export interface MonClientOptions {
   readonly keyfile?: string
   /** Addresses of monitors, in the format of mon_host. */
   readonly monHost?: string
-  /** Default: ms_mon_client_mode of ceph.conf, else `prefer-secure`. */
+  /**
+   * Connection mode for all daemons. `secure` holds whatever else is configured. Other modes do not weaken
+   * `ms_client_mode = secure`. Default: ms_mon_client_mode (`prefer-secure`) for monitors and managers, ms_client_mode
+   * (`prefer-crc`) for OSDs and MDS daemons.
+   */
   readonly msMode?: MsMode
   /** For the first session; 0 for no limit. Default: client_mount_timeout of ceph.conf, else 10 000. */
   readonly connectTimeout?: number
@@ -91,8 +97,10 @@ export interface MonClientOptions {
    * those that real daemons have proved.
    */
   readonly features?: Features
-  /** Other options by their Ceph names, as if given on a command line: `{ rados_mon_op_timeout: '30' }`. */
+  /** Other options by their Ceph names, as if given on a command line: `{ rados_mon_op_timeout: '30' }`. Unknown names are refused. */
   readonly config?: Readonly<Record<string, string>>
+  /** Environment variables to read the configuration from. Default: `process.env`. */
+  readonly env?: Environment
   /** Ends the client. */
   readonly signal?: AbortSignal
   /**
@@ -155,6 +163,7 @@ export const monClientOptionKinds = {
   fsid: 'string',
   features: 'bigint',
   config: 'object',
+  env: 'object',
   signal: 'signal',
   ref: 'boolean',
   limits: Object.fromEntries(Object.keys(defaultMessengerLimits).map(name => [name, 'number' as const])),
@@ -173,9 +182,6 @@ export function checkOptions(options: unknown, kinds: Readonly<Record<string, Op
   const wrong = wrongOption(options, kinds, exact)
   if (wrong !== undefined) fail(wrong.option, wrong.message)
 }
-
-/** Options of Ceph that this client reads under these names, and that decide which cluster it finds as whom. */
-const IDENTIFYING = ['mon_host', 'mon_dns_srv_name', 'keyring', 'keyfile', 'key', 'fsid', 'auth_client_required']
 
 /** @throws ConfigError naming the option that makes no sense */
 export function verifyOptions(options: MonClientOptions): void {
@@ -201,10 +207,6 @@ export function verifyOptions(options: MonClientOptions): void {
   verifyNumber('keepalive.timeout', keepalive.timeout, 1)
   for (const [name, value] of Object.entries(options.config ?? {})) {
     if (typeof (value as unknown) !== 'string') fail(`config.${name}`, 'expected a string')
-    // Ceph has two thousand options, and names that this client does not use do no harm.
-    const meant = nearName(name, IDENTIFYING)
-    if (meant !== undefined && meant !== normalizeOptionName(name))
-      fail(`config.${name}`, `unknown, did you mean ${meant}?`)
   }
 }
 
@@ -267,6 +269,7 @@ export function parseConfigEntity(name: string, source: string): ConfigEntity {
 }
 
 /** Cut, and with control characters escaped: it may come from anywhere. */
-function quote(text: string): string {
+function quote(raw: string): string {
+  const text = redactKeys(raw)
   return JSON.stringify(text.length > 64 ? `${text.slice(0, 64)}…` : text)
 }

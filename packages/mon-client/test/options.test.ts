@@ -45,8 +45,6 @@ describe('verifyOptions()', () => {
     [{ features: '1' }, 'features'],
     [{ dial: 'tcp' }, 'dial'],
     [{ config: { fsid: 1 } }, 'config.fsid'],
-    [{ config: { monHost: '10.0.0.1' } }, 'config.monHost'],
-    [{ config: { mon_hots: '10.0.0.1' } }, 'config.mon_hots'],
     [{ monhost: '10.0.0.1' }, 'monhost'],
     [{ hunting: { paralel: 1 } }, 'hunting.paralel'],
     [{ limits: { maxFrontbytes: 1 } }, 'limits.maxFrontbytes'],

@@ -31,7 +31,7 @@ export interface RadosOptions extends MonClientOptions, Partial<InflightLimits> 
   readonly crushLocation?: string
 }
 
-const optionKinds = {
+export const optionKinds = {
   ...monClientOptionKinds,
   mon: 'object',
   timeout: 'number',

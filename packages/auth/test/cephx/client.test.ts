@@ -86,11 +86,11 @@ describe('cephx, with recorded monitors', () => {
       code: 'ERR_CEPH_AUTH_METHOD_REJECTED'
     })
     expect(message).to.equal(
-      'Monitor refused authentication method 2 for client.admin with EACCES: wrong key, unknown entity, no caps for mon, ' +
+      'Monitor refused authentication method 2 for client.admin with EACCES (Permission denied): wrong key, unknown entity, no caps for mon, ' +
         'or keys of type aes are not allowed any more'
     )
     expect(authenticator.refused({ ...refusal, keyProven: true }).message).to.match(
-      /with EACCES: the key is right, but it has no caps for mon$/
+      /with EACCES \(Permission denied\): the key is right, but it has no caps for mon$/
     )
   })
 

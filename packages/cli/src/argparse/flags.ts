@@ -99,7 +99,8 @@ export interface Flags {
   readonly rest: readonly string[]
 }
 
-const connecting: ReadonlySet<FlagName> = new Set<FlagName>(['conf', 'id', 'name', 'cluster'])
+/** Flags for parseCephArgs(). For `ceph`, --name wins over --id wherever it stands, so it comes later. */
+const connecting: readonly FlagName[] = ['conf', 'id', 'name', 'cluster']
 
 /**
  * Takes this program's flags out of a command line. If a flag is given twice, the last one counts.
@@ -125,12 +126,18 @@ export function parseFlags(args: readonly string[]): Flags {
     setGroup: last('setGroup'),
     daemonOutputFile: last('daemonOutputFile'),
     format: oneOf('format', formats, last('format')),
-    msMode: oneOf('msMode', msModes, last('msMode')),
+    msMode: msModeOf(given),
     connectTimeout: number('connectTimeout', 'int', /^\d{1,9}$/, last('connectTimeout')),
     period: number('period', 'float', /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i, last('period')) ?? 1,
-    connection: given.flatMap(({ name, value }) => (connecting.has(name) ? [`--${name}=${value}`] : [])),
+    connection: connecting.flatMap(name => (has(name) ? [`--${name}=${last(name)!}`] : [])),
     rest
   }
+}
+
+/** Returns the last --ms-mode. No later mode replaces `secure`, which may come from CEPH_ARGS. */
+function msModeOf(given: readonly Given[]): Flags['msMode'] {
+  const modes = given.filter(({ name }) => name === 'msMode').map(({ value }) => oneOf('msMode', msModes, value))
+  return modes.includes('secure') ? 'secure' : modes.at(-1)
 }
 
 function watchFlags(has: (name: FlagName) => boolean, channel: string | undefined): WatchFlags | undefined {

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util'
+import { containsKey } from '@cephwire/codec'
 import { UsageError, messageOf } from '../errors.js'
 
 /** What follows a flag: nothing, any text, or one of some words. */
@@ -49,6 +50,7 @@ export function parseOwnFlags<Command extends keyof OwnFlags>(
       allowPositionals: true
     })
     for (const [name, value] of Object.entries(values)) {
+      if (containsKey(String(value))) throw new UsageError(`--${name} does not take a key`)
       const takes = flags[name]!
       if (typeof takes === 'string' || takes.includes(String(value))) continue
       throw new UsageError(`--${name} takes ${takes.join(' or ')}`)

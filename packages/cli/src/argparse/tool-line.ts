@@ -39,14 +39,15 @@ export interface ToolLine<Flags> {
 
 /** Flags that parseCephArgs() of mon-client reads. */
 const connecting = ['-c', '--conf', '-n', '--name', '--id', '-k', '--keyring', '-m', '--mon-host']
-const own = { msMode: '--ms-mode', connectTimeout: '--connect-timeout' } as const
+/** The one flag of `ceph` that is not a configuration option and that these tools take, too. */
+const CONNECT_TIMEOUT = '--connect-timeout'
 
 /** @throws UsageError; ConfigError for an option of the configuration without its value */
-export function parseToolLine<Valued extends Spellings, Switches extends Spellings>(
+export async function parseToolLine<Valued extends Spellings, Switches extends Spellings>(
   { valued, switches, needsValue, unknown }: Tool<Valued, Switches>,
   args: readonly string[]
-): ToolLine<ToolFlags<Valued, Switches>> {
-  const connection = Object.entries(own).map(([name, flag]) => [name, [flag]] as const)
+): Promise<ToolLine<ToolFlags<Valued, Switches>>> {
+  const connection = [['connectTimeout', [CONNECT_TIMEOUT]] as const]
   const nameOf = new Map(
     [...Object.entries(valued), ...Object.entries(switches), ...connection].flatMap(([name, spellings]) =>
       spellings.map(flag => [flag, name] as const)
@@ -71,13 +72,9 @@ export function parseToolLine<Valued extends Spellings, Switches extends Spellin
     else if (i + 1 < end) given[name] = args[++i]!
     else throw new UsageError(needsValue(word))
   }
-  const { msMode, connectTimeout, ...flags } = given
-  const values = { msMode, connectTimeout }
-  const ownFlags = Object.entries(own).flatMap(([name, flag]) => {
-    const value = values[name as keyof typeof own]
-    return typeof value === 'string' ? [`${flag}=${value}`] : []
-  })
-  const line = commandLine({ ...parseFlags(ownFlags), rest: others })
+  const { connectTimeout, ...flags } = given
+  const ownFlags = typeof connectTimeout === 'string' ? [`${CONNECT_TIMEOUT}=${connectTimeout}`] : []
+  const line = await commandLine({ ...parseFlags(ownFlags), rest: others })
   // A negative number is a value.
   const wrong = line.words.find(word => /^-[^\d]/.test(word))
   if (wrong !== undefined) throw new UsageError(unknown(wrong))
@@ -95,8 +92,8 @@ export function flagValuesOf({
 }: AnyTool): Readonly<Record<string, readonly string[] | undefined>> {
   return Object.fromEntries<readonly string[] | undefined>([
     ...Object.entries(valued).flatMap(([name, flags]) => flags.map(flag => [flag, choices[name] ?? []] as const)),
-    [own.msMode, msModes],
-    [own.connectTimeout, []],
+    ['--ms-mode', msModes],
+    [CONNECT_TIMEOUT, []],
     ...connecting.map(flag => [flag, []] as const),
     ...Object.values(switches).flatMap(flags => flags.map(flag => [flag, undefined] as const))
   ])
@@ -106,18 +103,18 @@ export function flagValuesOf({
  * What a tool gets in a command line where flags stand in front of its name, such as `-c ceph.conf rados ls`; undefined if it is
  * another command.
  */
-export function argumentsAround(tool: AnyTool, argv: readonly string[]): readonly string[] | undefined {
+export async function argumentsAround(tool: AnyTool, argv: readonly string[]): Promise<readonly string[] | undefined> {
   // The name can also be the value of a flag: `-p rbd rbd ls`.
   for (let at = argv.indexOf(tool.name); at >= 0; at = argv.indexOf(tool.name, at + 1)) {
     const before = argv.slice(0, at)
-    if (hasOnlyFlags(tool, before)) return [...before, ...argv.slice(at + 1)]
+    if (await hasOnlyFlags(tool, before)) return [...before, ...argv.slice(at + 1)]
   }
   return undefined
 }
 
-function hasOnlyFlags(tool: AnyTool, args: readonly string[]): boolean {
+async function hasOnlyFlags(tool: AnyTool, args: readonly string[]): Promise<boolean> {
   try {
-    return parseToolLine(tool, args).line.words.length === 0
+    return (await parseToolLine(tool, args)).line.words.length === 0
   } catch {
     // A flag of `ceph`, or one without its value.
     return false

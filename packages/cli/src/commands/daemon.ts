@@ -29,8 +29,8 @@ export async function daemonCommand(flags: Flags, io: Io): Promise<number> {
 export async function socketOf(daemon: string, flags: Flags, io: Io): Promise<string | undefined> {
   if (daemon.includes('/')) return daemon
   try {
-    const options = connectionOptions(flags, parseCephArgs(flags.connection).overrides)
-    return await adminSocketPath(daemon, options, io.env)
+    const options = connectionOptions({ flags, overrides: (await parseCephArgs(flags.connection)).overrides }, io.env)
+    return await adminSocketPath(daemon, options, options.env!)
   } catch (error) {
     await tell(io, escapeLine(`Can't get admin socket path: ${messageOf(error)}`))
     return undefined

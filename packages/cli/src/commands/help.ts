@@ -22,7 +22,7 @@ const TIMEOUT = 5
  */
 export async function printHelp(flags: Flags, io: Io): Promise<number> {
   await write(io.stdout, usage.text)
-  const line = commandLine({ ...flags, connectTimeout: flags.connectTimeout ?? TIMEOUT })
+  const line = await commandLine({ ...flags, connectTimeout: flags.connectTimeout ?? TIMEOUT })
   const { words } = line
   if (isOwn(words[0] ?? '')) return ExitCode.Ok
   const list = { shown: false }

@@ -33,9 +33,9 @@ export async function answerCompletion(args: readonly string[], io: Io): Promise
   }
   if (Object.hasOwn(localCommands, before[0] ?? '')) return offer((await ownWords(before, begun)) ?? [])
   const dashes = before.includes('--')
-  const line = lineOf(before, io)
+  const line = await lineOf(before, io)
   // A line that ends with a flag may still lack the value.
-  const [name] = (line ?? lineOf(before.slice(0, -1), io))?.words ?? []
+  const [name] = (line ?? (await lineOf(before.slice(0, -1), io)))?.words ?? []
   const values = dashes ? undefined : flagValues(before, begun, formatsOf(name))
   if (values !== undefined) return offer(values)
   if (line === undefined) return offer([])
@@ -48,9 +48,9 @@ export async function answerCompletion(args: readonly string[], io: Io): Promise
 }
 
 /** Parses the words before the last one. Returns undefined if their flags are wrong. */
-function lineOf(before: readonly string[], io: Io): CommandLine | undefined {
+async function lineOf(before: readonly string[], io: Io): Promise<CommandLine | undefined> {
   try {
-    return commandLine(parseFlags(withCephArgs(before, io.env['CEPH_ARGS'])))
+    return await commandLine(parseFlags(withCephArgs(before, io.env['CEPH_ARGS'])))
   } catch (error) {
     if (CephError.isCephError(error)) return undefined
     throw error

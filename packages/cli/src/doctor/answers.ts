@@ -5,6 +5,7 @@ import { cut } from '../terminal/escape.js'
 import { failed, ok, quoted, shellWord, skipped, warning } from './check.js'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { Check } from './check.js'
+import type { EstablishedSession } from './encryption.js'
 
 /** An answer of the cluster. It is `denied` if the caps do not allow the question. */
 export type Answer = { readonly value: unknown } | { readonly denied: true } | { readonly failure: string }
@@ -34,7 +35,9 @@ export async function askCluster(
   entity: string,
   timeout: number,
   signal: AbortSignal
-): Promise<Answers | { readonly failure: string }> {
+): Promise<
+  { readonly answers: Answers; readonly session: EstablishedSession | undefined } | { readonly failure: string }
+> {
   const started = performance.now()
   let client: MonClient
   try {
@@ -44,13 +47,17 @@ export async function askCluster(
     return { failure: messageOf(error) }
   }
   try {
+    const session = client.session
     const left = Math.max(1, timeout - (performance.now() - started))
     const all = Object.entries({ ...questions, entity: { prefix: 'auth get', entity } })
     const answers = await Promise.all(
       all.map(async ([name, command]) => [name, await ask(client, command, left)] as const)
     )
     signal.throwIfAborted()
-    return Object.fromEntries(answers) as Answers
+    return {
+      answers: Object.fromEntries(answers) as Answers,
+      session: session && { ...session, config: client.config }
+    }
   } finally {
     await client.destroy()
   }

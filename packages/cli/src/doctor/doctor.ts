@@ -4,6 +4,7 @@ import { connectionOptions } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { openSink } from '../files.js'
 import { write } from '../io.js'
+import { redactStrings } from '../redact.js'
 import { cut, escapeJson } from '../terminal/escape.js'
 import { whileWaiting } from '../terminal/progress.js'
 import { wantsColour } from '../terminal/span.js'
@@ -12,6 +13,7 @@ import { examineAuthentication, examineMode } from './authentication.js'
 import { failed, skipped } from './check.js'
 import { examineConfiguration, examineNode } from './configuration.js'
 import { examineManager, examineOsds, examineVersions } from './daemons.js'
+import { examineEncryption } from './encryption.js'
 import { examineClocks, examineHealth } from './health.js'
 import { examineKeyring } from './keyring.js'
 import { examineFsid, examineMonMap, examineQuorum, examineSession } from './membership.js'
@@ -24,6 +26,7 @@ import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 import type { Answers } from './answers.js'
 import type { Check, CheckName } from './check.js'
+import type { EstablishedSession } from './encryption.js'
 import type { Target } from './mon-host.js'
 import type { ClusterView, Probe } from './probe.js'
 
@@ -38,7 +41,7 @@ export async function doctorCommand(line: CommandLine, io: Io): Promise<number> 
   const { format = 'plain' } = flags
   if (words.length > 1) throw new UsageError(`doctor: what is '${words[1]!}'?`)
   if (format !== 'plain' && !isJson(format)) throw new UsageError('doctor: -f takes plain, json or json-pretty')
-  const checks = await whileWaiting('asking the monitors', io, examine(line, io))
+  const checks = redactStrings(await whileWaiting('asking the monitors', io, examine(line, io)))
   const plain = (colour: boolean): string => reportOf(checks, colour)
   const json = (): string => `${escapeJson(JSON.stringify(checks, undefined, format === 'json' ? 0 : 4))}\n`
   // Without a format, since the output of commands in JSON starts with an empty line.
@@ -55,7 +58,7 @@ export async function doctorCommand(line: CommandLine, io: Io): Promise<number> 
 
 /** What `cephwire doctor` prints. */
 export async function doctorReport(line: CommandLine, io: Pick<Io, 'env' | 'signal'>): Promise<string> {
-  return reportOf(await examine(line, io), false)
+  return reportOf(redactStrings(await examine(line, io)), false)
 }
 
 function reportOf(checks: readonly Check[], colour: boolean): string {
@@ -74,12 +77,9 @@ const LEAST = 500
 const MAX_ADDRESSES = 1024
 
 /** Checks everything between this program and the cluster, in order. A check is skipped if one that it needs has failed. */
-async function examine(
-  { flags, overrides }: CommandLine,
-  { env, signal }: Pick<Io, 'env' | 'signal'>
-): Promise<readonly Check[]> {
-  const options = connectionOptions(flags, overrides)
-  const { checks, config } = await examineConfiguration(options, env)
+async function examine(line: CommandLine, { env, signal }: Pick<Io, 'env' | 'signal'>): Promise<readonly Check[]> {
+  const options = connectionOptions(line, env)
+  const { checks, config } = await examineConfiguration(options, options.env!)
   const before = [examineNode(process.versions.node), ...checks]
   if (config === undefined) return before
   const timeout = (options.connectTimeout ?? Math.min(config.connectTimeout, DEFAULT_TIMEOUT)) || DEFAULT_TIMEOUT
@@ -109,7 +109,10 @@ async function examine(
     ...examineAddresses(all, view),
     ...(all.length === 0 ? [] : examineProbes(named, all, view, credentials, config))
   ]
-  return [...connection, ...(await examineCluster(options, config, connection, left(1), signal))]
+  const { checks: cluster, session } = await examineCluster(options, config, connection, left(1), signal)
+  // The probes show what each address offers. A client may move from there to another one, as from msgr1 to msgr2.
+  const mode = session && examineEncryption(session, view.authenticated[0]?.method === 'cephx')
+  return [...connection.map(check => (check.check === 'connection-mode' ? (mode ?? check) : check)), ...cluster]
 }
 
 async function inTime<T>(timeout: number, signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
@@ -172,16 +175,18 @@ async function examineCluster(
   before: readonly Check[],
   timeout: number,
   signal: AbortSignal
-): Promise<readonly Check[]> {
+): Promise<{ readonly checks: readonly Check[]; readonly session?: EstablishedSession | undefined }> {
   const unasked = examinations.map(([name]) => skipped(name, 'There is no session to ask in'))
   // The answers of the wrong cluster, or to another client, would only confuse.
   const isOk = (name: CheckName): boolean => before.some(({ check, result }) => check === name && result === 'ok')
-  if (!(['connection-mode', 'authentication', 'session', 'fsid'] as const).every(isOk)) return unasked
+  if (!(['connection-mode', 'authentication', 'session', 'fsid'] as const).every(isOk)) return { checks: unasked }
   const entity = config.entity.name
-  const answers = await askCluster(options, entity, timeout, signal)
-  if ('failure' in answers) return [noAnswer(answers.failure), ...unasked]
-  if ('failure' in answers.quorumStatus) return [noAnswer(answers.quorumStatus.failure), ...unasked]
-  return examinations.flatMap(([, examine]) => examine(answers, entity))
+  const asked = await askCluster(options, entity, timeout, signal)
+  if ('failure' in asked) return { checks: [noAnswer(asked.failure), ...unasked] }
+  const { answers, session } = asked
+  if ('failure' in answers.quorumStatus)
+    return { checks: [noAnswer(answers.quorumStatus.failure), ...unasked], session }
+  return { checks: examinations.flatMap(([, examine]) => examine(answers, entity)), session }
 }
 
 function noAnswer(failure: string): Check {

@@ -1,4 +1,4 @@
-import { CephError } from '@cephwire/codec'
+import { CephError, redactKeys } from '@cephwire/codec'
 import { failureOf } from '../errors.js'
 import { escapeText } from '../terminal/escape.js'
 import type { Stage } from '../errors.js'
@@ -66,13 +66,7 @@ export function failure(error: unknown, stage: Stage): Answer {
   return mistake(`${failureOf(error, stage).line}\n${advice}`)
 }
 
-/**
- * Keys of cephx in base64, which start with their type: 1 or 2. permitted.ts keeps them out; this is for what it cannot
- * know, such as a line of the log.
- */
-const keys = /A[Qg][A-D][A-Za-z\d+/]{35,}={0,2}/g
-
-/** Text without control characters and without keys. */
+/** Escapes control characters and hides keys. permitted.ts keeps keys out, but cannot know what a log line contains. */
 function safe(text: string): string {
-  return escapeText(text).replace(keys, '(a key, hidden)')
+  return redactKeys(escapeText(text))
 }

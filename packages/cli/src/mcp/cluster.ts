@@ -47,12 +47,12 @@ export class Cluster {
   }
 
   async #connect(): Promise<Connected> {
-    const { flags, overrides } = this.#line
+    const { overrides } = this.#line
     const { signal } = this.#closed
     try {
       const isSet = overrides.some(({ option }) => option === 'rados_mon_op_timeout')
       const time = isSet ? {} : { commandTimeout: COMMAND_TIMEOUT }
-      const client = await connect({ ...connectionOptions(flags, overrides), ...time, signal })
+      const client = await connect({ ...connectionOptions(this.#line, this.#io.env), ...time, signal })
       const observation = observe(client, { signal })
       const changes = new Changes()
       for (const ended of [observation.ended, changes.follow(client, signal)]) {

@@ -1,5 +1,6 @@
 import { systemClock, withDeadline } from '@cephwire/messenger/clock'
 import { messageOf } from '../errors.js'
+import { redactStrings } from '../redact.js'
 import { render } from '../top/render.js'
 import { answer, failure, mistake } from './answer.js'
 import { listCommands, runCommand } from './ceph.js'
@@ -78,7 +79,8 @@ export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: 
           return health !== undefined && osds !== undefined && (usage ?? usageRefused) !== undefined
         }
         await until(isKnown, observation, FIRST_REPORTS, signal)
-        return answer(render(observation.model, SCREEN).join('\n'), part)
+        // render() truncates lines, after which a key may not be recognizable.
+        return answer(render(redactStrings(observation.model), SCREEN).join('\n'), part)
       })
   )
 

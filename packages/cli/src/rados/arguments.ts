@@ -66,4 +66,4 @@ export type RadosFlags = ToolFlags<(typeof radosTool)['valued'], (typeof radosTo
 export type RadosLine = ToolLine<RadosFlags>
 
 /** @throws UsageError; ConfigError for an option of the configuration without its value */
-export const parseRadosLine = (args: readonly string[]): RadosLine => parseToolLine(radosTool, args)
+export const parseRadosLine = (args: readonly string[]): Promise<RadosLine> => parseToolLine(radosTool, args)

@@ -42,4 +42,4 @@ export type RbdLine = ToolLine<RbdFlags>
 const longOf = (flag: string): string => (flag === '-p' ? '--pool' : flag)
 
 /** @throws UsageError; ConfigError for an option of the configuration without its value */
-export const parseRbdLine = (args: readonly string[]): RbdLine => parseToolLine(rbdTool, args)
+export const parseRbdLine = (args: readonly string[]): Promise<RbdLine> => parseToolLine(rbdTool, args)

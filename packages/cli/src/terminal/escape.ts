@@ -1,4 +1,4 @@
-import { stringifyJson } from '@cephwire/codec'
+import { redactKeys, stringifyJson } from '@cephwire/codec'
 import type { Json } from '@cephwire/codec'
 
 /** Controls except newline and tab, line separators, bidirectional controls, invisible characters, lone surrogates. */
@@ -24,8 +24,9 @@ export function escapeJson(json: string): string {
 /** A line of JSON that is safe for a terminal. */
 export const stringify = (json: Json): string => escapeJson(stringifyJson(json))
 
-/** The start of a text that is too long to print whole. */
-export function cut(text: string, length = 64): string {
+/** Truncates a text that is too long to print. Keys are hidden first, since a part of a key may not be recognizable. */
+export function cut(raw: string, length = 64): string {
+  const text = redactKeys(raw)
   return text.length > length ? `${text.slice(0, length)}…` : text
 }
 

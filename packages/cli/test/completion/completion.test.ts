@@ -102,12 +102,12 @@ describe('--completion without a cluster', () => {
 })
 
 describe('flags that are options of the configuration', () => {
-  it('are spelt as parseCephArgs() of mon-client reads them', () => {
+  it('are spelt as parseCephArgs() of mon-client reads them', async () => {
     const known: readonly string[] = Object.values(spellings).flat()
     const options = flagWords.filter(flag => !known.includes(flag))
     expect(options).to.include.members(['-k', '--key', '--mon-host'])
     for (const flag of options) {
-      expect(parseCephArgs([flag, 'x']), flag).to.have.nested.property('overrides[0].value', 'x')
+      expect(await parseCephArgs([flag, 'x']), flag).to.have.nested.property('overrides[0].value', 'x')
     }
   })
 })

@@ -37,9 +37,9 @@ for (const release of releasesUnderTest()) {
       const keys = (): readonly string[] => (auth === 'cephx' ? ['-k', cluster.keyring] : [])
       const modes = auth === 'cephx' ? ['legacy', 'crc', 'secure', 'prefer-crc', 'prefer-secure'] : ['legacy', 'crc']
       for (const mode of modes) {
-        it(`finds nothing (${mode})`, async () => {
+        it(`finds nothing, unless the session is not encrypted (${mode})`, async () => {
           const { exitCode, checks, troubles } = await diagnose(['-c', cluster.conf, ...keys(), '--ms-mode', mode])
-          expect(troubles).to.deep.equal([])
+          expect(troubles).to.deep.equal(mode.endsWith('secure') ? [] : ['connection-mode: not-encrypted'])
           expect(exitCode).to.equal(0)
           const skipped = checks.filter(({ result }) => result === 'skipped').map(({ check }) => check)
           expect(skipped).to.deep.equal(auth === 'cephx' ? [] : ['keyring'])

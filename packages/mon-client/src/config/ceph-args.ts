@@ -1,4 +1,5 @@
 import { ConfigError } from '../errors.js'
+import { optionType, unknownOptionText } from './option-names.js'
 
 /*
   Options of Ceph's command lines            src/common/ceph_argparse.cc ceph_argparse_early_args(),
@@ -24,8 +25,6 @@ export interface ParsedCephArgs {
 export interface CephArgsOptions {
   /** For messages and for `sources`. Default: `command line`. */
   readonly source?: string
-  /** Whether `--name` is an option of the configuration. Default: by Ceph's names of options and their prefixes. */
-  readonly isOption?: (name: string) => boolean
 }
 
 /** The words of CEPH_ARGS: there is no quoting. */
@@ -34,7 +33,7 @@ export function splitCephArgs(text: string): readonly string[] {
 }
 
 /** `-i` is not among them: to a client it is the input file. */
-const aliases: Readonly<Record<string, string>> = {
+export const aliases: Readonly<Record<string, string>> = {
   '-c': 'conf',
   '--conf': 'conf',
   '--cluster': 'cluster',
@@ -61,13 +60,13 @@ const switches: Readonly<Record<string, readonly [option: string, value: string]
 }
 
 /**
- * Picks the options of the configuration out of a command line. Dashes and underscores in their names are equal; a value
- * follows after `=` or as the next word.
+ * Picks the configuration options out of a command line. An option is recognized by its exact name in one of the supported
+ * Ceph releases, in which dashes and underscores are equal. Its value follows after `=` or as the next argument.
  *
  * @throws ConfigError when an option has no value
  */
-export function parseCephArgs(args: readonly string[], options: CephArgsOptions = {}): ParsedCephArgs {
-  const { source = 'command line', isOption = isConfigOption } = options
+export async function parseCephArgs(args: readonly string[], options: CephArgsOptions = {}): Promise<ParsedCephArgs> {
+  const { source = 'command line' } = options
   const overrides: ConfigOverride[] = []
   const rest: string[] = []
   for (let i = 0; i < args.length; i++) {
@@ -76,15 +75,15 @@ export function parseCephArgs(args: readonly string[], options: CephArgsOptions 
       rest.push(...args.slice(i))
       break
     }
-    const parsed = parseWord(word, isOption)
+    const parsed = word.startsWith('-') ? await parseFlag(word) : undefined
     if (parsed === undefined) {
       rest.push(word)
       continue
     }
-    const { option } = parsed
+    const { option, isBoolean } = parsed
     const next = args[i + 1]
     let { value } = parsed
-    if (value === undefined && isFlagOption(option)) {
+    if (value === undefined && isBoolean === true) {
       const follows = next !== undefined && TRUTHS.has(next)
       value = follows ? next : 'true'
       if (follows) i++
@@ -95,76 +94,67 @@ export function parseCephArgs(args: readonly string[], options: CephArgsOptions 
     }
     overrides.push({ option, value, source })
   }
+  // In Ceph, --keyfile wins over --key wherever it stands. An empty value unsets an option.
+  const has = (name: string): boolean => overrides.some(({ option }) => option === name)
+  if (has('keyfile') && has('key')) overrides.push({ option: 'key', value: '', source })
   return { overrides, rest }
 }
 
 const TRUTHS: ReadonlySet<string> = new Set(['true', 'false', '1', '0'])
 
-interface ParsedWord {
+interface ParsedFlag {
   readonly option: string
-  /** Absent when it is the next word, or needs none. */
-  readonly value?: string
+  /** Undefined when the value is the next argument, or is not needed. */
+  readonly value: string | undefined
+  readonly isBoolean?: boolean
 }
 
-function parseWord(word: string, isOption: (name: string) => boolean): ParsedWord | undefined {
+/** Splits `--mon-host=a` into `--mon_host` and `a`. */
+function splitFlag(word: string): readonly [flag: string, value: string | undefined] {
   const equals = word.indexOf('=')
-  const end = equals === -1 ? word.length : equals
-  const name = word.slice(0, 2) + word.slice(2, end).replaceAll('-', '_')
-  const value = equals === -1 ? {} : { value: word.slice(equals + 1) }
-  const alias = Object.hasOwn(aliases, name) ? aliases[name] : undefined
-  if (alias !== undefined) return { option: alias, ...value }
-  if (equals === -1 && Object.hasOwn(switches, name)) return { option: switches[name]![0], value: switches[name]![1] }
-  if (!name.startsWith('--')) return undefined
-  const option = name.slice(2)
-  if (equals === -1 && option.startsWith('no_') && isFlagOption(option.slice(3))) {
-    return { option: option.slice(3), value: 'false' }
+  const flag = word.slice(0, 2) + word.slice(2, equals === -1 ? undefined : equals).replaceAll('-', '_')
+  return [flag, equals === -1 ? undefined : word.slice(equals + 1)]
+}
+
+async function parseFlag(word: string): Promise<ParsedFlag | undefined> {
+  const [flag, value] = splitFlag(word)
+  if (Object.hasOwn(aliases, flag)) return { option: aliases[flag]!, value }
+  if (value === undefined && Object.hasOwn(switches, flag))
+    return { option: switches[flag]![0], value: switches[flag]![1] }
+  if (!flag.startsWith('--')) return undefined
+  const option = flag.slice(2)
+  const type = await optionType(option)
+  if (type !== undefined) return { option, value, isBoolean: type === 'boolean' }
+  const isNegation =
+    value === undefined && option.startsWith('no_') && (await optionType(option.slice(3))) === 'boolean'
+  return isNegation ? { option: option.slice(3), value: 'false' } : undefined
+}
+
+/** Flags of `ceph`, `rados` and `rbd` that make sense in CEPH_ARGS, which a library shares with these programs. */
+const PROGRAM_FLAGS = [
+  '--concise',
+  '--connect_timeout',
+  '--format',
+  '--namespace',
+  '--no_progress',
+  '--pool',
+  '--verbose'
+]
+
+/**
+ * Returns the options in the environment variable CEPH_ARGS. librados ignores an unknown option there. This client does not,
+ * because a misspelled `--ms-mode secure` would leave its connections unencrypted.
+ *
+ * @throws ConfigError for an unknown option, or an option without a value
+ */
+export async function readCephArgsVariable(text: string): Promise<readonly ConfigOverride[]> {
+  const { overrides, rest } = await parseCephArgs(splitCephArgs(text), { source: 'CEPH_ARGS' })
+  for (const word of rest) {
+    if (word === '--') break
+    const [flag] = splitFlag(word)
+    if (!flag.startsWith('--') || PROGRAM_FLAGS.includes(flag)) continue
+    const option = flag.slice(2)
+    throw new ConfigError(`Option ${option}: ${await unknownOptionText(option)} (CEPH_ARGS)`, { option })
   }
-  return isOption(option) ? { option, ...value } : undefined
-}
-
-/*
-  Names of options, as far as a client of the monitors must tell them from words of a command
-                                             src/common/options/global.yaml.in
-*/
-
-/** Options without one of the prefixes below. */
-const names: ReadonlySet<string> = new Set(
-  `admin_socket admin_socket_mode chdir cluster_addr cluster_network crush_location daemonize fatal_signal_handlers fsid
-  heartbeat_inject_failure host key keyfile keyring max_rotating_auth_attempts monmap no_config_file perf pid_file plugin_dir
-  public_addr public_network rotating_keys_bootstrap_timeout rotating_keys_renewal_timeout run_dir setgroup setuser
-  setuser_match_path thp`.split(/\s+/)
-)
-
-/** What begins with one of these is an option, unless it is among the arguments below. */
-const prefixes = 'auth_ cephx_ client_ clog_ compressor_ crush_ debug_ err_ jaeger_ journaler_ leveldb_ librados_ log_ \
-mds_ mgr_ mon_ ms_ objecter_ osd_ osdc_ rados_ rbd_ rgw_ rocksdb_ bluestore_ bluefs_ bdev_ filestore_ journal_'.split(
-  ' '
-)
-
-/** Arguments of commands that only look like options. A test compares them with what real clusters describe. */
-const commandArguments: ReadonlySet<string> = new Set(
-  `auth_id auth_mode auth_protocol cephx_key client_addr client_id client_ip client_name crush_bucket crush_rule mds_rank
-  osd_id`.split(/\s+/)
-)
-
-/** Options that need no value: `--log-to-stderr`, `--no-log-to-stderr`. */
-const flags: ReadonlySet<string> = new Set(
-  `auth_allow_insecure_global_id_reclaim auth_debug auth_expose_insecure_global_id_reclaim cephx_cluster_require_signatures
-  cephx_require_signatures cephx_service_require_signatures cephx_sign_messages client_check_pool_perm client_quota_df
-  clog_to_monitors clog_to_syslog daemonize err_to_graylog err_to_journald err_to_stderr err_to_syslog
-  fatal_signal_handlers log_coarse_timestamps log_flush_on_exit log_to_file log_to_graylog log_to_journald log_to_stderr
-  log_to_syslog mon_client_hunt_on_resend ms_bind_before_connect ms_bind_ipv4 ms_bind_ipv6 ms_bind_msgr1 ms_bind_msgr2
-  ms_bind_prefer_ipv4 ms_compress_secure ms_crc_data ms_crc_header ms_die_on_bad_msg ms_die_on_bug
-  ms_die_on_old_message ms_die_on_skipped_message ms_die_on_unhandled_msg ms_dump_on_send ms_learn_addr_from_peer
-  ms_tcp_nodelay objecter_retry_writes_after_first_reply perf rados_tracing thp`.split(/\s+/)
-)
-
-/** Whether this is an option of Ceph's configuration. Options that only daemons know are recognized by their prefix. */
-function isConfigOption(name: string): boolean {
-  return names.has(name) || (prefixes.some(prefix => name.startsWith(prefix)) && !commandArguments.has(name))
-}
-
-/** Whether an option is true or false. */
-function isFlagOption(name: string): boolean {
-  return flags.has(name)
+  return overrides
 }

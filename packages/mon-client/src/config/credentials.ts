@@ -1,6 +1,8 @@
-import { formatAuthEntity, isKey, Keyring, KeyringError, parseAuthEntity, parseKey } from '@cephwire/auth'
+import { formatAuthEntity, Keyring, KeyringError, parseAuthEntity, parseKey } from '@cephwire/auth'
 import { ConfigError } from '../errors.js'
 import { didNotOpen, isMissing, readSmallFile } from './files.js'
+import { readInlineKey } from './key-source.js'
+import { refuseMisplacedKey } from './values.js'
 import type { AuthEntity, CryptoKey } from '@cephwire/auth'
 import type { AuthMethod, ResolvedConfig } from './resolve-config.js'
 
@@ -113,9 +115,9 @@ const isNoKey = (error: unknown): boolean => error instanceof NoKeyringError
 function loadKey({ keySource }: Pick<ResolvedConfig, 'keySource'>, entity: AuthEntity): CryptoKey {
   switch (keySource.kind) {
     case 'key':
-      return parseKey(keySource.key)
+      return parseKey(readInlineKey(keySource))
     case 'keyfile': {
-      refuseKey(keySource.path, 'keyfile')
+      refuseMisplacedKey('keyfile', keySource.path, 'keySource')
       const bytes = readSmallFile(keySource.path, { what: 'keyfile', maxBytes: MAX_KEYFILE_BYTES })
       return erasing(bytes, bytes => parseKey(bytes, { file: keySource.path }))
     }
@@ -128,7 +130,7 @@ function loadKey({ keySource }: Pick<ResolvedConfig, 'keySource'>, entity: AuthE
 function keyOfKeyrings(paths: readonly string[], entity: AuthEntity): CryptoKey {
   let refused: ConfigError | undefined
   for (const file of paths) {
-    refuseKey(file, 'keyring')
+    refuseMisplacedKey('keyring', file, 'keySource')
     try {
       const bytes = readSmallFile(file, { what: 'keyring', maxBytes: MAX_KEYRING_BYTES })
       return erasing(bytes, bytes => Keyring.parse(bytes, { file }).require(entity))
@@ -141,12 +143,6 @@ function keyOfKeyrings(paths: readonly string[], entity: AuthEntity): CryptoKey 
   throw new NoKeyringError(
     `No keyring for ${formatAuthEntity(entity)}, looked for ${paths.join(', ')}: give its path, or the key`
   )
-}
-
-/** Errors name the path, and must not name a key. @throws ConfigError for a key in the place of a path */
-function refuseKey(path: string, option: string): void {
-  if (isKey(path))
-    throw new ConfigError(`The option ${option} takes a path, not the key: give that as the option key`, { option })
 }
 
 function erasing<T>(bytes: Uint8Array, use: (bytes: Uint8Array) => T): T {

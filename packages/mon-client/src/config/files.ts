@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
 import { ConfigError } from '../errors.js'
 import { parseCephConf } from './ceph-conf.js'
-import { expandMeta } from './values.js'
+import { expandMeta, refuseMisplacedKey } from './values.js'
 import type { CephConf } from './ceph-conf.js'
 import type { MetaVariables } from './values.js'
 
@@ -34,6 +34,7 @@ export function findCephConf(paths: string, asked: string | undefined, meta: Met
   const tried: string[] = []
   for (const path of splitPaths(paths)) {
     const file = expandMeta(path, meta)
+    refuseMisplacedKey('conf', file, asked ?? 'default')
     tried.push(file)
     try {
       return { conf: readCephConf(file), tried }

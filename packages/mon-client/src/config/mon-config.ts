@@ -36,6 +36,11 @@ export class MonConfig implements WatchBuffer<Options, never> {
       { parsed: (option, _, parse) => parsedOf(options, option, parse) }
     )
     this.#choose('', runtime, [this.config, this.#own, settings], sources)
+    // ms_mode does not weaken `ms_client_mode = secure`, wherever that is set.
+    if (settings.clientMsMode === 'secure' && this.#own.clientMsModeOption === 'ms_mode') {
+      Object.assign(this.config, { clientMsMode: 'secure', clientMsModeOption: 'ms_client_mode' })
+      Object.assign(this.config.sources, { clientMsMode: MON })
+    } else Object.assign(this.config, { clientMsModeOption: this.#own.clientMsModeOption })
     for (const group of runtimeGroups) {
       const names = Object.keys(this.#own[group])
       this.#choose(`${group}.`, names, [this.config[group], this.#own[group], settings[group]], sources)
@@ -70,7 +75,7 @@ function parsedOf<T>(
   options: Options,
   option: string,
   parse: (text: string) => T | undefined
-): { value: T; source: string } | undefined {
+): { value: T; source: string; rank: number } | undefined {
   const value = parse(options.get(option) ?? '')
-  return value === undefined ? undefined : { value, source: MON }
+  return value === undefined ? undefined : { value, source: MON, rank: 0 }
 }

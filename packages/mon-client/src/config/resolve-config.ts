@@ -2,27 +2,23 @@ import { homedir, hostname } from 'node:os'
 import { CephError, NIL_UUID, parseUuid } from '@cephwire/codec'
 import { ConfigError } from '../errors.js'
 import { defaultMonClientOptions, parseConfigEntity, verifyOptions } from '../options.js'
-import { parseCephArgs, splitCephArgs } from './ceph-args.js'
+import { readCephArgsVariable } from './ceph-args.js'
 import { normalizeOptionName } from './ceph-conf.js'
+import { inlineKey } from './key-source.js'
+import { keepSecure } from './ms-mode.js'
+import { optionType, unknownOptionText } from './option-names.js'
 import { clusterNameOf, DEFAULT_CONF_PATHS, findCephConf, splitPaths } from './files.js'
 import { DEFAULT_DNS_SRV_NAME, monitorsOfSections } from './resolve-monitors.js'
-import { resolveSettings, splitList } from './settings.js'
-import { ConfigValues, FILE } from './values.js'
-import type { ConfigEntity, MonClientOptions } from '../options.js'
+import { resolveSettings } from './settings.js'
+import { ConfigValues, FILE, refuseMisplacedKey, splitList } from './values.js'
+import type { ConfigEntity, Environment, MonClientOptions } from '../options.js'
 import type { ConfigOverride } from './ceph-args.js'
 import type { CephConf } from './ceph-conf.js'
 import type { ConfSearch } from './files.js'
+import type { KeySource } from './key-source.js'
 import type { MonitorSource } from './resolve-monitors.js'
 import type { MonClientSettings } from './settings.js'
 import type { Variables } from './values.js'
-
-/** Where the key is; it is not read here. */
-export type KeySource =
-  /** The property `key` is not enumerable: printing a configuration does not print it. */
-  | { readonly kind: 'key'; readonly key: string }
-  | { readonly kind: 'keyfile'; readonly path: string }
-  /** The first that exists is the one. */
-  | { readonly kind: 'keyring'; readonly paths: readonly string[] }
 
 export type AuthMethod = 'cephx' | 'none'
 
@@ -46,23 +42,17 @@ export interface ResolvedConfig extends MonClientSettings {
   readonly warnings: readonly string[]
 }
 
-/** Environment variables: CEPH_ARGS, CEPH_CONF, CEPH_KEYRING; HOME, NODE_NAME and PID for metavariables. */
-export type Environment = Readonly<Record<string, string | undefined>>
-
 /**
  * Brings together options, CEPH_ARGS, the other variables, ceph.conf and defaults; the first of these that says
  * something about an option decides it. Reads ceph.conf, and no other file.
  *
- * @throws ConfigError for whatever somebody must correct
+ * @param env the environment variables. Default: the option `env`, else `process.env`
+ * @throws ConfigError for an invalid or unknown option, or a file that cannot be read
  */
-export function resolveConfig(options: MonClientOptions = {}, env: Environment = process.env): Promise<ResolvedConfig> {
-  return new Promise(resolve => resolve(readConfig(options, env)))
-}
-
-/** Like {@link resolveConfig}, on the spot. */
-export function readConfig(options: MonClientOptions, env: Environment): ResolvedConfig {
+export async function resolveConfig(options: MonClientOptions = {}, env?: Environment): Promise<ResolvedConfig> {
   verifyOptions(options)
-  const overrides = collectOverrides(options, env)
+  env ??= options.env ?? process.env
+  const overrides = await collectOverrides(options, env)
   const entity = resolveEntity(overrides)
   const { conf, tried, cluster } = readConf(overrides, entity, env)
   const values = new ConfigValues({
@@ -109,16 +99,20 @@ interface Ranked<T> extends Sourced<T> {
 }
 
 /** The weakest first: the environment, CEPH_ARGS, then options. */
-function collectOverrides(options: MonClientOptions, env: Environment): readonly ConfigOverride[] {
+async function collectOverrides(options: MonClientOptions, env: Environment): Promise<readonly ConfigOverride[]> {
   const overrides: ConfigOverride[] = []
   const add = (option: string, value: string | undefined, source: string): void => {
     if (value !== undefined && value !== '') overrides.push({ option, value, source })
   }
   add('conf', env['CEPH_CONF'], 'CEPH_CONF')
   add('keyring', env['CEPH_KEYRING'], 'CEPH_KEYRING')
-  overrides.push(...parseCephArgs(splitCephArgs(env['CEPH_ARGS'] ?? ''), { source: 'CEPH_ARGS' }).overrides)
+  overrides.push(...(await readCephArgsVariable(env['CEPH_ARGS'] ?? '')))
   for (const [name, value] of Object.entries(options.config ?? {})) {
-    overrides.push({ option: normalizeOptionName(name), value, source: 'options' })
+    const option = normalizeOptionName(name)
+    if (!EARLY_OPTIONS.includes(option) && (await optionType(option)) === undefined) {
+      throw new ConfigError(`Option config.${name}: ${await unknownOptionText(option)}`, { option: `config.${name}` })
+    }
+    overrides.push({ option, value, source: 'options' })
   }
   add('conf', options.conf, 'options')
   add('cluster', options.cluster, 'options')
@@ -128,8 +122,13 @@ function collectOverrides(options: MonClientOptions, env: Environment): readonly
   add('key', options.key, 'options')
   add('mon_host', options.monHost, 'options')
   add('fsid', options.fsid, 'options')
-  return overrides
+  add('ms_mode', options.msMode, 'options')
+  for (const { option, value, source } of overrides) refuseMisplacedKey(option, value, source)
+  return keepSecure(overrides)
 }
+
+/** Settings that Ceph takes only on a command line, since they select the file and its sections. */
+const EARLY_OPTIONS: readonly string[] = ['cluster', 'conf', 'id', 'name']
 
 /** An id changes that part of the name alone. */
 function resolveEntity(overrides: readonly ConfigOverride[]): Sourced<ConfigEntity> {
@@ -183,16 +182,12 @@ function metaVariables({ type, id, name }: ConfigEntity, cluster: string, env: E
 /** The strongest source counts; within one, a key goes before a keyfile, and that before a keyring, as in Ceph. */
 function resolveKey(values: ConfigValues): Ranked<KeySource> {
   const { option, value, source, rank } = values.strongest('key', 'keyfile', 'keyring') ?? NO_KEYRING
-  if (option === 'key') return { value: hiddenKey(value), source, rank }
+  if (option === 'key') return { value: inlineKey(value), source, rank }
   if (option === 'keyfile') return { value: { kind: 'keyfile', path: value }, source, rank }
   return { value: { kind: 'keyring', paths: splitPaths(value) }, source, rank }
 }
 
 const NO_KEYRING = { option: 'keyring', value: '', source: 'default', rank: 0 } as const
-
-function hiddenKey(key: string): KeySource {
-  return Object.defineProperty({ kind: 'key' as const, key }, 'key', { enumerable: false })
-}
 
 /** The strongest source that names monitors; within one the order is that of Ceph. */
 function resolveMonitorSource(
@@ -249,7 +244,9 @@ function resolveAuthMethods(
 }
 
 function warningsOf(overrides: readonly ConfigOverride[]): readonly string[] {
-  const exposed = overrides.filter(({ option, source }) => option === 'key' && source !== 'options')
+  const exposed = overrides.filter(
+    ({ option, value, source }) => option === 'key' && value !== '' && source !== 'options'
+  )
   return exposed.map(
     ({ source }) => `The key is given in ${source}, where other processes can see it: use a keyring or a keyfile`
   )

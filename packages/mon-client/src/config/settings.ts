@@ -1,13 +1,18 @@
 import { hostname } from 'node:os'
 import { defaultMonClientOptions } from '../options.js'
+import { selectModes } from './ms-mode.js'
 import type { HuntingOptions, KeepaliveOptions, MonClientOptions, MsMode } from '../options.js'
+import type { ModeOption } from './ms-mode.js'
 import type { ConfigValues } from './values.js'
 
 /** Options that have a value in any case. Times are milliseconds. */
 export interface MonClientSettings {
+  /** Connection mode for monitors and managers. */
   readonly msMode: MsMode
-  /** ms_client_mode: for daemons other than monitors, such as the manager. */
+  /** Connection mode for OSDs and MDS daemons. */
   readonly clientMsMode: MsMode
+  /** The option that selected `clientMsMode`. */
+  readonly clientMsModeOption: ModeOption
   /** 0 for no limit. */
   readonly connectTimeout: number
   /** 0 for no limit. */
@@ -30,23 +35,6 @@ interface ResolvedSettings {
   readonly sources: Readonly<Record<string, string>>
 }
 
-/** A list as Ceph splits it. */
-export function splitList(text: string): string[] {
-  return text.split(/[;,= \t]+/).filter(item => item !== '')
-}
-
-/** ms_mon_client_mode: connection modes in order of preference, `secure crc`. */
-function parseConModes(text: string): MsMode | undefined {
-  const modes: Readonly<Record<string, MsMode>> = {
-    crc: 'crc',
-    secure: 'secure',
-    'crc secure': 'prefer-crc',
-    'secure crc': 'prefer-secure'
-  }
-  const key = [...new Set(splitList(text))].join(' ')
-  return Object.hasOwn(modes, key) ? modes[key] : undefined
-}
-
 /**
  * Options first, then the configuration, then defaults.
  *
@@ -64,8 +52,7 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
     sources[name] = given !== undefined ? 'options' : (found?.source ?? 'default')
     return given ?? found?.value ?? fallback
   }
-  const modes = (option: string): ReturnType<typeof values.parsed<MsMode>> =>
-    values.parsed(option, '"secure", "crc" or both in order of preference', parseConModes)
+  const modes = selectModes(values)
   const time = (name: 'connectTimeout' | 'commandTimeout', option: string): number =>
     pick(name, [options[name], usual[name]], values.parsed(option, 'a time such as 30 or 5m', parseTimespan))
   const number = (
@@ -90,8 +77,9 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
   const ping = (name: 'interval' | 'timeout'): number =>
     number(`keepalive.${name}`, [keepalive[name], usual.keepalive[name]], `ping_${name}`, 0.001, 1000)
   const settings: MonClientSettings = {
-    msMode: pick('msMode', [options.msMode, usual.msMode], modes('ms_mon_client_mode')),
-    clientMsMode: pick('clientMsMode', [undefined, 'prefer-crc'], modes('ms_client_mode')),
+    msMode: pick<MsMode>('msMode', [undefined, usual.msMode], modes.monitors),
+    clientMsMode: pick<MsMode>('clientMsMode', [undefined, 'prefer-crc'], modes.osds),
+    clientMsModeOption: modes.osds?.option ?? 'ms_client_mode',
     connectTimeout: time('connectTimeout', 'client_mount_timeout'),
     commandTimeout: time('commandTimeout', 'rados_mon_op_timeout'),
     hunting: {

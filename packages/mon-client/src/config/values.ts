@@ -1,5 +1,7 @@
+import { containsKey } from '@cephwire/codec'
 import { ConfigError } from '../errors.js'
 import { normalizeOptionName, sectionsOf } from './ceph-conf.js'
+import { DEFAULT_PREFIX } from './option-names.js'
 import type { ConfigOverride } from './ceph-args.js'
 import type { CephConf } from './ceph-conf.js'
 
@@ -19,6 +21,26 @@ export const FILE = 1
 function rankOf(source: string): number {
   return source === 'options' ? 4 : source.startsWith('CEPH_') && source !== 'CEPH_ARGS' ? 2 : 3
 }
+
+/** Splits a list as Ceph does. */
+export function splitList(text: string): string[] {
+  return text.split(/[;,= \t]+/).filter(item => item !== '')
+}
+
+/**
+ * Refuses a key in any option but `key`. Other values appear in errors, in `client.config` and in DNS queries.
+ *
+ * @throws ConfigError that does not contain the value
+ */
+export function refuseMisplacedKey(option: string, value: string, source: string): void {
+  if (option === 'key' || !containsKey(value)) return
+  const expected = PATH_OPTIONS.includes(option)
+    ? 'takes a path, not the key or the text of a keyring'
+    : 'contains a key'
+  throw new ConfigError(`The option ${option} ${expected}: give a key alone as the option key (${source})`, { option })
+}
+
+const PATH_OPTIONS: readonly string[] = ['conf', 'keyfile', 'keyring']
 
 /** Options that other options may refer to and that ceph.conf need not hold. */
 const defaults: ReadonlyMap<string, string> = new Map([
@@ -57,7 +79,9 @@ export class ConfigValues {
   get(option: string): SourcedValue | undefined {
     const raw = this.#raw(option)
     if (raw === undefined || raw.value === '') return undefined
-    return { ...raw, value: this.expand(raw.value) }
+    const value = this.expand(raw.value)
+    refuseMisplacedKey(option, value, raw.source)
+    return { ...raw, value }
   }
 
   /** The value of the strongest source, and of the first option among equals; undefined when none of them is set. */
@@ -76,12 +100,12 @@ export class ConfigValues {
     option: string,
     expected: string,
     parse: (text: string) => T | undefined
-  ): { value: T; source: string } | undefined {
+  ): { value: T; source: string; rank: number } | undefined {
     const found = this.get(option)
     if (found === undefined) return undefined
     const value = parse(found.value)
     if (value === undefined) throw new ConfigError(`Expected ${expected} as ${option} (${found.source})`, { option })
-    return { value, source: found.source }
+    return { ...found, value }
   }
 
   expand(text: string): string {
@@ -96,7 +120,7 @@ export class ConfigValues {
     if (line !== undefined) {
       return { value: line.value, source: `${this.#conf!.file}:${line.line} [${line.section}]`, rank: FILE }
     }
-    const value = defaults.get(name)
+    const value = this.#overrides.get(DEFAULT_PREFIX + name)?.value ?? defaults.get(name)
     return value === undefined ? undefined : { value, source: 'default', rank: 0 }
   }
 }

@@ -1,7 +1,6 @@
 import { AuthMethodRejectedError, authNoneService, cephxService, ServiceId, TicketExpiredError } from '@cephwire/auth'
 import { entityTypeName, formatEntityAddrvec } from '@cephwire/codec'
 import { connect } from '@cephwire/messenger'
-import { MON } from '../config/settings.js'
 import { ConfigError, printable } from '../errors.js'
 import { besides, commonInit, conModesFor } from '../session/mon-connection.js'
 import { addrFor } from '../session/targets.js'
@@ -50,7 +49,8 @@ export class Daemons implements TellOwner {
 
   /** For one command: others may be told to the same daemon at the same time. */
   async connect(daemon: Daemon, credentials: DaemonCredentials, signal: AbortSignal): Promise<Connection> {
-    return connectToDaemon(daemon, besides(this.#core.sessionInit), daemonMode(this.#core.config), credentials, signal)
+    const mode = daemonMode(this.#core.config, daemon.service)
+    return connectToDaemon(daemon, besides(this.#core.sessionInit), mode, credentials, signal)
   }
 
   /** As this client, with its own address unless `session` has another. @throws as connectToDaemon() */
@@ -64,7 +64,7 @@ export class Daemons implements TellOwner {
     for (;;) {
       const credentials = await this.credentials(daemon.service, refused, signal)
       try {
-        const mode = daemonMode(this.#core.config)
+        const mode = daemonMode(this.#core.config, daemon.service)
         return await connectToDaemon(daemon, session, mode, credentials, signal, options)
       } catch (error) {
         // A daemon that was away may not know the secret of an old ticket.
@@ -102,28 +102,27 @@ export interface ConnectToOptions extends WaitOptions {
 export interface DaemonMode {
   readonly msMode: MsMode
   /** The option that has decided it, for errors. */
-  readonly option: 'ms_client_mode' | 'msMode'
+  readonly option: 'ms_client_mode' | 'ms_mon_client_mode' | 'msMode'
 }
 
 /**
- * ms_client_mode: the mode for daemons other than monitors. If ceph.conf and such have none, the mode that the caller gave
- * for monitors applies, then that of the monitors' configuration database. A client that speaks msgr1 with monitors does so
- * with all daemons.
+ * Returns the connection mode for a daemon. As in Ceph, managers get the mode of the monitors. A client that speaks msgr1 with
+ * the monitors does so with all daemons.
  *
- * @throws ConfigError if the configuration wants secure mode, which msgr1 does not have
+ * @throws ConfigError if the configuration requires secure mode, which msgr1 does not have
  */
-export function daemonMode(config: Pick<ResolvedConfig, 'msMode' | 'clientMsMode' | 'sources'>): DaemonMode {
-  const { msMode, clientMsMode, sources } = config
-  const usual = sources['clientMsMode'] === 'default' || sources['clientMsMode'] === MON
-  if (msMode === 'legacy' && clientMsMode === 'secure' && !usual) {
-    const message =
-      'Mode legacy has no secure mode for managers, OSDs and MDS daemons: allow crc, or choose another mode'
-    throw new ConfigError(message, { option: 'ms_client_mode' })
-  }
-  const given = usual && sources['msMode'] === 'options'
-  return msMode === 'legacy' || given
-    ? { msMode, option: 'msMode' }
-    : { msMode: clientMsMode, option: 'ms_client_mode' }
+export function daemonMode(
+  config: Pick<ResolvedConfig, 'msMode' | 'clientMsMode' | 'clientMsModeOption'>,
+  service: ServiceId
+): DaemonMode {
+  const { msMode, clientMsMode, clientMsModeOption } = config
+  if (service === ServiceId.Mgr) return { msMode, option: 'msMode' }
+  const option = clientMsModeOption === 'ms_mode' ? 'msMode' : clientMsModeOption
+  if (msMode !== 'legacy') return { msMode: clientMsMode, option }
+  if (clientMsMode !== 'secure') return { msMode, option: 'msMode' }
+  throw new ConfigError('Mode legacy has no secure mode for OSDs and MDS daemons: allow crc, or choose another mode', {
+    option
+  })
 }
 
 /**

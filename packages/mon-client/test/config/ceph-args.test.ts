@@ -4,9 +4,10 @@ import { expect } from 'chai'
 import { parseCephArgs, splitCephArgs } from '../../src/config/ceph-args.js'
 import { ConfigError } from '../../src/errors.js'
 import { describeWithTool } from '../real-tools.js'
+import { rejection } from '../support/canary.js'
 
-function parse(text: string): { set: readonly string[]; rest: string } {
-  const { overrides, rest } = parseCephArgs(splitCephArgs(text))
+async function parse(text: string): Promise<{ set: readonly string[]; rest: string }> {
+  const { overrides, rest } = await parseCephArgs(splitCephArgs(text))
   return { set: overrides.map(({ option, value }) => `${option}=${value}`), rest: rest.join(' ') }
 }
 
@@ -17,16 +18,21 @@ describe('splitCephArgs()', () => {
 })
 
 describe('parseCephArgs()', () => {
-  it('takes short and long options, with = or a word behind', () => {
-    expect(parse('-c /a -c=/b --conf /c --conf=/d').set).to.deep.equal(['conf=/a', 'conf=/b', 'conf=/c', 'conf=/d'])
-    expect(parse('-n client.a --name=client.b --id c --user=d').set).to.deep.equal([
+  it('takes short and long options, with = or a word behind', async () => {
+    expect((await parse('-c /a -c=/b --conf /c --conf=/d')).set).to.deep.equal([
+      'conf=/a',
+      'conf=/b',
+      'conf=/c',
+      'conf=/d'
+    ])
+    expect((await parse('-n client.a --name=client.b --id c --user=d')).set).to.deep.equal([
       'name=client.a',
       'name=client.b',
       'id=c',
       'id=d'
     ])
     expect(
-      parse('-m 1.1.1.1 --mon-host=2.2.2.2 -k /k --keyring=/l -K /m --keyfile /n --key AQ== --cluster z').set
+      (await parse('-m 1.1.1.1 --mon-host=2.2.2.2 -k /k --keyring=/l -K /m --keyfile /n --key AQ== --cluster z')).set
     ).to.deep.equal([
       'mon_host=1.1.1.1',
       'mon_host=2.2.2.2',
@@ -35,29 +41,30 @@ describe('parseCephArgs()', () => {
       'keyfile=/m',
       'keyfile=/n',
       'key=AQ==',
-      'cluster=z'
+      'cluster=z',
+      'key='
     ])
   })
 
-  it('takes dashes and underscores in names as equal, and leaves values alone', () => {
-    expect(parse('--rados-mon_op-timeout=5-m --debug-ms 1/5').set).to.deep.equal([
+  it('takes dashes and underscores in names as equal, and leaves values alone', async () => {
+    expect((await parse('--rados-mon_op-timeout=5-m --debug-ms 1/5')).set).to.deep.equal([
       'rados_mon_op_timeout=5-m',
       'debug_ms=1/5'
     ])
   })
 
-  it('leaves words and arguments of commands', () => {
+  it('leaves words and arguments of commands', async () => {
     for (const text of [
       'osd pool create foo --pg_num=8 --yes-i-really-mean-it',
       '-s -i in -o out -f json --format=json-pretty',
       'orch apply mgr --placement=3',
       '-m1.2.3.4'
     ]) {
-      expect(parse(text)).to.deep.equal({ set: [], rest: text })
+      expect(await parse(text)).to.deep.equal({ set: [], rest: text })
     }
   })
 
-  it('leaves each argument that a release describes, but for those that are options to ceph, too', () => {
+  it('leaves each argument that a release describes, but for those that are options to ceph, too', async () => {
     const folder = new URL('../../../commands/descriptions/', import.meta.url)
     const names = new Set<string>()
     for (const file of readdirSync(folder)) {
@@ -66,37 +73,50 @@ describe('parseCephArgs()', () => {
     }
     expect(names).to.include('client_addr')
     const aliases = ['cluster', 'conf', 'id', 'keyring', 'name', 'user', 'mon_host']
-    const taken = [...names].filter(name => parse(`--${name} value`).set.length > 0 && !aliases.includes(name))
+    const taken: string[] = []
+    for (const name of names)
+      if ((await parse(`--${name} value`)).set.length > 0 && !aliases.includes(name)) taken.push(name)
     expect(taken).to.have.members(['host', 'key'])
   })
 
-  it('stops at --', () => {
-    expect(parse('-n client.a -- -n client.b')).to.deep.equal({ set: ['name=client.a'], rest: '-- -n client.b' })
+  it('stops at --', async () => {
+    expect(await parse('-n client.a -- -n client.b')).to.deep.equal({ set: ['name=client.a'], rest: '-- -n client.b' })
   })
 
-  it('needs no value for what is true or false', () => {
-    expect(parse('--log-to-stderr status --no-err-to-stderr').set).to.deep.equal([
+  it('needs no value for what is true or false', async () => {
+    expect((await parse('--log-to-stderr status --no-err-to-stderr')).set).to.deep.equal([
       'log_to_stderr=true',
       'err_to_stderr=false'
     ])
-    expect(parse('--log_to_stderr false status')).to.deep.equal({ set: ['log_to_stderr=false'], rest: 'status' })
-    expect(parse('--no-mon-config --no-config-file').set).to.deep.equal(['no_mon_config=true', 'no_config_file=true'])
+    expect(await parse('--log_to_stderr false status')).to.deep.equal({ set: ['log_to_stderr=false'], rest: 'status' })
+    expect((await parse('--no-mon-config --no-config-file')).set).to.deep.equal([
+      'no_mon_config=true',
+      'no_config_file=true'
+    ])
   })
 
-  it('asks for a value that is missing', () => {
-    expect(() => parse('status --keyring')).to.throw(ConfigError, 'Option --keyring needs a value (command line)')
+  it('asks for a value that is missing', async () => {
+    const error = await rejection(parse('status --keyring'))
+    expect(error).to.be.instanceOf(ConfigError)
+    expect(error.message).to.include('Option --keyring needs a value (command line)')
   })
 
-  it('lets the caller say what is an option, and where the words come from', () => {
-    const parsed = parseCephArgs(['--foo=1', '--mon-x=2'], { source: 'CEPH_ARGS', isOption: name => name === 'foo' })
-    expect(parsed).to.deep.equal({
-      overrides: [{ option: 'foo', value: '1', source: 'CEPH_ARGS' }],
-      rest: ['--mon-x=2']
+  it('recognizes an option by its name, not by its prefix', async () => {
+    const text = '--ms_mod secure --osd-nothing=1 --rbd_cach --no-ms-tcp-delay'
+    expect(await parse(text)).to.deep.equal({ set: [], rest: text })
+    expect(await parse('--rbd-cache status --fuse-debug --ms_mode secure --tmp-dir /t')).to.deep.equal({
+      set: ['rbd_cache=true', 'fuse_debug=true', 'ms_mode=secure', 'tmp_dir=/t'],
+      rest: 'status'
     })
   })
 
-  it('knows no options that objects inherit', () => {
-    expect(parse('--__proto__=1 --constructor toString')).to.deep.equal({
+  it('reports the source that the caller names', async () => {
+    const { overrides } = await parseCephArgs(['--fsid=1'], { source: 'CEPH_ARGS' })
+    expect(overrides).to.deep.equal([{ option: 'fsid', value: '1', source: 'CEPH_ARGS' }])
+  })
+
+  it('knows no options that objects inherit', async () => {
+    expect(await parse('--__proto__=1 --constructor toString')).to.deep.equal({
       set: [],
       rest: '--__proto__=1 --constructor toString'
     })
@@ -116,12 +136,18 @@ describeWithTool('ceph-conf', 'ceph-conf(8) on the same words', run => {
     ['--log-to-stderr', 'log_to_stderr']
   ]
   for (const [text, option] of cases) {
-    it(`sets ${option} by ${text}`, () => {
+    it(`sets ${option} by ${text}`, async () => {
       const { stdout } = run(['-c', '/dev/null', ...splitCephArgs(text), '--show-config-value', option])
-      const ours = parseCephArgs(splitCephArgs(text)).overrides.findLast(override => override.option === option)
+      const ours = (await parseCephArgs(splitCephArgs(text))).overrides.findLast(override => override.option === option)
       expect(ours?.value).to.equal(stdout.trim())
     })
   }
+
+  it('knows each option that it dumps', async () => {
+    const names = [...run(['-c', '/dev/null', '--show-config']).stdout.matchAll(/^(\w+) =/gm)].map(([, name]) => name!)
+    expect(names.length).to.be.greaterThan(1000)
+    expect((await parse(names.map(name => `--${name}=1`).join(' '))).rest).to.equal('')
+  })
 
   it('takes CEPH_ARGS for weaker than the command line', () => {
     const { stdout } = run(['-c', '/dev/null', '-m', '2.2.2.2', '--show-config-value', 'mon_host'], {

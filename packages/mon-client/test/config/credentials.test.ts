@@ -5,11 +5,13 @@ import { KeyringError, parseKey } from '@cephwire/auth'
 import { ownTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
 import { loadCredentials, RenewedCredentials } from '../../src/config/credentials.js'
+import { inlineKey } from '../../src/config/key-source.js'
 import { ConfigError } from '../../src/errors.js'
 import { temporaryDirectory } from '../real-tools.js'
 import { expectNoSecret, rejection } from '../support/canary.js'
 import type { Credentials } from '../../src/config/credentials.js'
-import type { AuthMethod, KeySource } from '../../src/config/resolve-config.js'
+import type { KeySource } from '../../src/config/key-source.js'
+import type { AuthMethod } from '../../src/config/resolve-config.js'
 
 const KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
 const OTHER = 'AQBzV/5iAAAAABAAgkBl0HnIYdaM5Wk0cKVvgg=='
@@ -73,7 +75,7 @@ describe('loadCredentials()', () => {
 
   it('does not print a key that was given for a path', async () => {
     for (const source of [keyring(KEY), { kind: 'keyfile', path: KEY } as const]) {
-      expect((await failure(source)).message).to.include('takes a path, not the key: give that as the option key')
+      expect((await failure(source)).message).to.include('takes a path, not the key or the text of a keyring')
     }
   })
 
@@ -104,10 +106,10 @@ describe('loadCredentials()', () => {
   })
 
   it('takes the key itself', async () => {
-    const credentials = await load({ kind: 'key', key: KEY })
+    const credentials = await load(inlineKey(KEY))
     expect(credentials.key!.toBase64()).to.equal(KEY)
     expect(inspect(credentials, { depth: 9, showHidden: true })).not.to.include(KEY)
-    expect(await failure({ kind: 'key', key: 'AQ==' })).to.be.instanceOf(KeyringError)
+    expect(await failure(inlineKey('AQ=='))).to.be.instanceOf(KeyringError)
   })
 
   it('refuses a directory, a FIFO and a file that is too large, at once', async function () {
@@ -131,7 +133,7 @@ describe('loadCredentials()', () => {
   })
 
   it('keeps the order of the methods that the configuration names', async () => {
-    const { methods } = await load({ kind: 'key', key: KEY }, ['none', 'cephx'], 'ceph.conf')
+    const { methods } = await load(inlineKey(KEY), ['none', 'cephx'], 'ceph.conf')
     expect(methods).to.deep.equal(['none', 'cephx'])
   })
 })

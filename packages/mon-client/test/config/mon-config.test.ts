@@ -2,11 +2,14 @@ import { connect } from '@cephwire/mon-client'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { MonConfig } from '../../src/config/mon-config.js'
-import { readConfig } from '../../src/config/resolve-config.js'
+import { resolveConfig } from '../../src/config/resolve-config.js'
 import type { MonClientOptions, ResolvedConfig } from '@cephwire/mon-client'
 
-function configOf(options: MonClientOptions, ...pushed: readonly Readonly<Record<string, string>>[]): ResolvedConfig {
-  const monConfig = new MonConfig(readConfig({ monHost: 'a', ...options }, { CEPH_ARGS: '--no-config-file' }))
+async function configOf(
+  options: MonClientOptions,
+  ...pushed: readonly Readonly<Record<string, string>>[]
+): Promise<ResolvedConfig> {
+  const monConfig = new MonConfig(await resolveConfig({ monHost: 'a', ...options }, { CEPH_ARGS: '--no-config-file' }))
   for (const options of pushed) monConfig.put({ version: undefined, value: new Map(Object.entries(options)) })
   return monConfig.config
 }
@@ -22,8 +25,8 @@ const database = {
 }
 
 describe('MonConfig', () => {
-  it('puts options of the database in the place of defaults', () => {
-    const { commandTimeout, clientMsMode, hunting, keepalive, sources } = configOf({}, database)
+  it('puts options of the database in the place of defaults', async () => {
+    const { commandTimeout, clientMsMode, hunting, keepalive, sources } = await configOf({}, database)
     expect({ commandTimeout, clientMsMode, keepalive }).to.deep.equal({
       commandTimeout: 7000,
       clientMsMode: 'secure',
@@ -33,9 +36,9 @@ describe('MonConfig', () => {
     expect(sources).to.include({ commandTimeout: 'mon', 'hunting.parallel': 'mon', 'hunting.backoff': 'default' })
   })
 
-  it('leaves what the caller, CEPH_ARGS or ceph.conf say', () => {
+  it('leaves what the caller, CEPH_ARGS or ceph.conf say', async () => {
     const given = { commandTimeout: 9, keepalive: { timeout: 8 }, config: { mon_client_hunt_parallel: '1' } }
-    const { commandTimeout, hunting, keepalive, sources } = configOf(given, database)
+    const { commandTimeout, hunting, keepalive, sources } = await configOf(given, database)
     expect({ commandTimeout, keepalive }).to.deep.equal({
       commandTimeout: 9,
       keepalive: { interval: 1000, timeout: 8 }
@@ -44,13 +47,22 @@ describe('MonConfig', () => {
     expect(sources).to.include({ commandTimeout: 'options', 'keepalive.timeout': 'options' })
   })
 
-  it('leaves what a client needs to begin, and values that make no sense', () => {
+  it('leaves what a client needs to begin, and values that make no sense', async () => {
     const strange = { ms_mon_client_mode: 'crc', client_mount_timeout: '1', fsid: 'x', rados_mon_op_timeout: 'soon' }
-    expect(configOf({}, strange)).to.deep.equal(configOf({}))
+    expect(await configOf({}, strange)).to.deep.equal(await configOf({}))
   })
 
-  it('goes back to the defaults when options are removed', () => {
-    expect(configOf({}, database, {})).to.deep.equal(configOf({}))
+  it('lets ms_client_mode = secure of the database win over a mode that was given for other connections', async () => {
+    for (const options of [{ config: { ms_mon_client_mode: 'crc' } }, { msMode: 'crc' } as const]) {
+      expect(await configOf(options, database)).to.include({ msMode: 'crc', clientMsMode: 'secure' })
+      expect(await configOf(options, database, {})).to.deep.equal(await configOf(options))
+    }
+    expect(await configOf({ config: { ms_client_mode: 'crc' } }, database)).to.include({ clientMsMode: 'crc' })
+    expect(await configOf({ msMode: 'secure' }, { ms_client_mode: 'crc' })).to.include({ clientMsMode: 'secure' })
+  })
+
+  it('goes back to the defaults when options are removed', async () => {
+    expect(await configOf({}, database, {})).to.deep.equal(await configOf({}))
   })
 })
 

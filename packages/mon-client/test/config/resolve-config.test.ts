@@ -6,8 +6,8 @@ import { resolveConfig } from '../../src/config/resolve-config.js'
 import { resolveMonitors } from '../../src/config/resolve-monitors.js'
 import { ConfigError, DnsError } from '../../src/errors.js'
 import { describeWithTool, temporaryDirectory } from '../real-tools.js'
-import type { Environment } from '../../src/config/resolve-config.js'
-import type { MonClientOptions } from '../../src/options.js'
+import { rejection } from '../support/canary.js'
+import type { Environment, MonClientOptions } from '../../src/options.js'
 
 const FSID = '0b5b2a4c-1111-2222-3333-0123456789ab'
 
@@ -143,15 +143,45 @@ mon host = 10.0.0.2
     const both = write('both.conf', '[global]\nkeyring = /k\nkeyfile = /f\n')
     const all = write('all.conf', '[global]\nkeyring = /k\nkeyfile = /f\nkey = AQ==\n')
     expect((await resolveConfig({ conf: both }, {})).keySource).to.deep.equal({ kind: 'keyfile', path: '/f' })
-    expect((await resolveConfig({ conf: all }, {})).keySource).to.include({ kind: 'key', key: 'AQ==' })
+    expect((await resolveConfig({ conf: all }, {})).keySource).to.deep.equal({ kind: 'key' })
     const keyring = { kind: 'keyring', paths: ['/o'] }
     expect((await resolveConfig({ conf: all, keyring: '/o' }, {})).keySource).to.deep.equal(keyring)
   })
 
+  it('refuses an option that Ceph does not have, in config and in CEPH_ARGS', async () => {
+    const inConfig = await rejection(resolveConfig({ conf, config: { ms_clinet_mode: 'secure' } }, {}))
+    expect(inConfig.message).to.equal('Option config.ms_clinet_mode: unknown, did you mean ms_client_mode?')
+    expect((await rejection(resolveConfig({ conf, config: { monHost: 'a' } }, {}))).message).to.include(
+      'did you mean mon_host?'
+    )
+    const inVariable = await rejection(resolveConfig({ conf }, { CEPH_ARGS: '--ms-mod secure' }))
+    expect(inVariable.message).to.equal('Option ms_mod: unknown, did you mean ms_mode? (CEPH_ARGS)')
+  })
+
+  it("accepts in CEPH_ARGS the options that it does not use, and the flags of Ceph's programs", async () => {
+    const CEPH_ARGS = '--rbd-cache --debug-ms 1 --default-log-to-stderr=false --format json -f json --id x'
+    expect((await resolveConfig({ conf }, { CEPH_ARGS })).entity.name).to.equal('client.x')
+  })
+
+  it('reads the variables of the option env instead of those of the process', async () => {
+    expect((await resolveConfig({ conf, env: { CEPH_ARGS: '--id x' } })).entity.name).to.equal('client.x')
+  })
+
+  it('prefers --keyfile to --key in either order, as Ceph does', async () => {
+    const kindOf = async (CEPH_ARGS: string): Promise<string> =>
+      (await resolveConfig({ conf }, { CEPH_ARGS })).keySource.kind
+    expect([await kindOf('--key AQ== --keyfile /f'), await kindOf('--keyfile /f --key AQ==')]).to.deep.equal([
+      'keyfile',
+      'keyfile'
+    ])
+  })
+
   it('does not print a key', async () => {
     const config = await resolveConfig({ conf, key: 'AQSECRET==' }, {})
-    expect(config.keySource).to.include({ kind: 'key', key: 'AQSECRET==' })
-    expect(inspect(config, { depth: 9 }) + JSON.stringify(config)).not.to.contain('SECRET')
+    expect(config.keySource).to.deep.equal({ kind: 'key' })
+    expect(inspect(config, { depth: 9, showHidden: true, getters: true }) + JSON.stringify(config)).not.to.contain(
+      'SECRET'
+    )
   })
 
   it('warns of a key that other processes can see', async () => {
@@ -203,10 +233,11 @@ mon host = 10.0.0.2
 
   it('uses a path as it stands, and takes nothing from objects', async () => {
     const file = write('path.conf', '[global]\nkeyring = /x/$name/../../../etc/shadow\n')
-    const { keySource } = await resolveConfig(
-      { conf: file, config: JSON.parse('{"__proto__":"x","toString":"y"}') as Record<string, string> },
-      {}
-    )
+    for (const name of ['__proto__', 'toString']) {
+      const config = JSON.parse(`{"${name}":"x"}`) as Record<string, string>
+      expect((await failure({ conf: file, config })).message).to.include('unknown')
+    }
+    const { keySource } = await resolveConfig({ conf: file }, {})
     expect(keySource).to.deep.equal({ kind: 'keyring', paths: ['/x/client.admin/../../../etc/shadow'] })
   })
 })

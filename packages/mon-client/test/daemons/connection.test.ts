@@ -111,36 +111,22 @@ describe('connectToDaemon()', () => {
 })
 
 describe('daemonMode()', () => {
-  const mode = (msMode: MsMode, clientMsMode: MsMode, sources: Record<string, string>): DaemonMode =>
-    daemonMode({ msMode, clientMsMode, sources })
+  const mode = (msMode: MsMode, clientMsMode: MsMode, service: ServiceId): DaemonMode =>
+    daemonMode({ msMode, clientMsMode, clientMsModeOption: 'ms_client_mode' }, service)
 
-  it('is ms_client_mode', () => {
-    const option = 'ms_client_mode'
-    const both = mode('secure', 'crc', { msMode: 'options', clientMsMode: 'ceph.conf:3' })
-    expect(both).to.deep.equal({ msMode: 'crc', option })
-    const usual = mode('secure', 'prefer-crc', { msMode: 'ceph.conf:2', clientMsMode: 'default' })
-    expect(usual).to.deep.equal({ msMode: 'prefer-crc', option })
+  it('is ms_client_mode for OSDs and MDS daemons', () => {
+    for (const service of [ServiceId.Osd, ServiceId.Mds]) {
+      expect(mode('prefer-secure', 'crc', service)).to.deep.equal({ msMode: 'crc', option: 'ms_client_mode' })
+    }
   })
 
-  it('is what the caller gave for monitors, where the configuration has none', () => {
-    const given = mode('secure', 'prefer-crc', { msMode: 'options', clientMsMode: 'default' })
-    expect(given).to.deep.equal({ msMode: 'secure', option: 'msMode' })
-  })
-
-  it('is what the database of the monitors has, where nobody else says anything', () => {
-    const option = 'ms_client_mode'
-    expect(mode('prefer-secure', 'secure', { msMode: 'default', clientMsMode: 'mon' })).to.deep.equal({
-      msMode: 'secure',
-      option
-    })
-    const given = mode('legacy', 'secure', { msMode: 'options', clientMsMode: 'mon' })
-    expect(given).to.deep.equal({ msMode: 'legacy', option: 'msMode' })
+  it('is the mode of the monitors for managers', () => {
+    expect(mode('prefer-secure', 'prefer-crc', ServiceId.Mgr).msMode).to.equal('prefer-secure')
   })
 
   it('is msgr1 where that is spoken with monitors, unless the configuration wants secure mode', () => {
-    const sources = { msMode: 'options', clientMsMode: 'ceph.conf:3' }
-    expect(mode('legacy', 'crc', sources)).to.deep.equal({ msMode: 'legacy', option: 'msMode' })
-    expect(thrown(() => mode('legacy', 'secure', sources), ConfigError).option).to.equal('ms_client_mode')
+    expect(mode('legacy', 'crc', ServiceId.Osd)).to.deep.equal({ msMode: 'legacy', option: 'msMode' })
+    expect(thrown(() => mode('legacy', 'secure', ServiceId.Osd), ConfigError).option).to.equal('ms_client_mode')
   })
 })
 

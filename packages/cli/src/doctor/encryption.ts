@@ -1,0 +1,41 @@
+import { ConMode, conModeName } from '@cephwire/messenger'
+import { ok, source, warning } from './check.js'
+import type { ResolvedConfig, SessionInfo } from '@cephwire/mon-client'
+import type { Check } from './check.js'
+
+/** The session that a client ended up with, and the configuration that it had then. */
+export interface EstablishedSession extends Pick<SessionInfo, 'protocol' | 'conMode'> {
+  readonly config: Pick<ResolvedConfig, 'msMode' | 'clientMsMode' | 'sources'>
+}
+
+/** Checks whether the session with the monitor is encrypted. */
+export function examineEncryption(session: EstablishedSession, usesCephx: boolean): Check {
+  const { protocol, conMode, config } = session
+  const seen = `${conModeName(conMode)} on ${protocol}`
+  const osdMode = config.msMode === 'legacy' ? 'msMode' : 'clientMsMode'
+  const evidence = [`OSDs and MDS daemons: mode ${config[osdMode]}, from ${source(config.sources[osdMode])}`]
+  if (conMode === ConMode.Secure) return ok('connection-mode', seen, { evidence })
+  return warning('connection-mode', {
+    problem: 'not-encrypted',
+    seen: `${seen}: the session is not encrypted`,
+    evidence,
+    meaning: 'Commands and their output, including the keys that "auth get" returns, can be read on the network.',
+    advice: adviceFor(session, usesCephx)
+  })
+}
+
+function adviceFor(
+  { protocol, config: { msMode, sources } }: EstablishedSession,
+  usesCephx: boolean
+): readonly string[] {
+  if (!usesCephx)
+    return ['Encryption needs cephx. Enable it on the cluster and its clients:', '  auth_client_required = cephx']
+  if (msMode !== 'prefer-secure') {
+    return [
+      `Mode ${msMode} comes from ${source(sources['msMode'])}. Request encryption instead:`,
+      '  cephwire --ms-mode secure …'
+    ]
+  }
+  if (protocol === 'msgr1') return ['Give the monitors msgr2 addresses, and open port 3300:', '  ceph mon enable-msgr2']
+  return ['Allow secure mode in ceph.conf on the hosts of the monitors:', '  ms_mon_service_mode = secure crc']
+}

@@ -1,0 +1,11 @@
+import { redactKeys } from '@cephwire/codec'
+
+/** Returns a copy of plain data (arrays, maps and object literals) in whose strings all keys are hidden. */
+export function redactStrings<T>(data: T): T {
+  if (typeof data === 'string') return redactKeys(data) as T
+  if (typeof data !== 'object' || data === null) return data
+  if (Array.isArray(data)) return data.map(redactStrings) as T
+  if (data instanceof Map) return new Map(redactStrings([...(data as Map<unknown, unknown>)])) as T
+  if (Object.getPrototypeOf(data) !== Object.prototype) return data
+  return Object.fromEntries(redactStrings(Object.entries(data))) as T
+}

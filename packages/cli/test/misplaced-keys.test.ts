@@ -1,0 +1,231 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { readFileSync } from 'node:fs'
+import { format, inspect } from 'node:util'
+import { CryptoKey, CryptoKeyType } from '@cephwire/auth'
+import { run } from '@cephwire/cli'
+import { connect, monClientOptionKinds, resolveConfig } from '@cephwire/mon-client'
+import { connect as connectRados } from '@cephwire/rados'
+import { createTestCluster } from '@cephwire/test-monitor'
+import { expect } from 'chai'
+import { flagNames, spellings, takesValue } from '../src/argparse/flags.js'
+import { ownFlags } from '../src/argparse/own-flags.js'
+import { clusterCommands, localCommands, socketCommands, tools } from '../src/own-commands.js'
+import { temporaryDirectory } from './support/files.js'
+import { fakeIo } from './support/io.js'
+import { Assistant } from './support/mcp.js'
+import { aliases, loadOptions, radosOptionKinds } from './support/option-tables.js'
+import type { OptionKind } from '@cephwire/codec'
+import type { TestCluster } from '@cephwire/test-monitor'
+
+/** No run of this many characters of a key may appear in any output. */
+const LEAK_LENGTH = 12
+
+const source = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
+const matches = (text: string, pattern: RegExp): string[] => [
+  ...new Set([...text.matchAll(pattern)].map(([, name]) => name!))
+]
+
+const channels = matches(source('docs/diagnostics.md'), /`(ceph:[a-z:]+)`/g)
+const variables = matches(source('packages/mon-client/src/config/resolve-config.ts'), /env\['(\w+)'\]/g)
+
+/** Returns a value in all forms in which a program might log it. */
+function printed(value: unknown): string {
+  const everything = { depth: 12, showHidden: true, getters: true, showProxy: true, maxStringLength: null }
+  const json = JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? String(part) : part))
+  return [format('%o', value), inspect(value, everything), json].join('\n')
+}
+
+/** Returns one options object for each option of a table, nested ones included, with `text` as its value. */
+function eachOption(kinds: Readonly<Record<string, OptionKind>>, text: string): object[] {
+  return Object.entries(kinds).flatMap(([name, kind]) => {
+    const nested =
+      typeof kind === 'string' || Array.isArray(kind) ? [] : eachOption(kind as Record<string, OptionKind>, text)
+    return [text, { [text]: text }, ...nested].map(value => ({ [name]: value }))
+  })
+}
+
+for (const keyType of ['aes', 'aes256k'] as const) {
+  describe(`A key of type ${keyType} in the wrong place`, function () {
+    this.timeout(120_000).slow(20_000)
+    const path = temporaryDirectory()
+    const directory = process.cwd()
+    let cluster: TestCluster
+    let conf: string
+    /** The cluster's key, and one that it refuses. */
+    let keys: readonly string[]
+    /** The key alone, in the text of a keyring, and as a part of a name. */
+    let texts: readonly string[]
+    let published = ''
+    const record = (message: unknown): void => void (published += inspect(message, { depth: 4, showHidden: true }))
+
+    before(async () => {
+      cluster = await createTestCluster({ monitors: 1, osds: 1, keyType })
+      conf = await cluster.writeConf(path('cluster'))
+      const type = keyType === 'aes' ? CryptoKeyType.Aes : CryptoKeyType.Aes256k
+      // A fixed key without a slash, so that it is also a valid file name.
+      const other = new CryptoKey(
+        type,
+        Buffer.from('0123456789abcdefghijklmnopqrstuv').subarray(0, 16 * type)
+      ).toBase64()
+      keys = [cluster.adminKey, other]
+      texts = [cluster.adminKey, `[client.admin]\n\tkey = ${other}\n\tcaps mon = "allow *"\n`, `client.${other}`]
+      await run(['-c', conf, 'osd', 'pool', 'create', 'rbd'], fakeIo())
+      for (const name of channels) subscribe(name, record)
+      // Flags such as -o create a file.
+      process.chdir(path(''))
+    })
+    after(async () => {
+      process.chdir(directory)
+      for (const name of channels) unsubscribe(name, record)
+      await cluster.stop()
+    })
+
+    function expectNoKey(what: unknown, output: string): void {
+      const all = output + published
+      published = ''
+      for (const key of keys) {
+        for (let at = 0; at + LEAK_LENGTH <= key.length; at++) {
+          const found = all.indexOf(key.slice(at, at + LEAK_LENGTH))
+          if (found >= 0)
+            expect.fail(`${JSON.stringify(what)} prints ${all.slice(Math.max(0, found - 200), found + 80)}`)
+        }
+      }
+    }
+
+    async function tryConnect(open: typeof connect | typeof connectRados, options: object): Promise<void> {
+      try {
+        const client = await open({ conf, env: {}, ...options })
+        const output = printed(client) + printed('mon' in client ? client.mon.config : client.config)
+        await client.close()
+        expectNoKey(options, output)
+      } catch (error) {
+        if ((error as Error).name === 'AssertionError') throw error
+        expectNoKey(options, printed(error))
+      }
+    }
+
+    /** Runs a command line, and interrupts it once it prints or waits: servers and watchers never end by themselves. */
+    async function tryLine(args: readonly string[], env: Record<string, string> = {}): Promise<void> {
+      const interrupt = new AbortController()
+      const isEndless = args.some(arg => /^(top|watch|serve|test-monitor|-W|--watch-channel)$/.test(arg))
+      const timer = setTimeout(() => interrupt.abort(), isEndless ? 100 : 30_000)
+      const io = fakeIo({ env: { CEPH_CONF: conf, ...env }, signal: interrupt.signal })
+      await run(args, io).finally(() => clearTimeout(timer))
+      expectNoKey({ args, env }, io.stdout.text() + io.stderr.text())
+    }
+
+    it('is found by this test where it is printed', async () => {
+      const error: unknown = await tryLine(['auth', 'get', 'client.admin']).catch((error: unknown) => error)
+      expect(error).to.have.property('name', 'AssertionError')
+      expect(channels).to.include('ceph:mon:hunt:attempt')
+      expect(variables).to.include.members(['CEPH_ARGS', 'CEPH_CONF', 'CEPH_KEYRING', 'HOME'])
+    })
+
+    it('does not leak from any option of connect()', async () => {
+      for (const text of texts) {
+        for (const options of [...eachOption(monClientOptionKinds, text), { [text]: 1 }])
+          await tryConnect(connect, options)
+        for (const options of eachOption(radosOptionKinds, text)) await tryConnect(connectRados, options)
+        await tryConnect(connectRados, { crushLocation: `host=${text}` })
+      }
+    })
+
+    it('does not leak from any option of Ceph, in config, CEPH_ARGS or ceph.conf', async () => {
+      const names = [...(await loadOptions()).keys()]
+      const resolved = (options: object, env = {}): Promise<string> =>
+        resolveConfig({ conf, ...options }, env).then(printed, (error: unknown) => inspect(error, { showHidden: true }))
+      for (const [i, name] of names.entries()) {
+        expectNoKey(name, await resolved({ config: { [name]: texts[i % texts.length] } }))
+        expectNoKey(name, await resolved({}, { CEPH_ARGS: `--${name}=${keys[0]!}` }))
+      }
+      // One file has all options, and loses each one that is refused, until it is accepted.
+      for (let left = names; ;) {
+        const file = path('all.conf', `[global]\n${left.map(name => `${name} = ${keys[0]!}\n`).join('')}`)
+        expectNoKey('ceph.conf', await resolved({ conf: file }))
+        const refused = await resolveConfig({ conf: file }, {}).then(
+          () => undefined,
+          (error: unknown) => (error as { readonly option: string }).option
+        )
+        if (refused === undefined) break
+        expect(left).to.include(refused)
+        left = left.filter(name => name !== refused)
+      }
+      await tryConnect(connect, { key: keys[0], config: { mon_host: '$key' } })
+    })
+
+    const programs = [['status'], ['doctor'], ['doctor', '-f', 'json'], ['rados', 'lspools'], ['rbd', 'ls']]
+
+    it('does not leak from any environment variable', async () => {
+      for (const text of texts) {
+        for (const variable of variables) {
+          await tryConnect(connect, { env: { [variable]: text } })
+          await tryConnect(connect, { env: { [variable]: text }, keyring: '$home/$host/$pid' })
+          await tryConnect(connect, { env: { [variable]: text }, conf: '$home/$host/$pid' })
+          for (const words of programs) await tryLine(words, { [variable]: text })
+        }
+      }
+    })
+
+    it('does not leak from any flag of cephwire, on the command line or in CEPH_ARGS', async () => {
+      const flags = [...flagNames.flatMap(name => spellings[name].slice(-1)), ...Object.keys(aliases), '--key']
+      const valued = flagNames.filter(takesValue).map(name => spellings[name].at(-1)!)
+      for (const text of texts) {
+        for (const flag of new Set(flags)) {
+          await tryLine([`${flag}=${text}`, 'status'])
+          if (!valued.includes(flag as (typeof valued)[number]) && !(flag in aliases) && flag !== '--key') continue
+          await tryLine([flag, text, 'doctor'])
+          await tryLine(['--verbose', 'status'], { CEPH_ARGS: `${flag} ${text}` })
+        }
+        for (const [command, own] of Object.entries(ownFlags)) {
+          for (const flag of Object.keys(own)) await tryLine([command, `--${flag}`, text])
+        }
+        for (const command of Object.keys({ ...localCommands, ...clusterCommands, ...socketCommands })) {
+          await tryLine([command, text])
+        }
+        await tryLine([text])
+      }
+    })
+
+    it('does not leak from any flag of rados and rbd', async () => {
+      const lines = { rados: ['-p', 'rbd', 'stat', 'missing'], rbd: ['info', 'missing'] }
+      for (const [name, load] of Object.entries(tools)) {
+        const { valued, switches } = await load()
+        const flags = [
+          ...Object.values({ ...valued, ...switches }).map(all => all.at(-1)!),
+          ...Object.keys(aliases),
+          '--key'
+        ]
+        for (const text of texts) {
+          for (const flag of flags) await tryLine([name, ...lines[name as keyof typeof lines], `${flag}=${text}`])
+        }
+      }
+    })
+
+    it('does not leak from the MCP server: through a flag, an argument, or a line that is truncated', async () => {
+      for (const text of texts) {
+        for (const flag of ['--keyring', '--keyfile', '--conf', '--name', '--mon-host', '--key']) {
+          const assistant = await Assistant.start(['-c', conf, `${flag}=${text}`])
+          await assistant.call('doctor')
+          await assistant.call('ceph', { command: 'osd pool get', arguments: { pool: text, var: 'size' } })
+          await assistant.call('ceph_commands', { contains: text })
+          await assistant.close()
+          expectNoKey(flag, assistant.said)
+        }
+      }
+      // The keys begin in every fifth column around the edge of the screen.
+      for (let indent = 100; indent < 220; indent += 5) {
+        await run(['-c', conf, 'log', `${'.'.repeat(indent)} ${keys[0]!}`], fakeIo())
+      }
+      const details = Array.from({ length: 24 }, (_, i) => `${'.'.repeat(110 + 5 * i)} ${keys[1]!}`)
+      cluster.state.health.set('SLOW_OPS', { summary: details[14]!, detail: details })
+      const assistant = await Assistant.start(['-c', conf])
+      const { text } = await assistant.call('cluster_state')
+      await assistant.call('cluster_changes')
+      await assistant.call('doctor')
+      await assistant.call('ceph', { command: 'log last 100' })
+      await assistant.close()
+      expectNoKey('the log and the health checks', assistant.said)
+      expect(text).to.include('(a key, hidden)')
+    })
+  })
+}

@@ -1,0 +1,28 @@
+/*
+  A cephx key in base64 is recognizable by its header             src/auth/Crypto.cc, CryptoKey::encode
+    u16 type (1 aes, 2 aes256k), utime created, u16 length (16, 32)          16 characters
+
+  The patterns need no more than the header, so they also match a key that was truncated.
+*/
+const ENCODED_KEY = /A(?:Q[A-D][A-Za-z\d+/]{10}[BRhx]|g[A-D][A-Za-z\d+/]{10}[CSiy])AA/
+/** A text with the type, length and padding of a key, in case its header is damaged. */
+const DAMAGED_KEY = /A[Qg][A-D][A-Za-z\d+/]{35,56}(?==)/
+/** A key that is base64-encoded once more, as in a Kubernetes secret. */
+const TWICE_ENCODED_KEY = /Q(?:VF|Wd)[B-E][A-Za-z\d+/]{48}/
+/** A base64-encoded keyring: `[client.` and enough text to hold a key. */
+const ENCODED_KEYRING = /W2NsaWVudC[4-7][A-Za-z\d+/]{20}/
+
+const ANY_KEY = new RegExp(
+  `(?:${[ENCODED_KEY, DAMAGED_KEY, TWICE_ENCODED_KEY, ENCODED_KEYRING].map(({ source }) => source).join('|')})[A-Za-z\\d+/]*={0,2}`,
+  'g'
+)
+
+/** Returns whether a text contains a cephx key in base64, whole or truncated. */
+export function containsKey(text: string): boolean {
+  return text.search(ANY_KEY) >= 0
+}
+
+/** Replaces each cephx key in a text with `(a key, hidden)`. Call it before the text is truncated or wrapped. */
+export function redactKeys(text: string): string {
+  return text.replace(ANY_KEY, '(a key, hidden)')
+}

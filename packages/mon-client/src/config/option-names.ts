@@ -1,0 +1,58 @@
+import { nearName } from '@cephwire/codec'
+
+/** How an option is given on a command line: a `boolean` option needs no value. */
+export type OptionType = 'boolean' | 'valued'
+
+/** Prefix that sets only the default of an option: `--default-log-to-stderr=false`. */
+export const DEFAULT_PREFIX = 'default_'
+
+/** Options of this client that Ceph does not list. `ms_mode` is a mount option of the kernel client. */
+const ownOptions: Readonly<Record<string, OptionType>> = { ms_mode: 'valued', no_mon_config: 'boolean' }
+
+/** Frequent options, which are known without loading the table of all names. */
+const frequentOptions: Readonly<Record<string, OptionType>> = {
+  auth_client_required: 'valued',
+  client_mount_timeout: 'valued',
+  crush_location: 'valued',
+  fsid: 'valued',
+  key: 'valued',
+  keyfile: 'valued',
+  keyring: 'valued',
+  mon_host: 'valued',
+  ms_client_mode: 'valued',
+  ms_mon_client_mode: 'valued',
+  no_config_file: 'boolean',
+  rados_mon_op_timeout: 'valued',
+  rados_osd_op_timeout: 'valued'
+}
+
+let allOptions: Promise<ReadonlyMap<string, OptionType>> | undefined
+
+/** Returns all options by name: those of the supported Ceph releases, and this client's own. Loads the table once. */
+export function loadOptions(): Promise<ReadonlyMap<string, OptionType>> {
+  return (allOptions ??= import('./generated/option-names.js').then(({ optionNames }) => {
+    const options = new Map(Object.entries(ownOptions))
+    for (const [firstWord, suffixes] of Object.entries(optionNames)) {
+      for (const suffix of suffixes.split(',')) {
+        const isBoolean = suffix.endsWith('?')
+        options.set(firstWord + (isBoolean ? suffix.slice(0, -1) : suffix), isBoolean ? 'boolean' : 'valued')
+      }
+    }
+    return options
+  }))
+}
+
+/** Returns the type of an option, or undefined if there is no option of this name. */
+export async function optionType(name: string): Promise<OptionType | undefined> {
+  if (Object.hasOwn(ownOptions, name)) return ownOptions[name]
+  if (Object.hasOwn(frequentOptions, name)) return frequentOptions[name]
+  const options = await loadOptions()
+  const setsDefault = name.startsWith(DEFAULT_PREFIX) && options.has(name.slice(DEFAULT_PREFIX.length))
+  return setsDefault ? 'valued' : options.get(name)
+}
+
+/** Returns the text that says that an option is unknown, with the name that was probably meant. */
+export async function unknownOptionText(name: string): Promise<string> {
+  const meant = nearName(name, [...(await loadOptions()).keys()])
+  return meant === undefined ? 'unknown, Ceph has no option of this name' : `unknown, did you mean ${meant}?`
+}
