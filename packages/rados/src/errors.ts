@@ -11,7 +11,20 @@ export interface ObjectPlace {
   readonly oid: string
 }
 
-const objectText = ({ pool, oid }: ObjectPlace): string => (oid === '' ? `pool ${pool}` : `${pool}/${oid}`)
+const objectText = ({ pool, oid }: ObjectPlace): string =>
+  oid !== '' ? ` (${pool}/${oid})` : pool !== '' ? ` (pool ${pool})` : ''
+
+/** Options of a RadosError. */
+export interface RadosErrorOptions extends CephErrorOptions {
+  /** Default: false. */
+  readonly mayHaveExecuted?: boolean
+}
+
+/** Creates the error for one of the many calls, locks and watches that end together. */
+export type ErrorFactory = (place: ObjectPlace, mayHaveExecuted: boolean) => RadosError
+
+const withOutcome = (what: string, mayHaveExecuted: boolean): string =>
+  mayHaveExecuted ? `${what}; the operation may have been executed` : what
 
 /** `ERR_CEPH_RADOS`: an OSD has refused an operation. */
 export class RadosError extends CephError {
@@ -22,13 +35,24 @@ export class RadosError extends CephError {
   readonly errnoName: string
   readonly pool: string
   readonly oid: string
+  /**
+   * Whether the call may have changed something, or may still do so. If true, check the object before repeating a call that
+   * is not idempotent, such as `append()`.
+   */
+  readonly mayHaveExecuted: boolean
 
-  constructor(errno: number, place: ObjectPlace, what = errnoText(errno), options: CephErrorOptions = {}) {
-    super(`${errnoName(errno)}: ${what} (${objectText(place)})`, options)
+  constructor(
+    errno: number,
+    place: ObjectPlace,
+    what = errnoText(errno),
+    { mayHaveExecuted = false, ...options }: RadosErrorOptions = {}
+  ) {
+    super(`${errnoName(errno)}: ${what}${objectText(place)}`, options)
     this.errno = Math.abs(errno)
     this.errnoName = errnoName(errno)
     this.pool = place.pool
     this.oid = place.oid
+    this.mayHaveExecuted = mayHaveExecuted
   }
 }
 
@@ -96,49 +120,92 @@ export interface Silence {
 /** `ERR_CEPH_RADOS_TIMEOUT`: an operation was not done in time. */
 export class RadosTimeoutError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_TIMEOUT'
-  readonly retryable = true
   readonly reason: SilenceReason
   readonly pg: string
   readonly osds: readonly number[]
   readonly likely: string
-  /** A write may still be done. */
-  readonly mayHaveExecuted: boolean
 
   constructor(place: ObjectPlace, timeout: number, silence: Silence, mayHaveExecuted: boolean) {
-    super(errnoNumber('ETIMEDOUT')!, place, `Not done after ${timeout} ms: ${silence.likely}`)
+    super(errnoNumber('ETIMEDOUT')!, place, `Not done after ${timeout} ms: ${silence.likely}`, { mayHaveExecuted })
     this.reason = silence.reason
     this.pg = silence.pg
     this.osds = silence.osds
     this.likely = silence.likely
-    this.mayHaveExecuted = mayHaveExecuted
+  }
+
+  /** Whether the call can be repeated without the risk of executing it twice. */
+  get retryable(): boolean {
+    return !this.mayHaveExecuted
   }
 }
 
-/** `ERR_CEPH_RADOS_BLOCKLISTED`: the cluster has shut this client out, for good: connect again. */
+/**
+ * `ERR_CEPH_RADOS_BLOCKLISTED`: the cluster has fenced this client. It stays fenced after the blocklist entry has expired, as
+ * does every Rados on the same MonClient.
+ */
 export class BlocklistedError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_BLOCKLISTED'
 
-  constructor(place: ObjectPlace) {
-    super(errnoNumber('ESHUTDOWN')!, place, 'This client is on the blocklist of the cluster: connect again')
+  constructor(place: ObjectPlace, mayHaveExecuted = false) {
+    const what = withOutcome('This client was blocklisted, and stays fenced', mayHaveExecuted)
+    super(errnoNumber('ESHUTDOWN')!, place, what, { mayHaveExecuted })
   }
 }
 
-/** `ERR_CEPH_RADOS_UNKNOWN`: nobody can tell whether a write was done. */
+/** `ERR_CEPH_RADOS_UNKNOWN`: a write was sent, and its outcome cannot be determined. */
 export class RadosOutcomeUnknownError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_UNKNOWN'
-  readonly mayHaveExecuted = true
 
-  constructor(place: ObjectPlace) {
-    const what = 'The client has got another global_id, under which the write might be done twice'
-    super(errnoNumber('ECONNRESET')!, place, what)
+  constructor(place: ObjectPlace, why: string, options: CephErrorOptions = {}) {
+    super(errnoNumber('ECONNRESET')!, place, withOutcome(why, true), { ...options, mayHaveExecuted: true })
   }
 }
 
-/** `ERR_CEPH_RADOS_CLOSED`: the client is closed. */
+/** `ERR_CEPH_RADOS_CLOSED`: the client, or its MonClient, was closed or destroyed. */
 export class RadosClosedError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_CLOSED'
 
-  constructor(place: ObjectPlace) {
-    super(errnoNumber('ESHUTDOWN')!, place, 'The client is closed: connect again')
+  constructor(place: ObjectPlace, mayHaveExecuted = false) {
+    super(errnoNumber('ESHUTDOWN')!, place, withOutcome('The client is closed', mayHaveExecuted), { mayHaveExecuted })
   }
 }
+
+/**
+ * `ERR_CEPH_RADOS_POOL_NOT_FOUND`: the pool does not exist, or was deleted. The errno is ENOENT, as in librados: use
+ * `isErrno()` of `@cephwire/rados/work` to test for a missing object.
+ */
+export class PoolNotFoundError extends RadosError {
+  override readonly code = 'ERR_CEPH_RADOS_POOL_NOT_FOUND'
+
+  constructor(place: ObjectPlace, mayHaveExecuted = false) {
+    super(errnoNumber('ENOENT')!, place, 'There is no such pool', { mayHaveExecuted })
+  }
+}
+
+/**
+ * `ERR_CEPH_RADOS_POOL_FULL`: a write to a full pool was given up to keep the order of calls on its object. The errno is
+ * ENOSPC, or EDQUOT for a quota.
+ */
+export class PoolFullError extends RadosError {
+  override readonly code = 'ERR_CEPH_RADOS_POOL_FULL'
+
+  constructor(errno: number, place: ObjectPlace, why: string, mayHaveExecuted: boolean) {
+    super(errno, place, withOutcome(`The pool is full, and ${why}`, mayHaveExecuted), { mayHaveExecuted })
+  }
+}
+
+/** `ERR_CEPH_RADOS_LOCK_LOST`: a lock has expired, was broken, or was removed with its object. The errno is ENOLCK. */
+export class LockLostError extends RadosError {
+  override readonly code = 'ERR_CEPH_RADOS_LOCK_LOST'
+
+  constructor(place: ObjectPlace, name: string, why: string, options?: CephErrorOptions) {
+    super(errnoNumber('ENOLCK')!, place, `The lock ${name} was lost: ${why}`, options)
+  }
+}
+
+/** Returns the error, with `mayHaveExecuted` set if it is a RadosError: an earlier op of the same call may have had an effect. */
+export const withMayHaveExecuted = (error: unknown): unknown =>
+  error instanceof RadosError ? Object.assign(error, { mayHaveExecuted: true }) : error
+
+export const closedError: ErrorFactory = (place, mayHaveExecuted) => new RadosClosedError(place, mayHaveExecuted)
+export const blocklistedError: ErrorFactory = (place, mayHaveExecuted) => new BlocklistedError(place, mayHaveExecuted)

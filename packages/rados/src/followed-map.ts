@@ -1,4 +1,5 @@
 import { abortable, systemClock } from '@cephwire/messenger/clock'
+import { MonClientClosedError } from '@cephwire/mon-client'
 import { RadosClosedError } from './errors.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { MonClient } from '@cephwire/mon-client'
@@ -8,6 +9,8 @@ interface FollowedMapInit {
   readonly changed: (map: OSDMap, skipped: boolean) => void
   /** A map did not come, or cannot be read. The next one is waited for. */
   readonly failed: (error: unknown) => void
+  /** The MonClient was closed: no more maps come. */
+  readonly ended: () => void
 }
 
 /** Milliseconds after an error before the maps are asked for again. */
@@ -62,14 +65,15 @@ export class FollowedMap {
           this.#init.changed(map, skipped)
           this.#wake()
         }
+        break
       } catch (error) {
-        if (this.#closing.signal.aborted) return
+        if (this.#closing.signal.aborted || error instanceof MonClientClosedError) break
         this.#init.failed(error)
       }
       await systemClock.sleep(AGAIN, { signal }).catch(() => undefined)
     }
     // The session with the monitors was closed first.
-    if (!signal.aborted) this.#init.failed(new RadosClosedError({ pool: '', oid: '' }))
+    if (!signal.aborted) this.#init.ended()
     this.#closing.abort(new Error('No more maps come'))
     this.#wake()
   }

@@ -3,7 +3,6 @@
 
   The class `lock` of the OSDs keeps them in attributes of the object. It does not keep anybody from changing the object.
 */
-import { randomUUID } from 'node:crypto'
 import {
   decode,
   encode,
@@ -15,19 +14,17 @@ import {
   utimeToMillis
 } from '@cephwire/codec'
 import { list, record, string, u8, versioned } from '@cephwire/codec/struct'
-import { later, systemClock } from '@cephwire/messenger/clock'
-import { checkOptions, errnoNumber } from '@cephwire/mon-client'
-import { RadosError } from './errors.js'
-import { opOptionKinds } from './pool-options.js'
-import type { EntityAddr, OptionKinds } from '@cephwire/codec'
+import * as steps from './steps.js'
+import type { EntityAddr } from '@cephwire/codec'
 import type { OpOptions } from './pool-options.js'
+import type { Step } from './steps.js'
 
 /** ClsLockType */
 const LockType = { None: 0, Exclusive: 1, Shared: 2 } as const
 /** LOCK_FLAG_MAY_RENEW: takes the lock, or renews it. */
-const MAY_RENEW = 1
+export const MAY_RENEW = 1
 /** LOCK_FLAG_MUST_RENEW: refused with ENOENT for a lock that is not held. */
-const MUST_RENEW = 2
+export const MUST_RENEW = 2
 
 const HEAD = { v: 1, compat: 1 } as const
 
@@ -62,35 +59,6 @@ const infoOutput = versioned(HEAD, {
 /** cls_lock_list_locks_reply */
 const namesOutput = versioned(HEAD, { locks: list(string) })
 
-/** How to take a lock. */
-export interface LockOptions extends OpOptions {
-  /** Whether others may have it, too, if they want it shared. Default: false. */
-  readonly shared?: boolean
-  /**
-   * Milliseconds after which the lock ends unless it is renewed, which happens by itself while this process lives. 0: it never
-   * ends by itself, not even if this process dies. Default: 30 000.
-   */
-  readonly duration?: number
-  /** For people who look at the lockers. */
-  readonly description?: string
-  /** Others have to give the same for a shared lock. */
-  readonly tag?: string
-  /** Tells the locks of one client apart. Default: a random one. */
-  readonly cookie?: string
-  /** Fails with ENOENT if there is no such object. Default: false, the object is made. */
-  readonly mustExist?: boolean
-}
-
-const lockKinds = {
-  ...opOptionKinds,
-  shared: 'boolean',
-  duration: 'number',
-  description: 'string',
-  tag: 'string',
-  cookie: 'string',
-  mustExist: 'boolean'
-} as const satisfies OptionKinds<LockOptions>
-
 /** Somebody who holds a lock. */
 export interface Locker {
   /** The global_id of the client. */
@@ -117,111 +85,30 @@ export type CallLock = (
   options: (OpOptions & { readonly writes?: boolean }) | undefined
 ) => Promise<Uint8Array>
 
-/** A lock that this client holds. */
-export class ObjectLock implements AsyncDisposable {
+/** The arguments of the method `lock`, without its flags. */
+export interface LockRequest {
+  readonly name: string
   readonly cookie: string
-  readonly #call: CallLock
-  readonly #name: string
-  readonly #lost = new AbortController()
-  readonly #ended: () => void
-  #stopRenewing = (): void => undefined
-  #released: Promise<void> | undefined
-
-  /** @internal use Pool#lock() */
-  constructor(call: CallLock, name: string, cookie: string, ended: () => void) {
-    this.#call = call
-    this.#name = name
-    this.cookie = cookie
-    this.#ended = ended
-  }
-
-  /** Aborted when the lock is lost. Give it to whatever may only be done with the lock. */
-  get signal(): AbortSignal {
-    return this.#lost.signal
-  }
-
-  /** @param since when it was asked for: the OSD counts from a later time */
-  #renewLater(since: number, duration: number, renew: (timeout: number) => Promise<unknown>): void {
-    this.#stopRenewing = later(systemClock, since + duration / 3 - systemClock.now(), () => {
-      const now = systemClock.now()
-      renew(Math.max(1, since + duration - now)).then(
-        () => this.#released ?? this.#renewLater(now, duration, renew),
-        (error: unknown) => this.#end(error)
-      )
-    })
-  }
-
-  /** Takes the lock, and keeps it. */
-  async take({ shared = false, duration = 30_000, description = '', tag = '', ...op }: LockOptions): Promise<void> {
-    const type = shared ? LockType.Shared : LockType.Exclusive
-    const { cookie } = this
-    const ask = (flags: number, options: OpOptions): Promise<unknown> => {
-      const input = { name: this.#name, type, cookie, tag, description, duration: utimeFromMillis(duration), flags }
-      return this.#call('lock', encode(lockInput, input), { ...options, writes: true })
-    }
-    let since = systemClock.now()
-    try {
-      await ask(0, op)
-      // After an answer that took so long, the lock may have ended, and somebody else may have it.
-      if (duration > 0 && systemClock.now() - since > duration / 2) {
-        const { signal, timeout = 0 } = op
-        const left = timeout === 0 ? Infinity : Math.max(1, since + timeout - systemClock.now())
-        since = systemClock.now()
-        await ask(MAY_RENEW, { signal, timeout: Math.min(duration, left) })
-      }
-    } catch (error) {
-      // Unless an OSD has refused it, this client may have the lock, and nobody would give it back.
-      const isRefused = error instanceof RadosError && error.code === 'ERR_CEPH_RADOS'
-      if (!isRefused) void this.close()
-      throw error
-    }
-    if (duration > 0) this.#renewLater(since, duration, timeout => ask(MUST_RENEW, { timeout }))
-  }
-
-  #end(reason: unknown): void {
-    this.#stopRenewing()
-    this.#lost.abort(reason)
-    this.#ended()
-  }
-
-  /** Gives the lock back. Idempotent. @throws RadosError: then it ends after its duration */
-  release(): Promise<void> {
-    return (this.#released ??= this.#release())
-  }
-
-  async #release(): Promise<void> {
-    this.#end(new Error('The lock was released'))
-    try {
-      const input = encode(unlockInput, { name: this.#name, cookie: this.cookie })
-      await this.#call('unlock', input, { writes: true })
-    } catch (error) {
-      // It has ended, or somebody has broken it.
-      if (!(error instanceof RadosError && error.errno === ENOENT)) throw error
-    }
-  }
-
-  /** Leaves the lock as it is: it ends after its duration, or when somebody breaks it. */
-  leave(): void {
-    this.#released = Promise.resolve()
-    this.#end(new Error('The lock was left'))
-  }
-
-  /** When the client is closed. */
-  async close(): Promise<void> {
-    await this.release().catch(() => undefined)
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.release()
-  }
+  readonly shared: boolean
+  readonly tag: string
+  readonly description: string
+  /** Milliseconds; 0 for a lock that does not expire. */
+  readonly duration: number
 }
 
-const ENOENT = errnoNumber('ENOENT')!
-
-export function newLock(call: CallLock, name: string, options: LockOptions, ended: () => void): ObjectLock {
-  checkOptions(options, lockKinds)
-  return new ObjectLock(call, name, options.cookie ?? randomUUID(), ended)
+export function lockStep({ shared, duration, ...request }: LockRequest, flags: number): Step<unknown> {
+  const type = shared ? LockType.Shared : LockType.Exclusive
+  return steps.call('lock', 'lock', encode(lockInput, { ...request, type, duration: utimeFromMillis(duration), flags }))
 }
+
+export const unlockStep = ({ name, cookie }: LockRequest): Step<unknown> =>
+  steps.call('lock', 'unlock', encode(unlockInput, { name, cookie }))
+
+export const breakStep = ({ name, cookie }: LockRequest, client: bigint): Step<unknown> =>
+  steps.call('lock', 'break_lock', encodeBreak(name, { client, cookie }))
+
+const encodeBreak = (name: string, { client, cookie }: Pick<Locker, 'client' | 'cookie'>): Uint8Array =>
+  encode(breakInput, { name, locker: { type: EntityType.Client, num: client }, cookie })
 
 export async function lockInfo(call: CallLock, name: string, options?: OpOptions): Promise<LockInfo> {
   const { lockers, type, tag } = decode(infoOutput, await call('get_info', encode(infoInput, { name }), options))
@@ -243,9 +130,8 @@ export async function lockNames(call: CallLock, options?: OpOptions): Promise<re
 export async function breakLock(
   call: CallLock,
   name: string,
-  { client, cookie }: Pick<Locker, 'client' | 'cookie'>,
+  locker: Pick<Locker, 'client' | 'cookie'>,
   options?: OpOptions
 ): Promise<void> {
-  const input = { name, locker: { type: EntityType.Client, num: client }, cookie }
-  await call('break_lock', encode(breakInput, input), { ...options, writes: true })
+  await call('break_lock', encodeBreak(name, locker), { ...options, writes: true })
 }

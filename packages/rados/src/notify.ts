@@ -1,11 +1,10 @@
 import { notifyResult } from '@cephwire/messages/osd-ops'
 import { abortable, later, onAbort, systemClock } from '@cephwire/messenger/clock'
-import { RadosTimeoutError } from './errors.js'
+import { RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { MOVED } from './op.js'
 import * as steps from './steps.js'
 import { PAUSE, WatchOpcode } from './watch.js'
 import type { BytesLike } from '@cephwire/codec'
-import type { ObjectPlace } from './errors.js'
 import type { OpOptions } from './pool-options.js'
 import type { Watcher } from './steps.js'
 import type { ObjectLine } from './watch.js'
@@ -33,16 +32,17 @@ const REPLY_TIMEOUT = 10_000
 /** Tells everybody who watches an object, and waits for their replies. @throws RadosError; the signal's reason */
 export async function notify(
   line: ObjectLine,
-  place: ObjectPlace,
   payload: BytesLike,
   { replyTimeout = REPLY_TIMEOUT, signal, timeout = 0 }: NotifyOptions
 ): Promise<NotifyResult> {
+  const { place } = line
   const since = systemClock.now()
   const deadline = since + timeout
   const seconds = Math.max(1, Math.ceil(replyTimeout / 1000))
-  for (;;) {
+  for (let wasSent = false; ; wasSent = true) {
     const link = new AbortController()
-    const cancels = [(): void => link.abort(MOVED)]
+    const unregister = line.hold({ release: () => Promise.resolve(), abort: error => link.abort(error(place, true)) })
+    const cancels = [(): void => link.abort(MOVED), unregister]
     let result: Uint8Array | undefined
     let completed = (data: Uint8Array): void => void (result = data)
     const { cookie, stop } = line.listen(({ opcode }, data) => {
@@ -64,7 +64,7 @@ export async function notify(
       return resultOf(result)
     } catch (error) {
       // Watchers may see it twice, as with librados.
-      if (error !== MOVED) throw error
+      if (error !== MOVED) throw wasSent ? withMayHaveExecuted(error) : error
       await systemClock.sleep(PAUSE, signal === undefined ? {} : { signal })
     } finally {
       stop()

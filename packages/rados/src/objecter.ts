@@ -1,34 +1,41 @@
-import { formatEntityAddrvec, formatPgId } from '@cephwire/codec'
-import { OsdState } from '@cephwire/maps'
+import { formatPgId } from '@cephwire/codec'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
 import { FrameTooLargeError, Outstanding, reuseMemory } from '@cephwire/messenger'
 import { later, onAbort, systemClock } from '@cephwire/messenger/clock'
 import { errnoNumber } from '@cephwire/mon-client'
+import { isBlocklisted } from './blocklist.js'
 import {
-  BlocklistedError,
-  RadosClosedError,
+  blocklistedError,
+  closedError,
+  PoolNotFoundError,
   RadosError,
   RadosOutcomeUnknownError,
-  RadosTimeoutError,
   refusal
 } from './errors.js'
+import {
+  bypassesThrottle,
+  markOvertaken,
+  opsBefore,
+  poolFullError,
+  resolveConflict,
+  waitsForSpace
+} from './full-pool.js'
 import { OpDeadlines } from './op-deadlines.js'
 import { FollowedMap } from './followed-map.js'
 import { Inflight } from './inflight.js'
 import { Links } from './links.js'
-import { mayPass, messageOf, objectKey, outputsOf, placeOf, silenceOf } from './op.js'
+import { abortReason, mapError, mayHaveExecuted, messageOf, objectKey, outputsOf, placeOf, timeoutError } from './op.js'
 import { OsdSession } from './osd-session.js'
 import { PendingWrites } from './pending-writes.js'
-import { isFull, targetIn } from './target.js'
+import { addrsOf, targetIn } from './target.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { MOSDOpReply, MWatchNotify } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
-import type { Silence } from './errors.js'
+import type { ErrorFactory, Silence } from './errors.js'
 import type { InflightLimits } from './inflight.js'
-import type { Op, Outcome, Request } from './op.js'
+import type { Op, OpOwner, Outcome, Request } from './op.js'
 import type { Target } from './target.js'
-import type { RadosClient } from './rados-client.js'
 
 /** What an OSD says to who watches or notifies. */
 export type TakeEvent = (event: MWatchNotify, data: Uint8Array) => void
@@ -38,7 +45,6 @@ const PAUSE = 200
 /** Milliseconds for the answer of a monitor. Without a quorum there is none, and the OSDs are spoken with all the same. */
 const ASKING = 10_000
 const EAGAIN = errnoNumber('EAGAIN')!
-const ENOENT = errnoNumber('ENOENT')!
 const ESHUTDOWN = errnoNumber('ESHUTDOWN')!
 const EIO = errnoNumber('EIO')!
 const EMSGSIZE = errnoNumber('EMSGSIZE')!
@@ -51,6 +57,8 @@ const MAX_DATA_BYTES = 256 * 1024 * 1024
  */
 let lastTid = 0n
 let lastCookie = 0n
+/** Fencing belongs to the address, so it outlasts an objecter. */
+const fenced = new WeakSet<MonClient>()
 
 /**
  * Sends operations to the OSDs that serve their objects, again and again while the map changes, until they are answered:
@@ -65,7 +73,7 @@ export class Objecter {
   readonly #ops = new Outstanding<bigint, Op>()
   /** Without those in the queue, in the order of their tids. */
   readonly #started = new Outstanding<bigint, Op>()
-  readonly #deadlines = new OpDeadlines<Op>(this.#ops, op => this.#fail(op, this.#late(op)))
+  readonly #deadlines = new OpDeadlines<Op>(this.#ops, op => this.#fail(op, timeoutError(op)))
   /** By object: the first operation that cannot be sent now. */
   readonly #waiting = new Map<string, Op>()
   readonly #sessions = new Map<number, { readonly session: OsdSession<Op>; readonly addrs: string }>()
@@ -74,7 +82,9 @@ export class Objecter {
   /** By cookie: who watches, and who notifies. */
   readonly #listeners = new Map<bigint, TakeEvent>()
   readonly #closing = new AbortController()
-  #blocklisted = false
+  readonly #owners = new Set<OpOwner>()
+  /** Set once no op may be sent any more: the client is fenced, or its MonClient is closed. */
+  #stopped: ErrorFactory | undefined
   /** Whether the monitors are asked for the newest epoch. */
   #isAsking = false
   readonly map: FollowedMap
@@ -82,12 +92,24 @@ export class Objecter {
   constructor(mon: MonClient, limits: InflightLimits) {
     this.#mon = mon
     this.#inflight = new Inflight(limits)
+    if (fenced.has(mon)) this.#stopped = blocklistedError
     this.map = new FollowedMap(mon, {
-      changed: (map, skipped) => this.#inflight.pause(() => this.#aim(map, skipped)),
+      changed: (map, skipped) => {
+        if (isBlocklisted(map, mon.addr)) this.#fence()
+        else this.#inflight.pause(() => this.#aim(map, skipped))
+      },
       failed: error => {
-        for (const op of [...this.#ops.values()]) this.#fail(op, error)
-      }
+        this.#inflight.pause(() => {
+          for (const op of [...this.#ops.values()].reverse()) this.#fail(op, mapError(op, error))
+        })
+      },
+      ended: () => this.#stop(closedError)
     })
+  }
+
+  /** Whether its last owner has left. */
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted
   }
 
   /**
@@ -107,8 +129,8 @@ export class Objecter {
       const request = this.#writes.after(given)
       const { signal, timeout, link, since = systemClock.now() } = request
       signal?.throwIfAborted()
+      this.throwIfStopped(request)
       link?.signal.throwIfAborted()
-      this.#throwIfOver(request)
       const bytes = request.steps.reduce((sum, { input }) => sum + input.length, 0)
       if (bytes > MAX_DATA_BYTES) {
         throw new RadosError(EMSGSIZE, request.place, `${bytes} bytes are more than an OSD takes: write them in parts`)
@@ -125,7 +147,9 @@ export class Objecter {
         globalId: undefined,
         bytes,
         isFollowed: false,
-        isUncounted: request.upkeep === true || this.#passesFull(request),
+        isUncounted: bypassesThrottle(this.map.newest, request),
+        isOvertaken: false,
+        dequeue: undefined,
         deadline: timeout > 0 ? since + timeout : Infinity,
         spare: timeout,
         encode: (features, globalId) => this.#encode(op, features, globalId),
@@ -133,33 +157,43 @@ export class Objecter {
         reject,
         done: () => cancels.forEach(cancel => cancel())
       }
-      if (signal !== undefined) cancels.push(onAbort(signal, () => this.#fail(op, signal.reason)))
+      if (signal !== undefined) cancels.push(onAbort(signal, () => this.#fail(op, abortReason(op, signal))))
       if (link !== undefined) cancels.push(onAbort(link.signal, () => this.#fail(op, link.signal.reason)))
+      if (op.isUncounted && request.upkeep !== true) this.#beginThrottled(op)
       if (request.writes && request.upkeep !== true) cancels.push(this.#writes.add(request.oid))
       this.#ops.set(tid, op)
       this.#deadlines.begun(op)
       if (op.isUncounted) this.#begin(op)
-      else cancels.push(this.#inflight.enter(op.bytes, () => this.#begin(op)))
+      else cancels.push((op.dequeue = this.#inflight.enter(op.bytes, () => this.#begin(op))))
     })
   }
 
-  /** Whether it goes on in a full pool. The writes that wait there would hold it back, and may be waiting for it. */
-  #passesFull({ frees, writes, flags = 0, locator }: Request): boolean {
-    const map = this.map.newest
-    const passes = frees || !writes || (flags & (OsdFlag.FullTry | OsdFlag.FullForce)) !== 0
-    return passes && map !== undefined && isFull(map, locator.pool)
+  /** Begins the ops on the same object that wait in the throttle, since `next` bypasses it and must not overtake them. */
+  #beginThrottled(next: Op): void {
+    const { oid, writes } = next.request
+    if (this.#ops.size === this.#started.size || (!writes && this.#writes.count(oid) === 0)) return
+    this.#inflight.pause(() => {
+      for (const op of opsBefore(next, this.#ops.values())) {
+        if (this.#started.has(op.tid) || !this.#ops.has(op.tid)) continue
+        op.dequeue?.()
+        op.isUncounted = true
+        this.#begin(op)
+      }
+    })
   }
 
-  #throwIfOver({ client, place }: Request): void {
-    if (this.#blocklisted) throw new BlocklistedError(place)
-    if (client.isClosed) throw new RadosClosedError(place)
+  /** @throws BlocklistedError; RadosClosedError */
+  throwIfStopped({ owner, place }: Pick<Request, 'owner' | 'place'>): void {
+    const error = this.#stopped ?? (owner.isDestroyed || this.#mon.state === 'closed' ? closedError : undefined)
+    if (error !== undefined) throw error(place, false)
   }
 
   /** Whether it was given up while it waited, or is in this moment: many may end together, one after the other. */
   #isOver(op: Op): boolean {
-    const { client, signal, link } = op.request
+    const { owner, signal, link } = op.request
     const isAborted = signal?.aborted === true || link?.signal.aborted === true
-    return !this.#ops.has(op.tid) || isAborted || client.isClosed || this.#blocklisted || this.#deadlines.isLate(op)
+    const isStopped = owner.isDestroyed || this.#stopped !== undefined
+    return !this.#ops.has(op.tid) || isAborted || isStopped || this.#deadlines.isLate(op)
   }
 
   #begin(op: Op): void {
@@ -177,24 +211,19 @@ export class Objecter {
     if (this.#isOver(op)) return
     const map = this.map.newest
     if (map === undefined) return
+    if (op.isOvertaken) return this.#fail(op, poolFullError(map, op))
     const first = this.#waiting.size === 0 ? undefined : this.#waiting.get(objectKey(op))
+    const conflict = first === undefined ? 'pass' : resolveConflict(op, first)
+    if (conflict === 'supersede') return this.#inflight.pause(() => this.#supersede(op, map))
+    if (conflict === 'fail') return this.#fail(op, poolFullError(map, op, 'an earlier write to the object waits'))
     let target: Target | Silence | undefined
     try {
-      target = first === undefined || mayPass(op, first) ? targetIn(map, op.request) : first.silence
+      target = conflict === 'pass' ? targetIn(map, op.request) : first!.silence
     } catch (error) {
-      this.#fail(op, error)
-      return
+      return this.#fail(op, mapError(op, error))
     }
-    if (target === undefined) {
-      void this.#withoutPool(op, map.epoch)
-      return
-    }
+    if (target === undefined) return void this.#withoutPool(op, map.epoch)
     if ('reason' in target) {
-      if (this.#mon.state === 'closed') {
-        // No other map comes.
-        this.#fail(op, new RadosClosedError(op.request.place))
-        return
-      }
       op.silence = target
       op.session?.remove(op.tid)
       op.session = undefined
@@ -215,14 +244,24 @@ export class Objecter {
     op.session.add(op)
   }
 
-  /** A pool that is not in the map may be newer than the map. */
+  /** Fails the earlier writes on the object that wait for space, then sends the op behind the reads that remain. */
+  #supersede(op: Op, map: OSDMap): void {
+    const earlier = opsBefore(op, this.#started.values())
+    this.#waiting.delete(objectKey(op))
+    for (const other of earlier.filter(waitsForSpace)) this.#fail(other, poolFullError(map, other))
+    for (const other of [...earlier, op]) this.#place(other)
+  }
+
+  /** A Pool comes from a map that had it, so it was deleted. Only the target of a redirect may be newer than the map. */
   async #withoutPool(op: Op, epoch: number): Promise<void> {
     try {
-      const { newest } = await this.#mon.getVersion('osdmap', { timeout: 0, signal: this.#closing.signal })
-      if (newest > BigInt(epoch)) return
-      this.#fail(op, new RadosError(ENOENT, op.request.place, 'There is no such pool'))
+      if (((op.request.flags ?? 0) & OsdFlag.Redirected) !== 0) {
+        const { newest } = await this.#mon.getVersion('osdmap', { timeout: ASKING, signal: this.#closing.signal })
+        if (newest > BigInt(epoch)) return
+      }
+      this.#fail(op, new PoolNotFoundError(op.request.place, mayHaveExecuted(op)))
     } catch (error) {
-      this.#fail(op, error)
+      this.#fail(op, mapError(op, error))
     }
   }
 
@@ -256,9 +295,7 @@ export class Objecter {
     if (this.#sessions.get(osd)?.session === session) this.#sessions.delete(osd)
     if (cause instanceof FrameTooLargeError) this.#refuseAnswer(cause)
     const ops = lost.filter(({ tid }) => this.#ops.has(tid))
-    // Nobody says any more where an OSD is.
-    if (this.#mon.state === 'closed') for (const op of ops) this.#fail(op, cause)
-    for (const op of ops) if (this.#ops.has(op.tid)) this.#hold(op, osd)
+    for (const op of ops) this.#hold(op, osd)
     this.#links.lost(session)
     if (this.#closing.signal.aborted || ops.length === 0) return
     const cancel = later(systemClock, PAUSE, () => {
@@ -294,7 +331,10 @@ export class Objecter {
     op.globalId ??= globalId
     // A write that was sent under another global_id may have been done: the OSD would not know it again.
     if (op.request.writes && op.globalId !== globalId) {
-      this.#failSoon(op, new RadosOutcomeUnknownError(op.request.place))
+      this.#failSoon(
+        op,
+        new RadosOutcomeUnknownError(op.request.place, 'The global_id has changed since the write was sent')
+      )
       return undefined
     }
     try {
@@ -315,16 +355,27 @@ export class Objecter {
       this.#redirect(op, reply.redirect)
       return
     }
-    if (reply.result === -ESHUTDOWN) this.#shutOut()
-    else if (reply.result === -EAGAIN && op.target!.isCopy) this.#submitAgain(op, { copy: undefined })
+    if (reply.result === -ESHUTDOWN) {
+      // This attempt was refused. OSDs check the blocklist before they look for an earlier one.
+      op.attempts--
+      this.#fence()
+    } else if (reply.result === -EAGAIN && op.target!.isCopy) this.#submitAgain(op, { copy: undefined })
     else if (reply.result < 0) this.#fail(op, refusal(reply.result, request.place))
     else {
       try {
-        const outcome = { result: reply.result, version: reply.userVersion, outputs: outputsOf(request, reply, data) }
+        const outputs = outputsOf(request, reply, data)
+        const outcome = { result: reply.result, version: reply.userVersion, outputs, globalId: op.globalId }
         if (request.steps.every(({ copies }) => copies)) reuseMemory(data)
+        if (this.#writes.count(request.oid) > 1) markOvertaken(op, this.#started.values())
         if (this.#settle(op)) op.resolve(outcome)
       } catch (cause) {
-        this.#fail(op, new RadosError(EIO, request.place, 'The answer does not decode', { cause }))
+        this.#fail(
+          op,
+          new RadosError(EIO, request.place, 'The answer does not decode', {
+            cause,
+            mayHaveExecuted: mayHaveExecuted(op)
+          })
+        )
       }
     }
   }
@@ -351,17 +402,18 @@ export class Objecter {
     this.#place(op)
   }
 
-  /** The cluster has shut this client out: nothing that it sends is done any more. */
-  #shutOut(): void {
-    this.#blocklisted = true
-    for (const op of [...this.#ops.values()]) this.#fail(op, new BlocklistedError(op.request.place))
-    void this.close()
+  #fence(): void {
+    fenced.add(this.#mon)
+    this.#stop(blocklistedError)
   }
 
-  #late(op: Op): RadosTimeoutError {
-    const { place, timeout, writes } = op.request
-    const mayHaveExecuted = writes && op.attempts > 0
-    return new RadosTimeoutError(place, timeout, silenceOf(op), mayHaveExecuted)
+  /** Fails all ops, locks and watches, now and from now on. The connections go too, with the ops that they have queued. */
+  #stop(error: ErrorFactory): void {
+    if (this.#stopped !== undefined) return
+    this.#stopped = error
+    for (const op of [...this.#ops.values()]) this.#fail(op, error(op.request.place, mayHaveExecuted(op)))
+    for (const owner of this.#owners) owner.abortResources(error)
+    for (const { session } of this.#sessions.values()) session.end(new Error('The objecter has stopped'))
   }
 
   /** When all that waited for a connection is sent: what takes the place of this one must not overtake the rest. */
@@ -416,27 +468,20 @@ export class Objecter {
     for (const op of [...this.#started.values()]) this.#place(op)
   }
 
-  /** Ends everything of one of those who share this objecter. */
-  async leave(client: RadosClient): Promise<void> {
-    if (!this.#blocklisted) await Promise.all([...client.held].map(each => each.close()))
-    client.isClosed = true
-    for (const op of [...this.#ops.values()]) {
-      if (op.request.client === client) this.#fail(op, new RadosClosedError(op.request.place))
-    }
+  attach(owner: OpOwner): void {
+    this.#owners.add(owner)
   }
 
-  /** When all have left. */
-  async close(): Promise<void> {
-    const closed = new Error('The client is closed')
-    this.#closing.abort(closed)
-    for (const { session } of this.#sessions.values()) session.end(closed)
+  /** Fails the ops of an owner that is destroyed. The objecter closes with its last owner. */
+  async detach(owner: OpOwner): Promise<void> {
+    this.#owners.delete(owner)
+    for (const op of [...this.#ops.values()]) {
+      if (op.request.owner === owner) this.#fail(op, closedError(op.request.place, mayHaveExecuted(op)))
+    }
+    if (this.#owners.size > 0) return
+    this.#closing.abort(new Error('The client is closed'))
+    this.#stop(closedError)
     this.#deadlines.end()
     await this.map.close()
   }
-}
-
-/** Where an OSD is; empty while it is down. */
-function addrsOf(map: OSDMap, osd: number): string {
-  const isUp = ((map.osdState.at(osd) ?? 0) & OsdState.UP) !== 0
-  return isUp ? formatEntityAddrvec(map.clientAddrs.at(osd) ?? []) : ''
 }

@@ -1,17 +1,16 @@
 import { CodecError, formatPgId, utimeFromMillis } from '@cephwire/codec'
 import { encodeMessage, osdOp } from '@cephwire/messages'
-import { NO_SNAP, OsdFlag, OsdOpFlag } from '@cephwire/messages/osd-ops'
-import { refusal } from './errors.js'
+import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/osd-ops'
+import { RadosOutcomeUnknownError, RadosTimeoutError, refusal, withMayHaveExecuted } from './errors.js'
 import type { PgId } from '@cephwire/codec'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { HObject } from '@cephwire/messages/osd-ops'
 import type { OutgoingMessage } from '@cephwire/messenger'
-import type { ObjectPlace, Silence } from './errors.js'
+import type { ErrorFactory, ObjectPlace, Silence } from './errors.js'
 import type { Timed } from './op-deadlines.js'
 import type { OsdSession, SessionOp } from './osd-session.js'
 import type { Step } from './steps.js'
 import type { Subject, Target } from './target.js'
-import type { RadosClient } from './rados-client.js'
 
 /** The snapshots that a write must keep apart from what it changes. */
 export interface SnapContext {
@@ -23,9 +22,16 @@ export interface SnapContext {
 
 const NO_SNAPS: SnapContext = { seq: 0n, snaps: [] }
 
+/** One of the clients that share an objecter. */
+export interface OpOwner {
+  readonly isDestroyed: boolean
+  /** Ends its locks, watches and notifies. */
+  abortResources(error: ErrorFactory): void
+}
+
 /** An operation on one object: all of its steps are done, or none. */
 export interface Request extends Subject {
-  readonly client: RadosClient
+  readonly owner: OpOwner
   readonly place: ObjectPlace
   readonly steps: readonly Step<unknown>[]
   /** The snapshot that is read. Default: the object as it is now. */
@@ -53,6 +59,8 @@ export interface Outcome {
   readonly result: number
   readonly version: bigint
   readonly outputs: readonly unknown[]
+  /** The global_id under which the OSD has executed the op. */
+  readonly globalId?: bigint | undefined
 }
 
 /** An operation on its way. */
@@ -69,7 +77,11 @@ export interface Op extends SessionOp, Timed {
   /** Whether later operations on the same object have to wait for it. */
   isFollowed: boolean
   /** Whether it does not wait until others are done. */
-  readonly isUncounted: boolean
+  isUncounted: boolean
+  /** Whether a later write on its object has succeeded first. A full pool has dropped it then, and it must not be resent. */
+  isOvertaken: boolean
+  /** Takes it out of the throttle's queue. */
+  dequeue: (() => void) | undefined
   readonly resolve: (outcome: Outcome) => void
   readonly reject: (error: unknown) => void
   readonly done: () => void
@@ -119,7 +131,7 @@ function joined(inputs: readonly Uint8Array[]): Uint8Array {
 }
 
 /** Why it has had no answer. */
-export function silenceOf({ tid, silence, target, session, request }: Op): Silence {
+function silenceOf({ tid, silence, target, session, request }: Op): Silence {
   if (silence !== undefined) return silence
   if (target === undefined) {
     const isAgain = request.since !== undefined
@@ -150,13 +162,20 @@ export function placeOf({ request, target }: Op): { readonly pg: PgId; readonly 
 export const objectKey = ({ request: { locator, oid } }: Pick<Op, 'request'>): string =>
   [locator.pool, locator.nspace, locator.key, oid].join('\0')
 
-/** Whether an operation may overtake an earlier one on the same object, which cannot be sent now. */
-export function mayPass(op: Op, first: Op): boolean {
-  const { request } = op
-  if (first === op || request.upkeep === true) return true
-  // Only so can an object be removed that keeps its pool full.
-  return first.silence?.reason === 'pool-full' && first.attempts === 0 && (request.frees || !request.writes)
-}
+/** Whether an op without a reply may have had an effect: it is a write or a notify, and was sent. */
+export const mayHaveExecuted = ({ request, attempts }: Op): boolean =>
+  attempts > 0 && (request.writes || request.steps.some(({ op }) => op === OsdOpCode.Notify))
+
+export const timeoutError = (op: Op): RadosTimeoutError =>
+  new RadosTimeoutError(op.request.place, op.request.timeout, silenceOf(op), mayHaveExecuted(op))
+
+/** Returns the signal's reason. A RadosError, such as that of a lost lock, must not deny that the op was sent. */
+export const abortReason = (op: Op, { reason }: AbortSignal): unknown =>
+  mayHaveExecuted(op) ? withMayHaveExecuted(reason) : reason
+
+/** Returns the error of an op that ends for lack of a usable osdmap. The cause cannot say that a write was sent. */
+export const mapError = (op: Op, cause: unknown): unknown =>
+  mayHaveExecuted(op) ? new RadosOutcomeUnknownError(op.request.place, 'The osdmap cannot be used', { cause }) : cause
 
 /** What the outputs mean: they stand one behind the other. @throws CodecError */
 export function outputsOf(

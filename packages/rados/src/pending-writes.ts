@@ -24,6 +24,10 @@ export class PendingWrites {
     }
   }
 
+  count(oid: string): number {
+    return this.#counts.get(oid) ?? 0
+  }
+
   /** The request, changed so that it overtakes none of them. */
   after(request: Request): Request {
     if (request.writes || request.upkeep === true || !this.#counts.has(request.oid)) return request

@@ -1,23 +1,26 @@
-import { compareUtf8, utimeToMillis } from '@cephwire/codec'
 import { NO_SNAP, OsdFlag, SNAP_DIR } from '@cephwire/messages/osd-ops'
 import { osdMapObjectToPg, PoolFlag, PoolType } from '@cephwire/maps'
-import { systemClock } from '@cephwire/messenger/clock'
 import { checkOptions, errnoNumber } from '@cephwire/mon-client'
-import { RadosError } from './errors.js'
+import { PoolNotFoundError, RadosError } from './errors.js'
 import { inconsistencies } from './inconsistencies.js'
 import { listObjects, seedIn } from './list.js'
-import { breakLock, lockInfo, lockNames, newLock } from './locks.js'
+import { breakLock, lockInfo, lockNames } from './locks.js'
+import { takeLock } from './object-lock.js'
 import { notify } from './notify.js'
+import { omapEntries, omapKeys } from './omap.js'
 import { ReadOp, WriteOp } from './operation.js'
 import { ORDERED } from './pending-writes.js'
 import { fullFlags, opOptionKinds, rangeKinds, viewKinds } from './pool-options.js'
+import { changeSnapshots, snapshotsIn } from './pool-snapshots.js'
 import * as steps from './steps.js'
 import { createReadStream, createWriteStream } from './streams.js'
 import { Watch } from './watch.js'
+import { isErrno } from './work.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { ObjectLocator } from '@cephwire/messages'
 import type { Listing, ListOptions } from './list.js'
-import type { CallLock, Locker, LockInfo, LockOptions, ObjectLock } from './locks.js'
+import type { CallLock, Locker, LockInfo } from './locks.js'
+import type { LockHost, LockOptions, ObjectLock } from './object-lock.js'
 import type { NotifyOptions, NotifyResult } from './notify.js'
 import type { Outcome, Request } from './op.js'
 import type { OpOptions, PoolView, ReadOptions, ReadRange, WriteOptions, Written } from './pool-options.js'
@@ -32,16 +35,10 @@ import type {
   Step
 } from './steps.js'
 import type { StreamOptions } from './streams.js'
-import type { RadosClient } from './rados-client.js'
+import type { PoolSnapshot } from './pool-snapshots.js'
+import type { OpenCall, RadosClient } from './rados-client.js'
 import type { ObjectLine } from './watch.js'
 import type { Readable, Writable } from 'node:stream'
-
-/** A snapshot of a whole pool. */
-export interface PoolSnapshot {
-  readonly id: bigint
-  readonly name: string
-  readonly time: Date
-}
 
 /** The objects of a pool. Data that is text is written as UTF-8. Bytes are not copied: leave them alone until the write is done. */
 export class Pool {
@@ -68,7 +65,7 @@ export class Pool {
     return isFree ? 1 : Math.max(1, pool.stripeWidth)
   }
 
-  /** Whether this client has heard that the pool is gone. Its objects then give ENOENT, as missing ones do. */
+  /** Whether this client has heard that the pool is gone. Calls then reject with PoolNotFoundError. */
   get isDeleted(): boolean {
     return this.#client.objecter.map.newest?.pools.has(this.id) === false
   }
@@ -77,6 +74,27 @@ export class Pool {
   with(view: PoolView): Pool {
     checkOptions(view, viewKinds)
     return new Pool(this.#client, this.id, this.name, { ...this.#view, ...view })
+  }
+
+  /** @internal use Rados#bind() */
+  static withClient(pool: Pool, client: RadosClient): Pool {
+    if (pool.#client.lifecycle !== client.lifecycle) throw new TypeError('The pool belongs to another client')
+    return pool.#through(client)
+  }
+
+  #through(client: RadosClient): Pool {
+    return new Pool(client, this.id, this.name, this.#view)
+  }
+
+  /** Runs several calls on this pool as one call in flight, as `Rados#keepOpen()` does. */
+  keepOpen<T>(work: (pool: Pool) => Promise<T>): Promise<T> {
+    return this.#client.keepOpen({ pool: this.name, oid: '' }, client => work(this.#through(client)))
+  }
+
+  /** @internal Begins the call of a stream. @param idleTimeout milliseconds; 0 for no limit. Default: that of an op */
+  begin(idleTimeout = this.#client.timeout): OpenCall<Pool> {
+    const call = this.#client.begin(idleTimeout === 0 ? Infinity : idleTimeout)
+    return { ...call, handle: this.#through(call.handle) }
   }
 
   /**
@@ -129,7 +147,12 @@ export class Pool {
    */
   async copy(from: { readonly oid: string; readonly pool?: Pool }, to: string, options?: OpOptions): Promise<Written> {
     const source = from.pool ?? this
-    return this.#change(to, steps.copyFrom(from.oid, source.#locator, source.#view.snapshot ?? NO_SNAP), options)
+    const step = steps.copyFrom(from.oid, source.#locator, source.#view.snapshot ?? NO_SNAP)
+    return this.#change(to, step, options).catch((error: unknown) => {
+      // The OSD reports a deleted source pool as a missing object.
+      const isPoolMissing = isErrno(error, 'ENOENT') && source.isDeleted
+      throw isPoolMissing ? new PoolNotFoundError({ pool: source.name, oid: from.oid }) : error
+    })
   }
 
   /** @throws RadosError with ENODATA for an attribute that does not exist */
@@ -151,16 +174,14 @@ export class Pool {
   }
 
   /** The entries of an object's omap, sorted by the bytes of their keys. */
-  async *omap(
+  omap(
     oid: string,
     { after = '', prefix = '', ...options }: ReadOptions & { readonly after?: string; readonly prefix?: string } = {}
   ): AsyncGenerator<readonly [key: string, value: Uint8Array], void, undefined> {
-    for (let last = after, more = true; more;) {
-      const page = await this.#ask(oid, steps.getOmap(last, prefix, steps.OMAP_PAGE), options)
-      yield* page.values
-      more = page.more
-      if (more) last = this.#next(oid, last, [...page.values.keys()].at(-1))
-    }
+    return this.#client.iterate(client => {
+      const pool = this.#through(client)
+      return omapEntries({ pool: this.name, oid }, step => pool.#ask(oid, step, options), after, prefix)
+    })
   }
 
   async setOmap(
@@ -176,19 +197,11 @@ export class Pool {
   }
 
   /** The keys of an object's omap, sorted by their bytes. */
-  async *omapKeys(oid: string, options?: ReadOptions): AsyncGenerator<string, void, undefined> {
-    for (let last = '', more = true; more;) {
-      const page = await this.#ask(oid, steps.getOmapKeys(last, steps.OMAP_PAGE), options)
-      yield* page.keys
-      more = page.more
-      if (more) last = this.#next(oid, last, page.keys.at(-1))
-    }
-  }
-
-  /** The key behind which an omap goes on. */
-  #next(oid: string, last: string, key = last): string {
-    if (compareUtf8(key, last) > 0) return key
-    throw new RadosError(errnoNumber('EIO')!, { pool: this.name, oid }, 'An OSD does not say where the omap goes on')
+  omapKeys(oid: string, options?: ReadOptions): AsyncGenerator<string, void, undefined> {
+    return this.#client.iterate(client => {
+      const pool = this.#through(client)
+      return omapKeys({ pool: this.name, oid }, step => pool.#ask(oid, step, options))
+    })
   }
 
   /** Some entries of an object's omap; keys that do not exist are left out. */
@@ -216,12 +229,8 @@ export class Pool {
    * @param options the timeout is for the beginning; the signal ends the watch
    */
   watch(oid: string, options: OpOptions = {}): Watch {
-    const line = this.#lineTo(oid)
-    const watch = new Watch(line, { ...options, timeout: options.timeout ?? this.#client.timeout }, () =>
-      this.#client.held.delete(watch)
-    )
-    this.#client.held.add(watch)
-    return watch
+    const line = this.#through(this.#client.background()).#lineTo(oid)
+    return new Watch(line, { ...options, timeout: options.timeout ?? this.#client.timeout })
   }
 
   /**
@@ -230,10 +239,8 @@ export class Pool {
    * @throws RadosError with ENOENT for an object that does not exist
    */
   notify(oid: string, payload: BytesLike, options: NotifyOptions = {}): Promise<NotifyResult> {
-    return notify(this.#lineTo(oid), { pool: this.name, oid }, payload, {
-      ...options,
-      timeout: options.timeout ?? this.#client.timeout
-    })
+    const timeout = options.timeout ?? this.#client.timeout
+    return this.keepOpen(pool => notify(pool.#lineTo(oid), payload, { ...options, timeout }))
   }
 
   /** Who watches an object. */
@@ -248,38 +255,26 @@ export class Pool {
    * @throws as `createSnap` of mon-client's PoolOps; RadosTimeoutError
    */
   async createSnapshot(name: string, options?: OpOptions): Promise<PoolSnapshot> {
-    await this.#changeSnapshots('createSnap', name, options)
+    await changeSnapshots(this.#client, this, 'createSnap', name, options)
     return this.snapshot(name)
   }
 
   /** Deletes a snapshot of the whole pool. @throws as createSnapshot() */
   async deleteSnapshot(name: string, options?: OpOptions): Promise<void> {
-    await this.#changeSnapshots('deleteSnap', name, options)
-  }
-
-  async #changeSnapshots(change: 'createSnap' | 'deleteSnap', name: string, options: OpOptions = {}): Promise<void> {
-    checkOptions(options, opOptionKinds)
-    const since = systemClock.now()
-    const { mon, timeout: usual } = this.#client
-    const { signal, timeout = usual } = options
-    const { epoch } = await mon.pools[change](this.id, name, { signal, timeout })
-    await this.#client.mapOf(epoch, this.name, { since, signal, timeout })
+    await changeSnapshots(this.#client, this, 'deleteSnap', name, options)
   }
 
   /** A snapshot of the whole pool. @throws RadosError with ENOENT */
   snapshot(name: string): PoolSnapshot {
     const found = this.snapshots.find(snapshot => snapshot.name === name)
     if (found !== undefined) return found
+    if (this.isDeleted) throw new PoolNotFoundError({ pool: this.name, oid: '' })
     throw new RadosError(errnoNumber('ENOENT')!, { pool: this.name, oid: '' }, `There is no snapshot ${name}`)
   }
 
   /** The snapshots of the whole pool, in the order in which they were made. */
   get snapshots(): readonly PoolSnapshot[] {
-    const pool = this.#client.objecter.map.newest?.pools.get(this.id)
-    if (pool === undefined) return []
-    return Array.from(pool.snaps.values(), ({ snapid: id, name, stamp }) => {
-      return { id, name, time: new Date(utimeToMillis(stamp)) }
-    })
+    return snapshotsIn(this.#client.objecter.map.newest?.pools.get(this.id))
   }
 
   /** What is kept of an object for snapshots. */
@@ -343,16 +338,16 @@ export class Pool {
    * ```
    */
   list(options: ListOptions = {}): AsyncGenerator<ListedObject, void, undefined> {
-    const listing: Listing = {
-      pool: this.#locator,
-      pgNum: this.#client.objecter.map.newest?.pools.get(this.id)?.pgNum ?? 0,
-      hashOf: ({ oid: name, locator: key, namespace }) => {
-        const map = this.#client.objecter.map.newest
-        return osdMapObjectToPg(map!, { pool: this.id, name, key, namespace })!.hash
-      },
-      run: (step, locator) => this.#askPg(step, locator, options)
-    }
-    return listObjects(listing, options)
+    return this.#client.iterate(client => {
+      const pool = this.#through(client)
+      const map = client.objecter.map.newest!
+      const pgNum = map.pools.get(this.id)?.pgNum
+      if (pgNum === undefined) throw new PoolNotFoundError({ pool: this.name, oid: '' })
+      const hashOf = ({ oid: name, locator: key, namespace }: ListedObject): number =>
+        osdMapObjectToPg(map, { pool: this.id, name, key, namespace })!.hash
+      const run: Listing['run'] = (step, locator) => pool.#askPg(step, locator, options)
+      return listObjects({ pool: this.#locator, pgNum, hashOf, run }, options)
+    })
   }
 
   /**
@@ -363,16 +358,21 @@ export class Pool {
    *   meanwhile; CodecError for what is no placement group; RangeError for one of another pool
    */
   async inconsistentObjects(pg: string, options?: OpOptions): Promise<Inconsistencies<InconsistentObject>> {
-    return inconsistencies(cursor => this.#askPg(steps.listInconsistentObjects(cursor), this.#pgLocator(pg), options))
+    return this.#listScrubErrors(pg, steps.listInconsistentObjects, options)
   }
 
   /** The same for objects whose snapshots are not as they should be. */
   async inconsistentSnapSets(pg: string, options?: OpOptions): Promise<Inconsistencies<InconsistentSnapSet>> {
-    return inconsistencies(cursor => this.#askPg(steps.listInconsistentSnapSets(cursor), this.#pgLocator(pg), options))
+    return this.#listScrubErrors(pg, steps.listInconsistentSnapSets, options)
   }
 
-  #pgLocator(pg: string): ObjectLocator {
-    return { pool: this.id, key: '', nspace: '', hash: BigInt(seedIn(this.id, pg)) }
+  #listScrubErrors<T extends steps.ScrubbedObject>(
+    pg: string,
+    step: (cursor: steps.ScrubCursor) => Step<Inconsistencies<T>>,
+    options?: OpOptions
+  ): Promise<Inconsistencies<T>> {
+    const locator = { pool: this.id, key: '', nspace: '', hash: BigInt(seedIn(this.id, pg)) }
+    return this.keepOpen(pool => inconsistencies(cursor => pool.#askPg(step(cursor), locator, options)))
   }
 
   /** Asks a placement group. Without the snapshot of this pool: OSDs list only what is there now. */
@@ -393,15 +393,15 @@ export class Pool {
    */
   async lock(oid: string, name: string, options: LockOptions = {}): Promise<ObjectLock> {
     if (this.#view.snapshot !== undefined) throw new RadosError(errnoNumber('EROFS')!, { pool: this.name, oid })
-    const { held } = this.#client
-    const ifExists: CallLock = async (method, input, op) =>
-      (await this.writeOp(oid).assertExists().exec('lock', method, input).run(op)).results[0]
-    const lock = newLock(options.mustExist === true ? ifExists : this.#lockClass(oid), name, options, () =>
-      held.delete(lock)
-    )
-    await lock.take(options)
-    held.add(lock)
-    return lock
+    const { mon, lifecycle } = this.#client
+    const pool = this.#through(this.#client.background())
+    const host: LockHost = {
+      place: { pool: this.name, oid },
+      mon,
+      run: (request, options) => pool.#run(oid, request, options, { writes: true, flags: OsdFlag.ReturnVec }),
+      hold: resource => lifecycle.hold(resource)
+    }
+    return this.keepOpen(() => takeLock(host, name, options))
   }
 
   /** Who has a lock on an object. */
@@ -439,6 +439,8 @@ export class Pool {
 
   #lineTo(oid: string): ObjectLine {
     return {
+      place: { pool: this.name, oid },
+      hold: resource => this.#client.lifecycle.hold(resource),
       run: (request, options, more) => this.#run(oid, request, options, more),
       listen: take => this.#client.objecter.listen(take)
     }
@@ -463,8 +465,8 @@ export class Pool {
     // OSDs refuse that, librados does not.
     if (request.length === 0) return { result: 0, version: 0n, outputs: [] }
     try {
-      return await this.#client.objecter.submit({
-        client: this.#client,
+      return await this.#client.submit({
+        owner: this.#client.lifecycle,
         place,
         locator: this.#locator,
         oid,

@@ -1,11 +1,15 @@
 import { systemClock, withDeadline } from '@cephwire/messenger/clock'
-import { RadosTimeoutError } from './errors.js'
+import { READER_IDLE_TIMEOUT_MS } from './calls.js'
+import { RadosClosedError, RadosError, RadosTimeoutError } from './errors.js'
 import { inTurn, nearestTo } from './near.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { MonClient } from '@cephwire/mon-client'
-import type { Silence } from './errors.js'
+import type { Call } from './calls.js'
+import type { ObjectPlace, Silence } from './errors.js'
+import type { Lifecycle } from './lifecycle.js'
 import type { ChooseCopy, ReadFrom } from './near.js'
 import type { Objecter } from './objecter.js'
+import type { Outcome, Request } from './op.js'
 
 const NO_MAP: Silence = {
   ...{ reason: 'unreachable', pg: '', osds: [] },
@@ -23,34 +27,142 @@ interface Limits {
   readonly signal: AbortSignal | undefined
 }
 
-/** One of those who share an objecter, since they share a session with the monitors: a Rados and its pools. */
+/** Chooses the OSD for a read; undefined for the primary. */
+type ReadPolicy = (read?: ReadFrom) => ChooseCopy | undefined
+
+/** @param usual applies unless a pool or an op has a policy of its own */
+export function readPolicy(mon: MonClient, usual: ReadFrom | undefined): ReadPolicy {
+  const copies = {
+    primary: undefined,
+    nearest: nearestTo(() => mon.config.crushLocation),
+    balanced: inTurn(mon.globalId)
+  }
+  return (read = usual ?? readPolicies[mon.config.replicaReadPolicy]) => copies[read]
+}
+
+type Shared = Pick<RadosClient, 'mon' | 'objecter' | 'lifecycle' | 'timeout' | 'copyFor'>
+
+/** A call of several ops that its caller drives, such as a stream. */
+export interface OpenCall<Handle> {
+  /** Makes the ops of the call. */
+  readonly handle: Handle
+  /** Records activity of the caller. */
+  readonly touch: () => void
+  /** As `Call#annotate()`. */
+  readonly annotate: (error: unknown) => unknown
+  readonly end: () => void
+}
+
+/** The client behind a Rados and its pools. Each call of several ops has a copy, which marks the ops as part of that call. */
 export class RadosClient {
   readonly mon: MonClient
   readonly objecter: Objecter
+  readonly lifecycle: Lifecycle
   /** Milliseconds for one operation, unless it says another number. */
   readonly timeout: number
-  /** To be ended before the connections are, watches and locks: an OSD lets others wait for a client that is gone. */
-  readonly held = new Set<{ close(): Promise<void> }>()
-  isClosed = false
-  /** Who answers reads, unless a pool or an operation says another. */
-  readonly #read: ReadFrom | undefined
-  readonly #copies: Readonly<Record<ReadFrom, ChooseCopy | undefined>>
+  readonly copyFor: ReadPolicy
+  readonly #call: Call | undefined
+  readonly #isBackground: boolean
 
-  constructor(mon: MonClient, objecter: Objecter, timeout: number, read: ReadFrom | undefined) {
+  constructor({ mon, objecter, lifecycle, timeout, copyFor }: Shared, call?: Call | 'background') {
     this.mon = mon
     this.objecter = objecter
+    this.lifecycle = lifecycle
     this.timeout = timeout
-    this.#read = read
-    this.#copies = {
-      primary: undefined,
-      nearest: nearestTo(() => mon.config.crushLocation),
-      balanced: inTurn(mon.globalId)
+    this.copyFor = copyFor
+    this.#isBackground = call === 'background'
+    this.#call = call === 'background' ? undefined : call
+  }
+
+  /**
+   * Returns the client for the ops of a lock or a watch, which go on while close() drains and are not waited for. If new calls
+   * are refused, so are these ops.
+   */
+  background(): RadosClient {
+    return this.lifecycle.calls.accepts(this.#call) ? new RadosClient(this, 'background') : this
+  }
+
+  /** Submits an op, which close() waits for. @throws RadosError; the signal's reason */
+  async submit(request: Request): Promise<Outcome> {
+    if (this.#isBackground) return this.objecter.submit(request)
+    const { calls } = this.lifecycle
+    this.#throwIfClosing(request.place)
+    let mayHaveWritten = request.writes
+    calls.enter(this.#call)
+    try {
+      return await this.objecter.submit(request)
+    } catch (error) {
+      if (error instanceof RadosError) mayHaveWritten &&= error.mayHaveExecuted
+      throw error
+    } finally {
+      calls.leave(this.#call, mayHaveWritten)
     }
   }
 
-  /** Chooses the OSD for a read; undefined for the one that leads. */
-  copyFor(read = this.#read ?? readPolicies[this.mon.config.replicaReadPolicy]): ChooseCopy | undefined {
-    return this.#copies[read]
+  /** Begins a call that close() waits for until it ends, or has been idle for `idleTimeout` milliseconds. */
+  begin(idleTimeout: number): OpenCall<RadosClient> {
+    const { calls } = this.lifecycle
+    const call = calls.begin(this.#call, idleTimeout)
+    return {
+      handle: new RadosClient(this, call),
+      touch: () => calls.touch(call),
+      annotate: error => call.annotate(error),
+      end: () => calls.end(call)
+    }
+  }
+
+  /** Runs `work` as one call. @throws RadosClosedError; the error of `work` */
+  async keepOpen<T>(place: ObjectPlace, work: (client: RadosClient) => Promise<T>): Promise<T> {
+    this.#throwIfClosing(place)
+    const { handle, annotate, end } = this.begin(Infinity)
+    try {
+      return await work(handle)
+    } catch (error) {
+      throw annotate(error)
+    } finally {
+      end()
+    }
+  }
+
+  /** Runs an iteration as one call, which begins with the first `next()`. */
+  async *iterate<T>(items: (client: RadosClient) => AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
+    const { handle, touch, end } = this.begin(READER_IDLE_TIMEOUT_MS)
+    try {
+      for await (const item of items(handle)) {
+        yield item
+        touch()
+      }
+    } finally {
+      end()
+    }
+  }
+
+  /** Runs requests to the monitors as one call. destroy() aborts them, also on a MonClient that stays open. */
+  askMonitors<T>(
+    place: ObjectPlace,
+    { signal, writes = false }: { readonly signal: AbortSignal | undefined; readonly writes?: boolean },
+    ask: (signal: AbortSignal) => Promise<T>
+  ): Promise<T> {
+    return this.keepOpen(place, async () => {
+      if (writes) this.objecter.throwIfStopped({ owner: this.lifecycle, place })
+      const stop = new AbortController()
+      const unregister = this.lifecycle.hold({
+        release: () => Promise.resolve(),
+        abort: error => {
+          // A fenced client can still look pools up, as in librados.
+          if (writes || this.lifecycle.isDestroyed) stop.abort(error(place, writes))
+        }
+      })
+      try {
+        return await withDeadline({ clock: systemClock, late: () => undefined, signals: [signal, stop.signal] }, ask)
+      } finally {
+        unregister()
+      }
+    })
+  }
+
+  #throwIfClosing(place: ObjectPlace): void {
+    if (!this.lifecycle.calls.accepts(this.#call)) throw new RadosClosedError(place)
   }
 
   /**

@@ -1,19 +1,15 @@
 import { systemClock } from '@cephwire/messenger/clock'
-import {
-  checkOptions,
-  ConfigError,
-  connect as connectToMonitors,
-  errnoNumber,
-  monClientOptionKinds
-} from '@cephwire/mon-client'
-import { RadosError } from './errors.js'
+import { checkOptions, ConfigError, connect as connectToMonitors, monClientOptionKinds } from '@cephwire/mon-client'
+import { PoolNotFoundError } from './errors.js'
+import { Lifecycle } from './lifecycle.js'
 import { Objecter } from './objecter.js'
 import { Pool } from './pool.js'
 import { readFromKinds } from './pool-options.js'
-import { RadosClient } from './rados-client.js'
+import { RadosClient, readPolicy } from './rados-client.js'
 import type { OptionKinds } from '@cephwire/codec'
 import type { MonClient, MonClientOptions, WaitOptions } from '@cephwire/mon-client'
 import type { InflightLimits } from './inflight.js'
+import type { CloseOptions } from './lifecycle.js'
 import type { ReadFrom } from './near.js'
 
 /** How to connect: as for the monitors, with some options of one's own. */
@@ -45,13 +41,10 @@ const TIMEOUT = 30_000
 const MAX_INFLIGHT_OPS = 1024
 const MAX_INFLIGHT_BYTES = 100 * 1024 * 1024
 
-interface Shared {
-  readonly objecter: Objecter
-  users: number
-}
+const waitKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<CloseOptions>
 
 /** One for each session: of two connections from the same address, an OSD ends the older one. */
-const shared = new WeakMap<MonClient, Shared>()
+const objecters = new WeakMap<MonClient, Objecter>()
 
 /**
  * Connects to a cluster, to read and write objects.
@@ -73,21 +66,11 @@ export async function connect(options: RadosOptions = {}): Promise<Rados> {
     throw new ConfigError(`Option ${ignored}: it has no effect on a session that is there, mon`, { option: ignored })
   }
   const session = mon ?? (await connectToMonitors(withLocation(forMonitors)))
-  const known = shared.get(session) ?? {
-    objecter: new Objecter(session, { maxInflightOps, maxInflightBytes }),
-    users: 0
-  }
-  known.users++
-  shared.set(session, known)
-  const client = new RadosClient(session, known.objecter, timeout, read)
-  return new Rados(client, async () => {
-    await known.objecter.leave(client)
-    if (--known.users === 0) {
-      shared.delete(session)
-      await known.objecter.close()
-    }
-    if (mon === undefined) await session.close()
-  })
+  const known = objecters.get(session)
+  const objecter = known?.isClosed === false ? known : new Objecter(session, { maxInflightOps, maxInflightBytes })
+  objecters.set(session, objecter)
+  const lifecycle = new Lifecycle(objecter, mon === undefined ? session : undefined)
+  return new Rados(new RadosClient({ mon: session, objecter, lifecycle, timeout, copyFor: readPolicy(session, read) }))
 }
 
 /** The session knows the place, since ceph.conf may have it. @throws ConfigError */
@@ -105,35 +88,71 @@ export class Rados implements AsyncDisposable {
   /** The session with the monitors. */
   readonly mon: MonClient
   readonly #client: RadosClient
-  readonly #end: () => Promise<void>
-  #closed: Promise<void> | undefined
 
   /** @internal use connect() */
-  constructor(client: RadosClient, end: () => Promise<void>) {
+  constructor(client: RadosClient) {
     this.mon = client.mon
     this.#client = client
-    this.#end = end
   }
 
   /**
-   * A pool by its name or id.
+   * Opens a pool. A string is always a name, even if it consists of digits; a number or a bigint is an id.
    *
-   * @throws RadosError with ENOENT; MonTimeoutError; RadosTimeoutError; the signal's reason
+   * @throws PoolNotFoundError; MonTimeoutError; RadosTimeoutError; RadosClosedError; the signal's reason
    */
   async pool(pool: string | bigint | number, options: WaitOptions = {}): Promise<Pool> {
-    const { timeout = this.#client.timeout, signal } = options
+    checkOptions(options, waitKinds)
+    const { timeout = this.#client.timeout } = options
     const since = systemClock.now()
-    const { newest } = await this.mon.getVersion('osdmap', { signal, timeout })
-    const map = await this.#client.mapOf(Number(newest), String(pool), { since, signal, timeout })
+    const place = { pool: String(pool), oid: '' }
+    const map = await this.#client.askMonitors(place, { signal: options.signal }, async signal => {
+      const { newest } = await this.mon.getVersion('osdmap', { signal, timeout })
+      return this.#client.mapOf(Number(newest), place.pool, { since, signal, timeout })
+    })
     for (const [id, name] of map.poolNames) {
       if (pool === name || pool === id || pool === Number(id)) return new Pool(this.#client, id, name)
     }
-    throw new RadosError(errnoNumber('ENOENT')!, { pool: String(pool), oid: '' }, 'There is no such pool')
+    throw new PoolNotFoundError(place)
   }
 
-  /** Ends all operations, and the session unless it was given. Idempotent. */
-  close(): Promise<void> {
-    return (this.#closed ??= this.#end())
+  /**
+   * Runs several calls as one call in flight: `close()` waits for `work`, and meanwhile accepts calls through the client that
+   * `work` is given and through its pools. `work` must not wait for `close()`.
+   *
+   * @throws RadosClosedError if the client is closing; the error of `work`, which has `mayHaveExecuted: true` if it is a
+   * RadosError and any write of `work` may have been executed
+   */
+  keepOpen<T>(work: (rados: Rados) => Promise<T>): Promise<T> {
+    return this.#client.keepOpen({ pool: '', oid: '' }, client => work(new Rados(client)))
+  }
+
+  /**
+   * Returns the same view of a pool, with its calls made through this client. Use it in `keepOpen()` for a pool that was opened
+   * before.
+   *
+   * @throws TypeError for a pool of another client
+   */
+  bind(pool: Pool): Pool {
+    return Pool.withClient(pool, this.#client)
+  }
+
+  /**
+   * Refuses new calls, waits for those in flight, releases locks, ends watches, and closes the MonClient unless it was given to
+   * `connect()`. Each call in flight keeps its own timeout. Idempotent. Implements `rados_shutdown()`.
+   *
+   * @throws the signal's reason; RadosError if a lock could not be released. The client has ended in both cases
+   */
+  async close(options: CloseOptions = {}): Promise<void> {
+    checkOptions(options, waitKinds, true)
+    return this.#client.lifecycle.close(options)
+  }
+
+  /**
+   * Ends the client at once, also during `close()`. Calls in flight reject with RadosClosedError, whose `mayHaveExecuted` is
+   * true for a write that was sent. Locks are not released. Idempotent.
+   */
+  destroy(): Promise<void> {
+    return this.#client.lifecycle.destroy()
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,5 +1,6 @@
 import { Readable, Writable } from 'node:stream'
 import { onAbort } from '@cephwire/messenger/clock'
+import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import type { Pool } from './pool.js'
 import type { OpOptions } from './pool-options.js'
 
@@ -31,9 +32,10 @@ export function checkChunk(bytes: number): void {
 }
 
 /** Reads piece by piece, a few ahead of the reader. */
-export function createReadStream(pool: Pool, oid: string, options: StreamOptions = {}): Readable {
+export function createReadStream(source: Pool, oid: string, options: StreamOptions = {}): Readable {
   const { offset = 0, chunkBytes = CHUNK_BYTES, ...op } = options
   checkChunk(chunkBytes)
+  const { handle: pool, end } = source.begin(READER_IDLE_TIMEOUT_MS)
   const reading = controllerFor(op.signal)
   const { signal } = reading
   async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
@@ -49,6 +51,8 @@ export function createReadStream(pool: Pool, oid: string, options: StreamOptions
         at += chunkBytes
       }
       const chunk = await asked.shift()!
+      // close() need not wait for the reader to take the last chunk.
+      if (chunk.length < chunkBytes) end()
       if (chunk.length > 0) yield chunk
       if (chunk.length < chunkBytes) return
     }
@@ -58,6 +62,7 @@ export function createReadStream(pool: Pool, oid: string, options: StreamOptions
   // Node's own waits for the answer that is on its way.
   stream._destroy = (error, callback) => {
     reading.abort(error ?? OVER)
+    end()
     destroy(error, callback)
   }
   return stream
@@ -67,9 +72,10 @@ export function createReadStream(pool: Pool, oid: string, options: StreamOptions
  * Replaces the object, piece by piece: up to the first piece it stays as it was, so a small one changes at once. `finish` comes
  * when the cluster has everything.
  */
-export function createWriteStream(pool: Pool, oid: string, given: StreamOptions = {}): Writable {
+export function createWriteStream(target: Pool, oid: string, given: StreamOptions = {}): Writable {
   const { offset = 0, chunkBytes: wanted = CHUNK_BYTES, ...options } = given
   checkChunk(wanted)
+  const { handle: pool, touch, annotate, end } = target.begin(options.timeout)
   const chunkBytes = Math.ceil(wanted / pool.alignment) * pool.alignment
   const writing = controllerFor(options.signal)
   const op = { ...options, signal: writing.signal }
@@ -82,7 +88,7 @@ export function createWriteStream(pool: Pool, oid: string, given: StreamOptions 
 
   const fail = (error: unknown): void => {
     if (failure !== undefined) return
-    failure = { error }
+    failure = { error: annotate(error) }
     stream.destroy(error as Error)
   }
   /** Writes to one object are done in the order of the calls. */
@@ -122,6 +128,7 @@ export function createWriteStream(pool: Pool, oid: string, given: StreamOptions 
     return length
   }
   const write = async (chunk: Uint8Array): Promise<void> => {
+    touch()
     for (let from = 0; from < chunk.length;) {
       from += take(chunk.subarray(from))
       if (filled === chunkBytes) await flush()
@@ -148,6 +155,7 @@ export function createWriteStream(pool: Pool, oid: string, given: StreamOptions 
       // What is not on its way yet must not come behind what others write now.
       failure ??= { error: error ?? new Error('The stream is destroyed') }
       writing.abort(OVER)
+      end()
       callback(error)
     }
   })

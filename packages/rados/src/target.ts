@@ -1,4 +1,4 @@
-import { formatPgId } from '@cephwire/codec'
+import { formatEntityAddrvec, formatPgId } from '@cephwire/codec'
 import {
   CRUSH_ITEM_NONE,
   osdMapObjectToPg,
@@ -116,6 +116,12 @@ function groupOf(map: OSDMap, osds: PgOsds, pool: PgPool, pg: PgId): Group {
 function leadingShard({ nonprimaryShards }: PgPool, { acting, actingPrimary }: PgOsds): number {
   const shard = acting.findIndex((osd, shard) => osd === actingPrimary && !nonprimaryShards.has(shard))
   return shard < 0 ? acting.indexOf(actingPrimary) : shard
+}
+
+/** Returns the addresses of an OSD as text; empty while it is down. */
+export function addrsOf(map: OSDMap, osd: number): string {
+  const isUp = ((map.osdState.at(osd) ?? 0) & OsdState.UP) !== 0
+  return isUp ? formatEntityAddrvec(map.clientAddrs.at(osd) ?? []) : ''
 }
 
 /** Whether nothing can be written to a pool. */

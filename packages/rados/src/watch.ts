@@ -13,11 +13,14 @@ import { ownBytes } from '@cephwire/codec'
 import { OsdWatchOp } from '@cephwire/messages/osd-ops'
 import { onAbort, systemClock } from '@cephwire/messenger/clock'
 import { Queue } from '@cephwire/messenger/queue'
-import { RadosError, RadosTimeoutError } from './errors.js'
+import { PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
 import { MOVED } from './op.js'
 import * as steps from './steps.js'
+import { isErrno } from './work.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { MWatchNotify } from '@cephwire/messages'
+import type { ObjectPlace } from './errors.js'
+import type { Resource } from './lifecycle.js'
 import type { TakeEvent } from './objecter.js'
 import type { Outcome, Request } from './op.js'
 import type { OpOptions } from './pool-options.js'
@@ -25,6 +28,9 @@ import type { Step } from './steps.js'
 
 /** A way to one object, and back. */
 export interface ObjectLine {
+  readonly place: ObjectPlace
+  /** As `Lifecycle#hold()`. */
+  hold(resource: Resource): () => void
   run(
     request: readonly Step<unknown>[],
     options?: OpOptions,
@@ -89,6 +95,8 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
   #open: Notification | undefined
   #link = new AbortController()
   #isClosed = false
+  /** Why the watch has ended, unless it was closed. */
+  #error: Error | undefined
   #closed: Promise<void> | undefined
   /** By the clock, when the OSD was asked for what it has confirmed. Undefined if it does not know the watch. */
   #confirmed: number | undefined
@@ -96,11 +104,14 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
   /**
    * @internal use Pool#watch()
    * @param options the timeout is for the beginning, the signal ends the watch
-   * @param ended called when the OSD has forgotten the watch, or does not answer
    */
-  constructor(line: ObjectLine, options: OpOptions, ended: () => void) {
+  constructor(line: ObjectLine, options: OpOptions) {
     this.#line = line
-    this.#ended = ended
+    this.#ended = line.hold({
+      // The OSD drops a watch that is not pinged, so closing the client does not fail for it.
+      release: () => this.close().catch(() => undefined),
+      abort: error => this.#abort(error(line.place, false))
+    })
     const { cookie, stop } = line.listen(event => this.#take(event))
     this.cookie = cookie
     const stopWaiting = onAbort(options.signal, () => void this.#closeOnce(options.signal!.reason as Error))
@@ -109,12 +120,13 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
       stopWaiting()
     }
     this.#ready = new Promise((resolve, reject) => {
-      const over = (): void => reject((options.signal?.aborted === true ? options.signal.reason : OVER) as Error)
+      const over = (): void => reject(this.#error ?? OVER)
       this.#keep(options, resolve).then(over, (error: unknown) => {
         const reason = error as Error
         reject(reason)
         // The OSD may know the watch, and those who notify would wait for it.
-        const unwatched = reason instanceof RadosTimeoutError ? this.#unwatch() : Promise.resolve()
+        const unwatched =
+          reason instanceof RadosTimeoutError ? this.#unwatch().catch(() => undefined) : Promise.resolve()
         this.#end(reason)
         this.#closed ??= unwatched.then(this.#ended)
       })
@@ -233,17 +245,26 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
   }
 
   async return(): Promise<IteratorReturnResult<undefined>> {
-    await this.close()
+    // Leaving a loop must not throw for a watch that the OSD drops by itself. A later close() reports it.
+    await this.close().catch(() => undefined)
     return { value: undefined, done: true }
   }
 
-  /** Ends the watch, also for the OSD. Idempotent. */
+  /**
+   * Ends the watch, and unregisters it from the OSD. Idempotent. Implements `rados_unwatch2()`.
+   *
+   * @throws RadosError if the OSD has not confirmed that within 2 seconds. The iteration has ended all the same, and notifiers
+   * may wait for this watch until the OSD drops it, after 30 seconds by default
+   */
   close(): Promise<void> {
     return this.#closeOnce()
   }
 
   #closeOnce(error?: Error): Promise<void> {
-    return (this.#closed ??= this.#close(error))
+    this.#closed ??= this.#close(error)
+    // After an abort, no caller may be there to handle the error.
+    this.#closed.catch(() => undefined)
+    return this.#closed
   }
 
   async #close(error: Error | undefined): Promise<void> {
@@ -253,19 +274,37 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
     const unwatched = this.#unwatch()
     // Who has given up does not wait for the OSD.
     if (error !== undefined) this.#end(error)
-    await unwatched
-    if (error === undefined) this.#end()
-    this.#ended()
+    try {
+      await unwatched
+    } finally {
+      if (error === undefined) this.#end()
+      this.#ended()
+    }
   }
 
-  /** An OSD that does not hear it forgets the watch after a while. */
   async #unwatch(): Promise<void> {
     const unwatch = [steps.watch(this.cookie, OsdWatchOp.Unwatch, 0)]
-    await this.#line.run(unwatch, { timeout: UNWATCH_TIMEOUT }, { upkeep: true }).catch(() => undefined)
+    try {
+      await this.#line.run(unwatch, { timeout: UNWATCH_TIMEOUT }, { upkeep: true })
+    } catch (error) {
+      // A watch ends with its object.
+      if (!isErrno(error, 'ENOENT') && !(error instanceof PoolNotFoundError)) throw error
+    }
+  }
+
+  /** Ends the watch without I/O. Queued notifications are dropped: they cannot be answered, and must not be acted on. */
+  #abort(error: Error): void {
+    if (this.#isClosed) return
+    this.#closed ??= Promise.resolve()
+    this.#events.clear()
+    this.#end(error)
+    this.#link.abort(OVER)
+    this.#ended()
   }
 
   #end(error?: Error): void {
     this.#isClosed = true
+    this.#error ??= error
     this.#stopListening()
     this.#events.end(error)
   }

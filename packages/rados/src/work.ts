@@ -1,24 +1,28 @@
 /*
   Work on many objects: several at a time, and without those that have gone.
 */
-import { RadosError } from './errors.js'
+import { PoolNotFoundError, RadosError } from './errors.js'
 
 type Items<T> = AsyncIterable<T> | Iterable<T>
 
 /** Enough to keep a few OSDs busy. */
 const AT_A_TIME = 16
 
+/** Returns whether the error is a RadosError with one of these errnos. A missing pool is not a missing object, and never matches. */
+export const isErrno = (error: unknown, ...errnoNames: readonly string[]): boolean =>
+  error instanceof RadosError && !(error instanceof PoolNotFoundError) && errnoNames.includes(error.errnoName)
+
 /**
  * Gives undefined in place of one error: `await unless('ENOENT', pool.read(oid))`.
  *
  * @param errnoName of a RadosError
- * @throws all other errors
+ * @throws all other errors, and PoolNotFoundError
  */
 export async function unless<T>(errnoName: string, work: Promise<T>): Promise<T | undefined> {
   try {
     return await work
   } catch (error) {
-    if (error instanceof RadosError && error.errnoName === errnoName) return undefined
+    if (isErrno(error, errnoName)) return undefined
     throw error
   }
 }

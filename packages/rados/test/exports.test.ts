@@ -9,8 +9,11 @@ describe('@cephwire/rados', () => {
     expect(Object.keys(rados).sort()).to.deep.equal([
       'BlocklistedError',
       'ExtentMismatchError',
+      'LockLostError',
       'ObjectLock',
       'Pool',
+      'PoolFullError',
+      'PoolNotFoundError',
       'Rados',
       'RadosClosedError',
       'RadosError',
@@ -31,7 +34,7 @@ describe('@cephwire/rados', () => {
   })
 
   it('exports these names from /work', () => {
-    expect(Object.keys(work).sort()).to.deep.equal(['inOrder', 'unless', 'withEach'])
+    expect(Object.keys(work).sort()).to.deep.equal(['inOrder', 'isErrno', 'unless', 'withEach'])
   })
 })
 

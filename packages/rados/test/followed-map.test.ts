@@ -19,7 +19,8 @@ describe('FollowedMap', () => {
     const seen: unknown[] = []
     const followed = new FollowedMap({ state: 'have_session', watch: { osdmap } } as unknown as MonClient, {
       changed: ({ epoch }, skipped) => seen.push([epoch, skipped]),
-      failed: error => seen.push((error as Error).message)
+      failed: error => seen.push((error as Error).message),
+      ended: () => seen.push('ended')
     })
     expect((await followed.of(3)).epoch).to.equal(4)
     expect(seen).to.deep.equal([[1, false], 'unreadable', [4, true]])

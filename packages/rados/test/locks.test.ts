@@ -1,45 +1,131 @@
 import { install } from '@sinonjs/fake-timers'
 import { expect } from 'chai'
-import { RadosError } from '../src/errors.js'
-import { newLock } from '../src/locks.js'
+import { LockLostError, RadosError, RadosTimeoutError } from '../src/errors.js'
+import { takeLock } from '../src/object-lock.js'
+import { rejectionOf } from './support/errors.js'
 import type { Clock } from '@sinonjs/fake-timers'
+import type { Resource } from '../src/lifecycle.js'
+import type { LockHost, ObjectLock } from '../src/object-lock.js'
 
-const EBUSY = 16
+const place = { pool: 'p', oid: 'o' }
+const busy = new RadosError(16, place)
+const missing = new RadosError(2, place)
+const timeout = (wasSent: boolean): Error =>
+  new RadosTimeoutError(place, 1, { reason: 'slow', pg: '', osds: [], likely: '' }, wasSent)
 
-describe('A lock of 9 seconds whose answer comes late', () => {
+describe('ObjectLock', () => {
   let clock: Clock
-  /** When the OSD was asked. */
-  let asked: number[]
+  /** The methods that the OSD was asked for, and when. */
+  let asked: { readonly method: string; readonly at: number }[]
+  /** The replies to the next requests: an error, or the milliseconds until success. Then all succeed at once. */
+  let replies: (Error | number)[]
+  let mon: { globalId: bigint }
+  let held: Set<Resource>
 
   beforeEach(() => {
     clock = install({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] })
     asked = []
+    replies = []
+    mon = { globalId: 7n }
+    held = new Set()
   })
   afterEach(() => clock.uninstall())
 
-  /** @param later what the OSD says to each request after the first */
-  function take(millis: number, later?: Error): Promise<void> {
-    const call = async (): Promise<Uint8Array> => {
-      if (asked.push(clock.now) === 1) await new Promise(resolve => setTimeout(resolve, millis))
-      else if (later !== undefined) throw later
-      return new Uint8Array(0)
+  function take(duration: number): Promise<ObjectLock> {
+    const host: LockHost = {
+      place,
+      mon,
+      run: async ([step]) => {
+        const [, method = ''] = /^lock(lock|unlock|break_lock)/.exec(Buffer.from(step!.input).toString())!
+        asked.push({ method, at: clock.now })
+        const reply = replies.shift()
+        if (reply instanceof Error) throw reply
+        if (reply !== undefined) await new Promise(resolve => setTimeout(resolve, reply))
+        return { result: 0, version: 0n, outputs: [], globalId: mon.globalId }
+      },
+      hold: resource => {
+        held.add(resource)
+        return () => void held.delete(resource)
+      }
     }
-    return newLock(call, 'name', {}, () => undefined).take({ duration: 9000 })
+    return takeLock(host, 'name', { duration })
   }
+  const times = (): readonly number[] => asked.map(({ at }) => at)
+  const methods = (): readonly string[] => asked.map(({ method }) => method)
 
-  it('is renewed by the time when it was asked for', async () => {
-    await Promise.all([take(2000), clock.tickAsync(7000)])
-    expect(asked).to.deep.equal([0, 3000, 6000])
+  it('schedules renewals from the time of the request, not of a late reply', async () => {
+    replies = [2000]
+    await Promise.all([take(9000), clock.tickAsync(7000)])
+    expect(times()).to.deep.equal([0, 3000, 6000])
   })
 
-  it('is asked for again before the caller gets it, if it may have ended', async () => {
-    const [before] = await Promise.all([take(10_000).then(() => [...asked]), clock.tickAsync(10_000)])
+  it('requests the lock again before returning it, if it may have expired', async () => {
+    replies = [10_000]
+    const [before] = await Promise.all([take(9000).then(times), clock.tickAsync(10_000)])
     expect(before).to.deep.equal([0, 10_000])
   })
 
-  it('is refused if somebody else has taken it meanwhile', async () => {
-    const busy = new RadosError(EBUSY, { pool: 'p', oid: 'o' })
-    const [error] = await Promise.all([take(10_000, busy).catch((error: unknown) => error), clock.tickAsync(10_000)])
-    expect(error).to.equal(busy)
+  it('rejects if another client has taken the lock during a late reply', async () => {
+    replies = [10_000, new RadosError(16, place)]
+    const [error] = await Promise.all([rejectionOf(take(9000)), clock.tickAsync(10_000)])
+    expect(error).to.include({ errnoName: 'EBUSY' })
+  })
+
+  it('unlocks after a failed request only if the request was sent', async () => {
+    replies = [timeout(false), busy, timeout(true)]
+    for (let i = 0; i < 3; i++) await rejectionOf(take(0))
+    await clock.tickAsync(0)
+    expect(methods()).to.deep.equal(['lock', 'lock', 'lock', 'unlock'])
+    expect(held.size).to.equal(0)
+  })
+
+  it('aborts its signal when the lock expires while a renewal has no reply', async () => {
+    const lock = await take(9000)
+    replies = [60_000]
+    await clock.tickAsync(8999)
+    expect(lock.signal.aborted).to.equal(false)
+    await clock.tickAsync(1)
+    expect(lock.signal.reason).to.be.instanceOf(LockLostError)
+  })
+
+  it('rejects release() and disposal of a lock that was no longer held', async () => {
+    const lock = await take(0)
+    replies = [missing]
+    expect(await rejectionOf(lock.release())).to.be.instanceOf(LockLostError)
+    expect(await rejectionOf(lock[Symbol.asyncDispose]())).to.be.instanceOf(LockLostError)
+  })
+
+  it('sends no unlock for a lock that a renewal found missing', async () => {
+    const lock = await take(9000)
+    replies = [missing]
+    await clock.tickAsync(3000)
+    expect(await rejectionOf(lock.release())).to.equal(lock.signal.reason)
+    expect(methods()).to.deep.equal(['lock', 'lock'])
+  })
+
+  it('releases a lock of an earlier global_id by breaking it', async () => {
+    const lock = await take(0)
+    mon.globalId = 8n
+    await lock.release()
+    expect(methods()).to.deep.equal(['lock', 'break_lock'])
+  })
+
+  it('breaks its lock if the global_id changes while the unlock waits', async () => {
+    const lock = await take(0)
+    replies = [missing]
+    const released = lock.release()
+    mon.globalId = 8n
+    await released
+    expect(methods()).to.deep.equal(['lock', 'unlock', 'break_lock'])
+  })
+
+  it('tries again at close() after a release() that timed out, and reports a lock that remains', async () => {
+    const lock = await take(0)
+    replies = [timeout(true), timeout(true), missing]
+    expect(await rejectionOf(lock.release())).to.be.instanceOf(RadosTimeoutError)
+    expect(await rejectionOf([...held][0]!.release())).to.be.instanceOf(RadosTimeoutError)
+    // One of the earlier attempts has released it.
+    await lock.release()
+    expect(held.size).to.equal(0)
   })
 })

@@ -12,6 +12,8 @@ describe('notify()', () => {
     let take: TakeEvent | undefined
     let runs = 0
     const line: ObjectLine = {
+      place: { pool: 'data', oid: 'a' },
+      hold: () => () => undefined,
       listen(taker) {
         take = taker
         return { cookie: 1n, stop: () => undefined }
@@ -22,7 +24,7 @@ describe('notify()', () => {
         return Promise.resolve({ result: 0, version: 1n, outputs: [] })
       }
     }
-    const result = await notify(line, { pool: 'data', oid: 'a' }, 'hello', { timeout: 0 })
+    const result = await notify(line, 'hello', { timeout: 0 })
     expect(result).to.deep.equal({ replies: [], silent: [] })
     expect(runs).to.equal(2)
   })

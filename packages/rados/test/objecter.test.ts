@@ -8,12 +8,22 @@ import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
 import type { AddressInfo, Socket } from 'node:net'
-import type { RadosOptions } from '@cephwire/rados'
+import type { Rados, RadosOptions } from '@cephwire/rados'
 import type { TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 const errorOf = (promise: Promise<unknown>): Promise<unknown> => promise.catch((error: unknown) => error)
+
+/** Makes the client authenticate as a new one, as it does after its ticket has expired. */
+async function changeGlobalId({ monitors: [monitor] }: TestCluster, { mon }: Rados): Promise<void> {
+  const { globalId } = mon
+  await monitor!.stop()
+  monitor!.faults.set({ refuseReclaim: true })
+  await monitor!.start()
+  await mon.command('fsid')
+  expect(mon.globalId).not.to.equal(globalId)
+}
 
 describe('Operations', () => {
   let cluster: TestCluster
@@ -45,15 +55,13 @@ describe('Operations', () => {
     const [one, two] = [await connect({ mon }), await connect({ mon })]
     const [its, others] = [await one.pool('data'), await two.pool('data')]
     await its.writeFull('a', bytes(''))
-    const watch = its.watch('a')
-    await watch.ready()
     cluster.state.osdmap.setFlags(['pausewr'])
     await two.pool('data')
     const waiting = errorOf(its.append('a', bytes('x')))
-    await one.close()
+    await one.close({ timeout: 1 })
     expect(await waiting).to.be.instanceOf(RadosClosedError)
     expect(await errorOf(its.read('a'))).to.be.instanceOf(RadosClosedError)
-    expect(await others.watchers('a')).to.deep.equal([])
+    expect(await others.read('a')).to.have.lengthOf(0)
     await two.close()
     await mon.close()
   })
@@ -91,27 +99,25 @@ describe('Operations', () => {
   })
 
   it('are not done twice when the client has another global_id, which OSDs do not know', async () => {
-    const rados = await connect(access())
+    const one = await createTestMonitor({ osds: 1 })
+    one.state.osdmap.addPool('data', { size: 1, pgNum: 1 })
+    const rados = await connect({ monHost: one.monHost, key: one.adminKey })
     const pool = await rados.pool('data')
     await pool.writeFull('a', bytes(''))
-    const { globalId } = rados.mon
-    const [monitor] = cluster.monitors
-    await monitor!.stop()
-    await monitor!.start()
-    await rados.mon.command('fsid')
-    expect(rados.mon.globalId).not.to.equal(globalId)
-    for (const osd of cluster.osds) osd.faults = { loseAnswers: 1 }
+    await changeGlobalId(one, rados)
+    one.osd(0).faults = { loseAnswers: 1 }
     const lost = errorOf(pool.append('a', bytes('x')))
     expect(await lost).to.be.instanceOf(RadosOutcomeUnknownError)
-    for (const osd of cluster.osds) osd.faults = {}
+    one.osd(0).faults = {}
     expect(text(await pool.read('a'))).to.equal('x')
     await rados.close()
+    await one.stop()
   })
 
   it('stay in order when some of them cannot be sent again, and make room for later ones', async () => {
-    const one = await createTestMonitor({ osds: 1, auth: 'none' })
+    const one = await createTestMonitor({ osds: 1 })
     one.state.osdmap.addPool('data', { size: 1, pgNum: 1 })
-    const rados = await connect({ ...access(), monHost: one.monHost, maxInflightOps: 4 })
+    const rados = await connect({ monHost: one.monHost, key: one.adminKey, maxInflightOps: 4 })
     const pool = await rados.pool('data')
     await Promise.all(['a', 'b'].map(oid => pool.writeFull(oid, bytes(''))))
     const osd = one.osd(0)
@@ -120,10 +126,7 @@ describe('Operations', () => {
     osd.faults = { refuseConnections: true, loseAnswers: 1 }
     await new Promise(resolve => setTimeout(resolve, 50))
     const later = ['3', '4', '5', '6'].map(text => pool.append('b', bytes(text)))
-    const [monitor] = one.monitors
-    await monitor!.stop()
-    await monitor!.start()
-    await rados.mon.command('fsid')
+    await changeGlobalId(one, rados)
     osd.faults = {}
     await Promise.all(later)
     expect(text(await pool.read('b'))).to.equal('3456')
@@ -154,21 +157,6 @@ describe('Operations', () => {
     const written = pool.writeFull('a', 'x')
     for (const until = performance.now() + 2500; performance.now() < until;);
     await written
-    await rados.close()
-  })
-
-  it('free the space of a full pool, past writes that wait for it', async () => {
-    const rados = await connect(access())
-    const pool = await rados.pool('data')
-    await pool.writeFull('a', bytes('x'))
-    cluster.state.osdmap.updatePool(Number(pool.id), { flags: new Set(['hashpspool', 'full']) })
-    await rados.pool('data')
-    const stuck = pool.append('a', bytes('y'))
-    expect(text(await pool.read('a'))).to.equal('x')
-    await pool.remove('a')
-    cluster.state.osdmap.updatePool(Number(pool.id), { flags: new Set(['hashpspool']) })
-    await stuck
-    expect(text(await pool.read('a'))).to.equal('y')
     await rados.close()
   })
 
@@ -220,23 +208,6 @@ describe('Operations', () => {
       expect(error).to.have.property('code').that.is.not.equal('ERR_CEPH_RADOS_TIMEOUT')
       expect(written.version > 0n).to.equal(true)
     }
-    await rados.close()
-  })
-
-  it('end when the session with the monitors was closed, and nobody says where OSDs are', async () => {
-    const mon = await connectToMonitors(access())
-    const rados = await connect({ mon, timeout: 0 })
-    const pool = await rados.pool('data')
-    await pool.writeFull('a', bytes(''))
-    const watch = pool.watch('a')
-    await watch.ready()
-    await mon.close()
-    for (const osd of cluster.osds) osd.faults = { silent: true }
-    const waiting = errorOf(pool.append('a', bytes('x')))
-    for (const osd of cluster.osds) for (const connection of osd.connections) connection.destroy()
-    expect(await waiting).to.be.instanceOf(Error)
-    expect((await watch.next()).value).to.deep.equal({ kind: 'missed' })
-    expect(await errorOf(watch.next())).to.be.instanceOf(Error)
     await rados.close()
   })
 

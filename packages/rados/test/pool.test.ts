@@ -188,7 +188,7 @@ describe('Pool with test OSDs', () => {
     const other = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     const its = await other.pool('data')
     await its.append('b', bytes('!'))
-    osdmap.blocklistAdd(other.mon.addr!, { sec: 4e9, nsec: 0 })
+    osdmap.blocklistAdd(other.mon.addr, { sec: 4e9, nsec: 0 })
     expect(await failure(its.append('b', bytes('!')))).to.be.instanceOf(BlocklistedError)
     await other.close()
     const third = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
@@ -197,6 +197,10 @@ describe('Pool with test OSDs', () => {
     expect(await failure((await third.pool('data')).append('b', bytes('!')))).to.be.instanceOf(BlocklistedError)
     osdmap.blocklistClear()
     await third.close()
+    // The entry for the host has fenced the client of this suite too.
+    await rados.close()
+    rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
+    pool = await rados.pool('data')
   })
 
   it('has names and keys of any bytes, in their order', async () => {

@@ -1,5 +1,6 @@
 import { errnoNumber, utimeToMillis } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
+import { isErrno } from '@cephwire/rados/work'
 import * as cls from './cls-rbd.js'
 import type { OptionKinds } from '@cephwire/codec'
 import type { OpOptions, Pool } from '@cephwire/rados'
@@ -86,14 +87,11 @@ export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfie
 
 /** A header that changes at each attempt changes all the time. */
 const ATTEMPTS = 10
-const ENOENT = errnoNumber('ENOENT')!
 const ENOTSUP = errnoNumber('ENOTSUP')!
 
-export const isMissing = (error: unknown): boolean => error instanceof RadosError && error.errno === ENOENT
+export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
 
-/** Whether an OSD has refused something for one of these reasons. */
-export const isErrno = (error: unknown, ...names: readonly string[]): boolean =>
-  error instanceof RadosError && names.includes(error.errnoName)
+export { isErrno }
 
 export const imageError = (errno: string, pool: Pool, oid: string, what: string): RadosError =>
   new RadosError(errnoNumber(errno)!, { pool: pool.name, oid }, what)

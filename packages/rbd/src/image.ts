@@ -51,8 +51,8 @@ interface Source {
   /** Where its objects are. */
   readonly data: Pool
   readonly header: Header
-  /** Once it is open. */
-  parent: Image | undefined
+  /** Shared by all views of the image. */
+  readonly cache: { parent?: Image }
 }
 
 /** Where to find an image. */
@@ -73,7 +73,7 @@ export async function openImage(
   const header = await readHeader(pool, id, options)
   const { dataPool } = header
   const data = dataPool < 0n ? pool : (await rados.pool(dataPool, options)).with({ namespace })
-  return new Image({ rados, namespace, pool, data, header, parent: undefined }, name, header.now)
+  return new Image({ rados, namespace, pool, data, header, cache: {} }, name, header.now)
 }
 
 /** An image as it is now, or was in a snapshot. What its header says stays as it was when it was opened. */
@@ -162,18 +162,20 @@ export class Image {
 
   /** What users have noted, by key: `rbd image-meta`. */
   async meta(options?: OpOptions): Promise<ReadonlyMap<string, Uint8Array>> {
-    const { pool } = this.#source
-    const found = new Map<string, Uint8Array>()
-    const entries = cls.pages(pool, headerOf(this.id), cls.listMetadata, ([key]) => key, options)
-    for await (const [key, value] of entries) found.set(key, value)
-    return found
+    return this.#source.pool.keepOpen(async pool => {
+      const found = new Map<string, Uint8Array>()
+      const entries = cls.pages(pool, headerOf(this.id), cls.listMetadata, ([key]) => key, options)
+      for await (const [key, value] of entries) found.set(key, value)
+      return found
+    })
   }
 
   /** What is known of it besides its content. */
   async details(options?: OpOptions): Promise<ImageDetails> {
     const { rados, pool, header } = this.#source
     const image = { id: this.id, snapshot: this.#moment.id, hasOperations: this.features.has('operations') }
-    return { ...(await detailsOf(rados, pool, image, options)), snapshotCount: header.snapshots.length }
+    const details = await rados.keepOpen(rados => detailsOf(rados, rados.bind(pool), image, options))
+    return { ...details, snapshotCount: header.snapshots.length }
   }
 
   /** The image that it was cloned from, with the name of the snapshot. */
@@ -181,9 +183,11 @@ export class Image {
     const { parent } = this
     if (parent === undefined) return undefined
     const place = { poolId: parent.pool, namespace: parent.namespace, id: parent.id }
-    const image = await this.#openParent(options)
-    const snapshot = image.#source.header.snapshots.find(({ id }) => id === parent.snapshot)!.name
-    return { ...(await linkedImage(this.#source.rados, place, options)), snapshot }
+    return this.#keepOpen(async image => {
+      const { header } = (await image.#openParent(options)).#source
+      const snapshot = header.snapshots.find(({ id }) => id === parent.snapshot)!.name
+      return { ...(await linkedImage(image.#source.rados, place, options)), snapshot }
+    })
   }
 
   /** The clones that were made of it: of this snapshot, or of all. */
@@ -191,7 +195,8 @@ export class Image {
     const { rados, pool, header } = this.#source
     const isNow = this.#moment.id === cls.HEAD
     const snapshots = header.snapshots.filter(({ id }) => isNow || id === this.#moment.id)
-    return childrenOf(rados, { pool, namespace: this.#source.namespace, id: this.id }, snapshots, options)
+    const image = { namespace: this.#source.namespace, id: this.id }
+    return rados.keepOpen(rados => childrenOf(rados, { ...image, pool: rados.bind(pool) }, snapshots, options))
   }
 
   /** Who has the image open. */
@@ -202,7 +207,9 @@ export class Image {
   /** What its header says now. */
   async refresh(options?: OpOptions): Promise<Image> {
     const { rados, pool, namespace } = this.#source
-    return openImage(rados, { pool: pool.id, namespace, id: this.id, name: this.name }, options)
+    return rados.keepOpen(rados =>
+      openImage(rados, { pool: pool.id, namespace, id: this.id, name: this.name }, options)
+    )
   }
 
   /**
@@ -214,20 +221,26 @@ export class Image {
    * only librbd can change rightly
    */
   async grow(size: number, options: OpOptions = {}): Promise<Image> {
-    await grow(this.#source, size, options)
-    return this.refresh(options)
+    return this.#keepOpen(async image => {
+      await grow(image.#source, size, options)
+      return image.refresh(options)
+    })
   }
 
   /** Takes a snapshot. Writes of others are in it, or wait for it. @throws as grow(); RadosError with EEXIST */
   async createSnapshot(name: string, options: OpOptions = {}): Promise<Image> {
-    await createSnapshot(this.#source, name, options)
-    return this.refresh(options)
+    return this.#keepOpen(async image => {
+      await createSnapshot(image.#source, name, options)
+      return image.refresh(options)
+    })
   }
 
   /** Keeps a snapshot from being removed. @throws as grow(); RadosError with ENOENT */
   async protect(snapshot: string, options: OpOptions = {}): Promise<Image> {
-    await protect(this.#source, snapshot, options)
-    return this.refresh(options)
+    return this.#keepOpen(async image => {
+      await protect(image.#source, snapshot, options)
+      return image.refresh(options)
+    })
   }
 
   /**
@@ -238,9 +251,10 @@ export class Image {
    * ENOTSUP as grow()
    */
   async clone(pool: string, name: string, options: CreateOptions = {}): Promise<Image> {
-    const { rados } = this.#source
-    const place = await cloneImage(this.#source, this.#moment.id, { pool, name }, options)
-    return openImage(rados, place, { signal: options.signal, timeout: options.timeout })
+    return this.#keepOpen(async image => {
+      const place = await cloneImage(image.#source, this.#moment.id, { pool, name }, options)
+      return openImage(image.#source.rados, place, { signal: options.signal, timeout: options.timeout })
+    })
   }
 
   /**
@@ -253,16 +267,31 @@ export class Image {
       throw new RangeError(`There are no ${length} bytes at ${offset}: expected whole numbers of at least 0`)
     }
     const into = Buffer.alloc(Math.max(0, Math.min(length, this.size - offset)))
-    await new ContentReader(this.#present, options).read(offset, into)
+    await this.#keepOpen(image => new ContentReader(image.#present, options).read(offset, into))
     return into
   }
 
   /** By its id: it may be in the trash, and its snapshot may be one that no user sees. */
   async #openParent(options?: OpOptions): Promise<Image> {
-    const { rados, header } = this.#source
+    const { rados, header, cache } = this.#source
     const { pool, namespace, image: id, snapshot } = header.parent!
     const place = { pool, namespace, id, name: id }
-    return (this.#source.parent ??= (await openImage(rados, place, options)).at(snapshot))
+    cache.parent ??= (await openImage(rados, place, options)).at(snapshot)
+    return cache.parent.#through(rados)
+  }
+
+  /** Runs a method of several ops as one call, which `Rados#close()` waits for. */
+  #keepOpen<T>(work: (image: Image) => Promise<T>): Promise<T> {
+    return this.#source.rados.keepOpen(rados => work(this.#through(rados)))
+  }
+
+  #through(rados: Rados): Image {
+    const { pool, data } = this.#source
+    return new Image(
+      { ...this.#source, rados, pool: rados.bind(pool), data: rados.bind(data) },
+      this.name,
+      this.#moment
+    )
   }
 
   /** For one call: what opens the parent has that call's signal. */
@@ -301,7 +330,7 @@ export class Image {
    * @throws errors of the file system, such as EEXIST
    */
   async exportTo(destination: Destination, options: ExportOptions = {}): Promise<void> {
-    await writeTo(destination, this.#export(options))
+    await this.#keepOpen(image => writeTo(destination, image.#export(options)))
   }
 
   /** What has changed since a snapshot, or all, as `rbd export-diff` writes it and `rbd import-diff` reads it. */
@@ -311,7 +340,7 @@ export class Image {
 
   /** The same for a file or a function, as with {@link Image.exportTo}. */
   async exportDiffTo(destination: Destination, options: DiffOptions = {}): Promise<void> {
-    await writeTo(destination, this.#exportDiff(options))
+    await this.#keepOpen(image => writeTo(destination, image.#exportDiff(options)))
   }
 
   #export(options: ExportOptions): Exported {

@@ -1,3 +1,4 @@
+import { PoolNotFoundError } from '@cephwire/rados'
 import { unless } from '@cephwire/rados/work'
 import * as cls from './cls-rbd.js'
 import { headerOf } from './header.js'
@@ -27,6 +28,13 @@ export async function findName(
   return trashed && { name: trashed[0].name, inTrash: true }
 }
 
+/** A linked image may have been deleted with its pool. */
+const unlessPoolMissing = <T>(work: Promise<T>): Promise<T | undefined> =>
+  work.catch((error: unknown) => {
+    if (!(error instanceof PoolNotFoundError)) throw error
+    return undefined
+  })
+
 type Place = Pick<LinkedImage, 'poolId' | 'namespace' | 'id'>
 
 export async function linkedImage(
@@ -34,7 +42,7 @@ export async function linkedImage(
   { poolId, namespace, id }: Place,
   options?: OpOptions
 ): Promise<LinkedImage> {
-  const pool = (await unless('ENOENT', rados.pool(poolId, options)))?.with({ namespace })
+  const pool = (await unlessPoolMissing(rados.pool(poolId, options)))?.with({ namespace })
   const found = pool && (await findName(pool, id, options))
   return { poolId, pool: pool?.name ?? '', namespace, id, name: '', inTrash: false, ...found }
 }
@@ -55,10 +63,11 @@ export async function childrenOf(
   // Clones of version 1 are only known in their own pools, and only protected snapshots have any.
   const mayHaveOld = snapshots.filter(snapshot => snapshot.protected)
   for (const poolId of mayHaveOld.length === 0 ? [] : await poolIds(rados, options)) {
-    const other = (await unless('ENOENT', rados.pool(poolId, options)))?.with({ namespace })
+    const other = (await unlessPoolMissing(rados.pool(poolId, options)))?.with({ namespace })
     for (const snapshot of other === undefined ? [] : mayHaveOld) {
       const question = cls.listOldChildren({ pool: pool.id, image: id, snapshot: snapshot.id })
-      const [ids = []] = (await unless('ENOENT', cls.ask(other!, 'rbd_children', [question], options))) ?? []
+      const [ids = []] =
+        (await unlessPoolMissing(unless('ENOENT', cls.ask(other!, 'rbd_children', [question], options)))) ?? []
       found.push(...ids.map(id => ({ poolId, namespace, id })))
     }
   }

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { decode, encode, errnoNumber, formatEntityAddr } from '@cephwire/codec'
 import { bool, s32, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
 import { RadosError } from '@cephwire/rados'
+import { unless } from '@cephwire/rados/work'
 import { headerOf, isErrno } from './header.js'
 import { mapOf } from './object-map.js'
 import type { Locker, ObjectLock, OpOptions, Pool, Rados, Watch, WriteOp } from '@cephwire/rados'
@@ -94,15 +95,17 @@ export async function asOwner<T>(
       } finally {
         // Also after an error: a writer that does not know of a new snapshot would write into it.
         const update = encode(notifyMessage, { op: NotifyOp.HeaderUpdate })
-        await pool.notify(oid, update, always).finally(() => map?.release())
+        await pool.notify(oid, update, always).finally(() => map && unless('ENOLCK', map.release()))
       }
     } finally {
       state.owns = false
-      await lock.release()
+      // Each change asserts the lock, so a lock that was lost has failed the change already, or was lost after it.
+      await unless('ENOLCK', lock.release())
       await tell(NotifyOp.ReleasedLock).catch(() => undefined)
     }
   } finally {
-    await watch.close()
+    // The change does not depend on it, and the OSD drops a watch that is not pinged.
+    await watch.close().catch(() => undefined)
     await answering
   }
 }

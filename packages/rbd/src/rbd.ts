@@ -56,10 +56,18 @@ export class Rbd {
 
   /** The namespaces of a pool, without the one that has no name. */
   async namespaces(pool: string, options: OpOptions = {}): Promise<readonly string[]> {
-    const names = entriesOf(await this.#pool(pool, options), 'rbd_namespace', cls.listNamespaces, name => name, options)
-    const all: string[] = []
-    for await (const name of names) all.push(name)
-    return all
+    return this.#rados.keepOpen(async rados => {
+      const all: string[] = []
+      const names = entriesOf(
+        await rados.pool(pool, options),
+        'rbd_namespace',
+        cls.listNamespaces,
+        name => name,
+        options
+      )
+      for await (const name of names) all.push(name)
+      return all
+    })
   }
 
   /** The images of a pool, by name. Those of format 1 come first. */
@@ -94,13 +102,15 @@ export class Rbd {
   ): Promise<Image> {
     checkOptions(options, openKinds, true)
     const { snapshot, namespace = '', ...op } = options
-    const directory = await this.#pool(pool, { ...op, namespace })
-    const [id, name] =
-      typeof image === 'string'
-        ? [await idOf(directory, image, op), image]
-        : [image.id, (await findName(directory, image.id, op))?.name ?? image.id]
-    const opened = await openImage(this.#rados, { pool, namespace, id, name }, op)
-    return snapshot === undefined ? opened : opened.at(snapshot)
+    return this.#rados.keepOpen(async rados => {
+      const directory = (await rados.pool(pool, op)).with({ namespace })
+      const [id, name] =
+        typeof image === 'string'
+          ? [await idOf(directory, image, op), image]
+          : [image.id, (await findName(directory, image.id, op))?.name ?? image.id]
+      const opened = await openImage(rados, { pool, namespace, id, name }, op)
+      return snapshot === undefined ? opened : opened.at(snapshot)
+    })
   }
 
   /**
@@ -112,8 +122,10 @@ export class Rbd {
    */
   async create(pool: string, name: string, size: number, options: CreateOptions = {}): Promise<Image> {
     checkCreateOptions(options)
-    const place = await createImage(this.#rados, pool, name, size, options)
-    return openImage(this.#rados, place, { signal: options.signal, timeout: options.timeout })
+    return this.#rados.keepOpen(async rados => {
+      const place = await createImage(rados, pool, name, size, options)
+      return openImage(rados, place, { signal: options.signal, timeout: options.timeout })
+    })
   }
 }
 

@@ -4,6 +4,7 @@
   An OSD says ENOENT for an object that was never written, and for one that was removed. It also answers some reads of a
   snapshot that is gone. Only the header can tell: librbd moves a snapshot or an image to the trash before it removes any data.
 */
+import { PoolNotFoundError } from '@cephwire/rados'
 import { unless } from '@cephwire/rados/work'
 import * as cls from './cls-rbd.js'
 import { headerOf, imageError } from './header.js'
@@ -24,8 +25,8 @@ export async function expectNotRemoved(
   snapshot: bigint,
   options: OpOptions
 ): Promise<void> {
-  // The header outlives a pool that has only its objects.
-  if (data.isDeleted) throw imageError('ENOENT', data, '', 'The pool was deleted after the image was opened')
+  // The header outlives a data pool, and an object map may have spared every read that would notice.
+  if (data.isDeleted) throw new PoolNotFoundError({ pool: data.name, oid: '' })
   const oid = headerOf(header.id)
   const ask = async <T>(oid: string, question: cls.Question<T>): Promise<T | undefined> =>
     (await unless('ENOENT', cls.ask(pool, oid, [question], options)))?.[0]

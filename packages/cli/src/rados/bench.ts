@@ -10,6 +10,7 @@ import { hostname } from 'node:os'
 import { decode, encode, utimeFromMillis } from '@cephwire/codec'
 import { record, s32, u64 } from '@cephwire/codec/struct'
 import { AllocHintFlag } from '@cephwire/messages/osd-ops'
+import { isErrno } from '@cephwire/rados/work'
 import { tell, write } from '../io.js'
 import { formatLocal } from '../terminal/units.js'
 import { BenchReport, short } from './bench-report.js'
@@ -239,7 +240,7 @@ async function readNotes(pool: Pool, name: string): Promise<Notes | undefined> {
     const bytes = await pool.read(name)
     return bytes.length === 0 ? undefined : decode(notesCodec, bytes)
   } catch (error) {
-    if ((error as { readonly errnoName?: unknown }).errnoName === 'ENOENT') return undefined
+    if (isErrno(error, 'ENOENT')) return undefined
     throw error
   }
 }

@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises'
 import { encode } from '@cephwire/codec'
 import { FIRST_HOBJECT, NO_SNAP } from '@cephwire/messages/osd-ops'
+import { isErrno } from '@cephwire/rados/work'
 import { whileWaiting } from '../terminal/progress.js'
 import { formatBytes } from '../terminal/units.js'
 import { SectionType, beginning, dataCodec, entriesCodec, objectBeginCodec, omapHdrCodec, section } from './dump.js'
@@ -73,7 +74,7 @@ function ask(all: Pool, object: ListedObject, op: PoolJob['op']): Promise<Asked 
     try {
       return { object, pool, what, first: await askFirst(pool, oid, op) }
     } catch (error) {
-      if ((error as { readonly errnoName?: unknown }).errnoName === 'ENOENT') return undefined
+      if (isErrno(error, 'ENOENT')) return undefined
       throw error
     }
   })()

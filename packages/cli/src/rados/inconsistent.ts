@@ -1,5 +1,6 @@
 import { decodeByteString, dumpInt } from '@cephwire/codec'
 import { SNAP_DIR } from '@cephwire/messages/osd-ops'
+import { isErrno } from '@cephwire/rados/work'
 import { RadosFailure, tried } from './failure.js'
 import { formatOrJson, formatted } from './format.js'
 import { print } from './job.js'
@@ -43,7 +44,7 @@ async function listWith<T>(
 ): Promise<void> {
   const pool = await openPool(rados, await poolOfPg(rados, pg, `bad pg: ${pg}`, io), 'pool', io)
   const listing = list(pool, pg).catch((error: unknown) => {
-    if ((error as { readonly errnoName?: unknown }).errnoName !== 'ENOENT') throw error
+    if (!isErrno(error, 'ENOENT')) throw error
     throw new RadosFailure(`No scrub information available for pg ${pg}`, { cause: error })
   })
   const { epoch, found } = await tried(`error listing what the scrub of pg ${pg} has found`, listing)

@@ -72,3 +72,9 @@ export function numberOf(name: string, text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text)
   throw new RadosFailure(`Invalid value for ${name}: '${text}'`)
 }
+
+/** Milliseconds for watches and locks to be cleaned up at the end of a command. */
+const CLOSE_TIMEOUT_MS = 2000
+
+/** Closes the client. A command awaits its own writes, so ops that remain after an error or ^C are not worth a long wait. */
+export const closeRados = (rados: Rados): Promise<void> => rados.close({ timeout: CLOSE_TIMEOUT_MS })

@@ -6,7 +6,7 @@ import { radosTool } from './arguments.js'
 import { contentOf } from './attributes.js'
 import { clusterCommands, poolCommands } from './commands.js'
 import { RadosFailure, tried } from './failure.js'
-import { sizeOf, timeoutOf } from './job.js'
+import { closeRados, sizeOf, timeoutOf } from './job.js'
 import { openPool, poolOfPg } from './pools.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Pool, PoolSnapshot, Rados } from '@cephwire/rados'
@@ -57,7 +57,7 @@ export async function objectJob({ flags, line }: RadosLine, io: Io): Promise<(mo
       if (error.message !== '') await tell(io, error.message)
       return ExitCode.Failed
     } finally {
-      await rados.close()
+      await closeRados(rados)
     }
   }
 }

@@ -15,8 +15,9 @@ export const radosCommand = (args: readonly string[], io: Io): Promise<number> =
 async function runLine(radosLine: RadosLine, io: Io): Promise<number> {
   const { flags, line } = radosLine
   const job = await jobOf(radosLine, io)
-  // `bench` removes its objects after ^C, which may take long. The striper gives its lock back.
-  const exitCode = await withClient(line, io, job, line.words[0] === 'bench' || flags.striper === true)
+  // `bench` removes its objects after ^C, which may take long. The others release a lock or unwatch.
+  const cleansUp = ['bench', 'lock', 'watch'].includes(line.words[0] ?? '') || flags.striper === true
+  const exitCode = await withClient(line, io, job, cleansUp)
   return exitCode === ExitCode.Ok || io.signal.aborted ? exitCode : ExitCode.Failed
 }
 

@@ -37,7 +37,7 @@ export async function watch({ pool, words: [oid = ''], io }: PoolJob): Promise<v
     await tried('error watching', printed)
   } finally {
     io.signal.removeEventListener('abort', stop)
-    await watch.close()
+    await tried('error calling unwatch', watch.close())
   }
 }
 

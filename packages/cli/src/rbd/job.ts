@@ -1,4 +1,5 @@
 import { errnoNumber, errnoText, stringifyJson } from '@cephwire/codec'
+import { PoolNotFoundError } from '@cephwire/rados'
 import { RadosFailure, tried } from '../rados/failure.js'
 import { print } from '../rados/job.js'
 import type { Pool, Rados } from '@cephwire/rados'
@@ -37,7 +38,8 @@ export async function openPool({ rados, target, op }: Job): Promise<Pool> {
   return pool
 }
 
-export const isMissing = (error: unknown): boolean => (error as { readonly errno?: unknown }).errno === ENOENT
+export const isMissing = (error: unknown): boolean =>
+  !(error instanceof PoolNotFoundError) && (error as { readonly errno?: unknown }).errno === ENOENT
 
 /** The image as it is now. @throws RadosFailure */
 export async function openHead(job: Job): Promise<Image> {

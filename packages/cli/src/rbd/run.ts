@@ -4,7 +4,7 @@ import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { tell, write } from '../io.js'
 import { RadosFailure } from '../rados/failure.js'
-import { timeoutOf } from '../rados/job.js'
+import { closeRados, timeoutOf } from '../rados/job.js'
 import { rbdTool } from './arguments.js'
 import { aliases, commands } from './commands.js'
 import { imageTarget, invalid, poolTarget } from './target.js'
@@ -41,7 +41,7 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
       await tell(io, error.message)
       return error.exitCode
     } finally {
-      await rados.close()
+      await closeRados(rados)
     }
   }
   // After ^C a change is finished or undone, which needs the client.

@@ -32,7 +32,11 @@ export const call = (className: string, method: string, input: BytesLike): Step<
 }
 
 /** Makes the object what it was in a snapshot. */
-export const rollback = (snapid: bigint): Step<undefined> => act(OsdOpCode.Rollback, encode(rollbackUnion, { snapid }))
+export function rollback(snapid: bigint): Step<undefined> {
+  if (typeof snapid === 'string')
+    throw new TypeError('A snapshot id is a bigint. For a name, use pool.snapshot(name).id')
+  return act(OsdOpCode.Rollback, encode(rollbackUnion, { snapid }))
+}
 
 /** Puts a copy of another object in the place of this one. The OSDs do it among themselves. */
 export const copyFrom = (oid: string, locator: ObjectLocator, snapid: bigint): Step<undefined> =>

@@ -1,12 +1,11 @@
 import { abortable, onAbort, systemClock, withDeadline } from '@cephwire/messenger/clock'
 import { errnoNumber } from '@cephwire/mon-client'
-import { RadosError } from '../errors.js'
+import { BlocklistedError, LockLostError, PoolNotFoundError, RadosClosedError, RadosError } from '../errors.js'
 import { countObjects, periodOf, toObjects } from '../layout.js'
 import { unless, withEach } from '../work.js'
 import { isTooLarge, LOCK, oidOf, parseHeader, SHARED_TAG, SIZE } from './format.js'
-import type { CephErrorOptions } from '@cephwire/codec'
 import type { Layout } from '../layout.js'
-import type { ObjectLock } from '../locks.js'
+import type { ObjectLock } from '../object-lock.js'
 import type { Pool } from '../pool.js'
 import type { OpOptions } from '../pool-options.js'
 import type { Header } from './format.js'
@@ -55,19 +54,31 @@ export class LockedObject {
     // A snapshot cannot be locked, and does not change.
     this.#lock = access === 'read' ? unless('EROFS', taking) : taking
     const lock = await waitFor(this.#lock, signal)
-    // Not the lock's own reason: that may be ENOENT, which would look like a hole.
-    onAbort(lock?.signal, () =>
-      this.#stop.abort(this.#error('ENOLCK', 'The lock was lost', { cause: lock!.signal.reason }))
-    )
+    onAbort(lock?.signal, () => this.#stop.abort(this.#lockError(lock!.signal.reason)))
+    lock?.signal.throwIfAborted()
     await this.#readHeader()
   }
 
-  /** Never fails: a lock that cannot be given back expires. */
-  async unlock(): Promise<void> {
+  /** Returns the error of a call whose lock has ended. A failed renewal must not look like the failure of a read or write. */
+  #lockError(cause: unknown): unknown {
+    const kinds = [LockLostError, BlocklistedError, RadosClosedError, PoolNotFoundError]
+    if (kinds.some(kind => cause instanceof kind)) return cause
+    return new LockLostError({ pool: this.#pool.name, oid: this.#first }, LOCK, 'it could not be renewed', { cause })
+  }
+
+  /**
+   * Releases the lock. Any other failure than its loss is ignored: the work is done, and the lock expires.
+   *
+   * @returns the error for a lock that was lost, so that another client may have changed the object during the call
+   */
+  async unlock(): Promise<LockLostError | undefined> {
     this.#stopListening()
     const released = this.#lock.then(lock => lock?.release())
     const deadline = { clock: systemClock, timeout: UNLOCK_WAIT, late: () => this.#error('ETIMEDOUT') }
-    await withDeadline(deadline, signal => waitFor(released, signal)).catch(() => undefined)
+    return withDeadline(deadline, signal => waitFor(released, signal)).then(
+      () => undefined,
+      (error: unknown) => (error instanceof LockLostError ? error : undefined)
+    )
   }
 
   async read(offset: number, wanted = Infinity): Promise<Uint8Array> {
@@ -80,7 +91,7 @@ export class LockedObject {
       const found = await unless('ENOENT', this.#pool.read(oidOf(this.#name, part.object), range, this.#op))
       if (found === undefined) missing++
     })
-    // Missing objects are holes, unless everything is gone: the lock does not protect against `purge` or a deleted pool.
+    // Missing objects are holes, unless everything is gone: the lock does not protect against `purge`.
     if (missing > 0) await this.#pool.stat(this.#first, this.#op)
     return bytes
   }
@@ -118,6 +129,9 @@ export class LockedObject {
   async remove(): Promise<void> {
     await this.#downTo(1, oid => this.#pool.remove(oid, this.#op))
     await this.#pool.remove(this.#first, this.#op)
+    // The lock was an attribute of that object.
+    const lock = await this.#lock
+    lock?.leave()
   }
 
   async #readHeader(): Promise<void> {
@@ -152,8 +166,8 @@ export class LockedObject {
     if (isTooLarge({ ...this.#header, size })) throw this.#error('EFBIG')
   }
 
-  #error(errnoName: string, what?: string, options?: CephErrorOptions): RadosError {
-    return new RadosError(errnoNumber(errnoName)!, { pool: this.#pool.name, oid: this.#first }, what, options)
+  #error(errnoName: string, what?: string): RadosError {
+    return new RadosError(errnoNumber(errnoName)!, { pool: this.#pool.name, oid: this.#first }, what)
   }
 }
 

@@ -2,6 +2,7 @@ import { Readable } from 'node:stream'
 import { toBytes } from '@cephwire/codec'
 import { onAbort } from '@cephwire/messenger/clock'
 import { checkOptions } from '@cephwire/mon-client'
+import { READER_IDLE_TIMEOUT_MS } from '../calls.js'
 import { Pool } from '../pool.js'
 import { opOptionKinds } from '../pool-options.js'
 import { whole } from '../steps/step.js'
@@ -62,7 +63,7 @@ export class Striper {
     const { offset = 0, length } = range
     whole(offset, 'The offset')
     if (length !== undefined) whole(length, 'The length')
-    return this.#locked(name, 'read', object => object.read(offset, length), options)
+    return this.#locked(name, { access: 'read' }, object => object.read(offset, length), options)
   }
 
   /** The content as a stream. From the first read until `close`, nobody can replace, cut or remove the object. */
@@ -71,18 +72,21 @@ export class Striper {
     const { offset = 0, chunkBytes = CHUNK_BYTES, signal } = options
     whole(offset, 'The offset')
     checkChunk(chunkBytes)
-    const object = new LockedObject(this.#pool, name, options)
+    const { handle: pool, end } = this.#pool.begin(READER_IDLE_TIMEOUT_MS)
+    const object = new LockedObject(pool, name, options)
     async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
+      let lost: Error | undefined
       try {
         await object.lock('read')
         for (let at = offset; at < object.size; at += chunkBytes) yield await object.read(at, chunkBytes)
       } finally {
-        await object.unlock()
+        lost = await object.unlock()
       }
+      if (lost !== undefined) throw lost
     }
     const stream = Readable.from(chunks(), { objectMode: false })
     const stopWaiting = onAbort(signal, () => stream.destroy(signal!.reason as Error))
-    return stream.once('close', stopWaiting)
+    return stream.once('close', stopWaiting).once('close', end)
   }
 
   /** Size, time and layout. @throws RadosError with ENOENT */
@@ -96,8 +100,7 @@ export class Striper {
   async write(name: string, data: BytesLike, offset: number, options?: OpOptions): Promise<void> {
     const bytes = toBytes(data)
     whole(offset, 'The offset')
-    await this.#create(name, options)
-    await this.#locked(name, 'write', object => object.write(bytes, offset), options)
+    await this.#locked(name, { access: 'write', create: true }, object => object.write(bytes, offset), options)
   }
 
   /** Replaces the content of an object. Its layout and its attributes stay. */
@@ -107,26 +110,24 @@ export class Striper {
       if (object.size > 0) await object.truncate(0)
       await object.write(bytes, 0)
     }
-    await this.#create(name, options)
-    await this.#locked(name, 'exclusive', replace, options)
+    await this.#locked(name, { access: 'exclusive', create: true }, replace, options)
   }
 
   /** Adds bytes at the end. Calls at the same time each get a place of their own, in any order. */
   async append(name: string, data: BytesLike, options?: OpOptions): Promise<void> {
     const bytes = toBytes(data)
-    await this.#create(name, options)
-    await this.#locked(name, 'write', object => object.append(bytes), options)
+    await this.#locked(name, { access: 'write', create: true }, object => object.append(bytes), options)
   }
 
   /** Cuts an object, or adds a hole at its end. @throws RadosError with ENOENT */
   async truncate(name: string, size: number, options?: OpOptions): Promise<void> {
     whole(size, 'The size')
-    await this.#locked(name, 'exclusive', object => object.truncate(size), options)
+    await this.#locked(name, { access: 'exclusive' }, object => object.truncate(size), options)
   }
 
   /** @throws RadosError with ENOENT */
   async remove(name: string, options?: OpOptions): Promise<void> {
-    await this.#locked(name, 'exclusive', object => object.remove(), options)
+    await this.#locked(name, { access: 'exclusive' }, object => object.remove(), options)
   }
 
   /** @throws RadosError with ENODATA for an attribute that does not exist */
@@ -142,9 +143,11 @@ export class Striper {
 
   /** Makes an empty object if there is none. */
   async setXattr(name: string, attribute: string, value: BytesLike, options?: OpOptions): Promise<void> {
-    const change = this.#pool.writeOp(oidOf(name, 0)).assertExists().setXattr(attribute, value)
-    await this.#create(name, options)
-    await change.run(options)
+    await this.#pool.keepOpen(async pool => {
+      const change = pool.writeOp(oidOf(name, 0)).assertExists().setXattr(attribute, value)
+      await this.#create(pool, name, options)
+      await change.run(options)
+    })
   }
 
   async removeXattr(name: string, attribute: string, options?: OpOptions): Promise<void> {
@@ -162,9 +165,9 @@ export class Striper {
   }
 
   /** Makes an empty object, unless there is one. */
-  async #create(name: string, options?: OpOptions): Promise<void> {
+  async #create(pool: Pool, name: string, options?: OpOptions): Promise<void> {
     const { objectSize, unit, count } = this.#layout
-    const create = this.#pool
+    const create = pool
       .writeOp(oidOf(name, 0))
       .create({ exclusive: true })
       .setXattr(layoutAttributes.objectSize, String(objectSize))
@@ -176,17 +179,24 @@ export class Striper {
 
   async #locked<T>(
     name: string,
-    access: Access,
+    { access, create = false }: { readonly access: Access; readonly create?: boolean },
     work: (object: LockedObject) => Promise<T>,
     options: OpOptions = {}
   ): Promise<T> {
     checkOptions(options, opOptionKinds)
-    const object = new LockedObject(this.#pool, name, options)
-    try {
-      await object.lock(access)
-      return await work(object)
-    } finally {
-      await object.unlock()
-    }
+    return this.#pool.keepOpen(async pool => {
+      if (create) await this.#create(pool, name, options)
+      const object = new LockedObject(pool, name, options)
+      let result: T
+      let lost: Error | undefined
+      try {
+        await object.lock(access)
+        result = await work(object)
+      } finally {
+        lost = await object.unlock()
+      }
+      if (lost !== undefined) throw lost
+      return result
+    })
   }
 }

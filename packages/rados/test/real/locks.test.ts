@@ -1,6 +1,7 @@
-import { connect, RadosError } from '@cephwire/rados'
+import { connect, LockLostError, RadosError } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
+import { describeEndings } from './endings.js'
 import { describeStriper } from './striper.js'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
@@ -93,10 +94,12 @@ for (const release of releasesUnderTest()) {
       await two.breakLock('job', 'worker', locker!)
       const mine = await two.lock('job', 'worker')
       await new Promise(resolve => lock.signal.addEventListener('abort', resolve, { once: true }))
-      expect(lock.signal.reason).to.be.instanceOf(RadosError)
-      await Promise.all([lock.release(), mine.release()])
+      expect(lock.signal.reason).to.be.instanceOf(LockLostError)
+      expect(await failure(lock.release())).to.equal('ENOLCK')
+      await mine.release()
     })
 
+    describeEndings(() => ({ cluster, one }))
     describeStriper(() => ({ cluster, one, two }))
   })
 }

@@ -306,7 +306,7 @@ for (const release of releasesUnderTest()) {
       const its = await other.pool('data')
       await its.append('meta', bytes('x'))
       const admin = await connectToMonitors({ conf: cluster.conf })
-      await admin.blocklistAdd(other.mon.addr!)
+      await admin.blocklistAdd(other.mon.addr)
       await admin.close()
       const error = await failure(its.append('meta', bytes('x'), { timeout: 20_000 }))
       expect(error).to.be.instanceOf(BlocklistedError)

@@ -118,7 +118,7 @@ export function describeStriper(
         )
       )
       await client.close()
-      expect(await failure(buffer(streams[0]!))).to.include({ errnoName: 'ENOLCK' })
+      expect(await failure(buffer(streams[0]!))).to.include({ code: 'ERR_CEPH_RADOS_CLOSED' })
       await pool.remove(FIRST)
       expect(await failure(buffer(streams[1]!))).to.include({ errnoName: 'ENOENT' })
     })
@@ -144,7 +144,8 @@ export function describeStriper(
           return sent
         }
         const watched = pool.with({})
-        Object.assign(watched, { [method]: interrupting, with: () => watched })
+        const keepOpen = (work: (pool: Pool) => unknown): unknown => work(watched)
+        Object.assign(watched, { [method]: interrupting, with: () => watched, keepOpen })
         const error = await failure(new Striper(watched).writeFull('a', noise(20 * UNIT), { signal: stop.signal }))
         expect(error).to.equal(stop.signal.reason)
         await other.remove('a')

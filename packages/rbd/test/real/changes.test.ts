@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encode } from '@cephwire/codec'
 import { record, u64 } from '@cephwire/codec/struct'
-import { connect, Pool } from '@cephwire/rados'
+import { connect, Pool, RadosClosedError } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
@@ -68,6 +68,19 @@ for (const release of releasesUnderTest()) {
     after(async () => {
       await rados?.close()
       await cluster.stop()
+    })
+
+    it('are finished by close() of their client, as are reads through a parent', async () => {
+      const parent = await (await rbd.create('other', 'drained', 2 ** 20)).createSnapshot('s')
+      await parent.at('s').clone('other', 'drained-clone')
+      const client = await connect({ conf: cluster.conf })
+      const its = new Rbd(client)
+      const [image, clone] = await Promise.all([its.open('other', 'drained'), its.open('other', 'drained-clone')])
+      await clone.read(0, 1)
+      const calls = [image.grow(2 ** 21), its.create('other', 'late', 2 ** 22), clone.refresh()] as const
+      const [images, read] = await Promise.all([Promise.all(calls), clone.read(0, 10), client.close()])
+      expect([...images.map(({ size }) => size), read.length]).to.deep.equal([2 ** 21, 2 ** 22, 2 ** 20, 10])
+      expect(await image.grow(2 ** 22).catch((error: unknown) => error)).to.be.instanceOf(RadosClosedError)
     })
 
     const theirs = async (...args: string[]): Promise<string> => {

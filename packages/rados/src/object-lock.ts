@@ -1,0 +1,255 @@
+import { randomUUID } from 'node:crypto'
+import { later, systemClock } from '@cephwire/messenger/clock'
+import { checkOptions } from '@cephwire/mon-client'
+import { LockLostError, PoolNotFoundError, RadosError, withMayHaveExecuted } from './errors.js'
+import { breakStep, lockStep, MAY_RENEW, MUST_RENEW, unlockStep } from './locks.js'
+import { opOptionKinds } from './pool-options.js'
+import * as steps from './steps.js'
+import { isErrno } from './work.js'
+import type { OptionKinds } from '@cephwire/codec'
+import type { ObjectPlace } from './errors.js'
+import type { Resource } from './lifecycle.js'
+import type { LockRequest } from './locks.js'
+import type { Outcome } from './op.js'
+import type { OpOptions } from './pool-options.js'
+import type { Step } from './steps.js'
+
+/** How to take a lock. */
+export interface LockOptions extends OpOptions {
+  /** Whether others may have it, too, if they want it shared. Default: false. */
+  readonly shared?: boolean
+  /**
+   * Milliseconds after which the lock ends unless it is renewed, which happens by itself while this process lives. 0: it never
+   * ends by itself, not even if this process dies. Default: 30 000.
+   */
+  readonly duration?: number
+  /** For people who look at the lockers. */
+  readonly description?: string
+  /** Others have to give the same for a shared lock. */
+  readonly tag?: string
+  /** Tells the locks of one client apart. Default: a random one. */
+  readonly cookie?: string
+  /** Fails with ENOENT if there is no such object. Default: false, the object is made. */
+  readonly mustExist?: boolean
+}
+
+const lockKinds = {
+  ...opOptionKinds,
+  shared: 'boolean',
+  duration: 'number',
+  description: 'string',
+  tag: 'string',
+  cookie: 'string',
+  mustExist: 'boolean'
+} as const satisfies OptionKinds<LockOptions>
+
+const DEFAULT_DURATION_MS = 30_000
+const NOT_HELD = 'it has expired, was broken, or its object was removed'
+
+/** The object that is locked, and the client that locks it. */
+export interface LockHost {
+  readonly place: ObjectPlace
+  readonly mon: { readonly globalId: bigint }
+  /** Runs a write op on the object. */
+  run(request: readonly Step<unknown>[], options?: OpOptions): Promise<Outcome>
+  /** As `Lifecycle#hold()`. */
+  hold(resource: Resource): () => void
+}
+
+/** A lock that this client holds. */
+export class ObjectLock implements AsyncDisposable {
+  readonly cookie: string
+  readonly #host: LockHost
+  readonly #request: LockRequest
+  readonly #ended = new AbortController()
+  readonly #unregister: () => void
+  /** The global_id under which the OSD lists the lock. A client gets another one after its ticket has expired. */
+  #locker: bigint
+  #timers: (() => void)[] = []
+  #released: Promise<void> | undefined
+  /** Whether an earlier attempt to release the lock may have succeeded. */
+  #mayBeReleased = false
+
+  private constructor(host: LockHost, request: LockRequest) {
+    this.cookie = request.cookie
+    this.#host = host
+    this.#request = request
+    this.#locker = host.mon.globalId
+    this.#unregister = host.hold({
+      release: () => this.#releaseAtClose(),
+      abort: error => this.#lose(error(host.place, false))
+    })
+  }
+
+  /** @internal use Pool#lock() */
+  static async take(host: LockHost, name: string, options: LockOptions): Promise<ObjectLock> {
+    checkOptions(options, lockKinds)
+    options.signal?.throwIfAborted()
+    const {
+      shared = false,
+      duration = DEFAULT_DURATION_MS,
+      description = '',
+      tag = '',
+      cookie = randomUUID()
+    } = options
+    const lock = new ObjectLock(host, { name, cookie, shared, tag, description, duration })
+    await lock.#take(options)
+    return lock
+  }
+
+  /**
+   * Aborted when the lock is released or lost. Pass it to every call that needs the lock. A lock is lost when the client is
+   * fenced or destroyed, and when a renewal fails or is not confirmed before the lock expires. A lock with `duration: 0` is not
+   * renewed, so its holder does not notice that it was broken unless the holder is blocklisted too.
+   */
+  get signal(): AbortSignal {
+    return this.#ended.signal
+  }
+
+  async #take({ mustExist = false, signal, timeout }: LockOptions): Promise<void> {
+    const { duration } = this.#request
+    const guard = mustExist ? [{ ...steps.stat(), read: () => undefined }] : []
+    let since = systemClock.now()
+    let wasGranted = false
+    const lock = async (flags: number, timeout: number | undefined): Promise<void> => {
+      const { globalId } = await this.#host.run([...guard, lockStep(this.#request, flags)], { signal, timeout })
+      this.#locker = globalId ?? this.#locker
+    }
+    try {
+      await lock(0, timeout)
+      wasGranted = true
+      // After a reply that took so long, the lock may have expired, and another client may have it.
+      if (duration > 0 && systemClock.now() - since > duration / 2) {
+        const left =
+          timeout === undefined || timeout === 0 ? Infinity : Math.max(1, since + timeout - systemClock.now())
+        since = systemClock.now()
+        await lock(MAY_RENEW, Math.min(duration, left))
+      }
+      this.signal.throwIfAborted()
+    } catch (error) {
+      // The caller gets no lock to release, though the OSD may have granted it.
+      const mayBeHeld = wasGranted || !(error instanceof RadosError) || error.mayHaveExecuted
+      if (mayBeHeld) this.#released = this.release().catch(() => this.#unregister())
+      else this.leave()
+      throw mayBeHeld ? withMayHaveExecuted(error) : error
+    }
+    if (duration > 0) this.#scheduleRenewal(since)
+  }
+
+  /** @param since when the lock was last requested: the OSD counts its duration from a later time */
+  #scheduleRenewal(since: number): void {
+    const { duration } = this.#request
+    const at = (time: number, callback: () => void): (() => void) =>
+      later(systemClock, time - systemClock.now(), callback)
+    this.#cancelTimers()
+    this.#timers = [
+      at(since + duration / 3, () => void this.#renew()),
+      // Not the timeout of the op, which is extended while the process is busy.
+      at(since + duration, () => this.#lose(this.#lostError('it was not renewed in time')))
+    ]
+  }
+
+  async #renew(): Promise<void> {
+    const since = systemClock.now()
+    try {
+      await this.#host.run([lockStep(this.#request, MUST_RENEW)], { signal: this.signal, timeout: 0 })
+      if (!this.signal.aborted) this.#scheduleRenewal(since)
+    } catch (cause) {
+      if (this.signal.aborted) return
+      if (!isErrno(cause, 'ENOENT', 'EBUSY')) return this.#lose(cause)
+      if (this.#hasNewGlobalId()) return this.#lose(this.#lostError('the global_id has changed', cause))
+      const error = this.#lostError(NOT_HELD, cause)
+      // An unlock could only hit a later lock with the same cookie.
+      this.#released = Promise.reject(error)
+      this.#released.catch(() => undefined)
+      this.#lose(error)
+    }
+  }
+
+  /**
+   * Releases the lock. Idempotent; after a failure other than LockLostError, another call tries again. Implements
+   * `rados_unlock()`.
+   *
+   * @throws LockLostError if the lock was not held any more, so another client may have held it meanwhile; any other RadosError
+   * if it may still be held, until it expires or is broken
+   */
+  release(): Promise<void> {
+    const released = (this.#released ??= this.#unlock())
+    this.#end(new Error('The lock was released'))
+    return released
+  }
+
+  async #unlock(): Promise<void> {
+    try {
+      await this.#removeLocker()
+      this.#unregister()
+    } catch (error) {
+      const isGone = isErrno(error, 'ENOENT')
+      // A lock that never expires gets another attempt when the client closes.
+      if (isGone || this.#request.duration > 0) this.#unregister()
+      if (isGone && this.#mayBeReleased) return
+      if (isGone) throw this.#lostError(NOT_HELD, error)
+      this.#mayBeReleased ||= error instanceof RadosError && error.mayHaveExecuted
+      this.#released = undefined
+      throw error
+    }
+  }
+
+  /** The method `unlock` finds only locks of the global_id that it is sent under, which may change while it waits. */
+  async #removeLocker(): Promise<void> {
+    const unlock = (): Promise<unknown> =>
+      this.#host.run([this.#hasNewGlobalId() ? breakStep(this.#request, this.#locker) : unlockStep(this.#request)])
+    const hadNewGlobalId = this.#hasNewGlobalId()
+    try {
+      await unlock()
+    } catch (error) {
+      if (!isErrno(error, 'ENOENT') || hadNewGlobalId || !this.#hasNewGlobalId()) throw error
+      await unlock()
+    }
+  }
+
+  /** Rejects only if the lock may remain. */
+  async #releaseAtClose(): Promise<void> {
+    try {
+      await this.release()
+    } catch (error) {
+      if (!(error instanceof LockLostError || error instanceof PoolNotFoundError)) throw error
+    }
+  }
+
+  /** Leaves the lock as it is: it ends after its duration, or when somebody breaks it. */
+  leave(): void {
+    this.#released = Promise.resolve()
+    this.#lose(new Error('The lock was left'))
+  }
+
+  #hasNewGlobalId(): boolean {
+    return this.#host.mon.globalId !== this.#locker
+  }
+
+  #lostError(why: string, cause?: unknown): LockLostError {
+    return new LockLostError(this.#host.place, this.#request.name, why, cause === undefined ? {} : { cause })
+  }
+
+  #lose(reason: unknown): void {
+    this.#unregister()
+    this.#end(reason)
+  }
+
+  #end(reason: unknown): void {
+    this.#cancelTimers()
+    this.#ended.abort(reason)
+  }
+
+  #cancelTimers(): void {
+    for (const cancel of this.#timers.splice(0)) cancel()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release()
+  }
+}
+
+/** Takes a lock, and keeps renewing it. @throws as Pool#lock() */
+export const takeLock = (host: LockHost, name: string, options: LockOptions): Promise<ObjectLock> =>
+  ObjectLock.take(host, name, options)

@@ -1,0 +1,225 @@
+import { getEventListeners } from 'node:events'
+import { text } from 'node:stream/consumers'
+import { finished } from 'node:stream/promises'
+import { RadosClosedError, RadosError, RadosTimeoutError, Striper } from '@cephwire/rados'
+import { expect } from 'chai'
+import { collect } from './support/collect.js'
+import { rejectionOf } from './support/errors.js'
+import { useFixture } from './support/fixture.js'
+
+const expectClosed = (error: unknown, mayHaveExecuted: boolean): void => {
+  expect(error).to.be.instanceOf(RadosClosedError).and.to.include({ mayHaveExecuted })
+  expect((error as Error).message).not.to.include('again')
+}
+
+describe('Rados#close()', () => {
+  const fixture = useFixture()
+  const { open, stored } = fixture
+
+  it('waits for writes in flight and in the throttle, and refuses new calls', async () => {
+    const { rados, pool } = await open({ maxInflightOps: 3 })
+    const appends = Promise.all(Array.from({ length: 20 }, () => pool.append('a', 'x')))
+    const closed = rados[Symbol.asyncDispose]()
+    const refused = [
+      pool.append('a', 'y'),
+      pool.read('a'),
+      pool.lock('a', 'l'),
+      pool.watch('a').ready(),
+      pool.notify('a', ''),
+      pool.createSnapshot('s'),
+      pool.list().next(),
+      finished(pool.createWriteStream('a').end('y')),
+      new Striper(pool).append('a', 'y'),
+      rados.pool('data'),
+      rados.keepOpen(() => Promise.resolve())
+    ]
+    for (const error of await Promise.all(refused.map(rejectionOf))) expectClosed(error, false)
+    await Promise.all([closed, appends])
+    expect(rados.mon.state).to.equal('closed')
+    expect(await stored('a')).to.equal('x'.repeat(20))
+  })
+
+  type Start = (client: Awaited<ReturnType<typeof open>>) => Promise<unknown>
+  const calls: Readonly<Record<string, readonly [start: Start, result: unknown]>> = {
+    'pool()': [async ({ rados }) => (await rados.pool('data')).name, 'data'],
+    'createSnapshot()': [async ({ pool }) => (await pool.createSnapshot('s')).name, 's'],
+    'an omap of two pages': [async ({ pool }) => (await collect(pool.omap('a'))).length, 1100],
+    'omap keys of two pages': [async ({ pool }) => (await collect(pool.omapKeys('a'))).length, 1100],
+    'a read stream': [({ pool }) => text(pool.createReadStream('a', { chunkBytes: 1 })), '0123456789'],
+    'a write stream': [
+      ({ pool }) => finished(pool.createWriteStream('b', { chunkBytes: 1 }).end('0123456789')),
+      undefined
+    ],
+    'a striper write': [({ pool }) => new Striper(pool).append('b', 'x'), undefined],
+    'a striper read stream': [({ pool }) => text(new Striper(pool).createReadStream('s', { chunkBytes: 1 })), 'abc'],
+    'keepOpen()': [
+      ({ rados, pool }) =>
+        rados.keepOpen(async rados => {
+          await rados.bind(pool).append('b', 'x')
+          return (await (await rados.pool('data')).stat('b')).size
+        }),
+      1
+    ]
+  }
+  for (const [name, [start, result]] of Object.entries(calls)) {
+    it(`lets ${name} finish that began before it`, async () => {
+      const client = await open()
+      const entries = Array.from({ length: 1100 }, (_, i) => [`${i}`, ''] as const)
+      await client.pool.writeOp('a').writeFull('0123456789').setOmap(entries).run()
+      await new Striper(client.pool).writeFull('s', 'abc')
+      const [actual] = await Promise.all([start(client), client.rados.close()])
+      expect(actual).to.equal(result)
+    })
+  }
+
+  it('lets a listing of several PGs finish that began before it', async () => {
+    fixture.cluster.state.osdmap.addPool('wide', { size: 1, pgNum: 8 })
+    const { rados } = await open()
+    const pool = await rados.pool('wide')
+    await Promise.all(Array.from({ length: 20 }, (_, i) => pool.writeFull(`${i}`, '')))
+    const [listed] = await Promise.all([collect(pool.list()), rados.close()])
+    expect(listed).to.have.lengthOf(20)
+  })
+
+  it('stops waiting for abandoned iterators and streams, which then fail instead of ending early', async () => {
+    const { rados, pool } = await open()
+    await pool.setOmap(
+      'a',
+      Array.from({ length: 1100 }, (_, i) => [`${i}`, ''] as const)
+    )
+    const keys = pool.omapKeys('a')
+    await keys.next()
+    const stream = pool.createWriteStream('b', { chunkBytes: 1, timeout: 1000 })
+    stream.write('x')
+    await rados.close()
+    expectClosed(await rejectionOf(collect(keys)), false)
+    expectClosed(await rejectionOf(finished(stream.end('y'))), true)
+  })
+
+  it('keeps locks and watches until the calls in flight have ended', async () => {
+    const { rados, pool } = await open()
+    await pool.writeFull('a', '')
+    const lock = await pool.lock('a', 'l')
+    const watch = pool.watch('a')
+    await watch.ready()
+    const events = collect(watch)
+    const notified = pool.notify('a', '', { signal: lock.signal })
+    await rados.close()
+    expect((await notified).replies).to.have.lengthOf(1)
+    expect(await events).to.have.lengthOf(1)
+    await lock.release()
+  })
+
+  it('waits for a call only up to the timeout of that call', async () => {
+    const { rados, pool } = await open()
+    fixture.cluster.osd(0).faults = { silent: true }
+    const [error] = await Promise.all([rejectionOf(pool.append('a', 'x', { timeout: 50 })), rados.close()])
+    expect(error).to.be.instanceOf(RadosTimeoutError).and.to.include({ mayHaveExecuted: true, retryable: false })
+  })
+
+  it('rejects when a lock could not be released, and ends the client all the same', async () => {
+    const { rados, pool } = await open()
+    await pool.lock('a', 'l', { duration: 0 })
+    fixture.cluster.osd(0).faults = { errno: 5 }
+    expect(await rejectionOf(rados.close()))
+      .to.be.instanceOf(RadosError)
+      .and.to.include({ errnoName: 'EIO', oid: 'a' })
+    expect(rados.mon.state).to.equal('closed')
+    await rados.close()
+  })
+
+  it('does not wait for the calls of another client on the same MonClient', async () => {
+    const first = await open()
+    const second = await open({ mon: first.rados.mon })
+    fixture.cluster.osd(0).faults = { silent: true }
+    const waiting = rejectionOf(first.pool.append('a', 'x', { timeout: 0 }))
+    await second.rados.close()
+    expect(first.rados.mon.state).not.to.equal('closed')
+    await first.rados.destroy()
+    expectClosed(await waiting, true)
+  })
+
+  it('rejects unknown options, and leaves no listener on its signal', async () => {
+    const { rados } = await open()
+    expect(await rejectionOf(rados.close({ timeOut: 1 } as never)))
+      .to.have.property('message')
+      .that.includes('timeOut')
+    const { signal } = new AbortController()
+    await rados.close({ signal, timeout: 60_000 })
+    expect(getEventListeners(signal, 'abort')).to.deep.equal([])
+  })
+})
+
+describe('Aborting a Rados', () => {
+  const fixture = useFixture()
+  const reason = new Error('enough')
+  const endings: Readonly<
+    Record<string, (rados: Awaited<ReturnType<typeof fixture.open>>['rados']) => Promise<unknown>>
+  > = {
+    'destroy()': rados => rados.destroy(),
+    'destroy() during close()': rados => Promise.all([rados.close(), rados.destroy()]),
+    'the timeout of close()': rados => rados.close({ timeout: 10 }),
+    'the signal of close()': async rados => {
+      const stop = new AbortController()
+      const closed = rejectionOf(rados.close({ signal: stop.signal }))
+      stop.abort(reason)
+      expect(await closed).to.equal(reason)
+    },
+    'close() of the MonClient': rados => rados.mon.close(),
+    'destroy() of the MonClient': rados => rados.mon.destroy()
+  }
+  for (const [name, end] of Object.entries(endings)) {
+    it(`by ${name} says which writes were sent, and ends locks and watches`, async () => {
+      const { rados, pool } = await fixture.open({ maxInflightOps: 2, timeout: 0 })
+      await pool.writeFull('a', '')
+      const lock = await pool.lock('a', 'l', { duration: 0 })
+      const watch = pool.watch('a')
+      await watch.ready()
+      const notified = rejectionOf(pool.notify('a', ''))
+      await watch.next()
+      await pool.stat('a')
+      fixture.cluster.osd(0).faults = { silent: true }
+      const calls = [pool.append('a', '1'), pool.read('a'), pool.append('a', '2')].map(rejectionOf)
+      await end(rados)
+      const [sent, read, throttled] = await Promise.all(calls)
+      expectClosed(sent, true)
+      expectClosed(read, false)
+      expectClosed(throttled, false)
+      expectClosed(await notified, true)
+      expectClosed(lock.signal.reason, false)
+      expectClosed(await rejectionOf(watch.next()), false)
+      expectClosed(await rejectionOf(lock.release()), false)
+      await rados.close()
+    })
+  }
+
+  it('between two writes of one call says that the call may have been executed', async () => {
+    const { rados, pool } = await fixture.open()
+    const call = pool.keepOpen(async pool => {
+      await pool.append('a', '1')
+      await rados.destroy()
+      await pool.append('a', '2')
+    })
+    expectClosed(await rejectionOf(call), true)
+  })
+
+  it('ends pool() on a MonClient that stays open', async () => {
+    const { rados } = await fixture.open({ mon: (await fixture.open()).rados.mon })
+    const [error] = await Promise.all([rejectionOf(rados.pool('data')), rados.destroy()])
+    expectClosed(error, false)
+  })
+})
+
+describe('Watch#close()', () => {
+  const fixture = useFixture()
+
+  it('rejects when the OSD has not removed the watch, and ends the iteration all the same', async () => {
+    const { pool } = await fixture.open()
+    await pool.writeFull('a', '')
+    const watch = pool.watch('a')
+    await watch.ready()
+    fixture.cluster.osd(0).faults = { errno: 5 }
+    expect(await rejectionOf(watch.close())).to.include({ errnoName: 'EIO' })
+    expect(await collect(watch)).to.deep.equal([])
+  })
+})

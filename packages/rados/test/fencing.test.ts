@@ -1,0 +1,84 @@
+import { connect as connectToMonitors } from '@cephwire/mon-client'
+import { BlocklistedError, Striper } from '@cephwire/rados'
+import { expect } from 'chai'
+import { abortOf, rejectionOf } from './support/errors.js'
+import { useFixture } from './support/fixture.js'
+
+const FOREVER = { sec: 4e9, nsec: 0 }
+const EBLOCKLISTED = 108
+
+describe('A fenced client', () => {
+  const fixture = useFixture()
+  const { open, stored } = fixture
+
+  const ways: Readonly<Record<string, (client: Awaited<ReturnType<typeof open>>) => unknown>> = {
+    'its address in the osdmap': ({ rados }) => fixture.cluster.state.osdmap.blocklistAdd(rados.mon.addr, FOREVER),
+    'its host in the osdmap': () => fixture.cluster.state.osdmap.blocklistAdd('127.0.0.1:0/0', FOREVER),
+    'the reply of an OSD': ({ pool }) => {
+      fixture.cluster.osd(0).faults = { errno: EBLOCKLISTED }
+      return rejectionOf(pool.stat('a'))
+    }
+  }
+  for (const [way, fence] of Object.entries(ways)) {
+    it(`that learns it from ${way} loses all locks and watches, and stays fenced`, async () => {
+      const client = await open()
+      const { rados, pool } = client
+      const sibling = await open({ mon: rados.mon })
+      await pool.writeFull('a', 'before')
+      const locks = [await pool.lock('a', 'l', { duration: 0 }), await sibling.pool.lock('a', 'm')]
+      const watch = pool.watch('a')
+      await watch.ready()
+      const next = rejectionOf(watch.next())
+      await fence(client)
+      for (const lock of locks) expect(await abortOf(lock.signal)).to.be.instanceOf(BlocklistedError)
+      expect(await next).to.be.instanceOf(BlocklistedError)
+
+      fixture.cluster.state.osdmap.blocklistClear()
+      fixture.cluster.osd(0).faults = {}
+      const again = await rados.pool('data')
+      const calls = [
+        again.writeFull('a', 'after'),
+        again.createSnapshot('s'),
+        new Striper(again).append('a', ''),
+        locks[0]!.release()
+      ]
+      for (const error of await Promise.all(calls.map(rejectionOf))) {
+        expect(error).to.be.instanceOf(BlocklistedError).and.to.include({ mayHaveExecuted: false })
+      }
+      expect(await stored('a')).to.equal('before')
+      await rados.close()
+    })
+  }
+
+  it('stays fenced for a later Rados on the same MonClient', async () => {
+    const mon = await connectToMonitors({ monHost: fixture.cluster.monHost, key: fixture.cluster.adminKey })
+    const { rados, pool } = await open({ mon })
+    const lock = await pool.lock('a', 'l')
+    fixture.cluster.state.osdmap.blocklistAdd(mon.addr, FOREVER)
+    await abortOf(lock.signal)
+    fixture.cluster.state.osdmap.blocklistClear()
+    await rados.close()
+    const outcome = await (await open({ mon })).pool.append('a', 'x').catch((error: unknown) => error)
+    await mon.close()
+    expect(outcome).to.be.instanceOf(BlocklistedError)
+  })
+
+  it('says which writes were sent, and never sends the others', async () => {
+    const { rados, pool } = await open({ maxInflightOps: 1 })
+    await pool.writeFull('a', 'before')
+    fixture.cluster.osd(0).faults = { silent: true }
+    const writes = ['1', '2'].map(text => rejectionOf(pool.append('a', text)))
+    // In one batch of maps: the entry has expired when the client first hears of it.
+    fixture.cluster.state.osdmap.blocklistAdd(rados.mon.addr, FOREVER)
+    fixture.cluster.state.osdmap.blocklistClear()
+    const [sent, throttled] = await Promise.all(writes)
+    expect(sent).to.be.instanceOf(BlocklistedError).and.to.include({ mayHaveExecuted: true })
+    expect(throttled).to.be.instanceOf(BlocklistedError).and.to.include({ mayHaveExecuted: false })
+  })
+
+  it('knows that a write was not executed which the OSD refused', async () => {
+    const { pool } = await open()
+    fixture.cluster.osd(0).faults = { errno: EBLOCKLISTED }
+    expect(await rejectionOf(pool.append('a', 'x'))).to.include({ mayHaveExecuted: false })
+  })
+})

@@ -1,0 +1,138 @@
+import { PoolFullError, PoolNotFoundError, Striper } from '@cephwire/rados'
+import { unless } from '@cephwire/rados/work'
+import { expect } from 'chai'
+import { collect } from './support/collect.js'
+import { rejectionOf } from './support/errors.js'
+import { useFixture } from './support/fixture.js'
+import type { Pool, Rados } from '@cephwire/rados'
+
+describe('In a full pool', () => {
+  const fixture = useFixture()
+  const { open, stored } = fixture
+
+  /** Changes the flag at once, and resolves when the client has the map. */
+  const setFull = (rados: Rados, pool: Pool, isFull: boolean): Promise<unknown> => {
+    const flags = new Set(isFull ? (['hashpspool', 'full'] as const) : (['hashpspool'] as const))
+    fixture.cluster.state.osdmap.updatePool(Number(pool.id), { flags })
+    return rados.pool('data')
+  }
+
+  const passing: Readonly<Record<string, (pool: Pool) => Promise<unknown>>> = {
+    'remove()': pool => pool.remove('a'),
+    'removeXattr()': pool => pool.removeXattr('a', 'k'),
+    'removeOmap()': pool => pool.removeOmap('a', ['k']),
+    'clearOmap()': pool => pool.clearOmap('a'),
+    'a forced write': pool => pool.with({ full: 'force' }).writeFull('a', 'forced')
+  }
+  for (const [name, pass] of Object.entries(passing)) {
+    it(`${name} fails the writes that wait on its object, also in the throttle, and no others`, async () => {
+      const { rados, pool } = await open({ maxInflightOps: 2 })
+      await pool.writeOp('a').writeFull('x').setXattr('k', 'v').run()
+      await setFull(rados, pool, true)
+      const other = pool.append('b', 'kept')
+      const waiting = [1, 2, 3].map(() => rejectionOf(pool.append('a', 'stale')))
+      const read = pool.read('a')
+      const passed = pass(pool)
+      const later = pool.append('a', '!')
+      await passed
+      expect(await read).to.have.lengthOf(1)
+      for (const error of await Promise.all(waiting)) {
+        expect(error).to.be.instanceOf(PoolFullError).and.to.include({ errnoName: 'ENOSPC', mayHaveExecuted: false })
+      }
+      await setFull(rados, pool, false)
+      await Promise.all([other, later])
+      expect(await stored('a')).to.match(/^(?:|x|forced)!$/)
+    })
+  }
+
+  for (const knowsFirst of ['client', 'OSD'] as const) {
+    it(`a write that the OSD dropped is not resent after a removal (the ${knowsFirst} acts first)`, async () => {
+      const { rados, pool } = await open()
+      await pool.writeFull('a', 'x')
+      const isKnown = setFull(rados, pool, true)
+      const dropped = rejectionOf(pool.append('a', 'stale'))
+      if (knowsFirst === 'client') await isKnown
+      await Promise.all([pool.remove('a'), isKnown])
+      await setFull(rados, pool, false)
+      expect(await dropped)
+        .to.be.instanceOf(PoolFullError)
+        .and.to.include({ mayHaveExecuted: true })
+      expect(await collect(pool.list())).to.deep.equal([])
+    })
+  }
+
+  it("a write with full: 'try' fails at once behind a waiting write, which is executed later", async () => {
+    const { rados, pool } = await open()
+    await setFull(rados, pool, true)
+    const waiting = pool.append('a', 'x')
+    expect(await rejectionOf(pool.with({ full: 'try' }).truncate('a', 0))).to.be.instanceOf(PoolFullError)
+    await setFull(rados, pool, false)
+    await waiting
+  })
+
+  it('a removal stays behind a throttled write while writes are paused', async () => {
+    const { rados, pool } = await open({ maxInflightOps: 1 })
+    fixture.cluster.state.osdmap.setFlags(['pausewr'])
+    await setFull(rados, pool, true)
+    const calls = [pool.append('b', 'x'), pool.append('a', 'x'), pool.remove('a')]
+    await setFull(rados, pool, false)
+    fixture.cluster.state.osdmap.setFlags(['pausewr'], false)
+    await Promise.all(calls)
+    expect((await collect(pool.list())).map(({ oid }) => oid)).to.deep.equal(['b'])
+  })
+})
+
+describe('A deleted pool', () => {
+  const fixture = useFixture()
+
+  it('gives PoolNotFoundError for every call, which unless() does not take for a missing object', async () => {
+    const { rados, pool } = await fixture.open()
+    fixture.cluster.state.osdmap.addPool('other', { size: 1, pgNum: 1 })
+    const other = await rados.pool('other')
+    await pool.writeFull('a', '')
+    const watch = pool.watch('a')
+    await watch.ready()
+    fixture.cluster.osd(0).faults = { silent: true }
+    const sent = rejectionOf(pool.append('a', 'x'))
+    await rados.mon.command('config set mon mon_allow_pool_delete true')
+    await rados.mon.pools.delete(pool.id)
+    expect(await sent)
+      .to.be.instanceOf(PoolNotFoundError)
+      .and.to.include({ mayHaveExecuted: true })
+    fixture.cluster.osd(0).faults = {}
+    const calls: readonly Promise<unknown>[] = [
+      rados.pool('data'),
+      pool.read('a'),
+      pool.remove('a'),
+      pool.createSnapshot('s'),
+      collect(pool.list({ pg: `${pool.id}.0` })),
+      collect(pool.list({ after: { oid: 'a', namespace: '', locator: '' } })),
+      collect(watch),
+      other.copy({ oid: 'missing', pool }, 'a'),
+      new Striper(pool).read('a')
+    ]
+    for (const error of await Promise.all(calls.map(call => rejectionOf(unless('ENOENT', call))))) {
+      expect(error).to.be.instanceOf(PoolNotFoundError).and.to.include({ errnoName: 'ENOENT', mayHaveExecuted: false })
+    }
+  })
+})
+
+describe('Rados#pool()', () => {
+  const fixture = useFixture()
+
+  it('takes a string of digits as a name, and a number as an id', async () => {
+    const { rados, pool } = await fixture.open()
+    const digits = String(pool.id)
+    expect(await rejectionOf(rados.pool(digits))).to.be.instanceOf(PoolNotFoundError)
+    fixture.cluster.state.osdmap.addPool(digits)
+    expect((await rados.pool(digits)).name).to.equal(digits)
+    expect((await rados.pool(Number(digits))).name).to.equal('data')
+  })
+
+  it('returns a pool that takes no string as the id of a snapshot', async () => {
+    const { pool } = await fixture.open()
+    const { id } = await pool.createSnapshot('first')
+    expect(() => pool.with({ snapshot: String(id) as never })).to.throw(/snapshot/)
+    expect(await rejectionOf(pool.rollback('a', String(id) as never))).to.be.instanceOf(TypeError)
+  })
+})
