@@ -45,21 +45,38 @@ describe('In a full pool', () => {
     })
   }
 
-  for (const knowsFirst of ['client', 'OSD'] as const) {
-    it(`a write that the OSD dropped is not resent after a removal (the ${knowsFirst} acts first)`, async () => {
-      const { rados, pool } = await open()
-      await pool.writeFull('a', 'x')
-      const isKnown = setFull(rados, pool, true)
-      const dropped = rejectionOf(pool.append('a', 'stale'))
-      if (knowsFirst === 'client') await isKnown
-      await Promise.all([pool.remove('a'), isKnown])
-      await setFull(rados, pool, false)
-      expect(await dropped)
-        .to.be.instanceOf(PoolFullError)
-        .and.to.include({ mayHaveExecuted: true })
-      expect(await collect(pool.list())).to.deep.equal([])
-    })
-  }
+  it('a removal fails a write that was sent before the client knew of the full pool', async () => {
+    const { rados, pool } = await open()
+    await pool.writeFull('a', 'x')
+    const isKnown = setFull(rados, pool, true)
+    const dropped = rejectionOf(pool.append('a', 'stale'))
+    await isKnown
+    await pool.remove('a')
+    await setFull(rados, pool, false)
+    expect(await dropped)
+      .to.be.instanceOf(PoolFullError)
+      .and.to.include({ mayHaveExecuted: true })
+    expect(await collect(pool.list())).to.deep.equal([])
+  })
+
+  it('a write that the OSD dropped is not resent after a removal has succeeded', async () => {
+    const { pool } = await open()
+    await pool.writeFull('a', 'x')
+    const osd = fixture.cluster.osd(0)
+    let received = 0
+    osd.faults = {
+      get silent() {
+        return received++ === 0
+      }
+    }
+    const dropped = rejectionOf(pool.append('a', 'stale'))
+    await pool.remove('a')
+    for (const connection of osd.connections) connection.destroy()
+    expect(await dropped)
+      .to.be.instanceOf(PoolFullError)
+      .and.to.include({ mayHaveExecuted: true })
+    expect(await collect(pool.list())).to.deep.equal([])
+  })
 
   it("a write with full: 'try' fails at once behind a waiting write, which is executed later", async () => {
     const { rados, pool } = await open()
