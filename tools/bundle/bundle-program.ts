@@ -137,7 +137,7 @@ function groupsOf(chunks: ReadonlyMap<string, Chunk>): ReadonlyMap<string, reado
   return groups
 }
 
-/** A script whose value is an object: its chunks as functions, by name. */
+/** Returns a CommonJS module that exports the chunks as functions, by name. */
 function fileOf(
   names: readonly string[],
   sources: ReadonlyMap<string, string>,
@@ -151,5 +151,5 @@ function fileOf(
   })
   // Latin-1 is the quickest to read. What esbuild leaves as it is stands in comments and regular expressions.
   const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
-  return `({\n${chunks.join(',\n')}\n})\n`.replace(/[\u0080-\uffff]/g, escape)
+  return `module.exports = {\n${chunks.join(',\n')}\n}\n`.replace(/[\u0080-\uffff]/g, escape)
 }

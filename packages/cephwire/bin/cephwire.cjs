@@ -1,28 +1,22 @@
 #!/usr/bin/env node
 'use strict'
-/**
- * Runs the bundle (tools/bundle). What V8 compiles of it is written beside it by the first command that succeeds, for each
- * version of Node; where that cannot be written, or is of no use to this V8, it is compiled each time. It is as safe there
- * as the program itself is.
- */
-const { readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs')
+/** Loads the bundle that tools/bundle builds, with a compile cache where that is safe. See docs/adr/0008. */
+const { lstatSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs')
 const { join } = require('node:path')
 const { pathToFileURL } = require('node:url')
-const { Script } = require('node:vm')
 
 const bundle = join(__dirname, '../bundle')
-/** Named after what is in it: compiled code of another version is not for this one. */
+/** Named after a hash of its content, because V8 matches cached code to a source by length only. */
 const directory = join(bundle, readFileSync(join(bundle, 'version'), 'latin1'))
-const engine = `${process.versions.v8}-${process.arch}`
-/** From here as from there `../package.json` is the package's. */
+/** `../package.json` resolves to the package's manifest from here, as it does from the source. */
 const importMetaUrl = pathToFileURL(__filename).href
+const CHECKSUM_BYTES = 4
 
-/** Files that are loaded: their chunks as functions by name, their scripts, and where compiled code is or could be. */
-const files = new Map()
-/** What chunks export. */
+/** Modules of the chunks that have run, by id. */
 const modules = new Map()
+const loadFile = createFileLoader()
 
-/** `./FILE#CHUNK`, or a module of Node. */
+/** Returns the exports of `./FILE#CHUNK`, or of a built-in module. */
 function load(id) {
   if (!id.startsWith('./')) return require(id)
   let module = modules.get(id)
@@ -30,49 +24,102 @@ function load(id) {
     module = { exports: {} }
     modules.set(id, module)
     const [file, chunk] = id.slice(2).split('#')
-    if (!files.has(file)) files.set(file, evaluate(file))
-    files.get(file).chunks[chunk](module.exports, load, module, importMetaUrl)
+    loadFile(file)[chunk](module.exports, load, module, importMetaUrl)
   }
   return module.exports
 }
 
-function evaluate(file) {
-  const filename = join(directory, file)
-  const cache = `${filename}.${engine}.cache`
-  const cachedData = readIfThere(cache)
-  const script = new Script(readFileSync(filename, 'latin1'), { filename, cachedData })
-  const cached = cachedData !== undefined && !script.cachedDataRejected
-  return { chunks: script.runInThisContext(), script, cache, cached }
+/** Returns a function that evaluates a file of the bundle once, and returns its chunks by name. */
+function createFileLoader() {
+  const requireFile = file => require(join(directory, file))
+  const cacheDirectory = process.env.NODE_DISABLE_COMPILE_CACHE ? undefined : openCacheDirectory()
+  if (cacheDirectory === undefined) return requireFile
+  const { enableCompileCache } = module.constructor
+  if (enableCompileCache !== undefined) {
+    // Node's default directory is in /tmp, where another user can create it first.
+    enableCompileCache(cacheDirectory)
+    return requireFile
+  }
+  const { crc32 } = require('node:zlib')
+  return crc32 === undefined ? requireFile : createCachingLoader(cacheDirectory, crc32)
 }
 
-function readIfThere(path) {
+/**
+ * Creates the cache directory if needed. Returns its path, or undefined unless the current user owns the program and is the
+ * only one with access to the directory. Cached code is executed, so write access to it equals write access to the program.
+ */
+function openCacheDirectory() {
+  const path = join(directory, 'cache')
+  // Windows has no uids or modes: the directory inherits the ACL of the program.
+  const uid = process.geteuid?.()
   try {
-    return readFileSync(path)
+    if (uid !== undefined && lstatSync(directory).uid !== uid) return undefined
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) mkdirSync(path, 0o700)
+    const stats = lstatSync(path)
+    const isPrivate = uid === undefined || (stats.uid === uid && (stats.mode & 0o077) === 0)
+    return stats.isDirectory() && isPrivate ? path : undefined
   } catch {
+    // A read-only installation runs without a cache.
     return undefined
   }
 }
 
-/** Whether the chunk has run that a file is there for, its first, and not just what others share with it. */
-function used([file, { chunks }]) {
-  return modules.has(`./${file}#${Object.keys(chunks)[0]}`)
-}
+/** Compile cache for Node before 22.8. V8 crashes on damaged code, so each cache file ends with a checksum. */
+function createCachingLoader(cacheDirectory, crc32) {
+  const { Script } = require('node:vm')
+  const files = new Map()
 
-// At the end V8 has compiled what such a command needs, and no more.
-process.on('exit', exitCode => {
-  const kept = [...files].filter(used).map(([, file]) => file)
-  if (exitCode !== 0 || kept.every(({ cached }) => cached)) return
-  for (const { cache, script } of kept) {
-    const unfinished = `${cache}.${process.pid}`
+  function evaluate(file) {
+    const filename = join(directory, file)
+    const cachePath = join(cacheDirectory, `${file}.${process.versions.v8}-${process.arch}`)
+    const cachedData = readCache(cachePath)
+    const script = new Script(`(module => {${readFileSync(filename, 'latin1')}})`, { filename, cachedData })
+    const module = {}
+    script.runInThisContext()(module)
+    const isCached = cachedData !== undefined && !script.cachedDataRejected
+    return { file, chunks: module.exports, script, cachePath, isCached }
+  }
+
+  function readCache(path) {
     try {
-      // First whether it can be written: to make it takes longer.
-      writeFileSync(unfinished, '')
-      writeFileSync(unfinished, script.createCachedData())
-      renameSync(unfinished, cache)
+      const bytes = readFileSync(path)
+      const code = bytes.subarray(0, -CHECKSUM_BYTES)
+      return code.length > 0 && bytes.readUInt32LE(code.length) === crc32(code) ? code : undefined
     } catch {
-      rmSync(unfinished, { force: true })
+      return undefined
     }
   }
-})
+
+  function writeCache({ cachePath, script }) {
+    const temporary = `${cachePath}.${process.pid}`
+    try {
+      // Creating the file first saves the serialization when the file system is read-only.
+      writeFileSync(temporary, '', { mode: 0o600 })
+      const code = script.createCachedData()
+      const checksum = Buffer.alloc(CHECKSUM_BYTES)
+      checksum.writeUInt32LE(crc32(code))
+      writeFileSync(temporary, Buffer.concat([code, checksum]))
+      renameSync(temporary, cachePath)
+    } catch {
+      try {
+        rmSync(temporary, { force: true })
+      } catch {
+        // The cache must not change the exit code.
+      }
+    }
+  }
+
+  // V8 compiles lazily: after a successful command, the scripts hold the functions that such a command needs.
+  process.on('exit', exitCode => {
+    // A file's first chunk is the reason for the file. Its other chunks are shared with other commands.
+    const used = [...files.values()].filter(({ file, chunks }) => modules.has(`./${file}#${Object.keys(chunks)[0]}`))
+    if (exitCode === 0 && used.some(({ isCached }) => !isCached)) used.forEach(writeCache)
+  })
+
+  return file => {
+    if (!files.has(file)) files.set(file, evaluate(file))
+    return files.get(file).chunks
+  }
+}
 
 load('./main.cjs#main.js')

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -83,13 +83,6 @@ describe('cephwire, packed and installed in an empty folder', function () {
       await once(monitor, 'exit')
     })
 
-    const compiled = (): string[] => {
-      const path = join(installed(), 'bundle', readFileSync(join(installed(), 'bundle/version'), 'utf8'))
-      return readdirSync(path)
-        .sort()
-        .filter(name => /^(main|session)\..*\.cache$/.test(name))
-        .map(name => join(path, name))
-    }
     const asked = (): Promise<Ended> => run('-c', conf, 'fsid')
 
     it('asks the cluster', async () => {
@@ -117,27 +110,14 @@ describe('cephwire, packed and installed in an empty folder', function () {
       expect(await once(server, 'exit')).to.deep.equal([0, null])
     })
 
-    it('keeps the compiled code of a session also after commands of rados', async () => {
-      for (const path of compiled()) rmSync(path)
+    it('caches the compiled code of a session after a rados command, and does not pack the cache', async () => {
+      const cache = join(installed(), 'bundle', readFileSync(join(installed(), 'bundle/version'), 'utf8'), 'cache')
+      rmSync(cache, { recursive: true, force: true })
       expect(await run('rados', '-c', conf, 'lspools')).to.include({ code: 0 })
-      expect(compiled()).to.have.lengthOf(2)
-    })
-
-    it('keeps what V8 has compiled, and does without where it is broken or cannot be kept', async () => {
-      const answer = { code: 0, stdout: `${fsid}\n`, stderr: '' }
-      await asked()
-      expect(compiled()).to.have.lengthOf(2)
-      const sizes = compiled().map(path => statSync(path).size)
-      for (const path of compiled()) writeFileSync(path, 'broken')
-      expect(await asked()).to.deep.equal(answer)
-      for (const [i, path] of compiled().entries())
-        expect(statSync(path).size).to.be.within(sizes[i]! / 2, sizes[i]! * 2)
-      for (const path of compiled()) {
-        rmSync(path)
-        mkdirSync(path)
-      }
-      expect(await asked()).to.deep.equal(answer)
-      expect(readdirSync(join(compiled()[0]!, '..')).filter(name => /\.\d+$/.test(name))).to.deep.equal([])
+      const names = readdirSync(cache, { recursive: true, encoding: 'utf8' })
+      expect(Math.max(...names.map(name => statSync(join(cache, name)).size))).to.be.above(200_000)
+      const { stdout } = await ended(['npm', 'pack', '--dry-run', '--json', '--ignore-scripts'], installed(), env)
+      expect(stdout).to.include('/session.cjs').and.not.include('/cache/')
     })
   })
 })

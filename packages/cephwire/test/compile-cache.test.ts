@@ -1,0 +1,103 @@
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { bundleProgram, writeProgram } from '@cephwire/tools/bundle'
+import { expect } from 'chai'
+import { ended } from './support/installed.js'
+
+// These tests cover Node's compile cache or the program's own, depending on the version of Node that runs them.
+describe('The compile cache of cephwire', () => {
+  let root: string
+  let cache: string
+
+  before(async () => {
+    root = fs.mkdtempSync(join(tmpdir(), 'cephwire-cache-'))
+    for (const name of ['bin', 'package.json']) {
+      fs.cpSync(join(import.meta.dirname, '..', name), join(root, name), { recursive: true })
+    }
+    const program = await bundleProgram()
+    writeProgram(program, join(root, 'bundle'))
+    cache = join(root, 'bundle', program.files.get('version')!, 'cache')
+    fs.mkdirSync(join(root, 'tmp'))
+  })
+  afterEach(() => fs.rmSync(cache, { recursive: true, force: true }))
+  after(() => fs.rmSync(root, { recursive: true, force: true }))
+
+  /** Runs the program with umask 0. */
+  async function expectToRun(env: NodeJS.ProcessEnv = {}): Promise<void> {
+    const command = ['/bin/sh', '-c', 'umask 0; exec "$@"', 'sh', process.execPath, 'bin/cephwire.cjs', '--version']
+    const { code, stdout, stderr } = await ended(command, root, { TMPDIR: join(root, 'tmp'), ...env })
+    expect({ code, stderr }).to.deep.equal({ code: 0, stderr: '' })
+    expect(stdout).to.match(/^cephwire version /)
+  }
+
+  const filesIn = (directory: string): string[] =>
+    fs
+      .readdirSync(directory, { recursive: true, encoding: 'utf8' })
+      .map(name => join(directory, name))
+      .filter(path => fs.statSync(path).isFile())
+
+  it('is accessible only to the owner of the program, even with umask 0, and is reused', async () => {
+    const before = filesIn(root)
+    await expectToRun()
+    const created = filesIn(root).filter(path => !before.includes(path))
+    expect(created).to.have.lengthOf.above(0).and.have.members(filesIn(cache))
+    expect(fs.statSync(cache).mode & 0o777).to.equal(0o700)
+    const inodes = (): number[] => created.map(path => fs.statSync(path).ino)
+    const first = inodes()
+    await expectToRun()
+    expect(inodes()).to.deep.equal(first)
+  })
+
+  for (const [damage, apply] of Object.entries<(bytes: Buffer) => Buffer>({
+    'has a hole': bytes => bytes.fill(0, 1024, bytes.length - 1024),
+    'is truncated': bytes => bytes.subarray(0, bytes.length >> 1),
+    'is all zeros': bytes => bytes.fill(0),
+    'is empty': bytes => bytes.subarray(0, 0)
+  })) {
+    it(`is replaced when a cache file ${damage}`, async () => {
+      await expectToRun()
+      const [path = ''] = filesIn(cache)
+      const damaged = apply(fs.readFileSync(path))
+      fs.writeFileSync(path, damaged)
+      await expectToRun()
+      expect(fs.readFileSync(path).equals(damaged)).to.equal(false)
+    })
+  }
+
+  it('does not fail the command or leave temporary files when a cache file cannot be replaced', async () => {
+    await expectToRun()
+    const [path = ''] = filesIn(cache)
+    fs.rmSync(path)
+    fs.mkdirSync(path)
+    await expectToRun()
+    expect(filesIn(cache).filter(name => /\.\d+$/.test(name))).to.deep.equal([])
+  })
+
+  it('is not used when other users have access to its directory', async () => {
+    fs.mkdirSync(cache)
+    fs.chmodSync(cache, 0o777)
+    await expectToRun()
+    expect(fs.readdirSync(cache)).to.deep.equal([])
+  })
+
+  it('is not used when its directory is a symbolic link', async () => {
+    const target = fs.mkdtempSync(join(root, 'target-'))
+    fs.symlinkSync(target, cache)
+    await expectToRun()
+    expect(fs.readdirSync(target)).to.deep.equal([])
+  })
+
+  it('is not used by a user who does not own the program', async () => {
+    // Changing an owner needs root, so the program is told another uid instead.
+    const preload = join(root, 'other-user.cjs')
+    fs.writeFileSync(preload, 'const uid = process.geteuid(); process.geteuid = () => uid + 1')
+    await expectToRun({ NODE_OPTIONS: `--require ${preload}` })
+    expect(fs.existsSync(cache)).to.equal(false)
+  })
+
+  it('is not used with NODE_DISABLE_COMPILE_CACHE', async () => {
+    await expectToRun({ NODE_DISABLE_COMPILE_CACHE: '1' })
+    expect(fs.existsSync(cache)).to.equal(false)
+  })
+})
