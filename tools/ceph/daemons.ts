@@ -62,6 +62,6 @@ function start(owner: Owner, home: Home, name: string, program: string, ...optio
 async function makeKey(home: Home, shell: Shell, entity: string, caps: string): Promise<string> {
   mkdirSync(join(home.host, entity))
   const [{ key }] = (await shell.ask(`auth get-or-create ${entity} ${caps}`)) as unknown as [{ key: string }]
-  writeFileSync(join(home.host, entity, 'keyring'), `[${entity}]\nkey = ${key}\n`)
+  writeFileSync(join(home.host, entity, 'keyring'), `[${entity}]\nkey = ${key}\n`, { flag: 'wx', mode: 0o600 })
   return `${home.inner}/${entity}/keyring`
 }

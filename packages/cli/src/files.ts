@@ -3,6 +3,7 @@ import { isError } from '@cephwire/codec'
 import { isJson } from './argparse/flags.js'
 import { FileError } from './errors.js'
 import { readAll, write } from './io.js'
+import { mayPrintSecret, openSecretFile } from './secret-file.js'
 import { forTerminal } from './terminal/escape.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { Flags } from './argparse/flags.js'
@@ -69,10 +70,11 @@ function withoutEnd(bytes: Uint8Array): Uint8Array {
   return bytes.subarray(0, last + 1)
 }
 
-async function fileSink(path: string, { setUser, setGroup }: Flags): Promise<Sink> {
+async function fileSink(path: string, { setUser, setGroup, rest }: Flags): Promise<Sink> {
   let file: FileHandle
   try {
-    file = await fs.open(path, 'w')
+    const secretMode = setGroup === undefined ? 0o600 : 0o640
+    file = await (mayPrintSecret(rest) ? openSecretFile(path, secretMode) : fs.open(path, 'w'))
   } catch (cause) {
     throw new FileError(`Can't open output file ${path}: ${fileMessage(cause)}`, { cause })
   }

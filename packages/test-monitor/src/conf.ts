@@ -1,4 +1,4 @@
-import { mkdir, open, readFile, realpath } from 'node:fs/promises'
+import { lstat, mkdir, readFile, realpath, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { TestMonitorError } from './errors.js'
 
@@ -62,14 +62,15 @@ async function realPlace(path: string): Promise<string> {
   return realpath(path).catch(async () => join(await realPlace(parent), basename(path)))
 }
 
-/** Undefined if there is no such file. */
+/** Returns the content of a regular file, or undefined if the path does not exist. */
 async function textOf(path: string): Promise<string | undefined> {
   try {
-    return await readFile(path, 'latin1')
+    if ((await lstat(path)).isFile()) return await readFile(path, 'latin1')
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new TestMonitorError(`${path} cannot be read, and would be overwritten: give another directory`, { cause })
   }
+  throw new TestMonitorError(`${path} is a link or not a regular file: remove it, or give another directory`)
 }
 
 /**
@@ -89,11 +90,8 @@ export async function writeConfFiles(
   await writePrivate(join(place, 'keyring'), files.keyring)
 }
 
+/** Replaces the file with a new one. Writing in place would follow links, and keep the old owner and mode. */
 async function writePrivate(path: string, text: string): Promise<void> {
-  const file = await open(path, 'w', 0o600)
-  try {
-    await file.writeFile(text)
-  } finally {
-    await file.close()
-  }
+  await rm(path, { force: true })
+  await writeFile(path, text, { flag: 'wx', mode: 0o600 })
 }

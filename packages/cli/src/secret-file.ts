@@ -1,0 +1,41 @@
+import { constants, promises as fs } from 'node:fs'
+import { dirname } from 'node:path'
+import type { FileHandle } from 'node:fs/promises'
+
+/** Matches `auth get`, `fs authorize`, `config-key dump`, `… peer_bootstrap create` and the like, also as JSON. */
+const SECRET_COMMAND = /auth|key|secret|passw|token|bootstrap/
+/** Links to the descriptors of this process, which no other user can plant. */
+const OWN_DESCRIPTOR = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/self)\/fd\/\d+)$/
+
+/** Returns whether the output of a command may contain a key. */
+export const mayPrintSecret = (words: readonly string[]): boolean => words.some(word => SECRET_COMMAND.test(word))
+
+/**
+ * Opens and truncates a file that is to hold a key. An existing file keeps its owner and mode, as with `ceph`.
+ *
+ * @param mode permissions of a new file
+ * @throws Error for a symbolic link, a hard link, or another user's file in a world-writable directory such as /tmp
+ */
+export async function openSecretFile(path: string, mode: number): Promise<FileHandle> {
+  if (OWN_DESCRIPTOR.test(path)) return fs.open(path, 'w')
+  const { O_WRONLY, O_CREAT, O_NOFOLLOW } = constants
+  const file = await fs.open(path, O_WRONLY | O_CREAT | O_NOFOLLOW, mode).catch((cause: unknown) => {
+    throw (cause as NodeJS.ErrnoException).code === 'ELOOP' ? refusal('is a symbolic link', { cause }) : cause
+  })
+  try {
+    const stats = await file.stat()
+    if (stats.isFile() && stats.nlink > 1) throw refusal('has another hard link')
+    const isForeign = stats.uid !== 0 && stats.uid !== (process.geteuid?.() ?? stats.uid)
+    if (isForeign && ((await fs.stat(dirname(path))).mode & constants.S_IWOTH) !== 0) {
+      throw refusal('belongs to another user in a world-writable directory')
+    }
+    if (stats.isFile()) await file.truncate()
+    return file
+  } catch (error) {
+    await file.close()
+    throw error
+  }
+}
+
+const refusal = (reason: string, options?: ErrorOptions): Error =>
+  new Error(`it ${reason}, and the output may contain a key. Remove it, or name another file`, options)
