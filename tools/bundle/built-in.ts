@@ -2,8 +2,6 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Plugin } from 'esbuild'
 
-const PAGE = join(import.meta.dirname, '../../packages/observe/page')
-
 /**
  * The SDK of the Model Context Protocol has a JSON schema library of 290 KB for the answers of users to its questions.
  * `cephwire mcp` asks none.
@@ -16,16 +14,16 @@ export class DefaultJsonSchemaValidator {
   }
 }`
 
-/** The program has no files beside it: what the library reads from its own is built in. */
+/** Inlines the files that the source reads at run time, so that neither the program nor a package depends on its location. */
 export const builtIn: Plugin = {
   name: 'built-in files',
   setup(build) {
     build.onLoad({ filter: /@modelcontextprotocol[\\/]server[\\/]dist[\\/]shimsNode\.mjs$/ }, () => ({
       contents: WITHOUT_QUESTIONS
     }))
-    build.onLoad({ filter: /observe[\\/]src[\\/]page-files\.ts$/ }, async () => {
+    build.onLoad({ filter: /observe[\\/]src[\\/]page-files\.ts$/ }, async ({ path }) => {
       const names = ['html', 'css', 'js']
-      const texts = await Promise.all(names.map(name => readFile(join(PAGE, `page.${name}`), 'utf8')))
+      const texts = await Promise.all(names.map(name => readFile(join(path, `../../page/page.${name}`), 'utf8')))
       const files = Object.fromEntries(names.map((name, i) => [name, texts[i]]))
       return { contents: `export const pageFiles = () => (${JSON.stringify(files)})` }
     })

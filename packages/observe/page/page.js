@@ -77,7 +77,7 @@ function monitorCard({ monitors }) {
 function mgrCard({ mgr }) {
   if (!mgr) return card('Manager', 'not known yet', 'dim')
   const standbys = mgr.standbys.length === 0 ? 'no standby' : `standby: ${mgr.standbys.join(', ')}`
-  if (mgr.active === '') return card('Manager', 'none', 'bad', make('p', 'dim', 'The numbers of data are old.'))
+  if (mgr.active === '') return card('Manager', 'none', 'bad')
   return card('Manager', mgr.active, 'text', make('p', 'dim', mgr.available ? 'active' : 'starting', '; ', standbys))
 }
 
@@ -95,8 +95,9 @@ function osdCard({ osds }) {
   return card('OSDs', `${osds.up} of ${osds.total} up`, classes, make('p', 'dim', `${osds.in} in`), ...flags, ...down)
 }
 
-function usageCards({ usage, usageRefused }) {
+function usageCards({ usage, usageRefused, isUsageCurrent }) {
   if (!usage) return usageRefused ? [card('Data', 'refused', 'warn', make('p', 'text', usageRefused))] : []
+  if (!isUsageCurrent) return [card('Data', 'out of date', 'warn', make('p', 'dim', 'No current usage is reported.'))]
   const share = usage.total > 0 ? usage.used / usage.total : 0
   const level = share >= 0.85 ? 'bad' : share >= 0.7 ? 'warn' : 'good'
   const clean = ([state]) => /^active\+clean(\+scrubbing)?(\+deep)?$/.test(state)
@@ -160,8 +161,8 @@ function showHealth({ health }) {
   )
 }
 
-function showPools({ usage }) {
-  const pools = usage?.pools ?? []
+function showPools({ usage, isUsageCurrent }) {
+  const pools = isUsageCurrent ? usage.pools : []
   at('pools').hidden = pools.length === 0
   const head = ['Pool', 'PGs', 'Stored', 'Objects', 'Used', 'Free', 'Read/s', 'Written/s']
   const rows = pools.map(({ name, pgs, stored, objects, usedShare, avail, io }) => {
@@ -216,25 +217,58 @@ function showTree(tree) {
   at('tree').replaceChildren(...(tree?.roots ?? []).map(nodeOf))
 }
 
+/** Dims the page and withdraws the health status, also from the title of the tab. */
+function showStale(reason) {
+  document.body.classList.add('stale')
+  at('session').textContent = clean(reason)
+  at('status').textContent = 'Unknown'
+  at('status').className = 'badge'
+  document.title = document.title.replace(/^\S+(?= ·)/, 'Unknown')
+}
+
 function showState(model) {
-  const { session, fsid, release } = model
-  const lost = session.state !== 'have_session'
-  document.body.classList.toggle('stale', lost)
-  at('session').textContent = lost
-    ? `No monitor answers${session.cause ? `: ${clean(session.cause)}` : ''}`
-    : `live from mon.${clean(session.monitor)}`
+  const { session, fsid, release, stale } = model
   at('name').replaceChildren(make('span', 'text', `Ceph ${release}`), ' ', make('small', 'dim text', fsid))
   document.title = `${words[model.health?.status] ?? 'Ceph'} · ${clean(fsid).slice(0, 8)}`
   showHealth(model)
   at('cards').replaceChildren(monitorCard(model), osdCard(model), mgrCard(model), ...usageCards(model))
   showPools(model)
   showLog(model)
+  if (session.state !== 'have_session') showStale(`No monitor answers${session.cause ? `: ${session.cause}` : ''}`)
+  else if (stale !== null) showStale(`Not current: ${stale}`)
+  else {
+    document.body.classList.remove('stale')
+    at('session').textContent = `live from mon.${clean(session.monitor)}`
+  }
 }
 
-const updates = new EventSource(`${location.pathname.replace(/\/$/, '')}/events`)
-updates.addEventListener('tree', ({ data }) => showTree(JSON.parse(data)))
-updates.addEventListener('state', ({ data }) => showState(JSON.parse(data)))
-updates.addEventListener('error', () => {
-  document.body.classList.add('stale')
-  at('session').textContent = 'The server does not answer. Trying again.'
-})
+/** A current model changes at least every 12 s, so a longer silence means that the server or the connection hangs. */
+const SILENCE_MS = 15_000
+const RETRY_MS = 5000
+const NO_SERVER = 'The server does not answer. Trying again.'
+
+function subscribe() {
+  const updates = new EventSource(`${location.pathname.replace(/\/$/, '')}/events`)
+  let timer
+  const resubscribeAfter = delay => {
+    clearTimeout(timer)
+    timer = setTimeout(() => {
+      updates.close()
+      if (!document.body.classList.contains('stale')) showStale(NO_SERVER)
+      subscribe()
+    }, delay)
+  }
+  resubscribeAfter(SILENCE_MS)
+  updates.addEventListener('tree', ({ data }) => showTree(JSON.parse(data)))
+  updates.addEventListener('state', ({ data }) => {
+    resubscribeAfter(SILENCE_MS)
+    showState(JSON.parse(data))
+  })
+  updates.addEventListener('error', () => {
+    showStale(NO_SERVER)
+    // EventSource does not retry after an error status, such as 503.
+    if (updates.readyState === EventSource.CLOSED) resubscribeAfter(RETRY_MS)
+  })
+}
+
+subscribe()

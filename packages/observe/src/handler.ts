@@ -1,7 +1,9 @@
 import { isIP } from 'node:net'
+import { isError } from '@cephwire/codec'
 import { metricsText } from './metrics.js'
-import { isRecent } from './model.js'
+import { staleReason } from './model.js'
 import { loadPage } from './page.js'
+import { servedState } from './state.js'
 import { Viewers } from './viewers.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { ClusterModel } from './model.js'
@@ -15,6 +17,11 @@ export interface HandlerOptions {
    * stranger's web page could have its name resolve to this server.
    */
   readonly hosts?: readonly string[] | undefined
+  /**
+   * Receives an error that occurred while serving a request. The request gets status 500, or its connection is closed if the
+   * response has begun. Default: `process.emitWarning()`.
+   */
+  readonly onError?: ((error: unknown) => void) | undefined
 }
 
 /** For `http.createServer()`, Express and others. */
@@ -27,8 +34,15 @@ const METRICS = 'text/plain; version=0.0.4; charset=utf-8'
  * Serves a live page at `/`, `/metrics` for Prometheus, `/state` as JSON, `/healthz` (this process answers) and `/readyz`
  * (the monitors do). It only reads.
  */
-export function createHandler(observation: Observation, { base = '', hosts = [] }: HandlerOptions = {}): Handler {
-  const viewers = new Viewers(observation)
+export function createHandler(observation: Observation, options: HandlerOptions = {}): Handler {
+  const { base = '', hosts = [], onError = warn } = options
+  // Node's server does not catch: an exception from a request listener would end the process.
+  const fail = (response: ServerResponse, error: unknown): void => {
+    if (!response.headersSent) answer(response, 500, 'Internal server error.\n')
+    else if (!response.writableEnded) response.destroy()
+    onError(error)
+  }
+  const viewers = new Viewers(observation, fail)
   const names = new Set(['localhost', ...hosts.map(name => name.toLowerCase().replace(/:\d+$/, ''))])
   const routes: Readonly<Record<string, (response: ServerResponse, isHead: boolean) => void>> = {
     '/'(response) {
@@ -38,7 +52,12 @@ export function createHandler(observation: Observation, { base = '', hosts = [] 
     },
     '/events': (response, isHead) => viewers.add(response, isHead),
     '/state': response =>
-      answer(response, 200, JSON.stringify({ ...observation.model, tree: observation.tree }), 'application/json'),
+      answer(
+        response,
+        200,
+        JSON.stringify({ ...servedState(observation.model), tree: observation.tree }),
+        'application/json'
+      ),
     '/metrics': response => answer(response, 200, metricsText(observation.model, observation.tree), METRICS),
     '/healthz': response => answer(response, 200, 'ok\n'),
     '/readyz'(response) {
@@ -46,7 +65,7 @@ export function createHandler(observation: Observation, { base = '', hosts = [] 
       answer(response, reason === undefined ? 200 : 503, `${reason ?? 'ok'}\n`)
     }
   }
-  return (request, response) => {
+  const handle: Handler = (request, response) => {
     response.setHeader('Cache-Control', 'no-store')
     response.setHeader('X-Content-Type-Options', 'nosniff')
     response.setHeader('Referrer-Policy', 'no-referrer')
@@ -62,6 +81,17 @@ export function createHandler(observation: Observation, { base = '', hosts = [] 
     if (Object.hasOwn(routes, inside)) routes[inside]!(response, request.method === 'HEAD')
     else answer(response, 404, 'There is nothing here.\n')
   }
+  return (request, response) => {
+    try {
+      handle(request, response)
+    } catch (error) {
+      fail(response, error)
+    }
+  }
+}
+
+function warn(error: unknown): void {
+  process.emitWarning(isError(error) ? error : String(error))
 }
 
 function answer(response: ServerResponse, status: number, text: string, type = TEXT): void {
@@ -79,9 +109,7 @@ function isKnownHost(host: string | undefined, names: ReadonlySet<string>): bool
   return names.has(name.toLowerCase()) || isIP(name.replace(/^\[|\]$/g, '')) !== 0
 }
 
-/** Why the cluster's state is not known; undefined if it is. */
-function unready({ session, health, now }: ClusterModel): string | undefined {
-  if (session.state !== 'have_session') return 'no monitor answers'
-  if (health === undefined) return 'the monitors have not sent the health yet'
-  return isRecent(health.at, now) ? undefined : 'the monitors have sent nothing for a while'
+/** Returns why the server is not ready, or undefined. A lost session counts at once, before the model is stale. */
+function unready(model: ClusterModel): string | undefined {
+  return model.session.state === 'have_session' ? staleReason(model) : 'no monitor answers'
 }

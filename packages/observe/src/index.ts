@@ -1,7 +1,7 @@
 export { observe } from './observe.js'
 export type { Observation, ObserveOptions } from './observe.js'
 export { OsdReader } from './osds.js'
-export { STALE } from './model.js'
+export { STALE, isUsageCurrent, staleReason } from './model.js'
 export type {
   ClusterModel,
   DownView,

@@ -1,5 +1,5 @@
 import { PgState, pgStateName } from '@cephwire/maps'
-import { isRecent } from './model.js'
+import { isUsageCurrent, staleReason } from './model.js'
 import type { ClusterModel, OsdTree, TreeNode } from './model.js'
 
 /*
@@ -29,13 +29,14 @@ const FLAGS = [
 /**
  * The state of a cluster in the text format of Prometheus, version 0.0.4.
  *
- * Without a session for 12 s it has only `cephwire_up 0`: nobody can tell old numbers from new ones, but an alert can
- * notice that they are missing. For the same reason it has no usage while there is no manager to report it.
+ * If the last health report is 12 s old, the text has only `cephwire_up 0`: an alert can detect missing samples, but not stale
+ * ones. For the same reason, usage is omitted if it is that old or no manager is available.
  */
 export function metricsText(model: ClusterModel, tree?: OsdTree): string {
-  const { session, now } = model
-  const isUp = session.state === 'have_session' || isRecent(session.since, now)
-  const lines = [metric('cephwire_up', 'gauge', 'Whether monitors answer.', [[isUp ? 1 : 0]])]
+  const isUp = staleReason(model) === undefined
+  const lines = [
+    metric('cephwire_up', 'gauge', 'Whether a monitor has reported health in the last 12 s.', [[isUp ? 1 : 0]])
+  ]
   if (isUp) lines.push(...healthMetrics(model), ...daemonMetrics(model, tree), ...usageMetrics(model))
   return lines.join('')
 }
@@ -110,8 +111,9 @@ function flagMetric(flag: string, isSet: boolean): string {
   ])
 }
 
-function usageMetrics({ usage, mgr }: ClusterModel): string[] {
-  if (usage === undefined || mgr?.available === false || mgr?.active === '') return []
+function usageMetrics(model: ClusterModel): string[] {
+  const { usage } = model
+  if (usage === undefined || !isUsageCurrent(model)) return []
   const { pools, recovery } = usage
   const ofPools = (read: (pool: (typeof pools)[number]) => number | undefined): Sample[] =>
     pools.flatMap(pool => {

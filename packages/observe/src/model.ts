@@ -196,3 +196,19 @@ export const STALE = 12_000
  * set the clock back: nobody knows when.
  */
 export const isRecent = (at: number, now: number, millis = STALE): boolean => Math.abs(now - at) < millis
+
+/**
+ * Returns why the model is out of date, or undefined if the last health report is less than {@link STALE} ms old. A session
+ * alone proves nothing: a monitor whose main thread hangs still answers keepalives.
+ */
+export function staleReason({ health, session, now }: ClusterModel): string | undefined {
+  if (health !== undefined && isRecent(health.at, now)) return undefined
+  if (session.state !== 'have_session') return 'no monitor answers'
+  if (health === undefined) return 'the monitors have not sent the health yet'
+  return `mon.${session.monitor} has sent no health report for ${STALE / 1000} s or more`
+}
+
+/** Returns whether `model.usage` is current: it is less than {@link STALE} ms old, and a manager is available to update it. */
+export function isUsageCurrent({ usage, mgr, now }: ClusterModel): boolean {
+  return usage !== undefined && isRecent(usage.at, now) && mgr?.available !== false && mgr?.active !== ''
+}

@@ -1,11 +1,15 @@
 import { formatAuthEntity } from '@cephwire/auth'
 import { logTag } from '@cephwire/messages'
 import { Known, logKey } from './known.js'
+import { STALE } from './model.js'
 import { OsdReader } from './osds.js'
 import { Pings } from './pings.js'
 import { Questions } from './usage.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ClusterModel, OsdTree } from './model.js'
+
+/** Timers can fire slightly early by the wall clock. */
+const TIMER_SLACK_MS = 50
 
 export interface ObserveOptions {
   /** Ends the observation. */
@@ -21,7 +25,8 @@ export interface Observation {
   /** The CRUSH hierarchy with the state of each OSD; undefined until the osdmap is there. */
   readonly tree: OsdTree | undefined
   /**
-   * Calls back after each change.
+   * Calls the listener after each change, and when the model becomes stale. An exception from the listener ends the
+   * observation and rejects `ended`.
    *
    * @returns stops that
    */
@@ -42,11 +47,24 @@ export function observe(client: MonClient, { signal, now = Date.now }: ObserveOp
   const known = new Known(client.monmap, now)
   const osds = new OsdReader()
   const listeners = new Set<() => void>()
+  let failure: { readonly error: unknown } | undefined
+  const fail = (error: unknown): void => {
+    failure ??= { error }
+    enough.abort()
+  }
   const changed = (): void => {
-    for (const listener of listeners) listener()
+    try {
+      for (const listener of listeners) listener()
+    } catch (error) {
+      fail(error)
+    }
   }
   const until = signal === undefined ? enough.signal : AbortSignal.any([signal, enough.signal])
   const ended = follow(client, known, osds, changed, until, now)
+    .catch(fail)
+    .then(() => {
+      if (failure !== undefined) throw failure.error
+    })
   // Whoever does not look at it is not ended by it.
   ended.catch(() => undefined)
   return {
@@ -93,6 +111,8 @@ async function follow(
       known.log(logKey(who, seq, millis), { at: stamp.sec + stamp.nsec / 1e9, who, tag: logTag(prio), message: msg })
     })
   }
+  // Going stale is a change that no message announces.
+  const staleTimer = setTimeout(changed, STALE + TIMER_SLACK_MS).unref()
   await Promise.all([
     pings.run(signal),
     log(),
@@ -107,6 +127,7 @@ async function follow(
     }),
     each(watch.health({ signal }), ({ health, monStatus }) => {
       if (known.digest(health, monStatus)) pings.poke()
+      staleTimer.refresh()
       void questions.usage(signal).then(isNew => isNew && changed())
     }),
     each(watch.mgrmap({ signal }), ({ map }) => known.mgrmap(map)),
@@ -114,5 +135,5 @@ async function follow(
       questions.osdmap = map
       known.osds = osds.read(map)
     })
-  ])
+  ]).finally(() => clearTimeout(staleTimer))
 }

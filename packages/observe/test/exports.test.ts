@@ -4,7 +4,15 @@ import { expect } from 'chai'
 
 describe('@cephwire/observe', () => {
   it('exports these names and no others', () => {
-    expect(Object.keys(observe).sort()).to.deep.equal(['OsdReader', 'STALE', 'createHandler', 'metricsText', 'observe'])
+    expect(Object.keys(observe).sort()).to.deep.equal([
+      'OsdReader',
+      'STALE',
+      'createHandler',
+      'isUsageCurrent',
+      'metricsText',
+      'observe',
+      'staleReason'
+    ])
     expect(Object.keys(json).sort()).to.deep.equal(['checksOf', 'fields', 'list', 'number', 'text'])
   })
 })

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { expect } from 'chai'
 import { createHandler } from '@cephwire/observe'
 import { model } from './support/models.js'
-import type { IncomingMessage, Server } from 'node:http'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { ClusterModel, HandlerOptions, Observation, OsdTree } from '@cephwire/observe'
 
@@ -74,12 +74,75 @@ describe('createHandler()', () => {
     await serve()
     expect(await get('/readyz')).to.deep.equal({ status: 200, body: 'ok\n' })
     played.model = { ...model, now: model.now + 20_000 }
-    expect(await get('/readyz')).to.deep.equal({ status: 503, body: 'the monitors have sent nothing for a while\n' })
+    expect(await get('/readyz')).to.deep.equal({
+      status: 503,
+      body: 'mon.a has sent no health report for 12 s or more\n'
+    })
     played.model = { ...model, now: model.now - 86_400_000 }
     expect(await get('/readyz')).to.include({ status: 503 })
     played.model = { ...model, session: { state: 'hunting', since: 0, cause: undefined, before: undefined } }
     expect(await get('/readyz')).to.deep.equal({ status: 503, body: 'no monitor answers\n' })
     expect(await get('/healthz')).to.deep.equal({ status: 200, body: 'ok\n' })
+  })
+
+  it('marks the metrics and the JSON as stale 12 s after the last health report, despite a session', async () => {
+    await serve()
+    played.model = { ...model, now: model.health!.at + 11_999 }
+    expect((await get('/metrics')).body).to.include('\ncephwire_up 1\n')
+    expect(JSON.parse((await get('/state')).body)).to.include({ stale: null })
+    played.model = { ...model, now: model.health!.at + 12_000 }
+    expect((await get('/metrics')).body).to.match(/\ncephwire_up 0\n$/)
+    expect(JSON.parse((await get('/state')).body)).to.include({
+      stale: 'mon.a has sent no health report for 12 s or more'
+    })
+  })
+
+  it('omits usage from the metrics when it is stale and the health is not', async () => {
+    await serve()
+    played.model = { ...model, usage: { ...model.usage!, at: model.now - 12_000 } }
+    expect((await get('/metrics')).body)
+      .to.include('ceph_health_status')
+      .and.not.include('ceph_pool_')
+    expect(JSON.parse((await get('/state')).body)).to.include({ isUsageCurrent: false })
+  })
+
+  it('closes a connection that pipelines requests for events, and frees its slot', async () => {
+    await serve()
+    const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
+    socket.write('GET /events HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(50))
+    await once(socket.resume(), 'close')
+    const other = await open('/events')
+    expect(other.statusCode).to.equal(200)
+    other.destroy()
+    while (played.listeners.size > 0) await new Promise(resolve => setImmediate(resolve))
+  })
+
+  it('gives no slot to a client that left during an async middleware', async () => {
+    await serve()
+    server.removeAllListeners('request')
+    const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
+    socket.write('GET /events HTTP/1.1\r\nHost: localhost\r\n\r\n')
+    const [incoming, response] = (await once(server, 'request')) as [IncomingMessage, ServerResponse]
+    socket.destroy()
+    await once(response, 'close')
+    createHandler(played)(incoming, response)
+    expect(played.listeners.size).to.equal(0)
+  })
+
+  it('reports an exception to onError, and answers 500 or closes the event stream', async () => {
+    const errors: unknown[] = []
+    await serve({ onError: error => errors.push(error) })
+    const events = (await open('/events')).resume()
+    const bug = new Error('bug')
+    Object.defineProperty(played, 'model', {
+      get() {
+        throw bug
+      }
+    })
+    expect(await get('/metrics')).to.include({ status: 500 })
+    for (const listener of played.listeners) listener()
+    await once(events, 'error')
+    expect(errors).to.deep.equal([bug, bug])
   })
 
   it('answers to addresses, localhost and the names that it was given, and to no other name', async () => {

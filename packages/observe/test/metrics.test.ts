@@ -42,24 +42,13 @@ describe('metricsText()', () => {
     expect(linesOf(text, 'ceph_health_status')).to.deep.equal(['ceph_health_status 1'])
   })
 
-  it('says nothing old when there is no manager to report the usage', () => {
-    const mgr = { active: '', available: false, standbys: [], since: 0 }
-    const text = metricsText({ ...model, mgr })
-    expect([linesOf(text, 'ceph_pg_active'), linesOf(text, 'ceph_pool_stored')]).to.deep.equal([[], []])
-    expect(linesOf(text, 'ceph_health_status')).to.have.lengthOf(1)
-  })
-
-  it('says nothing old when no monitor has answered for a while', () => {
-    const session = { state: 'hunting', since: model.now - 12_000, cause: 'reset', before: 'a' } as const
-    expect(
-      metricsText({ ...model, session })
-        .split('\n')
-        .slice(2)
-    ).to.deep.equal(['cephwire_up 0', ''])
-    const setBack = metricsText({ ...model, session: { ...session, since: model.now + 86_400_000 } })
-    expect(linesOf(setBack, 'cephwire_up')).to.deep.equal(['cephwire_up 0'])
-    const short = metricsText({ ...model, session: { ...session, since: model.now - 11_000 } })
-    expect(linesOf(short, 'cephwire_up')).to.deep.equal(['cephwire_up 1'])
-    expect(linesOf(short, 'ceph_health_status')).to.have.lengthOf(1)
+  it('has only cephwire_up 0 once the last health report is 12 s old, or the clock was set back', () => {
+    const session = { state: 'hunting', since: model.now, cause: 'reset', before: 'a' } as const
+    const textAt = (age: number): string =>
+      metricsText({ ...model, session, health: { ...model.health!, at: model.now - age } })
+    expect(textAt(12_000).split('\n').slice(2)).to.deep.equal(['cephwire_up 0', ''])
+    expect(linesOf(textAt(-86_400_000), 'cephwire_up')).to.deep.equal(['cephwire_up 0'])
+    expect(linesOf(textAt(11_000), 'cephwire_up')).to.deep.equal(['cephwire_up 1'])
+    expect(linesOf(textAt(11_000), 'ceph_health_status')).to.have.lengthOf(1)
   })
 })

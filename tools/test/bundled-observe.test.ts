@@ -1,0 +1,46 @@
+import { execFile } from 'node:child_process'
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect } from 'chai'
+import { build, stop } from 'esbuild'
+import { bundleLibrary } from '../bundle/index.js'
+
+const root = join(import.meta.dirname, '../..')
+
+const APP = `
+import { createServer } from 'node:http'
+import { createHandler } from './dist/index.js'
+const server = createServer(createHandler({})).listen(0, '127.0.0.1', async () => {
+  console.log(await (await fetch('http://127.0.0.1:' + server.address().port)).text())
+  process.exit()
+})`
+
+describe('@cephwire/observe, as published and then bundled by esbuild', () => {
+  it('serves its page without the files of the package', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'cephwire-bundled-'))
+    try {
+      const copy = join(directory, 'observe')
+      for (const name of ['package.json', 'src', 'page']) {
+        cpSync(join(root, 'packages/observe', name), join(copy, name), { recursive: true })
+      }
+      await bundleLibrary(copy)
+      const outfile = join(directory, 'app.cjs')
+      await build({
+        stdin: { contents: APP, resolveDir: copy },
+        outfile,
+        bundle: true,
+        platform: 'node',
+        conditions: ['@cephwire/source'],
+        nodePaths: [join(root, 'node_modules')]
+      })
+      rmSync(copy, { recursive: true })
+      const { stdout } = await promisify(execFile)(process.execPath, [outfile])
+      expect(stdout).to.include('new EventSource(').and.include('prefers-color-scheme')
+    } finally {
+      await stop()
+      rmSync(directory, { recursive: true })
+    }
+  })
+})
