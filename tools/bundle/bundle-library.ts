@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { build, stop } from 'esbuild'
+import { builtIn } from './built-in.js'
 import { common } from './bundle-program.js'
 import { licensesOf } from './licenses.js'
 
@@ -21,7 +22,7 @@ export async function bundleLibrary(directory: string): Promise<void> {
   const entryPoints = Object.values(exports)
     .filter(entry => typeof entry !== 'string')
     .map(entry => ({ in: entry['@cephwire/source'], out: relative('dist', entry.default).replace(/\.js$/, '') }))
-  removeCode(join(directory, 'dist'))
+  removeStaleOutputs(directory)
   try {
     const { metafile } = await build({
       ...common,
@@ -30,6 +31,7 @@ export async function bundleLibrary(directory: string): Promise<void> {
       outdir: 'dist',
       bundle: true,
       splitting: true,
+      plugins: [builtIn],
       // A copy of a package elsewhere finds what is built in as well.
       nodePaths: [join(import.meta.dirname, '../../node_modules')],
       external: Object.keys({ ...dependencies, ...peerDependencies }).flatMap(name => [name, `${name}/*`]),
@@ -63,9 +65,18 @@ export function named(code: string): string {
     })
 }
 
-/** The names of shared files change with their content: those of an earlier build would be published too. */
-function removeCode(dist: string): void {
-  for (const file of codeIn(dist, /\.js(\.map)?$/)) rmSync(file)
+/**
+ * Removes the outputs of earlier builds, which would otherwise be published. nx restores cached files without removing others,
+ * and chunk names change with their content, so the `bundle` target is never cached.
+ */
+function removeStaleOutputs(directory: string): void {
+  const dist = join(directory, 'dist')
+  for (const file of codeIn(dist, /\.js(\.map)?$|^LICENSES\.txt$/)) rmSync(file)
+  // tsc keeps the declarations of a source file that was deleted.
+  const declaration = /\.d\.ts(\.map)?$/
+  for (const file of codeIn(dist, declaration)) {
+    if (!existsSync(join(directory, 'src', relative(dist, file).replace(declaration, '.ts')))) rmSync(file)
+  }
 }
 
 function codeIn(dist: string, names = /\.js$/): readonly string[] {

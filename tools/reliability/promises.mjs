@@ -221,7 +221,7 @@ export const promises = [
     id: 'A28',
     name: 'release',
     promised: 'Each package can be released and installed alone, and does what its README says first',
-    proofs: [of('tools', ['reliability/release/release.test.ts'])]
+    proofs: [of('tools', ['reliability/release/release.test.ts']), of('tools', ['reliability/build-cache.test.ts'])]
   },
   {
     id: 'A29',
