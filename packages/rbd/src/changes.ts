@@ -10,9 +10,11 @@ import { isName, isSize } from './create.js'
 import { headerOf, imageError, isErrno, opKinds, readHeader, refuseChange } from './header.js'
 import { expectWholeMap, mapOf } from './object-map.js'
 import { asOwner } from './owner.js'
+import { quiesceModes, whileQuiesced } from './quiesce.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 import type { Header } from './header.js'
 import type { Owned } from './owner.js'
+import type { QuiesceMode } from './quiesce.js'
 
 /** RBD_PROTECTION_STATUS_PROTECTED */
 const PROTECTED = 2
@@ -79,16 +81,46 @@ export function grow(image: Changeable, size: number, options: OpOptions): Promi
   })
 }
 
-/** @throws RadosError with EEXIST; with EINVAL for a wrong name */
-export async function createSnapshot(image: Changeable, name: string, options: OpOptions): Promise<void> {
-  const { pool } = image
+/** Options of `Image.createSnapshot()`. */
+export interface SnapshotOptions extends OpOptions {
+  /**
+   * Handling of the quiesce hooks of clients that have the image open, such as `rbd-nbd --quiesce`. With `required`, a hook that
+   * fails or takes more than 50 s fails the snapshot. `ignore-error` takes the snapshot anyway, and `skip` runs no hooks.
+   * Default: `required`.
+   */
+  readonly quiesce?: QuiesceMode | undefined
+}
+
+/** @throws RadosError with EEXIST; with EINVAL for a wrong name; as whileQuiesced() */
+export async function createSnapshot(image: Changeable, name: string, given: SnapshotOptions): Promise<void> {
+  checkOptions(given, { ...opKinds, quiesce: 'string' }, true)
+  const { quiesce = 'required', ...options } = given
+  if (!quiesceModes.includes(quiesce)) throw new RangeError(`Option quiesce must be one of ${quiesceModes.join(', ')}`)
+  const { rados, pool } = image
+  const { id } = image.header
   if (!isName(name)) {
     const why = 'The name of a snapshot has a letter at least, and no / and no @'
-    throw imageError('EINVAL', pool, headerOf(image.header.id), why)
+    throw imageError('EINVAL', pool, headerOf(id), why)
   }
+  // No file system is frozen for a snapshot that is bound to fail.
+  const header = await readHeader(pool, id, options)
+  refuseChange(pool, header)
+  if (header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) {
+    throw imageError('EEXIST', pool, headerOf(id), `Snapshot ${name} already exists`)
+  }
+  await whileQuiesced({ rados, pool, id }, quiesce, options, assertQuiesced =>
+    takeSnapshot(image, name, assertQuiesced, options)
+  )
+}
+
+function takeSnapshot(image: Changeable, name: string, assertQuiesced: () => void, options: OpOptions): Promise<void> {
+  const { pool } = image
   return change(image, options, async ({ id, features }, owned, options) => {
     let snapshot: bigint | undefined
-    while (snapshot === undefined) snapshot = await addSnapshot(image, name, owned, options)
+    while (snapshot === undefined) {
+      assertQuiesced()
+      snapshot = await addSnapshot(image, name, owned, options)
+    }
     if (!features.has('object-map')) return
     // A snapshot without a map, or with an old one, is read without it.
     const map = await pool.read(mapOf(id), {}, options)

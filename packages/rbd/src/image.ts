@@ -14,6 +14,7 @@ import { streamOf, writeTo } from './output.js'
 import type { ListedWatcher, OpOptions, Pool, Rados } from '@cephwire/rados'
 import type { Readable } from 'node:stream'
 import type { Extent } from '@cephwire/rados/layout'
+import type { SnapshotOptions } from './changes.js'
 import type { Change, ChangeOptions } from './compare.js'
 import type { CreateOptions } from './create.js'
 import type { Feature, Header, ImageAt, Moment, SnapshotState } from './header.js'
@@ -227,11 +228,15 @@ export class Image {
     })
   }
 
-  /** Takes a snapshot. Writes of others are in it, or wait for it. @throws as grow(); RadosError with EEXIST */
-  async createSnapshot(name: string, options: OpOptions = {}): Promise<Image> {
+  /**
+   * Takes a snapshot, after running the quiesce hooks of clients that have the image open. Implements `rbd_snap_create2()`.
+   *
+   * @throws as grow(); RadosError with EEXIST, with the errno of a failed hook, or with ETIMEDOUT if a client does not quiesce
+   */
+  async createSnapshot(name: string, options: SnapshotOptions = {}): Promise<Image> {
     return this.#keepOpen(async image => {
       await createSnapshot(image.#source, name, options)
-      return image.refresh(options)
+      return image.refresh({ signal: options.signal, timeout: options.timeout })
     })
   }
 

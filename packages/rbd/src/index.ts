@@ -2,6 +2,8 @@
 export { Rbd } from './rbd.js'
 export type { ListedImage, NamespaceOptions, TrashedImage } from './rbd.js'
 export { Image } from './image.js'
+export type { SnapshotOptions } from './changes.js'
+export type { QuiesceMode } from './quiesce.js'
 export type { CreateOptions } from './create.js'
 export type { DiffOptions, ExportOptions } from './export.js'
 export type { Destination } from './output.js'

@@ -7,30 +7,20 @@
 */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { decode, encode, errnoNumber, formatEntityAddr } from '@cephwire/codec'
-import { bool, s32, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
+import { string, u8, versioned } from '@cephwire/codec/struct'
 import { RadosError } from '@cephwire/rados'
 import { unless } from '@cephwire/rados/work'
 import { headerOf, isErrno } from './header.js'
 import { mapOf } from './object-map.js'
+import { NOT_SUPPORTED, NotifyOp, notifyMessage, ownerMessage, requestMessage, response } from './watch-notify.js'
 import type { Locker, ObjectLock, OpOptions, Pool, Rados, Watch, WriteOp } from '@cephwire/rados'
 
-/** NotifyOp. Those from 6 on ask the owner to change the image. */
-const NotifyOp = { AcquiredLock: 0, ReleasedLock: 1, RequestLock: 2, HeaderUpdate: 3, FirstRequest: 6 } as const
-const NOTIFY = { v: 7, compat: 1 } as const
-const HEAD = { v: 1, compat: 1 } as const
-
-const notifyMessage = versioned(NOTIFY, { op: u32 })
-const ownerMessage = versioned(NOTIFY, { op: u32, client: u64, watch: u64 })
-const requestMessage = versioned(NOTIFY, { op: u32, client: u64, watch: u64, force: bool })
-/** ResponseMessage: 0, or the negative number of an error. */
-const response = versioned(HEAD, { result: s32 })
 /** cls_lock_assert_op */
-const assertInput = versioned(HEAD, { name: string, type: u8, cookie: string, tag: string })
+const assertInput = versioned({ v: 1, compat: 1 }, { name: string, type: u8, cookie: string, tag: string })
 
 const LOCK = 'rbd_lock'
 const TAG = 'internal'
 const EXCLUSIVE = 1
-const ERESTART = -85
 const EBUSY = errnoNumber('EBUSY')!
 /** Milliseconds in which an owner has to give the lock up. */
 const PATIENCE = 30_000
@@ -110,17 +100,32 @@ export async function asOwner<T>(
   }
 }
 
-/** The lock is given back in a moment: who wants it, or a change, is to try again. */
+/**
+ * Replies as krbd does. The lock is about to be released, so a lock request succeeds. Other requests are not supported, which
+ * makes librbd request the lock and do the work itself. Any other error would fail a quiesce, which goes to all watchers.
+ */
 async function answerOthers(watch: Watch, state: { readonly owns: boolean }): Promise<void> {
   try {
     for await (const event of watch) {
       if (event.kind !== 'notify' || !state.owns) continue
-      const { op } = decode(notifyMessage, event.payload)
-      if (op === NotifyOp.RequestLock) await event.reply(encode(response, { result: 0 }))
-      else if (op >= NotifyOp.FirstRequest) await event.reply(encode(response, { result: ERESTART }))
+      const result = resultFor(event.payload)
+      // Leaving the loop would close the watch, and other clients blocklist an owner that has none.
+      if (result !== undefined) await event.reply(encode(response, { result })).catch(() => undefined)
     }
   } catch {
     // Operations say by themselves that the lock is lost.
+  }
+}
+
+/** Returns the owner's reply to a notification, or undefined if an empty acknowledgement is due. */
+function resultFor(payload: Uint8Array): number | undefined {
+  try {
+    const { op } = decode(notifyMessage, payload)
+    if (op === NotifyOp.RequestLock) return 0
+    return op > NotifyOp.HeaderUpdate ? NOT_SUPPORTED : undefined
+  } catch {
+    // Not a NotifyMessage: old clients announce a header update with an empty payload.
+    return undefined
   }
 }
 

@@ -7,6 +7,7 @@ import { connect, Pool, RadosClosedError } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
+import { withQuiesceClient } from './support/quiesce-client.js'
 import type { Rados } from '@cephwire/rados'
 import type { CreateOptions } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
@@ -350,6 +351,66 @@ for (const release of releasesUnderTest()) {
       await Promise.all([script('snap create both@theirs'), image.grow(2 ** 25), image.createSnapshot('more')])
       expect(await info('both')).to.include({ size: 2 ** 25, snapshot_count: 3 })
       await expectRightMaps('both', 'both@ours', 'both@theirs', 'both@more')
+    })
+
+    const contentAt = async (image: string, snapshot: string): Promise<string> =>
+      (await theirs('export', `${image}@${snapshot}`, '-')).slice(0, 5)
+
+    it('include in a snapshot what a quiesce hook flushes, with and without exclusive-lock, as rbd does', async () => {
+      for (const [name, options] of [
+        ['frozen', {}],
+        ['frozen-unlocked', { features: [] }]
+      ] as const) {
+        const image = await rbd.create('rbd', name, 4096, options)
+        const ours = await withQuiesceClient(cluster, name, {}, () => image.createSnapshot('ours'))
+        const real = await withQuiesceClient(cluster, name, {}, () => script(`snap create ${name}@theirs`))
+        expect(ours).to.deep.equal(['quiesce', 'unquiesce']).and.deep.equal(real)
+        expect([await contentAt(name, 'ours'), await contentAt(name, 'theirs')]).to.deep.equal(['fresh', 'fresh'])
+      }
+    })
+
+    it('fail a snapshot with the errno of a quiesce hook, unless the error is ignored or the hook skipped', async () => {
+      const image = await rbd.create('rbd', 'failing', 4096)
+      const hooks = await withQuiesceClient(cluster, 'failing', { result: -5 }, async () => {
+        await image.createSnapshot('skipped', { quiesce: 'skip' })
+        expect(await rejectionOf(image.createSnapshot('skipped'))).to.include({ errnoName: 'EEXIST' })
+        expect(await rejectionOf(image.createSnapshot('failed'))).to.include({ errnoName: 'EIO' })
+        expect(await cluster.rbd(['snap', 'create', 'failing@failed'])).to.include({ code: 5 })
+        await image.createSnapshot('ignored', { quiesce: 'ignore-error' })
+      })
+      expect(hooks.filter(hook => hook === 'quiesce')).to.have.lengthOf(3)
+      expect((await image.refresh()).snapshots.map(({ name }) => name)).to.deep.equal(['skipped', 'ignored'])
+      expect(await contentAt('failing', 'skipped')).to.equal('stale')
+      expect(await rejectionOf(image.createSnapshot('s', { quiesce: 'no' as never }))).to.be.instanceOf(RangeError)
+    })
+
+    it('wait for a slow quiesce hook, and keep the client quiesced while taking the lock is slow', async () => {
+      const image = await rbd.create('rbd', 'slow', 4096)
+      // The hook outlasts one notification, and the lock the 10 s after which librbd unquiesces by itself.
+      beforeNext('lock', () => sleep(10_200))
+      const hooks = await withQuiesceClient(cluster, 'slow', { delaySeconds: 5.2 }, () => image.createSnapshot('s'))
+      expect(hooks).to.deep.equal(['quiesce', 'unquiesce'])
+      expect(await contentAt('slow', 's')).to.equal('fresh')
+    })
+
+    it('let rbd take a group snapshot that begins while they own the lock, also after a malformed notification', async () => {
+      const image = await rbd.create('rbd', 'member', 4096)
+      await script('group create team', 'group image add team member')
+      const [pool, header] = [await rados!.pool('rbd'), `rbd_header.${image.id}`]
+      let grouping: Promise<void> | undefined
+      beforeNext('writeFull', async () => {
+        await pool.notify(header, '')
+        expect(await pool.watchers(header)).to.have.lengthOf(1)
+        const watch = pool.watch(header)
+        await watch.ready()
+        grouping = script('group snap create team@s')
+        // The first notification is the quiesce.
+        for await (const { kind } of watch) if (kind === 'notify') break
+        await watch.close()
+      })
+      await image.createSnapshot('ours')
+      await grouping
+      expect(await theirs('group', 'snap', 'ls', 'team')).to.match(/\bs +(ok|complete)/)
     })
 
     it('do not shut out an owner that has just closed the image', async () => {

@@ -1,0 +1,136 @@
+/*
+  Quiescing the users of an image            src/librbd/ImageWatcher.cc
+
+  Before a snapshot, each watcher of the header runs its quiesce hook, which may flush and freeze a file system. A hook may
+  write, and so needs the exclusive lock: the quiesce comes before the lock is taken, as for librbd's group snapshots.
+*/
+import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { CodecError, decode, encode, errnoNumber } from '@cephwire/codec'
+import { RadosError } from '@cephwire/rados'
+import { headerOf, imageError } from './header.js'
+import { NOT_SUPPORTED, NotifyOp, quiesceMessage, response } from './watch-notify.js'
+import type { NotifyResult, OpOptions, Pool } from '@cephwire/rados'
+import type { OwnedImage } from './owner.js'
+
+/** Values of Ceph's option rbd_default_snapshot_quiesce_mode. */
+export const quiesceModes = ['required', 'ignore-error', 'skip'] as const
+export type QuiesceMode = (typeof quiesceModes)[number]
+
+/** Notifier::NOTIFY_TIMEOUT */
+const REPLY_TIMEOUT_MS = 5000
+/** Default of rbd_quiesce_notification_attempts. */
+const MAX_ATTEMPTS = 10
+/** A watcher unquiesces by itself this long after the last notification. */
+const EXPIRY_MS = 2 * REPLY_TIMEOUT_MS
+const RENEWAL_INTERVAL_MS = 2000
+
+/**
+ * Quiesces the watchers of an image, runs `work`, and unquiesces them, also after a failure.
+ *
+ * @param work receives a function that throws ETIMEDOUT if a watcher may have unquiesced by itself
+ * @throws RadosError in mode `required`: with the errno of a failed hook, or ETIMEDOUT if a watcher does not reply
+ */
+export async function whileQuiesced(
+  image: OwnedImage,
+  mode: QuiesceMode,
+  options: OpOptions,
+  work: (assertQuiesced: () => void) => Promise<void>
+): Promise<void> {
+  if (mode === 'skip') return work(() => undefined)
+  const request = new QuiesceRequest(image, options.timeout)
+  const finished = new AbortController()
+  let renewing: Promise<void> | undefined
+  try {
+    const failure = await request.quiesce(options.signal)
+    if (failure !== undefined && mode === 'required') throw failure
+    renewing = request.renewUntil(finished.signal)
+    await work(() => mode === 'required' && request.assertNotExpired())
+  } finally {
+    finished.abort()
+    await renewing
+    await request.unquiesce()
+  }
+}
+
+/** One quiesce. All its notifications have the same id, so that watchers run their hooks once. */
+class QuiesceRequest {
+  readonly #pool: Pool
+  readonly #oid: string
+  readonly #timeout: number | undefined
+  readonly #id: { readonly client: bigint; readonly watch: bigint; readonly request: bigint }
+  /** Earliest time, by `performance.now()`, at which a watcher unquiesces by itself. */
+  #expiresAt = 0
+
+  constructor({ rados, pool, id }: OwnedImage, timeout: number | undefined) {
+    this.#pool = pool
+    this.#oid = headerOf(id)
+    this.#timeout = timeout
+    this.#id = { client: rados.mon.globalId, watch: 0n, request: randomBytes(8).readBigUInt64LE() }
+  }
+
+  /** Notifies until all watchers have replied. Returns the failure of a watcher, if any. */
+  async quiesce(signal: AbortSignal | undefined): Promise<RadosError | undefined> {
+    for (let attempt = 1; ; attempt++) {
+      const sentAt = performance.now()
+      const { replies, silent } = await this.#notify(NotifyOp.Quiesce, signal)
+      this.#expiresAt = replies.length === 0 ? Infinity : sentAt + EXPIRY_MS
+      const [late] = silent
+      if (late === undefined) return this.#failureIn(replies)
+      if (attempt < MAX_ATTEMPTS) continue
+      const why = `client.${late.client} has not quiesced the image within ${MAX_ATTEMPTS * REPLY_TIMEOUT_MS} ms`
+      return imageError('ETIMEDOUT', this.#pool, this.#oid, why)
+    }
+  }
+
+  /** Keeps the watchers quiesced, since taking the lock can take longer than their timer. Never rejects. */
+  async renewUntil(signal: AbortSignal): Promise<void> {
+    try {
+      while (this.#expiresAt !== Infinity) {
+        await sleep(RENEWAL_INTERVAL_MS, undefined, { signal })
+        const sentAt = performance.now()
+        // A late notification would be acknowledged without running the hooks again.
+        if (sentAt >= this.#expiresAt) return
+        await this.#notify(NotifyOp.Quiesce, signal)
+        if (performance.now() < this.#expiresAt) this.#expiresAt = sentAt + EXPIRY_MS
+      }
+    } catch {
+      // Aborted, or the renewal failed: assertNotExpired() reports it if it matters.
+    }
+  }
+
+  assertNotExpired(): void {
+    if (performance.now() < this.#expiresAt) return
+    throw imageError('ETIMEDOUT', this.#pool, this.#oid, 'The quiesce expired before the snapshot was taken: try again')
+  }
+
+  /** Never rejects: a watcher that misses the notification unquiesces by itself. */
+  async unquiesce(): Promise<void> {
+    await this.#notify(NotifyOp.Unquiesce, undefined).catch(() => undefined)
+  }
+
+  #notify(op: number, signal: AbortSignal | undefined): Promise<NotifyResult> {
+    const options = { signal, timeout: this.#timeout, replyTimeout: REPLY_TIMEOUT_MS }
+    return this.#pool.notify(this.#oid, encode(quiesceMessage, { op, ...this.#id }), options)
+  }
+
+  #failureIn(replies: NotifyResult['replies']): RadosError | undefined {
+    for (const { client, payload } of replies) {
+      const result = resultOf(payload)
+      if (result >= 0 || result === NOT_SUPPORTED) continue
+      const place = { pool: this.#pool.name, oid: this.#oid }
+      return new RadosError(-result, place, `The quiesce hook of client.${client} has failed`)
+    }
+    return undefined
+  }
+}
+
+/** Returns the result in a watcher's reply. As for librbd, an empty reply is a success and a malformed one EINVAL. */
+function resultOf(payload: Uint8Array): number {
+  try {
+    return payload.length === 0 ? 0 : decode(response, payload).result
+  } catch (error) {
+    if (error instanceof CodecError) return -errnoNumber('EINVAL')!
+    throw error
+  }
+}

@@ -1,0 +1,30 @@
+/*
+  Notifications on the header of an image    src/librbd/WatchNotifyTypes.cc
+*/
+import { bool, s32, u32, u64, versioned } from '@cephwire/codec/struct'
+
+/** NotifyOp. The ops after HeaderUpdate are requests to the lock owner, and their progress reports. */
+export const NotifyOp = {
+  AcquiredLock: 0,
+  ReleasedLock: 1,
+  RequestLock: 2,
+  HeaderUpdate: 3,
+  Quiesce: 18,
+  Unquiesce: 19
+} as const
+
+const NOTIFY = { v: 7, compat: 1 } as const
+
+/** NotifyMessage without its payload. */
+export const notifyMessage = versioned(NOTIFY, { op: u32 })
+/** AcquiredLockPayload, ReleasedLockPayload */
+export const ownerMessage = versioned(NOTIFY, { op: u32, client: u64, watch: u64 })
+/** RequestLockPayload */
+export const requestMessage = versioned(NOTIFY, { op: u32, client: u64, watch: u64, force: bool })
+/** QuiescePayload, UnquiescePayload: an AsyncRequestId. */
+export const quiesceMessage = versioned(NOTIFY, { op: u32, client: u64, watch: u64, request: u64 })
+/** ResponseMessage: 0, or a negative errno. */
+export const response = versioned({ v: 1, compat: 1 }, { result: s32 })
+
+/** Result of a request that the watcher does not implement: -EOPNOTSUPP. */
+export const NOT_SUPPORTED = -95
