@@ -25,7 +25,7 @@ const unusedModules = [
 /** The ceph.conf of the daemons and of Ceph's own tools: every path lies in the cluster's directory. */
 export function daemonConf(init: ConfInit): string {
   const { dir } = init
-  return section(init, [
+  const global = section(init, [
     ...common(init),
     ['mon_initial_members', init.names.join(',')],
     ['run_dir', `${dir}/run`],
@@ -63,7 +63,11 @@ export function daemonConf(init: ConfInit): string {
     // with one copy may come out of that as `laggy`, and never answers again.
     ['osd_pool_default_pg_autoscale_mode', 'off']
   ])
+  return global + QUIET_CLIENTS
 }
+
+/** Ceph's tools log only to their log file. On stderr, the log thread would interleave with the messages that tests compare. */
+const QUIET_CLIENTS = '[client]\nlog_to_stderr = false\nerr_to_stderr = false\n'
 
 function common(init: ConfInit): [string, string][] {
   return [

@@ -15,6 +15,8 @@ export interface RunOptions {
   readonly input?: Uint8Array | undefined
   readonly timeout?: number | undefined
   readonly env?: Readonly<Record<string, string>> | undefined
+  /** Closes the read end of the program's stdout at once, so that its writes fail with EPIPE. */
+  readonly closeStdout?: boolean | undefined
 }
 
 const living = new Set<ChildProcess>()
@@ -54,6 +56,7 @@ export async function run(command: readonly string[], options: RunOptions = {}):
   const stdout: Buffer[] = []
   const stderr: Buffer[] = []
   child.stdout.on('data', (chunk: Buffer) => stdout.push(chunk))
+  if (options.closeStdout === true) child.stdout.destroy()
   child.stderr.on('data', (chunk: Buffer) => stderr.push(chunk))
   // A program that does not read its input ends before all of it is written.
   child.stdin.on('error', () => undefined)

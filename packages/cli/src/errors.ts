@@ -1,4 +1,4 @@
-import { CephError, isError } from '@cephwire/codec'
+import { CephError, errnoNumber, errnoText, isError } from '@cephwire/codec'
 import { escapeLine } from './terminal/escape.js'
 
 /** `ERR_CEPH_CLI_USAGE`: the command line is wrong. */
@@ -9,6 +9,19 @@ export class UsageError extends CephError {
 /** `ERR_CEPH_CLI_FILE`: a file on the command line cannot be used. */
 export class FileError extends CephError {
   override readonly code = 'ERR_CEPH_CLI_FILE'
+}
+
+/** `ERR_CEPH_CLI_OUTPUT`: a write to stdout or stderr failed. */
+export class OutputError extends CephError {
+  override readonly code = 'ERR_CEPH_CLI_OUTPUT'
+  /** Linux errno of the failure; EIO if it has none. */
+  readonly errno: number
+
+  constructor(cause: NodeJS.ErrnoException) {
+    const errno = errnoNumber(cause.code ?? '')
+    super(`Can't write the output: ${errno === undefined ? cause.message : errnoText(errno)}`, { cause })
+    this.errno = errno ?? errnoNumber('EIO')!
+  }
 }
 
 /** Options of the API that are flags here. Libraries speak of `the option msMode`. */
@@ -81,6 +94,7 @@ const rules: Readonly<Record<string, Rule>> = {
   ERR_CEPH_CLI_USAGE: { exitCode: ExitCode.Usage, say: 'cephwire: error' },
   ERR_CEPH_ARGUMENT: { exitCode: ExitCode.Usage, say: 'cephwire: error' },
   ERR_CEPH_CLI_FILE: { exitCode: ExitCode.Failed, say: 'Error' },
+  ERR_CEPH_CLI_OUTPUT: { exitCode: ExitCode.Failed, say: 'Error' },
   ERR_CEPH_COMMAND_DESCRIPTIONS: { exitCode: ExitCode.Failed, say: 'Error' },
   ERR_CEPH_CONFIG: { exitCode: ExitCode.Failed, say: INITIALIZING },
   ERR_CEPH_AUTH: { exitCode: ExitCode.Failed, say: INITIALIZING },

@@ -1,4 +1,5 @@
-import { redactKeys } from '@cephwire/codec'
+import { errnoNumber, redactKeys } from '@cephwire/codec'
+import { OutputError } from './errors.js'
 import { escapeText } from './terminal/escape.js'
 
 /** What a command needs of stdin. */
@@ -69,20 +70,36 @@ export function withRedactedStderr(io: Io): Io {
   }
 }
 
-/** Resolves when the bytes have left this process, or when the reader has gone. */
+/**
+ * Writes data that must arrive in full, such as an export or a stream of events.
+ *
+ * @throws OutputError if the write fails, also with EPIPE
+ */
+export function writeData(output: Output, bytes: string | Uint8Array): Promise<void> {
+  return new Promise((resolve, reject) => {
+    output.write(bytes, error => (error === undefined || error === null ? resolve() : reject(new OutputError(error))))
+  })
+}
+
+/**
+ * Writes a message, a listing or the reply to one command. Ceph's programs ignore a closed pipe for these, so that
+ * `ceph status | head -1` succeeds.
+ *
+ * @throws OutputError if the write fails, except with EPIPE
+ */
 export async function write(output: Output, bytes: string | Uint8Array): Promise<void> {
   await writeIfRead(output, bytes)
 }
 
-/** Like write(), but returns false when the reader has gone. */
-export function writeIfRead(output: Output, bytes: string | Uint8Array): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    output.write(bytes, error => {
-      if (error === undefined || error === null) resolve(true)
-      else if ((error as NodeJS.ErrnoException).code === 'EPIPE') resolve(false)
-      else reject(error)
-    })
-  })
+/** Like write(), but returns false if the pipe is closed. */
+export async function writeIfRead(output: Output, bytes: string | Uint8Array): Promise<boolean> {
+  try {
+    await writeData(output, bytes)
+    return true
+  } catch (error) {
+    if (error instanceof OutputError && error.errno === errnoNumber('EPIPE')) return false
+    throw error
+  }
 }
 
 /** Writes a message to stderr. Text in it that comes from the cluster cannot control the terminal. */

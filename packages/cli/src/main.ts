@@ -24,7 +24,7 @@ function end(exitCode: number): void {
 process.on('SIGINT', () => end(128 + 2))
 process.on('SIGTERM', () => end(128 + 15))
 
-// When the reader of a pipe has gone, the command still finishes, and its exit code counts.
+// Write errors reach the command through the callback of write(). Without a listener they would also crash the process.
 const withoutErrors = (stream: Writable): Writable => stream.on('error', () => undefined)
 
 /** For a block device or a directory, Node's own stream is empty. */

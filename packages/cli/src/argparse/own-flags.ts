@@ -44,11 +44,16 @@ export function parseOwnFlags<Command extends keyof OwnFlags>(
     return [name, name === 'format' ? { type, short: 'f' } : { type }] as const
   })
   try {
-    const { values, positionals } = parseArgs({
+    const { values, positionals, tokens } = parseArgs({
       args: [...args],
       options: Object.fromEntries(options),
-      allowPositionals: true
+      allowPositionals: true,
+      tokens: true
     })
+    // As with `ceph`, the last --format wins.
+    const names = tokens.flatMap(token => (token.kind === 'option' && token.name !== 'format' ? [token.name] : []))
+    const repeated = names.find((name, i) => names.indexOf(name) < i)
+    if (repeated !== undefined) throw new UsageError(`--${repeated} cannot be given more than once`)
     for (const [name, value] of Object.entries(values)) {
       if (containsKey(String(value))) throw new UsageError(`--${name} does not take a key`)
       const takes = flags[name]!

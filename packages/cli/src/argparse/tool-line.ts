@@ -23,6 +23,8 @@ export interface Tool<Valued extends Spellings, Switches extends Spellings> {
   /** What to say of a flag whose value is missing. */
   readonly needsValue: (flag: string) => string
   readonly unknown: (flag: string) => string
+  /** Returns the value of a flag that is given again, or throws UsageError. Default: the last value wins. */
+  readonly repeated?: (name: string, flag: string, previous: string, next: string) => string
 }
 
 export type AnyTool = Tool<Spellings, Spellings>
@@ -44,7 +46,7 @@ const CONNECT_TIMEOUT = '--connect-timeout'
 
 /** @throws UsageError; ConfigError for an option of the configuration without its value */
 export async function parseToolLine<Valued extends Spellings, Switches extends Spellings>(
-  { valued, switches, needsValue, unknown }: Tool<Valued, Switches>,
+  { valued, switches, needsValue, unknown, repeated }: Tool<Valued, Switches>,
   args: readonly string[]
 ): Promise<ToolLine<ToolFlags<Valued, Switches>>> {
   const connection = [['connectTimeout', [CONNECT_TIMEOUT]] as const]
@@ -56,6 +58,12 @@ export async function parseToolLine<Valued extends Spellings, Switches extends S
   const dashes = args.indexOf('--')
   const end = dashes < 0 ? args.length : dashes
   const given: Record<string, string | true> = {}
+  const toolSpellings: Spellings = { ...valued, ...switches }
+  const set = (name: string, value: string | true): void => {
+    const [previous, flag] = [given[name], toolSpellings[name]?.at(-1)]
+    const isRepeated = previous !== undefined && flag !== undefined && repeated !== undefined
+    given[name] = isRepeated ? repeated(name, flag, String(previous), String(value)) : value
+  }
   const others: string[] = []
   for (let i = 0; i < end; i++) {
     const word = args[i]!
@@ -67,9 +75,9 @@ export async function parseToolLine<Valued extends Spellings, Switches extends S
     else if (Object.hasOwn(switches, name)) {
       // `--yes-i-really-really-mean-it=false` must not say yes.
       if (equals >= 0) throw new UsageError(`${flag} takes no value`)
-      given[name] = true
-    } else if (equals >= 0) given[name] = word.slice(equals + 1)
-    else if (i + 1 < end) given[name] = args[++i]!
+      set(name, true)
+    } else if (equals >= 0) set(name, word.slice(equals + 1))
+    else if (i + 1 < end) set(name, args[++i]!)
     else throw new UsageError(needsValue(word))
   }
   const { connectTimeout, ...flags } = given
@@ -114,7 +122,8 @@ export async function argumentsAround(tool: AnyTool, argv: readonly string[]): P
 
 async function hasOnlyFlags(tool: AnyTool, args: readonly string[]): Promise<boolean> {
   try {
-    return (await parseToolLine(tool, args)).line.words.length === 0
+    // The tool itself reports a repeated flag.
+    return (await parseToolLine({ ...tool, repeated: () => '' }, args)).line.words.length === 0
   } catch {
     // A flag of `ceph`, or one without its value.
     return false

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ExitCode, UsageError, messageOf } from '../errors.js'
-import { tell, write, writeIfRead } from '../io.js'
+import { tell, write, writeData } from '../io.js'
 import { escapeLine } from '../terminal/escape.js'
 import { terminalSize } from '../terminal/screen.js'
 import { forbidsColour, sgr, wantsColour } from '../terminal/span.js'
@@ -72,7 +72,8 @@ async function show(path: string, counters: readonly Counter[], asked: PerfArgum
     }
     untilHeadings--
     const values = shown.map(counter => valueOf(counter, now, before))
-    if (!(await writeIfRead(io.stdout, valueLine(shown, values, style))) || line >= count) return
+    await writeData(io.stdout, valueLine(shown, values, style))
+    if (line >= count) return
     before = now
     await sleep(Math.min(interval * 1000, LONGEST), undefined, { signal: io.signal })
   }

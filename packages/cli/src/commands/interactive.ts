@@ -2,9 +2,9 @@ import { shellWords } from '@cephwire/commands/words'
 import { isJson, parseFlags } from '../argparse/flags.js'
 import { withClient } from '../client.js'
 import { completeLine } from '../completion/completion.js'
-import { ExitCode, failureOf } from '../errors.js'
+import { ExitCode, OutputError, failureOf } from '../errors.js'
 import { inputOf } from '../files.js'
-import { tell, withSignal, write } from '../io.js'
+import { tell, withSignal, write, writeData } from '../io.js'
 import { forTerminal } from '../terminal/escape.js'
 import { TerminalLines, linesOf } from '../terminal/lines.js'
 import { daemon, monitors, tellStatus, withKnownCommands } from './endpoint.js'
@@ -33,12 +33,13 @@ export async function interactive(line: CommandLine, io: Io): Promise<number> {
       const answer = await runWords(endpoint, { words, flags: { ...line.flags, format }, input }, io)
       await tellStatus(io, answer)
       if (answer.errno > 0 || answer.output.length === 0) return
-      await write(io.stdout, `${forTerminal(io.stdout, answer.output, isJson(format))}\n`)
+      await writeData(io.stdout, `${forTerminal(io.stdout, answer.output, isJson(format))}\n`)
     }
     const runLine = async (text: string, io: Io): Promise<void> => {
       try {
         await run(text, io)
       } catch (error) {
+        if (error instanceof OutputError) throw error
         if (io.signal.aborted) await write(io.stdout, 'Interrupted\n')
         else await write(io.stderr, `${failureOf(error, 'command').line}\n`)
       }

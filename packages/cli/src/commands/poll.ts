@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { commandToJson } from '@cephwire/commands/words'
 import { isJson } from '../argparse/flags.js'
-import { tell, write, writeIfRead } from '../io.js'
+import { tell, write, writeData } from '../io.js'
 import { forTerminal } from '../terminal/escape.js'
 import { terminalSize } from '../terminal/screen.js'
 import type { CommandObject } from '@cephwire/commands/words'
@@ -41,7 +41,7 @@ export async function poll(
       }
       if (status !== '') await tell(io, status)
       const text = output.length === 0 ? '' : `${forTerminal(io.stdout, output, isJson(format))}\n`
-      if (text !== '' && !(await writeIfRead(io.stdout, text))) return stopped
+      if (text !== '') await writeData(io.stdout, text)
       // As for `ceph`, the caller prints a single answer once more.
       if (period <= 0) return answer
       await sleep(Math.min(period * 1000, LONGEST), undefined, { signal: io.signal })

@@ -2,7 +2,7 @@ import { runTestMonitor } from '@cephwire/test-monitor'
 import { listenAddress } from '../argparse/listen.js'
 import { parseOwnFlags } from '../argparse/own-flags.js'
 import { ExitCode, UsageError } from '../errors.js'
-import { write } from '../io.js'
+import { writeData } from '../io.js'
 import type { Io } from '../io.js'
 
 /**
@@ -27,7 +27,7 @@ export async function testMonitorCommand(args: readonly string[], io: Io): Promi
   const signal = AbortSignal.any([io.signal, unheard.signal])
   const lines: Promise<void>[] = []
   const print = (line: string): void => {
-    const written = write(io.stdout, `${line}\n`)
+    const written = writeData(io.stdout, `${line}\n`)
     written.catch(() => unheard.abort())
     lines.push(written)
   }

@@ -1,8 +1,8 @@
 import { CEPH_FEATURES_ALL, CephError, CephFeature } from '@cephwire/codec'
 import { parseOwnFlags } from '../argparse/own-flags.js'
-import { ExitCode, UsageError } from '../errors.js'
+import { ExitCode, OutputError, UsageError } from '../errors.js'
 import { readInput } from '../files.js'
-import { tell, write } from '../io.js'
+import { tell, write, writeData } from '../io.js'
 import { escapeLine, stringify } from '../terminal/escape.js'
 import { explanation } from './explain.js'
 import { decodableTypes } from './types.js'
@@ -48,14 +48,14 @@ async function decodeFile(type: Decodable, file: string, mode: Mode, io: Io): Pr
     const bytes = await readInput(file, io)
     const decoded = type.decode(bytes)
     const lines = mode === 'explain' ? explanation(bytes, type.explain(bytes)) : [stringify(decoded.json)]
-    await write(io.stdout, lines.map(line => `${line}\n`).join(''))
+    await writeData(io.stdout, lines.map(line => `${line}\n`).join(''))
     if (mode !== 'check') return true
     const difference = firstDifference(decoded)
     const verdict = difference === undefined ? 'the same bytes' : `other bytes from offset ${difference}`
     await tell(io, escapeLine(`${file}: encodes to ${verdict}`))
     return difference === undefined
   } catch (error) {
-    if (!CephError.isCephError(error)) throw error
+    if (!CephError.isCephError(error) || error instanceof OutputError) throw error
     const message = error.code === 'ERR_CEPH_CLI_FILE' ? error.message : `${file}: no ${type.name}: ${error.message}`
     await tell(io, escapeLine(message))
     return false

@@ -1,7 +1,7 @@
 import { Readable, Writable } from 'node:stream'
 import { onAbort } from '@cephwire/messenger/clock'
 import { warnOfKey } from '../client.js'
-import { messageOf, ExitCode, UsageError } from '../errors.js'
+import { messageOf, ExitCode, OutputError, UsageError } from '../errors.js'
 import { tell } from '../io.js'
 import { version } from '../version.js'
 import { Cluster } from './cluster.js'
@@ -21,7 +21,8 @@ export async function mcpCommand(line: CommandLine, io: Io): Promise<number> {
   const sdk = await import('./sdk.js')
   const cluster = new Cluster(line, io)
   const input = Readable.from(io.stdin)
-  const transport = new sdk.StdioServerTransport(input, writable(io))
+  const output = writable(io)
+  const transport = new sdk.StdioServerTransport(input, output)
   const report = (error: Error): void => {
     if (!io.signal.aborted) void tell(io, `mcp: ${messageOf(error)}`)
   }
@@ -43,6 +44,7 @@ export async function mcpCommand(line: CommandLine, io: Io): Promise<number> {
   })
   input.destroy()
   await cluster.close()
+  if (output.errored !== null) throw new OutputError(output.errored)
   return ExitCode.Ok
 }
 

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
-import { FileError, ExitCode } from '../errors.js'
+import { FileError, OutputError, ExitCode } from '../errors.js'
 import { fileMessage } from '../files.js'
-import { writeIfRead } from '../io.js'
+import { writeData } from '../io.js'
 import { BytesIn } from '../bytes-in.js'
 import { packetsOf } from './capture.js'
 import { Connections } from './connections.js'
@@ -23,8 +23,9 @@ export async function decodePcap(file: string, format: keyof typeof printers, io
   const connections = new Connections()
   let began: number | undefined
   let time = 0
-  const say = (heard: readonly Heard[]): Promise<boolean> | true =>
-    heard.length === 0 || writeIfRead(io.stdout, heard.map(one => `${print(entryOf(one, time))}\n`).join(''))
+  const say = async (heard: readonly Heard[]): Promise<void> => {
+    if (heard.length > 0) await writeData(io.stdout, heard.map(one => `${print(entryOf(one, time))}\n`).join(''))
+  }
   let failure: unknown
   let strange: number | undefined
   try {
@@ -33,9 +34,10 @@ export async function decodePcap(file: string, format: keyof typeof printers, io
       time = (packet.at - began) / 1e6
       if (!isKnownLink(packet.linkType)) strange = packet.linkType
       const segment = segmentOf(packet)
-      if (segment !== undefined && !(await say(connections.push(segment)))) return ExitCode.Ok
+      if (segment !== undefined) await say(connections.push(segment))
     }
   } catch (error) {
+    if (error instanceof OutputError) throw error
     failure = error
   } finally {
     await input.close()

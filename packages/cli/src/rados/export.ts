@@ -6,7 +6,7 @@ import { whileWaiting } from '../terminal/progress.js'
 import { formatBytes } from '../terminal/units.js'
 import { SectionType, beginning, dataCodec, entriesCodec, objectBeginCodec, omapHdrCodec, section } from './dump.js'
 import { tried } from './failure.js'
-import { printIfRead } from './job.js'
+import { printData } from './job.js'
 import type { ListedObject, Pool } from '@cephwire/rados'
 import type { PoolJob } from './job.js'
 
@@ -30,7 +30,7 @@ export async function exportPool(job: PoolJob): Promise<void> {
     for await (const parts of dump(job)) {
       const chunk = Buffer.concat(parts)
       if (file !== undefined) await tried(`error writing ${path}`, file.writeFile(chunk))
-      else if (!(await printIfRead(io, chunk))) return
+      else await printData(io, chunk)
       bytes += chunk.length
     }
   })()

@@ -1,10 +1,10 @@
 import { encodeByteString } from '@cephwire/codec'
-import { writeIfRead } from '../io.js'
+import { writeData, writeIfRead } from '../io.js'
 import { forTerminal } from '../terminal/escape.js'
 import { RadosFailure } from './failure.js'
 import type { Pool, Rados, Striper } from '@cephwire/rados'
 import type { CommandLine } from '../client.js'
-import type { Io } from '../io.js'
+import type { Io, Output } from '../io.js'
 import type { RadosFlags } from './arguments.js'
 
 /** What a command of `rados` works with. */
@@ -37,8 +37,16 @@ export async function print(io: Io, output: string | Uint8Array): Promise<void> 
 
 /** The same, but returns false when the reader has gone. */
 export function printIfRead({ stdout }: Io, output: string | Uint8Array): Promise<boolean> {
-  return writeIfRead(stdout, stdout.isTTY === true ? forTerminal(stdout, output) : bytesOf(output))
+  return writeIfRead(stdout, printable(stdout, output))
 }
+
+/** Like print(), for data that must arrive in full. @throws OutputError, also if the pipe is closed */
+export function printData({ stdout }: Io, output: string | Uint8Array): Promise<void> {
+  return writeData(stdout, printable(stdout, output))
+}
+
+const printable = (stdout: Output, output: string | Uint8Array): string | Uint8Array =>
+  stdout.isTTY === true ? forTerminal(stdout, output) : bytesOf(output)
 
 /** Names of objects need not be UTF-8. */
 const bytesOf = (output: string | Uint8Array): Uint8Array =>

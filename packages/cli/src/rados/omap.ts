@@ -4,7 +4,7 @@ import { tell } from '../io.js'
 import { contentOf, valueOf } from './attributes.js'
 import { RadosFailure, tried } from './failure.js'
 import { hexdump } from './hexdump.js'
-import { print } from './job.js'
+import { print, printData } from './job.js'
 import type { PoolJob } from './job.js'
 import type { Io } from '../io.js'
 
@@ -73,7 +73,7 @@ const dumped = (what: string, bytes: Uint8Array): string => `${what} (${bytes.le
 /** Writes the bytes into a file, or dumps them on stdout. */
 async function put(what: string, bytes: Uint8Array, path: string | undefined, io: Io): Promise<void> {
   if (path === undefined) return print(io, dumped(what, bytes))
-  if (path === '-') return print(io, bytes)
+  if (path === '-') return printData(io, bytes)
   await tell(io, `Writing to ${path}`)
   await tried(`error writing ${path}`, writeFile(path, bytes))
 }

@@ -1,11 +1,10 @@
 import { createReadStream, createWriteStream } from 'node:fs'
 import { once } from 'node:events'
 import { pipeline } from 'node:stream/promises'
-import { writeIfRead } from '../io.js'
 import { whileWaiting } from '../terminal/progress.js'
 import { formatBytes } from '../terminal/units.js'
 import { tried } from './failure.js'
-import { print, sizeOf } from './job.js'
+import { printData, sizeOf } from './job.js'
 import type { Readable } from 'node:stream'
 import type { PoolJob } from './job.js'
 
@@ -55,10 +54,7 @@ async function receive(job: PoolJob, source: Readable): Promise<void> {
     return whileWaiting(text, io, tried(what, file))
   }
   const copied = (async () => {
-    for await (const chunk of counted(source as AsyncIterable<Uint8Array>)) {
-      if (io.stdout.isTTY === true) await print(io, chunk)
-      else if (!(await writeIfRead(io.stdout, chunk))) return
-    }
+    for await (const chunk of counted(source as AsyncIterable<Uint8Array>)) await printData(io, chunk)
   })()
   await (io.stdout.isTTY === true ? tried(what, copied) : whileWaiting(text, io, tried(what, copied)))
 }

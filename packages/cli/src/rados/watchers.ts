@@ -2,7 +2,7 @@ import { formatEntityAddr } from '@cephwire/codec'
 import { tell } from '../io.js'
 import { RadosFailure, tried } from './failure.js'
 import { hexdump } from './hexdump.js'
-import { print } from './job.js'
+import { print, printData } from './job.js'
 import type { PoolJob } from './job.js'
 
 /** `listwatchers OBJECT` */
@@ -28,7 +28,7 @@ export async function watch({ pool, words: [oid = ''], io }: PoolJob): Promise<v
         if (event.kind === 'missed') await tell(io, 'The watch was interrupted: notifications may have been lost')
         else {
           const { id, from, payload } = event
-          await print(io, `NOTIFY cookie ${watch.cookie} notify_id ${id} from ${from}\n${hexdump(payload)}`)
+          await printData(io, `NOTIFY cookie ${watch.cookie} notify_id ${id} from ${from}\n${hexdump(payload)}`)
           // Who notifies may have given up.
           await event.reply(payload).catch(() => undefined)
         }

@@ -1,4 +1,5 @@
 import { parseToolLine } from '../argparse/tool-line.js'
+import { UsageError } from '../errors.js'
 import type { ToolFlags, ToolLine } from '../argparse/tool-line.js'
 
 /** The command line of `rbd`: src/tools/rbd/ArgumentTypes.cc */
@@ -28,11 +29,17 @@ export const rbdTool = {
     wholeObject: ['--whole-object'],
     prettyFormat: ['--pretty-format'],
     noProgress: ['--no-progress'],
+    skipQuiesce: ['--skip-quiesce'],
+    ignoreQuiesceError: ['--ignore-quiesce-error'],
     help: ['-h', '--help'],
     version: ['-v', '--version']
   },
   choices: { format: ['plain', 'json'], exportFormat: ['1', '2'] },
   needsValue: (flag: string) => `rbd: the required argument for option '${longOf(flag)}' is missing`,
+  repeated(name: string, flag: string, previous: string, next: string) {
+    if (name === 'imageFeature') return `${previous},${next}`
+    throw new UsageError(`rbd: option '${flag}' cannot be specified more than once`)
+  },
   unknown: (flag: string) => `rbd: unrecognised option '${flag}'`
 } as const
 

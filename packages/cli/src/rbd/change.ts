@@ -59,8 +59,11 @@ export async function resize(job: Job): Promise<void> {
 
 /** `snap create IMAGE@SNAP` */
 export async function createSnapshot(job: Job): Promise<void> {
+  const { skipQuiesce, ignoreQuiesceError } = job.flags
+  if (skipQuiesce && ignoreQuiesceError) throw invalid('ignore-quiesce-error cannot be used together with skip-quiesce')
+  const quiesce = skipQuiesce ? 'skip' : ignoreQuiesceError ? 'ignore-error' : 'required'
   const image = await openHead(job)
-  await explained('rbd: failed to create snapshot', image.createSnapshot(job.target.snap!, job.op))
+  await explained('rbd: failed to create snapshot', image.createSnapshot(job.target.snap!, { ...job.op, quiesce }))
 }
 
 /** `snap protect IMAGE@SNAP` */

@@ -43,7 +43,12 @@ export const commands: Readonly<Record<string, Command>> = {
   create: { of: 'image', flags: ['size', ...layout], run: create },
   resize: { of: 'image', flags: ['size', 'noProgress'], run: resize },
   clone: { of: 'image', takesSnap: 'always', second: 'destination image name', flags: layout, run: clone },
-  'snap create': { of: 'image', takesSnap: 'always', flags: ['noProgress'], run: createSnapshot },
+  'snap create': {
+    of: 'image',
+    takesSnap: 'always',
+    flags: ['noProgress', 'skipQuiesce', 'ignoreQuiesceError'],
+    run: createSnapshot
+  },
   'snap protect': { of: 'image', takesSnap: 'always', flags: [], run: protectSnapshot },
   'snap ls': { of: 'image', flags: ['imageId', ...format], run: listSnapshots },
   'trash ls': { of: 'pool', flags: ['long', 'all', ...format], run: listTrash },

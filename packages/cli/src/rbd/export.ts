@@ -1,5 +1,5 @@
 import { tried } from '../rados/failure.js'
-import { printIfRead } from '../rados/job.js'
+import { printData } from '../rados/job.js'
 import { openImage } from './job.js'
 import type { Destination, ExportOptions } from '@cephwire/rbd'
 import type { Job } from './job.js'
@@ -18,9 +18,6 @@ export async function exportDiff(job: Job): Promise<void> {
   await save(job, 'rbd: export-diff error', (to, options) => image.exportDiffTo(to, { ...options, from, wholeObject }))
 }
 
-/** Ends an export to stdout, without an error. */
-const UNREAD = new Error('Nobody reads the output any more')
-
 /** @param what begins the message of an error */
 async function save(
   job: Job,
@@ -28,14 +25,10 @@ async function save(
   write: (to: Destination, options: ExportOptions) => Promise<void>
 ): Promise<void> {
   const { io, op, target } = job
-  const print = async (chunk: Uint8Array): Promise<void> => {
-    if (!(await printIfRead(io, chunk))) throw UNREAD
-  }
+  const print = (chunk: Uint8Array): Promise<void> => printData(io, chunk)
   const progress = progressOf(job)
   const writing = write(target.path === '-' ? print : target.path, { ...op, progress: progress.show })
-  await progress.until(tried(what, writing)).catch((error: unknown) => {
-    if (error !== UNREAD) throw error
-  })
+  await progress.until(tried(what, writing))
 }
 
 interface Progress {

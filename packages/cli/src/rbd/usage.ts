@@ -17,7 +17,7 @@ rbd unless said.
                              --image-feature layering,exclusive-lock,...
   resize IMAGE --size SIZE   make it larger
   clone IMAGE@SNAP IMAGE     make an image that begins as a snapshot
-  snap create IMAGE@SNAP     take a snapshot
+  snap create IMAGE@SNAP     take a snapshot; --skip-quiesce runs no quiesce hooks, --ignore-quiesce-error ignores their failure
   snap protect IMAGE@SNAP    keep it from being removed
   snap ls IMAGE              the snapshots of an image
   trash ls [POOL]            images that were removed, and can be had back; -l with times, -a also those that no user has removed

@@ -1,5 +1,6 @@
 import { utimeFromMillis } from '@cephwire/codec'
-import { writeIfRead, tell } from '../io.js'
+import { isUsageCurrent, staleReason } from '@cephwire/observe'
+import { tell, writeData } from '../io.js'
 import { escapeLine } from '../terminal/escape.js'
 import { Canvas, Pace, Terminal } from '../terminal/screen.js'
 import { wantsColour } from '../terminal/span.js'
@@ -27,6 +28,8 @@ interface DisplayInit {
   readonly subject: Subject
   /** Called when the user quits. */
   readonly quit: () => void
+  /** Called when a write to stdout fails. */
+  readonly fail: (error: unknown) => void
   /** Called when the terminal is gone. */
   readonly hungUp: () => void
 }
@@ -80,7 +83,7 @@ const SILENCE = 10_000
 const SILENT = 'No health yet: monitors are silent to a client without the caps "mon r"'
 
 /** Prints a line for each change. */
-export function openLineDisplay({ io, subject, quit }: DisplayInit): Display {
+export function openLineDisplay({ io, subject, quit, fail }: DisplayInit): Display {
   let before: string | undefined
   const pace = new Pace(LINE_INTERVAL, () => {
     const now = subject.sources().model
@@ -88,9 +91,7 @@ export function openLineDisplay({ io, subject, quit }: DisplayInit): Display {
     if (text === before || now.health === undefined) return
     before = text
     const time = formatLocal(utimeFromMillis(now.now), now.utcOffset)
-    void writeIfRead(io.stdout, `${time} ${text}\n`).then(read => {
-      if (!read) quit()
-    }, quit)
+    writeData(io.stdout, `${time} ${text}\n`).catch(fail)
   })
   const silence = setTimeout(() => {
     if (subject.sources().model.health === undefined) tell(io, SILENT).catch(quit)
@@ -109,13 +110,15 @@ function partsOf(model: ClusterModel): string[] {
   const { health, session, monitors, mgr, osds, usage } = model
   const checks = (health?.checks ?? []).filter(({ muted }) => !muted).map(({ code }) => code)
   const quorum = monitors.filter(({ inQuorum }) => inQuorum).map(({ name }) => name)
+  const stale = staleReason(model)
+  if (stale !== undefined) return [`STALE: ${stale}`]
   return [
     ...(session.state === 'hunting' ? ['no session'] : []),
     `${health?.status ?? 'health unknown'}${checks.length === 0 ? '' : ` (${checks.join(', ')})`}`,
     `mon ${quorum.length}/${monitors.length} in quorum${quorum.length === 0 ? '' : ` ${quorum.join(',')}`}`,
     ...(mgr === undefined ? [] : [`mgr ${mgr.active === '' ? 'none' : mgr.active}`]),
     ...(osds === undefined ? [] : [`osd ${osds.total}: ${osds.up} up, ${osds.in} in`]),
-    ...(usage === undefined
+    ...(usage === undefined || !isUsageCurrent(model)
       ? []
       : [
           [`pgs ${usage.pgs}`, usage.states.map(([state, count]) => `${count} ${state}`).join(', ')]

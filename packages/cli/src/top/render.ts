@@ -4,7 +4,7 @@ import { severityTag } from '../watch/health.js'
 import { monitorSection, osdSection, mgrLine } from './daemon-lines.js'
 import { poolSection, dataLines, pgSection, progressLines } from './data-lines.js'
 import { allot, gutter, fixed, clock, keysLine, outside, severityStyle, shortened, share } from './layout.js'
-import { STALE } from '@cephwire/observe'
+import { staleReason } from '@cephwire/observe'
 import type { Line, Style } from '../terminal/span.js'
 import type { Check } from '@cephwire/observe/json'
 import type { Section } from './layout.js'
@@ -66,10 +66,14 @@ function sectionsOf(model: ClusterModel, columns: number, roomy: boolean): reado
   ]
 }
 
-export function headerLine({ health, fsid, release, now, utcOffset }: ClusterModel, columns: number): Line {
+export function headerLine(model: ClusterModel, columns: number): Line {
+  const { health, fsid, release, now, utcOffset } = model
   const status = health === undefined ? span('HEALTH …', 'dim') : outside(health.status, severityStyle(health.status))
   const age = now - (health?.at ?? now)
-  const old = age > STALE ? [span(` ${formatTimespan(age / 1000)} ago`, 'bad')] : []
+  const isStale = health !== undefined && staleReason(model) !== undefined
+  const old = isStale
+    ? [span(' '), span(age > 0 ? ` STALE: ${formatTimespan(age / 1000)} ago ` : ' STALE ', 'alarm')]
+    : []
   const left = [status, ...old, span('  '), outside(fsid)]
   const time = [span(clock(now, utcOffset))]
   const whole = spread([...left, span('  '), outside(release, 'dim')], time, columns)

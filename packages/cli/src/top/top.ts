@@ -26,6 +26,7 @@ export async function topCommand(line: CommandLine, io: Io): Promise<number> {
 async function top(client: MonClient, io: Io, hungUp: () => void): Promise<number> {
   const observation = observe(client, { signal: io.signal })
   const quit = (): void => observation.close()
+  const failed = new AbortController()
   const init = {
     io,
     subject: {
@@ -33,6 +34,10 @@ async function top(client: MonClient, io: Io, hungUp: () => void): Promise<numbe
       ask: async (question: Question) => (await client.command(custom(question), { signal: io.signal })).text()
     },
     quit,
+    fail(error: unknown) {
+      failed.abort(error)
+      quit()
+    },
     hungUp() {
       hungUp()
       quit()
@@ -46,5 +51,6 @@ async function top(client: MonClient, io: Io, hungUp: () => void): Promise<numbe
     quit()
     display.close()
   }
+  failed.signal.throwIfAborted()
   return ExitCode.Ok
 }

@@ -2,7 +2,7 @@ import { isJson } from '../argparse/flags.js'
 import { withClient } from '../client.js'
 import { monitors, withProgress } from '../commands/endpoint.js'
 import { UsageError } from '../errors.js'
-import { tell, write, writeIfRead } from '../io.js'
+import { tell, write, writeData } from '../io.js'
 import { forTerminal, stringify } from '../terminal/escape.js'
 import { formatLogEntry, logEntryToJson, lostWarning } from './log-entry.js'
 import type { CommandLine } from '../client.js'
@@ -20,12 +20,12 @@ export async function watchLog(line: CommandLine, io: Io): Promise<number> {
       await tell(io, `status query failed:  ${status}`)
       return errno
     }
-    await write(io.stdout, `${forTerminal(io.stdout, output, json)}\n`)
+    await writeData(io.stdout, `${forTerminal(io.stdout, output, json)}\n`)
     const channel = watch.channel === '*' ? {} : { channel: watch.channel }
     for await (const entry of client.watch.log(watch.level, { signal: io.signal, ...channel })) {
       if (entry.lost > 0) await write(io.stderr, lostWarning(entry.lost))
       const text = json ? stringify(logEntryToJson(entry)) : forTerminal(io.stdout, formatLogEntry(entry))
-      if (!(await writeIfRead(io.stdout, `${text}\n`))) break
+      await writeData(io.stdout, `${text}\n`)
     }
     return errno
   })

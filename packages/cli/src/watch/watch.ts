@@ -2,7 +2,7 @@ import { LogLevel } from '@cephwire/mon-client'
 import { parseOwnFlags } from '../argparse/own-flags.js'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
-import { tell, write, writeIfRead } from '../io.js'
+import { tell, write, writeData } from '../io.js'
 import { escapeLine, stringify } from '../terminal/escape.js'
 import { formatTimespan } from '../terminal/units.js'
 import { kindNames, kindOf } from './kinds.js'
@@ -28,8 +28,8 @@ export async function watchCommand(line: CommandLine, io: Io): Promise<number> {
         warn: text => write(io.stderr, text),
         emit: async change => {
           if (signal.aborted) return
-          const read = await writeIfRead(io.stdout, print(change))
-          if (!read || --left <= 0) end()
+          await writeData(io.stdout, print(change))
+          if (--left <= 0) end()
         }
       })
     } finally {

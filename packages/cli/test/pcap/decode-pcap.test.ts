@@ -163,7 +163,7 @@ describe('cephwire decode --pcap', () => {
     }
   })
 
-  it('ends when nobody reads any more', async () => {
+  it('stops with exit code 1 when the pipe is closed', async () => {
     const { stdin, env, signal, stderr } = fakeIo({ stdin: pcapOf(statusSession().map(init => packet(init))) })
     let writes = 0
     const stdout = {
@@ -172,7 +172,7 @@ describe('cephwire decode --pcap', () => {
         done(Object.assign(new Error('closed'), { code: 'EPIPE' }))
       }
     }
-    expect(await run(['decode', '--pcap', '-'], { stdin, env, signal, stderr, stdout })).to.equal(0)
+    expect(await run(['decode', '--pcap', '-'], { stdin, env, signal, stderr, stdout })).to.equal(1)
     expect(writes).to.equal(1)
   })
 

@@ -12,8 +12,8 @@ interface Ended {
   readonly stderr: string
 }
 
-/** What librados logs, and what `rados` says a second time, as a number. */
-const noise = /^(?:(?:\d{4}-\d\d-\d\dT\S+ [\da-f]+ +-?\d+ .*)?|error \d+: \(\d+\) .*)\n/gm
+/** Empty lines, and errors that `rados` repeats as a number. */
+const noise = /^(?:error \d+: \(\d+\) .*)?\n/gm
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(

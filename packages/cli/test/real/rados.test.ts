@@ -206,8 +206,6 @@ const cases: readonly (string | Case)[] = [
 /** Names of the same length. */
 const pools = { theirs: 'alpha', own: 'gamma' } as const
 
-/** What librados logs: no output of `rados`. */
-const logLine = /^(?:\d{4}-\d\d-\d\dT\S+ [\da-f]+ +-?\d+ .*)?\n/gm
 /** `rados` says some errors a second time, as a number. */
 const again = /^error \d+: \(\d+\) .*\n/gm
 
@@ -229,7 +227,7 @@ for (const release of releasesUnderTest()) {
             // Pacific has a gap there.
             .replace(/some +apps/, 'some apps')
             .replace(/\d{4}\.\d\d\.\d\d \d\d:\d\d:\d\d/g, 'TIME')
-        return { code, stdout: neutral(stdout), stderr: neutral(stderr.replace(logLine, '').replace(again, '')) }
+        return { code, stdout: neutral(stdout), stderr: neutral(stderr.replace(/^\n/gm, '').replace(again, '')) }
       }
       const own = async (words: readonly string[], stdin: string | Uint8Array = ''): Promise<Ended> => {
         const io = fakeIo({ stdin: Buffer.from(stdin) })

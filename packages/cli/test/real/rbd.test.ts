@@ -3,7 +3,7 @@ import { run } from '@cephwire/cli'
 import { Pool } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
-import { fakeIo } from '../support/io.js'
+import { brokenOutput, fakeIo } from '../support/io.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 /** What `rbd` makes before anything is compared. */
@@ -54,6 +54,8 @@ const lines = [
   'ls none',
   'ls rbd/none',
   'ls --pretty-format',
+  'ls -p rbd --pool other',
+  'ls -l -l',
   'info disk',
   'info disk --format json',
   'info disk@two',
@@ -117,6 +119,11 @@ const changes = [
   'snap create POOL/a@s --no-progress',
   'snap create POOL/a@s --no-progress',
   'snap create POOL/a --no-progress',
+  'snap create POOL/a@skip --no-progress --skip-quiesce',
+  'snap create POOL/a@ignore --no-progress --ignore-quiesce-error',
+  'snap create POOL/a@both --skip-quiesce --ignore-quiesce-error',
+  'create POOL/twice --size 1M --size 2M',
+  'create POOL/features --size 1M --image-feature layering --image-feature exclusive-lock,object-map',
   'snap protect POOL/a@s',
   'snap protect POOL/a@s',
   'snap protect POOL/a@none',
@@ -167,12 +174,35 @@ for (const release of releasesUnderTest()) {
         const code = await run(['rbd', '-c', cluster.conf, ...words('ours')], io)
         ours.push([line, code, io.stdout.text(), io.stderr.text()].join('\n'))
         const real = await cluster.rbd([...words('them'), '--rbd-default-clone-format', '2'], { timeout: 60_000 })
-        // librbd writes a log there, too.
-        const errors = real.stderr.replace(/\d{4}-\d\d-\d\dT.*\n+/g, '')
-        theirs.push([line, real.code, real.stdout.toString(), errors].join('\n').replaceAll('them', 'ours'))
+        theirs.push([line, real.code, real.stdout.toString(), real.stderr].join('\n').replaceAll('them', 'ours'))
       }
       expect(ours).to.deep.equal(theirs)
+      const featuresIn = async (pool: string): Promise<unknown> => {
+        const { stdout } = await cluster.rbd(['info', `${pool}/features`, '--format', 'json'])
+        return (JSON.parse(stdout.toString()) as { features: unknown }).features
+      }
+      expect(await featuresIn('ours')).to.deep.equal(await featuresIn('them'))
     })
+
+    for (const [program, line, exitCode] of [
+      ['rbd', 'export disk -', 32],
+      ['rbd', 'export disk - --export-format 2', 32],
+      ['rbd', 'export-diff disk -', 32],
+      ['rbd', 'ls', 0],
+      ['rados', '-p rbd get rbd_id.disk -', 1],
+      ['rados', '-p rbd export -', 1],
+      ['rados', '-p rbd ls', 0],
+      ['ceph', 'osd getmap', 0],
+      ['ceph', '-w', 1]
+    ] as const) {
+      it(`${program} ${line} exits with ${exitCode} when the pipe is closed, like Ceph's program`, async () => {
+        const words = line.split(' ')
+        const argv = [...(program === 'ceph' ? [] : [program]), '-c', cluster.conf, ...words]
+        const ours = await run(argv, { ...fakeIo(), stdout: brokenOutput('EPIPE') })
+        const theirs = await cluster[program](words, { closeStdout: true, env: { PYTHONUNBUFFERED: '1' } })
+        expect([ours, theirs.code]).to.deep.equal([exitCode, exitCode])
+      })
+    }
 
     for (const [line, reason] of [
       ['info odd/old', 'format 1'],

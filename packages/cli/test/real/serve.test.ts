@@ -86,5 +86,19 @@ for (const release of releasesUnderTest()) {
       expect(taken()).to.be.lessThan(3000)
       expect(await metrics()).to.include('ceph_osd_up{ceph_daemon="osd.1"} 0')
     })
+
+    it('reports stale data when the monitor answers keepalives but sends no health', async () => {
+      await told('tell', 'mon.a', 'config', 'set', 'mon_mgr_digest_period', '3600')
+      await until('down in the metrics', async () => (await metrics()).includes('cephwire_up 0'))
+      expect(await metrics()).to.not.include('ceph_health_status')
+      const taken = ownTime()
+      await until('stale on the page', async () => (await text()).includes('Not current: mon.a has sent no health'))
+      expect(taken()).to.be.lessThan(3000)
+      expect(await read('document.title')).to.match(/^Unknown/)
+      expect(await (await fetch(new URL('state', url))).json()).to.nested.include({
+        stale: 'mon.a has sent no health report for 12 s or more',
+        'session.state': 'have_session'
+      })
+    })
   })
 }

@@ -19,6 +19,18 @@ export function fakeIo(
   }
 }
 
+/** Returns an output whose writes fail with this error code. `failed` resolves after the first of them. */
+export function brokenOutput(code: 'EPIPE' | 'ENOSPC'): Output & { readonly failed: Promise<void> } {
+  let resolve: () => void
+  return {
+    failed: new Promise(given => (resolve = given)),
+    write(_bytes, done) {
+      done(Object.assign(new Error(`write ${code}`), { code }))
+      resolve()
+    }
+  }
+}
+
 function output(isTTY: boolean): Output & { readonly text: () => string; readonly bytes: () => Buffer } {
   const written: Uint8Array[] = []
   return {

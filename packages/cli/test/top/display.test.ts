@@ -36,6 +36,7 @@ describe('the live screen of top', () => {
       io: tty.io,
       subject: { sources: () => ({ model, tree: undefined }), ask },
       quit: () => quits++,
+      fail: () => undefined,
       hungUp: () => undefined
     })!
   })
@@ -107,6 +108,7 @@ describe('the live screen of top', () => {
       io: plain.io,
       subject: { sources: () => ({ model, tree: undefined }), ask },
       quit: () => undefined,
+      fail: () => undefined,
       hungUp: () => undefined
     })!
     other.close()
@@ -124,6 +126,7 @@ describe('top without a terminal', () => {
         io,
         subject: { sources: () => ({ model: EMPTY_MODEL, tree: undefined }), ask },
         quit: () => undefined,
+        fail: () => undefined,
         hungUp: () => undefined
       })
       clock.tick(9999)
@@ -147,11 +150,30 @@ describe('top without a terminal', () => {
         io,
         subject: { sources: () => ({ model, tree: undefined }), ask },
         quit: () => undefined,
+        fail: () => undefined,
         hungUp: () => undefined
       })
       display.changed()
       clock.tick(1000)
       expect(io.stdout.text()).to.include('; pgs 0; ')
+      display.close()
+    } finally {
+      clock.uninstall()
+    }
+  })
+
+  it('prints STALE instead of the state once the last health report is 12 s old', () => {
+    const clock = FakeTimers.install()
+    try {
+      const io = fakeIo()
+      const healthy = JSON.parse(readFileSync(new URL('screens/healthy.json', import.meta.url), 'utf8')) as ClusterModel
+      const model = { ...healthy, now: healthy.health!.at + 12_000 }
+      const subject = { sources: () => ({ model, tree: undefined }), ask }
+      const ignore = (): void => undefined
+      const display = openLineDisplay({ io, subject, quit: ignore, fail: ignore, hungUp: ignore })
+      display.changed()
+      clock.tick(1000)
+      expect(io.stdout.text()).to.match(/ STALE: mon\.\w has sent no health report for 12 s or more\n$/)
       display.close()
     } finally {
       clock.uninstall()
@@ -168,6 +190,7 @@ describe('top without a terminal', () => {
           io,
           subject: { sources: () => ({ model, tree: undefined }), ask },
           quit: () => undefined,
+          fail: () => undefined,
           hungUp: () => undefined
         })
       ).to.equal(undefined)
@@ -175,6 +198,7 @@ describe('top without a terminal', () => {
         io,
         subject: { sources: () => ({ model, tree: undefined }), ask },
         quit: () => undefined,
+        fail: () => undefined,
         hungUp: () => undefined
       })
       const after = (millis: number): void => {

@@ -110,11 +110,11 @@ describe('cephwire watch', () => {
     expect(io.stderr.text()).to.equal('Error EACCES: monitors send log-info only to a client with the caps "mon r"\n')
   }).timeout(60_000)
 
-  it('ends when nobody reads any more', async () => {
+  it('stops with exit code 1 when the pipe is closed', async () => {
     const io = fakeIo()
     const gone = Object.assign(new Error('write EPIPE'), { code: 'EPIPE' })
     const stdout = { write: (_: unknown, written: (error: Error) => void) => written(gone) }
-    expect(await run([...base, 'watch', 'health'], { ...io, stdout })).to.equal(0)
+    expect(await run([...base, 'watch', 'health'], { ...io, stdout })).to.equal(1)
   })
 
   const nonsense: readonly (readonly [args: readonly string[], text: string])[] = [

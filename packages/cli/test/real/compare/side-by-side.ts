@@ -127,7 +127,7 @@ export class SideBySide {
         : neutral
       return (command.rules ?? []).reduce((left, rule) => rules[rule](left), nameless)
     }
-    const lines = ended.stderr.split('\n').filter(line => line !== '' && !logLine.test(line))
+    const lines = ended.stderr.split('\n').filter(line => line !== '')
     return {
       // Every byte is a character: binary output stays what it is.
       stdout: comparable(ended.stdout.toString('latin1')),
@@ -143,6 +143,3 @@ export class SideBySide {
 export function differing({ ceph, cephwire }: Pair): readonly Part[] {
   return parts.filter(part => ceph[part] !== cephwire[part])
 }
-
-/** What librados logs to stderr, which is no output of `ceph`: time, thread and level. */
-const logLine = /^\d{4}-\d\d-\d\dT\S+ [\da-f]+ +-?\d+ /
