@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '@cephwire/cli'
+import { redactKeys } from '@cephwire/codec'
 import { fakeIo } from '../../support/io.js'
 import { parts } from './command.js'
 import { rules } from './rules.js'
@@ -41,6 +42,12 @@ interface Ended {
   readonly stderr: string
 }
 
+/** `ceph` logs to stderr whatever its ceph.conf says, unless the command line turns that off. */
+const QUIET = ['--log-to-stderr=false', '--err-to-stderr=false']
+
+/** A failed connect is logged to stderr regardless of any option, before `ceph` prints its own message. */
+const CONNECT_LOG_LINE = /^\d{4}-\d\d-\d\dT\S+ [\da-f]+ +-?\d+ /
+
 /** Runs `ceph` and this program against one cluster. */
 export class SideBySide {
   readonly #cluster: Cluster
@@ -62,8 +69,9 @@ export class SideBySide {
       dir: this.#inner,
       run: async (words, { stdin, cephArgs }) => {
         const env = cephArgs === undefined ? {} : { CEPH_ARGS: cephArgs }
-        const { code, stdout, stderr } = await cluster.ceph(words, { input: stdin, env })
-        return { exitCode: code, stdout, stderr }
+        const { code, stdout, stderr } = await cluster.ceph([...QUIET, ...words], { input: stdin, env })
+        // cephwire hides keys on stderr, where the status of `auth export` has one in Pacific.
+        return { exitCode: code, stdout, stderr: redactKeys(stderr) }
       }
     }
     this.#cephwire = {
@@ -127,7 +135,7 @@ export class SideBySide {
         : neutral
       return (command.rules ?? []).reduce((left, rule) => rules[rule](left), nameless)
     }
-    const lines = ended.stderr.split('\n').filter(line => line !== '')
+    const lines = ended.stderr.split('\n').filter(line => line !== '' && !CONNECT_LOG_LINE.test(line))
     return {
       // Every byte is a character: binary output stays what it is.
       stdout: comparable(ended.stdout.toString('latin1')),
