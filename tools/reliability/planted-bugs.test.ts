@@ -50,9 +50,9 @@ const bugs: readonly Mutant[] = [
   ),
   bug(
     'a new monitor does not learn what is watched',
-    'mon-client/src/watch/subscriptions.ts',
-    'for (const topic of this.#topics.values()) topic.told = undefined',
-    'void 0'
+    'mon-client/src/watch/shared.ts',
+    '    this.#active = undefined\n    this.#probeStart = undefined',
+    '    this.#probeStart = undefined'
   ),
   bug(
     'tickets that were refused are shown again',

@@ -142,8 +142,10 @@ export const promises = [
   {
     id: 'A18',
     name: 'continuous updates',
-    promised: 'Watchers see each epoch once and in order, whatever happens to the session',
-    proofs: [of('mon-client', ['test/watch/*.test.ts', 'test/seed/subscriptions.test.ts'])]
+    promised: 'Watchers see no version twice or out of order, and reach the newest, whatever happens to the session',
+    proofs: [
+      of('mon-client', ['test/watch/*.test.ts', 'test/seed/subscriptions.test.ts', 'test/real/watch-model.test.ts'])
+    ]
   },
   {
     id: 'A19',

@@ -3,13 +3,12 @@ import { createMonMap, monMapCodec } from '@cephwire/maps'
 import {
   decodeFront,
   encodeMessage,
-  kvData,
   monCommand,
   monGetVersion,
   monGetVersionReply,
   monMap,
-  osdMap,
   ping,
+  serviceMap,
   statfs,
   statfsReply
 } from '@cephwire/messages'
@@ -23,6 +22,10 @@ import type { MonClientOptions } from '../src/options.js'
 
 const OTHER = '00000000-0000-4000-8000-000000000001'
 const unknown = (type: number): OutgoingMessage => ({ type, front: new Uint8Array(2) })
+
+/** A servicemap that ends after its epoch. */
+const serviceMapOf = (epoch: number): OutgoingMessage =>
+  encodeMessage(serviceMap, { serviceMap: Uint8Array.of(1, 1, 4, 0, 0, 0, epoch, 0, 0, 0) })
 
 /** The next of an iteration; undefined at its end. */
 async function taken<T>(iterator: AsyncIterator<T>): Promise<T | undefined> {
@@ -150,20 +153,10 @@ describe('MonClient at work', () => {
   it('sends subscriptions again with start = have + 1 when the session changes', async () => {
     await open()
     const { watch } = fake.client
-    const iterators = [watch.raw('osdmap'), watch.kv('app/'), watch.raw('fsmap', { start: 8, onetime: true })]
-    await fake.receive(
-      encodeMessage(osdMap, {
-        fsid: FSID,
-        maps: new Map([[7, Uint8Array.of(1)]]),
-        incrementalMaps: new Map(),
-        clusterOsdmapTrimLowerBound: 1,
-        newestMap: 7
-      }),
-      encodeMessage(kvData, { prefix: 'app/', version: 4n, incremental: false, data: new Map() }),
-      monMapMessage(monmapOf(MONITORS, 3))
-    )
+    const iterators = [watch.raw('servicemap'), watch.raw('fsmap', { start: 8, onetime: true })]
+    await fake.receive(serviceMapOf(7), monMapMessage(monmapOf(MONITORS, 3)))
     await fake.lose()
-    expect(fake.subscribed.sort()).to.deep.equal(['fsmap 8 once', 'kv:app/ 5', 'monmap 4', 'osdmap 8'])
+    expect(fake.subscribed.sort()).to.deep.equal(['fsmap 8 once', 'monmap 4', 'servicemap 8'])
     const ends = iterators.map(async iterator => {
       for await (const each of iterator) expect(each).to.be.an('object')
     })
@@ -176,23 +169,20 @@ describe('MonClient at work', () => {
       const { tid } = fake.sent(monGetVersion.type).at(-1)!
       return { ...encodeMessage(monGetVersionReply, { handle: tid!, version: 1n, oldestVersion: 1n }), tid: tid! }
     }
-    const keys = (version: bigint, incremental = false): OutgoingMessage =>
-      encodeMessage(kvData, { prefix: 'app/', version, incremental, data: new Map([['app/x', new Uint8Array(1)]]) })
 
     it('goes on with versions that are lower, when the monitor has shown that it does not lag', async () => {
       await open()
-      const watching = fake.client.watch.kv('app/')
-      await fake.receive(keys(40n))
-      expect((await taken(watching))?.version).to.equal(40n)
+      const watching = fake.client.watch.servicemap()
+      await fake.receive(serviceMapOf(40))
+      expect((await taken(watching))?.epoch).to.equal(40)
       await fake.lose()
-      expect(fake.subscribed.sort()).to.deep.equal(['kv:app/ 41', 'monmap 2'])
+      expect(fake.subscribed.sort()).to.deep.equal(['monmap 2', 'servicemap 41'])
       await fake.clock.advance(10_000)
-      expect(fake.subscribed.slice(2)).to.deep.equal(['kv:app/ 40'])
+      expect(fake.subscribed.slice(2)).to.deep.equal(['servicemap 40'])
       await fake.receive(versionAnswer())
-      expect(fake.subscribed.slice(3)).to.deep.equal(['kv:app/ 0'])
-      await fake.receive(keys(3n))
-      await fake.receive(keys(4n, true))
-      expect(await taken(watching)).to.include({ version: 4n, incremental: false })
+      expect(fake.subscribed.slice(3)).to.deep.equal(['servicemap 0'])
+      await fake.receive(serviceMapOf(3), serviceMapOf(4))
+      expect(await taken(watching)).to.include({ epoch: 4, reset: true })
       await watching.return!()
     })
 
@@ -238,7 +228,7 @@ describe('MonClient at work', () => {
     await open()
     fake.reachable = () => false
     await fake.lose()
-    const watching = fake.client.watch.raw('osdmap')
+    const watching = fake.client.watch.osdmap()
     await fake.client.watch.raw('fsmap').return!()
     fake.reachable = () => true
     await fake.clock.advance(10_000)
@@ -256,7 +246,8 @@ describe('MonClient at work', () => {
   it('gives messages of types that it does not know to who watches them', async () => {
     await open()
     const next = taken(fake.client.watch.raw('NVMeofGw', { type: 999 }))
-    expect(fake.subscribed.at(-1)).to.equal('NVMeofGw 0')
+    await fake.receive(ack(fake.sent(monCommand.type)[0]!.tid))
+    expect([fake.connections.length, fake.subscribed]).to.deep.equal([2, ['NVMeofGw 0']])
     await fake.receive(unknown(999))
     const raw = await Promise.race([next, settle().then(() => undefined)])
     expect(raw?.message.type).to.equal(999)
@@ -279,13 +270,13 @@ describe('MonClient at work', () => {
       await open()
       const seen: number[] = []
       fake.client.onMessage(({ type }) => seen.push(type) > 0)
-      const map = encodeMessage(kvData, { prefix: 'app/', version: 4n, incremental: false, data: new Map() })
+      const map = serviceMapOf(4)
       await fake.receive(map)
-      const watching = fake.client.watch.kv('app/')
+      const watching = fake.client.watch.servicemap()
       await fake.receive(map)
       await watching.return!()
       await fake.receive(map)
-      expect(seen).to.deep.equal([kvData.type, kvData.type])
+      expect(seen).to.deep.equal([serviceMap.type, serviceMap.type])
     })
   })
 

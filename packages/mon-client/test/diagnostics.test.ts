@@ -97,14 +97,14 @@ describe('what the client publishes on diagnostics channels', () => {
   })
 
   it('tells of subscriptions, and of what comes by them', async () => {
-    const watching = fake.client.watch.kv('app/')
+    const watching = fake.client.watch.fsmap()
     await settle()
     await fake.receive(monMapMessage(monmapOf(MONITORS, 7)))
     await watching.return!()
     expect(of('subscribe')).to.deep.equal([
       { what: new Map([['monmap', { start: 2n, flags: 0 }]]) },
-      { what: new Map([['kv:app/', { start: 0n, flags: 0 }]]) },
-      { what: new Map([['kv:app/', { start: 0n, flags: 1 }]]) }
+      { what: new Map([['fsmap', { start: 0n, flags: 0 }]]) },
+      { what: new Map([['fsmap', { start: 0n, flags: 1 }]]) }
     ])
     expect(of('map')).to.deep.equal([
       { name: 'monmap', version: 1n },

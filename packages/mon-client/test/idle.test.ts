@@ -9,7 +9,6 @@ async function eventsOfAnHour(begin: (client: MonClient) => unknown): Promise<nu
   const world = await SmallWorld.start(1)
   const client = await world.clock.run(world.connect())
   begin(client)
-  // A subscription that has brought nothing, as that of the log, makes the client ask once whether it has the caps.
   await world.clock.advance(15_000)
   let events = 0
   world.events.listener = () => events++
@@ -20,14 +19,20 @@ async function eventsOfAnHour(begin: (client: MonClient) => unknown): Promise<nu
 }
 
 describe('An idle client', () => {
-  it('does the same with a hundred subscriptions as without any: it asks whether its monitor lives, and does anything', async () => {
+  it('does the same with a hundred watchers of maps as without any: it asks whether its monitor lives, and does anything', async () => {
     const without = await eventsOfAnHour(() => undefined)
     const subscribed = await eventsOfAnHour(({ watch }) => {
-      const names = ['osdmap', 'mgrmap', 'fsmap', 'monmap', 'log'] as const
+      const names = ['osdmap', 'mgrmap', 'fsmap', 'monmap', 'config'] as const
       return Array.from({ length: 100 }, (_, i) => watch[names[i % names.length]!]())
     })
     expect(subscribed).to.equal(without)
     // A question and an answer every ten seconds, and every twenty; and tickets, which last an hour.
     expect(without).to.be.closeTo((2 * HOUR) / 10_000 + (2 * HOUR) / 20_000, 6)
+  })
+
+  it('sends only keepalives on the session of a watcher of the log', async () => {
+    const without = await eventsOfAnHour(() => undefined)
+    const watching = await eventsOfAnHour(({ watch }) => watch.log())
+    expect(watching - without).to.be.closeTo((2 * HOUR) / 10_000, 2)
   })
 })

@@ -131,7 +131,8 @@ describe('What a client leaves behind', function () {
       await expectFlat(warmUp, RECONNECTS, run)
       await maps.return!()
       await client.close()
-      const asked = 3 * (warmUp + RECONNECTS)
+      // Three requests in each round, and that of the watcher for the version of the log.
+      const asked = 4 * (warmUp + RECONNECTS)
       expect(ends.size).to.equal(asked)
       expect([...ends.values()].every(times => times === 1)).to.equal(true)
     } finally {

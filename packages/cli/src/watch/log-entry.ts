@@ -31,5 +31,5 @@ export function logEntryToJson({ name, rank, addrs, stamp, seq, channel, prio, m
 
 /** For stderr, when entries arrived faster than they could be written. */
 export function lostWarning(lost: number): string {
-  return `Warning: ${lost} lines of the log came too fast and are left out\n`
+  return `Warning: ${lost} lines of the log are missing: they came too fast, or were trimmed\n`
 }

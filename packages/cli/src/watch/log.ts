@@ -14,6 +14,9 @@ export async function watchLog(line: CommandLine, io: Io): Promise<number> {
   if (line.words.length > 0) throw new UsageError(`-w: ${line.words.join(' ')} makes no sense here`)
   const json = isJson(format)
   return withClient(line, io, async client => {
+    // Opened first: a script that waits for the status and then causes a line must not miss that line.
+    const channel = watch.channel === '*' ? undefined : watch.channel
+    const entries = client.watch.log(watch.level, { signal: io.signal, channel })
     const command = JSON.stringify({ prefix: 'status', ...(json ? { format: 'json' } : {}) })
     const { errno, status, output } = await withProgress(monitors(client), io).send(command, undefined, io.signal)
     if (errno > 0) {
@@ -21,8 +24,7 @@ export async function watchLog(line: CommandLine, io: Io): Promise<number> {
       return errno
     }
     await writeData(io.stdout, `${forTerminal(io.stdout, output, json)}\n`)
-    const channel = watch.channel === '*' ? {} : { channel: watch.channel }
-    for await (const entry of client.watch.log(watch.level, { signal: io.signal, ...channel })) {
+    for await (const entry of entries) {
       if (entry.lost > 0) await write(io.stderr, lostWarning(entry.lost))
       const text = json ? stringify(logEntryToJson(entry)) : forTerminal(io.stdout, formatLogEntry(entry))
       await writeData(io.stdout, `${text}\n`)

@@ -76,7 +76,7 @@ describe('a line of the cluster log', () => {
     })
     const stamp = '2024-05-31T13:41:12.005678+0530'
     expect(told).to.deep.equal([
-      'Warning: 3 lines of the log came too fast and are left out\n',
+      'Warning: 3 lines of the log are missing: they came too fast, or were trimmed\n',
       [stamp, '', ['mon.a [WRN] two\nlines']],
       [stamp, 'audit', ['mon.a [WRN] two\nlines']]
     ])

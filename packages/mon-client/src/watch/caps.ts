@@ -7,39 +7,54 @@ import { MonCommandError } from '../errors.js'
 import type { Clock } from '@cephwire/messenger'
 import type { Subscriptions } from './subscriptions.js'
 
-/** The caps for each, and a command that needs the same. Before Tentacle all need `mon r` besides their own. */
-const needs: readonly (readonly [name: RegExp, caps: string, command: string])[] = [
-  [/^(mdsmap|fsmap)/, 'mds r', 'mds versions'],
-  [/^osdmap$/, 'osd r', 'osd versions'],
-  [/^kv:/, 'config-key r', 'config-key exists'],
-  [/^/, 'mon r', 'mon versions']
+/** The caps that a subscription needs, and a cheap command of the same monitor service that needs the same. */
+interface SubscriptionCaps {
+  readonly caps: string
+  readonly command: { readonly prefix: string; readonly [argument: string]: string | number }
+}
+
+const MON_CAPS: SubscriptionCaps = { caps: 'mon r', command: { prefix: 'mon versions' } }
+const CAPS_BY_NAME: readonly (readonly [name: RegExp, SubscriptionCaps])[] = [
+  [/^(mdsmap|fsmap)/, { caps: 'mds r', command: { prefix: 'mds versions' } }],
+  [/^osdmap$/, { caps: 'osd r', command: { prefix: 'osd versions' } }],
+  [/^kv:/, { caps: 'config-key r', command: { prefix: 'config-key exists', key: 'cephwire' } }],
+  [/^log-/, { caps: 'mon r', command: { prefix: 'log last', num: 1, level: 'debug' } }]
 ]
+
+export const capsOf = (name: string): SubscriptionCaps =>
+  CAPS_BY_NAME.find(([pattern]) => pattern.test(name))?.[1] ?? MON_CAPS
 
 export const needsCaps = (name: string): boolean => name !== 'monmap' && name !== 'config'
 
+/** Returns whether monitors before Tentacle require `mon r` in addition to the caps of the subscription. */
+export const needsSecondCap = (name: string): boolean => capsOf(name).caps !== MON_CAPS.caps
+
+const TENTACLE = 20
+
 /** Milliseconds without a word after which the caps may be the reason. */
 const SILENCE = 10_000
-const EACCES = 13
+export const EACCES = 13
+
+interface CapsCheckInit {
+  readonly clock: Clock
+  /** Runs a command; rejects with a MonCommandError. */
+  readonly ask: (command: SubscriptionCaps['command']) => Promise<unknown>
+  /** Returns the release of the oldest monitor. */
+  readonly minMonRelease: () => number
+}
 
 /** Ends watchers to whom the monitors will never send anything, since the client lacks the caps. */
 export class CapsCheck {
-  readonly #subscriptions: Pick<Subscriptions, 'unheard' | 'refuse'>
-  readonly #clock: Clock
-  readonly #ask: (prefix: string) => Promise<unknown>
-  /** Commands that were not refused. */
-  readonly #allowed = new Set<string>()
+  readonly #subscriptions: Pick<Subscriptions, 'unheard'>
+  readonly #init: CapsCheckInit
+  /** Caps that the client has in this session. */
+  readonly #allowed = new Set<SubscriptionCaps>()
   #session: AbortController | undefined
   #waits = false
 
-  /** @param ask runs a command; rejects with a MonCommandError */
-  constructor(
-    subscriptions: Pick<Subscriptions, 'unheard' | 'refuse'>,
-    clock: Clock,
-    ask: (prefix: string) => Promise<unknown>
-  ) {
+  constructor(subscriptions: Pick<Subscriptions, 'unheard'>, init: CapsCheckInit) {
     this.#subscriptions = subscriptions
-    this.#clock = clock
-    this.#ask = ask
+    this.#init = init
   }
 
   sessionOpened(): void {
@@ -50,6 +65,7 @@ export class CapsCheck {
   sessionEnded(): void {
     this.#session?.abort(new Error('The session has ended'))
     this.#session = undefined
+    this.#allowed.clear()
     this.#waits = false
   }
 
@@ -58,7 +74,7 @@ export class CapsCheck {
     const signal = this.#session?.signal
     if (signal === undefined || this.#waits || this.#subscriptions.unheard.size === 0) return
     this.#waits = true
-    this.#clock.sleep(SILENCE, { signal }).then(
+    this.#init.clock.sleep(SILENCE, { signal }).then(
       () => {
         this.#waits = false
         return this.#examine(signal)
@@ -74,26 +90,35 @@ export class CapsCheck {
 
   /** Monitors answer in order: what has not come before the answer to a command does not come. */
   async #examine(signal: AbortSignal): Promise<void> {
-    for (const [pattern, caps, command] of needs) {
-      const names = Array.from(this.#subscriptions.unheard, ({ name }) => name).filter(name => pattern.test(name))
-      if (names.length === 0 || this.#allowed.has(command)) continue
-      const isRefused = await this.#isRefused(command)
-      if (signal.aborted) return
-      if (isRefused) for (const name of names) this.#subscriptions.refuse(name, refusal(name, caps))
+    const { unheard } = this.#subscriptions
+    const refused = new Set<SubscriptionCaps>()
+    for (const watcher of [...unheard]) {
+      const own = capsOf(watcher.name)
+      for (const needed of this.#init.minMonRelease() < TENTACLE ? [own, MON_CAPS] : [own]) {
+        if (!unheard.has(watcher) || this.#allowed.has(needed)) continue
+        if (!refused.has(needed) && (await this.#isRefused(needed))) refused.add(needed)
+        if (signal.aborted) return
+        if (refused.has(needed) && unheard.has(watcher)) watcher.end(capsError(watcher.name, needed.caps))
+      }
     }
   }
 
-  async #isRefused(command: string): Promise<boolean> {
+  async #isRefused(needed: SubscriptionCaps): Promise<boolean> {
     try {
-      await this.#ask(command)
+      await this.#init.ask(needed.command)
     } catch (error) {
       if (!(error instanceof MonCommandError)) return false
       if (error.errno === EACCES) return true
     }
-    this.#allowed.add(command)
+    this.#allowed.add(needed)
     return false
   }
 }
 
-const refusal = (name: string, caps: string): MonCommandError =>
-  new MonCommandError({ code: -EACCES, status: `monitors send ${name} only to a client with the caps "${caps}"` })
+export function capsError(name: string, caps: string): MonCommandError {
+  const subject = name.startsWith('log-') ? 'the log' : name
+  return new MonCommandError({
+    code: -EACCES,
+    status: `monitors send ${subject} only to a client with the caps "${caps}"`
+  })
+}

@@ -17,6 +17,7 @@ const printableUpdate = printable<KVUpdate>(fieldsToJson)
 export const kvFeed: Feed<KVUpdate> = {
   type: kvData.type,
   whole: false,
+  dedicated: true,
   read(message, name) {
     const { prefix, version, incremental, data } = decodeFront(kvData, message)
     return name === `kv:${prefix}` ? { version, value: { version, incremental, data } } : undefined
@@ -38,7 +39,6 @@ export class KVBuffer implements WatchBuffer<KVUpdate, KVUpdate> {
 
   put({ value }: Update<KVUpdate>): boolean {
     const { version, incremental, data } = value
-    // This increment is for other watchers.
     if (incremental && !this.#begun) return false
     this.#begun = true
     // Monitors send an empty increment when other keys of the store change.

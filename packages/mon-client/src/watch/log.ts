@@ -19,16 +19,14 @@ const PRIO: Readonly<Record<LogLevel, number>> = {
   error: ClogType.Error
 }
 
-/** Other names that monitors have for a level: src/common/LogEntry.cc, str_to_level() */
-const aliases: Readonly<Record<string, LogLevel>> = { warning: 'warn', err: 'error' }
+/** Returns whether monitors know the subscription, such as `log-warn`: src/common/LogEntry.cc, str_to_level() */
+export const isLogName = (name: string): boolean => /^log-(debug|info|sec|warn|warning|err|error)$/i.test(name)
 
-/** Where the level of a subscription such as `log-warn` stands among LEVELS; -1 for one that monitors do not know. */
-function levelIn(name: string): number {
-  const word = name.slice(4).toLowerCase()
-  return LEVELS.indexOf(Object.hasOwn(aliases, word) ? aliases[word]! : (word as LogLevel))
-}
-
-export const isLogName = (name: string): boolean => name.startsWith('log-') && levelIn(name) >= 0
+/**
+ * The subscription of every watch.log(), which filters by level itself. Monitors send nothing for a version without an
+ * entry of the subscribed level, so with a higher level the position would fall behind what they keep.
+ */
+export const ALL_LOG_ENTRIES = 'log-debug'
 
 /** The number of a level. @throws ConfigError */
 function prioOf(level: LogLevel): number {
@@ -38,7 +36,12 @@ function prioOf(level: LogLevel): number {
 
 /** A line of the cluster log as a watcher is given it. */
 export interface WatchedLogEntry extends LogEntry {
-  /** Entries before it that were dropped since more than `maxWaiting` waited for this watcher. Mostly 0. */
+  /**
+   * Number of entries before this one that were dropped because more than `maxWaiting` were unread. Usually 0.
+   *
+   * If the monitors have trimmed entries that the watcher has not received, it gets their warning "skipped log messages from
+   * A to B" regardless of its level and channel. `lost` is then B - A, a count of log versions with one entry or more each.
+   */
   readonly lost: number
 }
 
@@ -48,11 +51,7 @@ export const logFeed: Feed<readonly LogEntry[]> = {
   type: log.type,
   whole: false,
   fromNow: true,
-  // A session has only one subscription to the log. The lowest level includes the others.
-  group: {
-    key: 'log-',
-    choose: names => `log-${LEVELS[Math.min(...names.map(levelIn))]!}`
-  },
+  dedicated: true,
   read(message) {
     const { version, entries } = decodeFront(log, message)
     return { version, value: entries }
@@ -65,6 +64,12 @@ export interface LogBufferInit {
   readonly channel?: string | undefined
   /** Entries that may wait for a slow reader. */
   readonly maxWaiting: number
+}
+
+/** Returns how many versions the entry reports as trimmed: LogMonitor::_create_sub_incremental. 0 for ordinary entries. */
+function trimmedVersionsOf({ channel, seq, msg }: LogEntry): number {
+  const range = channel === '' && seq === 0n ? /^skipped log messages from (\d+) to (\d+)$/.exec(msg) : null
+  return range === null ? 0 : Number(range[2]) - Number(range[1])
 }
 
 /** Keeps entries in order up to a bound; past it the oldest are dropped, and counted. */
@@ -80,10 +85,11 @@ export class LogBuffer implements WatchBuffer<readonly LogEntry[], WatchedLogEnt
   }
 
   put({ value }: Update<readonly LogEntry[]>): boolean {
-    const wanted = value.filter(
-      ({ prio, channel }) => prio >= this.#prio && (this.#channel === undefined || channel === this.#channel)
-    )
-    this.#backlog.put(...wanted)
+    for (const entry of value) {
+      const matches = entry.prio >= this.#prio && (this.#channel === undefined || entry.channel === this.#channel)
+      const trimmed = trimmedVersionsOf(entry)
+      if (matches || trimmed > 0) this.#backlog.put(entry, trimmed)
+    }
     return true
   }
 

@@ -38,8 +38,15 @@ export function feedFor(name: string, type: number | undefined): Feed<unknown> {
   if (Object.hasOwn(exact, name)) return exact[name]!
   const feed = byForm.find(([isOne]) => isOne(name))?.[1]
   if (feed !== undefined) return feed
-  if (type !== undefined) return { type, whole: false, read: () => ({ version: undefined, value: undefined }) }
+  if (type !== undefined)
+    return { type, whole: false, dedicated: true, read: () => ({ version: undefined, value: undefined }) }
   throw new ConfigError(`Subscription ${name} is not known here: say the type of its messages`, { option: 'type' })
+}
+
+/** Returns the feed for watch.raw(). Osdmap messages depend on the requested start, so a raw watcher cannot share them. */
+export function rawFeedFor(name: string, type: number | undefined): Feed<unknown> {
+  const feed = feedFor(name, type)
+  return name === 'osdmap' ? { ...feed, dedicated: true } : feed
 }
 
 const printableUpdate = printable<RawUpdate>(fieldsToJson)

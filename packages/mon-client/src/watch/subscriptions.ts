@@ -1,120 +1,88 @@
-import { hostname } from 'node:os'
-import { later } from '@cephwire/messenger/clock'
-import { decodeFront, encodeMessage, monSubscribe, monSubscribeAck, SubscribeFlag } from '@cephwire/messages'
-import { publishMap, publishSubscribe } from '../diagnostics.js'
-import { ConfigError } from '../errors.js'
-import { needsCaps } from './caps.js'
-import { Watcher } from './watcher.js'
+/*
+  All watchers of a client. Each watcher holds its own position, and is fed in one of two ways:
+
+  - shared.ts: maps, config and health share one subscription for each name on the main session.
+  - dedicated.ts: the log, config-key prefixes and mdsmaps get one session for each watcher.
+*/
+import { encodeMessage, monGetMap } from '@cephwire/messages'
+import { needsCaps, needsSecondCap } from './caps.js'
+import { DedicatedSubscription } from './dedicated.js'
+import { SubscriptionRenewal } from './renewal.js'
+import { SharedSubscription } from './shared.js'
+import { subscribeMessage, Watcher } from './watcher.js'
 import type { MonSubscribeItem } from '@cephwire/messages'
 import type { Clock, Message } from '@cephwire/messenger'
 import type { SessionKeeper } from '../session/keeper.js'
-import type { Feed, Update, WatchBuffer, WatchOptions } from './watcher.js'
+import type { DedicatedSessions } from './dedicated.js'
+import type { AnyWatcher, Feed, Update, WatchBuffer, WatchOptions } from './watcher.js'
 
-type AnyWatcher = Watcher<unknown, unknown>
+type MainSession = Pick<SessionKeeper, 'state' | 'send'>
 
-/** One subscription, and all who watch it. */
-interface Topic {
-  readonly feed: Feed<unknown>
-  readonly watchers: Set<AnyWatcher>
-  /** The name that is subscribed to. */
-  name: string
-  /** The last update, if it says everything. */
-  last: Update<unknown> | undefined
-  /** What the monitor of the session was told, and how far it has come since. */
-  told: MonSubscribeItem | undefined
-  /** Nothing has come since. */
-  unanswered: boolean
-  /** The version to ask for in place of what watchers need, to find out whether the cluster was reset. */
-  ask: bigint | undefined
+export interface SubscriptionsInit {
+  readonly clock: Clock
+  /** Minimum time between two renewals of the subscriptions. */
+  readonly minRenewalMs: number
+  readonly dedicatedSessions: DedicatedSessions
+  /** Called when `unheard` has grown. */
+  readonly onUnheard?: () => void
 }
 
-/**
- * Subscriptions that may be onetime and wait for a later version. With the others monitors fail an assertion when they drop
- * the subscription (MgrMonitor, MonmapMonitor, LogMonitor: check_subs), or do not drop it (KVMonitor).
- */
-const ONCE_LATER = /^(osdmap|servicemap|fsmap|fsmap\.user|mdsmap(\.\d+)?)$/
-/** Subscriptions that may be onetime for the newest version, which comes at once. */
-const ONCE_NOW = /^(monmap|mgrmap|config|kv:.*)$/s
+/** A watcher that waits for a barrier before it joins a shared subscription. */
+interface Joiner {
+  readonly watcher: AnyWatcher
+  readonly feed: Feed<unknown>
+}
 
-/** Monitors send it for as long as the session lasts: MgrMonitor::send_digests. */
-const NEVER_FORGOTTEN = 'mgrdigest'
-
-const mayBeOnce = (name: string, start: bigint): boolean =>
-  ONCE_LATER.test(name) || (start === 0n && ONCE_NOW.test(name))
-
-/** What is watched. After each change the monitor is told the difference between what is needed and what it knows. */
+/** Opens watchers, and keeps the monitor's subscriptions in line with them. */
 export class Subscriptions {
-  readonly #keeper: Pick<SessionKeeper, 'state' | 'send'>
-  readonly #clock: Clock
-  readonly #pause: number
-  readonly #begun: () => void
-  readonly #topics = new Map<string, Topic>()
-  readonly #unheard = new Set<Topic>()
-  /** The newest version of each that has ever come. */
-  readonly #have = new Map<string, bigint>()
-  /** Subscriptions that brought something in an earlier session, but not yet in the present one. */
-  #silent = new Set<string>()
-  /** Whether an older version of a silent subscription counts: the cluster was reset. */
-  #doubting = false
+  readonly #session: MainSession
+  readonly #init: SubscriptionsInit
+  readonly #renewal: SubscriptionRenewal
+  readonly #shared = new Map<string, SharedSubscription>()
+  readonly #dedicated = new Map<AnyWatcher, DedicatedSubscription>()
+  /** Watchers by the barrier that they wait for, in the order of the barriers. */
+  #barriers: Joiner[][] = []
+  /** Watchers whose barrier is sent with the next session. */
+  #deferred: Joiner[] = []
+  readonly #unheard = new Set<AnyWatcher>()
   #resets = 0
+  /** Several subscriptions may each detect the same cluster reset. */
+  #resetSinceLastSession = false
   #ended = false
-  /** When subscriptions were sent that no MMonSubscribeAck has answered yet, the first of them. */
-  #sentAt: number | undefined
-  #cancelRenewal = (): void => undefined
 
-  /**
-   * @param pause milliseconds from one time to the next, however soon a monitor wants to forget subscriptions
-   * @param begun called when something new is watched
-   */
-  constructor(
-    keeper: Pick<SessionKeeper, 'state' | 'send'>,
-    clock: Clock,
-    pause: number,
-    begun: () => void = () => undefined
-  ) {
-    this.#keeper = keeper
-    this.#clock = clock
-    this.#pause = pause
-    this.#begun = begun
+  constructor(session: MainSession, init: SubscriptionsInit) {
+    this.#session = session
+    this.#init = init
+    this.#renewal = new SubscriptionRenewal(init.clock, init.minRenewalMs, () => this.#resend())
   }
 
-  /** Names that are subscribed to. */
+  /** Names of the subscriptions that have watchers. */
   get names(): readonly string[] {
-    return [...this.#topics.values()].map(({ name }) => name)
+    const shared = [...this.#shared.values()].filter(({ watchers }) => watchers.size > 0)
+    return [...shared, ...this.#dedicated.keys()].map(({ name }) => name)
   }
 
-  /** Subscriptions that have never brought anything, of those that need caps. */
-  get unheard(): ReadonlySet<Pick<Topic, 'name'>> {
+  /** Watchers whose subscription has never been answered, perhaps because the client lacks the caps. */
+  get unheard(): ReadonlySet<Pick<AnyWatcher, 'name' | 'end'>> {
     return this.#unheard
   }
 
-  /** Ends all who watch a subscription with an error. */
-  refuse(name: string, error: Error): void {
-    for (const topic of [...this.#unheard]) {
-      if (topic.name === name) for (const watcher of [...topic.watchers]) watcher.end(error)
-    }
-  }
-
-  /** How often the cluster was reset. */
+  /** Number of cluster resets that were detected. */
   get resets(): number {
     return this.#resets
   }
 
-  /** The newest version that has come. */
+  /** Returns the highest version that a shared subscription has received. */
   have(name: string): bigint | undefined {
-    return this.#have.get(name)
+    return this.#shared.get(name)?.have
   }
 
-  /** @throws ConfigError for the mdsmap of a second file system */
   open<U, T>(
     name: string,
     feed: Feed<U>,
     buffer: WatchBuffer<U, T>,
     { start, onetime, once, signal }: WatchOptions & { readonly once?: boolean } = {}
   ): Watcher<U, T> {
-    const key = feed.group?.key ?? name
-    const other = name.startsWith('mdsmap') && this.names.find(known => known.startsWith('mdsmap') && known !== name)
-    if (other) throw new ConfigError(`${other} is watched: messages of ${name} could not be told from its own`)
     const watcher: Watcher<U, T> = new Watcher({
       start,
       onetime,
@@ -122,235 +90,191 @@ export class Subscriptions {
       signal,
       name,
       buffer,
-      ended: () => {
-        if (this.#topics.get(key)?.watchers.delete(watcher) === true) this.sync()
-      },
-      incomplete: () => this.#join(key, feed, watcher)
+      ended: () => this.#remove(watcher),
+      incomplete: () => this.#attach({ watcher, feed })
     })
+    // The client follows the monmap itself, so a watcher starts with `client.monmap`.
+    const needsBarrier = !feed.dedicated && watcher.wanted === 0n && this.#shared.has(name) && name !== 'monmap'
     if (this.#ended || signal?.aborted === true) watcher.end()
-    else this.#join(key, feed, watcher)
+    else if (needsBarrier) this.#attachAfterBarrier([{ watcher, feed }])
+    else this.#attach({ watcher, feed })
     return watcher
   }
 
-  #join<U, T>(key: string, feed: Feed<U>, watcher: Watcher<U, T>): void {
-    let topic = this.#topics.get(key)
-    if (topic === undefined) {
-      const { name } = watcher
-      topic = { feed, name, watchers: new Set(), last: undefined, told: undefined, unanswered: false, ask: undefined }
-      this.#topics.set(key, topic)
-      if (needsCaps(name)) this.#unheard.add(topic)
-      this.#begun()
-    }
-    topic.watchers.add(watcher)
-    if (topic.last !== undefined) watcher.feed(topic.last as Update<U>)
-    if (watcher.satisfied) topic.watchers.delete(watcher)
-    this.sync()
+  #attach({ watcher, feed }: Joiner): void {
+    if (this.#ended || watcher.done) watcher.end()
+    else if (feed.dedicated) this.#dedicate(watcher, feed)
+    else this.#share(watcher, feed)
   }
 
-  /** Tells the monitor the difference between what watchers need and what it knows. */
-  sync(): void {
-    const what = new Map<string, MonSubscribeItem>()
-    for (const [key, topic] of this.#topics) {
-      const { feed, watchers, told } = topic
-      if (watchers.size === 0) {
-        this.#topics.delete(key)
-        this.#unheard.delete(topic)
-        // The only way to make a monitor forget a subscription is to ask for one more update.
-        if (told?.flags === 0 && topic.name !== NEVER_FORGOTTEN) {
-          what.set(topic.name, { start: lastStart(topic.name, told.start), flags: SubscribeFlag.Onetime })
-        }
-        continue
+  #dedicate(watcher: AnyWatcher, feed: Feed<unknown>): void {
+    this.#dedicated.get(watcher)?.close()
+    const subscription = new DedicatedSubscription(watcher, feed, this.#init.dedicatedSessions, this.#init.clock, {
+      heard: () => this.#unheard.delete(watcher),
+      satisfied: () => this.#remove(watcher),
+      detectedReset: () => {
+        this.#clusterWasReset(subscription)
+        this.#sync()
       }
-      if (this.#keeper.state !== 'have_session') continue
-      const name = feed.group?.choose([...watchers].map(({ name }) => name)) ?? topic.name
-      const need = needOf(topic, name, this.#have.get(name) ?? 0n)
-      if (name === topic.name && told?.start === need.start && told.flags === need.flags) continue
-      topic.name = name
-      topic.told = need
-      topic.unanswered = true
-      what.set(name, need)
-    }
-    if (what.size === 0 || this.#keeper.state !== 'have_session') return
-    publishSubscribe(what)
-    this.#keeper.send(encodeMessage(monSubscribe, { what, hostname: hostname() }))
-    this.#sentAt ??= this.#clock.now()
-  }
-
-  /** The monitor knows nothing. */
-  syncAll(): void {
-    for (const topic of this.#topics.values()) topic.told = undefined
-    this.sync()
-  }
-
-  /** The monitor may have lost what has brought nothing since it was sent. */
-  syncUnanswered(): void {
-    for (const topic of this.#topics.values()) if (topic.unanswered) topic.told = undefined
-    this.sync()
-  }
-
-  /** Some monitors forget subscriptions, and say when: they get them again after half of that time. @throws CodecError */
-  acknowledged(message: Message): boolean {
-    const { interval } = decodeFront(monSubscribeAck, message)
-    if (this.#sentAt === undefined) return false
-    this.#renewAt(this.#sentAt + Math.max(Math.floor(interval / 2) * 1000, this.#pause))
-    this.#sentAt = undefined
-    return true
-  }
-
-  #renewAt(time: number): void {
-    this.#cancelRenewal()
-    this.#cancelRenewal = later(this.#clock, time - this.#clock.now(), () => {
-      // A clock may wake too early: the system's cannot sleep for longer than 24 days.
-      if (this.#clock.now() < time) this.#renewAt(time)
-      else this.syncAll()
     })
+    this.#dedicated.set(watcher, subscription)
+    if (needsSecondCap(watcher.name)) this.#addUnheard(watcher)
   }
 
-  /** @returns whether somebody watches what this message brings. @throws CodecError */
-  handle(message: Message): boolean {
-    let taken = false
-    for (const topic of [...this.#topics.values()]) {
-      if (topic.feed.type !== message.type) continue
-      const update = topic.feed.read(message, topic.name)
-      if (update === undefined) continue
-      taken = true
-      this.#feed(topic, { message, ...update })
-    }
-    return taken
-  }
-
-  /** Takes an update that the client has read itself. */
-  offer(name: string, update: Update<unknown>): void {
-    const topic = this.#topics.get(name)
-    if (topic !== undefined) this.#feed(topic, update)
-  }
-
-  #feed(topic: Topic, update: Update<unknown>): void {
-    publishMap(topic.name, update.version)
-    this.#unheard.delete(topic)
-    const { version } = update
-    const doubted = this.#silent.delete(topic.name) && this.#doubting
-    if (this.#isReset(topic, update, doubted)) this.#reset(topic)
-    if (version !== undefined && version > (this.#have.get(topic.name) ?? -1n)) this.#have.set(topic.name, version)
-    if (topic.feed.whole) topic.last = update
-    topic.unanswered = false
-    topic.ask = undefined
-    const { told } = topic
-    const counts = told !== undefined && told.start <= (version ?? 0n)
-    if (counts) topic.told = told.flags === 0 ? { ...told, start: (version ?? 0n) + 1n } : undefined
-    let complete = true
-    for (const watcher of [...topic.watchers]) {
-      if (!watcher.feed(update)) complete = false
-      if (watcher.satisfied) topic.watchers.delete(watcher)
-    }
-    // The monitor goes on by itself: what watchers need from here on counts as told, so that sync() does not ask again.
-    if (complete && topic.told !== undefined && topic.watchers.size > 0) {
-      topic.told = { ...topic.told, start: needOf(topic, topic.name, this.#have.get(topic.name) ?? 0n).start }
-    }
-    this.sync()
-  }
-
-  /** A new session: it gets all subscriptions. */
-  sessionOpened(): void {
-    // Without a subscription nobody would notice that a version is outdated.
-    for (const name of this.#have.keys()) if (!this.names.includes(name)) this.#have.delete(name)
-    this.#silent = new Set(this.#have.keys())
-    // Each session begins with the monmap, which MonMapKeeper judges.
-    this.#silent.delete('monmap')
-    this.syncAll()
-  }
-
-  sessionEnded(): void {
-    this.#doubting = false
-    for (const topic of this.#topics.values()) topic.ask = undefined
-    this.#sentAt = undefined
-    this.#cancelRenewal()
+  #share(watcher: AnyWatcher, feed: Feed<unknown>): void {
+    const { name } = watcher
+    const subscription = this.#shared.get(name) ?? new SharedSubscription(name, feed)
+    this.#shared.set(name, subscription)
+    subscription.add(watcher)
+    if (needsCaps(name) && subscription.have === undefined && !watcher.begun) this.#addUnheard(watcher)
+    this.#sync()
   }
 
   /**
-   * Asks for the last version of each silent subscription again: a monitor sends a part of the newest version in any case.
-   *
-   * @returns whether there is one
+   * Delays watchers that want the newest version of a subscription that was in use before them: its cached update, and those
+   * in flight, may be outdated. The barrier is an MMonGetMap, which monitors answer in order and without caps.
    */
-  repeatSilent(): boolean {
-    for (const name of this.#silent) {
-      const topic = this.#topicOf(name)
-      const have = this.#have.get(name)!
-      if (topic?.told?.flags === 0 && topic.told.start === have + 1n && topic.feed.fromNow !== true) topic.ask = have
-      // The log may be silent because nothing happened.
-      else if (topic?.feed.fromNow !== true) this.#silent.delete(name)
+  #attachAfterBarrier(joiners: Joiner[]): void {
+    if (this.#session.send(encodeMessage(monGetMap, {}))) this.#barriers.push(joiners)
+    else this.#deferred = [...this.#deferred.filter(({ watcher }) => !watcher.done), ...joiners]
+  }
+
+  /** Takes a monmap as the reply to the oldest barrier. */
+  monMapReceived(): void {
+    for (const joiner of this.#barriers.shift() ?? []) this.#attach(joiner)
+  }
+
+  #addUnheard(watcher: AnyWatcher): void {
+    this.#unheard.add(watcher)
+    this.#init.onUnheard?.()
+  }
+
+  #remove(watcher: AnyWatcher): void {
+    this.#unheard.delete(watcher)
+    this.#dedicated.get(watcher)?.close()
+    this.#dedicated.delete(watcher)
+    if (this.#shared.get(watcher.name)?.watchers.delete(watcher) === true) this.#sync()
+  }
+
+  /** Sends the monitor the difference between what the watchers need and what it has. */
+  #sync(): void {
+    if (this.#session.state !== 'have_session' || this.#ended) return
+    const what = new Map<string, MonSubscribeItem>()
+    for (const [name, subscription] of this.#shared) {
+      const request = subscription.takeRequest()
+      if (request !== undefined) what.set(name, request)
     }
-    this.sync()
-    return this.#silent.size > 0
+    if (what.size === 0) return
+    this.#session.send(subscribeMessage(what))
+    this.#renewal.sent()
   }
 
-  /** Asks silent subscriptions for their newest version: if that is older than the last one, the cluster was reset. */
-  doubtSilent(...others: readonly string[]): void {
-    this.#doubting = true
-    for (const name of [...this.#silent, ...others]) {
-      const topic = this.#topicOf(name)
-      if (topic !== undefined) topic.ask = 0n
+  /**
+   * Takes a message of the main session.
+   *
+   * @returns whether a watcher subscribes to it
+   * @throws CodecError
+   */
+  handle(message: Message): boolean {
+    let watched = false
+    for (const subscription of [...this.#shared.values()]) {
+      const { feed, name, watchers } = subscription
+      const update = feed.type === message.type ? feed.read(message, name) : undefined
+      if (update === undefined) continue
+      watched ||= watchers.size > 0
+      this.offer(name, { message, ...update })
     }
-    this.sync()
+    return watched
   }
 
-  #topicOf(name: string): Topic | undefined {
-    return [...this.#topics.values()].find(topic => topic.name === name)
-  }
-
-  /** Whether the update shows that the cluster was reset. */
-  #isReset({ name }: Topic, { version, newest = version, reset }: Update<unknown>, doubted: boolean): boolean {
-    if (!doubted || newest === undefined) return reset === true
-    return newest < (this.#have.get(name) ?? 0n)
-  }
-
-  /** Earlier versions do not count any more: everything is requested again. */
-  #reset(first: Topic): void {
-    if (first.feed.mayGoBack === true) {
-      this.#forget(first)
-      return
+  /** Takes an update that is decoded already. */
+  offer(name: string, update: Update<unknown>): void {
+    const subscription = this.#shared.get(name)
+    if (subscription === undefined) return
+    if (subscription.showsReset(update)) {
+      subscription.reset()
+      this.#clusterWasReset(subscription)
     }
-    this.#resets++
-    for (const topic of this.#topics.values()) {
-      const { name, feed } = topic
-      // Updates without a version have come with this session already. MonMapKeeper judges the monmap. Lines of the log
-      // do not depend on each other.
-      const holds = !this.#have.has(name) || name === 'monmap' || (feed.fromNow === true && !this.#silent.has(name))
-      if (topic === first || !holds) this.#forget(topic)
+    for (const watcher of subscription.watchers) this.#unheard.delete(watcher)
+    subscription.deliver(update)
+    this.#sync()
+  }
+
+  /** Takes an MMonSubscribeAck: see SubscriptionRenewal. */
+  acknowledged(message: Message): boolean {
+    return this.#renewal.acknowledged(message)
+  }
+
+  sessionOpened(): void {
+    this.#sync()
+    if (this.#deferred.length > 0) this.#attachAfterBarrier(this.#deferred.splice(0))
+  }
+
+  sessionEnded(): void {
+    this.#resetSinceLastSession = false
+    this.#renewal.sessionEnded()
+    this.#deferred.push(...this.#barriers.splice(0).flat())
+    for (const subscription of this.#dedicated.values()) subscription.reconnect()
+    for (const [name, subscription] of this.#shared) {
+      this.#deferNewcomers(subscription)
+      subscription.sessionEnded()
+      if (subscription.watchers.size === 0) this.#shared.delete(name)
     }
-    this.#silent.clear()
   }
 
-  #forget(topic: Topic): void {
-    this.#have.delete(topic.name)
-    topic.last = undefined
-    for (const watcher of topic.watchers) watcher.reset()
+  /** A request for the newest version has to come second, or the watchers with a position would skip versions. */
+  #deferNewcomers({ watchers, feed }: SharedSubscription): void {
+    const newcomers = [...watchers].filter(({ wanted }) => wanted === 0n)
+    if (newcomers.length === watchers.size) return
+    for (const watcher of newcomers) {
+      watchers.delete(watcher)
+      this.#deferred.push({ watcher, feed })
+    }
   }
 
-  /** Ends all. */
+  /** Repeats what has had no reply, after the monitor has lost a message. */
+  syncUnanswered(): void {
+    this.#resend({ onlyUnanswered: true })
+    if (this.#barriers.length > 0) this.#attachAfterBarrier(this.#barriers.splice(0).flat())
+  }
+
+  #resend(options?: { readonly onlyUnanswered: boolean }): void {
+    for (const subscription of this.#shared.values()) subscription.resend(options)
+    this.#sync()
+  }
+
+  /** Ends all watchers without an error, and those that are opened later. */
   end(): void {
     this.#ended = true
-    for (const { watchers } of [...this.#topics.values()]) for (const watcher of [...watchers]) watcher.end()
+    const joiners = [...this.#barriers.splice(0).flat(), ...this.#deferred.splice(0)].map(({ watcher }) => watcher)
+    const shared = [...this.#shared.values()].flatMap(({ watchers }) => [...watchers])
+    for (const watcher of [...joiners, ...shared, ...this.#dedicated.keys()]) watcher.end()
   }
-}
 
-/** The first version that a watcher needs. Watchers that only want new updates need no version. */
-function leastWanted({ feed, watchers }: Topic): bigint {
-  const wanted = [...watchers].map(watcher => watcher.wanted)
-  const needed = feed.fromNow === true && wanted.some(version => version > 0n) ? wanted.filter(v => v > 0n) : wanted
-  return needed.reduce((least, version) => (version < least ? version : least))
-}
+  // Cluster reset detection: see Core.#lookForReset.
 
-/** The least that serves all watchers: once if that is enough, from the first version that one needs. */
-function needOf(topic: Topic, name: string, have: bigint): MonSubscribeItem {
-  const wanted = leastWanted(topic)
-  const start = topic.ask ?? topic.feed.restart?.(wanted, have) ?? wanted
-  const once = [...topic.watchers].every(({ onetime }) => onetime) && mayBeOnce(name, start)
-  return { start, flags: once ? SubscribeFlag.Onetime : 0 }
-}
+  /** Requests the last known version of each subscription that is silent in this session. Returns whether there is one. */
+  repeatSilent(): boolean {
+    const silent = [...this.#shared.values()].filter(subscription => subscription.probeLastVersion())
+    this.#sync()
+    return silent.length > 0
+  }
 
-/** From where to ask for one more, the last. Where it must not come later: from where it comes at once. */
-function lastStart(name: string, next: bigint): bigint {
-  if (ONCE_LATER.test(name)) return next
-  return name.startsWith('kv:') && next > 0n ? next - 1n : 0n
+  /** Requests the newest version of the silent subscriptions and of `others`. A lower one means a cluster reset. */
+  doubtSilent(...others: readonly string[]): void {
+    for (const [name, subscription] of this.#shared) subscription.probeNewestVersion({ force: others.includes(name) })
+    this.#sync()
+  }
+
+  /** Resets all subscriptions but the one that has detected the reset. */
+  #clusterWasReset(detector: SharedSubscription | DedicatedSubscription): void {
+    if (this.#resetSinceLastSession) return
+    this.#resetSinceLastSession = true
+    this.#resets++
+    // Updates without a version are sent anew in each session. MonMapKeeper checks the monmap.
+    const versioned = [...this.#shared.values()].filter(({ name, have }) => have !== undefined && name !== 'monmap')
+    for (const subscription of [...versioned, ...this.#dedicated.values()]) {
+      if (subscription !== detector) subscription.reset()
+    }
+  }
 }

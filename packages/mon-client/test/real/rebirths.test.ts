@@ -60,10 +60,10 @@ for (const release of releasesUnderTest()) {
 
       const [monitor] = cluster.monitors
       await monitor!.kill('SIGTERM')
+      const before = { healths: healths.length, keys: keys.length }
       await replace()
       await monitor!.start()
       await cluster.waitForQuorum()
-      const before = { healths: healths.length, configs: configs.length, keys: keys.length }
       await set('new', '2')
       await until('an osdmap of the new life', () => osdmaps.some(({ reset }) => reset === true))
       const first = osdmaps.findIndex(({ reset }) => reset === true)
@@ -80,8 +80,9 @@ for (const release of releasesUnderTest()) {
       await until('the option', () => configs.at(-1)?.get('debug_ms')?.startsWith('7') === true)
       await until('health', () => healths.length > before.healths)
       await until('the key', () => keys.at(-1)!.data.has('app/newer'))
-      const whole = keys.slice(before.keys).find(({ incremental }) => !incremental)
-      expect([...whole!.data.keys()]).to.deep.equal(['app/new'])
+      const whole = keys.findLastIndex(({ incremental }) => !incremental)
+      expect(whole).to.be.at.least(before.keys)
+      expect(keys.slice(whole).flatMap(({ data }) => [...data.keys()])).to.deep.equal(['app/new', 'app/newer'])
       expect(monmaps.at(-1)!.epoch).to.equal(client.monmap.epoch)
       await client.waitForMap('osdmap', osdmaps.at(-1)!.epoch, { timeout: 2000 })
     }

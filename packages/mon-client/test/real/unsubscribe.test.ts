@@ -1,4 +1,4 @@
-import { kvData, mgrMap } from '@cephwire/messages'
+import { mgrMap } from '@cephwire/messages'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
@@ -71,9 +71,7 @@ for (const release of releasesUnderTest()) {
         await change['kv:app/']!()
         await change['mgrmap']!()
       }
-      expect(late.filter(type => type === kvData.type || type === mgrMap.type).sort()).to.deep.equal(
-        [kvData.type, mgrMap.type].sort()
-      )
+      expect(late).to.deep.equal([mgrMap.type])
     })
   })
 }

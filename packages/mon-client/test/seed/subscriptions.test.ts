@@ -31,14 +31,11 @@ describe('Row by row, subscriptions', () => {
   /** What the present session was asked for, behind the question whether its monitor serves. */
   const asked = (): readonly string[][] => peers.subscribed.filter(([first]) => first !== 'monmap 0 once')
 
-  it('10 ceph_sub_str: monmap, osdmap, fsmap.user, and mdsmap or that of one file system, mdsmap.N', async () => {
-    const watches = [client.watch.monmap(), client.watch.osdmap(), client.watch.fsmapUser(), client.watch.mdsmap()]
+  it('10 ceph_sub_str: monmap, osdmap and fsmap.user; ours subscribes to mdsmap and mdsmap.N on sessions of their own', async () => {
+    const watches = [client.watch.monmap(), client.watch.osdmap(), client.watch.fsmapUser()]
     await nextSession()
-    expect(asked()).to.deep.equal([['fsmap.user 0', 'mdsmap 0', 'monmap 2', 'osdmap 0']])
-    await watches[3]!.return!()
-    watches.push(client.watch.mdsmap({ fscid: 7 }))
-    await nextSession()
-    expect(asked()).to.deep.equal([['fsmap.user 0', 'mdsmap.7 0', 'monmap 2', 'osdmap 0']])
+    expect(asked()).to.deep.equal([['fsmap.user 0', 'monmap 2', 'osdmap 0']])
+    for (const watch of watches) await watch.return!()
   })
 
   it('11 __send_subscribe: count, names, starts and flags, all of them with a new session or a renewal, else ours sends only what is new; nothing for nothing', async () => {
@@ -135,16 +132,16 @@ describe('Row by row, subscriptions', () => {
   })
 
   it('16 ceph_monc_got_map: what comes counts for all, whoever has asked for it', async () => {
-    const raw = client.watch.raw('osdmap')
+    const watch = client.watch.osdmap()
     await peers.settle()
     sendOSDMap(peers.connection, 7)
-    expect((await peers.clock.run(raw.next())).value).to.include({ version: 7n, lost: 0 })
+    await peers.settle()
     peers.heard.length = 0
     await peers.clock.run(client.waitForMap('osdmap', 7))
     expect(peers.heard).to.deep.equal([])
     await nextSession()
     expect(asked()).to.deep.equal([['monmap 2', 'osdmap 8']])
-    await raw.return!()
+    await watch.return!()
   })
 
   it('17 ceph_monc_renew_subs: what is new is sent at once, without waiting for a tick', async () => {

@@ -26,8 +26,6 @@ export interface FollowerInit {
   readonly start: number
   /** Of the log. */
   readonly level: LogLevel
-  /** Whether nobody has watched the same before: who joins others may miss lines of the log at first. */
-  readonly first: boolean
 }
 
 export function createFollower(kind: FollowerKind, cluster: SimCluster, init: FollowerInit): Follower {
@@ -119,7 +117,7 @@ function followKV({ cluster: { state } }: SimCluster): Follower {
 export const KV_PREFIX = 'sim/'
 
 /** From the first line on that it sees, each line once, in order. */
-function followLog({ lines }: SimCluster, { level, first }: FollowerInit): Follower {
+function followLog({ lines }: SimCluster, { level }: FollowerInit): Follower {
   const least = LEVELS.indexOf(level)
   let last: number | undefined
   const next = (after: number): number => lines.findIndex((prio, i) => i > after && prio >= least)
@@ -131,7 +129,7 @@ function followLog({ lines }: SimCluster, { level, first }: FollowerInit): Follo
       if (line === undefined) return /^skipped/.test(msg) ? msg : undefined
       const expected = last === undefined ? Number(line) : next(last)
       last = Number(line)
-      return (first ? last === expected : last >= expected) ? undefined : `line ${last}, expected was ${expected}`
+      return last === expected ? undefined : `line ${last}, expected was ${expected}`
     },
     missing() {
       const newest = lines.findLastIndex(prio => prio >= least)

@@ -19,6 +19,7 @@ export class Watchers {
   readonly #init: WatchersInit
   readonly #running = new Set<Promise<void>>()
   readonly #standing = new Map<Follower, MonClient>()
+  #dedicated = 0
 
   constructor(init: WatchersInit) {
     this.#init = init
@@ -29,9 +30,14 @@ export class Watchers {
     return this.#running.size
   }
 
+  /** Number of running watchers that may have a session of their own. */
+  get dedicated(): number {
+    return this.#dedicated
+  }
+
   /** Watches for as long as the client lives, and has to have seen everything in the end. */
   stand(client: MonClient, cluster: SimCluster, watching: Watching): void {
-    const follower = createFollower(watching.what, cluster, { start: 0, level: watching.level, first: true })
+    const follower = createFollower(watching.what, cluster, { start: 0, level: watching.level })
     this.#standing.set(follower, client)
     this.#begin(this.#follow(client, follower, watching))
   }
@@ -39,7 +45,7 @@ export class Watchers {
   /** Watches until the signal. */
   watch(client: MonClient, cluster: SimCluster, watching: Watching, start: number, signal: AbortSignal): void {
     const { what, level } = watching
-    this.#begin(this.#follow(client, createFollower(what, cluster, { start, level, first: false }), watching, signal))
+    this.#begin(this.#follow(client, createFollower(what, cluster, { start, level }), watching, signal))
   }
 
   /** What those that stand have not seen. */
@@ -67,6 +73,8 @@ export class Watchers {
     const { clock, fail, trace } = this.#init
     const { what, onetime, pause } = watching
     let times = 0
+    const sessions = what === 'kv' || what === 'log' ? 1 : 0
+    this.#dedicated += sessions
     const options = { ...(signal === undefined ? {} : { signal }), ...(onetime ? { onetime } : {}) }
     for await (const update of follower.watch(client, options)) {
       times++
@@ -75,6 +83,7 @@ export class Watchers {
       if (wrong !== undefined) fail(`a watcher sees ${wrong}`)
       if (pause > 0) await clock.sleep(pause)
     }
+    this.#dedicated -= sessions
     trace(() => `${what} ends`)
     const listeners = signal === undefined ? 0 : getEventListeners(signal, 'abort').length
     if (listeners > 0) fail(`a watcher of ${what} leaves ${listeners} listeners on its signal`)

@@ -314,7 +314,10 @@ export class World {
     for (const what of this.ledger.pending()) this.#fail(`${what} does not settle`)
     // Attempts that were given up, and connections of their own, are on their way out.
     await clock.sleep(1000 + 10 * this.#init.schedule.setup.latency[1])
-    this.#left('connections of a client with a session', this.#network.connections.length, 1)
+    const { length } = this.#network.connections
+    const max = 1 + this.#watchers.dedicated
+    if (length < 1 || length > max)
+      this.#fail(`${length} connections of a client with a session, expected are 1 to ${max}`)
   }
 
   /** Something of everything changes: who has missed nothing knows all then. */

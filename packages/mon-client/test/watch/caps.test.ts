@@ -35,7 +35,7 @@ describe('a watcher whose client lacks the caps', () => {
     const said = (name: string, caps: string): string =>
       `EACCES: monitors send ${name} only to a client with the caps "${caps}"`
     expect(messages).to.deep.equal([
-      said('log-info', 'mon r'),
+      said('the log', 'mon r'),
       said('osdmap', 'osd r'),
       said('fsmap', 'mds r'),
       said('mgrdigest', 'mon r'),

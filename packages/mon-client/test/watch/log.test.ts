@@ -1,10 +1,10 @@
 import { ClogType, encodeMessage, log } from '@cephwire/messages'
 import { expect } from 'chai'
 import { ConfigError } from '../../src/errors.js'
-import { LogBuffer, logFeed, LogLevel } from '../../src/watch/log.js'
+import { LogBuffer, logFeed } from '../../src/watch/log.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { LogEntry } from '@cephwire/messages'
-import type { LogBufferInit } from '../../src/watch/log.js'
+import type { LogBufferInit, LogLevel } from '../../src/watch/log.js'
 
 function entry(msg: string, prio: number = ClogType.Info, channel = 'cluster'): LogEntry {
   const name = { type: 1, id: 'a' }
@@ -16,15 +16,6 @@ describe('logFeed', () => {
     const entries = [entry('one'), entry('two', ClogType.Warn, 'audit')]
     const message = received(encodeMessage(log, { version: 7n, fsid: FSID, entries }))
     expect(logFeed.read(message, 'log-info')).to.deep.equal({ version: 7n, value: entries })
-  })
-
-  it('chooses the most talkative of the levels that are watched', () => {
-    const choose = logFeed.group!.choose
-    expect(choose(['log-warn', 'log-info', 'log-error'])).to.equal('log-info')
-    expect(choose(['log-sec', 'log-warn'])).to.equal('log-sec')
-    expect(choose(Object.values(LogLevel).map(level => `log-${level}`))).to.equal('log-debug')
-    expect(choose(['log-error'])).to.equal('log-error')
-    expect(choose(['log-warning', 'log-err'])).to.equal('log-warn')
   })
 })
 

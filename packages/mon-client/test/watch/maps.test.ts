@@ -104,7 +104,7 @@ describe('the feeds of maps', () => {
       expect(restart(7n, 8n)).to.equal(7n)
       expect(restart(8n, 7n)).to.equal(8n)
       expect(restart(0n, 0n)).to.equal(0n)
-      expect(restart(1n, 1n)).to.equal(1n)
+      expect(restart(1n, 1n)).to.equal(0n)
     })
   })
 
@@ -135,7 +135,7 @@ describe('the feeds of maps', () => {
   })
 
   it('say everything but those of osdmaps', () => {
-    const whole = Object.entries(feeds).filter(([, feed]) => feed.whole)
+    const whole = Object.entries(feeds).filter(([, feed]) => 'whole' in feed && feed.whole)
     expect(whole.map(([name]) => name).sort()).to.deep.equal([
       'configFeed',
       'fsMapFeed',

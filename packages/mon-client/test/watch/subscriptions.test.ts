@@ -3,12 +3,11 @@ import { encodeMessage, monSubscribeAck } from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
 import { LatestBuffer } from '../../src/watch/buffers.js'
-import { KVBuffer, kvFeed } from '../../src/watch/kv.js'
-import { Subscriptions } from '../../src/watch/subscriptions.js'
 import { FSID, received } from '../support/monmaps.js'
 import { SubscribedSession } from '../support/subscribed.js'
 import type { Message } from '@cephwire/messenger'
 import type { FakeClock } from '@cephwire/messenger/testing'
+import type { Subscriptions } from '../../src/watch/subscriptions.js'
 import type { Feed, Update, WatchBuffer, Watcher, WatchOptions } from '../../src/watch/watcher.js'
 
 const END = { value: undefined, done: true }
@@ -55,17 +54,17 @@ describe('Subscriptions', () => {
 
   beforeEach(() => {
     clock = createFakeClock()
-    session = new SubscribedSession()
-    subscriptions = new Subscriptions(session, clock, 10_000)
+    session = new SubscribedSession(clock)
+    subscriptions = session.subscriptions
   })
   afterEach(() => {
     subscriptions.sessionEnded()
     expect(clock.sleepers).to.equal(0)
   })
   const newest = (name: string, options?: WatchOptions, feed = feedOf()): Watcher<number, number> =>
-    subscriptions.open(name, feed, new LatestBuffer<number, number>(value => value), options)
+    session.passBarriers(subscriptions.open(name, feed, new LatestBuffer<number, number>(value => value), options))
   const every = (name: string, options?: WatchOptions): Watcher<number, number> =>
-    subscriptions.open(name, feedOf({ whole: false }), new GapBuffer(), options)
+    session.passBarriers(subscriptions.open(name, feedOf({ whole: false }), new GapBuffer(), options))
   const handle = (...versions: readonly number[]): void => {
     for (const version of versions) expect(subscriptions.handle(map(version))).to.equal(true)
   }
@@ -95,15 +94,6 @@ describe('Subscriptions', () => {
     expect(subscriptions.handle(map(5, 51))).to.equal(false)
     expect(subscriptions.have('fsmap')).to.equal(5n)
     expect(subscriptions.have('osdmap')).to.equal(undefined)
-  })
-
-  it('asks for nothing again for who wants what comes from now on', () => {
-    const feed = feedOf({ whole: false, fromNow: true })
-    newest('log-info', { start: 3 }, feed)
-    newest('log-info', {}, feed)
-    handle(5)
-    newest('log-info', {}, feed)
-    expect(session.sent).to.deep.equal(['log-info 3'])
   })
 
   it('goes on behind the newest with the next session', () => {
@@ -307,42 +297,7 @@ describe('Subscriptions', () => {
     })
   })
 
-  describe('of which a session can have only one', () => {
-    const levels = ['low', 'mid', 'high']
-    const group = {
-      key: 'level',
-      choose: (names: readonly string[]) => levels[Math.min(...names.map(name => levels.indexOf(name)))]!
-    }
-    const level = (name: string): Watcher<number, number> => newest(name, {}, feedOf({ whole: false, group }))
-
-    it('subscribes to the one that serves all', async () => {
-      const mid = level('mid')
-      const high = level('high')
-      expect(session.sent).to.deep.equal(['mid 0'])
-      const low = level('low')
-      expect(session.sent).to.deep.equal(['mid 0', 'low 0'])
-      expect(subscriptions.names).to.deep.equal(['low'])
-      handle(5)
-      expect([await value(low), await value(mid), await value(high)]).to.deep.equal([5, 5, 5])
-      await low.return()
-      expect(session.sent.slice(2)).to.deep.equal(['mid 6'])
-      await mid.return()
-      expect(session.sent.slice(3)).to.deep.equal(['high 6'])
-      await high.return()
-      expect(session.sent.slice(4)).to.deep.equal(['high 0 once'])
-    })
-
-    it('has one subscription in the next session too', () => {
-      for (const name of ['high', 'low', 'mid']) level(name)
-      subscriptions.sessionEnded()
-      session.sent = []
-      subscriptions.sessionOpened()
-      expect(session.sent).to.deep.equal(['low 0'])
-    })
-  })
-
   it('leaves a message alone that the feed says is of another subscription', () => {
-    subscriptions.open('kv:a/', kvFeed, new KVBuffer(0))
     newest('osdmap', {}, feedOf({ read: () => undefined }))
     expect(subscriptions.handle(map(5))).to.equal(false)
   })
@@ -377,7 +332,6 @@ describe('Subscriptions', () => {
       session.sent = []
       subscriptions.sessionOpened()
     }
-    const logFeed = feedOf({ type: 51, whole: false, fromNow: true })
 
     it('asks again for the last version where nothing has come, and tells nobody of it again', async () => {
       const watcher = newest('fsmap')
@@ -400,8 +354,8 @@ describe('Subscriptions', () => {
       await value(watcher)
       nextSession()
       handle(5)
-      expect(subscriptions.repeatSilent()).to.equal(false)
       handle(8)
+      expect(subscriptions.repeatSilent()).to.equal(false)
       expect([await value(watcher), subscriptions.resets]).to.deep.equal([8, 0])
     })
 
@@ -423,23 +377,6 @@ describe('Subscriptions', () => {
       expect([await value(watcher), await value(other), await value(late)]).to.deep.equal([30, 11, 30])
       expect([seen, subscriptions.resets]).to.deep.equal([[false, true, false], 1])
       expect(subscriptions.have('fsmap')).to.equal(30n)
-    })
-
-    it('begins nothing else anew where versions may go back, as with another default file system', async () => {
-      const one = newest('mdsmap', {}, feedOf({ type: 52, mayGoBack: true }))
-      const [two, three] = [newest('fsmap'), every('osdmap', { start: 10 })]
-      subscriptions.handle(map(60, 52))
-      handle(20)
-      expect([await value(one), await value(two), await value(three)]).to.deep.equal([60, 20, 20])
-      nextSession()
-      handle(21)
-      subscriptions.repeatSilent()
-      subscriptions.doubtSilent()
-      expect(session.sent.at(-1)).to.equal('mdsmap 0')
-      session.sent = []
-      subscriptions.handle(map(40, 52))
-      expect([subscriptions.have('fsmap'), subscriptions.resets, session.sent]).to.deep.equal([21n, 0, []])
-      expect([await value(one), await value(two), await value(three)]).to.deep.equal([40, 21, 21])
     })
 
     it('asks for what other subscriptions have had, though they were not silent', async () => {
@@ -470,19 +407,17 @@ describe('Subscriptions', () => {
       expect([session.sent, subscriptions.resets]).to.deep.equal([[], 1])
     })
 
-    it('asks for the newest of the log, which may be silent for long, and goes on behind the last line with the next', () => {
-      newest('log-info', {}, logFeed)
-      subscriptions.handle(map(20, 51))
+    it('detects a reset although a new watcher has received a lower version first', async () => {
+      const watcher = every('osdmap')
+      handle(20)
+      await value(watcher)
       nextSession()
+      every('osdmap')
+      handle(10)
       expect(subscriptions.repeatSilent()).to.equal(true)
       subscriptions.doubtSilent()
-      expect(session.sent).to.deep.equal(['log-info 21', 'log-info 0'])
-      nextSession()
-      expect(session.sent).to.deep.equal(['log-info 21'])
-      subscriptions.repeatSilent()
-      subscriptions.doubtSilent()
-      subscriptions.handle(map(3, 51))
-      expect([subscriptions.have('log-info'), subscriptions.resets]).to.deep.equal([3n, 1])
+      handle(10)
+      expect([await value(watcher), subscriptions.resets]).to.deep.equal([10, 1])
     })
 
     it('believes no message that says itself that there are newer versions', () => {
@@ -519,24 +454,20 @@ describe('Subscriptions', () => {
     }
 
     it('asks for one more update, which is the last: monitors forget a subscription in no other way', async () => {
-      for (const name of ['osdmap', 'servicemap', 'fsmap', 'fsmap.user', 'mdsmap', 'mdsmap.12']) {
+      for (const name of ['osdmap', 'servicemap', 'fsmap', 'fsmap.user']) {
         expect(await ended(name, 5)).to.deep.equal([`${name} 6 once`])
       }
     })
 
     it('asks for it at once where monitors do not survive to send it later', async () => {
-      for (const name of ['monmap', 'mgrmap', 'log-info', 'config', 'NVMeofGw', 'xosdmap', 'mdsmap.x']) {
+      for (const name of ['monmap', 'mgrmap']) {
         expect(await ended(name, 5)).to.deep.equal([`${name} 0 once`])
       }
     })
 
-    it('asks for nothing but the last change of keys, which comes at once', async () => {
-      expect(await ended('kv:app/', 5)).to.deep.equal(['kv:app/ 5 once'])
-      expect(await ended('kv:other/')).to.deep.equal(['kv:other/ 0 once'])
-    })
-
     it('says nothing where that is in vain, nor of what was wanted once', async () => {
       expect(await ended('mgrdigest', 0)).to.deep.equal([])
+      expect(await ended('config', 0)).to.deep.equal([])
       const watcher = newest('osdmap', { start: 9, onetime: true })
       session.sent = []
       await watcher.return()
@@ -564,14 +495,14 @@ describe('Subscriptions', () => {
       await watcher.return()
       return sent
     }
-    for (const name of ['osdmap', 'servicemap', 'fsmap', 'fsmap.user', 'mdsmap', 'mdsmap.12']) {
+    for (const name of ['osdmap', 'servicemap', 'fsmap', 'fsmap.user']) {
       expect(await asked(name, 7)).to.deep.equal([`${name} 7 once`])
     }
-    for (const name of ['monmap', 'mgrmap', 'config', 'kv:app/']) {
+    for (const name of ['monmap', 'mgrmap']) {
       expect(await asked(name, 0)).to.deep.equal([`${name} 0 once`])
       expect(await asked(name, 7)).to.deep.equal([`${name} 7`])
     }
-    for (const name of ['log-info', 'mgrdigest', 'NVMeofGw']) {
+    for (const name of ['config', 'mgrdigest']) {
       expect(await asked(name, 0)).to.deep.equal([`${name} 0`])
       expect(await asked(name, 7)).to.deep.equal([`${name} 7`])
     }

@@ -3,6 +3,7 @@ import { EntityType } from '@cephwire/codec'
 import { encodeMessage } from '@cephwire/messages'
 import { ConMode, MessagePriority } from '@cephwire/messenger'
 import { MonCap } from '../caps/mon-cap.js'
+import { TENTACLE } from '../state/first-maps.js'
 import type { AuthEntity } from '@cephwire/auth'
 import type { AuthServer, AuthSession } from '@cephwire/auth/server'
 import type { EntityAddrvec, EntityName, Features } from '@cephwire/codec'
@@ -54,11 +55,11 @@ export type CheckSub = (session: MonSession, sub: Subscription) => bigint | numb
 
 /** Something that clients can subscribe to. The monitor keeps other subscriptions, too, and never sends anything. */
 export interface SubscriptionKind {
-  /** A name that ends with a colon stands for all names that begin with it. */
+  /** A name that ends with a colon or a dot stands for all names that begin with it. */
   readonly names: readonly string[]
   /** The change after which there may be something new. */
   readonly topic: Topic
-  /** The service whose `r` the peer needs besides that of `mon`; undefined when everybody may subscribe. */
+  /** The service whose `r` the peer needs, before Tentacle besides that of `mon`; undefined when everybody may subscribe. */
   readonly service: string | undefined
   /** Whether a session has one subscription of this kind at a time. */
   readonly exclusive?: boolean
@@ -85,17 +86,19 @@ export class Subscriptions {
   }
 
   #kindOf(name: string): SubscriptionKind | undefined {
-    const isNamed = (known: string): boolean => (known.endsWith(':') ? name.startsWith(known) : name === known)
+    const isNamed = (known: string): boolean => (/[:.]$/.test(known) ? name.startsWith(known) : name === known)
     return this.#kinds.find(({ names }) => names.some(isNamed))
   }
 
   /** Takes a subscription and sends what there is. A peer without the caps gets no answer. */
   want(name: string, start: bigint, onetime: boolean): void {
-    const { maxSubscriptions, maxSubscriptionName } = this.#session.monitor.cluster.limits
+    const { limits, state } = this.#session.monitor.cluster
+    const { maxSubscriptions, maxSubscriptionName } = limits
     if (name.length > maxSubscriptionName || (!this.has(name) && this.#subs.size >= maxSubscriptions)) return
     const kind = this.#kindOf(name)
     const isPublic = kind !== undefined && kind.service === undefined
-    if (!isPublic && !this.#session.isCapable('mon', 'r')) return
+    const ownCapsSuffice = kind !== undefined && state.monmap.map.minMonRelease >= TENTACLE
+    if (!isPublic && !ownCapsSuffice && !this.#session.isCapable('mon', 'r')) return
     if (kind?.exclusive === true) for (const other of kind.names) if (other !== name) this.#subs.delete(other)
     const sub = { name, onetime, next: start }
     this.#subs.set(name, sub)

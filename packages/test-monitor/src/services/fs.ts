@@ -1,12 +1,13 @@
 import { encode } from '@cephwire/codec'
-import { filesystemToJson, fsMapToJson, fsMapUserCodec, mdsStateName } from '@cephwire/maps'
-import { fsMap, fsMapUser } from '@cephwire/messages'
+import { filesystemToJson, fsMapToJson, fsMapUserCodec, mdsMapCodec, mdsStateName } from '@cephwire/maps'
+import { fsMap, fsMapUser, mdsMap } from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../command/command-table.js'
 import { Errno, fail } from '../errors.js'
 import { asJson, jsonLine } from '../format.js'
 import { EPOCH, mapSubscription } from './service.js'
 import type { Filesystem, FSMap, FSMapUser } from '@cephwire/maps'
 import type { CommandHandler } from '../command/command-table.js'
+import type { CheckSub } from '../connection/mon-session.js'
 import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { Service } from './service.js'
@@ -22,6 +23,16 @@ legacy client fscid: ${map.legacyClientFscid}
  
 ${filesystems.length === 0 ? 'No filesystems configured' : filesystems.join('\n')}
 `
+}
+
+/** `mdsmap.FSCID`, or `mdsmap` for the default file system. Nothing is sent for one that does not exist. */
+const checkMdsMap: CheckSub = (session, { name, next }) => {
+  const { fsmap, fsid } = session.monitor.cluster.state
+  const fscid = name === 'mdsmap' ? fsmap.map.legacyClientFscid : Number(name.slice('mdsmap.'.length))
+  const map = fsmap.map.filesystems.get(fscid)?.mdsMap
+  if (map === undefined || next > map.epoch) return undefined
+  session.send(mdsMap, { fsid, epoch: map.epoch, encoded: encode(mdsMapCodec, map, session.features), mapFsName: '' })
+  return map.epoch
 }
 
 /** Old epochs are not kept: they are printed with what the newest has. */
@@ -114,6 +125,7 @@ export const fsService: Service = {
     mapSubscription('fsmap.user', 'fsmap', 'mds', session => {
       const { map } = session.monitor.cluster.state.fsmap
       session.send(fsMapUser, { epoch: map.epoch, fsmap: encode(fsMapUserCodec, userMap(map)) })
-    })
+    }),
+    { names: ['mdsmap', 'mdsmap.'], topic: 'fsmap', service: 'mds', check: checkMdsMap }
   ]
 }

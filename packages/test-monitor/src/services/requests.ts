@@ -18,15 +18,29 @@ import type { CommandHandler, CommandInit, CommandTable, SessionInfo } from '../
 import type { CommandAnswer } from '../command/run-command.js'
 import type { MonSession } from '../connection/mon-session.js'
 import type { JsonValue } from '../format.js'
+import type { ClusterState } from '../state/cluster-state.js'
 import type { MessageHandler, Service } from './service.js'
 
 const refusal = (errno: Errno, status: string): CommandAnswer => ({ code: -errno, status, output: new Uint8Array(0) })
+
+/** Returns the version that a reply carries: the last one committed by the service that has run the command. */
+function serviceVersion(state: ClusterState, cmd: readonly string[]): number {
+  const service = /"prefix"\s*:\s*"([\w-]+)/.exec(cmd[0] ?? '')?.[1]
+  if (service === 'log') return state.log.version
+  if (service === 'config-key') return state.configKey.version
+  return service === 'mds' || service === 'fs' ? state.fsmap.epoch : state.osdmap.epoch
+}
 
 /** MMonCommand → MMonCommandAck */
 const handleCommand = onMessage(monCommand, (session, { fsid, cmd }, message) => {
   const { state, commands } = session.monitor.cluster
   const answer = ({ code, status, output }: CommandAnswer): void =>
-    session.reply(message, monCommandAck, { version: BigInt(state.osdmap.epoch), r: code, rs: status, cmd }, output)
+    session.reply(
+      message,
+      monCommandAck,
+      { version: BigInt(serviceVersion(state, cmd)), r: code, rs: status, cmd },
+      output
+    )
   if (fsid !== state.fsid) answer(refusal(Errno.EPERM, 'wrong fsid'))
   else run(session, commands, cmd, message.data, answer)
 })

@@ -21,7 +21,7 @@ import type { Utime, Uuid } from '@cephwire/codec'
 const NAUTILUS = 14
 const OCTOPUS = 15
 export const PACIFIC = 16
-const TENTACLE = 20
+export const TENTACLE = 20
 const LUMINOUS = 12
 
 /** What monitors of Pacific agree on. */

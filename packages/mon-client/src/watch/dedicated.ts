@@ -1,0 +1,223 @@
+/*
+  A session for one watcher
+
+  Some messages do not say which request they answer: MLog and MKVData carry the last version that they cover but not the
+  first, and MMDSMap does not name its subscription. A session also has only one subscription to the log, and cannot cancel
+  any. So such a watcher has a session to itself, which subscribes from the watcher's position and ends with the watcher.
+
+  That session follows the main one to its monitor, so it needs no hunting and no failure detection beyond its keepalives.
+*/
+import { TicketStore } from '@cephwire/auth'
+import { decodeFront, monCommandAck } from '@cephwire/messages'
+import { ConMode } from '@cephwire/messenger'
+import { destroyedBy, inTime } from '../abort.js'
+import { publishMap } from '../diagnostics.js'
+import { MonCommandError, MonSessionError } from '../errors.js'
+import { commandRequest } from '../requests/command.js'
+import { isRetryable } from '../requests/tell.js'
+import { besides } from '../session/mon-connection.js'
+import { openMonSession } from '../session/mon-session.js'
+import { capsError, capsOf, EACCES } from './caps.js'
+import { defaultFscidOf } from './maps.js'
+import { subscribeMessage } from './watcher.js'
+import type { Clock, Message } from '@cephwire/messenger'
+import type { Requests } from '../requests/requests.js'
+import type { OpenSession, SessionKeeper } from '../session/keeper.js'
+import type { MonSessionInit } from '../session/mon-connection.js'
+import type { MonSession } from '../session/mon-session.js'
+import type { MonMapKeeper } from '../session/monmap.js'
+import type { AnyWatcher, Feed } from './watcher.js'
+
+/** Time for one attempt to open a session, and the delays between attempts (docs/limits.md). */
+const CONNECT_TIMEOUT_MS = 10_000
+const MIN_RETRY_DELAY_MS = 50
+const MAX_RETRY_DELAY_MS = 3000
+/** Consecutive errors that are not retryable, such as a refused key, after which the watcher fails. */
+const MAX_PERMANENT_ERRORS = 3
+
+/** The reply to `config-key exists` for a missing key. */
+const ENOENT = 2
+
+const RECONNECT = new MonSessionError('The watcher moves to a new session')
+
+/** The part of a client that dedicated subscriptions need. */
+export interface DedicatedSessions {
+  /**
+   * Returns the current version of the monitor service behind a subscription. Asks on the main session, and waits for one.
+   *
+   * @throws MonCommandError if the client lacks the caps for the subscription
+   */
+  currentVersion(name: string, signal: AbortSignal): Promise<bigint>
+  /** Opens another session with the monitor of the main session. */
+  open(signal: AbortSignal): Promise<Pick<MonSession, 'connection' | 'messages'>>
+}
+
+interface DedicatedEvents {
+  /** The monitor has answered the subscription. */
+  heard(): void
+  /** The watcher needs no more updates. */
+  satisfied(): void
+  /** The cluster's version is below the watcher's position. */
+  detectedReset(): void
+}
+
+/** Feeds one watcher from one session after the other, from construction until close(). */
+export class DedicatedSubscription {
+  readonly #watcher: AnyWatcher
+  readonly #feed: Feed<unknown>
+  readonly #sessions: DedicatedSessions
+  readonly #clock: Clock
+  readonly #events: DedicatedEvents
+  readonly #closing = new AbortController()
+  /** Ends the current session, or the attempt to open it. */
+  #attempt: AbortController | undefined
+  /** Errors since the last message of the subscription. */
+  #failures = 0
+  #defaultFscid: number | undefined
+
+  constructor(
+    watcher: AnyWatcher,
+    feed: Feed<unknown>,
+    sessions: DedicatedSessions,
+    clock: Clock,
+    events: DedicatedEvents
+  ) {
+    this.#watcher = watcher
+    this.#feed = feed
+    this.#sessions = sessions
+    this.#clock = clock
+    this.#events = events
+    this.#run(this.#closing.signal).catch((error: unknown) => {
+      if (!this.#closing.signal.aborted) watcher.end(error as Error)
+    })
+  }
+
+  async #run(closing: AbortSignal): Promise<void> {
+    for (let permanentErrors = 0; ;) {
+      try {
+        // The first request is sent during the call that opens the watcher, so it precedes the caller's next command.
+        const current = await this.#sessions.currentVersion(this.#watcher.name, closing)
+        closing.throwIfAborted()
+        this.#checkPosition(current)
+        await this.#serve((this.#attempt = new AbortController()).signal)
+      } catch (error) {
+        closing.throwIfAborted()
+        if (error === RECONNECT) continue
+        permanentErrors = isRetryable(error) ? 0 : this.#failures === 0 ? 1 : permanentErrors + 1
+        if (error instanceof MonCommandError || permanentErrors === MAX_PERMANENT_ERRORS) throw error
+        const delay = Math.min(MIN_RETRY_DELAY_MS * 2 ** this.#failures++, MAX_RETRY_DELAY_MS)
+        await this.#clock.sleep(delay, { signal: closing })
+      }
+    }
+  }
+
+  /** Fixes the position of a new watcher, and resets a position that the cluster no longer has. */
+  #checkPosition(current: bigint): void {
+    const watcher = this.#watcher
+    const next = current + 1n
+    // A monitor answers commands only while it holds a lease, so a lower version is not lag.
+    if (watcher.begun && watcher.wanted > next) {
+      watcher.reset()
+      this.#events.detectedReset()
+    }
+    if (watcher.wanted === 0n && this.#feed.fromNow === true) watcher.beginAt(next)
+    else if (watcher.wanted > 0n && watcher.wanted <= next) watcher.beginAt(watcher.wanted)
+  }
+
+  /** Opens a session, subscribes, and feeds the watcher. Rejects when the session ends. */
+  async #serve(signal: AbortSignal): Promise<never> {
+    const { connection, messages } = await this.#sessions.open(signal)
+    const { name } = this.#watcher
+    const subscribe = (names: readonly string[]): void => {
+      const startOf = (each: string): bigint => (each === name ? this.#watcher.wanted : 0n)
+      connection.send(subscribeMessage(new Map(names.map(each => [each, { start: startOf(each), flags: 0 }]))))
+    }
+    return destroyedBy(signal, connection, async () => {
+      // `mdsmap` stands for the default file system, and monitors do not report that another has become the default.
+      subscribe(name === 'mdsmap' ? ['fsmap.user', name] : [name])
+      for await (const message of messages) {
+        signal.throwIfAborted()
+        if (message.type === this.#feed.type) this.#deliver(message)
+        else if (name === 'mdsmap' && this.#changesDefaultFs(message)) subscribe([name])
+      }
+      throw new MonSessionError('The session was closed')
+    })
+  }
+
+  /** @throws CodecError, which ends the session: skipping the message would lose its updates silently */
+  #deliver(message: Message): void {
+    const watcher = this.#watcher
+    const update = this.#feed.read(message, watcher.name)
+    if (update === undefined) return
+    this.#failures = 0
+    this.#events.heard()
+    publishMap(watcher.name, update.version)
+    const complete = watcher.feed({ message, ...update })
+    if (watcher.satisfied) this.#events.satisfied()
+    else if (!complete) throw new MonSessionError(`The monitor has sent an incomplete update of ${watcher.name}`)
+  }
+
+  /** Resets the watcher and returns true if the message names a new default file system, which has its own epochs. */
+  #changesDefaultFs(message: Message): boolean {
+    const before = this.#defaultFscid
+    this.#defaultFscid = defaultFscidOf(message) ?? before
+    if (before === undefined || before === this.#defaultFscid) return false
+    this.#watcher.reset()
+    return true
+  }
+
+  /** Replaces the session. The watcher keeps its position. */
+  reconnect(): void {
+    this.#attempt?.abort(RECONNECT)
+  }
+
+  /** Starts again from the newest version after a cluster reset. Log entries do not depend on earlier ones. */
+  reset(): void {
+    if (this.#feed.fromNow === true) return
+    this.#watcher.reset()
+    this.reconnect()
+  }
+
+  close(): void {
+    this.#closing.abort(RECONNECT)
+    this.reconnect()
+  }
+}
+
+interface Client {
+  readonly keeper: Pick<SessionKeeper, 'session'>
+  readonly requests: Pick<Requests, 'run'>
+  readonly monmaps: Pick<MonMapKeeper, 'monmap'>
+  readonly sessionInit: MonSessionInit
+}
+
+export function createDedicatedSessions(client: Client, openSession: OpenSession = openMonSession): DedicatedSessions {
+  return {
+    currentVersion(name, signal) {
+      const { caps, command } = capsOf(name)
+      // Each reply of a monitor service carries the service's last committed version: Monitor::reply_command.
+      const decode = (reply: Message): bigint => {
+        const { r, version } = decodeFront(monCommandAck, reply)
+        if (r === -EACCES) throw capsError(name, caps)
+        if (r < 0 && r !== -ENOENT) throw new MonSessionError(`"${command.prefix}" has failed with ${r}`)
+        return version
+      }
+      const request = commandRequest(client.monmaps.monmap.fsid, command, { signal, timeout: 0 })
+      return client.requests.run({ ...request, decode, readOnly: true, silence: undefined, background: true })
+    },
+    async open(signal) {
+      const main = client.keeper.session
+      if (main === undefined) throw RECONNECT
+      // A nonce of its own, or the monitor would end the main session; and never less protection than that has.
+      const { clock, msMode } = client.sessionInit
+      const init = {
+        ...besides(client.sessionInit),
+        fsid: main.monmap.fsid,
+        msMode: main.connection.conMode === ConMode.Secure ? 'secure' : msMode
+      } as const
+      return inTime('session of a watcher', { timeout: CONNECT_TIMEOUT_MS, signal }, clock, signal =>
+        openSession(main.target, init, new TicketStore(), signal)
+      )
+    }
+  }
+}

@@ -1,0 +1,158 @@
+/*
+  Subscriptions on the client's main session          src/mon/Monitor.cc, handle_subscribe
+
+  Only for updates that identify themselves, such as a map with its epoch. Each watcher then picks what it needs by its own
+  position, whichever request a message answers.
+*/
+import { SubscribeFlag } from '@cephwire/messages'
+import { publishMap } from '../diagnostics.js'
+import type { MonSubscribeItem } from '@cephwire/messages'
+import type { AnyWatcher, Feed, Update } from './watcher.js'
+
+/**
+ * Subscriptions that may be onetime and wait for a later version. With the others, monitors fail an assertion when they
+ * drop the subscription (MgrMonitor, MonmapMonitor: check_subs).
+ */
+const ONETIME_AT_ANY_VERSION = /^(osdmap|servicemap|fsmap|fsmap\.user)$/
+
+/**
+ * Subscriptions that stay for the life of the session. Monitors never drop `mgrdigest` (MgrMonitor::send_digests), and
+ * never send a session the same `config` twice (ConfigMonitor::maybe_send_config), so a later watcher needs the cached one.
+ */
+const PERMANENT = /^(mgrdigest|config)$/
+
+const mayBeOnetime = (name: string, start: bigint): boolean =>
+  ONETIME_AT_ANY_VERSION.test(name) || (start === 0n && !PERMANENT.test(name))
+
+/** One subscription of the main session, and the watchers that it feeds. Without watchers it is idle. */
+export class SharedSubscription {
+  readonly name: string
+  readonly feed: Feed<unknown>
+  readonly watchers = new Set<AnyWatcher>()
+  /** The highest version received. */
+  #have: bigint | undefined
+  /** The newest update, as long as it is complete in itself and the monitor would report a newer one. */
+  #cached: Update<unknown> | undefined
+  /** The subscription as the monitor has it; undefined if the monitor has none. */
+  #active: MonSubscribeItem | undefined
+  #answered = false
+  /** Whether the monitor of this session has yet to show that it has reached `#have`. */
+  #unconfirmed = false
+  /** A start that overrides those of the watchers until the next update, to detect a cluster reset. */
+  #probeStart: bigint | undefined
+
+  constructor(name: string, feed: Feed<unknown>) {
+    this.name = name
+    this.feed = feed
+  }
+
+  get have(): bigint | undefined {
+    return this.#have
+  }
+
+  add(watcher: AnyWatcher): void {
+    if (this.#cached !== undefined) watcher.feed(this.#cached)
+    if (!watcher.satisfied) this.watchers.add(watcher)
+  }
+
+  /** Returns what the monitor has to be sent so that it serves all watchers, if anything, and records it as sent. */
+  takeRequest(): MonSubscribeItem | undefined {
+    if (this.watchers.size === 0) return this.#takeCancellation()
+    const needed = this.#needed()
+    // The monitor skips the versions before the start.
+    if (needed.start > (this.#cached?.version ?? 0n) + 1n) this.#cached = undefined
+    if (this.#active?.start === needed.start && this.#active.flags === needed.flags) return undefined
+    this.#active = needed
+    this.#answered = false
+    return needed
+  }
+
+  /** The protocol has no unsubscribe: a monitor drops a subscription only after it has answered a onetime request. */
+  #takeCancellation(): MonSubscribeItem | undefined {
+    if (PERMANENT.test(this.name)) return undefined
+    const active = this.#active
+    this.#active = undefined
+    this.#cached = undefined
+    if (active?.flags !== 0) return undefined
+    return { start: ONETIME_AT_ANY_VERSION.test(this.name) ? active.start : 0n, flags: SubscribeFlag.Onetime }
+  }
+
+  /** Returns the smallest subscription that serves all watchers. */
+  #needed(): MonSubscribeItem {
+    const watchers = [...this.watchers]
+    const lowest = watchers.map(({ wanted }) => wanted).reduce((a, b) => (a < b ? a : b))
+    const start = this.#probeStart ?? this.feed.restart?.(lowest, this.#have ?? 0n) ?? lowest
+    const onetime = watchers.every(({ onetime }) => onetime) && mayBeOnetime(this.name, start)
+    return { start, flags: onetime ? SubscribeFlag.Onetime : 0 }
+  }
+
+  /** Hands an update to all watchers. */
+  deliver(update: Update<unknown>): void {
+    if (this.watchers.size > 0) publishMap(this.name, update.version)
+    this.#record(update)
+    let complete = true
+    for (const watcher of [...this.watchers]) {
+      if (!watcher.feed(update)) complete = false
+      if (watcher.satisfied) this.watchers.delete(watcher)
+    }
+    // The monitor continues by itself, so the new positions of the watchers need no new request.
+    if (complete && this.#active !== undefined && this.watchers.size > 0) {
+      this.#active = { ...this.#active, start: this.#needed().start }
+    }
+  }
+
+  #record(update: Update<unknown>): void {
+    const { version = 0n } = update
+    if (version >= (this.#have ?? 0n)) {
+      this.#have = update.version
+      this.#unconfirmed = false
+      if (this.feed.whole) this.#cached = update
+    }
+    this.#answered = true
+    this.#probeStart = undefined
+    const active = this.#active
+    if (active === undefined || active.start > version) return
+    this.#active = active.flags === 0 ? { ...active, start: version + 1n } : undefined
+  }
+
+  /** Makes the next takeRequest() repeat the subscription. */
+  resend({ onlyUnanswered = false } = {}): void {
+    if (this.watchers.size > 0 && !(onlyUnanswered && this.#answered)) this.#active = undefined
+  }
+
+  sessionEnded(): void {
+    this.#active = undefined
+    this.#probeStart = undefined
+    // Each session begins with the monmap, which MonMapKeeper checks.
+    this.#unconfirmed = this.#have !== undefined && this.name !== 'monmap'
+  }
+
+  // Cluster reset detection: see Core.#lookForReset.
+
+  /** Requests the last known version again, which every monitor that has it answers. Returns false if there is no need. */
+  probeLastVersion(): boolean {
+    this.#unconfirmed &&= this.#active?.flags === 0 && [...this.watchers].some(({ begun }) => begun)
+    if (this.#unconfirmed) this.#probeStart = this.#have
+    return this.#unconfirmed
+  }
+
+  /** Requests the newest version if the monitor has not confirmed the last known one, or if `force` is set. */
+  probeNewestVersion({ force }: { readonly force: boolean }): void {
+    if (this.#unconfirmed || force) this.#probeStart = 0n
+  }
+
+  /** Returns whether an update shows that the cluster was reset. */
+  showsReset({ version, newest = version, reset }: Update<unknown>): boolean {
+    const answersProbe = this.#unconfirmed && this.#probeStart === 0n && newest !== undefined
+    return answersProbe ? newest < (this.#have ?? 0n) : reset === true
+  }
+
+  /** Discards all versions from before a cluster reset. */
+  reset(): void {
+    this.#have = undefined
+    this.#cached = undefined
+    this.#unconfirmed = false
+    this.#probeStart = undefined
+    for (const watcher of this.watchers) watcher.reset()
+  }
+}

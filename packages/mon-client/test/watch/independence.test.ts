@@ -1,0 +1,371 @@
+import { readFileSync } from 'node:fs'
+import { AuthMethodRejectedError } from '@cephwire/auth'
+import { decode } from '@cephwire/codec'
+import { fsMapCodec } from '@cephwire/maps'
+import { ClogType, decodeFront, osdMap } from '@cephwire/messages'
+import { expect } from 'chai'
+import { rejection } from '../support/canary.js'
+import { NOTHING, SmallWorld } from '../support/small-world.js'
+import type { KVUpdate, MonClient, MonClientOptions, Watched } from '@cephwire/mon-client'
+import type { TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
+
+const vector = readFileSync(new URL('../../../maps/test/vectors/fsmap-20.2.4.hex', import.meta.url), 'latin1')
+const [FILESYSTEM] = decode(fsMapCodec, Buffer.from(vector.replace(/^#.*|\s/gm, ''), 'hex')).filesystems.values()
+
+describe('watchers of one client', () => {
+  let world: SmallWorld
+  let client: MonClient
+  let state: TestCluster['state']
+
+  const start = async (options: MonClientOptions = {}, cluster: TestClusterOptions = {}): Promise<void> => {
+    world = await SmallWorld.start(3, cluster)
+    state = world.cluster.state
+    client = await world.clock.run(world.connect(options))
+  }
+  afterEach(async () => {
+    await world.clock.run(client.close())
+    expect(await world.left()).to.deep.equal(NOTHING)
+    await world.end()
+  })
+
+  const settle = (): Promise<void> => world.clock.advance(5000)
+  /** Returns an array that grows with the updates of a watcher. */
+  function collect<T, R>(watched: Watched<T>, project: (update: T) => R): R[] {
+    const seen: R[] = []
+    void (async () => {
+      for await (const update of watched) seen.push(project(update))
+    })()
+    return seen
+  }
+  const next = async <T>(watched: Watched<T>): Promise<T> => (await world.clock.run(watched.next())).value as T
+  /** Runs `change` while the client has no connection. */
+  const duringOutage = async (change: () => void): Promise<void> => {
+    world.network.reset()
+    change()
+    await settle()
+  }
+
+  describe('of config-key', () => {
+    const set = (...names: string[]): void => {
+      for (const name of names) state.configKey.set(`app/${name}`, Uint8Array.of(1))
+    }
+    const keysOf = ({ incremental, data }: KVUpdate): string =>
+      `${incremental ? '+' : '='}${[...data.keys()].sort().join().replaceAll('app/', '')}`
+
+    beforeEach(() => start())
+
+    it('resume after the version of a closed watcher without losing a key', async () => {
+      set('a')
+      const first = client.watch.kv('app/')
+      const { version } = await next(first)
+      set('b', 'c', 'd')
+      await settle()
+      await first.return!()
+      const resumed = collect(client.watch.kv('app/', { start: version + 1n }), keysOf)
+      await settle()
+      expect(resumed).to.deep.equal(['+b,c,d'])
+    })
+
+    it('resume without losing a key while the update of another watcher is in flight', async () => {
+      set('a')
+      const live = collect(client.watch.kv('app/'), keysOf)
+      await settle()
+      const start = state.configKey.version + 1
+      set('b')
+      await settle()
+      set('c')
+      const resumed = collect(client.watch.kv('app/', { start }), keysOf)
+      await settle()
+      expect({ live, resumed }).to.deep.equal({ live: ['=a', '+b', '+c'], resumed: ['+b,c'] })
+    })
+
+    it('keep getting increments when another watcher of the prefix needs all keys', async () => {
+      set('a')
+      const first = collect(client.watch.kv('app/'), keysOf)
+      await settle()
+      let second: string[] = []
+      await duringOutage(() => {
+        set('b')
+        second = collect(client.watch.kv('app/'), keysOf)
+      })
+      expect({ first, second }).to.deep.equal({ first: ['=a', '+b'], second: ['=a,b'] })
+    })
+
+    it('get the keys of their own prefix when prefixes overlap', async () => {
+      set('a')
+      const seen = ['app/', 'app/a'].map(prefix => collect(client.watch.kv(prefix), keysOf))
+      await settle()
+      set('ab', 'b')
+      await settle()
+      expect(seen).to.deep.equal([
+        ['=a', '+ab', '+b'],
+        ['=a', '+ab']
+      ])
+    })
+  })
+
+  describe('of the log', () => {
+    const write = (msg: string, prio: ClogType = ClogType.Info): void => state.log.append({ msg, prio })
+    const messages = (...args: Parameters<MonClient['watch']['log']>): string[] =>
+      collect(client.watch.log(...args), ({ msg }) => msg)
+
+    beforeEach(() => start())
+
+    it('get the lines of an outage although they have had no line before', async () => {
+      write('before')
+      const errors = messages('error')
+      await settle()
+      await duringOutage(() => {
+        write('one', ClogType.Error)
+        write('two', ClogType.Error)
+        write('other')
+      })
+      expect(errors).to.deep.equal(['one', 'two'])
+    })
+
+    it('get a line that the client logs right after the call, and none from before', async () => {
+      write('before')
+      const lines = messages()
+      await world.clock.run(Promise.all([client.log('one'), client.log('two')]))
+      await settle()
+      expect(lines).to.deep.equal(['one', 'two'])
+    })
+
+    it('get all lines from their start while a push for another level is in flight', async () => {
+      const warnings = messages('warn')
+      await settle()
+      const start = state.log.version + 1
+      write('info')
+      write('warning', ClogType.Warn)
+      const all = messages('info', { start })
+      await settle()
+      expect({ warnings, all }).to.deep.equal({ warnings: ['warning'], all: ['info', 'warning'] })
+    })
+
+    it('do not get the old lines that another watcher has asked for', async () => {
+      const start = state.log.version + 1
+      write('old error', ClogType.Error)
+      write('old')
+      const errors = messages('error')
+      await settle()
+      const all = messages('info', { start })
+      await settle()
+      expect({ errors, all }).to.deep.equal({ errors: [], all: ['old error', 'old'] })
+    })
+
+    it('get no line twice when another watcher starts earlier', async () => {
+      const start = state.log.version + 1
+      const first = messages()
+      await settle()
+      write('one')
+      await settle()
+      await duringOutage(() => {
+        write('two')
+        messages('info', { start })
+      })
+      expect(first).to.deep.equal(['one', 'two'])
+    })
+
+    it('report lines that the monitors have trimmed, whatever their level and channel', async () => {
+      const entries = collect(client.watch.log('error', { channel: 'audit' }), ({ msg, lost }) => ({ msg, lost }))
+      await settle()
+      const from = state.log.version + 1
+      await duringOutage(() => {
+        for (let i = 0; i <= 20_000; i++) write('line')
+      })
+      const to = state.log.firstCommitted
+      expect(entries).to.deep.equal([{ msg: `skipped log messages from ${from} to ${to}`, lost: to - from }])
+    })
+
+    it('end after one entry of their level with onetime', async () => {
+      const errors = messages('error', { onetime: true })
+      await settle()
+      write('info')
+      await settle()
+      state.log.append({ msg: 'one', prio: ClogType.Error }, { msg: 'two', prio: ClogType.Error })
+      await settle()
+      expect([errors, world.network.connections.length]).to.deep.equal([['one'], 1])
+    })
+  })
+
+  describe('of mdsmaps', () => {
+    /** Creates or changes a file system in a new epoch. */
+    const change = (fscid: number): void => {
+      const mdsMap = { ...FILESYSTEM!.mdsMap, fsName: `fs${fscid}`, epoch: state.fsmap.epoch + 1 }
+      const filesystems = new Map(state.fsmap.map.filesystems).set(fscid, { ...FILESYSTEM!, fscid, mdsMap })
+      state.fsmap.update({ filesystems })
+    }
+    const names = (fscid?: number): string[] =>
+      collect(client.watch.mdsmap({ fscid }), ({ map, reset }) => `${map.fsName}${reset ? ' reset' : ''}`)
+
+    beforeEach(async () => {
+      await start()
+      change(1)
+      change(2)
+      // The decoders are loaded in real time.
+      await import('../../src/watch/decoded-maps.js')
+    })
+
+    it('do not get the file system of a closed watcher', async () => {
+      const first = client.watch.mdsmap({ fscid: 2 })
+      await next(first)
+      await first.return!()
+      const second = names(1)
+      await settle()
+      change(2)
+      await settle()
+      expect(second).to.deep.equal(['fs1'])
+    })
+
+    it('watch several file systems at the same time', async () => {
+      const seen = [names(1), names(2)]
+      await settle()
+      change(1)
+      await settle()
+      expect(seen).to.deep.equal([['fs1', 'fs1'], ['fs2']])
+    })
+
+    it('follow the default file system to one with a lower epoch', async () => {
+      state.fsmap.update({ legacyClientFscid: 2 })
+      const seen = names()
+      await settle()
+      state.fsmap.update({ legacyClientFscid: 1 })
+      await settle()
+      expect(seen).to.deep.equal(['fs2', 'fs1 reset'])
+    })
+  })
+
+  describe('of shared subscriptions', () => {
+    const epochsOf = ({
+      maps,
+      incrementals
+    }: {
+      maps: ReadonlyMap<number, unknown>
+      incrementals: ReadonlyMap<number, unknown>
+    }): string =>
+      [
+        ...Array.from(maps.keys(), epoch => `=${epoch}`),
+        ...Array.from(incrementals.keys(), epoch => `+${epoch}`)
+      ].join()
+
+    it('get the config again after a watcher has closed, without the option monConfig', async () => {
+      await start({ config: { no_config_file: 'true', no_mon_config: 'true' } })
+      for (const onetime of [true, true, false, false]) {
+        const watched = client.watch.config({ onetime })
+        const seen = collect(watched, ({ size }) => size)
+        await settle()
+        await watched.return!()
+        expect(seen).to.have.lengthOf(1)
+      }
+    })
+
+    it('get the newest map, not one that is in flight for a closed watcher', async () => {
+      await start()
+      const first = client.watch.raw('fsmap')
+      await next(first)
+      state.fsmap.bump()
+      state.fsmap.bump()
+      await first.return!()
+      expect((await next(client.watch.raw('fsmap', { onetime: true }))).version).to.equal(BigInt(state.fsmap.epoch))
+    })
+
+    it('get the newest map while another watcher waits for a later epoch', async () => {
+      await start()
+      client.watch.raw('fsmap', { start: 100 })
+      await next(client.watch.raw('fsmap', { onetime: true }))
+      await settle()
+      state.fsmap.bump()
+      await settle()
+      expect((await next(client.watch.raw('fsmap', { onetime: true }))).version).to.equal(BigInt(state.fsmap.epoch))
+    })
+
+    it('find an osdmap that the monitor has sent for a closed watcher', async () => {
+      await start()
+      const first = client.watch.osdmap()
+      await next(first)
+      await first.return!()
+      await settle()
+      state.osdmap.bump()
+      await settle()
+      await world.clock.run(client.waitForMap('osdmap', state.osdmap.epoch, { timeout: 1000 }))
+    })
+
+    it('get each osdmap epoch of an outage in which another watcher opens', async () => {
+      await start()
+      const first = client.watch.osdmap()
+      const { epoch } = await next(first)
+      await duringOutage(() => {
+        state.osdmap.bump()
+        state.osdmap.bump()
+        client.watch.osdmap()
+      })
+      expect(epochsOf(await next(first))).to.equal(`+${epoch + 1},+${epoch + 2}`)
+    })
+
+    it('get a full osdmap first as a raw watcher, while increments are in flight for another', async () => {
+      await start()
+      await next(client.watch.osdmap())
+      state.osdmap.bump()
+      const { maps, incrementalMaps } = decodeFront(osdMap, (await next(client.watch.raw('osdmap'))).message)
+      expect(epochsOf({ maps, incrementals: incrementalMaps })).to.equal(`=${state.osdmap.epoch}`)
+    })
+
+    it('open no other connection', async () => {
+      await start()
+      const { watch } = client
+      for (const each of ['monmap', 'osdmap', 'mgrmap', 'fsmap', 'servicemap', 'config', 'health'] as const)
+        watch[each]()
+      await settle()
+      expect(world.network.connections).to.have.lengthOf(1)
+    })
+  })
+
+  describe('with a session of their own', () => {
+    const sessions = (): unknown[] =>
+      world.cluster.monitors.flatMap(({ name, sessions }) =>
+        sessions.map(({ protocol, conMode }) => `${name} ${protocol} ${conMode}`)
+      )
+
+    for (const msMode of ['prefer-secure', 'crc', 'legacy'] as const) {
+      it(`use the monitor, protocol and mode of the main session (${msMode})`, async () => {
+        await start({ msMode })
+        client.watch.log()
+        client.watch.kv('app/')
+        for (const pass of [settle, () => duringOutage(() => undefined)]) {
+          await pass()
+          expect(sessions()).to.have.lengthOf(3)
+          expect(new Set(sessions()).size).to.equal(1)
+        }
+      })
+    }
+
+    it('get their lines without cephx', async () => {
+      await start({ config: { no_config_file: 'true', auth_client_required: 'none' } }, { auth: 'none' })
+      const lines = collect(client.watch.log(), ({ msg }) => msg)
+      await settle()
+      await duringOutage(() => state.log.append('one'))
+      expect(lines).to.deep.equal(['one'])
+    })
+
+    it('close that session when they end', async () => {
+      await start()
+      const stop = new AbortController()
+      const returned = client.watch.kv('app/')
+      client.watch.log('info', { signal: stop.signal })
+      await settle()
+      stop.abort()
+      await returned.return!()
+      await settle()
+      expect(world.network.connections).to.have.lengthOf(1)
+    })
+
+    it('throw when the monitor no longer accepts the key', async () => {
+      await start()
+      const { keyText: key } = world.cluster.addEntity('client.x', { caps: { mon: 'allow r' } })
+      await world.clock.run(client.close())
+      client = await world.clock.run(world.connect({ name: 'client.x', key }))
+      state.auth.set('client.x', { key: state.auth.get('client.admin')!.key })
+      await world.clock.run(rejection(client.watch.log().next(), AuthMethodRejectedError))
+    })
+  })
+})
