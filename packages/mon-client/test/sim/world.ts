@@ -53,6 +53,8 @@ export class World {
   readonly #sessions = new Map<MonClient, number>()
   /** Requests of the present client that it has settled, by tid. */
   readonly #settled = new Set<bigint>()
+  /** Number of clients that are closing. Their tids collide with those of the next client. */
+  #closing = 0
   #sim!: SimCluster
   #asker!: Asker
   #client: MonClient | undefined
@@ -139,11 +141,13 @@ export class World {
   readonly #onSent = (message: unknown): void => {
     const { tid, what, attempt } = message as RequestSentDiagnostics
     this.#trace(() => `sent ${tid} ${what}, ${attempt}`)
+    if (this.#closing > 0) return
     if (this.#settled.has(tid)) this.#fail(`${what}: sent again when it was settled already`)
   }
 
   readonly #onEnd = (message: unknown): void => {
     const { tid, what } = message as RequestEndDiagnostics
+    if (this.#closing > 0) return
     if (this.#settled.has(tid)) this.#fail(`${what}: settled twice`)
     this.#settled.add(tid)
   }
@@ -261,7 +265,9 @@ export class World {
     // Every second client first drains for a while.
     const drainMs = this.#closings.length % 2 === 0 ? DRAIN_MS : 0
     const closed = async (): Promise<void> => {
+      this.#closing++
       await (drainMs > 0 ? client.close({ timeout: drainMs }) : client.destroy())
+      this.#closing--
       this.#trace(() => `closed ${client.globalId}`)
       const took = this.#ranSince(began)
       if (took > drainMs + CLOSE_LIMIT) this.#fail(`close() took ${took} ms`)
