@@ -8,7 +8,7 @@
   The text stays bytes here, since nobody can erase a key that has been in a string.
 */
 import { inspect } from 'node:util'
-import { CodecError, concatBytes, formatAuthEntity, parseAuthEntity } from '@cephwire/codec'
+import { CodecError, concatBytes, formatAuthEntity, parseAuthEntity, redactKeys } from '@cephwire/codec'
 import { KeyringError } from './errors.js'
 import { erasableBytes, isKey, parseKey, trim } from './parse-key.js'
 import type { AuthEntity } from '@cephwire/codec'
@@ -88,7 +88,9 @@ export class Keyring {
       const entity = entityOf(text, place)
       const known = sections.get(formatAuthEntity(entity))
       if (known !== undefined) {
-        warnings.push(`[${formatAuthEntity(entity)}] on line ${line} overrides the one on line ${known.line}`)
+        warnings.push(
+          `[${redactKeys(formatAuthEntity(entity))}] on line ${line} overrides the one on line ${known.line}`
+        )
         known.line = line
       }
       current = known ?? { entity, line, key: undefined, caps: new Map<string, string>() }

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readFileSync } from 'node:fs'
 import { format, inspect } from 'node:util'
-import { CryptoKey, CryptoKeyType } from '@cephwire/auth'
+import { CryptoKey, CryptoKeyType, Keyring } from '@cephwire/auth'
 import { run } from '@cephwire/cli'
 import { connect, monClientOptionKinds, resolveConfig } from '@cephwire/mon-client'
 import { connect as connectRados } from '@cephwire/rados'
@@ -151,6 +151,21 @@ for (const keyType of ['aes', 'aes256k'] as const) {
         left = left.filter(name => name !== refused)
       }
       await tryConnect(connect, { key: keys[0], config: { mon_host: '$key' } })
+    })
+
+    it('does not leak from the errors of calls, or from the warnings of a keyring', async () => {
+      const key = keys[0]!
+      const client = await connect({ conf })
+      const results = await Promise.allSettled([
+        client.command(`osd pool get ${key}`),
+        client.command({ prefix: 'fsid', [key]: 1 }),
+        client.tell(key, 'version'),
+        client.ping(key),
+        client.pools.delete(key)
+      ])
+      await client.close()
+      expectNoKey('calls', printed(results))
+      expectNoKey('keyring', printed(Keyring.parse(`[client.${key}]\nkey = ${key}\n`.repeat(2)).warnings))
     })
 
     const programs = [['status'], ['doctor'], ['doctor', '-f', 'json'], ['rados', 'lspools'], ['rbd', 'ls']]

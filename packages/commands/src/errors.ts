@@ -1,4 +1,4 @@
-import { CephError } from '@cephwire/codec'
+import { CephError, redactKeys } from '@cephwire/codec'
 
 interface InvalidCommandInit extends ErrorOptions {
   readonly prefix?: string | undefined
@@ -18,8 +18,8 @@ export class InvalidCommandError extends CephError {
 
   constructor(message: string, { prefix, argument, allowed, ...options }: InvalidCommandInit = {}) {
     super(message, options)
-    this.prefix = prefix
-    this.argument = argument
+    this.prefix = prefix && redactKeys(prefix)
+    this.argument = argument && redactKeys(argument)
     this.allowed = allowed
     this.hideUnset()
   }

@@ -205,6 +205,9 @@ export function verifyOptions(options: MonClientOptions): void {
   verifyNumber('targetRank', options.targetRank, 0, Number.isInteger)
   verifyNumber('keepalive.interval', keepalive.interval, 1)
   verifyNumber('keepalive.timeout', keepalive.timeout, 1)
+  if (Object.values<unknown>(options.env ?? {}).some(value => value !== undefined && typeof value !== 'string')) {
+    fail('env', 'expected strings as values')
+  }
   for (const [name, value] of Object.entries(options.config ?? {})) {
     if (typeof (value as unknown) !== 'string') fail(`config.${name}`, 'expected a string')
   }

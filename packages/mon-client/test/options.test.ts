@@ -44,6 +44,7 @@ describe('verifyOptions()', () => {
     [{ features: 1 }, 'features'],
     [{ features: '1' }, 'features'],
     [{ dial: 'tcp' }, 'dial'],
+    [{ env: { CEPH_ARGS: 5 } }, 'env'],
     [{ config: { fsid: 1 } }, 'config.fsid'],
     [{ monhost: '10.0.0.1' }, 'monhost'],
     [{ hunting: { paralel: 1 } }, 'hunting.paralel'],

@@ -1,6 +1,6 @@
 import { CephError, redactKeys } from '@cephwire/codec'
 import { failureOf } from '../errors.js'
-import { escapeText } from '../terminal/escape.js'
+import { cut, escapeText } from '../terminal/escape.js'
 import type { Stage } from '../errors.js'
 
 /** What a tool answers: the form of the protocol's CallToolResult. */
@@ -37,7 +37,8 @@ export function answer(text: string, { contains, from_line: from = 1 }: Part = {
     if (room <= 0) break
   }
   const next = from + shown.length
-  const of = wanted === undefined ? `${lines.length} lines` : `${lines.length} lines that contain "${safe(contains!)}"`
+  const of =
+    wanted === undefined ? `${lines.length} lines` : `${lines.length} lines that contain "${safe(cut(contains!))}"`
   const ways = ['"contains"', ...(less === undefined ? [] : [less])].join(' or ')
   const note =
     lines.length === 0 || from > lines.length

@@ -22,6 +22,10 @@ describe('An answer to an assistant', () => {
     expect(textOf('one\ntwo', { contains: 'three' })).to.equal('[There are 0 lines that contain "three", and 2 in all]')
   })
 
+  it('does not grow with the text that is searched for', () => {
+    expect(textOf('one', { contains: 'x'.repeat(2 * MAX_ANSWER) })).to.have.lengthOf.below(200)
+  })
+
   it('hides keys of both types, also in the middle of a text', () => {
     const aes = 'AQBnu2VoAAAAABAAMDEyMzQ1Njc4OWFiY2RlZg=='
     const aes256k = Buffer.concat([Buffer.from('0200112233445566778820', 'hex'), Buffer.alloc(33, 7)]).toString(

@@ -74,7 +74,7 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
     monitorSource: monitors.value,
     fsid: fsid?.value === NIL_UUID ? undefined : fsid?.value,
     authMethods: auth.value,
-    monConfig: values.get('no_mon_config')?.value !== 'true',
+    monConfig: !isTrue(values.get('no_mon_config')?.value),
     sources: Object.assign(settings.sources, {
       entity: entity.source,
       cluster: cluster.source,
@@ -87,6 +87,9 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
     ...settings.settings
   }
 }
+
+/** Reads a boolean option as Ceph does: `true` in any case, or an integer other than 0. */
+const isTrue = (value = ''): boolean => /^(true|[+-]?0*[1-9]\d*)$/i.test(value)
 
 interface Sourced<T> {
   readonly value: T
@@ -153,10 +156,9 @@ function readConf(
   const named = last('cluster')
   const start = named?.value ?? defaultMonClientOptions.cluster
   const meta = { variables: metaVariables(entity.value, start, env), option: (): undefined => undefined }
-  const search =
-    last('no_config_file')?.value === 'true'
-      ? { conf: undefined, tried: [] }
-      : findCephConf(given?.value ?? DEFAULT_CONF_PATHS, given?.source, meta)
+  const search = isTrue(last('no_config_file')?.value)
+    ? { conf: undefined, tried: [] }
+    : findCephConf(given?.value ?? DEFAULT_CONF_PATHS, given?.source, meta)
   if (named !== undefined) return { cluster: { value: named.value, source: named.source }, ...search }
   // As in Ceph, the name of a file given with -c is the cluster's name. That of a file given by CEPH_CONF is not.
   const file = given === undefined || given.source === 'CEPH_CONF' ? undefined : search.conf?.file

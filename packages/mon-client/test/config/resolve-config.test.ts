@@ -176,6 +176,11 @@ mon host = 10.0.0.2
     ])
   })
 
+  it('reads 1 as true in boolean options', async () => {
+    const config = await resolveConfig({ conf }, { CEPH_ARGS: '--no-config-file=1 --no-mon-config=1' })
+    expect(config).to.include({ confFile: undefined, monConfig: false })
+  })
+
   it('does not print a key', async () => {
     const config = await resolveConfig({ conf, key: 'AQSECRET==' }, {})
     expect(config.keySource).to.deep.equal({ kind: 'key' })

@@ -1,0 +1,21 @@
+import { format, inspect } from 'node:util'
+import { expect } from 'chai'
+import { CryptoKeyType } from '../src/constants.js'
+import { CryptoKey } from '../src/crypto-key.js'
+import { hiddenSecrets } from '../src/secrets.js'
+
+describe('The secrets of a connection', () => {
+  it('are not printed by %o, or by inspect() with hidden properties and getters', () => {
+    const secrets = hiddenSecrets(
+      new CryptoKey(CryptoKeyType.Aes, new Uint8Array(16).fill(171)),
+      new Uint8Array(64).fill(171)
+    )
+    expect(secrets.sessionKey).to.have.lengthOf(16)
+    const printed = [
+      format('%o', secrets),
+      inspect(secrets, { showHidden: true, getters: true }),
+      JSON.stringify(secrets)
+    ]
+    expect(printed.join()).to.not.match(/171|ab ab/)
+  })
+})
