@@ -113,7 +113,9 @@ export class MonMapKeeper {
     if (targets.length > 0) return this.inOrder(targets)
     const found = monitors.map(({ addrs }) => formatEntityAddrvec(addrs)).join(', ')
     const unused = `which mode ${msMode} (${sources['msMode']!}) has no use for`
-    throw new ConfigError(`The monitors have only ${found}, ${unused}: give another as the option msMode`)
+    // Another mode would give up the encryption that was requested.
+    const advice = msMode === 'secure' ? 'give their msgr2 addresses (port 3300)' : 'give another as the option msMode'
+    throw new ConfigError(`The monitors have only ${found}, ${unused}: ${advice}`)
   }
 
   /** Monitors that may be tried; those that do not suit after all that may, for a newer map. */
