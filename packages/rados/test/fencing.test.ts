@@ -1,6 +1,7 @@
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { BlocklistedError, Striper } from '@cephwire/rados'
 import { expect } from 'chai'
+import { FollowedMap } from '../src/followed-map.js'
 import { abortOf, rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 
@@ -80,5 +81,28 @@ describe('A fenced client', () => {
     const { pool } = await open()
     fixture.cluster.osd(0).faults = { errno: EBLOCKLISTED }
     expect(await rejectionOf(pool.append('a', 'x'))).to.include({ mayHaveExecuted: false })
+  })
+})
+
+describe('A client that fences another', () => {
+  const fixture = useFixture()
+
+  // An OSD waits for the epoch that an op carries. With an older epoch it could accept the fenced client's write afterwards.
+  it('has the osdmap with the entry for its next op when blocklistAdd() resolves, also through lost sessions', async () => {
+    const { cluster } = fixture
+    const mon = await connectToMonitors({ monHost: cluster.monHost, key: cluster.adminKey })
+    const ignore = (): void => undefined
+    const map = new FollowedMap(mon, { changed: ignore, failed: ignore, ended: ignore })
+    try {
+      await map.of(1)
+      for (let nonce = 1; nonce <= 30; nonce++) {
+        if (nonce % 3 === 0) for (const { connections } of cluster.monitors) connections.forEach(each => each.drop())
+        await mon.blocklistAdd(`10.0.0.1:0/${nonce}`)
+        expect(map.newest!.blocklist.size, `entry ${nonce}`).to.equal(nonce)
+      }
+    } finally {
+      await map.close()
+      await mon.close()
+    }
   })
 })
