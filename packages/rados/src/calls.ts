@@ -18,6 +18,8 @@ export class Call {
   mayHaveWritten = false
   /** Its ops in flight. */
   pending = 0
+  /** Number of writes in flight, including those of nested calls. */
+  pendingWrites = 0
   isEnded = false
   lastActivity = systemClock.now()
   readonly parent: Call | undefined
@@ -29,9 +31,9 @@ export class Call {
     this.idleTimeout = idleTimeout
   }
 
-  /** Returns the error, with `mayHaveExecuted` for the whole call: the op that failed may not be its first write. */
+  /** Returns the error, with `mayHaveExecuted` for the whole call: the op that failed may not be its only write. */
   annotate(error: unknown): unknown {
-    return this.mayHaveWritten ? withMayHaveExecuted(error) : error
+    return this.mayHaveWritten || this.pendingWrites > 0 ? withMayHaveExecuted(error) : error
   }
 }
 
@@ -77,21 +79,25 @@ export class Calls {
   }
 
   /** Counts an op that begins. */
-  enter(call: Call | undefined): void {
+  enter(call: Call | undefined, writes: boolean): void {
     this.#ops++
     if (call === undefined) return
+    if (writes) for (let each: Call | undefined = call; each !== undefined; each = each.parent) each.pendingWrites++
     call.pending++
     this.touch(call)
   }
 
   /** Counts an op that has ended. */
-  leave(call: Call | undefined, mayHaveWritten: boolean): void {
+  leave(call: Call | undefined, writes: boolean, mayHaveWritten: boolean): void {
     this.#ops--
     if (call !== undefined) {
       call.pending--
       this.touch(call)
     }
-    if (mayHaveWritten) for (let each = call; each !== undefined; each = each.parent) each.mayHaveWritten = true
+    for (let each = call; writes && each !== undefined; each = each.parent) {
+      each.pendingWrites--
+      each.mayHaveWritten ||= mayHaveWritten
+    }
     if (this.#ops === 0) this.#wake?.()
   }
 

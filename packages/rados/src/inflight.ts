@@ -1,4 +1,4 @@
-/** Requests that may be on their way, as librados has it: objecter_inflight_ops, objecter_inflight_op_bytes */
+/** Requests that may be on their way, as librados has it: objecter_inflight_ops, objecter_inflight_op_bytes. 0 for no limit. */
 export interface InflightLimits {
   readonly maxInflightOps: number
   readonly maxInflightBytes: number
@@ -75,8 +75,8 @@ export class Inflight {
 
   #hasRoom(bytes: number): boolean {
     const { maxInflightOps, maxInflightBytes } = this.#limits
-    if (this.#ops >= maxInflightOps) return false
+    if (maxInflightOps > 0 && this.#ops >= maxInflightOps) return false
     // One that is larger than all that is allowed goes alone.
-    return this.#bytes === 0 || this.#bytes + bytes <= maxInflightBytes
+    return maxInflightBytes === 0 || this.#bytes === 0 || this.#bytes + bytes <= maxInflightBytes
   }
 }

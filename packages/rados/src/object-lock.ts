@@ -49,12 +49,20 @@ const NOT_HELD = 'it has expired, was broken, or its object was removed'
 /** The object that is locked, and the client that locks it. */
 export interface LockHost {
   readonly place: ObjectPlace
+  /** Identifies the object in the cluster, including its namespace and locator. */
+  readonly key: string
   readonly mon: { readonly globalId: bigint }
   /** Runs a write op on the object. */
   run(request: readonly Step<unknown>[], options?: OpOptions): Promise<Outcome>
   /** As `Lifecycle#hold()`. */
   hold(resource: Resource): () => void
 }
+
+/**
+ * Locks of each MonClient that are requested or held with a cookie of the caller. The OSD cannot tell two locks with the same
+ * cookie apart, so unlocking one would remove the other.
+ */
+const withGivenCookie = new WeakMap<LockHost['mon'], Set<ObjectLock>>()
 
 /** A lock that this client holds. */
 export class ObjectLock implements AsyncDisposable {
@@ -69,6 +77,9 @@ export class ObjectLock implements AsyncDisposable {
   #released: Promise<void> | undefined
   /** Whether an earlier attempt to release the lock may have succeeded. */
   #mayBeReleased = false
+  #isGranted = false
+  /** Settles with the request for the lock. */
+  #taken: Promise<void> = Promise.resolve()
 
   private constructor(host: LockHost, request: LockRequest) {
     this.cookie = request.cookie
@@ -93,7 +104,9 @@ export class ObjectLock implements AsyncDisposable {
       cookie = randomUUID()
     } = options
     const lock = new ObjectLock(host, { name, cookie, shared, tag, description, duration })
-    await lock.#take(options)
+    if (options.cookie !== undefined)
+      withGivenCookie.set(host.mon, (withGivenCookie.get(host.mon) ?? new Set<ObjectLock>()).add(lock))
+    await (lock.#taken = lock.#take(options))
     return lock
   }
 
@@ -133,7 +146,21 @@ export class ObjectLock implements AsyncDisposable {
       else this.leave()
       throw mayBeHeld ? withMayHaveExecuted(error) : error
     }
+    this.#isGranted = true
     if (duration > 0) this.#scheduleRenewal(since)
+    // The OSD would have refused with EEXIST if an earlier lock with this cookie were still held.
+    for (const other of this.#withSameCookie()) if (other.#isGranted) other.#lose(other.#lostError(NOT_HELD))
+  }
+
+  /** Returns the other locks, requested or held, that the OSD cannot tell from this lock. */
+  #withSameCookie(): ObjectLock[] {
+    return [...(withGivenCookie.get(this.#host.mon) ?? [])].filter(
+      other =>
+        other !== this &&
+        other.cookie === this.cookie &&
+        other.#request.name === this.#request.name &&
+        other.#host.key === this.#host.key
+    )
   }
 
   /** @param since when the lock was last requested: the OSD counts its duration from a later time */
@@ -180,6 +207,13 @@ export class ObjectLock implements AsyncDisposable {
   }
 
   async #unlock(): Promise<void> {
+    for (let others = this.#withSameCookie(); others.length > 0; others = this.#withSameCookie()) {
+      if (others.some(other => other.#isGranted)) {
+        this.#unregister()
+        throw this.#lostError(NOT_HELD)
+      }
+      await Promise.allSettled(others.map(other => other.#taken))
+    }
     try {
       await this.#removeLocker()
       this.#unregister()
@@ -238,6 +272,7 @@ export class ObjectLock implements AsyncDisposable {
 
   #end(reason: unknown): void {
     this.#cancelTimers()
+    withGivenCookie.get(this.#host.mon)?.delete(this)
     this.#ended.abort(reason)
   }
 

@@ -159,8 +159,11 @@ export function placeOf({ request, target }: Op): { readonly pg: PgId; readonly 
 }
 
 /** The same for operations on the same object. */
-export const objectKey = ({ request: { locator, oid } }: Pick<Op, 'request'>): string =>
-  [locator.pool, locator.nspace, locator.key, oid].join('\0')
+export const objectKey = ({
+  request: { locator, oid }
+}: {
+  readonly request: Pick<Request, 'locator' | 'oid'>
+}): string => [locator.pool, locator.nspace, locator.key, oid].join('\0')
 
 /** Whether an op without a reply may have had an effect: it is a write or a notify, and was sent. */
 export const mayHaveExecuted = ({ request, attempts }: Op): boolean =>

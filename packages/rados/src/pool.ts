@@ -8,6 +8,7 @@ import { breakLock, lockInfo, lockNames } from './locks.js'
 import { takeLock } from './object-lock.js'
 import { notify } from './notify.js'
 import { omapEntries, omapKeys } from './omap.js'
+import { objectKey } from './op.js'
 import { ReadOp, WriteOp } from './operation.js'
 import { ORDERED } from './pending-writes.js'
 import { fullFlags, opOptionKinds, rangeKinds, viewKinds } from './pool-options.js'
@@ -397,6 +398,7 @@ export class Pool {
     const pool = this.#through(this.#client.background())
     const host: LockHost = {
       place: { pool: this.name, oid },
+      key: objectKey({ request: { locator: this.#locator, oid } }),
       mon,
       run: (request, options) => pool.#run(oid, request, options, { writes: true, flags: OsdFlag.ReturnVec }),
       hold: resource => lifecycle.hold(resource)

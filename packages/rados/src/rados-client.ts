@@ -88,14 +88,29 @@ export class RadosClient {
     const { calls } = this.lifecycle
     this.#throwIfClosing(request.place)
     let mayHaveWritten = request.writes
-    calls.enter(this.#call)
+    calls.enter(this.#call, request.writes)
     try {
       return await this.objecter.submit(request)
     } catch (error) {
       if (error instanceof RadosError) mayHaveWritten &&= error.mayHaveExecuted
       throw error
     } finally {
-      calls.leave(this.#call, mayHaveWritten)
+      calls.leave(this.#call, request.writes, mayHaveWritten)
+    }
+  }
+
+  /** Runs a change that does not go through `submit()`, so that `mayHaveExecuted` of the enclosing calls accounts for it. */
+  async #countAsWrite<T>(change: () => Promise<T>): Promise<T> {
+    const { calls } = this.lifecycle
+    let mayHaveWritten = true
+    calls.enter(this.#call, true)
+    try {
+      return await change()
+    } catch (error) {
+      if (error instanceof RadosError) mayHaveWritten = error.mayHaveExecuted
+      throw error
+    } finally {
+      calls.leave(this.#call, true, mayHaveWritten)
     }
   }
 
@@ -143,7 +158,7 @@ export class RadosClient {
     { signal, writes = false }: { readonly signal: AbortSignal | undefined; readonly writes?: boolean },
     ask: (signal: AbortSignal) => Promise<T>
   ): Promise<T> {
-    return this.keepOpen(place, async () => {
+    return this.keepOpen(place, async client => {
       if (writes) this.objecter.throwIfStopped({ owner: this.lifecycle, place })
       const stop = new AbortController()
       const unregister = this.lifecycle.hold({
@@ -154,7 +169,9 @@ export class RadosClient {
         }
       })
       try {
-        return await withDeadline({ clock: systemClock, late: () => undefined, signals: [signal, stop.signal] }, ask)
+        const run = (): Promise<T> =>
+          withDeadline({ clock: systemClock, late: () => undefined, signals: [signal, stop.signal] }, ask)
+        return await (writes ? client.#countAsWrite(run) : run())
       } finally {
         unregister()
       }

@@ -120,7 +120,7 @@ export class Rados implements AsyncDisposable {
    * `work` is given and through its pools. `work` must not wait for `close()`.
    *
    * @throws RadosClosedError if the client is closing; the error of `work`, which has `mayHaveExecuted: true` if it is a
-   * RadosError and any write of `work` may have been executed
+   * RadosError and any write of `work` may have been executed or is still in flight. Locks do not count as writes
    */
   keepOpen<T>(work: (rados: Rados) => Promise<T>): Promise<T> {
     return this.#client.keepOpen({ pool: '', oid: '' }, client => work(new Rados(client)))

@@ -6,6 +6,7 @@ import { expect } from 'chai'
 import { collect } from './support/collect.js'
 import { rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
+import type { Pool } from '@cephwire/rados'
 
 const expectClosed = (error: unknown, mayHaveExecuted: boolean): void => {
   expect(error).to.be.instanceOf(RadosClosedError).and.to.include({ mayHaveExecuted })
@@ -208,6 +209,29 @@ describe('Aborting a Rados', () => {
     const [error] = await Promise.all([rejectionOf(rados.pool('data')), rados.destroy()])
     expectClosed(error, false)
   })
+})
+
+describe('The error of keepOpen()', () => {
+  const fixture = useFixture()
+
+  it('has mayHaveExecuted while another write of the call is in flight', async () => {
+    const { pool } = await fixture.open()
+    fixture.cluster.osd(0).faults = { silent: true }
+    const call = pool.keepOpen(pool => Promise.all([pool.stat('a', { timeout: 20 }), pool.append('a', 'x')]))
+    expect(await rejectionOf(call)).to.include({ errnoName: 'ETIMEDOUT', mayHaveExecuted: true })
+  })
+
+  const first: Readonly<Record<string, readonly [call: (pool: Pool) => Promise<unknown>, mayHaveExecuted: boolean]>> = {
+    'createSnapshot()': [pool => pool.createSnapshot('s'), true],
+    'a refused write': [pool => rejectionOf(pool.remove('none')), false]
+  }
+  for (const [name, [call, mayHaveExecuted]] of Object.entries(first)) {
+    it(`has mayHaveExecuted: ${mayHaveExecuted} after ${name}`, async () => {
+      const { pool } = await fixture.open()
+      const failed = pool.keepOpen(pool => call(pool).then(() => pool.stat('none')))
+      expect(await rejectionOf(failed)).to.include({ errnoName: 'ENOENT', mayHaveExecuted })
+    })
+  }
 })
 
 describe('Watch#close()', () => {

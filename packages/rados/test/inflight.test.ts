@@ -16,6 +16,13 @@ describe('Inflight', () => {
     expect(begun).to.deep.equal(['a', 'b', 'c'])
   })
 
+  it('takes a limit of 0 as no limit', () => {
+    const inflight = new Inflight({ maxInflightOps: 0, maxInflightBytes: 0 })
+    let begun = 0
+    for (let i = 0; i < 3; i++) inflight.enter(10, () => begun++)
+    expect(begun).to.equal(3)
+  })
+
   it('forgets those that are given up, and lets others pass', () => {
     const inflight = new Inflight({ maxInflightOps: 9, maxInflightBytes: 100 })
     const begun: string[] = []

@@ -31,9 +31,13 @@ describe('ObjectLock', () => {
   })
   afterEach(() => clock.uninstall())
 
-  function take(duration: number): Promise<ObjectLock> {
+  function take(
+    duration: number,
+    { key = 'o', ...options }: { cookie?: string; key?: string } = {}
+  ): Promise<ObjectLock> {
     const host: LockHost = {
       place,
+      key,
       mon,
       run: async ([step]) => {
         const [, method = ''] = /^lock(lock|unlock|break_lock)/.exec(Buffer.from(step!.input).toString())!
@@ -48,7 +52,7 @@ describe('ObjectLock', () => {
         return () => void held.delete(resource)
       }
     }
-    return takeLock(host, 'name', { duration })
+    return takeLock(host, 'name', { duration, ...options })
   }
   const times = (): readonly number[] => asked.map(({ at }) => at)
   const methods = (): readonly string[] => asked.map(({ method }) => method)
@@ -101,6 +105,41 @@ describe('ObjectLock', () => {
     await clock.tickAsync(3000)
     expect(await rejectionOf(lock.release())).to.equal(lock.signal.reason)
     expect(methods()).to.deep.equal(['lock', 'lock'])
+  })
+
+  it('does not unlock a held lock after a failed request with the same cookie', async () => {
+    const lock = await take(0, { cookie: 'c' })
+    replies = [timeout(true)]
+    await rejectionOf(take(0, { cookie: 'c' }))
+    await clock.tickAsync(0)
+    expect(methods()).to.deep.equal(['lock', 'lock'])
+    await lock.release()
+    expect(methods()).to.deep.equal(['lock', 'lock', 'unlock'])
+  })
+
+  it('is lost when a later request with the same cookie is granted, and does not unlock that lock', async () => {
+    const first = await take(0, { cookie: 'c' })
+    const second = await take(0, { cookie: 'c' })
+    expect(first.signal.reason).to.be.instanceOf(LockLostError)
+    expect(await rejectionOf(first.release())).to.be.instanceOf(LockLostError)
+    replies = [100]
+    const third = take(0, { cookie: 'c' })
+    const [error] = await Promise.all([rejectionOf(second.release()), third, clock.tickAsync(100)])
+    expect(error).to.be.instanceOf(LockLostError)
+    expect(methods()).to.deep.equal(['lock', 'lock', 'lock'])
+  })
+
+  it('is released after a request in flight with the same cookie is refused', async () => {
+    const lock = await take(0, { cookie: 'c' })
+    replies = [new RadosError(17, place)]
+    await Promise.all([rejectionOf(take(0, { cookie: 'c' })), lock.release()])
+    expect(methods()).to.deep.equal(['lock', 'lock', 'unlock'])
+  })
+
+  it('is independent of a lock with the same cookie on another object', async () => {
+    const lock = await take(0, { cookie: 'c' })
+    await take(0, { cookie: 'c', key: 'other' })
+    await lock.release()
   })
 
   it('releases a lock of an earlier global_id by breaking it', async () => {

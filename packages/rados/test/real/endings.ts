@@ -72,6 +72,7 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
       let present = before
       const host = {
         place: { pool: 'data', oid: 'renamed' },
+        key: '',
         get mon() {
           return present.rados.mon
         },
