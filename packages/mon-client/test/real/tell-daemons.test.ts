@@ -113,7 +113,7 @@ for (const release of releasesUnderTest()) {
         }
         const sessions = (await client.tell('mon.a', 'sessions')).json<{ global_id: number; addrs: unknown }[]>()
         const own = sessions.find(session => BigInt(session.global_id) === client.globalId)
-        expect(JSON.stringify(own)).to.include(`"nonce":${client.addr!.split('/')[1]}`)
+        expect(JSON.stringify(own)).to.include(`"nonce":${client.addr.split('/')[1]}`)
         const error = await rejection(client.connectTo('osd.99'), TargetError)
         expect(error.errnoName).to.equal('ENOENT')
       })
