@@ -44,6 +44,13 @@ export interface OwnedImage {
   readonly id: string
 }
 
+/** State that the watch of the header shares with the change. */
+interface LockState {
+  owns: boolean
+  /** Called when another client announces that it has released the lock. */
+  onReleased: (() => void) | undefined
+}
+
 /**
  * Changes an image while nobody else does, and tells all who have it open to look at its header again.
  *
@@ -60,12 +67,12 @@ export async function asOwner<T>(
   const always = { timeout: options.timeout }
   const watch = pool.watch(oid, always)
   await watch.ready()
-  const state = { owns: false }
+  const state: LockState = { owns: false, onReleased: undefined }
   const answering = answerOthers(watch, state)
   const tell = (op: number): Promise<unknown> =>
     pool.notify(oid, encode(ownerMessage, { op, client: rados.mon.globalId, watch: watch.cookie }), always)
   try {
-    const lock = await takeLock(image, watch, options)
+    const lock = await takeLock(image, watch, state, options)
     state.owns = true
     try {
       await tell(NotifyOp.AcquiredLock)
@@ -104,11 +111,13 @@ export async function asOwner<T>(
  * Replies as krbd does. The lock is about to be released, so a lock request succeeds. Other requests are not supported, which
  * makes librbd request the lock and do the work itself. Any other error would fail a quiesce, which goes to all watchers.
  */
-async function answerOthers(watch: Watch, state: { readonly owns: boolean }): Promise<void> {
+async function answerOthers(watch: Watch, state: Readonly<LockState>): Promise<void> {
   try {
     for await (const event of watch) {
-      if (event.kind !== 'notify' || !state.owns) continue
-      const result = resultFor(event.payload)
+      if (event.kind !== 'notify') continue
+      const op = opOf(event.payload)
+      if (op === NotifyOp.ReleasedLock) state.onReleased?.()
+      const result = state.owns && op !== undefined ? resultFor(op) : undefined
       // Leaving the loop would close the watch, and other clients blocklist an owner that has none.
       if (result !== undefined) await event.reply(encode(response, { result })).catch(() => undefined)
     }
@@ -118,18 +127,21 @@ async function answerOthers(watch: Watch, state: { readonly owns: boolean }): Pr
 }
 
 /** Returns the owner's reply to a notification, or undefined if an empty acknowledgement is due. */
-function resultFor(payload: Uint8Array): number | undefined {
+function resultFor(op: number): number | undefined {
+  if (op === NotifyOp.RequestLock) return 0
+  return op > NotifyOp.HeaderUpdate ? NOT_SUPPORTED : undefined
+}
+
+function opOf(payload: Uint8Array): number | undefined {
   try {
-    const { op } = decode(notifyMessage, payload)
-    if (op === NotifyOp.RequestLock) return 0
-    return op > NotifyOp.HeaderUpdate ? NOT_SUPPORTED : undefined
+    return decode(notifyMessage, payload).op
   } catch {
     // Not a NotifyMessage: old clients announce a header update with an empty payload.
     return undefined
   }
 }
 
-async function takeLock(image: OwnedImage, watch: Watch, options: OpOptions): Promise<ObjectLock> {
+async function takeLock(image: OwnedImage, watch: Watch, state: LockState, options: OpOptions): Promise<ObjectLock> {
   const { pool, id } = image
   const oid = headerOf(id)
   const patience = options.timeout ?? PATIENCE
@@ -145,9 +157,11 @@ async function takeLock(image: OwnedImage, watch: Watch, options: OpOptions): Pr
     const busy = (why: string): RadosError => new RadosError(EBUSY, { pool: pool.name, oid }, why)
     if (tag !== TAG) throw busy(`${who} has locked the image by hand: rbd lock ls`)
     if (performance.now() >= deadline) throw busy(`${who} has not given the image up within ${patience} ms`)
+    // An owner that is writing takes the lock back within milliseconds, so the next attempt follows its release at once.
+    const released = new Promise<void>(resolve => (state.onReleased = resolve))
     const result = await askFor(image, owner, watch, options)
     if (result < 0) throw busy(`${who} keeps the image`)
-    await sleep(PAUSE, undefined, { signal: options.signal })
+    await Promise.race([released, sleep(PAUSE, undefined, { signal: options.signal })])
   }
 }
 

@@ -186,6 +186,17 @@ for (const release of releasesUnderTest()) {
       expect(changed).to.have.lengthOf(2)
     })
 
+    it('get the lock from a client of librbd that writes without a pause', async () => {
+      const image = await rbd.create('rbd', 'restless', 2 ** 20)
+      const { say, end } = await writerOf('restless')
+      const untilTwoSnapshots = 'iter(lambda: len(list(image.list_snaps())) < 2, False)'
+      const writing = say(`all(image.write(b'x' * 4096, 0) for _ in ${untilTwoSnapshots})`)
+      await image.createSnapshot('one')
+      await image.createSnapshot('two')
+      expect(await writing).to.equal('True')
+      await end()
+    })
+
     it('are clones that librbd reads, and whose parent it keeps', async () => {
       let parent = await rbd.open('rbd', 'busy')
       parent = await parent.protect('one')
