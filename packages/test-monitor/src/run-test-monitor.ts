@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { mkdir, rm, rmdir } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { checkDirectory, CONF_FILES } from './conf.js'
 import { createTestCluster } from './test-cluster.js'
 import type { TestClusterOptions } from './options.js'
@@ -55,15 +55,17 @@ export async function runTestMonitor({ dir, signal, print, ...options }: RunTest
       print(JSON.stringify(ready))
       if (!signal.aborted) await once(signal, 'abort')
     } finally {
-      await removeConf(place, made !== undefined)
+      await removeConf(place, made)
     }
   } finally {
     await cluster.stop()
   }
 }
 
-async function removeConf(dir: string, made: boolean): Promise<void> {
+/** @param made the topmost directory that was created for `dir`, if any */
+async function removeConf(dir: string, made: string | undefined): Promise<void> {
   for (const name of [...CONF_FILES].reverse()) await rm(join(dir, name), { force: true })
   // Not empty when somebody else has put something there: it is theirs.
-  if (made) await rmdir(dir).catch(() => undefined)
+  if (made === undefined) return
+  for (let path = dir; path.startsWith(made); path = dirname(path)) await rmdir(path).catch(() => undefined)
 }

@@ -14,7 +14,7 @@ describe('runTestMonitor()', () => {
   afterEach(() => rm(parent, { recursive: true, force: true }))
 
   it('prints one line when it is ready, runs until the signal and leaves nothing behind', async () => {
-    const dir = join(parent, 'made')
+    const dir = join(parent, 'made', 'nested')
     const end = new AbortController()
     const lines: string[] = []
     let ready = (): void => undefined
