@@ -2,7 +2,7 @@
   Where an export goes: to a stream, a function or a file.
 */
 import { randomUUID } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { lstatSync } from 'node:fs'
 import { link, open, rename, rm } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { Readable } from 'node:stream'
@@ -80,7 +80,8 @@ async function writeFile(path: string, exported: Exported): Promise<void> {
 }
 
 function expectNoFile(path: string): void {
-  if (!existsSync(path)) return
+  // A dangling symbolic link counts, too: rename() would replace it.
+  if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return
   const facts = { errno: -constants.errno.EEXIST, code: 'EEXIST', path }
   throw Object.assign(new Error(`EEXIST: file already exists, export '${path}'`), facts)
 }

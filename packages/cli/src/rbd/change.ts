@@ -1,7 +1,7 @@
 import { errnoNumber } from '@cephwire/codec'
 import { RadosFailure } from '../rados/failure.js'
 import { explained, openHead, openPool, snapshotOf } from './job.js'
-import { DEFAULT_POOL, invalid, parseSpec } from './target.js'
+import { invalid, parseSpec } from './target.js'
 import type { CreateOptions, Feature } from '@cephwire/rbd'
 import type { RbdFlags } from './arguments.js'
 import type { Job } from './job.js'
@@ -79,7 +79,7 @@ export async function protectSnapshot(job: Job): Promise<void> {
 /** `clone IMAGE@SNAP IMAGE` */
 export async function clone(job: Job): Promise<void> {
   const { target, flags, op } = job
-  const { pool = DEFAULT_POOL, namespace = '', image = '', snap } = parseSpec(target.path)
+  const { pool = await job.defaultPool(), namespace = '', image = '', snap } = parseSpec(target.path)
   if (snap !== undefined) throw invalid("destination snapshot name specified for a command that doesn't use it")
   await openPool({ ...job, target: { ...target, pool, namespace } })
   const none = 'rbd: clone error: (2) No such file or directory'

@@ -13,6 +13,8 @@ export interface Job {
   readonly rados: Rados
   readonly rbd: Rbd
   readonly target: Target
+  /** Returns the value of `rbd_default_pool`. */
+  readonly defaultPool: () => Promise<string>
   readonly flags: RbdFlags
   readonly io: Io
   /** For each operation: ^C ends it. */

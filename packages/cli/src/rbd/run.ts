@@ -7,6 +7,7 @@ import { RadosFailure } from '../rados/failure.js'
 import { closeRados, timeoutOf } from '../rados/job.js'
 import { rbdTool } from './arguments.js'
 import { aliases, commands } from './commands.js'
+import { defaultPoolOf, refuseIgnoredDefaults } from './defaults.js'
 import { imageTarget, invalid, poolTarget } from './target.js'
 import { rbdUsage } from './usage.js'
 import type { MonClient } from '@cephwire/mon-client'
@@ -26,7 +27,8 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
     return ExitCode.Failed
   }
   checkFlags(command, flags)
-  const target = targetOf(command, flags, rest)
+  refuseIgnoredDefaults(line, command.flags)
+  const named = targetOf(command, flags, rest)
   if (flags.prettyFormat === true && flags.format !== 'json') {
     throw invalid('--pretty-format only works when --format is json or xml')
   }
@@ -34,7 +36,10 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
   const job = async (mon: MonClient): Promise<number> => {
     const rados = await connect({ mon, timeout })
     try {
-      await command.run({ rados, rbd: new Rbd(rados), target, flags, io, op: { signal: io.signal } })
+      const op = { signal: io.signal }
+      const defaultPool = (): Promise<string> => defaultPoolOf(mon, line, { ...op, timeout })
+      const target = { ...named, pool: named.pool || (await defaultPool()) }
+      await command.run({ rados, rbd: new Rbd(rados), target, defaultPool, flags, io, op })
       return ExitCode.Ok
     } catch (error) {
       if (io.signal.aborted || !(error instanceof RadosFailure)) throw error

@@ -4,6 +4,7 @@ import type { RbdFlags } from './arguments.js'
 
 /** What a command line is about. */
 export interface Target {
+  /** Empty if the command line names none, until the default pool is known. */
   readonly pool: string
   readonly namespace: string
   /** Undefined for a command about a pool. */
@@ -18,14 +19,12 @@ const EINVAL = errnoNumber('EINVAL')!
 /** What `rbd` says of wrong words, and exits with EINVAL. */
 export const invalid = (message: string): RadosFailure => new RadosFailure(`rbd: ${message}`, { exitCode: EINVAL })
 
-export const DEFAULT_POOL = 'rbd'
-
 /** `[POOL[/NAMESPACE]]`, or flags. @throws RadosFailure */
 export function poolTarget(flags: RbdFlags, [spec = '']: readonly string[]): Target {
   const [pool, namespace, ...more] = flags.pool === undefined ? spec.split('/') : [flags.pool]
   if (more.length > 0) throw invalid(`invalid spec '${spec}'`)
   return {
-    pool: pool || DEFAULT_POOL,
+    pool: pool ?? '',
     namespace: namespace ?? flags.namespace ?? '',
     ...{ image: undefined, snap: undefined, path: '' }
   }
@@ -38,7 +37,7 @@ export function poolTarget(flags: RbdFlags, [spec = '']: readonly string[]): Tar
  */
 export function imageTarget(flags: RbdFlags, words: readonly string[]): Target {
   const [spec, file = '']: readonly (string | undefined)[] = flags.image === undefined ? words : [flags.image, words[0]]
-  const { pool = DEFAULT_POOL, namespace = '', snap } = flags
+  const { pool = '', namespace = '', snap } = flags
   const target = { pool, namespace, image: undefined, snap, path: flags.path ?? file }
   return spec === undefined ? target : { ...target, ...parseSpec(spec) }
 }

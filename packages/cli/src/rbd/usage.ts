@@ -2,7 +2,7 @@
 export const rbdUsage = `usage: cephwire rbd [FLAGS] COMMAND...
 
 The rbd command: block images in the pools of the cluster. An IMAGE is [POOL/[NAMESPACE/]]IMAGE[@SNAP], and the pool is
-rbd unless said.
+by default the option rbd_default_pool, or else rbd.
 
   ls [POOL[/NAMESPACE]]      images; -l with their sizes, snapshots, parents and locks
   info IMAGE                 what its header says

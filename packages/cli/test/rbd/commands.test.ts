@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync, statSync } from 'node:fs'
+import { readFileSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { run } from '@cephwire/cli'
 import { encode } from '@cephwire/codec'
@@ -72,6 +72,11 @@ describe('cephwire rbd without Ceph', () => {
     expect([again.code, again.stderr.text()]).to.deep.equal([17, 'rbd: export error: (17) File exists\n'])
   })
 
+  it('does not replace a dangling symbolic link with an export', async () => {
+    symlinkSync(file('unmounted'), file('link'))
+    expect((await rbd(`export disk ${file('link')}`)).code).to.equal(17)
+  })
+
   it('says on a terminal how far it is', async () => {
     const { code, stderr } = await rbd(`export disk ${file('shown')}`, { isTTY: true })
     expect(code).to.equal(0)
@@ -115,6 +120,27 @@ describe('cephwire rbd without Ceph', () => {
     expect(io.stdout.text()).to.equal('["disk"]\n')
   })
 
+  it('takes rbd_default_pool from the command line, then ceph.conf, then the monitors', async () => {
+    const poolOf = async (...words: readonly string[]): Promise<string | undefined> => {
+      const io = fakeIo()
+      await run(['rbd', ...words], io)
+      return /error opening pool '(.*)'/.exec(io.stderr.text())?.[1]
+    }
+    const other = file('other.conf')
+    writeFileSync(other, `${readFileSync(conf, 'utf8')}[client]\nrbd default pool = file\n`)
+    cluster.state.config.set('client.admin', 'rbd_default_pool', 'monitors')
+    try {
+      expect(await poolOf('-c', conf, 'snap', 'create', 'disk@s')).to.equal('monitors')
+      expect(await poolOf('-c', conf, 'clone', 'rbd/disk@s', 'child')).to.equal('monitors')
+      expect(await poolOf('-c', conf, '--no-mon-config', 'ls')).to.equal(undefined)
+      expect(await poolOf('-c', other, 'ls')).to.equal('file')
+      expect(await poolOf('-c', other, '--rbd-default-pool', 'flag', 'export', 'disk', '-')).to.equal('flag')
+      expect(await poolOf('-c', other, '--rbd-default-pool', 'flag', 'info', 'named/disk')).to.equal('named')
+    } finally {
+      cluster.state.config.set('client.admin', 'rbd_default_pool', 'rbd')
+    }
+  })
+
   it('prints its help, also without a command', async () => {
     for (const words of [['--help'], [], ['ls', '-h']]) {
       const io = fakeIo()
@@ -131,6 +157,16 @@ describe('cephwire rbd without Ceph', () => {
     ['info disk --exact', 1, "rbd: unrecognised option '--exact'"],
     ['info disk --none', 1, "rbd: unrecognised option '--none'"],
     ['info disk -p', 1, "rbd: the required argument for option '--pool' is missing"],
+    [
+      'create a -s 1 --rbd-default-features 1',
+      1,
+      'rbd: cephwire does not follow rbd_default_features: use --image-feature'
+    ],
+    [
+      'clone a@s b --rbd_default_data_pool=ec',
+      1,
+      'rbd: cephwire does not follow rbd_default_data_pool: use --data-pool'
+    ],
     ['export disk', 22, 'rbd: path was not specified'],
     ['export disk - --export-format 3', 1, "rbd: the argument for option '--export-format' is invalid"],
     ['status disk@one', 22, "rbd: snapshot name specified for a command that doesn't use it"]
