@@ -187,8 +187,9 @@ class Round {
     const monitor = this.#random.oneOf(this.#cluster.monitors)
     this.events.push(`restarts mon.${monitor.name}`)
     this.counts.restarts++
+    const changes = monitor.name === this.#history.monitor ? 0 : 3
     await monitor.kill()
-    for (let i = 0; i < 3; i++) await this.#change()
+    for (let i = 0; i < changes; i++) await this.#change()
     await monitor.start()
     await this.#cluster.waitForQuorum()
   }
@@ -221,7 +222,8 @@ for (const release of releasesUnderTest()) {
       const { conf } = cluster
       const network = new Network()
       const cuttable = { conf, dial: network.dial, hunting: { interval: 300 } }
-      clients.push(await connect({ conf }), await connect(cuttable))
+      // A peon of Tentacle does not acknowledge log entries, which costs the writer two seconds for each line.
+      clients.push(await connect({ conf, targetRank: 0 }), await connect(cuttable))
       // This client has no subscription to `config` of its own.
       clients.push(await connect({ ...cuttable, config: { no_mon_config: 'true' } }))
       const [writer, ...watching] = clients

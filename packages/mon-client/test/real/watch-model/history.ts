@@ -47,6 +47,11 @@ export class History {
     return this.states.at(-1)!
   }
 
+  /** The only monitor that the writer uses. */
+  get monitor(): string {
+    return this.#writer.monmap.ranks[0]!
+  }
+
   async prepare(): Promise<void> {
     const run = (line: string): Promise<unknown> => this.#writer.command(line)
     await run('fs flag set enable_multiple true --yes-i-really-mean-it')
