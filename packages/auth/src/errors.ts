@@ -106,7 +106,7 @@ export class KeyringError extends AuthError {
     super(at + reason, place)
     this.file = file && redactKeys(file)
     this.line = line
-    this.missingEntity = place.missingEntity
+    this.missingEntity = place.missingEntity && redactKeys(place.missingEntity)
     this.hideUnset()
   }
 }

@@ -133,11 +133,11 @@ export class Keyring {
   }
 
   toString(): string {
-    return `Keyring(${this.entities().map(formatAuthEntity).join(', ')})`
+    return redactKeys(`Keyring(${this.entities().map(formatAuthEntity).join(', ')})`)
   }
 
   toJSON(): unknown {
-    return { entities: this.entities().map(formatAuthEntity) }
+    return { entities: this.entities().map(formatAuthEntity).map(redactKeys) }
   }
 
   [inspect.custom](): string {

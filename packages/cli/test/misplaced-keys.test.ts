@@ -1,9 +1,9 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readFileSync } from 'node:fs'
 import { format, inspect } from 'node:util'
-import { CryptoKey, CryptoKeyType, Keyring } from '@cephwire/auth'
+import { CryptoKey, CryptoKeyType, Keyring, parseAuthEntity } from '@cephwire/auth'
 import { run } from '@cephwire/cli'
-import { connect, monClientOptionKinds, resolveConfig } from '@cephwire/mon-client'
+import { connect, custom, monClientOptionKinds, resolveConfig } from '@cephwire/mon-client'
 import { connect as connectRados } from '@cephwire/rados'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -161,11 +161,21 @@ for (const keyType of ['aes', 'aes256k'] as const) {
         client.command({ prefix: 'fsid', [key]: 1 }),
         client.tell(key, 'version'),
         client.ping(key),
+        client.command(`osd pool create a b c ${key} 1 2 3 4 5 6 7 8 9`),
+        client.command(custom({ prefix: `config-key set name ${key}` })),
+        client.mgrCommand(`config-key set name ${key}`, { timeout: 1 }),
+        client.tell('osd.0', `config set key ${key}`, { timeout: 1 }),
+        client.getVersion(key as 'osdmap', { timeout: 1 }),
         client.pools.delete(key)
       ])
       await client.close()
       expectNoKey('calls', printed(results))
-      expectNoKey('keyring', printed(Keyring.parse(`[client.${key}]\nkey = ${key}\n`.repeat(2)).warnings))
+      const keyring = Keyring.parse(`[client.${key}]\nkey = ${key}\n`.repeat(2))
+      expectNoKey('keyring', printed([keyring, keyring.warnings]))
+      const missing = await Promise.resolve()
+        .then(() => keyring.require(parseAuthEntity(`osd.${key}`)))
+        .catch(printed)
+      expectNoKey('missing entity', missing as string)
     })
 
     const programs = [['status'], ['doctor'], ['doctor', '-f', 'json'], ['rados', 'lspools'], ['rbd', 'ls']]

@@ -239,10 +239,13 @@ function looksLikeFlag(word: string): boolean {
   return findFlag(word) !== undefined || !/^-\d+$|^-\d*\.\d+$|\s/.test(word)
 }
 
-/** Adds the words of CEPH_ARGS. As for `ceph` they come last, so they win, but not after `injectargs`. */
+/**
+ * Adds the words of CEPH_ARGS. As for `ceph` they come last, so they win. They stay before `injectargs` and `--`, after which
+ * `--ms-mode secure` or `--id` would be an argument of the command, and have no effect on the connection.
+ */
 export function withCephArgs(argv: readonly string[], cephArgs = ''): readonly string[] {
-  const more = cephArgs.split(/\s+/).filter(word => word !== '')
-  const at = argv.indexOf('injectargs')
-  if (at >= 0) return argv.toSpliced(at, 0, ...more)
-  return [...argv, ...more.filter(word => !word.includes('--admin-socket'))]
+  const words = cephArgs.split(/\s+/).filter(word => word !== '')
+  const more = words.filter((word, i) => !word.includes('--admin-socket') && words[i - 1] !== '--admin-socket')
+  const end = argv.findIndex(word => word === 'injectargs' || word === '--')
+  return argv.toSpliced(end < 0 ? argv.length : end, 0, ...more)
 }

@@ -179,7 +179,8 @@ async function examineCluster(
   const unasked = examinations.map(([name]) => skipped(name, 'There is no session to ask in'))
   // The answers of the wrong cluster, or to another client, would only confuse.
   const isOk = (name: CheckName): boolean => before.some(({ check, result }) => check === name && result === 'ok')
-  if (!(['connection-mode', 'authentication', 'session', 'fsid'] as const).every(isOk)) return { checks: unasked }
+  if (!(['mon-host', 'connection-mode', 'authentication', 'session', 'fsid'] as const).every(isOk))
+    return { checks: unasked }
   const entity = config.entity.name
   const asked = await askCluster(options, entity, timeout, signal)
   if ('failure' in asked) return { checks: [noAnswer(asked.failure), ...unasked] }

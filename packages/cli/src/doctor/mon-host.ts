@@ -17,9 +17,20 @@ export async function examineMonHost(
     const where = config.monitorSource.kind === 'dns_srv' ? `DNS SRV ${config.monitorSource.srvName}` : from
     const found = ok('mon-host', `${count(addresses.length, 'address')} to try, from ${where}`)
     const lost = errors.map(error => warning('mon-host', unresolved(error, from)))
-    return { checks: [found, ...lost], monitors }
+    const isUsable = targetsOf(monitors, config.msMode).some(({ use }) => use !== 'never')
+    return { checks: [isUsable ? found : failed('mon-host', wrongProtocol(config, where)), ...lost], monitors }
   } catch (error) {
     return { checks: [failed('mon-host', trouble(error, config, from, dns.signal))], monitors: [] }
+  }
+}
+
+function wrongProtocol({ msMode }: ResolvedConfig, where: string): Trouble {
+  const [needed, example] = msMode === 'legacy' ? ['msgr1', 'v1:10.0.0.1:6789'] : ['msgr2', 'v2:10.0.0.1:3300']
+  return {
+    problem: 'mon-host-protocol',
+    seen: `No ${needed} address, from ${where}`,
+    meaning: `In mode ${msMode}, a client connects only to ${needed} addresses.`,
+    advice: [`Give the ${needed} addresses of the monitors:`, `  mon_host = ${example}`]
   }
 }
 

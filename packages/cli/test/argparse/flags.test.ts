@@ -109,7 +109,15 @@ describe('withCephArgs()', () => {
     ])
   })
 
+  it('puts CEPH_ARGS before --, so that its options apply to the connection', () => {
+    for (const command of ['version', 'injectargs']) {
+      const flags = parseFlags(withCephArgs(['tell', 'osd.0', '--', command], '--ms-mode secure'))
+      expect(flags).to.deep.include({ msMode: 'secure', rest: ['tell', 'osd.0', '--', command] })
+    }
+  })
+
   it('leaves out sockets', () => {
+    expect(withCephArgs(['fsid'], '--admin-socket /x --id x')).to.deep.equal(['fsid', '--id', 'x'])
     expect(withCephArgs(['fsid'], '--admin-socket=/x --id x')).to.deep.equal(['fsid', '--id', 'x'])
   })
 })

@@ -234,6 +234,11 @@ describe('cephwire doctor', function () {
     expect(found.troubles).to.deep.equal(['connection-mode: secure-needs-cephx', 'authentication: auth-method'])
   })
 
+  it('advises msgr2 addresses if secure mode is requested and mon_host has only msgr1 addresses', async () => {
+    const found = await diagnose(without('-m', `${addr('a', 'v1')},${addr('b', 'v1')}`, '--ms-mode', 'secure'))
+    expect(found.troubles).to.deep.equal(['mon-host: mon-host-protocol'])
+  })
+
   it('tells monitors of two clusters', async () => {
     const other = await createTestCluster({ monitors: 1 })
     try {

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '@cephwire/cli'
 import { ConMode, dialTcp } from '@cephwire/messenger'
+import { connect as connectMon } from '@cephwire/mon-client'
 import { connect } from '@cephwire/rados'
 import { describeWithCeph, releaseRoot, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
@@ -135,6 +136,13 @@ for (const release of releasesUnderTest()) {
         expect(await modesOf('rados', args)).to.deep.equal(['crc', 'secure'])
         const [monitor, ...osd] = await modesOf('ceph', ['tell', 'osd.0', 'version', '--ms-mode', 'crc'])
         expect([monitor, ...new Set(osd)]).to.deep.equal(['crc', 'secure'])
+        // With the osdmap of another client, a new client can dial before the database has arrived.
+        const first = await connectMon({ conf: cluster.conf })
+        const { map: osdmap } = (await first.watch.osdmap().next()).value!
+        const second = await connectMon({ conf: cluster.conf })
+        const connection = await second.connectTo('osd.0', { osdmap })
+        await Promise.all([connection.close(), first.close(), second.close()])
+        expect(connection.conMode).to.equal(ConMode.Secure)
       } finally {
         await ours('ceph', ['config', 'rm', 'client', 'ms_client_mode'])
       }

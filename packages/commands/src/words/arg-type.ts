@@ -1,4 +1,4 @@
-import { CephError } from '@cephwire/codec'
+import { CephError, redactKeys } from '@cephwire/codec'
 
 /** The value of an argument. Integers are bigints and floats are numbers, since 1 and 1.0 are different for monitors. */
 export type ArgValue = string | boolean | bigint | number
@@ -54,7 +54,7 @@ export class ArgumentError extends CephError {
   constructor(message: string, fault: ArgumentFault = 'invalid', before?: string) {
     super(message)
     this.fault = fault
-    this.before = before
+    this.before = before && redactKeys(before)
   }
 }
 

@@ -88,7 +88,9 @@ export async function parseCephArgs(args: readonly string[], options: CephArgsOp
       value = follows ? next : 'true'
       if (follows) i++
     } else if (value === undefined) {
-      if (next === undefined) throw new ConfigError(`Option ${word} needs a value (${source})`, { option })
+      // `--log-file $UNSET --ms-mode secure` must not take the request for encryption as a file name.
+      if (next === undefined || (next.startsWith('--') && MODE_OPTION.test(next)))
+        throw new ConfigError(`Option ${word} needs a value (${source})`, { option })
       value = next
       i++
     }
@@ -99,6 +101,9 @@ export async function parseCephArgs(args: readonly string[], options: CephArgsOp
   if (has('keyfile') && has('key')) overrides.push({ option: 'key', value: '', source })
   return { overrides, rest }
 }
+
+/** The name of an option that selects a connection mode, also in quotes or after the wrong number of dashes. */
+const MODE_OPTION = /^\W*(ms[-_](?:(?:mon[-_])?client[-_])?mode)(?:=|\W*$)/
 
 const TRUTHS: ReadonlySet<string> = new Set(['true', 'false', '1', '0'])
 
@@ -145,10 +150,16 @@ const PROGRAM_FLAGS = [
  * Returns the options in the environment variable CEPH_ARGS. librados ignores an unknown option there. This client does not,
  * because a misspelled `--ms-mode secure` would leave its connections unencrypted.
  *
- * @throws ConfigError for an unknown option, or an option without a value
+ * @throws ConfigError for an unknown option, an option without a value, or a connection mode that is not written as an option
  */
 export async function readCephArgsVariable(text: string): Promise<readonly ConfigOverride[]> {
   const { overrides, rest } = await parseCephArgs(splitCephArgs(text), { source: 'CEPH_ARGS' })
+  const ineffective = rest.map(word => MODE_OPTION.exec(word)?.[1]).find(name => name !== undefined)
+  if (ineffective !== undefined) {
+    const option = ineffective.replaceAll('-', '_')
+    const advice = `write it as --${option} MODE, without quotes and before any -- (CEPH_ARGS)`
+    throw new ConfigError(`Option ${option} would have no effect: ${advice}`, { option })
+  }
   for (const word of rest) {
     if (word === '--') break
     const [flag] = splitFlag(word)

@@ -21,16 +21,20 @@ export class MonConfig implements WatchBuffer<Options, never> {
   readonly #own: ResolvedConfig
   /** Nobody reads what was put here. */
   readonly waiting = false
+  /** Whether the options of the database have been applied, or the client does not use them. */
+  isLoaded: boolean
 
   /** @param own what the client was started with */
   constructor(own: ResolvedConfig) {
     this.#own = own
+    this.isLoaded = !own.monConfig
     const { hunting, keepalive, sources } = own
     this.config = { ...own, hunting: { ...hunting }, keepalive: { ...keepalive }, sources: { ...sources } }
   }
 
   /** Takes all options that the database has for this client: without an option, its default holds again. */
   put({ value: options }: Update<Options>): boolean {
+    this.isLoaded = true
     const { settings, sources } = resolveSettings(
       {},
       { parsed: (option, _, parse) => parsedOf(options, option, parse) }

@@ -141,6 +141,8 @@ export async function connectTo(core: Core, to: string, options: ConnectToOption
       const session = { ...core.sessionInit, limits, keepalive: { ...core.sessionInit.keepalive, ...keepalive } }
       return (await openOwnConnection(core.monmaps.find(name), session, signal)).connection
     }
+    // The database may require secure mode. A map that is fetched from the monitors arrives after it anyway.
+    if (options.osdmap !== undefined) await core.loadMonConfig(signal)
     const daemons = daemonsOf(core)
     const daemon =
       target.type === 'mgr'

@@ -1,4 +1,4 @@
-import { toBytes } from '@cephwire/codec'
+import { redactKeys, toBytes } from '@cephwire/codec'
 import { CephFloat, isReadOnly } from '@cephwire/commands'
 import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire/messages'
 import { ConfigError, MonCommandError } from '../errors.js'
@@ -55,7 +55,8 @@ export function prepareCommand(cmd: MonCommand, input: BytesLike | undefined): P
   if (inputBytes > MAX_INPUT_BYTES) {
     throw new ConfigError(`Command input of ${inputBytes} bytes, at most ${MAX_INPUT_BYTES}`)
   }
-  return { json, prefix }
+  // A string may be a whole command line, and the prefix goes into errors and diagnostics.
+  return { json, prefix: redactKeys(prefix) }
 }
 
 /** The prefix must be an own property: JSON leaves out inherited ones. */

@@ -3,6 +3,7 @@ import { MonSessionError } from '../errors.js'
 import { LatestBuffer } from '../watch/buffers.js'
 import { feedFor } from '../watch/raw.js'
 import { nextOf } from '../watch/watcher.js'
+import { printable } from '../errors.js'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 import type { Core } from '../core.js'
 import type { BareRequest, SilenceHints, WaitOptions } from './request.js'
@@ -20,7 +21,7 @@ export interface MapVersions {
 /** Asks for the versions of a map that the monitors have. */
 export function versionRequest(map: VersionedMap): BareRequest<MapVersions> {
   return {
-    what: `version of ${map}`,
+    what: `version of ${Object.hasOwn(CAPS, map) ? map : printable(map, 128)}`,
     encode: tid => encodeGetVersion(map, tid),
     replyType: monGetVersionReply.type,
     readOnly: true,

@@ -8,7 +8,7 @@
 import { AuthError, AuthMethod } from '@cephwire/auth'
 import { CodecError } from '@cephwire/codec'
 import { auth, authReply, decodeFront, encodeMessage } from '@cephwire/messages'
-import { ConMode } from '@cephwire/messenger'
+import { ConMode, defaultMessengerLimits } from '@cephwire/messenger'
 import type { MonAuthenticator } from '@cephwire/auth'
 import type { MAuthReply } from '@cephwire/messages'
 import type { Connection, Message } from '@cephwire/messenger'
@@ -39,6 +39,9 @@ export async function authenticateLegacy(
   { maxEarly, monmapEpoch, onPhase }: LegacyAuthOptions
 ): Promise<LegacyAuthenticated> {
   const early: Message[] = []
+  // The messenger cannot apply its limit: on msgr1 it does not know when the peer has proved that it knows the key.
+  const { maxPreAuthBytes } = defaultMessengerLimits
+  let receivedBytes = 0
   const send = (protocol: number, authPayload: Uint8Array): void =>
     connection.send(encodeMessage(auth, { version: 0n, protocol, authPayload, monmapEpoch }))
   const reply = async (): Promise<MAuthReply> => {
@@ -46,6 +49,10 @@ export async function authenticateLegacy(
       const next = await messages.next()
       if (next.done === true) throw new AuthError('The connection was closed during authentication')
       const message = next.value
+      receivedBytes += message.front.length + message.middle.length + message.data.length
+      if (receivedBytes > maxPreAuthBytes) {
+        throw new AuthError(`The monitor sent more than ${maxPreAuthBytes} bytes before authentication`)
+      }
       if (message.type === authReply.type) return checkReply(decodeReply(message), authenticator)
       if (early.push(message) > maxEarly) throw new AuthError('The monitor sends everything but an answer to MAuth')
     }

@@ -158,6 +158,15 @@ mon host = 10.0.0.2
     expect(inVariable.message).to.equal('Option ms_mod: unknown, did you mean ms_mode? (CEPH_ARGS)')
   })
 
+  it('refuses a connection mode in CEPH_ARGS that would have no effect', async () => {
+    const ignored = ['-ms-mode secure', 'ms_mode=secure', '"--ms-mode secure"', '-- --ms_client_mode=secure']
+    for (const CEPH_ARGS of ignored) {
+      expect((await rejection(resolveConfig({ conf }, { CEPH_ARGS }))).message).to.include('would have no effect')
+    }
+    const swallowed = await rejection(resolveConfig({ conf }, { CEPH_ARGS: '--log-file --ms-mode=secure' }))
+    expect(swallowed.message).to.include('--log-file needs a value')
+  })
+
   it("accepts in CEPH_ARGS the options that it does not use, and the flags of Ceph's programs", async () => {
     const CEPH_ARGS = '--rbd-cache --debug-ms 1 --default-log-to-stderr=false --format json -f json --id x'
     expect((await resolveConfig({ conf }, { CEPH_ARGS })).entity.name).to.equal('client.x')

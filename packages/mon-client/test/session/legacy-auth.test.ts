@@ -78,6 +78,13 @@ describe('authenticateLegacy()', () => {
     expect(error).to.be.instanceOf(AuthError)
   })
 
+  it('fails when the monitor sends more than 256 KiB before authentication', async () => {
+    const large = received({ type: 4, front: new Uint8Array(200 * 1024) })
+    const error = await rejection(run(scripted(calls), large, reply(), large, reply()))
+    expect(error).to.be.instanceOf(AuthError)
+    expect(error.message).to.include('262144 bytes before authentication')
+  })
+
   for (const result of [-1, -13, -95, -110]) {
     it(`takes result ${result} for a refusal, first or second`, async () => {
       for (const script of [[reply({ result })], [reply(), reply({ result })]]) {
