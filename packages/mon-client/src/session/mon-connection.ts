@@ -102,6 +102,8 @@ export async function openConnection(
       if (!(error instanceof AuthMethodRejectedError) || signal.aborted) throw error
       // The monitors refused old tickets, which are dropped now: try again as a new client.
       if (error.reclaim && !reclaimed) reclaimed = true
+      // Without cephx there is no ticket to drop, only the old global_id.
+      else if (method === 'none' && error.result === EACCES && tickets.globalId !== 0n) tickets.clear()
       else if (methods.length > 1 && error.result === ENOTSUP) methods.shift()
       else if (!(await hasAnotherKey(error, key, init))) throw error
     }

@@ -45,10 +45,23 @@ describe('A client whose mon_host has only msgr1 addresses', () => {
 })
 
 describe('A client without cephx', () => {
+  const config = { no_config_file: 'true', auth_client_required: 'none' }
+
+  it('takes a new global_id if the monitor refuses the old one', async () => {
+    const world = await SmallWorld.start(1, { auth: 'none' })
+    const client = await world.clock.run(world.connect({ config }))
+    const { globalId } = client
+    world.cluster.monitor('a').faults.set({ refuseReclaim: true })
+    world.network.reset()
+    await world.clock.run(client.command('fsid'))
+    expect(client.globalId).not.to.equal(globalId)
+    await world.clock.run(client.close())
+    await world.end()
+  })
+
   for (const msMode of ['crc', 'legacy'] as const) {
     it(`keeps its global_id and address from session to session in mode ${msMode}`, async () => {
       const world = await SmallWorld.start(3, { auth: 'none' })
-      const config = { no_config_file: 'true', auth_client_required: 'none' }
       const client = await world.clock.run(world.connect({ msMode, config }))
       const { globalId, addr } = client
       for (let i = 0; i < 3; i++) {
