@@ -50,6 +50,13 @@ describe('Faults of a monitor', () => {
         expect(await rejection(ask(client))).to.have.property('code', 'ERR_CEPH_MSGR_FAULT')
       })
 
+      it('dropAfterFrame: a frame that was sent already closes the connection in place of the next one', async () => {
+        const client = await open({ mode })
+        const [connection] = cluster.monitor('a').connections
+        connection!.faults.set({ dropAfterFrame: connection!.framesSent })
+        expect(await rejection(ask(client))).to.have.property('code', 'ERR_CEPH_MSGR_FAULT')
+      })
+
       it('cutFrame: half a frame is none', async () => {
         const client = await open({ mode })
         const [connection] = cluster.monitor('a').connections

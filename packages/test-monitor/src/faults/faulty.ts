@@ -71,8 +71,10 @@ function corrupted(pieces: readonly Uint8Array[]): Uint8Array[] {
 interface FaultyTransport extends Transport {
   /** Ends the handshake, in which each write is a frame. After it, faultyWire() counts the frames. */
   established(): void
-  /** Closes after the next write, which may be empty. */
+  /** Closes after the next write. */
   finish(): void
+  /** Closes after the write that is pending, or without one if none is. */
+  finishPending(): void
 }
 
 /** How a connection reads from its peer. */
@@ -87,18 +89,27 @@ interface Hearing {
 export function faultyTransport(transport: Transport, output: FaultyOutput, hearing: Hearing): FaultyTransport {
   let handshaking = true
   let finishing = false
+  let writing = false
   return {
     remote: transport.remote,
     chunks: heard(transport.chunks, hearing),
     async write(bytes) {
       const { pieces, last } = handshaking ? output.frame([bytes]) : { pieces: [bytes], last: false }
       finishing ||= last
+      writing = true
       for (const piece of pieces) await transport.write(piece)
+      writing = false
       if (finishing) transport.destroy()
     },
     destroy: cause => transport.destroy(cause),
     established: () => (handshaking = false),
-    finish: () => (finishing = true)
+    finish: () => (finishing = true),
+    finishPending() {
+      if (finishing) return
+      finishing = true
+      // Frames of this turn begin their write on the next tick.
+      process.nextTick(() => writing || transport.destroy())
+    }
   }
 }
 
@@ -125,10 +136,9 @@ export function faultyWire(wire: Wire, { faults, output, transport }: FaultyWire
   transport.established()
   const send = (pieces: readonly Uint8Array[]): Uint8Array[] => {
     const fate = output.frame(pieces)
-    if (!fate.last) return [...fate.pieces]
-    transport.finish()
-    // The transport closes after a write, so there must be one.
-    return [...fate.pieces, new Uint8Array(0)]
+    if (fate.last && lengthOf(fate.pieces) > 0) transport.finish()
+    else if (fate.last) transport.finishPending()
+    return [...fate.pieces]
   }
   return {
     ...wire,
