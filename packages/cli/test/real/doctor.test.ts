@@ -304,8 +304,10 @@ for (const release of releasesUnderTest()) {
       await cluster.ceph(['osd', 'stop', '0'])
       let found = await look()
       // The monitors have to miss them first.
-      while (found.troubles.length < 2) found = await look()
-      expect(found.troubles).to.deep.equal(['manager: no-manager', 'osds: osds-down'])
+      const expected = ['manager: no-manager', 'osds: osds-down']
+      while (!expected.every(trouble => found.troubles.includes(trouble))) found = await look()
+      // The versions that the monitors report can differ for a moment while daemons end.
+      expect(found.troubles.filter(trouble => !trouble.startsWith('versions:'))).to.deep.equal(expected)
       expect(troubleOf(found, 'manager').meaning).to.match(
         /^Until one is, nobody answers "ceph pg stat", "ceph osd df", "ceph [^"]+" and \d+ other commands\.$/
       )
