@@ -14,18 +14,13 @@ export class Calls {
     return this.#inFlight
   }
 
-  /** @throws MonClientClosedError after `drain()` */
-  throwIfDraining(): void {
-    if (this.#drained !== undefined) throw new MonClientClosedError()
-  }
-
   /**
    * Runs a call and counts it until it settles.
    *
    * @throws MonClientClosedError after `drain()`, without running the call
    */
   async run<T>(call: () => T | Promise<T>): Promise<T> {
-    this.throwIfDraining()
+    if (this.#drained !== undefined) throw new MonClientClosedError()
     this.#inFlight++
     try {
       return await call()

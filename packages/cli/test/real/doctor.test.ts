@@ -306,8 +306,9 @@ for (const release of releasesUnderTest()) {
       // The monitors have to miss them first.
       const expected = ['manager: no-manager', 'osds: osds-down']
       while (!expected.every(trouble => found.troubles.includes(trouble))) found = await look()
-      // The versions that the monitors report can differ for a moment while daemons end.
-      expect(found.troubles.filter(trouble => !trouble.startsWith('versions:'))).to.deep.equal(expected)
+      // While daemons end, doctor has been seen to report mixed versions. That must not last.
+      for (let i = 0; i < 50 && found.troubles.length > expected.length; i++) found = await look()
+      expect(found.troubles).to.deep.equal(expected)
       expect(troubleOf(found, 'manager').meaning).to.match(
         /^Until one is, nobody answers "ceph pg stat", "ceph osd df", "ceph [^"]+" and \d+ other commands\.$/
       )
