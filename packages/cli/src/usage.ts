@@ -10,7 +10,7 @@ const synopsis = `cephwire [FLAGS] COMMAND...
        cephwire osdmap diff [-f plain|json] FILE FILE
        cephwire completion bash|zsh|fish
        cephwire test-monitor [--monitors N] [--osds N] [--dir DIR] [--listen [ADDRESS:]PORT | --port PORT]
-                             [--auth cephx|none] [--key-type aes|aes256k]`
+                             [--empty] [--auth cephx|none] [--key-type aes|aes256k]`
 
 const text = `usage: ${synopsis}
 

@@ -8,7 +8,7 @@ import type { TestClusterOptions } from './options.js'
 /** What `cephwire test-monitor` runs. */
 export interface RunTestMonitorOptions extends Pick<
   TestClusterOptions,
-  'monitors' | 'osds' | 'auth' | 'keyType' | 'host' | 'port'
+  'monitors' | 'osds' | 'managers' | 'auth' | 'keyType' | 'host' | 'port'
 > {
   /** Directory for ceph.conf and keyring. If it does not exist, it exists only while the monitors run. */
   readonly dir: string

@@ -15,6 +15,7 @@ export const ownFlags = {
   'test-monitor': {
     monitors: 'text',
     osds: 'text',
+    empty: 'nothing',
     dir: 'text',
     listen: 'text',
     port: 'text',

@@ -16,7 +16,8 @@ export async function testMonitorCommand(args: readonly string[], io: Io): Promi
   const { host, port } = listenAddress('test-monitor', values)
   const options = {
     monitors: number('monitors', values.monitors, 255) ?? 1,
-    osds: number('osds', values.osds, 255) ?? 0,
+    osds: number('osds', values.osds, 255) ?? (values.empty === true ? 0 : 3),
+    managers: values.empty === true ? 0 : 1,
     dir: values.dir ?? 'cephwire-test-monitor',
     auth: values.auth ?? 'cephx',
     keyType: values['key-type'] ?? 'aes',
