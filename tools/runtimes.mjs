@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { startCluster } from '@cephwire/tools/ceph'
 import { root } from './workspace.mjs'
 
-const PACKAGES = ['codec', 'messenger', 'auth', 'messages', 'maps', 'commands', 'mon-client', 'rados']
+const PACKAGES = ['codec', 'internal', 'messenger', 'auth', 'messages', 'maps', 'commands', 'mon-client', 'rados']
 const PROGRAMS = ['jest@30', 'vitest@4', 'bun@1', 'deno@2']
 
 /** The same in all of them; `expected` and `options` come from outside. */

@@ -14,7 +14,7 @@ import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
 import { Assistant } from './support/mcp.js'
 import { aliases, loadOptions, radosOptionKinds } from './support/option-tables.js'
-import type { OptionKind } from '@cephwire/codec'
+import type { OptionKind } from '@cephwire/internal'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 /** No run of this many characters of a key may appear in any output. */

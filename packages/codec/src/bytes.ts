@@ -1,5 +1,5 @@
 /** Bytes, or text that stands for its UTF-8: what `fs.writeFile` takes. */
-export type BytesLike = string | ArrayBufferView
+export type BytesLike = string | ArrayBufferView | ArrayBuffer
 
 const utf8 = new TextEncoder()
 
@@ -12,6 +12,7 @@ const utf8 = new TextEncoder()
 export function toBytes(value: BytesLike, what = 'The data'): Uint8Array {
   if (typeof value === 'string') return utf8.encode(value)
   if (!ArrayBuffer.isView(value)) {
+    if (Object.prototype.toString.call(value) === '[object ArrayBuffer]') return new Uint8Array(value)
     throw new TypeError(
       `${what} must be a string or a Uint8Array, not ${(value as unknown) === null ? 'null' : typeof value}`
     )

@@ -6,7 +6,7 @@
 */
 
 /** Position: the number. Name, as `ceph` prints it, then what strerror(3) of glibc says. */
-const table: readonly (readonly [name: string, text: string] | undefined)[] = [
+const table = [
   undefined,
   ['EPERM', 'Operation not permitted'],
   ['ENOENT', 'No such file or directory'],
@@ -141,18 +141,26 @@ const table: readonly (readonly [name: string, text: string] | undefined)[] = [
   ['ENOTRECOVERABLE', 'State not recoverable'],
   ['ERFKILL', 'Operation not possible due to RF-kill'],
   ['EHWPOISON', 'Memory page has hardware error']
-]
+] as const
 
 /** Other names for a number that has one already. */
 const aliases = { EWOULDBLOCK: 11, EDEADLK: 35, EOPNOTSUPP: 95 } as const
 
-const numbers: ReadonlyMap<string, number> = new Map([
-  ...table.flatMap((entry, errno) => (entry === undefined ? [] : [[entry[0], errno] as const])),
-  ...Object.entries(aliases)
-])
+type CanonicalName = NonNullable<(typeof table)[number]>[0]
+
+/** Name of an errno of Linux, or `errno(N)` for a number that has none. */
+export type ErrnoName = CanonicalName | `errno(${number})`
+
+/** Positive errno values of Linux by name: `Errno.ENOENT` is 2. */
+export const Errno = /* @__PURE__ */ errnosByName()
+
+function errnosByName(): Readonly<Record<CanonicalName | keyof typeof aliases, number>> {
+  const entries = table.flatMap((entry, errno) => (entry === undefined ? [] : [[entry[0], errno] as const]))
+  return { ...(Object.fromEntries(entries) as Record<CanonicalName, number>), ...aliases }
+}
 
 /** `errnoName(-13)` and `errnoName(13)` are `'EACCES'`; `errno(N)` for a number that Linux does not name. */
-export function errnoName(errno: number): string {
+export function errnoName(errno: number): ErrnoName {
   return table[Math.abs(errno)]?.[0] ?? `errno(${Math.abs(errno)})`
 }
 
@@ -163,5 +171,5 @@ export function errnoText(errno: number): string {
 
 /** The positive number of `EACCES`; undefined for a name that Linux does not have. */
 export function errnoNumber(name: string): number | undefined {
-  return numbers.get(name)
+  return Object.hasOwn(Errno, name) ? Errno[name as keyof typeof Errno] : undefined
 }

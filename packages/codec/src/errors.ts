@@ -1,4 +1,8 @@
 import { redactKeys } from './redact.js'
+import type { ErrnoName } from './errno.js'
+
+/** The errno's name where the cluster returned an errno, as in Node's system errors; otherwise `ERR_CEPH_…`. */
+export type CephErrorCode = ErrnoName | `ERR_CEPH_${string}`
 
 /** Facts shared by every error of these packages. */
 export interface CephErrorOptions {
@@ -13,8 +17,8 @@ export interface CephErrorOptions {
  * installed side by side, since `instanceof` fails across copies.
  */
 export abstract class CephError extends Error {
-  /** Stable and documented: `ERR_CEPH_…`. */
-  abstract readonly code: `ERR_CEPH_${string}`
+  /** Stable identifier of the error, such as `ENOENT` or `ERR_CEPH_CODEC_TRUNCATED`. */
+  abstract readonly code: CephErrorCode
   /** Marks errors of this family across copies of the package. */
   readonly cephError = true as const
 

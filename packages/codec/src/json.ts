@@ -1,3 +1,4 @@
+import { toBase64 } from './bytes.js'
 import type { Codec } from './codec.js'
 
 /** A value of JSON; a bigint is an integer of any size. */
@@ -48,7 +49,8 @@ export function mapToJson(
 }
 
 /**
- * JSON as JSON.stringify writes it, but with all digits of a bigint, and with what is in a Map or Set.
+ * Serializes a value like `JSON.stringify()`, except that a bigint keeps all digits, a Map becomes an object, a Set an array, and
+ * a Buffer or Uint8Array a base64 string.
  *
  * @param indent spaces for each level; 0: all on one line
  */
@@ -80,6 +82,7 @@ function scalar(value: unknown): string {
 /** What is printed in place of a value. Without a key, `toJSON` of {@link printable} values gives all digits. */
 function ownJson(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
+  if (value instanceof Uint8Array) return toBase64(value)
   if ('toJSON' in value && typeof value.toJSON === 'function') return (value.toJSON as () => unknown)()
   if (isMap(value)) return mapToJson(value, item => item)
   return value instanceof Set ? [...(value as ReadonlySet<unknown>)] : value

@@ -17,8 +17,13 @@ describe('toBytes()', () => {
     expect([...toBytes(new DataView(Uint8Array.of(5, 6, 7).buffer, 1))]).to.deep.equal([6, 7])
   })
 
-  for (const value of [5, null, undefined, {}, [1, 2], new ArrayBuffer(2)]) {
-    it(`refuses ${value instanceof ArrayBuffer ? 'an ArrayBuffer' : JSON.stringify(value)}`, () => {
+  it('views an ArrayBuffer without copying it', () => {
+    const { buffer } = Uint8Array.of(1, 2)
+    expect(toBytes(buffer)).to.include({ buffer, length: 2 })
+  })
+
+  for (const value of [5, null, undefined, {}, [1, 2]]) {
+    it(`refuses ${JSON.stringify(value)}`, () => {
       expect(() => toBytes(value as never, 'The value')).to.throw(
         TypeError,
         /^The value must be a string or a Uint8Array/

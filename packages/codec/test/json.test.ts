@@ -27,6 +27,10 @@ describe('dumpInt() and dumpUnsigned()', () => {
 })
 
 describe('stringifyJson()', () => {
+  it('writes a Buffer and a Uint8Array as base64', () => {
+    expect(stringifyJson([Buffer.from('hi'), Uint8Array.of(255)])).to.equal('["aGk=","/w=="]')
+  })
+
   it('writes all digits, and leaves out what is undefined', () => {
     expect(stringifyJson({ a: MAX, b: undefined, c: [null, true, 1.5, {}] })).to.equal(
       '{"a":18446744073709551615,"c":[null,true,1.5,{}]}'

@@ -1,5 +1,5 @@
 import { isError } from '@cephwire/codec'
-import { abortable } from './clock.js'
+import { abortable } from '@cephwire/internal'
 import { ConnectionFaultError } from './errors.js'
 import { ByteStream } from './frames/byte-stream.js'
 import { FrameStream } from './frames/frame-stream.js'

@@ -2,21 +2,17 @@ export { connect } from './connect.js'
 export type { ConnectInit, Self } from './handshake/init.js'
 export type { Connection, ConnectionState } from './connection.js'
 export type { Established, Peer } from './wire.js'
-export { Outstanding } from './outstanding.js'
 export type { Message, OutgoingMessage } from './frames/message.js'
-export { reuseMemory } from './frames/receive-buffer.js'
 export { createTcpDial, dialTcp, socketTransport } from './transport.js'
 export type { Dial, TcpDialOptions, Transport } from './transport.js'
 export { ConMode, MessagePriority, Tag, conModeName, tagName } from './constants.js'
 export type { AuthBadMethod, AuthDoneResult, AuthSecrets, ClientAuthenticator } from './authenticator.js'
-export { createSystemClock, systemClock } from './clock.js'
-export type { Clock, SystemClockOptions } from './clock.js'
+export { createSystemClock, systemClock } from '@cephwire/internal'
+export type { Clock, SystemClockOptions } from '@cephwire/internal'
 export type { Keepalive2Options } from './keepalive.js'
 export { defaultMessengerLimits } from './limits.js'
 export type { MessengerLimits } from './limits.js'
 export type { CloseDiagnostics, ConnectDiagnostics, FrameDiagnostics } from './diagnostics.js'
-export { createStateMachine } from './state-machine.js'
-export type { StateMachine, Transitions } from './state-machine.js'
 export {
   AuthRefusedError,
   BannerError,
@@ -26,7 +22,6 @@ export {
   FeatureMismatchError,
   FrameIntegrityError,
   FrameTooLargeError,
-  IllegalTransitionError,
   MalformedFrameError,
   MessengerError,
   PeerMismatchError,

@@ -3,10 +3,10 @@
   and notices a silent peer.
 */
 import { utimeFromMillis } from '@cephwire/codec'
-import { abortable, later } from './clock.js'
+import { abortable, setTimer } from '@cephwire/internal'
 import { ConnectionFaultError } from './errors.js'
 import type { Utime } from '@cephwire/codec'
-import type { Clock } from './clock.js'
+import type { Clock } from '@cephwire/internal'
 import type { ConnectionPlace } from './errors.js'
 
 interface Ping {
@@ -99,7 +99,7 @@ export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: K
   let cancel = (): void => undefined
   const after = (millis: number, next: () => void): void => {
     // What is called in between may have stopped it.
-    if (!stopped) cancel = later(clock, millis, () => stopped || next())
+    if (!stopped) cancel = setTimer(clock, millis, () => stopped || next())
   }
   const wait = (millis: number, next: () => void): void => {
     const due = clock.now() + millis

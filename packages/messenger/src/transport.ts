@@ -1,7 +1,6 @@
 import { Socket } from 'node:net'
-import { abortable } from './clock.js'
+import { abortable, Queue } from '@cephwire/internal'
 import { SocketReads } from './frames/receive-buffer.js'
-import { Queue } from './queue.js'
 import type { SocketConstructorOpts } from 'node:net'
 import type { EntityAddr } from '@cephwire/codec'
 

@@ -1,7 +1,5 @@
 import { expect } from 'chai'
 import * as messenger from '@cephwire/messenger'
-import * as clock from '@cephwire/messenger/clock'
-import * as queue from '@cephwire/messenger/queue'
 import * as frames from '@cephwire/messenger/frames'
 import * as testing from '@cephwire/messenger/testing'
 
@@ -17,7 +15,6 @@ describe('@cephwire/messenger', () => {
       'FeatureMismatchError',
       'FrameIntegrityError',
       'FrameTooLargeError',
-      'IllegalTransitionError',
       'MalformedFrameError',
       'MessagePriority',
       'MessengerError',
@@ -26,32 +23,14 @@ describe('@cephwire/messenger', () => {
       'UnexpectedFrameError',
       'conModeName',
       'connect',
-      'createStateMachine',
       'createSystemClock',
       'createTcpDial',
       'defaultMessengerLimits',
       'dialTcp',
       'formatFrameRecord',
-      'Outstanding',
-      'reuseMemory',
       'socketTransport',
       'systemClock',
       'tagName'
-    ])
-  })
-
-  it('exports these from ./queue', () => {
-    expect(Object.keys(queue)).to.have.members(['Queue'])
-  })
-
-  it('exports these from ./clock', () => {
-    expect(Object.keys(clock)).to.have.members([
-      'abortable',
-      'createSystemClock',
-      'later',
-      'onAbort',
-      'systemClock',
-      'withDeadline'
     ])
   })
 

@@ -1,5 +1,5 @@
 /* Compiled, never run: what the types promise and what they refuse. */
-import { ConMode, MessengerError, Tag, connect, createStateMachine, dialTcp } from '@cephwire/messenger'
+import { ConMode, MessengerError, Tag, connect, dialTcp } from '@cephwire/messenger'
 import { FrameDecoder, crcOpen, crcSeal } from '@cephwire/messenger/frames'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type {
@@ -58,9 +58,6 @@ dialTcp satisfies Dial
 createFakeClock() satisfies Clock
 transportPair() satisfies readonly [Transport, Transport]
 Tag.Message satisfies 17
-createStateMachine({ a: ['b'], b: [] } as const, 'a')
-// @ts-expect-error there is no state c
-createStateMachine<'a' | 'b'>({ a: ['c'], b: [] }, 'a')
 
 declare const limits: MessengerLimits
 const place = { peer: '', phase: '' }

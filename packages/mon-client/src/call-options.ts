@@ -1,5 +1,5 @@
 import { requestOptions, waitOptions } from './requests/request.js'
-import type { OptionKinds } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 import type { ConnectToOptions } from './daemons/connection.js'
 import type { BlocklistAddOptions } from './requests/blocklist.js'
 import type { CommandOptions } from './requests/command.js'

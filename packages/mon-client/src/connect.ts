@@ -1,5 +1,5 @@
 import { createSystemClock, createTcpDial } from '@cephwire/messenger'
-import { onAbort } from '@cephwire/messenger/clock'
+import { onAbort } from '@cephwire/internal'
 import { inTime } from './abort.js'
 import { MonClient } from './client.js'
 import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'

@@ -1,7 +1,9 @@
-import { CephError, parseUuid, redactKeys, wrongOption } from '@cephwire/codec'
+import { wrongOption } from '@cephwire/internal'
+import { CephError, parseUuid, redactKeys } from '@cephwire/codec'
 import { defaultMessengerLimits } from '@cephwire/messenger'
 import { ConfigError } from './errors.js'
-import type { Features, OptionKind, OptionKinds } from '@cephwire/codec'
+import type { OptionKind, OptionKinds } from '@cephwire/internal'
+import type { Features } from '@cephwire/codec'
 import type { Clock, Dial, MessengerLimits } from '@cephwire/messenger'
 
 /** How sessions are protected: the values of the kernel client's `ms_mode`. `legacy` is msgr1. */

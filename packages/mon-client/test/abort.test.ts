@@ -1,4 +1,4 @@
-import { onAbort } from '@cephwire/messenger/clock'
+import { onAbort } from '@cephwire/internal'
 import { getEventListeners } from 'node:events'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'

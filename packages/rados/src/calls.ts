@@ -4,7 +4,7 @@
   Most calls are one op, and are only counted. A call that consists of several ops has a Call, by which its later ops are told
   from new calls while the client drains.
 */
-import { later, systemClock } from '@cephwire/messenger/clock'
+import { setTimer, systemClock } from '@cephwire/internal'
 import { withMayHaveExecuted } from './errors.js'
 
 /** Milliseconds that close() waits for the consumer of an iterator or a read stream to ask for more. */
@@ -110,7 +110,7 @@ export class Calls {
       let cancel: (() => void) | undefined
       await new Promise<void>(resolve => {
         this.#wake = resolve
-        if (wait < Infinity) cancel = later(systemClock, wait, resolve)
+        if (wait < Infinity) cancel = setTimer(systemClock, wait, resolve)
       })
       cancel?.()
     }

@@ -1,4 +1,4 @@
-import { abortable, systemClock } from '@cephwire/messenger/clock'
+import { abortable, systemClock } from '@cephwire/internal'
 import { MonClientClosedError } from '@cephwire/mon-client'
 import { RadosClosedError } from './errors.js'
 import type { OSDMap } from '@cephwire/maps'

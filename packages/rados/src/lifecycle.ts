@@ -6,7 +6,7 @@
 
   The MonClient is ended only if it belongs to this client, and last: calls in flight need it for maps and connections.
 */
-import { later, onAbort, systemClock } from '@cephwire/messenger/clock'
+import { onAbort, setTimer, systemClock } from '@cephwire/internal'
 import { Calls } from './calls.js'
 import { closedError } from './errors.js'
 import type { MonClient } from '@cephwire/mon-client'
@@ -62,7 +62,7 @@ export class Lifecycle implements OpOwner {
   async close({ signal, timeout = 0 }: CloseOptions): Promise<void> {
     const destroy = (): void => void this.destroy()
     if (signal?.aborted === true) destroy()
-    const cancels = [onAbort(signal, destroy), ...(timeout > 0 ? [later(systemClock, timeout, destroy)] : [])]
+    const cancels = [onAbort(signal, destroy), ...(timeout > 0 ? [setTimer(systemClock, timeout, destroy)] : [])]
     const isFirst = this.#closed === undefined
     try {
       await (this.#closed ??= this.#close())

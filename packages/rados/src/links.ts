@@ -1,4 +1,4 @@
-import { onAbort } from '@cephwire/messenger/clock'
+import { onAbort } from '@cephwire/internal'
 import { MOVED } from './op.js'
 import { targetIn } from './target.js'
 import type { OSDMap } from '@cephwire/maps'

@@ -1,5 +1,5 @@
 import { notifyResult } from '@cephwire/messages/osd-ops'
-import { abortable, later, onAbort, systemClock } from '@cephwire/messenger/clock'
+import { abortable, onAbort, setTimer, systemClock } from '@cephwire/internal'
 import { RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { MOVED } from './op.js'
 import * as steps from './steps.js'
@@ -57,7 +57,7 @@ export async function notify(
         cancels.push(onAbort(link.signal, () => reject(link.signal.reason as Error)))
         if (timeout > 0) {
           const late = new RadosTimeoutError(place, timeout, silenceOf(seconds), true)
-          cancels.push(later(systemClock, deadline - systemClock.now(), () => reject(late)))
+          cancels.push(setTimer(systemClock, deadline - systemClock.now(), () => reject(late)))
         }
         return () => undefined
       })

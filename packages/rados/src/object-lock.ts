@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto'
-import { later, systemClock } from '@cephwire/messenger/clock'
+import { setTimer, systemClock } from '@cephwire/internal'
 import { checkOptions } from '@cephwire/mon-client'
 import { LockLostError, PoolNotFoundError, RadosError, withMayHaveExecuted } from './errors.js'
 import { breakStep, lockStep, MAY_RENEW, MUST_RENEW, unlockStep } from './locks.js'
 import { opOptionKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import { isErrno } from './work.js'
-import type { OptionKinds } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 import type { ObjectPlace } from './errors.js'
 import type { Resource } from './lifecycle.js'
 import type { LockRequest } from './locks.js'
@@ -167,7 +167,7 @@ export class ObjectLock implements AsyncDisposable {
   #scheduleRenewal(since: number): void {
     const { duration } = this.#request
     const at = (time: number, callback: () => void): (() => void) =>
-      later(systemClock, time - systemClock.now(), callback)
+      setTimer(systemClock, time - systemClock.now(), callback)
     this.#cancelTimers()
     this.#timers = [
       at(since + duration / 3, () => void this.#renew()),

@@ -1,7 +1,7 @@
 import { formatPgId } from '@cephwire/codec'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
-import { FrameTooLargeError, Outstanding, reuseMemory } from '@cephwire/messenger'
-import { later, onAbort, systemClock } from '@cephwire/messenger/clock'
+import { onAbort, PendingMap, releaseBuffer, setTimer, systemClock } from '@cephwire/internal'
+import { FrameTooLargeError } from '@cephwire/messenger'
 import { errnoNumber } from '@cephwire/mon-client'
 import { isBlocklisted } from './blocklist.js'
 import {
@@ -70,9 +70,9 @@ const fenced = new WeakSet<MonClient>()
 export class Objecter {
   readonly #mon: MonClient
   readonly #inflight: Inflight
-  readonly #ops = new Outstanding<bigint, Op>()
+  readonly #ops = new PendingMap<bigint, Op>()
   /** Without those in the queue, in the order of their tids. */
-  readonly #started = new Outstanding<bigint, Op>()
+  readonly #started = new PendingMap<bigint, Op>()
   readonly #deadlines = new OpDeadlines<Op>(this.#ops, op => this.#fail(op, timeoutError(op)))
   /** By object: the first operation that cannot be sent now. */
   readonly #waiting = new Map<string, Op>()
@@ -298,7 +298,7 @@ export class Objecter {
     for (const op of ops) this.#hold(op, osd)
     this.#links.lost(session)
     if (this.#closing.signal.aborted || ops.length === 0) return
-    const cancel = later(systemClock, PAUSE, () => {
+    const cancel = setTimer(systemClock, PAUSE, () => {
       stop()
       for (const op of ops) if (this.#waiting.get(objectKey(op)) === op) this.#waiting.delete(objectKey(op))
       // In the order of the calls, with those that came meanwhile.
@@ -365,7 +365,7 @@ export class Objecter {
       try {
         const outputs = outputsOf(request, reply, data)
         const outcome = { result: reply.result, version: reply.userVersion, outputs, globalId: op.globalId }
-        if (request.steps.every(({ copies }) => copies)) reuseMemory(data)
+        if (request.steps.every(({ copies }) => copies)) releaseBuffer(data)
         if (this.#writes.count(request.oid) > 1) markOvertaken(op, this.#started.values())
         if (this.#settle(op)) op.resolve(outcome)
       } catch (cause) {

@@ -1,4 +1,4 @@
-import { systemClock } from '@cephwire/messenger/clock'
+import { systemClock } from '@cephwire/internal'
 
 /** Milliseconds by which a deadline may be looked at too late, so that many of them are looked at together. */
 const TOGETHER = 5

@@ -1,6 +1,6 @@
 import { decodeFront, encodeMessage, osdBackoff, osdOpReply, watchNotify } from '@cephwire/messages'
 import { compareHObjects } from '@cephwire/messages/osd-ops'
-import { Outstanding } from '@cephwire/messenger'
+import { PendingMap } from '@cephwire/internal'
 import type { PgId } from '@cephwire/codec'
 import type { MOSDBackoff, MOSDOpReply, MWatchNotify } from '@cephwire/messages'
 import type { HObject } from '@cephwire/messages/osd-ops'
@@ -38,7 +38,7 @@ export class OsdSession<Op extends SessionOp> {
   readonly #owner: SessionOwner<Op>
   readonly #over = new AbortController()
   /** By tid: what was sent, and what waits for the connection or for the end of a backoff. */
-  readonly #ops = new Outstanding<bigint, Op>()
+  readonly #ops = new PendingMap<bigint, Op>()
   readonly #held = new Set<bigint>()
   readonly #backoffs = new Map<bigint, MOSDBackoff>()
   #connection: Connection | undefined

@@ -1,5 +1,5 @@
 import { OsdFlag } from '@cephwire/messages/osd-ops'
-import type { OptionKinds } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 import type { ReadFrom } from './near.js'
 import type { SnapContext } from './op.js'
 

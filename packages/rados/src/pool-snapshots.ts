@@ -1,5 +1,5 @@
 import { utimeToMillis } from '@cephwire/codec'
-import { systemClock } from '@cephwire/messenger/clock'
+import { systemClock } from '@cephwire/internal'
 import { checkOptions } from '@cephwire/mon-client'
 import { PoolNotFoundError, withMayHaveExecuted } from './errors.js'
 import { opOptionKinds } from './pool-options.js'

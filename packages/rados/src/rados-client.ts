@@ -1,4 +1,4 @@
-import { systemClock, withDeadline } from '@cephwire/messenger/clock'
+import { systemClock, withDeadline } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import { RadosClosedError, RadosError, RadosTimeoutError } from './errors.js'
 import { inTurn, nearestTo } from './near.js'

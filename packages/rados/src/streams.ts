@@ -1,5 +1,5 @@
 import { Readable, Writable } from 'node:stream'
-import { onAbort } from '@cephwire/messenger/clock'
+import { onAbort } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import type { Pool } from './pool.js'
 import type { OpOptions } from './pool-options.js'

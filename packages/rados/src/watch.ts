@@ -11,8 +11,7 @@
 */
 import { ownBytes } from '@cephwire/codec'
 import { OsdWatchOp } from '@cephwire/messages/osd-ops'
-import { onAbort, systemClock } from '@cephwire/messenger/clock'
-import { Queue } from '@cephwire/messenger/queue'
+import { onAbort, Queue, systemClock } from '@cephwire/internal'
 import { PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
 import { MOVED } from './op.js'
 import * as steps from './steps.js'

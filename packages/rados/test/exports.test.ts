@@ -34,7 +34,7 @@ describe('@cephwire/rados', () => {
   })
 
   it('exports these names from /work', () => {
-    expect(Object.keys(work).sort()).to.deep.equal(['inOrder', 'isErrno', 'unless', 'withEach'])
+    expect(Object.keys(work).sort()).to.deep.equal(['isErrno', 'unless'])
   })
 })
 

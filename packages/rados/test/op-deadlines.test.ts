@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { systemClock } from '@cephwire/messenger/clock'
+import { systemClock } from '@cephwire/internal'
 import { expect } from 'chai'
 import { OpDeadlines } from '../src/op-deadlines.js'
 import type { Timed } from '../src/op-deadlines.js'

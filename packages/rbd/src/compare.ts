@@ -1,11 +1,12 @@
 import { periodOf, toImage } from '@cephwire/rados/layout'
-import { inOrder, unless } from '@cephwire/rados/work'
+import { mapConcurrent } from '@cephwire/internal'
+import { unless } from '@cephwire/rados/work'
 import { union, upTo } from './extents.js'
 import { imageError, headerOf, objectName, opKinds } from './header.js'
 import { objectChanges, wholeObject } from './object-changes.js'
 import { changesByMaps } from './object-map.js'
 import { expectNotRemoved, expectParents } from './removed.js'
-import type { OptionKinds } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { ImageAt } from './header.js'
@@ -74,7 +75,7 @@ export async function* changesSince(
     for (let offset = 0; offset < size; offset += period) yield { offset, length: Math.min(period, size - offset) }
   }
   const most = Math.max(1, Math.floor(OBJECTS / image.header.layout.count))
-  const found = inOrder(periods(image.moment.size), extent => changesIn(image, extent, comparison, options), most)
+  const found = mapConcurrent(periods(image.moment.size), extent => changesIn(image, extent, comparison, options), most)
   for await (const changes of found) yield* changes
   await expectNotRemoved(image, image.moment.id, options)
   if (start !== 0n) await expectNotRemoved(image, start, options)

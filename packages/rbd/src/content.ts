@@ -5,7 +5,8 @@
   what nobody has is zeros.
 */
 import { toObjects } from '@cephwire/rados/layout'
-import { inOrder, unless } from '@cephwire/rados/work'
+import { mapConcurrent } from '@cephwire/internal'
+import { unless } from '@cephwire/rados/work'
 import * as cls from './cls-rbd.js'
 import { objectName } from './header.js'
 import { existingObjects } from './object-map.js'
@@ -87,7 +88,7 @@ export class ContentReader {
       await this.#fill(wanted)
       return [memory, batch.map((part, i) => ({ pieces: piecesOf(wanted[i]!), ...part }))]
     }
-    for await (const [memory, parts] of inOrder(batchesOf(extents), read, AHEAD)) {
+    for await (const [memory, parts] of mapConcurrent(batchesOf(extents), read, AHEAD)) {
       yield parts
       // Holes need no operation, which would look at it.
       this.#options.signal?.throwIfAborted()

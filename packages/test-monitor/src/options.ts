@@ -1,12 +1,13 @@
 import { AuthMethod, CryptoKeyType } from '@cephwire/auth'
 import { ConMode } from '@cephwire/messenger'
 import { isIP } from 'node:net'
-import { wrongOption } from '@cephwire/codec'
+import { wrongOption } from '@cephwire/internal'
 import { listenTcp } from './connection/listener.js'
 import { TestMonitorError } from './errors.js'
 import type { Clock } from '@cephwire/messenger'
 import type { RandomBytes } from '@cephwire/auth'
-import type { OptionKinds, Uuid } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
+import type { Uuid } from '@cephwire/codec'
 import type { Listen } from './connection/listener.js'
 
 /** Limits for the clients of a monitor: see docs/limits.md. Times are in milliseconds, sizes in bytes. */

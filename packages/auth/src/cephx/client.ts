@@ -12,7 +12,7 @@
 import { inspect } from 'node:util'
 import { Reader, Writer, encode, entityTypeName, formatAuthEntity } from '@cephwire/codec'
 import { blob } from '@cephwire/codec/struct'
-import { systemClock } from '@cephwire/messenger/clock'
+import { systemClock } from '@cephwire/internal'
 import { authRequestCodec, encodeAuthHello } from '../auth-request.js'
 import {
   ALL_SERVICES,

@@ -8,7 +8,7 @@
     done                             ←   CephXAuthorizeReply
 */
 import { Reader, Writer, entityTypeName } from '@cephwire/codec'
-import { systemClock } from '@cephwire/messenger/clock'
+import { systemClock } from '@cephwire/internal'
 import { AuthMethod, CephxKeyUsage, Errno } from '../constants.js'
 import { randomU64, systemRandom } from '../crypto.js'
 import { AuthError, AuthMethodRejectedError, TicketExpiredError } from '../errors.js'

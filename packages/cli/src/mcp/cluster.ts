@@ -1,5 +1,5 @@
 import { connect } from '@cephwire/mon-client'
-import { abortable, later, systemClock } from '@cephwire/messenger/clock'
+import { abortable, setTimer, systemClock } from '@cephwire/internal'
 import { observe } from '@cephwire/observe'
 import { connectionOptions } from '../client.js'
 import { messageOf } from '../errors.js'
@@ -92,7 +92,7 @@ export async function until(
   try {
     await abortable<undefined>(signal, resolve => {
       const done = (): void => resolve(undefined)
-      stop = [later(systemClock, timeout, done), subject.onChange(() => holds() && done())]
+      stop = [setTimer(systemClock, timeout, done), subject.onChange(() => holds() && done())]
       return () => undefined
     })
   } finally {

@@ -1,5 +1,5 @@
 import { Readable, Writable } from 'node:stream'
-import { onAbort } from '@cephwire/messenger/clock'
+import { onAbort } from '@cephwire/internal'
 import { warnOfKey } from '../client.js'
 import { messageOf, ExitCode, OutputError, UsageError } from '../errors.js'
 import { tell } from '../io.js'

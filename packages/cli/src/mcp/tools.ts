@@ -1,4 +1,4 @@
-import { systemClock, withDeadline } from '@cephwire/messenger/clock'
+import { systemClock, withDeadline } from '@cephwire/internal'
 import { messageOf } from '../errors.js'
 import { redactStrings } from '../redact.js'
 import { render } from '../top/render.js'

@@ -1,5 +1,5 @@
 import { PoolFlag } from '@cephwire/maps'
-import { withEach } from '@cephwire/rados/work'
+import { forEachConcurrent } from '@cephwire/internal'
 import { tell } from '../io.js'
 import { RadosFailure, tried } from './failure.js'
 import { print } from './job.js'
@@ -23,7 +23,7 @@ export async function copyPool({ rados, words: [from = '', to = ''], flags, io, 
   }
   const failed = `error copying pool ${from} => ${to}`
   const target = await tried(`cannot open target pool: ${to}\n${failed}`, rados.pool(to, op))
-  const copied = withEach(source.list({ allNamespaces: true, signal: io.signal }), async object => {
+  const copied = forEachConcurrent(source.list({ allNamespaces: true, signal: io.signal }), async object => {
     const { oid, namespace, locator } = object
     const name = namespace === '' ? oid : `${namespace}/${oid}`
     await print(io, `${from}:${name}${locator === '' ? '' : `(@${locator})`} => ${to}:${name}\n`)

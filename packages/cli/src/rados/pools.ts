@@ -1,4 +1,5 @@
-import { unless, withEach } from '@cephwire/rados/work'
+import { forEachConcurrent } from '@cephwire/internal'
+import { unless } from '@cephwire/rados/work'
 import { writeFile } from 'node:fs/promises'
 import { encodeByteString } from '@cephwire/codec'
 import { RadosFailure, tried } from './failure.js'
@@ -92,6 +93,6 @@ type Objects = AsyncIterable<ListedObject> | Iterable<ListedObject>
 
 /** Removes objects, each with its namespace and locator. Those that are gone already count as well. */
 export const removeAll = (pool: Pool, objects: Objects): Promise<number> =>
-  withEach(objects, ({ oid, namespace, locator }) =>
+  forEachConcurrent(objects, ({ oid, namespace, locator }) =>
     tried(`error removing ${pool.name}>${oid}`, unless('ENOENT', pool.with({ namespace, locator }).remove(oid)))
   )

@@ -1,4 +1,4 @@
-import { withEach } from '@cephwire/rados/work'
+import { forEachConcurrent } from '@cephwire/internal'
 import { tell } from '../io.js'
 import { tried } from '../rados/failure.js'
 import { formatBytes } from '../terminal/units.js'
@@ -58,7 +58,7 @@ async function usageOfAll(job: Job, images: readonly Image[]): Promise<readonly 
     await tell(job.io, `warning: fast-diff map is not enabled for ${name}. operation may be slow.`)
   }
   const found = new Map<Image, readonly Usage[]>()
-  await withEach(images, async image => found.set(image, await usageOf(job, image)))
+  await forEachConcurrent(images, async image => found.set(image, await usageOf(job, image)))
   return images.flatMap(image => found.get(image)!)
 }
 

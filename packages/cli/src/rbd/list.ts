@@ -1,4 +1,4 @@
-import { withEach } from '@cephwire/rados/work'
+import { forEachConcurrent } from '@cephwire/internal'
 import { RadosFailure, tried } from '../rados/failure.js'
 import { tell } from '../io.js'
 import { formatBytes } from '../terminal/units.js'
@@ -106,7 +106,7 @@ export async function forEachImage<T>(
   look: (image: Image) => Promise<T>
 ): Promise<readonly T[]> {
   const results: (T | undefined)[] = images.map(() => undefined)
-  await withEach(images.entries(), async ([i, listed]) => {
+  await forEachConcurrent(images.entries(), async ([i, listed]) => {
     results[i] = await withListed(job, listed, look)
   })
   return results.filter(result => result !== undefined)

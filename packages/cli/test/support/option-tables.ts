@@ -1,4 +1,4 @@
-import type { OptionKind } from '@cephwire/codec'
+import type { OptionKind } from '@cephwire/internal'
 
 /** Imports a module that its package does not export. The path is computed, since it lies outside this project. */
 const internal = <T>(path: string): Promise<T> =>

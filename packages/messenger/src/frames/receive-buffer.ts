@@ -2,34 +2,12 @@
   Bytes that have come and were not read yet, and all that saves memory on their way: a large message is put together where
   it stays, sockets read it to that place, and the next one may have its memory.
 */
+import { acquireBuffer, markReleasable } from '@cephwire/internal'
+
 const EMPTY: Uint8Array = new Uint8Array(0)
 
 /** Set aside for a piece when little of it has come: a peer may declare more than it sends. */
 const FIRST_BYTES = 2 * 1024 * 1024
-/** Memory that is worth keeping for later pieces: the least for one of them, and the most for all together. */
-const SPARE_BYTES = { least: 64 * 1024, most: 8 * 1024 * 1024 } as const
-
-/** Memory that a piece has for itself. */
-const given = new WeakSet<ArrayBufferLike>()
-/** What came back, the oldest first. */
-const spares: ArrayBufferLike[] = []
-
-/**
- * Takes back the memory of a message that was received, for whoever keeps nothing of it. The next large message may write
- * over it, which saves the garbage collector most of its work.
- */
-export function reuseMemory({ buffer }: Uint8Array): void {
-  if (!given.delete(buffer)) return
-  spares.push(buffer)
-  while (spares.reduce((sum, { byteLength }) => sum + byteLength, 0) > SPARE_BYTES.most) spares.shift()
-}
-
-/** Memory to be written over: for large pieces, zeros would cost as much as a copy. */
-function setAside(length: number): Uint8Array {
-  // Whoever keeps a piece keeps its memory, which may not be much longer.
-  const fit = spares.findLastIndex(({ byteLength }) => byteLength >= length && byteLength <= 1.25 * length)
-  return new Uint8Array(fit < 0 ? Buffer.allocUnsafeSlow(length).buffer : spares.splice(fit, 1)[0]!, 0, length)
-}
 
 /** Takes bytes as they come, and gives them in pieces of exact sizes. A piece that came in one chunk is not copied. */
 export class ReceiveBuffer {
@@ -65,7 +43,7 @@ export class ReceiveBuffer {
     else if (chunk.length > 0) {
       // Nobody takes what comes: it gets room for more, or each chunk would copy all that came before.
       const waiting = this.#take(this.length)
-      this.#piece = setAside(2 * (waiting.length + chunk.length))
+      this.#piece = acquireBuffer(2 * (waiting.length + chunk.length))
       this.push(waiting)
       this.push(chunk)
     }
@@ -77,7 +55,7 @@ export class ReceiveBuffer {
     if (have >= length) return this.#take(length)
     if (have > 0 && this.#filled === this.#piece.length) {
       const begun = this.#take(have)
-      this.#piece = setAside(Math.min(length, Math.max(this.#largest, 2 * have)))
+      this.#piece = acquireBuffer(Math.min(length, Math.max(this.#largest, 2 * have)))
       this.push(begun)
     }
     return undefined
@@ -91,7 +69,7 @@ export class ReceiveBuffer {
       this.#filled = 0
       this.#largest = Math.max(this.#largest, filled.length)
       if (piece.length === length) {
-        if (length >= SPARE_BYTES.least && length <= SPARE_BYTES.most) given.add(piece.buffer)
+        markReleasable(piece)
         return piece
       }
       this.#chunk = Buffer.concat([filled, this.#chunk])

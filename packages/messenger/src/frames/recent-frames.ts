@@ -1,6 +1,6 @@
 import { tagName } from '../constants.js'
 import { frameTitle } from '../errors.js'
-import type { Clock } from '../clock.js'
+import type { Clock } from '@cephwire/internal'
 import type { FrameDirection, FrameRecord } from '../errors.js'
 
 /** What a handshake sends without a tag. Tags are of one byte. */

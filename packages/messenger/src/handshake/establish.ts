@@ -1,5 +1,5 @@
 import { formatEntityAddr } from '@cephwire/codec'
-import { onAbort, systemClock, withDeadline } from '../clock.js'
+import { onAbort, systemClock, withDeadline } from '@cephwire/internal'
 import { Connection } from '../connection.js'
 import { tagName } from '../constants.js'
 import { ConnectionFaultError } from '../errors.js'

@@ -1,7 +1,7 @@
 import { BLANK_ADDR } from '@cephwire/codec'
-import { Queue } from '../queue.js'
+import { Queue } from '@cephwire/internal'
 import type { EntityAddr } from '@cephwire/codec'
-import type { Clock } from '../clock.js'
+import type { Clock } from '@cephwire/internal'
 import type { Transport } from '../transport.js'
 
 /** Two transports joined in memory. Each receives what the other writes, in the same pieces. */

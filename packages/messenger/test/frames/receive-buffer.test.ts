@@ -1,6 +1,7 @@
 import { expect } from 'chai'
 import { createRandom } from '@cephwire/codec/testing'
-import { ReceiveBuffer, reuseMemory, SocketReads } from '../../src/frames/receive-buffer.js'
+import { releaseBuffer } from '@cephwire/internal'
+import { ReceiveBuffer, SocketReads } from '../../src/frames/receive-buffer.js'
 import { concat, pattern } from '../support/bytes.js'
 
 /** Bytes that are copied meanwhile. */
@@ -41,7 +42,7 @@ describe('ReceiveBuffer', () => {
   // Pushes out the memory that other tests have given back, and takes its own again.
   beforeEach(() => {
     const all = (): Uint8Array[] => Array.from({ length: 4 }, () => receive(2 * 1024 * 1024))
-    all().forEach(reuseMemory)
+    all().forEach(releaseBuffer)
     all()
   })
 
@@ -166,9 +167,9 @@ describe('ReceiveBuffer', () => {
     const first = receive(size, 1)
     const second = receive(size, 2)
     expect(second.buffer).to.not.equal(first.buffer)
-    reuseMemory(second.subarray(10, 20))
+    releaseBuffer(second.subarray(10, 20))
     // Only once, though somebody says it twice.
-    reuseMemory(second)
+    releaseBuffer(second)
     const [third, fourth] = [receive(size, 3), receive(size, 4)]
     expect(third.buffer).to.equal(second.buffer)
     expect(fourth.buffer).to.not.equal(second.buffer)
@@ -179,25 +180,25 @@ describe('ReceiveBuffer', () => {
   })
 
   it('keeps no more memory for a piece than it needs, or a little', () => {
-    reuseMemory(receive(1_000_000))
+    releaseBuffer(receive(1_000_000))
     expect(receive(100_000).buffer.byteLength).to.equal(100_000)
     const freed = receive(900_000)
-    reuseMemory(freed)
+    releaseBuffer(freed)
     // What is small leaves it alone.
-    reuseMemory(receive(1000))
+    releaseBuffer(receive(1000))
     expect(receive(800_000).buffer).to.equal(freed.buffer)
   })
 
   it('has memory for pieces of several sizes that come in turn', () => {
     const sizes = [300_000, 600_000, 1_200_000]
     const first = sizes.map(size => receive(size))
-    first.forEach(reuseMemory)
+    first.forEach(releaseBuffer)
     for (const [i, size] of sizes.entries()) expect(receive(size).buffer === first[i]!.buffer).to.equal(true)
   })
 
   it('keeps 8 MiB for later pieces, and lets the oldest go', () => {
     const pieces = Array.from({ length: 6 }, () => receive(1_900_000))
-    pieces.forEach(reuseMemory)
+    pieces.forEach(releaseBuffer)
     const later = pieces.map(() => receive(1_900_000).buffer)
     expect(pieces.map(({ buffer }) => later.includes(buffer))).to.deep.equal([false, false, true, true, true, true])
   })
@@ -206,7 +207,7 @@ describe('ReceiveBuffer', () => {
     const buffer = new ReceiveBuffer()
     const chunk = pattern(100_000)
     buffer.push(chunk)
-    reuseMemory(buffer.take(70_000)!)
+    releaseBuffer(buffer.take(70_000)!)
     buffer.take(90_000)
     expect(buffer.room!.buffer).to.not.equal(chunk.buffer)
   })

@@ -1,4 +1,4 @@
-import { nearName } from '@cephwire/codec'
+import { nearName } from '@cephwire/internal'
 
 /** How an option is given on a command line: a `boolean` option needs no value. */
 export type OptionType = 'boolean' | 'valued'

@@ -1,7 +1,7 @@
 import { ServiceId } from '@cephwire/auth'
 import { parsePgId } from '@cephwire/codec'
 import { osdMapPgToOsds, OsdState } from '@cephwire/maps'
-import { onAbort } from '@cephwire/messenger/clock'
+import { onAbort } from '@cephwire/internal'
 import { Waiters } from '../abort.js'
 import { MonClientClosedError, MonSessionError, printable, TargetError } from '../errors.js'
 import type { EntityAddrvec } from '@cephwire/codec'

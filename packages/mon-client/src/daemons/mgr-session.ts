@@ -1,6 +1,6 @@
 import { CephFeature, haveFeature, NIL_UUID, toBytes } from '@cephwire/codec'
 import { command, commandReply, decodeFront, encodeMessage, mgrCommand, mgrCommandReply } from '@cephwire/messages'
-import { later, onAbort } from '@cephwire/messenger/clock'
+import { onAbort, setTimer } from '@cephwire/internal'
 import { destroyedBy } from '../abort.js'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
 import { commandReplyOf, commandRequest, prepareCommand } from '../requests/command.js'
@@ -73,7 +73,7 @@ class MgrSession {
     } finally {
       this.#cancelIdle()
       const isIdle = this.#running !== undefined && this.#requests.size === 0
-      if (isIdle) this.#cancelIdle = later(this.#core.clock, IDLE, () => this.#end())
+      if (isIdle) this.#cancelIdle = setTimer(this.#core.clock, IDLE, () => this.#end())
     }
   }
 

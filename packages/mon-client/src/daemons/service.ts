@@ -1,6 +1,6 @@
 import { arch, cpus, hostname, release, totalmem, version } from 'node:os'
 import { decodeFront, encodeMessage, mgrClose, mgrConfigure, mgrOpen, mgrReport } from '@cephwire/messages'
-import { later } from '@cephwire/messenger/clock'
+import { setTimer } from '@cephwire/internal'
 import { destroyedBy, inTime, Waiters } from '../abort.js'
 import { ConfigError, MonClientClosedError, printable } from '../errors.js'
 import { daemonsOf } from './connection.js'
@@ -186,7 +186,7 @@ class Registration implements RegisteredService {
         const report = (): void => {
           if (connection.state !== 'ready') return
           connection.send(this.#report())
-          if (statsPeriod > 0) cancel = later(this.#core.clock, statsPeriod * 1000, report)
+          if (statsPeriod > 0) cancel = setTimer(this.#core.clock, statsPeriod * 1000, report)
         }
         cancel()
         report()

@@ -1,5 +1,5 @@
 import { ConfigError } from '../errors.js'
-import type { OptionKinds } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 
 /** How one request is to be treated. */

@@ -1,7 +1,7 @@
-import { onAbort } from '@cephwire/messenger/clock'
+import { onAbort } from '@cephwire/internal'
 import { publishState } from '../diagnostics.js'
 import { Queue } from '../queue.js'
-import type { Transitions } from '@cephwire/messenger'
+import type { Transitions } from '@cephwire/internal'
 import type { MonClientStatus } from '../diagnostics.js'
 
 /** Where a client stands: looking for a monitor, served by one, or ended. */

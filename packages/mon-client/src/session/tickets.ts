@@ -1,5 +1,5 @@
 import { AuthError, AuthMethod, ServiceId } from '@cephwire/auth'
-import { later } from '@cephwire/messenger/clock'
+import { setTimer } from '@cephwire/internal'
 import { auth, authReply, decodeFront, encodeMessage } from '@cephwire/messages'
 import { Waiters } from '../abort.js'
 import { publishTickets } from '../diagnostics.js'
@@ -103,7 +103,7 @@ export class TicketRenewal {
     renewing.cancel()
     const wait = renewing.tickets.nextRenewal(this.#clock.now())
     if (wait === undefined) return
-    renewing.cancel = later(this.#clock, wait, () => {
+    renewing.cancel = setTimer(this.#clock, wait, () => {
       this.validate()
       if (this.#renewing === renewing) this.#schedule(renewing)
     })
@@ -139,7 +139,7 @@ export class TicketRenewal {
     renewing.pending = this.#session.send(question)
     if (!renewing.pending) return false
     renewing.demanded = demanded
-    renewing.giveUp = later(this.#clock, PATIENCE, () => {
+    renewing.giveUp = setTimer(this.#clock, PATIENCE, () => {
       renewing.pending = false
       renewing.waiters.wake()
       this.validate()

@@ -1,4 +1,4 @@
-import { later } from '@cephwire/messenger/clock'
+import { setTimer } from '@cephwire/internal'
 import type { Clock, Connection } from '@cephwire/messenger'
 
 /** Milliseconds without a sign of life, while somebody waits for an answer, after which the monitor is asked for one. */
@@ -113,7 +113,7 @@ export class Watchdog {
   #after(millis: number, then: () => void): void {
     const { clock } = this.#owner
     const due = clock.now() + millis
-    this.#cancel = later(clock, millis, () => {
+    this.#cancel = setTimer(clock, millis, () => {
       // A process that was stopped or busy has not yet read what came in the meantime.
       if (clock.now() - due > PATIENCE / 2) this.#after(PATIENCE, then)
       else then()

@@ -1,4 +1,4 @@
-import { later } from '@cephwire/messenger/clock'
+import { setTimer } from '@cephwire/internal'
 import { decodeFront, monSubscribeAck } from '@cephwire/messages'
 import type { Clock, Message } from '@cephwire/messenger'
 
@@ -41,7 +41,7 @@ export class SubscriptionRenewal {
 
   #renewAt(time: number): void {
     this.#cancel()
-    this.#cancel = later(this.#clock, time - this.#clock.now(), () => {
+    this.#cancel = setTimer(this.#clock, time - this.#clock.now(), () => {
       // A clock may wake too early: the system's cannot sleep for longer than 24 days.
       if (this.#clock.now() < time) this.#renewAt(time)
       else this.#renew()

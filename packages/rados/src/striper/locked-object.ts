@@ -1,8 +1,8 @@
-import { abortable, onAbort, systemClock, withDeadline } from '@cephwire/messenger/clock'
+import { abortable, forEachConcurrent, onAbort, systemClock, withDeadline } from '@cephwire/internal'
 import { errnoNumber } from '@cephwire/mon-client'
 import { BlocklistedError, LockLostError, PoolNotFoundError, RadosClosedError, RadosError } from '../errors.js'
 import { countObjects, periodOf, toObjects } from '../layout.js'
-import { unless, withEach } from '../work.js'
+import { unless } from '../work.js'
 import { isTooLarge, LOCK, oidOf, parseHeader, SHARED_TAG, SIZE } from './format.js'
 import type { Layout } from '../layout.js'
 import type { ObjectLock } from '../object-lock.js'
@@ -86,7 +86,7 @@ export class LockedObject {
     if (length > MAX_READ) throw this.#error('EMSGSIZE', `${length} bytes are too many for one read: use a stream`)
     const bytes = new Uint8Array(length)
     let missing = 0
-    await withEach(toObjects(this.#header.layout, { offset, length }), async part => {
+    await forEachConcurrent(toObjects(this.#header.layout, { offset, length }), async part => {
       const range = { offset: part.offset, length: part.length, into: bytes.subarray(part.at - offset) }
       const found = await unless('ENOENT', this.#pool.read(oidOf(this.#name, part.object), range, this.#op))
       if (found === undefined) missing++
@@ -140,7 +140,7 @@ export class LockedObject {
   }
 
   async #put(bytes: Uint8Array, offset: number): Promise<void> {
-    await withEach(toObjects(this.#header.layout, { offset, length: bytes.length }), part => {
+    await forEachConcurrent(toObjects(this.#header.layout, { offset, length: bytes.length }), part => {
       const data = bytes.subarray(part.at - offset, part.at - offset + part.length)
       return this.#pool.write(oidOf(this.#name, part.object), data, part.offset, this.#op)
     })
@@ -159,7 +159,7 @@ export class LockedObject {
     function* objects(): Generator<number, void, undefined> {
       for (let object = count - 1; object >= lowest; object--) yield object
     }
-    await withEach(objects(), object => unless('ENOENT', change(oidOf(this.#name, object), object)))
+    await forEachConcurrent(objects(), object => unless('ENOENT', change(oidOf(this.#name, object), object)))
   }
 
   #checkSize(size: number): void {

@@ -14,7 +14,7 @@ import {
   OsdWatchOp,
   watchUnion
 } from '@cephwire/messages/osd-ops'
-import { later } from '@cephwire/messenger/clock'
+import { setTimer } from '@cephwire/internal'
 import { CommandError, Errno, fail } from '../errors.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { MWatchNotify } from '@cephwire/messages'
@@ -134,7 +134,7 @@ export class Watches {
     const isNew = watch.connection !== client.connection
     watch.connection = client.connection
     watch.keepAlive()
-    watch.keepAlive = later(this.#clock, watch.timeout, () => this.#end(object, watch))
+    watch.keepAlive = setTimer(this.#clock, watch.timeout, () => this.#end(object, watch))
     if (isNew) for (const notify of this.#notifies.values()) if (notify.waitsFor.has(watch)) this.#tell(watch, notify)
     return {}
   }
@@ -161,7 +161,7 @@ export class Watches {
       stopWaiting: () => undefined
     }
     this.#notifies.set(id, notify)
-    notify.stopWaiting = later(this.#clock, timeout * 1000, () => this.#complete(notify))
+    notify.stopWaiting = setTimer(this.#clock, timeout * 1000, () => this.#complete(notify))
     for (const watch of waitsFor) this.#tell(watch, notify)
     if (waitsFor.size === 0) this.#complete(notify)
     return { output: Buffer.from(new BigUint64Array([id]).buffer) }

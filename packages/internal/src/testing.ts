@@ -1,5 +1,5 @@
-import { abortable } from '../clock.js'
-import type { Clock } from '../clock.js'
+import { abortable } from './clock.js'
+import type { Clock } from './clock.js'
 
 /** A clock that stands still until it is moved. */
 export interface FakeClock extends Clock {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { IllegalTransitionError, createStateMachine } from '@cephwire/messenger'
+import { createStateMachine, IllegalTransitionError } from '@cephwire/internal'
 
 const doors = { open: ['shut'], shut: ['open', 'locked'], locked: ['shut'] } as const
 type Door = keyof typeof doors
@@ -18,7 +18,7 @@ describe('createStateMachine()', () => {
       for (const to of states) {
         if ((doors[from] as readonly Door[]).includes(to)) continue
         const door = createStateMachine<Door>(doors, from)
-        expect(() => door.move(to)).to.throw(IllegalTransitionError, `No way from ${from} to ${to}`)
+        expect(() => door.move(to)).to.throw(IllegalTransitionError, `Illegal transition from ${from} to ${to}`)
         expect(door.state).to.equal(from)
       }
     }

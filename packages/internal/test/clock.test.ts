@@ -1,9 +1,8 @@
 import { getEventListeners } from 'node:events'
 import { expect } from 'chai'
-import { createSystemClock, systemClock } from '@cephwire/messenger'
-import { abortable, later, onAbort, withDeadline } from '@cephwire/messenger/clock'
-import { createFakeClock } from '@cephwire/messenger/testing'
-import { failure } from './support/attack.js'
+import { abortable, createSystemClock, systemClock, onAbort, setTimer, withDeadline } from '@cephwire/internal'
+import { createFakeClock } from '@cephwire/internal/testing'
+import { failure } from './failure.js'
 
 describe('systemClock', () => {
   it('never goes back', () => {
@@ -58,7 +57,7 @@ describe('systemClock', () => {
 
 const listeners = (signal: AbortSignal): number => getEventListeners(signal, 'abort').length
 
-describe('later()', () => {
+describe('setTimer()', () => {
   const fake = createFakeClock()
 
   for (const [name, clock] of Object.entries({
@@ -67,9 +66,9 @@ describe('later()', () => {
   })) {
     it(`calls back with ${name}, unless it is cancelled`, async () => {
       const calls: string[] = []
-      later(clock, 1, () => void calls.push('cancelled'))()
+      setTimer(clock, 1, () => void calls.push('cancelled'))()
       await new Promise<void>(resolve => {
-        later(clock, 2, resolve)
+        setTimer(clock, 2, resolve)
         void fake.advance(2)
       })
       expect(calls).to.deep.equal([])

@@ -1,16 +1,16 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { createRandom } from '@cephwire/codec/testing'
-import { Outstanding } from '@cephwire/messenger'
+import { PendingMap } from '@cephwire/internal'
 import { expect } from 'chai'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as (options: { readonly type: 'minor' }) => void
 
-describe('Outstanding', () => {
+describe('PendingMap', () => {
   it('is a Map, whatever comes and goes', () => {
     const random = createRandom(1)
-    const outstanding = new Outstanding<number, string>()
+    const outstanding = new PendingMap<number, string>()
     const expected = new Map<number, string>()
     for (let step = 0; step < 20_000; step++) {
       const key = random.below(3000)
@@ -29,7 +29,7 @@ describe('Outstanding', () => {
   })
 
   it('lets go of what was taken out, before any major garbage collection', () => {
-    const outstanding = new Outstanding<number, object>()
+    const outstanding = new PendingMap<number, object>()
     const turn = (from: number, count: number): void => {
       for (let key = from; key < from + count; key++) {
         outstanding.set(key, new Array(100).fill(key))

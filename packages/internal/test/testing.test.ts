@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { createFakeClock, createVirtualClock } from '@cephwire/messenger/testing'
-import { failure } from '../support/attack.js'
+import { createFakeClock, createVirtualClock } from '@cephwire/internal/testing'
+import { failure } from './failure.js'
 
 describe('createFakeClock()', () => {
   it('stands still until it is moved', async () => {

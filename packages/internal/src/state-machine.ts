@@ -1,4 +1,9 @@
-import { IllegalTransitionError } from './errors.js'
+import { CephError } from '@cephwire/codec'
+
+/** `ERR_CEPH_ILLEGAL_TRANSITION`: a state machine was asked for a transition that its table lacks. Indicates a bug in Cephwire. */
+export class IllegalTransitionError extends CephError {
+  override readonly code = 'ERR_CEPH_ILLEGAL_TRANSITION'
+}
 
 /** Which states may follow which. */
 export type Transitions<S extends string> = Readonly<Record<S, readonly S[]>>
@@ -30,7 +35,7 @@ class TableMachine<S extends string> implements StateMachine<S> {
 
   move(to: S): void {
     if (!this.#table[this.#state].includes(to)) {
-      throw new IllegalTransitionError(`No way from ${this.#state} to ${to}`)
+      throw new IllegalTransitionError(`Illegal transition from ${this.#state} to ${to}`)
     }
     this.#state = to
   }

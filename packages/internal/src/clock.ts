@@ -1,5 +1,5 @@
 /*
-  Time, and waiting that can be given up. The library waits for nothing without a Clock, so tests need not wait.
+  Timers and cancellation. All waiting goes through a Clock, so that tests can inject one.
 */
 
 /** Time, injected so that tests need not wait. */
@@ -15,9 +15,9 @@ export interface Clock {
   /**
    * Calls back after `millis` milliseconds, which costs less than `sleep`. A clock may do without it.
    *
-   * @returns cancels
+   * @returns a function that cancels the timer
    */
-  later?(millis: number, callback: () => void): () => void
+  setTimer?(millis: number, callback: () => void): () => void
 }
 
 /** setTimeout fires at once for anything longer. */
@@ -33,7 +33,7 @@ export const systemClock: Clock = createSystemClock()
 
 /** A clock like {@link systemClock}, with other options. */
 export function createSystemClock({ ref = true }: SystemClockOptions = {}): Clock {
-  const later = (millis: number, callback: () => void): (() => void) => {
+  const setTimer = (millis: number, callback: () => void): (() => void) => {
     const timer = setTimeout(callback, Math.min(Math.max(millis, 0), MAX_TIMEOUT))
     if (!ref) timer.unref()
     return () => clearTimeout(timer)
@@ -44,17 +44,17 @@ export function createSystemClock({ ref = true }: SystemClockOptions = {}): Cloc
       const [seconds, nanos] = process.hrtime()
       return seconds * 1000 + nanos / 1e6
     },
-    sleep: (millis, { signal } = {}) => abortable(signal, resolve => later(millis, resolve)),
-    later
+    sleep: (millis, { signal } = {}) => abortable(signal, resolve => setTimer(millis, resolve)),
+    setTimer
   }
 }
 
 /** The reason of an abort that nobody sees. Without one, Node makes a DOMException, which is slow. */
 const DONE = new Error('Done')
 
-/** Calls back after a time, by any clock. @returns cancels */
-export function later(clock: Clock, millis: number, callback: () => void): () => void {
-  if (clock.later !== undefined) return clock.later(millis, callback)
+/** Calls back after a time, by any clock. @returns a function that cancels the timer */
+export function setTimer(clock: Clock, millis: number, callback: () => void): () => void {
+  if (clock.setTimer !== undefined) return clock.setTimer(millis, callback)
   const cancel = new AbortController()
   clock.sleep(millis, { signal: cancel.signal }).then(callback, () => undefined)
   return () => cancel.abort(DONE)
@@ -161,7 +161,7 @@ export async function withDeadline<T>(
   const stopWaiting = signals.map(signal => onAbort(signal, () => giveUp.abort(signal?.reason)))
   let stopTime: (() => void) | undefined
   const begin = (timeout: number): void => {
-    stopTime = later(clock, timeout, () => {
+    stopTime = setTimer(clock, timeout, () => {
       const error = late()
       if (error === undefined) begin(timeout)
       else giveUp.abort(error)

@@ -1,4 +1,4 @@
-import { nearName, wrongOption } from '@cephwire/codec'
+import { checkOptions, nearName, wrongOption } from '@cephwire/internal'
 import { expect } from 'chai'
 
 const kinds = {
@@ -74,5 +74,44 @@ describe('nearName()', () => {
 
   it('finds none for another word, or for several mistakes', () => {
     for (const name of ['host', 'mnHots', 'x', '']) expect(nearName(name, known)).to.equal(undefined)
+  })
+})
+
+describe('checkOptions()', () => {
+  const readKinds = { length: 'size', encoding: 'encoding', signal: 'signal' } as const
+  const check = (options: unknown) => () => checkOptions(options, readKinds, 'pool.read')
+
+  it('accepts omitted options and valid values', () => {
+    for (const options of [undefined, {}, { length: 0, encoding: 'utf8' }, { encoding: null }]) {
+      expect(check(options)).not.to.throw()
+    }
+  })
+
+  const invalid = [
+    [{ lenght: 1 }, TypeError, 'ERR_INVALID_ARG_VALUE', 'pool.read(): option lenght: unknown, did you mean length?'],
+    [{ size: 1 }, TypeError, 'ERR_INVALID_ARG_VALUE', 'expected one of length, encoding, signal'],
+    [Object.create({ inherited: 1 }) as object, TypeError, 'ERR_INVALID_ARG_VALUE', 'option inherited: unknown'],
+    [{ length: '1' }, TypeError, 'ERR_INVALID_ARG_TYPE', 'not a value of type string'],
+    [{ length: 1n }, TypeError, 'ERR_INVALID_ARG_TYPE', 'not 1n'],
+    [{ length: -1 }, RangeError, 'ERR_OUT_OF_RANGE', 'not -1'],
+    [{ length: NaN }, RangeError, 'ERR_OUT_OF_RANGE', 'not NaN'],
+    [{ encoding: 'ebcdic' }, TypeError, 'ERR_INVALID_ARG_TYPE', "an encoding such as 'utf8'"],
+    [100, TypeError, 'ERR_INVALID_ARG_TYPE', 'options: expected an object, not 100'],
+    [[], TypeError, 'ERR_INVALID_ARG_TYPE', 'not an array'],
+    [Buffer.alloc(0), TypeError, 'ERR_INVALID_ARG_TYPE', 'not bytes'],
+    [new AbortController().signal, TypeError, 'ERR_INVALID_ARG_TYPE', 'pass { signal }']
+  ] as const
+  for (const [options, type, code, message] of invalid) {
+    it(`throws a ${type.name} that says "${message}"`, () => {
+      expect(check(options)).to.throw(type, message).with.property('code', code)
+    })
+  }
+
+  it('redacts a key that is given as the name of an option', () => {
+    const key = 'AQAAAAAAAAAAABAAMDEyMzQ1Njc4OWFiY2RlZg=='
+    expect(check({ [key]: true }))
+      .to.throw(TypeError)
+      .with.property('message')
+      .that.does.not.include(key.slice(16, 28))
   })
 })

@@ -1,14 +1,13 @@
-/** Entries that were taken out of a Map before another takes its place. */
-const RENEW = 128
+/** Number of deletions after which the Map is replaced. */
+const REPLACE_AFTER_DELETIONS = 128
 
 /**
- * What waits for answers, by key: a Map for entries that come and go quickly, in the order in which they came.
+ * A Map for short-lived entries, such as requests in flight by tid. Iterates in insertion order.
  *
- * V8 makes a Map a new table now and then, and the old tables hold each other until the next major garbage collection, with
- * all that was in them. Of a Map that has thousands of entries a second, that is more than everything else. So another Map
- * takes its place first.
+ * V8 rehashes a Map into a new table now and then. The old tables are chained and keep their entries alive until the next major
+ * garbage collection, which dominates memory at thousands of entries per second. Replacing the Map first breaks the chain.
  */
-export class Outstanding<K, V> implements Iterable<readonly [K, V]> {
+export class PendingMap<K, V> implements Iterable<readonly [K, V]> {
   #map = new Map<K, V>()
   #deleted = 0
 
@@ -24,9 +23,9 @@ export class Outstanding<K, V> implements Iterable<readonly [K, V]> {
     return this.#map.has(key)
   }
 
-  /** Not for a loop over the entries: that would go on with the old ones. */
+  /** Must not be called while iterating: the iterator would continue on the replaced Map. */
   set(key: K, value: V): void {
-    if (this.#deleted >= RENEW && this.#deleted >= this.#map.size) {
+    if (this.#deleted >= REPLACE_AFTER_DELETIONS && this.#deleted >= this.#map.size) {
       this.#map = new Map(this.#map)
       this.#deleted = 0
     }

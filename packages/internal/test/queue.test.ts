@@ -1,20 +1,11 @@
 import { expect } from 'chai'
-import type { Message } from '@cephwire/messenger'
 import { Queue } from '../src/queue.js'
-import { failure } from './support/attack.js'
+import { failure } from './failure.js'
 
-const empty = new Uint8Array(0)
-const message = (seq: number): Message => ({
-  type: 4,
-  seq: BigInt(seq),
-  tid: 0n,
-  priority: 127,
-  version: 1,
-  compatVersion: 1,
-  front: empty,
-  middle: empty,
-  data: empty
-})
+interface Message {
+  readonly seq: bigint
+}
+const message = (seq: number): Message => ({ seq: BigInt(seq) })
 
 const END = { value: undefined, done: true }
 

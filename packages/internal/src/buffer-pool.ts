@@ -1,0 +1,32 @@
+/*
+  A process-wide pool of large receive buffers. Reusing them spares the garbage collector most of its work in bulk reads.
+*/
+
+/** Smaller buffers are cheaper to allocate than to pool. */
+const MIN_POOLED_BYTES = 64 * 1024
+/** Capacity of the pool. */
+const MAX_POOLED_BYTES = 8 * 1024 * 1024
+
+/** Memory that holds a single message, and may therefore return to the pool. */
+const releasable = new WeakSet<ArrayBufferLike>()
+/** Free buffers, the oldest first. */
+const free: ArrayBufferLike[] = []
+
+/** Returns `length` bytes of uninitialized memory, from the pool if possible. Zeroing would cost as much as a copy. */
+export function acquireBuffer(length: number): Uint8Array {
+  // A caller that keeps the bytes keeps the whole buffer, so the buffer must not be much larger.
+  const fit = free.findLastIndex(({ byteLength }) => byteLength >= length && byteLength <= 1.25 * length)
+  return new Uint8Array(fit < 0 ? Buffer.allocUnsafeSlow(length).buffer : free.splice(fit, 1)[0]!, 0, length)
+}
+
+/** Declares that a buffer from `acquireBuffer()` holds a single message, so that its consumer may release it. */
+export function markReleasable({ buffer, length }: Uint8Array): void {
+  if (length >= MIN_POOLED_BYTES && length <= MAX_POOLED_BYTES) releasable.add(buffer)
+}
+
+/** Returns the memory of a message to the pool; the caller must keep no view of it. Ignores memory that is not releasable. */
+export function releaseBuffer({ buffer }: Uint8Array): void {
+  if (!releasable.delete(buffer)) return
+  free.push(buffer)
+  while (free.reduce((sum, { byteLength }) => sum + byteLength, 0) > MAX_POOLED_BYTES) free.shift()
+}

@@ -1,0 +1,57 @@
+type Items<T> = AsyncIterable<T> | Iterable<T>
+
+/** Enough to keep a few OSDs busy. */
+const DEFAULT_CONCURRENCY = 16
+
+/**
+ * Runs a task for each item, at most `concurrency` at a time. After an error it starts no more tasks and waits for those in flight.
+ *
+ * @returns the number of items
+ * @throws the first error of a task or of the iterable
+ */
+export async function forEachConcurrent<T>(
+  items: Items<T>,
+  task: (item: T) => Promise<unknown>,
+  concurrency = DEFAULT_CONCURRENCY
+): Promise<number> {
+  const errors: unknown[] = []
+  const running = new Set<Promise<unknown>>()
+  let count = 0
+  try {
+    for await (const item of items) {
+      if (running.size >= concurrency) await Promise.race(running)
+      if (errors.length > 0) break
+      const settled: Promise<unknown> = task(item)
+        .catch((error: unknown) => errors.push(error))
+        .then(() => running.delete(settled))
+      running.add(settled)
+      count++
+    }
+  } catch (error) {
+    errors.push(error)
+  }
+  await Promise.all(running)
+  if (errors.length > 0) throw errors[0]
+  return count
+}
+
+/**
+ * Runs a task for each item, at most `concurrency` at a time, and yields the results in the order of the items. A slow consumer
+ * applies backpressure: no task starts while results are unread.
+ *
+ * @throws the error of a task, in place of its result; errors of the iterable
+ */
+export async function* mapConcurrent<T, R>(
+  items: Items<T>,
+  task: (item: T) => Promise<R>,
+  concurrency = DEFAULT_CONCURRENCY
+): AsyncGenerator<R, void, undefined> {
+  const inFlight: Promise<R>[] = []
+  for await (const item of items) {
+    const result = task(item)
+    // If an earlier task fails first, this result is never read.
+    result.catch(() => undefined)
+    if (inFlight.push(result) >= concurrency) yield await inFlight.shift()!
+  }
+  while (inFlight.length > 0) yield await inFlight.shift()!
+}

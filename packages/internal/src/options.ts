@@ -1,0 +1,163 @@
+/*
+  Validation of options objects, for callers without types. An ignored option makes a program do what it was not told to.
+*/
+import { redactKeys } from '@cephwire/codec'
+
+/** Values that an option accepts. An array lists the allowed strings; an object describes nested options. */
+export type OptionKind =
+  | 'string'
+  /** Finite and not negative. */
+  | 'number'
+  | 'boolean'
+  | 'bigint'
+  /** A safe integer or a bigint, not negative. */
+  | 'integer'
+  /** A safe integer of type number, not negative: a size, an offset or a count. */
+  | 'size'
+  | 'function'
+  | 'object'
+  | 'signal'
+  /** One of Buffer's encodings, or null for bytes. */
+  | 'encoding'
+  /** Validated where it is used. */
+  | 'any'
+  | readonly string[]
+  | { readonly [option: string]: OptionKind }
+
+/** The kind of each option of a type. Declare a table with `satisfies`, so that the compiler reports a missing option. */
+export type OptionKinds<T> = { readonly [Name in keyof Required<T>]: OptionKind }
+
+type Kinds = Readonly<Record<string, OptionKind>>
+
+/** An invalid option. */
+export interface WrongOption {
+  /** Path of the option, such as `hunting.interval`. */
+  readonly option: string
+  /** The fault, and what is expected. */
+  readonly message: string
+  /** The `code` of Node's own error for this fault. */
+  readonly code: 'ERR_INVALID_ARG_TYPE' | 'ERR_INVALID_ARG_VALUE' | 'ERR_OUT_OF_RANGE'
+}
+
+/**
+ * Validates the options of a public method. Undefined counts as omitted, for the object and for each option.
+ *
+ * @param method name for the message, such as `pool.read`
+ * @throws TypeError for an unknown option, naming the nearest known one, or for a value of the wrong type
+ * @throws RangeError for a number that is out of range
+ */
+export function checkOptions(options: unknown, kinds: Kinds, method: string): void {
+  if (options === undefined) return
+  const wrong = wrongOption(options, kinds, true)
+  if (wrong !== undefined) throw optionError(method, wrong)
+}
+
+/** Creates the TypeError or RangeError for an invalid option. */
+export function optionError(method: string, { option, message, code }: WrongOption): TypeError | RangeError {
+  const subject = option === 'options' ? 'options' : `option ${option}`
+  // The name of an unknown option is the caller's text, and may be a key in the wrong place.
+  const text = redactKeys(`${method}(): ${subject}: ${message}`)
+  return Object.assign(code === 'ERR_OUT_OF_RANGE' ? new RangeError(text) : new TypeError(text), { code })
+}
+
+/**
+ * Returns the first option that is unknown or has an invalid value, or undefined if all are valid.
+ *
+ * @param exact whether an unknown name is a fault even if it resembles no known name
+ */
+export function wrongOption(options: unknown, kinds: Kinds, exact = false): WrongOption | undefined {
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) {
+    return { option: 'options', message: `expected an object, not ${nameOf(options)}`, code: 'ERR_INVALID_ARG_TYPE' }
+  }
+  // These have no enumerable keys, or only indexes, and would pass for an empty options object.
+  if (isOf('signal', options) || ArrayBuffer.isView(options)) {
+    const given = ArrayBuffer.isView(options) ? 'bytes' : 'an AbortSignal: pass { signal }'
+    return { option: 'options', message: `expected an options object, not ${given}`, code: 'ERR_INVALID_ARG_TYPE' }
+  }
+  for (const option in options) {
+    const value = (options as Record<string, unknown>)[option]
+    if (value === undefined) continue
+    const wrong = Object.hasOwn(kinds, option)
+      ? wrongValue(option, value, kinds[option]!, exact)
+      : unknownOption(option, Object.keys(kinds), exact)
+    if (wrong !== undefined) return wrong
+  }
+  return undefined
+}
+
+function unknownOption(option: string, known: readonly string[], exact: boolean): WrongOption | undefined {
+  const near = nearName(option, known)
+  if (near === undefined && !exact) return undefined
+  const hint = near === undefined ? `expected one of ${known.join(', ')}` : `did you mean ${near}?`
+  return { option, message: `unknown, ${hint}`, code: 'ERR_INVALID_ARG_VALUE' }
+}
+
+function wrongValue(option: string, value: unknown, kind: OptionKind, exact: boolean): WrongOption | undefined {
+  if (typeof kind === 'string') {
+    if (isOf(kind, value)) return undefined
+    const isNumeric = typeof value === 'number' ? NUMERIC.has(kind) : typeof value === 'bigint' && kind === 'integer'
+    const code = isNumeric ? 'ERR_OUT_OF_RANGE' : 'ERR_INVALID_ARG_TYPE'
+    return { option, message: `expected ${expected[kind]}, not ${nameOf(value)}`, code }
+  }
+  if (isEnumeration(kind)) {
+    if (kind.includes(value as string)) return undefined
+    return { option, message: `expected one of ${kind.join(', ')}`, code: 'ERR_INVALID_ARG_VALUE' }
+  }
+  const nested = wrongOption(value, kind, exact)
+  if (nested === undefined) return undefined
+  return { ...nested, option: nested.option === 'options' ? option : `${option}.${nested.option}` }
+}
+
+const isEnumeration = (kind: OptionKind): kind is readonly string[] => Array.isArray(kind)
+
+const NUMERIC: ReadonlySet<PlainKind> = new Set(['number', 'integer', 'size'])
+
+type PlainKind = keyof typeof expected
+
+const expected = {
+  string: 'a string',
+  number: 'a finite number of at least 0',
+  boolean: 'true or false',
+  bigint: 'a bigint',
+  integer: 'a whole number of at least 0',
+  size: 'a whole number of at least 0',
+  encoding: "an encoding such as 'utf8'",
+  function: 'a function',
+  object: 'an object',
+  signal: 'an AbortSignal',
+  any: 'anything'
+} as const
+
+function isOf(kind: PlainKind, value: unknown): boolean {
+  if (kind === 'any') return true
+  if (kind === 'number') return Number.isFinite(value) && (value as number) >= 0
+  if (kind === 'integer') return (typeof value === 'bigint' || Number.isSafeInteger(value)) && (value as bigint) >= 0n
+  if (kind === 'size') return Number.isSafeInteger(value) && (value as number) >= 0
+  if (kind === 'encoding') return value === null || (typeof value === 'string' && Buffer.isEncoding(value))
+  // A signal of another realm or of a library is no instance of our AbortSignal.
+  if (kind === 'signal') return typeof (value as Partial<AbortSignal> | null)?.throwIfAborted === 'function'
+  return typeof value === kind && value !== null
+}
+
+/** Describes a value for a message. Strings are not quoted, since they could be secrets. */
+function nameOf(value: unknown): string {
+  if (value === null || typeof value === 'number' || typeof value === 'bigint')
+    return `${value}${typeof value === 'bigint' ? 'n' : ''}`
+  return Array.isArray(value) ? 'an array' : `a value of type ${typeof value}`
+}
+
+/** Returns the known name that differs from `name` only in case, in `_` and `-`, or by one typo. */
+export function nearName(name: string, known: readonly string[]): string | undefined {
+  const plain = (text: string): string => text.replaceAll(/[\s_-]/g, '').toLowerCase()
+  const given = plain(name)
+  return known.find(one => plain(one) === given) ?? known.find(one => isTypo(given, plain(one)))
+}
+
+/** Returns whether two strings differ by at most one insertion, deletion, substitution or transposition. */
+function isTypo(a: string, b: string): boolean {
+  let same = 0
+  while (same < a.length && a[same] === b[same]) same++
+  const isRest = (ofA: number, ofB: number): boolean => a.slice(same + ofA) === b.slice(same + ofB)
+  const swapped = a[same] === b[same + 1] && a[same + 1] === b[same]
+  return isRest(1, 0) || isRest(0, 1) || isRest(1, 1) || (swapped && isRest(2, 2))
+}

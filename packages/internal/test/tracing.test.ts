@@ -1,0 +1,48 @@
+import { channel } from 'node:diagnostics_channel'
+import { createTracer } from '@cephwire/internal'
+import { expect } from 'chai'
+import { failure } from './failure.js'
+
+describe('createTracer()', () => {
+  const trace = createTracer<{ oid: string }>('ceph:test')
+
+  it('builds no context and returns the promise of the request while there is no subscriber', () => {
+    const promise = Promise.resolve(1)
+    expect(
+      trace(
+        () => expect.fail('built a context'),
+        () => promise
+      )
+    ).to.equal(promise)
+  })
+
+  it('publishes results and errors to a subscriber of a single event', async () => {
+    const seen: unknown[] = []
+    const listener = (context: unknown): void => void seen.push(context)
+    const asyncEnd = channel('tracing:ceph:test:asyncEnd')
+    const error = new Error('refused')
+    asyncEnd.subscribe(listener)
+    try {
+      expect(
+        await trace(
+          () => ({ oid: 'a' }),
+          () => Promise.resolve(1)
+        )
+      ).to.equal(1)
+      expect(
+        await failure(
+          trace(
+            () => ({ oid: 'b' }),
+            () => Promise.reject(error)
+          )
+        )
+      ).to.equal(error)
+    } finally {
+      asyncEnd.unsubscribe(listener)
+    }
+    expect(seen).to.deep.equal([
+      { oid: 'a', result: 1 },
+      { oid: 'b', error }
+    ])
+  })
+})
