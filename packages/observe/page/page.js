@@ -66,9 +66,9 @@ function trendLine({ at, client }) {
 function monitorCard({ monitors }) {
   const inside = monitors.filter(({ inQuorum }) => inQuorum)
   const classes = inside.length === monitors.length ? 'good' : inside.length === 0 ? 'bad' : 'warn'
-  const each = monitors.map(({ name, state, inQuorum, roundTrip, silent }) => {
+  const each = monitors.map(({ name, state, inQuorum, roundTrip, unreachable }) => {
     const time = roundTrip === undefined ? '' : `, ${roundTrip.toFixed(1)} ms`
-    const what = silent ? 'does not answer' : (state ?? (inQuorum ? 'in quorum' : 'not asked yet'))
+    const what = unreachable ? 'does not answer' : (state ?? (inQuorum ? 'in quorum' : 'not asked yet'))
     return make('p', '', make('b', 'text', name), ' ', make('span', inQuorum ? 'good' : 'bad', what), time)
   })
   return card('Monitors', `${inside.length} of ${monitors.length} in quorum`, classes, ...each)
@@ -95,8 +95,8 @@ function osdCard({ osds }) {
   return card('OSDs', `${osds.up} of ${osds.total} up`, classes, make('p', 'dim', `${osds.in} in`), ...flags, ...down)
 }
 
-function usageCards({ usage, usageRefused, isUsageCurrent }) {
-  if (!usage) return usageRefused ? [card('Data', 'refused', 'warn', make('p', 'text', usageRefused))] : []
+function usageCards({ usage, usageError, isUsageCurrent }) {
+  if (!usage) return usageError ? [card('Data', 'refused', 'warn', make('p', 'text', usageError))] : []
   if (!isUsageCurrent) return [card('Data', 'out of date', 'warn', make('p', 'dim', 'No current usage is reported.'))]
   const share = usage.total > 0 ? usage.used / usage.total : 0
   const level = share >= 0.85 ? 'bad' : share >= 0.7 ? 'warn' : 'good'
@@ -165,13 +165,13 @@ function showPools({ usage, isUsageCurrent }) {
   const pools = isUsageCurrent ? usage.pools : []
   at('pools').hidden = pools.length === 0
   const head = ['Pool', 'PGs', 'Stored', 'Objects', 'Used', 'Free', 'Read/s', 'Written/s']
-  const rows = pools.map(({ name, pgs, stored, objects, usedShare, avail, io }) => {
+  const rows = pools.map(({ name, pgs, stored, objects, usedRatio, avail, io }) => {
     const cells = [
       make('span', 'text', name),
       pgs ?? '-',
       bytes(stored),
       count(objects),
-      percent(usedShare),
+      percent(usedRatio),
       bytes(avail),
       io ? bytes(io.readBytes) : '-',
       io ? bytes(io.writeBytes) : '-'
@@ -190,9 +190,9 @@ function showLog({ log }) {
   at('log')
     .querySelector('ol')
     .replaceChildren(
-      ...lines.map(({ at, who, tag, message }) => {
-        const time = new Date(at * 1000).toLocaleTimeString()
-        return make('li', 'text', make('span', 'dim', `${time} ${who} `), make('span', style[tag] ?? '', message))
+      ...lines.map(({ at, who, priority, message }) => {
+        const time = new Date(at).toLocaleTimeString()
+        return make('li', 'text', make('span', 'dim', `${time} ${who} `), make('span', style[priority] ?? '', message))
       })
     )
 }

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import { isError } from '@cephwire/codec'
-import { metricsText } from './metrics.js'
+import { formatMetrics } from './metrics.js'
 import { staleReason } from './model.js'
 import { loadPage } from './page.js'
 import { servedState } from './state.js'
@@ -9,12 +9,12 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { ClusterModel } from './model.js'
 import type { Observation } from './observe.js'
 
+/** Options of `createHandler()`. */
 export interface HandlerOptions {
-  /** The path of the page if the framework does not take it away, without a slash at the end: `/ceph`. */
+  /** Path prefix without a trailing slash, such as `/ceph`, for a framework that does not strip it. Default: none. */
   readonly base?: string | undefined
   /**
-   * Names of this server that a browser may use besides `localhost` and addresses. Other names are refused, since a
-   * stranger's web page could have its name resolve to this server.
+   * Host names to accept besides `localhost` and IP addresses. Other names get status 421, which prevents DNS rebinding.
    */
   readonly hosts?: readonly string[] | undefined
   /**
@@ -24,15 +24,17 @@ export interface HandlerOptions {
   readonly onError?: ((error: unknown) => void) | undefined
 }
 
-/** For `http.createServer()`, Express and others. */
+/** A request listener for `http.createServer()`, Express and similar frameworks. */
 export type Handler = (request: IncomingMessage, response: ServerResponse) => void
 
 const TEXT = 'text/plain; charset=utf-8'
 const METRICS = 'text/plain; version=0.0.4; charset=utf-8'
 
 /**
- * Serves a live page at `/`, `/metrics` for Prometheus, `/state` as JSON, `/healthz` (this process answers) and `/readyz`
- * (the monitors do). It only reads.
+ * Returns a read-only request listener that serves a live page at `/`, Prometheus metrics at `/metrics`, the model as JSON at
+ * `/state`, a liveness probe at `/healthz` and a readiness probe at `/readyz`.
+ *
+ * @throws TypeError or RangeError for an invalid option
  */
 export function createHandler(observation: Observation, options: HandlerOptions = {}): Handler {
   const { base = '', hosts = [], onError = warn } = options
@@ -58,7 +60,7 @@ export function createHandler(observation: Observation, options: HandlerOptions 
         JSON.stringify({ ...servedState(observation.model), tree: observation.tree }),
         'application/json'
       ),
-    '/metrics': response => answer(response, 200, metricsText(observation.model, observation.tree), METRICS),
+    '/metrics': response => answer(response, 200, formatMetrics(observation.model, observation.tree), METRICS),
     '/healthz': response => answer(response, 200, 'ok\n'),
     '/readyz'(response) {
       const reason = unready(observation.model)

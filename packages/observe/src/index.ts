@@ -1,7 +1,7 @@
 export { observe } from './observe.js'
 export type { Observation, ObserveOptions } from './observe.js'
 export { OsdReader } from './osds.js'
-export { STALE, isUsageCurrent, staleReason } from './model.js'
+export { STALE_AFTER_MS, isUsageCurrent, staleReason } from './model.js'
 export type {
   ClusterModel,
   DownView,
@@ -19,6 +19,7 @@ export type {
   TreeNode,
   UsageView
 } from './model.js'
-export { metricsText } from './metrics.js'
+export type { HealthCheck } from './json.js'
+export { formatMetrics } from './metrics.js'
 export { createHandler } from './handler.js'
 export type { Handler, HandlerOptions } from './handler.js'

@@ -1,25 +1,27 @@
-/* Reads JSON of unknown form. A value of another type than expected counts as empty. */
+/* Lenient accessors for JSON from the cluster. A value of an unexpected type reads as empty. */
 
-/** The fields of an object; none for other values. */
+/** Returns the value if it is an object, otherwise `{}`. */
 export function fields(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {}
 }
 
+/** Returns the value if it is an array, otherwise `[]`. */
 export function list(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : []
 }
 
-/** A finite number, or 0. */
+/** Returns the value if it is a finite number, otherwise 0. */
 export function number(value: unknown): number {
   return typeof value === 'number' && Number.isFinite(value) ? value : 0
 }
 
+/** Returns the value if it is a string, otherwise `''`. */
 export function text(value: unknown): string {
   return typeof value === 'string' ? value : ''
 }
 
 /** A health check with its details, as in `ceph health detail`. */
-export interface Check {
+export interface HealthCheck {
   /** `MON_DOWN` */
   readonly code: string
   /** `HEALTH_WARN` or `HEALTH_ERR` */
@@ -29,8 +31,8 @@ export interface Check {
   readonly muted: boolean
 }
 
-/** Reads the checks from health as JSON. Fields of another type count as empty. */
-export function checksOf(health: { readonly checks: unknown }): readonly Check[] {
+/** Returns the checks in the JSON of `ceph health detail`. */
+export function checksOf(health: { readonly checks: unknown }): readonly HealthCheck[] {
   return Object.entries(fields(health.checks)).map(([code, check]) => {
     const { severity, summary, detail, muted } = fields(check)
     return {

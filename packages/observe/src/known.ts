@@ -30,7 +30,7 @@ interface Heard {
   at: number
   state: string | undefined
   roundTrip: number | undefined
-  silent: { readonly since: number; readonly why: string } | undefined
+  unreachable: { readonly since: number; readonly reason: string } | undefined
 }
 
 /** Everything that is known about the cluster. */
@@ -46,13 +46,13 @@ export class Known {
   mgr: MgrView | undefined
   osds: OsdsView | undefined
   usage: UsageView | undefined
-  usageRefused: string | undefined
+  usageError: string | undefined
 
   /** @param now milliseconds since 1970 */
   constructor(monmap: MonMap, now: () => number) {
     this.#now = now
     this.#monmap = monmap
-    this.#session = { state: 'hunting', since: now(), cause: undefined, before: undefined }
+    this.#session = { state: 'hunting', since: now(), cause: undefined, previousMonitor: undefined }
   }
 
   /** @param text what the command `version` prints */
@@ -65,15 +65,16 @@ export class Known {
     const [since, before] = [this.#now(), this.#session]
     if (status.state === 'have_session') {
       const { monitor, addr } = status
-      const last = before.state === 'have_session' ? before.monitor : before.before
-      this.#session = { state: 'have_session', monitor, addr, since, before: last === monitor ? undefined : last }
+      const last = before.state === 'have_session' ? before.monitor : before.previousMonitor
+      const previousMonitor = last === monitor ? undefined : last
+      this.#session = { state: 'have_session', monitor, addr, since, previousMonitor }
     } else if (status.state === 'hunting') {
       const lost = before.state === 'have_session'
       this.#session = {
         state: 'hunting',
         since: lost ? since : before.since,
         cause: status.cause?.message ?? (lost ? undefined : before.cause),
-        before: lost ? before.monitor : before.before
+        previousMonitor: lost ? before.monitor : before.previousMonitor
       }
     }
   }
@@ -104,16 +105,16 @@ export class Known {
     const heard = this.#hear(name)
     heard.at = this.#now()
     heard.roundTrip = roundTrip
-    heard.silent = undefined
+    heard.unreachable = undefined
     if (state !== undefined) heard.state = state
   }
 
   /** A monitor has not answered. */
-  silent(name: string, why: string): void {
+  unreachable(name: string, reason: string): void {
     const heard = this.#hear(name)
     heard.at = this.#now()
     heard.roundTrip = undefined
-    heard.silent = { since: heard.silent?.since ?? heard.at, why }
+    heard.unreachable = { since: heard.unreachable?.since ?? heard.at, reason }
   }
 
   mgrmap({ activeName, activeGid, available, standbys, activeChange }: MgrMap): void {
@@ -121,7 +122,7 @@ export class Known {
       active: activeGid === 0n ? '' : activeName,
       available,
       standbys: [...standbys.values()].map(({ name }) => name).sort(),
-      since: activeChange.sec
+      since: activeChange.sec * 1000
     }
   }
 
@@ -145,26 +146,33 @@ export class Known {
       mgr: this.mgr,
       osds: this.osds,
       usage: this.usage,
-      usageRefused: this.usageRefused,
-      log: this.#log.map(({ at, who, tag, message }) => ({ at, who, tag, message }))
+      usageError: this.usageError,
+      log: this.#log.map(({ at, who, priority, message }) => ({ at, who, priority, message }))
     }
   }
 
   #hear(name: string): Heard {
     const heard = this.#heard.get(name)
     if (heard !== undefined) return heard
-    const fresh: Heard = { at: 0, state: undefined, roundTrip: undefined, silent: undefined }
+    const fresh: Heard = { at: 0, state: undefined, roundTrip: undefined, unreachable: undefined }
     this.#heard.set(name, fresh)
     return fresh
   }
 
   #monitor(name: string, rank: number): MonitorView {
-    const { at = 0, state, roundTrip, silent } = this.#heard.get(name) ?? {}
+    const { at = 0, state, roundTrip, unreachable } = this.#heard.get(name) ?? {}
     const addrs = this.#monmap.mons.get(name)?.publicAddrs ?? []
     const told = this.#quorum?.ranks.includes(rank) ?? false
     // The newest information counts: its own answer, its silence, or the quorum that another monitor has reported.
-    const own = silent === undefined && (state === undefined ? told : state === 'leader' || state === 'peon')
+    const own = unreachable === undefined && (state === undefined ? told : state === 'leader' || state === 'peon')
     const inQuorum = at > (this.#quorum?.at ?? 0) ? own : told
-    return { name, addr: addrs[0] === undefined ? '' : formatEntityAddr(addrs[0]), inQuorum, state, roundTrip, silent }
+    return {
+      name,
+      addr: addrs[0] === undefined ? '' : formatEntityAddr(addrs[0]),
+      inQuorum,
+      state,
+      roundTrip,
+      unreachable
+    }
   }
 }

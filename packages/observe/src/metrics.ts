@@ -27,12 +27,12 @@ const FLAGS = [
 ] as const
 
 /**
- * The state of a cluster in the text format of Prometheus, version 0.0.4.
+ * Returns the state of a cluster in the text format of Prometheus, version 0.0.4.
  *
  * If the last health report is 12 s old, the text has only `cephwire_up 0`: an alert can detect missing samples, but not stale
  * ones. For the same reason, usage is omitted if it is that old or no manager is available.
  */
-export function metricsText(model: ClusterModel, tree?: OsdTree): string {
+export function formatMetrics(model: ClusterModel, tree?: OsdTree): string {
   const isUp = staleReason(model) === undefined
   const lines = [
     metric('cephwire_up', 'gauge', 'Whether a monitor has reported health in the last 12 s.', [[isUp ? 1 : 0]])
@@ -135,12 +135,12 @@ function usageMetrics(model: ClusterModel): string[] {
     pool('stored', 'Bytes of data in a pool.', ({ stored }) => stored),
     pool('objects', 'Objects in a pool.', ({ objects }) => objects),
     pool('bytes_used', 'Bytes that a pool takes with all copies.', ({ used }) => used),
-    pool('percent_used', 'How full a pool is, from 0 to 1.', ({ usedShare }) => usedShare),
+    pool('percent_used', 'How full a pool is, from 0 to 1.', ({ usedRatio }) => usedRatio),
     pool('max_avail', 'Bytes that still fit into a pool.', ({ avail }) => avail),
-    pool('rd', 'Reads from a pool since it was made.', ({ ever }) => ever.reads),
-    pool('rd_bytes', 'Bytes read from a pool since it was made.', ({ ever }) => ever.readBytes),
-    pool('wr', 'Writes to a pool since it was made.', ({ ever }) => ever.writes),
-    pool('wr_bytes', 'Bytes written to a pool since it was made.', ({ ever }) => ever.writeBytes),
+    pool('rd', 'Reads from a pool since it was made.', ({ ioTotals }) => ioTotals.reads),
+    pool('rd_bytes', 'Bytes read from a pool since it was made.', ({ ioTotals }) => ioTotals.readBytes),
+    pool('wr', 'Writes to a pool since it was made.', ({ ioTotals }) => ioTotals.writes),
+    pool('wr_bytes', 'Bytes written to a pool since it was made.', ({ ioTotals }) => ioTotals.writeBytes),
     metric(
       'ceph_pg_total',
       'untyped',

@@ -1,108 +1,120 @@
-import type { Check } from './json.js'
+import type { HealthCheck } from './json.js'
 
-/** What is known about a cluster. Texts come from the cluster as they are: whoever prints them has to escape them. */
+/**
+ * Current state of a cluster. All times are milliseconds since the Unix epoch, and all sizes are bytes. Strings come from the
+ * cluster unchanged: escape them before printing.
+ */
 export interface ClusterModel {
-  /** Milliseconds since 1970. */
+  /** Time at which this model was read. */
   readonly now: number
-  /** Minutes that the local time is ahead of UTC. */
+  /** Offset of local time from UTC, in minutes; positive east of Greenwich. */
   readonly utcOffset: number
   readonly fsid: string
-  /** `16.2.15 pacific` */
+  /** Ceph version of the monitor, such as `16.2.15 pacific`. */
   readonly release: string
   readonly session: SessionView
-  /** Undefined until a monitor has reported it. */
+  /** Undefined until the first health report. */
   readonly health: HealthView | undefined
   readonly monitors: readonly MonitorView[]
+  /** Undefined until the first mgrmap. */
   readonly mgr: MgrView | undefined
+  /** Undefined until the first osdmap. */
   readonly osds: OsdsView | undefined
+  /** Undefined until the first reply to `status` and `df`. */
   readonly usage: UsageView | undefined
-  /** Why the cluster refuses to report the usage. */
-  readonly usageRefused: string | undefined
-  /** The newest line is the last one. */
+  /** Error with which the monitors refused the last request for the usage, such as `EACCES: access denied`. */
+  readonly usageError: string | undefined
+  /** Tail of the cluster log, oldest entry first. */
   readonly log: readonly LogView[]
 }
 
-/** `since` is in milliseconds since 1970. */
+/** State of the monitor session, and the time since which it holds. */
 export type SessionView =
-  /** `before` is the monitor of the previous session, if it was another one. */
   | {
       readonly state: 'have_session'
       readonly monitor: string
       readonly addr: string
       readonly since: number
-      readonly before: string | undefined
+      /** Monitor of the previous session, if it was a different monitor. */
+      readonly previousMonitor: string | undefined
     }
   | {
       readonly state: 'hunting'
       readonly since: number
+      /** Message of the error that ended the session, or that failed the last attempt. */
       readonly cause: string | undefined
-      readonly before: string | undefined
+      readonly previousMonitor: string | undefined
     }
 
+/** A health report, as in `ceph health detail`. */
 export interface HealthView {
-  /** The time of the report, in milliseconds since 1970. */
+  /** Time at which the report arrived. */
   readonly at: number
-  /** `HEALTH_WARN` */
+  /** `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
   readonly status: string
-  readonly checks: readonly Check[]
+  readonly checks: readonly HealthCheck[]
 }
 
+/** A monitor of the monmap, with the result of its last ping. */
 export interface MonitorView {
   readonly name: string
   readonly addr: string
   readonly inQuorum: boolean
-  /** `leader`, `peon`, `electing`; undefined until the monitor has answered. */
+  /** Such as `leader`, `peon` or `electing`; undefined until the monitor has replied. */
   readonly state: string | undefined
-  /** Milliseconds; undefined until the monitor has answered. */
+  /** Round-trip time in milliseconds; undefined unless the monitor has replied to the last ping. */
   readonly roundTrip: number | undefined
-  /** Set while the monitor does not answer. `since` is in milliseconds since 1970. */
-  readonly silent: { readonly since: number; readonly why: string } | undefined
+  /** Set while pings fail: the time of the first failure, and the message of the last. */
+  readonly unreachable: { readonly since: number; readonly reason: string } | undefined
 }
 
+/** Summary of the mgrmap. */
 export interface MgrView {
-  /** Empty if there is none. */
+  /** Name of the active manager; empty if there is none. */
   readonly active: string
   readonly available: boolean
   readonly standbys: readonly string[]
-  /** When the active manager became active or was lost, in seconds since 1970; 0 if unknown. */
+  /** Time of the last change of the active manager; 0 if unknown. */
   readonly since: number
 }
 
+/** Summary of the osdmap, as in `ceph osd stat`. */
 export interface OsdsView {
   readonly epoch: number
   readonly total: number
   readonly up: number
   readonly in: number
-  /** How many OSDs have a state other than up and in: `down in` → 3. */
+  /** Number of OSDs in each state other than up/in, such as `['down in', 3]`. */
   readonly states: readonly (readonly [state: string, count: number])[]
-  /** Flags that an operator has set: `noout`. */
+  /** Flags that an operator has set, such as `noout`. */
   readonly flags: readonly string[]
-  /** OSDs that are down, by host. */
+  /** Down OSDs by host, the host with the most first. */
   readonly down: readonly DownView[]
 }
 
+/** The down OSDs of one host. */
 export interface DownView {
-  /** Empty if the CRUSH map does not say. */
+  /** Empty for OSDs that are not in the CRUSH map. */
   readonly host: string
-  /** In ascending order. */
+  /** Ids in ascending order. */
   readonly osds: readonly number[]
-  /** How many OSDs the host has. */
-  readonly of: number
-  /** When the last of them went down, in seconds since 1970; 0 if they were never up. */
+  /** Number of OSDs on the host, up or down. */
+  readonly total: number
+  /** Time at which the last of these OSDs went down; 0 if they were never up. */
   readonly since: number
 }
 
-/** The CRUSH hierarchy. OSDs that it does not have come last. */
+/** The CRUSH hierarchy, as in `ceph osd tree`. Stray OSDs follow the roots. */
 export interface OsdTree {
   readonly epoch: number
   readonly roots: readonly TreeNode[]
 }
 
-/** A bucket, or an OSD. */
+/** A CRUSH bucket or an OSD. */
 export type TreeNode =
   | {
       readonly name: string
-      /** `host`, `rack`, `root` */
+      /** Bucket type, such as `host`, `rack` or `root`. */
       readonly type: string
       readonly children: readonly TreeNode[]
     }
@@ -111,30 +123,32 @@ export type TreeNode =
       readonly type: 'osd'
       readonly id: number
       readonly up: boolean
-      /** 0 for an OSD that is out, 1 for one that is in; between them if an operator has reduced it. */
+      /** Reweight value, from 0 (out) to 1 (fully in). */
       readonly weight: number
     }
 
-/** What the manager reports about PGs and pools. */
+/** PG and pool statistics from the manager, as in `ceph status` and `ceph df detail`. */
 export interface UsageView {
-  /** The time of the question, in milliseconds since 1970. */
+  /** Time at which the reply arrived. */
   readonly at: number
   readonly pgs: number
-  /** The most frequent state comes first. */
+  /** Number of PGs in each state, the most frequent state first. */
   readonly states: readonly (readonly [state: string, count: number])[]
   readonly objects: number
-  /** Bytes. */
+  /** Stored bytes, before replication. */
   readonly data: number
+  /** Raw bytes in use. */
   readonly used: number
   readonly avail: number
   readonly total: number
+  /** Client I/O per second. */
   readonly client: IoView
   readonly recovery: RecoveryView
   readonly pools: readonly PoolView[]
   readonly progress: readonly ProgressView[]
 }
 
-/** Per second. */
+/** Bytes and ops that were read and written, as rates or as totals. */
 export interface IoView {
   readonly readBytes: number
   readonly writeBytes: number
@@ -142,73 +156,76 @@ export interface IoView {
   readonly writes: number
 }
 
+/** Recovery state of the cluster. */
 export interface RecoveryView {
-  /** Objects with too few copies, and the number of all copies. */
+  /** Number of missing replicas, out of `degradedTotal`. */
   readonly degraded: number
   readonly degradedTotal: number
+  /** Number of misplaced replicas, out of `misplacedTotal`. */
   readonly misplaced: number
   readonly misplacedTotal: number
   readonly unfound: number
-  /** Per second. */
+  /** Bytes recovered per second. */
   readonly bytes: number
+  /** Objects recovered per second. */
   readonly objects: number
 }
 
+/** Statistics of one pool, as in `ceph df detail`. */
 export interface PoolView {
   readonly name: string
   readonly id: number
+  /** `pg_num`; undefined until the osdmap has the pool. */
   readonly pgs: number | undefined
-  /** Bytes. */
+  /** Stored bytes, before replication. */
   readonly stored: number
   readonly objects: number
+  /** Raw bytes in use. */
   readonly used: number
-  /** A share between 0 and 1. */
-  readonly usedShare: number
+  /** Used fraction of the pool's capacity, from 0 to 1. */
+  readonly usedRatio: number
   readonly avail: number
-  /** Undefined until there are two reports. */
+  /** I/O per second; undefined until there are two reports. */
   readonly io: IoView | undefined
-  /** Not per second, but since the pool was made. */
-  readonly ever: IoView
+  /** I/O since the pool was created. */
+  readonly ioTotals: IoView
 }
 
-/** A task of the manager, such as a rebalance. */
+/** A progress event of the manager, such as a rebalance. */
 export interface ProgressView {
   readonly message: string
-  /** A share between 0 and 1. */
-  readonly done: number
+  /** Completed fraction, from 0 to 1. */
+  readonly ratio: number
 }
 
+/** An entry of the cluster log. */
 export interface LogView {
-  /** Seconds since 1970. */
   readonly at: number
-  /** `mon.a` */
+  /** Entity that logged the entry, such as `mon.a`. */
   readonly who: string
-  /** `[WRN]` */
-  readonly tag: string
+  /** Such as `[WRN]`. */
+  readonly priority: string
   readonly message: string
 }
 
-/** Milliseconds after which a report is old. Monitors send one every five seconds. */
-export const STALE = 12_000
+/** Age in milliseconds at which a report is stale. Monitors send a health report every five seconds. */
+export const STALE_AFTER_MS = 12_000
+
+/** Returns whether a time is less than `millis` ago. A time far in the future means that the clock was set back: its age is unknown. */
+export const isRecent = (at: number, now: number, millis = STALE_AFTER_MS): boolean => Math.abs(now - at) < millis
 
 /**
- * Whether something was less than so many milliseconds ago, by the time of day. What seems to lie ahead was before somebody
- * set the clock back: nobody knows when.
- */
-export const isRecent = (at: number, now: number, millis = STALE): boolean => Math.abs(now - at) < millis
-
-/**
- * Returns why the model is out of date, or undefined if the last health report is less than {@link STALE} ms old. A session
+ * Returns why the model is out of date, or undefined if the last health report is less than {@link STALE_AFTER_MS} ms old. A session
  * alone proves nothing: a monitor whose main thread hangs still answers keepalives.
  */
 export function staleReason({ health, session, now }: ClusterModel): string | undefined {
   if (health !== undefined && isRecent(health.at, now)) return undefined
   if (session.state !== 'have_session') return 'no monitor answers'
   if (health === undefined) return 'the monitors have not sent the health yet'
-  return `mon.${session.monitor} has sent no health report for ${STALE / 1000} s or more`
+  return `mon.${session.monitor} has sent no health report for ${STALE_AFTER_MS / 1000} s or more`
 }
 
-/** Returns whether `model.usage` is current: it is less than {@link STALE} ms old, and a manager is available to update it. */
+/** Returns whether `model.usage` is current: it is less than {@link STALE_AFTER_MS} ms old, and a manager is available to update it. */
 export function isUsageCurrent({ usage, mgr, now }: ClusterModel): boolean {
   return usage !== undefined && isRecent(usage.at, now) && mgr?.available !== false && mgr?.active !== ''
 }

@@ -1,7 +1,7 @@
 import { formatAuthEntity } from '@cephwire/auth'
 import { logTag } from '@cephwire/messages'
 import { Known, logKey } from './known.js'
-import { STALE } from './model.js'
+import { STALE_AFTER_MS } from './model.js'
 import { OsdReader } from './osds.js'
 import { Pings } from './pings.js'
 import { Questions } from './usage.js'
@@ -108,11 +108,11 @@ async function follow(
     await each(entries, ({ name, seq, stamp, prio, msg }) => {
       const who = formatAuthEntity(name)
       const millis = stamp.sec * 1000 + Math.floor(stamp.nsec / 1e6)
-      known.log(logKey(who, seq, millis), { at: stamp.sec + stamp.nsec / 1e9, who, tag: logTag(prio), message: msg })
+      known.log(logKey(who, seq, millis), { at: millis, who, priority: logTag(prio), message: msg })
     })
   }
   // Going stale is a change that no message announces.
-  const staleTimer = setTimeout(changed, STALE + TIMER_SLACK_MS).unref()
+  const staleTimer = setTimeout(changed, STALE_AFTER_MS + TIMER_SLACK_MS).unref()
   await Promise.all([
     pings.run(signal),
     log(),

@@ -13,7 +13,7 @@ const CAPABILITIES =
   OSDMapFlag.REQUIRE_KRAKEN |
   OSDMapFlag.REQUIRE_LUMINOUS
 
-/** Reads the state of all OSDs. It reads the CRUSH map again only when that has changed. */
+/** Summarizes the OSDs of successive osdmaps. The CRUSH map is decoded again only when it has changed. */
 export class OsdReader {
   #bytes: Uint8Array | undefined
   #crush: CrushMap | undefined
@@ -21,13 +21,14 @@ export class OsdReader {
   #osdmap: OSDMap | undefined
   #tree: OsdTree | undefined
 
-  /** The hierarchy of the last map; undefined if there was none, or if its CRUSH map cannot be read. */
+  /** CRUSH hierarchy of the last osdmap; undefined before the first `read()`, or if the CRUSH map cannot be decoded. */
   get tree(): OsdTree | undefined {
     if (this.#osdmap === undefined || this.#crush === undefined) return undefined
     this.#tree ??= treeOf(this.#osdmap, this.#crush)
     return this.#tree
   }
 
+  /** Returns the OSD counts, flags and down OSDs of an osdmap, and updates `tree`. */
   read(map: OSDMap): OsdsView {
     if (this.#bytes !== map.crush) {
       this.#crush = crushOf(map.crush)
@@ -75,8 +76,8 @@ export class OsdReader {
     const views = [...hosts].map(([host, osds]) => ({
       host,
       osds,
-      of: perHost.get(host) ?? osds.length,
-      since: osds.reduce((latest, osd) => Math.max(latest, map.osdXinfo.at(osd)?.downStamp.sec ?? 0), 0)
+      total: perHost.get(host) ?? osds.length,
+      since: osds.reduce((latest, osd) => Math.max(latest, map.osdXinfo.at(osd)?.downStamp.sec ?? 0), 0) * 1000
     }))
     return views.sort((a, b) => b.osds.length - a.osds.length || a.osds[0]! - b.osds[0]!)
   }

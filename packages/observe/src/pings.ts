@@ -60,7 +60,7 @@ export class Pings {
       }
     } catch (error) {
       if (signal.aborted) return
-      this.#known.silent(name, (error as Error).message)
+      this.#known.unreachable(name, (error as Error).message)
     }
     this.#changed()
   }

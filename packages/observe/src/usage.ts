@@ -54,11 +54,11 @@ export class Questions {
       })
       this.#rates.keep(new Set(usage.pools.map(({ id }) => id)))
       this.#known.usage = usage
-      this.#known.usageRefused = undefined
+      this.#known.usageError = undefined
       return true
     } catch (error) {
       if (!(error instanceof MonCommandError)) return false
-      this.#known.usageRefused = `${error.errnoName}: ${error.status}`
+      this.#known.usageError = `${error.errnoName}: ${error.status}`
       return true
     } finally {
       this.#open = false
@@ -82,7 +82,7 @@ export class Questions {
       const { name, stamp, seq, priority, message } = fields(line)
       const millis = Date.parse(text(stamp).replace(/\+(\d\d)(\d\d)$/, '+$1:$2'))
       if (typeof name !== 'string' || typeof message !== 'string' || Number.isNaN(millis)) continue
-      this.#known.log(logKey(name, seq, millis), { at: millis / 1000, who: name, tag: text(priority), message })
+      this.#known.log(logKey(name, seq, millis), { at: millis, who: name, priority: text(priority), message })
     }
   }
 
@@ -155,7 +155,7 @@ function poolOf(value: unknown, at: number, pgsOf: UsageInit['pgsOf'], ioOf: Usa
   const { name, id: idField, stats: statsField } = fields(value)
   const [id, stats] = [number(idField), fields(statsField)]
   const n = (field: string): number => number(stats[field])
-  const ever = { readBytes: n('rd_bytes'), writeBytes: n('wr_bytes'), reads: n('rd'), writes: n('wr') }
+  const ioTotals = { readBytes: n('rd_bytes'), writeBytes: n('wr_bytes'), reads: n('rd'), writes: n('wr') }
   return {
     name: text(name),
     id,
@@ -163,16 +163,16 @@ function poolOf(value: unknown, at: number, pgsOf: UsageInit['pgsOf'], ioOf: Usa
     stored: n('stored'),
     objects: n('objects'),
     used: n('bytes_used'),
-    usedShare: n('percent_used'),
+    usedRatio: n('percent_used'),
     avail: n('max_avail'),
-    io: ioOf(id, { ...ever, at }),
-    ever
+    io: ioOf(id, { ...ioTotals, at }),
+    ioTotals
   }
 }
 
 function progressOf(value: unknown): ProgressView {
   const { message, progress } = fields(value)
-  return { message: text(message).trim(), done: Math.min(1, Math.max(0, number(progress))) }
+  return { message: text(message).trim(), ratio: Math.min(1, Math.max(0, number(progress))) }
 }
 
 /** Rates are means over this time, since the manager updates the counters only now and then. Milliseconds. */

@@ -6,10 +6,10 @@ describe('@cephwire/observe', () => {
   it('exports these names and no others', () => {
     expect(Object.keys(observe).sort()).to.deep.equal([
       'OsdReader',
-      'STALE',
+      'STALE_AFTER_MS',
       'createHandler',
+      'formatMetrics',
       'isUsageCurrent',
-      'metricsText',
       'observe',
       'staleReason'
     ])

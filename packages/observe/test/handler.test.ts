@@ -80,7 +80,7 @@ describe('createHandler()', () => {
     })
     played.model = { ...model, now: model.now - 86_400_000 }
     expect(await get('/readyz')).to.include({ status: 503 })
-    played.model = { ...model, session: { state: 'hunting', since: 0, cause: undefined, before: undefined } }
+    played.model = { ...model, session: { state: 'hunting', since: 0, cause: undefined, previousMonitor: undefined } }
     expect(await get('/readyz')).to.deep.equal({ status: 503, body: 'no monitor answers\n' })
     expect(await get('/healthz')).to.deep.equal({ status: 200, body: 'ok\n' })
   })

@@ -26,23 +26,33 @@ describe('what top knows', () => {
   const quorum = (): string => known.model.monitors.flatMap(({ name, inQuorum }) => (inQuorum ? [name] : [])).join('')
 
   it('is where the session is, since when, and where it was before', () => {
-    expect(known.model.session).to.deep.equal({ state: 'hunting', since: now, cause: undefined, before: undefined })
+    expect(known.model.session).to.deep.equal({
+      state: 'hunting',
+      since: now,
+      cause: undefined,
+      previousMonitor: undefined
+    })
     known.status(session('b'))
-    expect(known.model.session).to.include({ monitor: 'b', since: 100_000, before: undefined })
+    expect(known.model.session).to.include({ monitor: 'b', since: 100_000, previousMonitor: undefined })
     now += 5000
     known.status({ state: 'hunting', cause: new Error('reset') })
     now += 1000
     known.status({ state: 'hunting' })
-    expect(known.model.session).to.deep.equal({ state: 'hunting', since: 105_000, cause: 'reset', before: 'b' })
+    expect(known.model.session).to.deep.equal({
+      state: 'hunting',
+      since: 105_000,
+      cause: 'reset',
+      previousMonitor: 'b'
+    })
     known.status(session('c'))
-    expect(known.model.session).to.include({ monitor: 'c', since: 106_000, before: 'b' })
+    expect(known.model.session).to.include({ monitor: 'c', since: 106_000, previousMonitor: 'b' })
   })
 
   it('forgets where the session was before when it comes back there', () => {
     known.status(session('b'))
     known.status({ state: 'hunting' })
     known.status(session('b'))
-    expect(known.model.session).to.include({ monitor: 'b', before: undefined })
+    expect(known.model.session).to.include({ monitor: 'b', previousMonitor: undefined })
   })
 
   it('is the release of the monitor, and until it says so that of the monmap', () => {
@@ -59,7 +69,7 @@ describe('what top knows', () => {
     expect(known.digest(HEALTHY, { name: 'a', state: 'leader', quorum: [0, 1, 2] })).to.equal(false)
     expect(quorum()).to.equal('abc')
     now++
-    known.silent('c', 'refused')
+    known.unreachable('c', 'refused')
     known.answered('b', 1.5, 'electing')
     expect(quorum()).to.equal('a')
     now++
@@ -70,28 +80,28 @@ describe('what top knows', () => {
     expect(quorum()).to.equal('abc')
   })
 
-  it('is since when a monitor is silent, and why it was the last time', () => {
+  it('is since when a monitor is unreachable, and why it was the last time', () => {
     known.answered('c', 0.5, 'peon')
-    known.silent('c', 'no answer')
+    known.unreachable('c', 'no answer')
     now += 10_000
-    known.silent('c', 'refused')
+    known.unreachable('c', 'refused')
     expect(known.model.monitors[2]).to.deep.equal({
       name: 'c',
       addr: 'v2:10.0.0.3:3300/0',
       inQuorum: false,
       state: 'peon',
       roundTrip: undefined,
-      silent: { since: 100_000, why: 'refused' }
+      unreachable: { since: 100_000, reason: 'refused' }
     })
     known.answered('c', 0.5)
-    expect(known.model.monitors[2]).to.include({ roundTrip: 0.5, silent: undefined })
+    expect(known.model.monitors[2]).to.include({ roundTrip: 0.5, unreachable: undefined })
   })
 
   it('forgets monitors that are in the monmap no more', () => {
-    known.silent('c', 'refused')
+    known.unreachable('c', 'refused')
     known.monmap(monmapOf('a', 'b'))
     known.monmap(monmapOf('a', 'b', 'c'))
-    expect(known.model.monitors[2]).to.include({ name: 'c', silent: undefined })
+    expect(known.model.monitors[2]).to.include({ name: 'c', unreachable: undefined })
   })
 
   it('is fresh while the monitor of the session pushes', () => {
@@ -121,7 +131,12 @@ describe('what top knows', () => {
   }
 
   it('is the end of the log in the order of its times, each line once', () => {
-    const line = (at: number): Parameters<Known['log']>[1] => ({ at, who: 'mon.a', tag: '[INF]', message: `at ${at}` })
+    const line = (at: number): Parameters<Known['log']>[1] => ({
+      at,
+      who: 'mon.a',
+      priority: '[INF]',
+      message: `at ${at}`
+    })
     for (const at of [3, 1, 2, 3]) known.log(`mon.a ${at}`, line(at))
     expect(known.model.log).to.deep.equal([line(1), line(2), line(3)])
     for (let at = 10; at < 1000; at++) known.log(`mon.a ${at}`, line(at))

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { metricsText, OsdReader } from '@cephwire/observe'
+import { formatMetrics, OsdReader } from '@cephwire/observe'
 import { osdMapOf } from './support/osd-maps.js'
 import { model } from './support/models.js'
 
@@ -7,11 +7,11 @@ import { model } from './support/models.js'
 const linesOf = (text: string, name: string): string[] =>
   text.split('\n').filter(line => new RegExp(`^${name}[ {]`).test(line))
 
-describe('metricsText()', () => {
+describe('formatMetrics()', () => {
   it('has the names and labels of the exporter of Ceph', () => {
     const osds = new OsdReader()
     const view = osds.read(osdMapOf({ count: 2, perHost: 2, down: [1], out: [1] }))
-    const text = metricsText({ ...model, osds: view }, osds.tree)
+    const text = formatMetrics({ ...model, osds: view }, osds.tree)
     expect(linesOf(text, 'ceph_health_status')).to.deep.equal(['ceph_health_status 1'])
     expect(linesOf(text, 'ceph_health_detail')).to.deep.equal([
       'ceph_health_detail{name="MON_DOWN",severity="HEALTH_WARN"} 1'
@@ -35,7 +35,7 @@ describe('metricsText()', () => {
 
   it('escapes what the cluster calls its things', () => {
     const name = 'a"b\\c\nceph_health_status 0'
-    const text = metricsText({ ...model, usage: { ...model.usage!, pools: [{ ...model.usage!.pools[0]!, name }] } })
+    const text = formatMetrics({ ...model, usage: { ...model.usage!, pools: [{ ...model.usage!.pools[0]!, name }] } })
     expect(linesOf(text, 'ceph_pool_metadata')).to.deep.equal([
       'ceph_pool_metadata{pool_id="4",name="a\\"b\\\\c\\nceph_health_status 0"} 1'
     ])
@@ -43,9 +43,9 @@ describe('metricsText()', () => {
   })
 
   it('has only cephwire_up 0 once the last health report is 12 s old, or the clock was set back', () => {
-    const session = { state: 'hunting', since: model.now, cause: 'reset', before: 'a' } as const
+    const session = { state: 'hunting', since: model.now, cause: 'reset', previousMonitor: 'a' } as const
     const textAt = (age: number): string =>
-      metricsText({ ...model, session, health: { ...model.health!, at: model.now - age } })
+      formatMetrics({ ...model, session, health: { ...model.health!, at: model.now - age } })
     expect(textAt(12_000).split('\n').slice(2)).to.deep.equal(['cephwire_up 0', ''])
     expect(linesOf(textAt(-86_400_000), 'cephwire_up')).to.deep.equal(['cephwire_up 0'])
     expect(linesOf(textAt(11_000), 'cephwire_up')).to.deep.equal(['cephwire_up 1'])

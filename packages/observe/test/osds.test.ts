@@ -13,7 +13,7 @@ describe('OsdReader', () => {
         ['down out', 1]
       ])
     )
-    expect(view.down.map(({ host, osds, of }) => [host, osds.length, of])).to.deep.equal([
+    expect(view.down.map(({ host, osds, total }) => [host, osds.length, total])).to.deep.equal([
       ['node2', 20, 20],
       ['node3', 3, 20],
       ['node249', 1, 20]
@@ -52,7 +52,7 @@ describe('OsdReader', () => {
       crush: new Uint8Array([1, 2])
     })
     expect(view).to.include({ total: 3, up: 2 })
-    expect(view.down).to.deep.equal([{ host: '', osds: [1], of: 3, since: view.down[0]!.since }])
+    expect(view.down).to.deep.equal([{ host: '', osds: [1], total: 3, since: view.down[0]!.since }])
     expect(reader.tree).to.equal(undefined)
   })
 })

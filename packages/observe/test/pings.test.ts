@@ -89,7 +89,11 @@ describe('pings', () => {
       await done
       expect(clock.countTimers()).to.equal(0)
       expect(changes).to.equal(9)
-      expect(known.model.monitors.map(({ silent }) => silent?.why)).to.deep.equal([undefined, undefined, 'refused'])
+      expect(known.model.monitors.map(({ unreachable }) => unreachable?.reason)).to.deep.equal([
+        undefined,
+        undefined,
+        'refused'
+      ])
     } finally {
       clock.uninstall()
     }

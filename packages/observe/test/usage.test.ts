@@ -70,13 +70,13 @@ describe('what top reads of status and df', () => {
           stored: 13,
           objects: 200,
           used: 26,
-          usedShare: 0.25,
+          usedRatio: 0.25,
           avail: 99,
-          ever: { readBytes: 0, writeBytes: 0, reads: 7, writes: 0 },
+          ioTotals: { readBytes: 0, writeBytes: 0, reads: 7, writes: 0 },
           io
         }
       ],
-      progress: [{ message: 'Rebalancing after osd.2 marked out (30s)', done: 0.42 }]
+      progress: [{ message: 'Rebalancing after osd.2 marked out (30s)', ratio: 0.42 }]
     })
   })
 
@@ -181,7 +181,7 @@ describe('what top asks', () => {
     answer = () => new MonCommandError({ code: -13, status: 'access denied' }, 'status')
     expect(await questions.usage(signal)).to.equal(true)
     expect(known.usage).to.include({ at: 100_000 })
-    expect(known.usageRefused).to.equal('EACCES: access denied')
+    expect(known.usageError).to.equal('EACCES: access denied')
   })
 
   it('are the release and the last lines of the log, as far as they make sense', async () => {
@@ -195,10 +195,10 @@ describe('what top asks', () => {
     await questions.version(signal)
     await questions.past(signal)
     expect(known.model.release).to.equal('16.2.15 pacific')
-    const [who, tag] = ['mon.a', '[WRN]']
+    const [who, priority] = ['mon.a', '[WRN]']
     expect(known.model.log).to.deep.equal([
-      { at: 1795360964.5, who, tag, message: 'm' },
-      { at: 1795361024.5, who, tag, message: 'n' }
+      { at: 1795360964500, who, priority, message: 'm' },
+      { at: 1795361024500, who, priority, message: 'n' }
     ])
     answer = () => 'text'
     await questions.past(signal)

@@ -1,7 +1,7 @@
 import { checksOf, fields } from '@cephwire/observe/json'
 import { cut } from '../terminal/escape.js'
 import { failed, joined, ok, skipped, warning } from './check.js'
-import type { Check as HealthCheck } from '@cephwire/observe/json'
+import type { HealthCheck } from '@cephwire/observe/json'
 import type { Answer, Answers } from './answers.js'
 import type { Check, Trouble } from './check.js'
 

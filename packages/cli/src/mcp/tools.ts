@@ -75,8 +75,8 @@ export function registerTools(server: Server, sdk: Sdk, cluster: Cluster, line: 
     (part, { mcpReq }) =>
       withCluster(mcpReq.signal, async ({ observation }, signal) => {
         const isKnown = (): boolean => {
-          const { health, osds, usage, usageRefused } = observation.model
-          return health !== undefined && osds !== undefined && (usage ?? usageRefused) !== undefined
+          const { health, osds, usage, usageError } = observation.model
+          return health !== undefined && osds !== undefined && (usage ?? usageError) !== undefined
         }
         await until(isKnown, observation, FIRST_REPORTS, signal)
         // render() truncates lines, after which a key may not be recognizable.

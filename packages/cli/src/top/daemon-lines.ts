@@ -42,14 +42,14 @@ function piece(mon: MonitorView, now: number): Line {
   return [outside(name, 'bold'), outside(` ${stateOf(mon, now)}`, styleOf(mon)), span(time)]
 }
 
-function stateOf({ state, silent, inQuorum }: MonitorView, now: number): string {
-  if (silent !== undefined) return `silent for ${formatTimespan((now - silent.since) / 1000)}`
+function stateOf({ state, unreachable, inQuorum }: MonitorView, now: number): string {
+  if (unreachable !== undefined) return `silent for ${formatTimespan((now - unreachable.since) / 1000)}`
   if (state === undefined) return inQuorum ? 'in quorum' : 'not asked yet'
   return inQuorum ? state : `${state}, out of quorum`
 }
 
-function styleOf({ silent, inQuorum }: MonitorView): Style {
-  if (silent !== undefined) return 'bad'
+function styleOf({ unreachable, inQuorum }: MonitorView): Style {
+  if (unreachable !== undefined) return 'bad'
   return inQuorum ? 'good' : 'warning'
 }
 
@@ -65,7 +65,7 @@ function monitorTable({ monitors, now }: ClusterModel, columns: number): Line[] 
         align: 'right'
       },
       { title: 'ADDRESS', text: ({ addr }) => escapeLine(addr), rank: 1 },
-      { title: '', text: ({ silent }) => escapeLine(silent?.why ?? ''), least: 0 }
+      { title: '', text: ({ unreachable }) => escapeLine(unreachable?.reason ?? ''), least: 0 }
     ],
     columns
   )
@@ -73,7 +73,7 @@ function monitorTable({ monitors, now }: ClusterModel, columns: number): Line[] 
 
 export function mgrLine({ mgr, now }: ClusterModel): Line[] {
   if (mgr === undefined) return [[span('not told yet', 'dim')]]
-  const since = mgr.since > 0 ? `since ${formatTimespan(now / 1000 - mgr.since)}` : ''
+  const since = mgr.since > 0 ? `since ${formatTimespan((now - mgr.since) / 1000)}` : ''
   if (mgr.active === '') return [[span('no daemons active', 'bad'), span(since === '' ? '' : ` (${since})`)]]
   const standbys = mgr.standbys.length === 0 ? '' : `, standbys: ${mgr.standbys.join(', ')}`
   const state = `${mgr.available ? 'active' : 'active, starting'}${since === '' ? '' : `, ${since}`}`
@@ -115,10 +115,10 @@ function statePiece([state, count]: readonly [string, number]): Line {
   return [outside(`${count} ${state}`, state.startsWith('down') ? 'bad' : 'warning')]
 }
 
-function downPiece({ host, osds, of, since }: DownView, now: number): Line {
-  const time = since > 0 ? ` for ${formatTimespan(now / 1000 - since)}` : ''
+function downPiece({ host, osds, total, since }: DownView, now: number): Line {
+  const time = since > 0 ? ` for ${formatTimespan((now - since) / 1000)}` : ''
   const place = host === '' ? '' : ` on ${host}`
-  const all = osds.length > 1 ? ` (${osds.length} of ${of})` : ''
+  const all = osds.length > 1 ? ` (${osds.length} of ${total})` : ''
   return [outside(`osd.${ranges(osds)} down`, 'bad'), outside(`${place}${all}${time}`)]
 }
 

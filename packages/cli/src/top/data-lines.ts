@@ -3,7 +3,7 @@ import { span, pad } from '../terminal/span.js'
 import { flow, table } from '../terminal/table.js'
 import { formatBytes, formatCount, formatTimespan } from '../terminal/units.js'
 import { shortened, outside } from './layout.js'
-import { STALE } from '@cephwire/observe'
+import { STALE_AFTER_MS } from '@cephwire/observe'
 import type { Line, Style } from '../terminal/span.js'
 import type { Column } from '../terminal/table.js'
 import type { Section } from './layout.js'
@@ -15,9 +15,9 @@ const MAX_LINES = 6
 
 /** PGs by state, and objects that are degraded, misplaced or unfound. */
 export function pgSection(model: ClusterModel, columns: number): Section {
-  const { usage, usageRefused } = model
+  const { usage, usageError } = model
   if (usage === undefined) {
-    const why = usageRefused === undefined ? span('not told yet', 'dim') : outside(usageRefused, 'warning')
+    const why = usageError === undefined ? span('not told yet', 'dim') : outside(usageError, 'warning')
     return shortened(PG_RANK, 1, [[why]])
   }
   const states = usage.states.map(([state, count]): Line => [outside(`${count} ${state}`, stateStyle(state))])
@@ -36,7 +36,7 @@ export function pgSection(model: ClusterModel, columns: number): Section {
 /** Says that the numbers are old, and why. Undefined if they are not. */
 function oldWords({ usage, mgr, now }: ClusterModel): string | undefined {
   const age = now - (usage?.at ?? now)
-  if (age > STALE) return `as it was ${formatTimespan(age / 1000)} ago`
+  if (age > STALE_AFTER_MS) return `as it was ${formatTimespan(age / 1000)} ago`
   const nobody = mgr !== undefined && (mgr.active === '' || !mgr.available)
   return nobody ? 'as the manager has told last: there is none to tell more' : undefined
 }
@@ -86,13 +86,13 @@ export function clientRates({ readBytes, writeBytes, reads, writes }: IoView): s
 
 /** Tasks of the manager, such as a rebalance. */
 export function progressLines({ usage }: ClusterModel, columns: number): Line[] {
-  const running = (usage?.progress ?? []).filter(({ done }) => done < 1).slice(0, 3)
-  return running.map(({ message, done }) => {
+  const running = (usage?.progress ?? []).filter(({ ratio }) => ratio < 1).slice(0, 3)
+  return running.map(({ message, ratio }) => {
     const room = Math.max(10, columns - 20)
-    const bar = `[${pad('='.repeat(Math.round(done * 10)), 10)}]`
+    const bar = `[${pad('='.repeat(Math.round(ratio * 10)), 10)}]`
     return [
       span(pad(escapeLine(message), Math.min(room, 60))),
-      span(` ${bar} ${String(Math.floor(done * 100)).padStart(3)}%`)
+      span(` ${bar} ${String(Math.floor(ratio * 100)).padStart(3)}%`)
     ]
   })
 }
@@ -117,9 +117,9 @@ export const poolColumns: readonly Column<PoolView>[] = [
   { title: 'USED', text: ({ used }) => formatBytes(used), align: 'right', floor: BYTES },
   {
     title: '%USED',
-    text: ({ usedShare }) => (usedShare * 100).toFixed(2),
+    text: ({ usedRatio }) => (usedRatio * 100).toFixed(2),
     align: 'right',
-    style: ({ usedShare }) => (usedShare >= 0.85 ? 'bad' : usedShare >= 0.7 ? 'warning' : 'plain')
+    style: ({ usedRatio }) => (usedRatio >= 0.85 ? 'bad' : usedRatio >= 0.7 ? 'warning' : 'plain')
   },
   { title: 'MAX AVAIL', text: ({ avail }) => formatBytes(avail), align: 'right', rank: 5 },
   { title: 'READ/S', text: rate(({ readBytes }) => formatBytes(readBytes)), align: 'right', floor: BYTES },

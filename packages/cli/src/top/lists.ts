@@ -37,7 +37,7 @@ export interface List<Row> {
 const poolOrders: readonly Order<PoolView>[] = [
   { name: 'I/O', compare: byBusyness },
   { name: 'use', compare: (a, b) => b.used - a.used },
-  { name: 'share in use', compare: (a, b) => b.usedShare - a.usedShare },
+  { name: 'share in use', compare: (a, b) => b.usedRatio - a.usedRatio },
   { name: 'objects', compare: (a, b) => b.objects - a.objects },
   { name: 'name', compare: (a, b) => compareText(a.name, b.name) }
 ]

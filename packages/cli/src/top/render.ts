@@ -6,7 +6,7 @@ import { poolSection, dataLines, pgSection, progressLines } from './data-lines.j
 import { allot, gutter, fixed, clock, keysLine, outside, severityStyle, shortened, share } from './layout.js'
 import { staleReason } from '@cephwire/observe'
 import type { Line, Style } from '../terminal/span.js'
-import type { Check } from '@cephwire/observe/json'
+import type { HealthCheck } from '@cephwire/observe/json'
 import type { Section } from './layout.js'
 import type { ClusterModel, LogView } from '@cephwire/observe'
 
@@ -84,7 +84,8 @@ export function headerLine(model: ClusterModel, columns: number): Line {
 function sessionLine({ session, now }: ClusterModel): Line {
   const since = formatTimespan((now - session.since) / 1000)
   if (session.state === 'have_session') {
-    const before = session.before === undefined ? [] : [outside(`, before that mon.${session.before}`)]
+    const before =
+      session.previousMonitor === undefined ? [] : [outside(`, before that mon.${session.previousMonitor}`)]
     return [outside(`mon.${session.monitor}`, 'bold'), outside(` at ${session.addr} for ${since}`), ...before]
   }
   const cause = session.cause === undefined ? [] : [outside(`: ${session.cause}`, 'bad')]
@@ -103,23 +104,23 @@ function healthSection({ health }: ClusterModel): Section {
 }
 
 /** Errors come first, muted checks last. */
-export function byWeight(checks: readonly Check[]): readonly Check[] {
+export function byWeight(checks: readonly HealthCheck[]): readonly HealthCheck[] {
   return checks.toSorted((a, b) => weight(a) - weight(b))
 }
 
-function weight({ severity, muted }: Check): number {
+function weight({ severity, muted }: HealthCheck): number {
   if (muted) return 2
   return severity === 'HEALTH_ERR' ? 0 : 1
 }
 
-export function checkLines(checks: readonly Check[], rows: number): readonly Line[] {
+export function checkLines(checks: readonly HealthCheck[], rows: number): readonly Line[] {
   if (rows < checks.length) return shortened(HEALTH_RANK, 1, checks.map(headLine), 'checks').lines(rows)
   const details = checks.map(({ detail }) => detail.length)
   const given = share(rows - checks.length, details)
   return checks.flatMap((check, i) => [headLine(check), ...detailLines(check.detail, given[i]!)])
 }
 
-function headLine({ code, severity, message, muted }: Check): Line {
+function headLine({ code, severity, message, muted }: HealthCheck): Line {
   const style = muted ? 'dim' : severityStyle(severity)
   return [outside(`${muted ? '(MUTED) ' : ''}${severityTag(severity)} ${code}`, style), outside(`: ${message}`)]
 }
@@ -150,7 +151,7 @@ function logSection({ log, utcOffset }: ClusterModel): Section {
   }
 }
 
-function logLine({ at, who, tag, message }: LogView, utcOffset: number): Line {
-  const head = span(`${clock(at * 1000, utcOffset)} `, 'dim')
-  return [head, outside(`${who} `), outside(tag, styles.get(tag) ?? 'plain'), outside(` ${message}`)]
+function logLine({ at, who, priority, message }: LogView, utcOffset: number): Line {
+  const head = span(`${clock(at, utcOffset)} `, 'dim')
+  return [head, outside(`${who} `), outside(priority, styles.get(priority) ?? 'plain'), outside(` ${message}`)]
 }

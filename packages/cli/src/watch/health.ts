@@ -1,6 +1,6 @@
 import { checksOf } from '@cephwire/observe/json'
 import type { Health } from '@cephwire/mon-client'
-import type { Check } from '@cephwire/observe/json'
+import type { HealthCheck } from '@cephwire/observe/json'
 
 const tags: ReadonlyMap<string, string> = new Map([
   ['HEALTH_OK', '[INF]'],
@@ -27,14 +27,14 @@ export function healthChanges(before: Health | undefined, after: Health): string
 }
 
 /** In the words of `ceph health detail`. */
-function checkWords({ code, severity, message, detail, muted }: Check): string[] {
+function checkWords({ code, severity, message, detail, muted }: HealthCheck): string[] {
   return [
     `${muted ? '(MUTED) ' : ''}${severityTag(severity)} ${code}: ${message}`,
     ...detail.map(text => `${code}: ${text.trim()}`)
   ]
 }
 
-function checkChanges(before: Check | undefined, after: Check): string[] {
+function checkChanges(before: HealthCheck | undefined, after: HealthCheck): string[] {
   const { code, severity, message, detail, muted } = after
   const known = new Set(before?.detail)
   const said = `${severityTag(severity)} ${message} (${code})`

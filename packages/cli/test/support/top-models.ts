@@ -10,7 +10,7 @@ export const EMPTY_MODEL: ClusterModel = {
   utcOffset: 0,
   fsid: FSID,
   release: 'reef',
-  session: { state: 'hunting', since: NOON - 12_000, cause: 'connection reset', before: undefined },
+  session: { state: 'hunting', since: NOON - 12_000, cause: 'connection reset', previousMonitor: undefined },
   health: undefined,
   monitors: [
     {
@@ -19,12 +19,12 @@ export const EMPTY_MODEL: ClusterModel = {
       inQuorum: false,
       state: undefined,
       roundTrip: undefined,
-      silent: undefined
+      unreachable: undefined
     }
   ],
   mgr: undefined,
   osds: undefined,
   usage: undefined,
-  usageRefused: undefined,
+  usageError: undefined,
   log: []
 }

@@ -210,7 +210,10 @@ describe('top without a terminal', () => {
       after(10)
       model = { ...model, now: model.now + 1000 }
       after(2000)
-      model = { ...model, session: { state: 'have_session', monitor: 'a', addr: 'x', since: 0, before: undefined } }
+      model = {
+        ...model,
+        session: { state: 'have_session', monitor: 'a', addr: 'x', since: 0, previousMonitor: undefined }
+      }
       after(2000)
       expect(io.stdout.text()).to.equal(
         '2026-11-22T12:00:00.000000+0000 no session; HEALTH_WARN (MON_DOWN); mon 0/1 in quorum\n' +

@@ -70,9 +70,9 @@ describe('the screen of top', () => {
 
   it('names thousands of OSDs by host and range', () => {
     const down = [
-      { host: 'node2', osds: Array.from({ length: 20 }, (_, i) => 40 + i), of: 20, since: 0 },
-      { host: 'node3', osds: [71, 73, 74], of: 20, since: 0 },
-      { host: 'node249', osds: [4999], of: 20, since: EMPTY_MODEL.now / 1000 - 200 }
+      { host: 'node2', osds: Array.from({ length: 20 }, (_, i) => 40 + i), total: 20, since: 0 },
+      { host: 'node3', osds: [71, 73, 74], total: 20, since: 0 },
+      { host: 'node249', osds: [4999], total: 20, since: EMPTY_MODEL.now - 200_000 }
     ]
     const states = [
       ['down in', 23],
@@ -88,7 +88,7 @@ describe('the screen of top', () => {
   })
 
   it('counts hosts with OSDs that are down, where there are too many', () => {
-    const down = Array.from({ length: 250 }, (_, i) => ({ host: `node${i}`, osds: [20 * i], of: 20, since: 0 }))
+    const down = Array.from({ length: 250 }, (_, i) => ({ host: `node${i}`, osds: [20 * i], total: 20, since: 0 }))
     const osds: OsdsView = { epoch: 7, total: 5000, up: 4750, in: 5000, states: [['down in', 250]], flags: [], down }
     const text = screen({ ...EMPTY_MODEL, osds }, 80, 24).join('\n')
     expect(text).to.match(/osd\.0 down on node0 {2}osd\.20 down on node1 /)
@@ -99,14 +99,14 @@ describe('the screen of top', () => {
     const evil = 'x\x1b[2J\n\u202e'
     const { usage, ...healthy } = recorded('healthy')
     const pools = usage!.pools.map(pool => ({ ...pool, name: evil }))
-    const log = [{ at: 0, who: evil, tag: evil, message: evil }]
+    const log = [{ at: 0, who: evil, priority: evil, message: evil }]
     const checks = [{ code: evil, severity: evil, message: evil, detail: [evil], muted: true }]
-    const monitors = [{ ...healthy.monitors[0]!, name: evil, state: evil, silent: { since: 0, why: evil } }]
+    const monitors = [{ ...healthy.monitors[0]!, name: evil, state: evil, unreachable: { since: 0, reason: evil } }]
     const mgr = { active: evil, available: true, standbys: [evil], since: 0 }
     const osds = { ...healthy.osds!, states: [[evil, 1] as const], flags: [evil] }
-    const progress = [{ message: evil, done: 0.5 }]
+    const progress = [{ message: evil, ratio: 0.5 }]
     const states = [[evil, 3] as const]
-    const session = { state: 'hunting' as const, since: 0, cause: evil, before: evil }
+    const session = { state: 'hunting' as const, since: 0, cause: evil, previousMonitor: evil }
     const health = { at: healthy.now, status: evil, checks }
     const all = { usage: { ...usage!, pools, progress, states }, log, monitors, mgr, osds, session, health }
     const model = { ...healthy, ...all, release: evil, fsid: evil }

@@ -9,7 +9,13 @@ export const model: ClusterModel = {
   utcOffset: 0,
   fsid: '4180c1ff-6a1d-46f0-9360-a2e085628383',
   release: '18.2.7 reef',
-  session: { state: 'have_session', monitor: 'a', addr: 'v2:10.0.0.1:3300/0', since: now - 60_000, before: undefined },
+  session: {
+    state: 'have_session',
+    monitor: 'a',
+    addr: 'v2:10.0.0.1:3300/0',
+    since: now - 60_000,
+    previousMonitor: undefined
+  },
   health: {
     at: now - 1000,
     status: 'HEALTH_WARN',
@@ -18,17 +24,17 @@ export const model: ClusterModel = {
     ]
   },
   monitors: [
-    { name: 'a', addr: 'v2:10.0.0.1:3300/0', inQuorum: true, state: 'leader', roundTrip: 0.4, silent: undefined },
+    { name: 'a', addr: 'v2:10.0.0.1:3300/0', inQuorum: true, state: 'leader', roundTrip: 0.4, unreachable: undefined },
     {
       name: 'b',
       addr: 'v2:10.0.0.2:3300/0',
       inQuorum: false,
       state: undefined,
       roundTrip: undefined,
-      silent: { since: now - 5000, why: 'connection refused' }
+      unreachable: { since: now - 5000, reason: 'connection refused' }
     }
   ],
-  mgr: { active: 'x', available: true, standbys: ['y'], since: now / 1000 - 3600 },
+  mgr: { active: 'x', available: true, standbys: ['y'], since: now - 3_600_000 },
   osds: undefined,
   usage: {
     at: now,
@@ -52,14 +58,14 @@ export const model: ClusterModel = {
         stored: 13,
         objects: 200,
         used: 26,
-        usedShare: 0.25,
+        usedRatio: 0.25,
         avail: 99,
         io: undefined,
-        ever: { readBytes: 70, writeBytes: 90, reads: 7, writes: 9 }
+        ioTotals: { readBytes: 70, writeBytes: 90, reads: 7, writes: 9 }
       }
     ],
     progress: []
   },
-  usageRefused: undefined,
-  log: [{ at: now / 1000 - 5, who: 'mon.a', tag: '[WRN]', message: 'Health check failed: 1/2 mons down (MON_DOWN)' }]
+  usageError: undefined,
+  log: [{ at: now - 5000, who: 'mon.a', priority: '[WRN]', message: 'Health check failed: 1/2 mons down (MON_DOWN)' }]
 }
