@@ -12,6 +12,9 @@ import { describeHandle, openHandles, openTimers } from './open-handles.mjs'
 
 // nx asks for colours, which a program that a test starts would mix into the output the test compares.
 delete process.env.FORCE_COLOR
+// The program would send its connections to the test clusters through a developer's proxy.
+delete process.env.ALL_PROXY
+delete process.env.all_proxy
 
 // Tests make errors and assertions by the million. Mocha wants stacks of any depth, which are slow: this is what Node has.
 Error.stackTraceLimit = 10

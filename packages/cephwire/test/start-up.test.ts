@@ -9,6 +9,7 @@ const fsid = [`${src}/client.ts`, `${src}/commands/mon-command.ts`]
 
 /** Of what others use as well, but such a command does not. */
 const lazy = [
+  /\/proxy\.ts$|^node_modules\/socks\//,
   /^packages\/test-monitor\//,
   /^packages\/maps\/src\/(crush|feature-map|fsmap|health|mgrmap|osdmap|servicemap)(\/|\.ts$)/,
   /^packages\/mon-client\/src\/(daemons\/(?!target)|watch\/decoded-maps|config\/generated\/)/,
@@ -65,6 +66,9 @@ describe('The start of cephwire', () => {
       'binary-parser',
       'buffer-layout',
       'fast-string-truncated-width',
+      'ip-address',
+      'smart-buffer',
+      'socks',
       'zod'
     ])
     expect(licenses.match(/Copyright/g)).to.have.lengthOf.at.least(titles.length)

@@ -1,11 +1,13 @@
 import { connect, parseCephArgs } from '@cephwire/mon-client'
-import { ExitCode, failureOf } from './errors.js'
+import { ExitCode, ProxyError, failureOf } from './errors.js'
 import { tell, write } from './io.js'
 import { whileWaiting } from './terminal/progress.js'
+import type { Dial } from '@cephwire/messenger'
 import type { ConfigOverride, Environment, MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { Flags } from './argparse/flags.js'
 import type { Stage } from './errors.js'
 import type { Io } from './io.js'
+import type { Proxy } from './proxy.js'
 
 /** A parsed command line. */
 export interface CommandLine {
@@ -64,6 +66,53 @@ export function connectionOptions(
 }
 
 /**
+ * Returns the proxy of --proxy or ALL_PROXY, if any. Loads the SOCKS client only in that case.
+ *
+ * @throws UsageError or ProxyError for a malformed URL
+ */
+export async function proxyOf(
+  { proxy }: Flags,
+  env: Environment,
+  warn: (message: string) => void
+): Promise<Proxy | undefined> {
+  if (proxy === 'none' || (proxy === undefined && !env['all_proxy'] && !env['ALL_PROXY'])) return undefined
+  return (await import('./proxy.js')).resolveProxy(proxy, env, warn)
+}
+
+/**
+ * Connects to the cluster of a command line, through its proxy if it has one. An unusable proxy fails the call at once. An
+ * established client keeps redialling instead, so that it survives a restart of the proxy.
+ *
+ * @throws ProxyError; the errors of connect()
+ */
+export async function connectCluster(
+  line: CommandLine,
+  io: Io,
+  overrides: MonClientOptions & { readonly signal: AbortSignal }
+): Promise<MonClient> {
+  const options = { ...connectionOptions(line, io.env), ...overrides }
+  const proxy = await proxyOf(
+    line.flags,
+    io.env,
+    message => void tell(io, `Warning: ${message}`).catch(() => undefined)
+  )
+  if (proxy === undefined) return connect(options)
+  const unusable = new AbortController()
+  let isConnected = false
+  const dial: Dial = async (addr, dialOptions) => {
+    try {
+      return await proxy.dial(addr, dialOptions)
+    } catch (error) {
+      if (!isConnected && error instanceof ProxyError) unusable.abort(error)
+      throw error
+    }
+  }
+  const client = await connect({ ...options, dial, signal: AbortSignal.any([options.signal, unusable.signal]) })
+  isConnected = true
+  return client
+}
+
+/**
  * Connects, and closes the client when `use` has ended. Errors are reported on stderr.
  *
  * @param use returns the exit code
@@ -84,7 +133,7 @@ export async function withClient(
   if (io.signal.aborted) interrupt()
   io.signal.addEventListener('abort', interrupt, { once: true })
   try {
-    const connecting = connect({ ...connectionOptions(line, io.env), signal: end.signal })
+    const connecting = connectCluster(line, io, { signal: end.signal })
     client = await whileWaiting('connecting to the cluster', io, connecting)
     if (outlives) letGo()
   } catch (error) {

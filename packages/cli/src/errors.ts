@@ -11,6 +11,11 @@ export class FileError extends CephError {
   override readonly code = 'ERR_CEPH_CLI_FILE'
 }
 
+/** `ERR_CEPH_CLI_PROXY`: the proxy is misconfigured, unreachable, or rejects the credentials. */
+export class ProxyError extends CephError {
+  override readonly code = 'ERR_CEPH_CLI_PROXY'
+}
+
 /** `ERR_CEPH_CLI_OUTPUT`: a write to stdout or stderr failed. */
 export class OutputError extends CephError {
   override readonly code = 'ERR_CEPH_CLI_OUTPUT'
@@ -94,6 +99,7 @@ const rules: Readonly<Record<string, Rule>> = {
   ERR_CEPH_CLI_USAGE: { exitCode: ExitCode.Usage, say: 'cephwire: error' },
   ERR_CEPH_ARGUMENT: { exitCode: ExitCode.Usage, say: 'cephwire: error' },
   ERR_CEPH_CLI_FILE: { exitCode: ExitCode.Failed, say: 'Error' },
+  ERR_CEPH_CLI_PROXY: { exitCode: ExitCode.Failed, say: 'Error' },
   ERR_CEPH_CLI_OUTPUT: { exitCode: ExitCode.Failed, say: 'Error' },
   ERR_CEPH_COMMAND_DESCRIPTIONS: { exitCode: ExitCode.Failed, say: 'Error' },
   ERR_CEPH_CONFIG: { exitCode: ExitCode.Failed, say: INITIALIZING },

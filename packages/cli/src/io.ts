@@ -43,7 +43,12 @@ export function withSignal(io: Io, signal: AbortSignal): Io {
   }
 }
 
-/** Returns an Io that hides keys on stderr. Messages quote arguments, and an argument may be a key in the wrong place. */
+/** Hides cephx keys and the credentials in SOCKS URLs. */
+function redactSecrets(text: string): string {
+  return redactKeys(text).replace(/(socks\w{0,2}:\/\/)\S{1,1024}@/gi, '$1***@')
+}
+
+/** Returns an Io that hides secrets on stderr. Messages quote arguments, and an argument may be a misplaced secret. */
 export function withRedactedStderr(io: Io): Io {
   const stderr: Output = {
     get isTTY() {
@@ -53,8 +58,8 @@ export function withRedactedStderr(io: Io): Io {
       return io.stderr.columns
     },
     write(bytes, written) {
-      if (typeof bytes === 'string') return io.stderr.write(redactKeys(bytes), written)
-      return io.stderr.write(Buffer.from(redactKeys(Buffer.from(bytes).toString('latin1')), 'latin1'), written)
+      if (typeof bytes === 'string') return io.stderr.write(redactSecrets(bytes), written)
+      return io.stderr.write(Buffer.from(redactSecrets(Buffer.from(bytes).toString('latin1')), 'latin1'), written)
     }
   }
   return {

@@ -27,6 +27,7 @@ The ceph command, over the network only. COMMAND is a command of the cluster, ei
       --cluster NAME         name of the cluster, used to find its files
       --ms-mode MODE         legacy (msgr1), crc, secure, prefer-crc, prefer-secure
       --connect-timeout N    seconds
+      --proxy URL            connect through socks5://HOST:PORT, as of "ssh -D"; default ALL_PROXY; none for direct
       --OPTION VALUE         any option of ceph.conf
   -f, --format FORMAT        plain, json, json-pretty, xml, xml-pretty, yaml
   -i, --in-file FILE         input for the command; - for stdin

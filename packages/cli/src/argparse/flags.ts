@@ -17,7 +17,8 @@ const valued = {
   daemonOutputFile: ['--daemon-output-file'],
   connectTimeout: ['--connect-timeout'],
   period: ['--period', '-p'],
-  msMode: ['--ms-mode']
+  msMode: ['--ms-mode'],
+  proxy: ['--proxy']
 } as const
 
 /** Flags without a value. */
@@ -89,6 +90,8 @@ export interface Flags {
   readonly daemonOutputFile: string | undefined
   readonly format: Format | undefined
   readonly msMode: (typeof msModes)[number] | undefined
+  /** URL of a SOCKS5 proxy, or `none` to ignore ALL_PROXY. May contain a password. */
+  readonly proxy: string | undefined
   /** Seconds. */
   readonly connectTimeout: number | undefined
   /** Seconds between two runs of a polling command. Without a positive number it runs once. */
@@ -127,6 +130,7 @@ export function parseFlags(args: readonly string[]): Flags {
     daemonOutputFile: last('daemonOutputFile'),
     format: oneOf('format', formats, last('format')),
     msMode: msModeOf(given),
+    proxy: last('proxy'),
     connectTimeout: number('connectTimeout', 'int', /^\d{1,9}$/, last('connectTimeout')),
     period: number('period', 'float', /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i, last('period')) ?? 1,
     connection: connecting.flatMap(name => (has(name) ? [`--${name}=${last(name)!}`] : [])),
@@ -212,6 +216,9 @@ function takeFlags(words: readonly string[]): { readonly given: readonly Given[]
   return { given, rest: [...rest, ...words.slice(end)] }
 }
 
+/** Flags that `ceph` does not have. They must be spelled out, so that its abbreviations stay unambiguous. */
+const unabbreviated: readonly FlagName[] = ['msMode', 'proxy']
+
 function findFlag(word: string): Found | undefined {
   if (!word.startsWith('-') || word === '-') return undefined
   const exact = bySpelling.get(word)
@@ -225,7 +232,9 @@ function findFlag(word: string): Found | undefined {
     const short = bySpelling.get(word.slice(0, 2))
     return short && { name: short, value: word.slice(2), bundle: true }
   }
-  const longer = [...bySpelling].filter(([spelling, name]) => name !== 'msMode' && spelling.startsWith(flag))
+  const longer = [...bySpelling].filter(
+    ([spelling, name]) => !unabbreviated.includes(name) && spelling.startsWith(flag)
+  )
   if (longer.length > 1) {
     throw new UsageError(`ambiguous option: ${word} could match ${longer.map(([spelling]) => spelling).join(', ')}`)
   }

@@ -41,15 +41,16 @@ export interface ToolLine<Flags> {
 
 /** Flags that parseCephArgs() of mon-client reads. */
 const connecting = ['-c', '--conf', '-n', '--name', '--id', '-k', '--keyring', '-m', '--mon-host']
-/** The one flag of `ceph` that is not a configuration option and that these tools take, too. */
+/** Connection flags that are not configuration options. parseFlags() reads their values. */
 const CONNECT_TIMEOUT = '--connect-timeout'
+const PROXY = '--proxy'
 
 /** @throws UsageError; ConfigError for an option of the configuration without its value */
 export async function parseToolLine<Valued extends Spellings, Switches extends Spellings>(
   { valued, switches, needsValue, unknown, repeated }: Tool<Valued, Switches>,
   args: readonly string[]
 ): Promise<ToolLine<ToolFlags<Valued, Switches>>> {
-  const connection = [['connectTimeout', [CONNECT_TIMEOUT]] as const]
+  const connection = Object.entries({ connectTimeout: [CONNECT_TIMEOUT], proxy: [PROXY] })
   const nameOf = new Map(
     [...Object.entries(valued), ...Object.entries(switches), ...connection].flatMap(([name, spellings]) =>
       spellings.map(flag => [flag, name] as const)
@@ -80,8 +81,9 @@ export async function parseToolLine<Valued extends Spellings, Switches extends S
     else if (i + 1 < end) set(name, args[++i]!)
     else throw new UsageError(needsValue(word))
   }
-  const { connectTimeout, ...flags } = given
+  const { connectTimeout, proxy, ...flags } = given
   const ownFlags = typeof connectTimeout === 'string' ? [`${CONNECT_TIMEOUT}=${connectTimeout}`] : []
+  if (typeof proxy === 'string') ownFlags.push(`${PROXY}=${proxy}`)
   const line = await commandLine({ ...parseFlags(ownFlags), rest: others })
   // A negative number is a value.
   const wrong = line.words.find(word => /^-[^\d]/.test(word))
@@ -102,6 +104,7 @@ export function flagValuesOf({
     ...Object.entries(valued).flatMap(([name, flags]) => flags.map(flag => [flag, choices[name] ?? []] as const)),
     ['--ms-mode', msModes],
     [CONNECT_TIMEOUT, []],
+    [PROXY, []],
     ...connecting.map(flag => [flag, []] as const),
     ...Object.values(switches).flatMap(flags => flags.map(flag => [flag, undefined] as const))
   ])

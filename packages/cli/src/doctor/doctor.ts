@@ -1,6 +1,6 @@
 import { parseAuthEntity } from '@cephwire/auth'
 import { isJson } from '../argparse/flags.js'
-import { connectionOptions } from '../client.js'
+import { connectionOptions, proxyOf } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { openSink } from '../files.js'
 import { write } from '../io.js'
@@ -78,7 +78,8 @@ const MAX_ADDRESSES = 1024
 
 /** Checks everything between this program and the cluster, in order. A check is skipped if one that it needs has failed. */
 async function examine(line: CommandLine, { env, signal }: Pick<Io, 'env' | 'signal'>): Promise<readonly Check[]> {
-  const options = connectionOptions(line, env)
+  const dial = (await proxyOf(line.flags, env, () => undefined))?.dial
+  const options = { ...connectionOptions(line, env), ...(dial && { dial }) }
   const { checks, config } = await examineConfiguration(options, options.env!)
   const before = [examineNode(process.versions.node), ...checks]
   if (config === undefined) return before
@@ -96,7 +97,7 @@ async function examine(line: CommandLine, { env, signal }: Pick<Io, 'env' | 'sig
     Promise.all(
       targets
         .slice(0, MAX_ADDRESSES)
-        .map(target => probe(target, { credentials, entity, msMode: config.msMode, timeout, signal }))
+        .map(target => probe(target, { credentials, entity, msMode: config.msMode, dial, timeout, signal }))
     )
   const targets = targetsOf(monHost.monitors, config.msMode)
   const named = await probeAll(targets, left(PROBES_BY))

@@ -5,7 +5,7 @@ import { SubscribeFlag, decodeFront, encodeMessage, monMap, monSubscribe, ping }
 import { ConMode, connect } from '@cephwire/messenger'
 import { authenticateLegacy } from '@cephwire/mon-client'
 import { isInQuorum, knownClusterOf, parseMonStatus } from './mon-status.js'
-import type { Message } from '@cephwire/messenger'
+import type { Dial, Message } from '@cephwire/messenger'
 import type { AuthMethod, Credentials, MsMode } from '@cephwire/mon-client'
 import type { Target } from './mon-host.js'
 import type { KnownCluster, KnownMonitor, MonStatus } from './mon-status.js'
@@ -38,6 +38,8 @@ interface ProbeInit {
   readonly credentials: Credentials | undefined
   readonly entity: Credentials['entity']
   readonly msMode: MsMode
+  /** Undefined without a proxy. */
+  readonly dial: Dial | undefined
   /** Milliseconds. */
   readonly timeout: number
   readonly signal: AbortSignal
@@ -95,7 +97,8 @@ const conModes: Readonly<Record<MsMode, readonly ConMode[]>> = {
 }
 
 /** Connects, pings the monitor, authenticates and asks for the monmap. */
-async function converse(facts: Facts, { credentials, entity, msMode }: ProbeInit, signal: AbortSignal): Promise<void> {
+async function converse(facts: Facts, init: ProbeInit, signal: AbortSignal): Promise<void> {
+  const { credentials, entity, msMode, dial } = init
   const key = facts.method === 'none' ? undefined : credentials?.key
   const authenticator = key === undefined ? authNone({ entity }) : cephx({ entity, key })
   const onPhase = (phase: string): void => void (facts.phase = phase)
@@ -105,7 +108,8 @@ async function converse(facts: Facts, { credentials, entity, msMode }: ProbeInit
     peerType: EntityType.Mon,
     preferredModes: facts.method === 'none' ? [ConMode.Crc] : conModes[msMode],
     onPhase,
-    signal
+    signal,
+    ...(dial && { dial })
   })
   facts.protocol = connection.protocol
   facts.conMode = connection.conMode

@@ -1,7 +1,6 @@
-import { connect } from '@cephwire/mon-client'
 import { abortable, setTimer, systemClock } from '@cephwire/internal'
 import { observe } from '@cephwire/observe'
-import { connectionOptions } from '../client.js'
+import { connectCluster } from '../client.js'
 import { messageOf } from '../errors.js'
 import { tell } from '../io.js'
 import { Changes } from './changes.js'
@@ -52,7 +51,7 @@ export class Cluster {
     try {
       const isSet = overrides.some(({ option }) => option === 'rados_mon_op_timeout')
       const time = isSet ? {} : { commandTimeout: COMMAND_TIMEOUT }
-      const client = await connect({ ...connectionOptions(this.#line, this.#io.env), ...time, signal })
+      const client = await connectCluster(this.#line, this.#io, { ...time, signal })
       const observation = observe(client, { signal })
       const changes = new Changes()
       for (const ended of [observation.ended, changes.follow(client, signal)]) {

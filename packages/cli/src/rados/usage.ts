@@ -56,6 +56,7 @@ The rados command: objects in the pools of the cluster. A FILE can be - for stdi
                              and setomapheader
   -b, --block-size BYTES     bytes of one request of get, put and append
 
-Flags for the connection are those of cephwire: -c, -n, --id, -k, -m, --ms-mode, --connect-timeout and options of ceph.conf.
+Flags for the connection are those of cephwire: -c, -n, --id, -k, -m, --ms-mode, --connect-timeout, --proxy
+and options of ceph.conf.
 An operation has 30 seconds; --rados-osd-op-timeout SECONDS changes that, and 0 waits forever. The exit code is 1 for errors.
 `

@@ -28,6 +28,7 @@ by default the option rbd_default_pool, or else rbd.
       --format FORMAT        plain, json; --pretty-format for JSON on several lines
       --no-progress          do not show on the terminal how far an export is
 
-Flags for the connection are those of cephwire: -c, -n, --id, -k, -m, --ms-mode, --connect-timeout and options of ceph.conf.
+Flags for the connection are those of cephwire: -c, -n, --id, -k, -m, --ms-mode, --connect-timeout, --proxy
+and options of ceph.conf.
 An operation has 30 seconds; --rados-osd-op-timeout SECONDS changes that, and 0 waits forever. The exit code is the errno.
 `

@@ -1,0 +1,157 @@
+/*
+  Connections through a SOCKS5 proxy, such as that of `ssh -D`. Loaded only if --proxy or ALL_PROXY is set.
+*/
+import { once } from 'node:events'
+import { BlockList, createConnection, isIP } from 'node:net'
+import { dialTcp, socketTransport } from '@cephwire/messenger'
+import { SocksClient } from 'socks'
+import { ProxyError, UsageError, messageOf } from './errors.js'
+import type { Socket } from 'node:net'
+import type { EntityAddr } from '@cephwire/codec'
+import type { Dial } from '@cephwire/messenger'
+import type { Environment } from '@cephwire/mon-client'
+import type { SocksProxy } from 'socks'
+
+/** The proxy of a command line. */
+export interface Proxy {
+  /** Address and origin of the setting, without credentials: `socks5://127.0.0.1:1080 (ALL_PROXY)`. */
+  readonly name: string
+  /** Returns whether connections to an address go through the proxy. */
+  readonly isUsedFor: (addr: EntityAddr) => boolean
+  /** Rejects with ProxyError if the proxy itself is at fault. Never falls back to a direct connection. */
+  readonly dial: Dial
+}
+
+const DEFAULT_SOCKS_PORT = 1080
+
+/**
+ * Returns the proxy that --proxy names, or else that of `all_proxy` or `ALL_PROXY`. `NO_PROXY` applies to the variables only.
+ *
+ * ALL_PROXY often names an HTTP proxy that is meant for other programs. Such a value must not lock the user out of a cluster
+ * that `ceph` reaches, so it results in a warning and direct connections.
+ *
+ * @param warn called at most once, before the first connection that ignores ALL_PROXY
+ * @throws UsageError for a malformed --proxy; ProxyError for a malformed SOCKS URL in the environment
+ */
+export function resolveProxy(flag: string | undefined, env: Environment, warn: (message: string) => void): Proxy {
+  const variable = env['all_proxy'] ? 'all_proxy' : 'ALL_PROXY'
+  const [source, text] = flag === undefined ? [variable, env[variable] ?? ''] : ['--proxy', flag]
+  const isExempt = parseNoProxy(flag === undefined ? env['no_proxy'] || env['NO_PROXY'] || '' : '')
+  if (flag === undefined && !/^\s*socks/i.test(text)) return ignoredProxy(source, isExempt, warn)
+  const server = parseSocksUrl(text)
+  if (server === undefined) {
+    // The value is not quoted: it may contain a password.
+    const expected = 'expected socks5://[USER:PASSWORD@]HOST[:PORT]'
+    if (flag !== undefined) throw new UsageError(`argument --proxy: ${expected} or none`)
+    throw new ProxyError(`Invalid ${source}: ${expected}. Pass --proxy none to connect directly`)
+  }
+  const name = `socks5://${hostAndPort(server)} (${source})`
+  return {
+    name,
+    isUsedFor: addr => !isExempt(addr),
+    dial: async (addr, options) =>
+      isExempt(addr) ? dialTcp(addr, options) : socketTransport(await tunnel(server, name, addr, options.signal), addr)
+  }
+}
+
+function ignoredProxy(source: string, isExempt: (addr: EntityAddr) => boolean, warn: (message: string) => void): Proxy {
+  let hasWarned = false
+  return {
+    name: source,
+    isUsedFor: () => false,
+    dial(addr, options) {
+      if (!hasWarned && !isExempt(addr)) {
+        hasWarned = true
+        warn(`${source} is not a socks5:// URL; connecting directly. --proxy none or NO_PROXY silences this warning`)
+      }
+      return dialTcp(addr, options)
+    }
+  }
+}
+
+type SocksServer = SocksProxy & { readonly host: string }
+
+/** Parses a SOCKS5 URL. `socks5h` is equivalent, because Ceph addresses are always numeric. */
+function parseSocksUrl(text: string): SocksServer | undefined {
+  try {
+    const { protocol, hostname, port, username, password, pathname, search, hash } = new URL(text)
+    if (!/^socks(5h?)?:$/.test(protocol) || hostname === '' || port === '0') return undefined
+    // An unescaped `/`, `?` or `#` in a password would turn the credentials into host and port.
+    if (!['', '/'].includes(pathname + search + hash)) return undefined
+    return {
+      type: 5,
+      host: withoutBrackets(hostname),
+      port: port === '' ? DEFAULT_SOCKS_PORT : Number(port),
+      userId: decodeURIComponent(username),
+      password: decodeURIComponent(password)
+    }
+  } catch {
+    return undefined
+  }
+}
+
+const withoutBrackets = (host: string): string => host.replace(/^\[(.*)\]$/, '$1')
+const familyOf = (host: string): 'ipv4' | 'ipv6' => (isIP(host) === 6 ? 'ipv6' : 'ipv4')
+
+function hostAndPort({ host, port }: { readonly host: string; readonly port: number }): string {
+  return `${isIP(host) === 6 ? `[${host}]` : host}:${port}`
+}
+
+/**
+ * Returns a test for the addresses that NO_PROXY exempts. Entries are `*`, addresses, CIDR ranges and `localhost`. Other
+ * host names never match, because daemons are dialled by address.
+ */
+function parseNoProxy(list: string): (addr: EntityAddr) => boolean {
+  const entries = list.toLowerCase().split(/[\s,]+/)
+  if (entries.includes('*')) return () => true
+  const exempt = new BlockList()
+  for (const entry of entries.flatMap(entry => (entry === 'localhost' ? ['127.0.0.0/8', '::1'] : entry))) {
+    const [, address = '', prefix] = /^([^/]*)(?:\/(\d+))?$/.exec(entry) ?? []
+    const host = withoutBrackets(address)
+    const maxPrefix = isIP(host) === 6 ? 128 : 32
+    const length = prefix === undefined ? maxPrefix : Number(prefix)
+    if (isIP(host) !== 0 && length <= maxPrefix) exempt.addSubnet(host, length, familyOf(host))
+  }
+  return ({ host }) => exempt.check(host, familyOf(host))
+}
+
+/** System error codes for the replies of RFC 1928, by their names in `socks`. */
+const REPLY_CODES: Readonly<Record<string, string>> = {
+  NotAllowed: 'EACCES',
+  NetworkUnreachable: 'ENETUNREACH',
+  HostUnreachable: 'EHOSTUNREACH',
+  ConnectionRefused: 'ECONNREFUSED',
+  TTLExpired: 'ETIMEDOUT'
+}
+
+/** Returns a socket that the proxy has connected to `addr`. */
+async function tunnel(server: SocksServer, name: string, addr: EntityAddr, signal: AbortSignal): Promise<Socket> {
+  signal.throwIfAborted()
+  // `socks` takes no signal, so it gets a socket that an abort can destroy.
+  const socket = createConnection(server.port, server.host)
+  const abort = (): void => void socket.destroy(new Error('Aborted'))
+  signal.addEventListener('abort', abort, { once: true })
+  try {
+    await once(socket, 'connect')
+    const destination = { host: addr.host, port: addr.port }
+    await SocksClient.createConnection({ proxy: server, command: 'connect', destination, existing_socket: socket })
+    return socket
+  } catch (error) {
+    socket.destroy()
+    signal.throwIfAborted()
+    throw tunnelError(messageOf(error), socket.bytesRead > 0, name, addr)
+  } finally {
+    signal.removeEventListener('abort', abort)
+  }
+}
+
+/** Tells a fault of the proxy from an unreachable daemon. The error of `socks` holds the password, so it is not the cause. */
+function tunnelError(message: string, hasAnswered: boolean, name: string, addr: EntityAddr): Error {
+  const unusable = (reason: string): Error => new ProxyError(`Cannot use the proxy ${name}: ${reason}`)
+  if (/authentication/i.test(message)) return unusable('authentication failed; check USER:PASSWORD in the URL')
+  if (/socks version/.test(message)) return unusable('it is not a SOCKS5 server')
+  if (!hasAnswered) return unusable(`${message}; check that it is running`)
+  const reply = /rejected connection - (\w+)/.exec(message)?.[1] ?? message
+  const code = REPLY_CODES[reply]
+  return Object.assign(new Error(`the proxy cannot reach ${hostAndPort(addr)}: ${code ?? reply}`), { code })
+}
