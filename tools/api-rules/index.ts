@@ -1,0 +1,164 @@
+/*
+  Tests that hold every public member of an object to the conventions of docs/api-conventions.md. The table of members must be
+  complete, so a new method cannot miss them.
+*/
+import { Writable } from 'node:stream'
+import { finished } from 'node:stream/promises'
+import { expect } from 'chai'
+import { faultsOfResult, isAsync, isIterable, isObject, publicMembers } from './inspect.js'
+
+/** How to call a public method, and what to expect of it. */
+export interface MethodEntry<Subject> {
+  /** Calls the method with valid arguments. `options` is spread last into its options object. */
+  readonly call: (subject: Subject, options: object) => unknown
+  /**
+   * `abortable` (the default): the options object takes `signal`. `checked`: it takes no signal. `none`: the method has no
+   * options object.
+   */
+  readonly options?: 'abortable' | 'checked' | 'none'
+  /** Whether the result has to contain a Buffer. A result never contains another Uint8Array. */
+  readonly bytes?: true
+  /** Whether the result is an iterator that yields nothing yet. Otherwise its first value is read. */
+  readonly idle?: true
+  /** Keys of the result that hold values of codec, messages or maps, which keep Uint8Array and bigint. `*`: the whole result. */
+  readonly wire?: readonly string[]
+  /** A call that the cluster refuses, and the name of the errno. */
+  readonly refused?: readonly [code: string, call: (subject: Subject) => unknown]
+}
+
+/** `property` for a value or a getter. An exemption is reported with its reason as the title of a test. */
+export type MemberEntry<Subject> = MethodEntry<Subject> | 'property' | { readonly exempt: string }
+
+export interface ApiRulesOptions<Subject> {
+  /** Name of the class or module in test titles. */
+  readonly name: string
+  /** Returns the object under test. Called in each test; the caller's hooks clean up. */
+  readonly subject: () => Subject | Promise<Subject>
+  /** An entry for each public member. Classes and constants of a module namespace need none. */
+  readonly members: Readonly<Record<string, MemberEntry<Subject>>>
+  /** Async methods that are named after a Ceph command or type instead of with a verb, such as `statfs`. */
+  readonly cephNames?: readonly string[]
+}
+
+const VERBS =
+  `ack add append apply assert blocklist break call cancel check clear clone close command compare connect copy create
+  decode delete destroy diff disable discard enable end exec execute exists export fail fetch find flatten flush follow get grow has
+  import is join kill list load lock log move next notify observe open operate pause ping protect query read rebalance refresh
+  register release remove rename renew report reset resize resolve restart resume return rollback run send serve set start stat
+  stop subscribe tell truncate unlock unprotect unset unwatch update verify wait watch write zero`.split(/\s+/)
+
+const startsWithVerb = (name: string): boolean => VERBS.includes(/^[a-z]*/.exec(name)![0])
+
+/** Awaits a result: a promise, the first value of an iterator or readable stream, or the end of a writable stream. */
+async function settle(call: () => unknown, idle = false): Promise<unknown[]> {
+  const result = await call()
+  if (result instanceof Writable) return [result, await finished(result.end())]
+  if (!isIterable(result)) return [result]
+  const iterator = result[Symbol.asyncIterator]()
+  try {
+    return idle ? [result] : [result, (await iterator.next()).value]
+  } finally {
+    await iterator.return?.()
+  }
+}
+
+const failureOf = (call: () => unknown): Promise<unknown> =>
+  settle(call).then(
+    () => expect.fail('The call succeeded'),
+    (error: unknown) => error
+  )
+
+async function dispose(value: unknown): Promise<void> {
+  if (!isObject(value)) return
+  const disposable = value as Partial<AsyncDisposable & Disposable>
+  await (disposable[Symbol.asyncDispose] ?? disposable[Symbol.dispose])?.call(value)
+}
+
+function expectDisposable(value: unknown): void {
+  if (!isObject(value) || !['close', 'release', 'stop'].some(name => typeof Reflect.get(value, name) === 'function'))
+    return
+  expect(Symbol.asyncDispose in value || Symbol.dispose in value, 'what can be closed is disposable').to.equal(true)
+}
+
+/** Declares the tests of one class or module. Call it inside a `describe()`. */
+export function itFollowsTheApiRules<Subject extends object>(options: ApiRulesOptions<Subject>): void {
+  const { name, subject, members } = options
+
+  it(`${name} has an entry for each public member, and is disposable if it can be closed`, async () => {
+    const object = await subject()
+    expect(publicMembers(object)).to.have.members(Object.keys(members))
+    expectDisposable(object)
+  })
+
+  for (const [member, entry] of Object.entries(members)) {
+    if (entry === 'property') {
+      it(`${name}.${member} is a property that does no I/O`, async () => {
+        const object = await subject()
+        const value: unknown = Reflect.get(object, member)
+        expect(value).not.to.be.a('function')
+        // A promise such as `closed` reports an event; a new one for each access would be a request.
+        if (isAsync(value)) expect(Reflect.get(object, member)).to.equal(value)
+      })
+    } else if ('exempt' in entry) {
+      it(`${name}.${member} is exempt: ${entry.exempt}`, async () => {
+        expect(member in (await subject())).to.equal(true)
+      })
+    } else itFollowsTheMethodRules(member, entry, options)
+  }
+}
+
+function itFollowsTheMethodRules<Subject>(
+  member: string,
+  { call, options = 'abortable', bytes, idle, wire = [], refused }: MethodEntry<Subject>,
+  { name, subject, cephNames = [] }: ApiRulesOptions<Subject>
+): void {
+  const title = `${name}.${member}()`
+
+  it(`${title} has a conventional name and result`, async () => {
+    const object = await subject()
+    const returned = call(object, {})
+    const results = await settle(() => returned, idle)
+    try {
+      if (isAsync(returned) && !cephNames.includes(member)) expect(member).to.satisfy(startsWithVerb, 'no verb')
+      expectDisposable(results[0])
+      const { faults, buffers } = faultsOfResult(results, wire)
+      expect(faults).to.deep.equal([])
+      if (bytes) expect(buffers, 'Buffers in the result').to.be.above(0)
+    } finally {
+      if (results[0] !== object) await dispose(results[0])
+    }
+  })
+
+  if (options !== 'none') {
+    it(`${title} refuses an unknown option with a TypeError`, async () => {
+      const object = await subject()
+      const error = await failureOf(() => call(object, { frobnicate: true }))
+      expect(error).to.be.instanceOf(TypeError).with.property('message').that.includes('frobnicate')
+    })
+  }
+
+  if (options === 'abortable') {
+    it(`${title} refuses a misspelled or invalid signal with a TypeError`, async () => {
+      const object = await subject()
+      const misspelled = await failureOf(() => call(object, { singal: new AbortController().signal }))
+      expect(misspelled).to.be.instanceOf(TypeError).with.property('message').that.includes('did you mean signal?')
+      expect(await failureOf(() => call(object, { signal: 1 }))).to.be.instanceOf(TypeError)
+    })
+
+    it(`${title} fails with the reason of an aborted signal`, async () => {
+      const object = await subject()
+      const reason = new Error('the reason')
+      expect(await failureOf(() => call(object, { signal: AbortSignal.abort(reason) }))).to.equal(reason)
+    })
+  }
+
+  if (refused !== undefined) {
+    const [code, refusedCall] = refused
+    it(`${title} reports a refusal with the code ${code} and a negative errno`, async () => {
+      const object = await subject()
+      const error = await failureOf(() => refusedCall(object))
+      expect(error).to.be.instanceOf(Error).and.include({ code })
+      expect(error).to.have.property('errno').below(0)
+    })
+  }
+}

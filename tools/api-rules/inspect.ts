@@ -1,0 +1,55 @@
+/*
+  Reflection for the tests of the API conventions: the public members of an object, and the types inside a result.
+*/
+import { EventEmitter } from 'node:events'
+import { isModuleNamespaceObject } from 'node:util/types'
+
+export const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null
+
+export const isIterable = (value: unknown): value is AsyncIterable<unknown> =>
+  isObject(value) && Symbol.asyncIterator in value
+
+/** Returns whether a value is a promise or an async iterable, and so stands for I/O. */
+export const isAsync = (value: unknown): boolean => value instanceof Promise || isIterable(value)
+
+/** Returns the names of an object's own and inherited members; of a module namespace, those of its functions. */
+export function publicMembers(object: object): string[] {
+  if (isModuleNamespaceObject(object)) {
+    return Object.keys(object).filter(name => /^[a-z]/.test(name) && typeof Reflect.get(object, name) === 'function')
+  }
+  const names = new Set<string>()
+  const bases: readonly unknown[] = [null, Object.prototype, EventEmitter.prototype]
+  for (let level = object; !bases.includes(level); level = Object.getPrototypeOf(level) as object) {
+    for (const name of Object.getOwnPropertyNames(level)) names.add(name)
+  }
+  return [...names].filter(name => name !== 'constructor' && !name.startsWith('_'))
+}
+
+/** Names of sizes and counts, which are numbers. */
+const SIZE =
+  /^(size|length|offset|count|bytes|objects|kb.*|num[A-Z].*|bytes[A-Z].*)$|(Size|Length|Count|Bytes|Objects|Kb)$/
+
+/**
+ * Walks a result, and returns the places that break a convention and the number of Buffers.
+ *
+ * @param wire keys that are not entered; `*` for all
+ */
+export function faultsOfResult(result: unknown, wire: readonly string[]): { faults: string[]; buffers: number } {
+  const found = { faults: [] as string[], buffers: 0 }
+  const seen = new Set<object>()
+  const walk = (value: unknown, key: string, path: string): void => {
+    if (typeof value === 'bigint' && SIZE.test(key)) found.faults.push(`${path} is a bigint, not a number`)
+    if (!isObject(value) || seen.has(value) || value instanceof EventEmitter) return
+    seen.add(value)
+    if (Buffer.isBuffer(value)) found.buffers++
+    else if (value instanceof Uint8Array) found.faults.push(`${path} is a Uint8Array, not a Buffer`)
+    else {
+      const entries = value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(value)
+      for (const [name, item] of entries) {
+        if (!wire.includes(String(name))) walk(item, String(name), `${path}.${String(name)}`)
+      }
+    }
+  }
+  if (!wire.includes('*')) walk(result, '', 'result')
+  return found
+}
