@@ -35,6 +35,6 @@ export async function embeddedStage(): Promise<Stage> {
       await cluster.addMonitor('d')
     },
     stopMonitor: name => cluster.monitor(name).stop(),
-    end: () => cluster.stop()
+    end: () => cluster.close()
   }
 }

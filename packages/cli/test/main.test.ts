@@ -23,7 +23,7 @@ describe('The streams of the process', () => {
     rados = ['rados', '-c', await cluster.writeConf(dirname(file('ceph.conf'))), '-p', 'data']
     expect(await run([...rados, 'put', 'object', file('in', content)], fakeIo())).to.equal(0)
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   /** Runs a line of the shell, in which "$@" is `cephwire rados`. */
   function shell(line: string): Promise<{ code: unknown; stderr: string }> {

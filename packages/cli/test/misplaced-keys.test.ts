@@ -77,7 +77,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
     after(async () => {
       process.chdir(directory)
       for (const name of channels) unsubscribe(name, record)
-      await cluster.stop()
+      await cluster.destroy()
     })
 
     function expectNoKey(what: unknown, output: string): void {

@@ -38,7 +38,7 @@ describe('A command whose stdout fails', () => {
       expect(await run(['rados', '-c', conf, '-p', 'data', ...line.split(' ')], io)).to.equal(0)
     }
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   for (const [line, closedPipeCode, input = ''] of commands) {
     it(`${line}: exits with ${closedPipeCode} for a closed pipe, and with 1 for a full disk`, async () => {

@@ -20,7 +20,7 @@ describe('-o FILE for a command that prints a key', () => {
   })
   after(async () => {
     process.umask(umask)
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   const getKey = ['auth', 'get', 'client.admin']

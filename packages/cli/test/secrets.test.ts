@@ -39,7 +39,7 @@ describe('The secrets of a run', function () {
     cluster = await createTestCluster({ monitors: 1 })
   })
   afterEach(() => cluster.monitor('a').faults.clear())
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   async function run(words: readonly string[], key = cluster.adminKey, heap = ''): Promise<Run> {
     const keyring = file('keyring', Buffer.from(`[client.admin]\n\tkey = ${key}\n`))

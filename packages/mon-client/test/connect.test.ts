@@ -28,7 +28,7 @@ describe('connect(), when the key is changed in the cluster later', () => {
 
   afterEach(async () => {
     await client.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   const open = async (source: Pick<MonClientOptions, 'key' | 'keyring' | 'keyfile'>): Promise<void> => {
@@ -148,7 +148,7 @@ describe('connect(), by callers without types', () => {
       expect(() => client.watch.log('info', { chanel: 'audit' } as WatchOptions)).to.throw(ConfigError, 'channel?')
     } finally {
       await client.close()
-      await cluster.stop()
+      await cluster.destroy()
     }
   })
 })
@@ -166,7 +166,7 @@ describe('connect(), in a realm whose Error is not that of Node, as under Jest',
     const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey, cluster: 'nosuch' })
     expect(client.config.confFile).to.equal(undefined)
     await client.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 })
 
@@ -195,6 +195,6 @@ describe('connect(), counted', () => {
     hook.disable()
     expect(requests).to.deep.equal(['TCPCONNECTWRAP'])
     await client.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 })

@@ -28,7 +28,7 @@ describe('with a cluster', () => {
   })
   after(async () => {
     Object.defineProperty(AbortSignal, 'timeout', timeout)
-    await cluster.stop()
+    await cluster.destroy()
     rmSync(folder, { recursive: true, force: true })
   })
 

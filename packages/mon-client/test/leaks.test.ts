@@ -69,7 +69,7 @@ describe('What a client leaves behind', function () {
     cluster = await createTestCluster()
     cluster.commands.register({ signature: 'echo name=text,type=CephString', handler: () => ({ output: 'x' }) })
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   const open = (options: Parameters<typeof connect>[0] = {}): Promise<MonClient> =>
     connect({ monHost: cluster.monHost, key: cluster.adminKey, config: { no_config_file: 'true' }, ...options })
@@ -217,7 +217,7 @@ describe('A process whose clients were closed', function () {
       commands.register({ signature: 'hang', handler: () => new Promise(() => undefined) })
     }
   })
-  after(() => Promise.all(clusters.map(cluster => cluster.stop())))
+  after(() => Promise.all(clusters.map(cluster => cluster.destroy())))
 
   it('ends by itself within a second: one was in a session, one with a monitor gone silent, one on the hunt', async () => {
     const options = clusters.map(({ monHost, adminKey: key }) => ({ monHost, key, config: { no_config_file: 'true' } }))
@@ -230,7 +230,7 @@ describe('A process whose clients were closed', function () {
     const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
     expect((await lines.next()).value).to.equal('ready')
     for (const connection of clusters[1]!.monitor('a').connections) connection.faults.set({ stallAfterFrame: 1 })
-    await clusters[2]!.stop()
+    await clusters[2]!.destroy()
     child.stdin.write('close\n')
     const { states, closed, ended, settled } = JSON.parse(String((await lines.next()).value)) as Record<string, unknown>
     const [code] = (await exited) as [number | null]

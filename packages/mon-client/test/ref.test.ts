@@ -15,7 +15,7 @@ const program = (monHost: string, key: string, ref: boolean): string => `
 describe('Option ref', () => {
   let cluster: TestCluster
   before(async () => void (cluster = await createTestCluster({ monitors: 1 })))
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   /** Ends it after `patience` milliseconds. @returns its exit code, or the signal that ended it */
   async function run(ref: boolean, patience: number): Promise<unknown> {

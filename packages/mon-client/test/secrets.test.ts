@@ -58,7 +58,7 @@ describe('The memory of a process whose client is closed', function () {
   })
   after(async () => {
     rmSync(directory, { recursive: true })
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('has the text of the key from the keyring nowhere, and its bytes once at most: in the crypto library', async () => {

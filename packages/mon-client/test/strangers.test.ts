@@ -144,7 +144,7 @@ describe('connect() to what is no monitor', () => {
     await refused
     await clock.advance(400)
     expect(await attempted).to.be.instanceOf(AuthMethodRejectedError)
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('names the mode that has no use for the addresses of the monitors', async () => {

@@ -17,7 +17,7 @@ describe('with a cluster', () => {
     conf = await cluster.writeConf(folder)
   })
   after(async () => {
-    await cluster.stop()
+    await cluster.destroy()
     rmSync(folder, { recursive: true, force: true })
   })
 

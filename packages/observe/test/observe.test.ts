@@ -16,7 +16,7 @@ describe('observe()', () => {
       expect(await observation.ended.catch((error: unknown) => error)).to.equal(bug)
     } finally {
       await client.close()
-      await cluster.stop()
+      await cluster.destroy()
     }
   })
 })

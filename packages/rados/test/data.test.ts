@@ -27,7 +27,7 @@ describe('Data', () => {
   })
   after(async () => {
     await rados.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   /** Everything that takes data, and what is stored or sent then. */

@@ -98,7 +98,7 @@ describe('A cluster of a release that does not exist yet', () => {
   after(async () => {
     restore()
     await rados.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('takes commands and tells its state', async () => {

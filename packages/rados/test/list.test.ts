@@ -25,7 +25,7 @@ describe('Pool#list()', () => {
   })
   after(async () => {
     await rados.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('goes on behind any object, also one that is gone', async () => {

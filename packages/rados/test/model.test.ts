@@ -15,14 +15,14 @@ describe('objects and a Map in memory', () => {
     const goesOn = (done: number): boolean => {
       if (done % 300 === 100) void cluster.osd(random.below(3)).stop()
       if (done % 300 === 200) for (const osd of cluster.osds) void osd.start()
-      if (done % 300 === 250) cluster.osd(0).faults = { loseAnswers: 20 }
+      if (done % 300 === 250) cluster.osd(0).faults = { dropReplyEvery: 20 }
       return done < 3000
     }
     try {
       await followModel({ pool, random, goesOn })
     } finally {
       await rados.close()
-      await cluster.stop()
+      await cluster.destroy()
     }
   })
 })

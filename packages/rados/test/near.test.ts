@@ -22,7 +22,7 @@ describe('A read that a copy may answer', () => {
   })
   afterEach(async () => {
     await rados.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   const read = async (): Promise<string> => Buffer.from(await pool.read('a')).toString()
@@ -42,7 +42,7 @@ describe('A read that a copy may answer', () => {
   it('goes to the OSD that leads when a copy cannot answer, or is gone', async () => {
     for (const osd of copies()) cluster.osd(osd).faults = { errno: EAGAIN }
     expect(await Promise.all([read(), read(), read()])).to.deep.equal(['old', 'old', 'old'])
-    for (const osd of copies()) cluster.osd(osd).faults = { refuseConnections: true, loseAnswers: 1 }
+    for (const osd of copies()) cluster.osd(osd).faults = { refuseConnections: true, dropReplyEvery: 1 }
     expect(await Promise.all([read(), read(), read()])).to.deep.equal(['old', 'old', 'old'])
   })
 

@@ -32,7 +32,7 @@ describe('Operations', () => {
     cluster = await createTestMonitor({ osds: 2, auth: 'none' })
     cluster.state.osdmap.addPool('data', { pgNum: 4 })
   })
-  afterEach(() => cluster.stop())
+  afterEach(() => cluster.destroy())
 
   const access = (): Pick<RadosOptions, 'monHost' | 'config'> => {
     return { monHost: cluster.monHost, config: { auth_client_required: 'none' } }
@@ -105,13 +105,13 @@ describe('Operations', () => {
     const pool = await rados.pool('data')
     await pool.writeFull('a', bytes(''))
     await changeGlobalId(one, rados)
-    one.osd(0).faults = { loseAnswers: 1 }
+    one.osd(0).faults = { dropReplyEvery: 1 }
     const lost = errorOf(pool.append('a', bytes('x')))
     expect(await lost).to.be.instanceOf(RadosOutcomeUnknownError)
     one.osd(0).faults = {}
     expect(text(await pool.read('a'))).to.equal('x')
     await rados.close()
-    await one.stop()
+    await one.destroy()
   })
 
   it('stay in order when some of them cannot be sent again, and make room for later ones', async () => {
@@ -121,9 +121,9 @@ describe('Operations', () => {
     const pool = await rados.pool('data')
     await Promise.all(['a', 'b'].map(oid => pool.writeFull(oid, bytes(''))))
     const osd = one.osd(0)
-    osd.faults = { loseAnswers: 1 }
+    osd.faults = { dropReplyEvery: 1 }
     const unknown = ['1', '2'].map(text => errorOf(pool.append('a', bytes(text))))
-    osd.faults = { refuseConnections: true, loseAnswers: 1 }
+    osd.faults = { refuseConnections: true, dropReplyEvery: 1 }
     await new Promise(resolve => setTimeout(resolve, 50))
     const later = ['3', '4', '5', '6'].map(text => pool.append('b', bytes(text)))
     await changeGlobalId(one, rados)
@@ -132,7 +132,7 @@ describe('Operations', () => {
     expect(text(await pool.read('b'))).to.equal('3456')
     for (const error of await Promise.all(unknown)) expect(error).to.be.instanceOf(RadosOutcomeUnknownError)
     await rados.close()
-    await one.stop()
+    await one.destroy()
   })
 
   it('read as much as an object may have, and say what is more', async () => {
@@ -189,7 +189,7 @@ describe('Operations', () => {
     } finally {
       await rados.close()
       for (const socket of silent) socket.destroy()
-      await other.stop()
+      await other.destroy()
     }
   })
 

@@ -27,7 +27,7 @@ describe('Pool with test OSDs', () => {
   })
   after(async () => {
     await rados.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('writes and reads', async () => {
@@ -47,7 +47,7 @@ describe('Pool with test OSDs', () => {
     await Promise.all(oids.map(oid => pool.writeFull(oid, Buffer.from(oid), { timeout: 5000 })))
     expect(text(await pool.read('o29'))).to.equal('o29')
     await rados.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('refuses options that do not exist, which would read or write something else', async () => {
@@ -129,7 +129,7 @@ describe('Pool with test OSDs', () => {
   })
 
   it('appends once though answers are lost', async () => {
-    for (const osd of cluster.osds) osd.faults = { loseAnswers: 3 }
+    for (const osd of cluster.osds) osd.faults = { dropReplyEvery: 3 }
     for (let i = 0; i < 9; i++) await pool.append('b', bytes(`${i}`))
     for (const osd of cluster.osds) osd.faults = {}
     expect(text(await pool.read('b'))).to.equal('012345678')
@@ -293,7 +293,7 @@ describe('Pool with test OSDs', () => {
       const value = bytes(String(Number(text(object?.data ?? bytes('0'))) + 1))
       return { output: value, object: { data: Buffer.from(value) } }
     })
-    for (const osd of cluster.osds) osd.faults = { loseAnswers: 2 }
+    for (const osd of cluster.osds) osd.faults = { dropReplyEvery: 2 }
     for (let i = 1; i <= 6; i++) expect(text(await pool.exec('counter', 'count', 'up'))).to.equal(String(i))
     for (const osd of cluster.osds) osd.faults = {}
   })
@@ -336,13 +336,13 @@ describe('streams with test OSDs', () => {
   })
   after(async () => {
     await rados.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('carry every byte in its place, though answers are lost', async () => {
     const content = Buffer.from(Array.from({ length: 100_003 }, (_, i) => i % 251))
     const pieces = Array.from({ length: 37 }, (_, i) => content.subarray(i * 2703, (i + 1) * 2703))
-    for (const osd of cluster.osds) osd.faults = { loseAnswers: 7 }
+    for (const osd of cluster.osds) osd.faults = { dropReplyEvery: 7 }
     await pipeline(
       Readable.from([...pieces, content.subarray(37 * 2703)]),
       pool.createWriteStream('s', { chunkBytes: 8192 })

@@ -20,7 +20,7 @@ describe('targetIn()', () => {
     pool = [...osdmap.map.poolNames.keys()].at(-1)!
     const osds = { maxOsd: 3, osdState: [UP, UP, UP], osdWeight: [0x10000, 0x10000, 0x10000] }
     map = { ...osdmap.map, ...osds, pgUpmap: new Map([[`${pool}.0`, [1, 2]]]) }
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   const subject = (more: Partial<Subject> = {}): Subject => ({

@@ -23,7 +23,7 @@ describe('Pool#watch() and notify()', () => {
   afterEach(() => Promise.all(watches.splice(0).map(watch => watch.close())))
   after(async () => {
     await rados.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   const watching = async (oid = 'bell'): Promise<Watch> => {

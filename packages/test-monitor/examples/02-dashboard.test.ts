@@ -6,7 +6,7 @@ import { dashboardLine } from './dashboard.js'
 describe('The dashboard', () => {
   let cluster: TestCluster
   before(async () => void (cluster = await createTestCluster({ monitors: 3 })))
-  after(() => cluster.stop())
+  after(() => cluster.close())
 
   const line = (caps: string): Promise<string> => {
     const { keyText } = cluster.addEntity('client.dashboard', { caps: { mon: caps } })

@@ -6,4 +6,4 @@ cluster.commands.register({
   handler: ({ args }) => ({ output: { brewing: args.number('cups') } })
 })
 console.log(cluster.commands.lookup('coffee brew')?.perm)
-await cluster.stop()
+await cluster.close()

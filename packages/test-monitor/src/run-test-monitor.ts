@@ -58,7 +58,7 @@ export async function runTestMonitor({ dir, signal, print, ...options }: RunTest
       await removeConf(place, made)
     }
   } finally {
-    await cluster.stop()
+    await cluster.destroy()
   }
 }
 

@@ -15,6 +15,7 @@ import { Watches } from './osd/watches.js'
 import { authMethods, conModes, defaultTestMonitorLimits, keyTypes, placeOf, planMonitors } from './options.js'
 import { formatConf, writeConfFiles } from './conf.js'
 import { join } from 'node:path'
+import { InFlight } from './connection/in-flight.js'
 import type { AuthChange, AuthEntry } from './state/auth-state.js'
 import type { ClusterContext } from './connection/mon-session.js'
 import type { MsMode } from './conf.js'
@@ -29,7 +30,7 @@ export interface ConfOptions {
   /** `legacy` lists only addresses of msgr1; the others force a mode of msgr2. Default: the reader chooses. */
   readonly msMode?: MsMode
   /** The path of the directory inside a container or chroot. Default: the same path. */
-  readonly dirInside?: string
+  readonly clientDir?: string
   /** More lines for [global]. */
   readonly settings?: Readonly<Record<string, string>>
 }
@@ -65,7 +66,7 @@ export class TestCluster implements AsyncDisposable {
     this.#monitors = monitors
     const state = new ClusterState({
       fsid: options.fsid,
-      mons: monitors.map(({ name, listensAt }) => ({ name, addrs: listensAt })),
+      mons: monitors.map(({ name, bindAddrs }) => ({ name, addrs: bindAddrs })),
       keyType: keyTypes[keyType],
       clock,
       random,
@@ -81,8 +82,10 @@ export class TestCluster implements AsyncDisposable {
       authTicketTtl,
       serviceTicketTtl
     })
+    const inFlight = new InFlight()
     this.#context = {
       state,
+      inFlight,
       commands: this.commands,
       tellCommands: this.tellCommands,
       authServer: createAuthServer({
@@ -101,8 +104,11 @@ export class TestCluster implements AsyncDisposable {
     }
     const { clock: now } = state.time
     const daemonContext = {
-      ...{ state, secrets: auth === 'none' ? undefined : this.#keyServer },
-      ...{ modes: msModes.map(mode => conModes[mode]), ...this.#place }
+      ...this.#place,
+      state,
+      inFlight,
+      secrets: auth === 'none' ? undefined : this.#keyServer,
+      modes: msModes.map(mode => conModes[mode])
     }
     this.#osdContext = {
       ...daemonContext,
@@ -151,13 +157,13 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /** The text of a ceph.conf whose keyring lies in a directory. */
-  conf(dir: string, { msMode, dirInside = dir, settings }: ConfOptions = {}): string {
+  conf(dir: string, { msMode, clientDir = dir, settings }: ConfOptions = {}): string {
     const legacy = this.#monitors.map(({ v1Addr: { host, port } }) => `[v1:${hostText(host)}:${port}/0]`).join(' ')
     return formatConf({
       fsid: this.fsid,
       monHost: msMode === 'legacy' ? legacy : this.monHost,
       auth: this.#auth,
-      keyring: join(dirInside, 'keyring'),
+      keyring: join(clientDir, 'keyring'),
       msMode,
       settings
     })
@@ -205,7 +211,7 @@ export class TestCluster implements AsyncDisposable {
     monitor.attach(this.#context)
     await monitor.listen()
     this.#monitors = [...this.#monitors, monitor]
-    this.state.monmap.addMon({ name, addrs: monitor.listensAt })
+    this.state.monmap.addMon({ name, addrs: monitor.bindAddrs })
     await monitor.start()
     return monitor
   }
@@ -253,8 +259,14 @@ export class TestCluster implements AsyncDisposable {
     await monitor.stop()
   }
 
-  /** Stops all daemons and closes all connections. */
-  async stop(): Promise<void> {
+  /** Refuses new commands and ops, waits for the replies to those in flight, and then stops all daemons. */
+  async close(): Promise<void> {
+    await this.#context.inFlight.drain()
+    await this.destroy()
+  }
+
+  /** Stops all daemons at once and closes their connections. Requests in flight get no reply. */
+  async destroy(): Promise<void> {
     this.#stopListening()
     this.#osdContext.watches.stop()
     await Promise.all([...this.#osds, ...this.#managers].map(daemon => daemon.stop()))
@@ -262,7 +274,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.stop()
+    return this.close()
   }
 }
 
@@ -281,7 +293,7 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
     for (let i = 0; i < (options.managers ?? 0); i++) await cluster.addManager()
     return cluster
   } catch (error) {
-    await (cluster?.stop() ?? Promise.all(monitors.map(monitor => monitor.stop())))
+    await (cluster?.destroy() ?? Promise.all(monitors.map(monitor => monitor.stop())))
     throw error
   }
 }

@@ -34,7 +34,7 @@ export class TestManager {
   readonly #context: ManagerContext
   readonly #port: DaemonPort
   #stopped = new AbortController()
-  #commandsTaken = 0
+  #commandCount = 0
 
   /** @internal use createTestCluster({ managers }) */
   constructor(name: string, gid: bigint, context: ManagerContext) {
@@ -44,7 +44,7 @@ export class TestManager {
     this.#port = new DaemonPort(context, {
       service: ServiceId.Mgr,
       id: Number(gid),
-      take: (connection, message, ticket) => void this.#take(connection, message, ticket)
+      take: (connection, message, ticket) => void context.inFlight.run(() => this.#take(connection, message, ticket))
     })
   }
 
@@ -61,8 +61,8 @@ export class TestManager {
   }
 
   /** Commands that clients have sent here, and not to the monitors. */
-  get commandsTaken(): number {
-    return this.#commandsTaken
+  get commandCount(): number {
+    return this.#commandCount
   }
 
   /** Listens, and becomes the active manager if there is none. Does nothing when it runs. */
@@ -101,7 +101,7 @@ export class TestManager {
 
   async #take(connection: Connection, message: Message, ticket: ClientTicket): Promise<void> {
     if (message.type !== mgrCommand.type) return
-    this.#commandsTaken++
+    this.#commandCount++
     const { state, commands, limits, monitors } = this.#context
     const { signal } = this.#stopped
     const [monitor] = monitors()

@@ -40,11 +40,11 @@ export class TestMonitor {
   }
 
   get addrs(): EntityAddrvec {
-    return this.cluster.state.monmap.map.mons.get(this.name)?.publicAddrs ?? this.listensAt
+    return this.cluster.state.monmap.map.mons.get(this.name)?.publicAddrs ?? this.bindAddrs
   }
 
   /** Where the monitor listens, even if the map says something else. */
-  get listensAt(): EntityAddrvec {
+  get bindAddrs(): EntityAddrvec {
     const { host } = this.#init
     return [
       { type: 'msgr2', nonce: 0, host, port: this.#ports.msgr2 },
@@ -54,11 +54,11 @@ export class TestMonitor {
 
   /** The address of msgr2, such as `v2:127.0.0.1:40123`. */
   get v2Addr(): NonNullable<ReturnType<typeof msgr2Addr>> {
-    return msgr2Addr(this.listensAt)!
+    return msgr2Addr(this.bindAddrs)!
   }
 
   get v1Addr(): NonNullable<ReturnType<typeof legacyAddr>> {
-    return legacyAddr(this.listensAt)!
+    return legacyAddr(this.bindAddrs)!
   }
 
   get running(): boolean {

@@ -47,7 +47,7 @@ describe('A monitor under attack', () => {
     expect(await bystander.command({ prefix: 'fsid' })).to.include({ code: 0 })
     await bystander.close()
     for (const socket of sockets.splice(0)) socket.destroy()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('SV-01: closes those who say nothing at the end of the time for a handshake', async () => {

@@ -25,7 +25,7 @@ describe('Faults of a monitor', () => {
   beforeEach(async () => (cluster = await createTestMonitor()))
   afterEach(async () => {
     await Promise.all(clients.splice(0).map(client => client.close()))
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('count six frames for a handshake', async () => {
@@ -234,7 +234,7 @@ describe('Faults of a monitor', () => {
     await clock.advance(1)
     await answer
     await client.close()
-    await slow.stop()
+    await slow.destroy()
   })
 
   it('authTicketTtl: tickets that have expired are no good for coming back', async () => {
@@ -244,6 +244,6 @@ describe('Faults of a monitor', () => {
     await (await TestClient.connect(short, { tickets })).close()
     await clock.advance(10_000)
     expect(await rejection(TestClient.connect(short, { tickets }))).to.include({ result: -13 })
-    await short.stop()
+    await short.destroy()
   })
 })

@@ -50,7 +50,7 @@ async function startWorld(options: TestClusterOptions = {}, seed = 1): Promise<W
 
 /** Nothing may be left. */
 async function endWorld({ clock, network, cluster }: World): Promise<void> {
-  await clock.run(cluster.stop())
+  await clock.run(cluster.destroy())
   expect({ connections: network.connections, sleepers: clock.sleepers }).to.deep.equal({ connections: [], sleepers: 0 })
 }
 

@@ -35,7 +35,7 @@ describe('The osdmap of a test monitor', () => {
 
   afterEach(async () => {
     await client.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('is one: a pool that a command makes is in the map that clients get, in every dump and in the status', async () => {

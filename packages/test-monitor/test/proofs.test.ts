@@ -93,7 +93,7 @@ describe('Each message that a test monitor sends', () => {
         TestClient.connect(cluster, { mode: 'legacy', heard }),
         TestClient.connect(cluster, { heard, connect: { features } })
       ]).then(clients => clients.forEach(client => ask(client, cluster)), reject)
-    }).finally(() => cluster.stop())
+    }).finally(() => cluster.destroy())
     expect([...said].sort()).to.deep.equal(Object.keys(proofs).sort())
   })
 

@@ -41,7 +41,7 @@ describe('A monitor under siege', function () {
     attackers.kill('SIGKILL')
     await gone
     await bystander.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   for (const name of Object.keys(attacks)) {

@@ -56,7 +56,7 @@ describe('A monitor', () => {
 
   afterEach(async () => {
     await client.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   /** What was sent up to now: everything before the answer to a command has come when it has. */

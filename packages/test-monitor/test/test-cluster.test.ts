@@ -35,7 +35,7 @@ describe('A test cluster', () => {
 
   afterEach(async () => {
     await Promise.all(clients.splice(0).map(client => client.close()))
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   for (const mode of ['secure', 'crc', 'legacy'] as const) {
@@ -93,14 +93,14 @@ describe('A test cluster', () => {
   })
 
   it('goes on when a monitor is stopped, and has it back when it is started, at the same address', async () => {
-    const { listensAt } = cluster.monitor('a')
+    const { bindAddrs } = cluster.monitor('a')
     const client = await open()
     await cluster.monitor('a').stop()
     expect(cluster.state.quorum.members).to.deep.equal(['b', 'c'])
     expect(await rejection(client.command({ prefix: 'echo', what: 'x' }))).to.be.an('error')
     await rejection(open())
     await cluster.monitor('a').start()
-    expect(cluster.monitor('a').listensAt).to.deep.equal(listensAt)
+    expect(cluster.monitor('a').bindAddrs).to.deep.equal(bindAddrs)
     expect(cluster.state.quorum).to.include({ leader: 'a' })
     expect(await (await open()).command({ prefix: 'echo', what: 'y' })).to.include({ output: 'y' })
   })
@@ -124,8 +124,8 @@ describe('A test cluster', () => {
 
   it('stops with connections open, twice', async () => {
     await open()
-    await cluster.stop()
-    await cluster.stop()
+    await cluster.destroy()
+    await cluster.destroy()
     expect(cluster.monitors.map(({ running, connections }) => [running, connections.length])).to.deep.equal([
       [false, 0],
       [false, 0],
@@ -208,7 +208,7 @@ describe('createTestCluster()', () => {
       expect(error).to.include({ code: 'ERR_CEPH_TEST_MONITOR' })
       expect(error.message).to.include(String(v2Addr.port))
     } finally {
-      await cluster.stop()
+      await cluster.destroy()
     }
   })
 
@@ -243,7 +243,7 @@ describe('createTestCluster()', () => {
       await cluster.monitor('a').start()
       expect(cluster.monitor('a').inQuorum).to.equal(true)
     } finally {
-      await cluster.stop()
+      await cluster.destroy()
       taken.close()
       await once(taken, 'close')
     }
@@ -264,7 +264,7 @@ describe('createTestCluster()', () => {
     const client = await TestClient.connect(cluster, { auth: 'none', entity: 'client.anybody' })
     expect(await client.command({ prefix: 'echo', what: 'x' })).to.include({ output: 'x' })
     await client.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('makes keys of type aes256k', async () => {
@@ -274,7 +274,7 @@ describe('createTestCluster()', () => {
     expect(await client.command({ prefix: 'echo', what: 'x' })).to.include({ output: 'x' })
     expect(cluster.state.auth.get('client.admin')?.key.typeName).to.equal('aes256k')
     await client.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('makes the same cluster of the same random bytes, time and port-free parts', async () => {
@@ -283,7 +283,7 @@ describe('createTestCluster()', () => {
       const random = (bytes: number): Uint8Array => Uint8Array.from({ length: bytes }, () => ++n & 0xff)
       const cluster = await createTestMonitor({ random, clock: createFakeClock(), startTime: 1_700_000_000_000 })
       const { fsid, adminKey, state } = cluster
-      await cluster.stop()
+      await cluster.destroy()
       return { fsid, adminKey, now: state.now() }
     }
     expect(await make()).to.deep.equal(await make())

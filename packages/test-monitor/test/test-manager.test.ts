@@ -7,7 +7,7 @@ describe('The managers of a test cluster', () => {
   beforeEach(async () => {
     cluster = await createTestMonitor({ managers: 3 })
   })
-  afterEach(() => cluster.stop())
+  afterEach(() => cluster.destroy())
 
   const inTheMap = (): unknown => {
     const { available, activeName, activeAddrs, standbys } = cluster.state.mgrmap.map

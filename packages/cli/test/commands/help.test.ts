@@ -43,7 +43,7 @@ describe('help and completion with a cluster', () => {
     cluster = await createTestCluster()
     where = ['--no-config-file', '-m', cluster.monHost, '-k', file('keyring', cluster.keyring)]
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   async function said(...words: string[]): Promise<{ exitCode: number; stdout: string; stderr: string }> {
     const io = fakeIo()

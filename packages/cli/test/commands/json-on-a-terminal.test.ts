@@ -13,7 +13,7 @@ describe('JSON on a terminal', () => {
   before(async () => {
     cluster = await createTestCluster({ monitors: 1 })
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   it('stays JSON when a command polls', async () => {
     const io = fakeIo({ isTTY: true })

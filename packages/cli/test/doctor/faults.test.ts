@@ -40,7 +40,7 @@ describe('cephwire doctor of a monitor that goes wrong', function () {
       const where = ['-m', `${protocol}:127.0.0.1:${port}`, '--ms-mode', protocol === 'v1' ? 'legacy' : 'secure']
       return await diagnose(['--no-config-file', '-k', keyring, ...where, '--connect-timeout', '2'])
     } finally {
-      await cluster.stop()
+      await cluster.destroy()
     }
   }
 

@@ -47,7 +47,7 @@ describe('cephwire doctor', function () {
     keyring = file('keyring', cluster.keyring)
     chmod(keyring)
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
   afterEach(() => {
     for (const monitor of cluster.monitors) monitor.faults.clear()
   })
@@ -213,7 +213,7 @@ describe('cephwire doctor', function () {
         '  ms_mon_client_mode = secure'
       ])
     } finally {
-      await secure.stop()
+      await secure.destroy()
     }
   })
 
@@ -224,7 +224,7 @@ describe('cephwire doctor', function () {
       expect(found.troubles).to.deep.equal(['keyring: keyring-missing', 'authentication: key-not-needed'])
       expect(troubleOf(found, 'authentication').advice).to.include('  auth_client_required = none')
     } finally {
-      await open.stop()
+      await open.destroy()
     }
   })
 
@@ -247,7 +247,7 @@ describe('cephwire doctor', function () {
       expect(troubles).to.include('fsid: two-clusters')
       expect(troubles.some(trouble => trouble.startsWith('authentication'))).to.equal(false)
     } finally {
-      await other.stop()
+      await other.destroy()
     }
   })
 
@@ -327,7 +327,7 @@ describe('cephwire doctor', function () {
       const found = await diagnose(without('-m', other.monHost, '--fsid', cluster.fsid))
       expect(found.troubles).to.deep.equal(['fsid: wrong-fsid'])
     } finally {
-      await other.stop()
+      await other.destroy()
     }
   })
 

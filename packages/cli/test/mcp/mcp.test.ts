@@ -22,7 +22,7 @@ describe('cephwire mcp', function () {
   })
   after(async () => {
     await assistant.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('has a few tools, which only read', async () => {

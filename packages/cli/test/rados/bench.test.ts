@@ -26,7 +26,7 @@ describe('cephwire rados bench', () => {
     cluster.state.osdmap.addPool('data', { pgNum: 8 })
     conf = await cluster.writeConf(dirname(file('ceph.conf')))
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   const rados = async (line: string, signal = new AbortController().signal): Promise<string> => {
     const io = fakeIo({ signal })

@@ -23,7 +23,7 @@ describe('cephwire rados', () => {
     cluster.state.osdmap.addPool('data', { pgNum: 8 })
     conf = await cluster.writeConf(dirname(file('ceph.conf')))
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   const rados = async (line: string, init: Parameters<typeof fakeIo>[0] = {}): Promise<Ended> => {
     const io = fakeIo(init)

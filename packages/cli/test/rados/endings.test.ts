@@ -27,7 +27,7 @@ describe('cephwire rados, when its work is cut short', () => {
   afterEach(async () => {
     restore()
     await admin.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   /** Calls back before the next call of this method of any pool. */

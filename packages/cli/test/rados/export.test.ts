@@ -58,7 +58,7 @@ describe('cephwire rados export and import', () => {
       .run()
     await client.close()
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   it('makes another pool the same', async () => {
     const exported = await rados('full', 'export')

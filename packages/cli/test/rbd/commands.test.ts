@@ -61,7 +61,7 @@ describe('cephwire rbd without Ceph', () => {
     await pool.writeFull('rbd_data.a1.0000000000000003', content.subarray(3 * OBJECT))
     await client.close()
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   it('exports into a file without room for zeros, and never over another file', async () => {
     const exported = await rbd(`export disk ${file('disk')}`)

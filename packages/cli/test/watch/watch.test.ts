@@ -20,7 +20,7 @@ describe('cephwire watch', () => {
     cluster = await createTestCluster({ monitors: 3 })
     base = ['-c', await cluster.writeConf(path('cluster'))]
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   /** Watches for some changes; `act` does something as soon as there are so many lines. */
   async function watched(args: readonly string[], acts: readonly (() => unknown)[]): Promise<FakeIo> {

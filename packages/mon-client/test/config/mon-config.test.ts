@@ -83,7 +83,7 @@ describe('MonClient#config', () => {
       expect(other.config.commandTimeout).to.equal(60_000)
     } finally {
       await Promise.all([client.close(), other.close()])
-      await cluster.stop()
+      await cluster.destroy()
     }
   })
 })

@@ -43,7 +43,7 @@ describe('A command of the manager', () => {
   })
   afterEach(async () => {
     await Promise.all(clients.splice(0).map(client => client.destroy()))
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   it('goes to the manager in each form, also for a key that may do little at the monitors', async () => {

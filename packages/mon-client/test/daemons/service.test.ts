@@ -26,7 +26,7 @@ describe('MonClient#registerService()', () => {
   })
   afterEach(async () => {
     await client.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   /** A manager that wants a report each second. */

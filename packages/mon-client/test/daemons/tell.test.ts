@@ -27,7 +27,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
   })
   afterEach(async () => {
     await client.destroy()
-    await cluster.stop()
+    await cluster.destroy()
   })
 
   /** OSDs by number; null for one that is down. */

@@ -173,7 +173,7 @@ describe('MonClient#command() with a command of a test monitor', () => {
       expect(await rejection(client.command(fields as never), InvalidCommandError)).to.include({ argument: 'cups' })
     } finally {
       await client.destroy()
-      await cluster.stop()
+      await cluster.destroy()
     }
   })
 })

@@ -47,6 +47,6 @@ describe('MonClient#getConfig()', () => {
     cluster.monitor(client.session!.monitor).faults.set({ refuseConnections: true })
     expect(await client.getConfig({ entity: 'osd.0' })).to.be.instanceOf(Map)
     await client.close()
-    await cluster.stop()
+    await cluster.destroy()
   })
 })

@@ -17,7 +17,7 @@ describe('ping()', () => {
   before(async () => {
     cluster = await createTestCluster()
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
   beforeEach(async () => {
     client = await connect({ monHost: cluster.monHost, key: cluster.adminKey, config: { no_config_file: 'true' } })
   })

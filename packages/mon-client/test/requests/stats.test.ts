@@ -157,7 +157,7 @@ describe('poolStats()', () => {
     cluster = await createTestMonitor()
     cluster.state.osdmap.addPool('new')
   })
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   it('has a 0 everywhere for a pool that was just created, and nothing for one that does not exist', async () => {
     const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey })

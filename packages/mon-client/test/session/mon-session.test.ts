@@ -45,7 +45,7 @@ describe('openMonSession()', () => {
   const opened: MonSession[] = []
 
   before(async () => void (cluster = await createTestMonitor()))
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
   beforeEach(() => {
     phases = []
   })
@@ -154,7 +154,7 @@ describe('openMonSession()', () => {
 describe('openMonSession() where the monitors want no proof', () => {
   let cluster: TestCluster
   before(async () => void (cluster = await createTestMonitor({ auth: 'none' })))
-  after(() => cluster.stop())
+  after(() => cluster.destroy())
 
   it('takes the next method that is allowed when the first is not supported', async () => {
     const addr = cluster.monitor('a').v2Addr

@@ -391,7 +391,7 @@ describe('A client of a cluster that makes new keys for its services', () => {
     } finally {
       unsubscribe('ceph:mon:tickets', listen)
       await client.close()
-      await cluster.stop()
+      await cluster.destroy()
     }
   })
 })

@@ -223,6 +223,6 @@ export class SimCluster {
 
   #withSome(name: string | undefined, use: (match: { to?: { host: string; port: number } }) => void): void {
     if (name === undefined) use({})
-    else this.#with(name, ({ listensAt }) => listensAt.forEach(({ host, port }) => use({ to: { host, port } })))
+    else this.#with(name, ({ bindAddrs }) => bindAddrs.forEach(({ host, port }) => use({ to: { host, port } })))
   }
 }

@@ -351,7 +351,7 @@ export class World {
     this.#left('connections beside a closed client', this.#network.connections.length, 0)
     // Each monitor has one that ticks.
     this.#left('sleepers beside a closed client', clock.sleepers, this.#sim.cluster.monitors.length)
-    await this.#sim.cluster.stop()
+    await this.#sim.cluster.destroy()
     this.#left('connections', this.#network.connections.length, 0)
     this.#left('sleepers', clock.sleepers, 0)
     this.ledger.close()

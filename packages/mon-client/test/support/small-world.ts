@@ -69,7 +69,7 @@ export class SmallWorld {
   }
 
   async end(): Promise<void> {
-    await this.clock.run(this.cluster.stop())
+    await this.clock.run(this.cluster.destroy())
   }
 }
 

@@ -23,7 +23,7 @@ export function useFixture(): Fixture {
   })
   afterEach(async () => {
     await Promise.all(clients.splice(0).map(client => client.destroy()))
-    await cluster.stop()
+    await cluster.destroy()
   })
   const open: Fixture['open'] = async (options = {}) => {
     const access = options.mon === undefined ? { monHost: cluster.monHost, key: cluster.adminKey } : {}

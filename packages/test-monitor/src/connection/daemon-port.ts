@@ -8,6 +8,7 @@ import type { EntityAddr } from '@cephwire/codec'
 import type { ConMode, Connection, Message, Transport } from '@cephwire/messenger'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { Listen, ListeningPort } from './listener.js'
+import type { InFlight } from './in-flight.js'
 
 /** What all daemons beside the monitors need of a cluster. */
 export interface DaemonContext {
@@ -17,6 +18,7 @@ export interface DaemonContext {
   readonly modes: readonly ConMode[]
   readonly listen: Listen
   readonly host: string
+  readonly inFlight: InFlight
 }
 
 /** What a client has shown of itself; undefined without cephx. */

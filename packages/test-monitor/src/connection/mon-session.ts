@@ -14,6 +14,7 @@ import type { ConnectionFaults } from '../faults/faults.js'
 import type { TestMonitorLimits } from '../options.js'
 import type { Topic } from '../state/change-feed.js'
 import type { ClusterState } from '../state/cluster-state.js'
+import type { InFlight } from './in-flight.js'
 
 /** What all monitors of a cluster share. */
 export interface ClusterContext {
@@ -23,6 +24,7 @@ export interface ClusterContext {
   readonly tellCommands: CommandTable
   readonly authServer: AuthServer
   readonly limits: TestMonitorLimits
+  readonly inFlight: InFlight
   /** mon_lease in milliseconds. */
   readonly monLease: number
   /** mon_mgr_digest_period in milliseconds. */

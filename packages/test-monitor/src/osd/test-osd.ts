@@ -25,7 +25,7 @@ export interface OsdFaults {
   /** Does nothing with operations, and does not answer them. */
   readonly silent?: boolean | undefined
   /** Does an operation and closes the connection in place of the answer, once in this many. */
-  readonly loseAnswers?: number | undefined
+  readonly dropReplyEvery?: number | undefined
   /** Refuses every operation with this errno of Linux, such as `Errno.EIO`. */
   readonly errno?: number | undefined
 }
@@ -58,7 +58,7 @@ export class TestOsd {
       service: ServiceId.Osd,
       id,
       refuses: () => this.faults.refuseConnections === true,
-      take: (connection, message) => this.#take(connection, message),
+      take: (connection, message) => context.inFlight.run(() => this.#take(connection, message)),
       disconnected: connection => context.watches.disconnected(connection)
     })
   }
@@ -95,7 +95,7 @@ export class TestOsd {
   }
 
   async #take(connection: Connection, message: Message): Promise<void> {
-    const { delay, silent, loseAnswers } = this.faults
+    const { delay, silent, dropReplyEvery } = this.faults
     const { tid } = message
     if (message.type === command.type) {
       const rs = 'a test OSD has no commands'
@@ -109,7 +109,7 @@ export class TestOsd {
     if (op.osdmapEpoch < epoch) this.#sendMaps(connection, op.osdmapEpoch)
     if (!this.#isMine(op)) return
     const answer = this.#operate(op, message, connection)
-    if (loseAnswers !== undefined && ++this.#served % loseAnswers === 0) connection.destroy()
+    if (dropReplyEvery !== undefined && ++this.#served % dropReplyEvery === 0) connection.destroy()
     else connection.send({ ...answer, tid })
   }
 

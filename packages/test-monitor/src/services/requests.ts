@@ -68,7 +68,7 @@ function run(
 ): void {
   if (isSilent(session, cmd)) return
   const { monitor } = session
-  const { state, limits, monitors } = monitor.cluster
+  const { state, limits, monitors, inFlight } = monitor.cluster
   const { handlerTimeout, maxOutputBytes } = limits
   const request = {
     cluster: state,
@@ -81,8 +81,9 @@ function run(
     handlerTimeout,
     maxOutputBytes
   }
-  session.commandStarted(input.length)
-  void runCommand(table, request).then(result => {
+  void inFlight.run(async () => {
+    session.commandStarted(input.length)
+    const result = await runCommand(table, request)
     session.commandEnded(input.length)
     answer(result)
   })

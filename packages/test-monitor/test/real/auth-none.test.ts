@@ -13,7 +13,7 @@ for (const release of releasesUnderTest()) {
           expect(await client.ceph(['fsid'])).to.deep.include({ code: 0, stdout: `${cluster.fsid}\n` })
         } finally {
           await client.remove()
-          await cluster.stop()
+          await cluster.destroy()
         }
       })
     }

@@ -89,7 +89,7 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
 
     after(async () => {
       await client.remove()
-      await cluster.stop()
+      await cluster.destroy()
     })
 
     it('ceph fsid', async () => {
@@ -185,7 +185,7 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
         expect((await wrong.ceph(['fsid'])).code).to.equal(13)
       } finally {
         await wrong.remove()
-        await stranger.stop()
+        await stranger.destroy()
       }
     })
 

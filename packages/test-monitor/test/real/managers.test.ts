@@ -21,11 +21,11 @@ for (const release of releasesUnderTest()) {
       })
       after(async () => {
         await client.remove()
-        await cluster.stop()
+        await cluster.destroy()
       })
 
       it('sends commands of the manager to the one that is active', async () => {
-        const taken = (): readonly number[] => cluster.managers.map(({ commandsTaken }) => commandsTaken)
+        const taken = (): readonly number[] => cluster.managers.map(({ commandCount }) => commandCount)
         expect(await client.ceph(['greet', 'me'])).to.include({ code: 0, stdout: 'hello me0', stderr: 'greeted\n' })
         expect(taken()).to.deep.equal([1, 0])
         await cluster.managers[0]!.stop()

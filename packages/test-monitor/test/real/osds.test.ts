@@ -17,7 +17,7 @@ for (const release of releasesUnderTest()) {
       })
       after(async () => {
         await client.remove()
-        await cluster.stop()
+        await cluster.destroy()
       })
 
       const rados = async (line: string, input?: Uint8Array): Promise<string> => {
@@ -60,7 +60,7 @@ for (const release of releasesUnderTest()) {
 
       it('goes on when an OSD goes, and when answers are lost', async () => {
         await cluster.osd(0).stop()
-        for (const osd of cluster.osds) osd.faults = { loseAnswers: 2 }
+        for (const osd of cluster.osds) osd.faults = { dropReplyEvery: 2 }
         await rados('rm page')
         for (const part of ['a', 'b', 'c', 'd']) await rados('append log -', Buffer.from(part))
         for (const osd of cluster.osds) osd.faults = {}

@@ -39,7 +39,7 @@ export class RealClient {
     const root = release === 'pacific' ? '/' : join(releases, release)
     const dir = await mkdtemp(join(root === '/' ? tmpdir() : join(root, 'tmp'), 'cephwire-'))
     const client = new RealClient(root, dir)
-    await cluster.writeConf(dir, { msMode, dirInside: client.#inside })
+    await cluster.writeConf(dir, { msMode, clientDir: client.#inside })
     if (keyring !== undefined) await writeFile(join(dir, 'keyring'), keyring)
     return client
   }
