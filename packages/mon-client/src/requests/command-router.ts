@@ -5,6 +5,7 @@ import type * as Words from '@cephwire/commands/words'
 import type { DescribedCommand, GivenCommand } from '@cephwire/commands/words'
 import type { Core } from '../core.js'
 import type { CommandOptions, CommandReply, MonCommand } from './command.js'
+import type { Request } from './request.js'
 
 const DESCRIBE: MonCommand = 'get_command_descriptions'
 let words: Promise<typeof Words> | undefined
@@ -24,7 +25,8 @@ export class CommandRouter {
   #cached: { readonly session: unknown; readonly describe: (given: GivenCommand) => DescribedCommand } | undefined
   /** The result of the last fetch. Throws the error of the fetch if that failed. */
   #fetched: ((command: GivenCommand) => DescribedCommand) | undefined
-  #isFetching = false
+  /** The request for the descriptions, from when it is sent until its reply is parsed. */
+  #fetching: Request<CommandReply> | undefined
   /** Number of commands that wait for the descriptions. Later commands wait too, so that they cannot overtake these. */
   #queued = 0
 
@@ -78,21 +80,22 @@ export class CommandRouter {
   /** Waits for fresh descriptions, within the command's own limits. Waiting commands continue in the order of the calls. */
   #afterFetch({ input, signal, timeout }: CommandOptions, describe: () => DescribedCommand): Promise<DescribedCommand> {
     const { requests, monmaps } = this.#core
+    const { fsid } = monmaps.monmap
+    const shared = this.#fetching ?? { ...commandRequest(fsid, DESCRIBE, { timeout: 0 }), background: true }
     const waiting = requests.run({
-      ...commandRequest(monmaps.monmap.fsid, DESCRIBE, { input, signal, timeout }),
-      waitsFor: this,
+      ...commandRequest(fsid, DESCRIBE, { input, signal, timeout }),
+      waitsFor: shared,
       decode: describe
     })
-    if (!this.#isFetching) void this.#fetch()
+    if (this.#fetching === undefined) void this.#fetch(shared)
     return waiting
   }
 
-  async #fetch(): Promise<void> {
-    const { requests, monmaps, keeper } = this.#core
-    this.#isFetching = true
+  async #fetch(request: Request<CommandReply>): Promise<void> {
+    const { requests, keeper } = this.#core
+    this.#fetching = request
     try {
-      const request = commandRequest(monmaps.monmap.fsid, DESCRIBE, { timeout: 0 })
-      const { output } = await requests.run({ ...request, background: true })
+      const { output } = await requests.run(request)
       const { describedCommand, parseDescriptions } = await loadWords()
       const descriptions = parseDescriptions(output)
       const describe = (given: GivenCommand): DescribedCommand => describedCommand(given, descriptions)
@@ -103,7 +106,7 @@ export class CommandRouter {
         throw error
       }
     }
-    this.#isFetching = false
-    requests.release(this)
+    this.#fetching = undefined
+    requests.release(request)
   }
 }

@@ -48,8 +48,8 @@ export interface Request<T> extends RequestOptions {
   readonly silence?: SilenceHints | undefined
   /** Whether a message of `replyType` is the answer, where those have no tid. */
   readonly isAnswer?: (message: Message) => boolean
-  /** Makes it wait until Requests.release() is given this. It is not sent, and `decode` knows the answer. */
-  readonly waitsFor?: object
+  /** Shared request that this one depends on. A dependent is never sent: `Requests.release()` settles it through `decode`. */
+  readonly waitsFor?: Request<unknown>
   /** The client itself asks, not a caller: the request does not keep the process alive. */
   readonly background?: boolean
   /** Reads the answer. Its errors reject the request. */

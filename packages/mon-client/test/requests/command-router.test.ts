@@ -4,6 +4,7 @@ import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { MonClientClosedError, MonTimeoutError } from '../../src/errors.js'
+import { loadWords } from '../../src/requests/command-router.js'
 import { rejection } from '../support/canary.js'
 import { ack, FakeClient, settle } from '../support/fake-client.js'
 import { received } from '../support/monmaps.js'
@@ -32,7 +33,7 @@ describe('MonClient#command()', () => {
 
   /** The parser is loaded when it is needed, which takes more than a few turns. */
   async function loaded(): Promise<void> {
-    await import('@cephwire/commands/words')
+    await loadWords()
     await settle()
   }
 
@@ -123,6 +124,30 @@ describe('MonClient#command()', () => {
     await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
     await answer('done')
     expect((await patient).text()).to.equal('done')
+  })
+
+  it('repeats a lost request for the descriptions at once for a command that is called during its backoff', async () => {
+    const first = fake.client.command('osd pool create a 8', { timeout: 0 })
+    await fake.clock.advance(8000)
+    expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
+    const second = fake.client.command('fsid', { timeout: 2000 })
+    await fake.clock.advance(1)
+    expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE, DESCRIBE])
+    await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    for (const { tid = 0n } of fake.sent(monCommand.type).slice(3)) await fake.receive(ack(tid))
+    await Promise.all([first, second])
+  })
+
+  it('repeats a recent request for the descriptions once, within half the timeout of the commands behind it', async () => {
+    fake.client.command('osd pool create a 8', { timeout: 0 }).catch(() => undefined)
+    await fake.clock.advance(10)
+    for (let i = 0; i < 10; i++) fake.client.command('fsid', { timeout: 500 }).catch(() => undefined)
+    await fake.clock.advance(239)
+    expect(sent()).to.deep.equal([DESCRIBE])
+    await fake.clock.advance(1)
+    expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
+    await fake.clock.advance(5000)
+    expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
   })
 
   it('asks once for all who wait, also those who begin while there is no monitor', async () => {
