@@ -5,6 +5,8 @@ import type { Mutant } from './run-mutant.js'
 
 /** Schedules in which the simulation has to find a bug. */
 const SEEDS = 1000
+/** First line of the simulation's report of a failed schedule. */
+const FAILED_SEED = /^SEED=(\d+)\n/
 
 const bug = (what: string, file: string, code: string, instead: string): Mutant => ({
   ...{ what, file, code, instead },
@@ -68,12 +70,23 @@ describe('A bug that is planted', function () {
 
   it('has its place in the source', () => bugs.forEach(expectCodeOnce))
 
+  /** Seeds whose schedules failed with a planted bug. */
+  const seeds = new Set<string>()
+
   for (const bug of bugs) {
     it(`is found by the simulation within ${SEEDS} schedules: ${bug.what}`, () => {
-      const env = { CEPHWIRE_SIM_SEEDS: String(SEEDS) }
-      expect(runMutant(bug, env)[1]).to.equal(1)
+      const [, , failure] = runMutant(bug, { CEPHWIRE_SIM_SEED: '1', CEPHWIRE_SIM_SEEDS: String(SEEDS) })
+      // Any other failure, such as a module that does not load, is not a finding of the simulation.
+      expect(failure).to.match(FAILED_SEED)
+      seeds.add(FAILED_SEED.exec(failure!)![1]!)
     })
   }
+
+  it('is the cause of each failure: the same schedules pass with the unchanged source', () => {
+    const unchanged = { ...bugs[0]!, instead: bugs[0]!.code }
+    const outcome = runMutant(unchanged, { CEPHWIRE_SIM_SEED: [...seeds].join(), CEPHWIRE_SIM_SEEDS: '1' })
+    expect(outcome).to.deep.equal([1, 0, undefined])
+  })
 
   after(() => measured(`${bugs.length} planted bugs`))
 })

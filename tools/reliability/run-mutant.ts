@@ -28,8 +28,17 @@ const hook = pathToFileURL(join(import.meta.dirname, 'mutate.mjs')).href
 const PATIENCE = '10000'
 const mocha = join(root, 'node_modules/mocha/bin/mocha.js')
 
-/** Runs the tests of a mutant. @returns how many have passed and failed */
-export function runMutant(mutant: Mutant, env: NodeJS.ProcessEnv = {}): readonly [passed: number, failed: number] {
+/** The part of Mocha's JSON report that these tests read. */
+interface MochaReport {
+  readonly stats: { readonly passes: number; readonly failures: number }
+  readonly failures: readonly { readonly err: { readonly message?: string } }[]
+}
+
+/** Runs the tests of a mutant. @returns the numbers of passed and failed tests, and the message of the first failure */
+export function runMutant(
+  mutant: Mutant,
+  env: NodeJS.ProcessEnv = {}
+): readonly [passed: number, failed: number, failure: string | undefined] {
   const { file, code, instead, tests } = mutant
   const [path, words, name = file.split('/')[0]!] = tests
   const change = { url: pathToFileURL(join(root, 'packages', file)).href, from: code, to: instead }
@@ -47,6 +56,6 @@ export function runMutant(mutant: Mutant, env: NodeJS.ProcessEnv = {}): readonly
     },
     maxBuffer: 64 * 1024 * 1024
   })
-  const { stats } = JSON.parse(stdout.slice(stdout.indexOf('{'))) as { stats: { passes: number; failures: number } }
-  return [stats.passes, stats.failures]
+  const { stats, failures } = JSON.parse(stdout.slice(stdout.indexOf('{'))) as MochaReport
+  return [stats.passes, stats.failures, failures[0]?.err.message]
 }

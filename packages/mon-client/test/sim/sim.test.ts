@@ -10,8 +10,10 @@ import type { Simulated } from './simulate.js'
 const SEEDS = 30
 
 const { CEPHWIRE_SIM_SEED: first, CEPHWIRE_SIM_SEEDS: count } = process.env
-const firstSeed = Number(first ?? 1)
-const seeds = Number(count ?? (first === undefined ? SEEDS : 1))
+const firstSeeds = (first ?? '1').split(',').map(Number)
+const firstSeed = firstSeeds[0]!
+const length = Number(count ?? (first === undefined ? SEEDS : 1))
+const seeds = firstSeeds.flatMap(start => Array.from({ length }, (_, i) => start + i))
 
 const numberFormat = new Intl.NumberFormat('en')
 
@@ -34,16 +36,16 @@ describe('A client in simulated time', () => {
     this.timeout(0)
     const outcomes = new Set<Outcome>()
     let requests = 0
-    for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+    for (const seed of seeds) {
       const { violations, counts } = await simulate(seed)
       if (violations.length > 0) expect.fail(report(await simulate(seed, true)))
       requests += counts.issued
       for (const [outcome, times] of Object.entries(counts)) if (times > 0) outcomes.add(outcome as Outcome)
     }
-    const [schedules, commands] = [seeds, requests].map(number => numberFormat.format(number))
+    const [schedules, commands] = [seeds.length, requests].map(number => numberFormat.format(number))
     measured(`${schedules} schedules, ${commands} requests`)
     this.runnable().title = `keeps its promises in ${schedules} schedules with ${commands} requests`
-    if (seeds < SEEDS) return
+    if (length < SEEDS) return
     expect([...outcomes]).to.have.members([
       'issued',
       'ok',
