@@ -20,13 +20,27 @@ export class Calls {
    * @throws MonClientClosedError after `drain()`, without running the call
    */
   async run<T>(call: () => T | Promise<T>): Promise<T> {
-    if (this.#drained !== undefined) throw new MonClientClosedError()
-    this.#inFlight++
+    this.begin()
     try {
       return await call()
     } finally {
-      if (--this.#inFlight === 0) this.#resolveDrained()
+      this.end()
     }
+  }
+
+  /**
+   * Counts a call until the matching `end()`. Hot paths use this pair, which saves the promise and the closure of `run()`.
+   *
+   * @throws MonClientClosedError after `drain()`
+   */
+  begin(): void {
+    if (this.#drained !== undefined) throw new MonClientClosedError()
+    this.#inFlight++
+  }
+
+  /** Ends a call that `begin()` has counted. */
+  end(): void {
+    if (--this.#inFlight === 0) this.#resolveDrained()
   }
 
   /** Refuses new calls. Resolves when the calls in flight have settled. */
