@@ -44,6 +44,8 @@ export interface Request<T> extends RequestOptions {
   readonly replyType: number
   /** It only asks: nothing is executed, however often it is sent. */
   readonly readOnly?: boolean
+  /** Whether a read-only request is repeated at a constant interval. Default: the interval doubles each time. */
+  readonly skipsBackoff?: boolean
   /** Hints for the explanation of a missing answer, maybe none. Undefined: nobody is asked for the reason before the deadline. */
   readonly silence?: SilenceHints | undefined
   /** Whether a message of `replyType` is the answer, where those have no tid. */

@@ -203,7 +203,9 @@ export function createDedicatedSessions(client: Client, openSession: OpenSession
         return version
       }
       const request = commandRequest(client.monmaps.monmap.fsid, command, { signal, timeout: 0 })
-      return client.requests.run({ ...request, decode, readOnly: true, silence: undefined, background: true })
+      // The request has no deadline, so a backoff would delay the watcher without bound after a monitor has dropped it.
+      const handling = { readOnly: true, skipsBackoff: true, silence: undefined, background: true }
+      return client.requests.run({ ...request, ...handling, decode })
     },
     async open(signal) {
       const main = client.keeper.session

@@ -33,6 +33,8 @@ const SESSION_SLACK = 1000
 const PENDING_LIMIT = 60_000
 /** What everybody has to be told within, once all is well. */
 const NEWS_LIMIT = 10_000
+/** Time in which a log watcher begins, if a monitor has dropped its first request: one retransmission and its reply. */
+const LOG_START_LIMIT = 6000
 
 const PLAIN = { work: 0, resend: true, input: 0, output: 0 } as const
 
@@ -336,7 +338,15 @@ export class World {
     this.#sim.change({ kind: 'lines', prios: [4] })
     const began = clock.now()
     const limit = NEWS_LIMIT + 10 * this.#init.schedule.setup.latency[1]
-    while (this.#watchers.missing(client).length > 0 && clock.now() - began < limit) await clock.sleep(100)
+    const waitFor = async (millis: number): Promise<void> => {
+      while (this.#watchers.missing(client).length > 0 && clock.now() - began < millis) await clock.sleep(100)
+    }
+    await waitFor(LOG_START_LIMIT)
+    // A log watcher starts where the log is when a monitor answers it, which may have been after the line above.
+    if (this.#watchers.missing(client).some(what => /^line \d+, it has seen undefined$/.test(what))) {
+      this.#sim.change({ kind: 'lines', prios: [4] })
+    }
+    await waitFor(limit)
     for (const missing of this.#watchers.missing(client)) this.#fail(`a watcher has not seen ${missing}`)
   }
 
