@@ -94,7 +94,7 @@ async function photographPage({ conf, keyring }: Cluster): Promise<void> {
     }
   } finally {
     await browser.close()
-    observation.close()
+    await observation.close()
     server.closeAllConnections()
     server.close()
     await mon.close()

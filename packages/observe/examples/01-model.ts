@@ -11,5 +11,5 @@ console.log(
   health.status,
   monitors.map(({ name }) => name)
 )
-observation.close()
+await observation.close()
 await mon.close()

@@ -1,11 +1,13 @@
 import { isIP } from 'node:net'
 import { isError } from '@cephwire/codec'
+import { checkOptions, optionError } from '@cephwire/internal'
 import { formatMetrics } from './metrics.js'
 import { staleReason } from './model.js'
 import { loadPage } from './page.js'
 import { servedState } from './state.js'
 import { Viewers } from './viewers.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { OptionKinds } from '@cephwire/internal'
 import type { ClusterModel } from './model.js'
 import type { Observation } from './observe.js'
 
@@ -27,6 +29,25 @@ export interface HandlerOptions {
 /** A request listener for `http.createServer()`, Express and similar frameworks. */
 export type Handler = (request: IncomingMessage, response: ServerResponse) => void
 
+const optionKinds = {
+  base: 'string',
+  hosts: 'object',
+  onError: 'function'
+} as const satisfies OptionKinds<HandlerOptions>
+
+function checkHandlerOptions(options: HandlerOptions): void {
+  checkOptions(options, optionKinds, 'createHandler')
+  const { base = '', hosts = [] } = options
+  if (!/^(\/[^/]+)*$/.test(base)) {
+    const message = 'expected a path without a trailing slash, such as /ceph'
+    throw optionError('createHandler', { option: 'base', message, code: 'ERR_INVALID_ARG_VALUE' })
+  }
+  if (!Array.isArray(hosts) || hosts.some(host => typeof host !== 'string')) {
+    const message = 'expected an array of strings'
+    throw optionError('createHandler', { option: 'hosts', message, code: 'ERR_INVALID_ARG_TYPE' })
+  }
+}
+
 const TEXT = 'text/plain; charset=utf-8'
 const METRICS = 'text/plain; version=0.0.4; charset=utf-8'
 
@@ -34,9 +55,10 @@ const METRICS = 'text/plain; version=0.0.4; charset=utf-8'
  * Returns a read-only request listener that serves a live page at `/`, Prometheus metrics at `/metrics`, the model as JSON at
  * `/state`, a liveness probe at `/healthz` and a readiness probe at `/readyz`.
  *
- * @throws TypeError or RangeError for an invalid option
+ * @throws TypeError for an invalid option
  */
 export function createHandler(observation: Observation, options: HandlerOptions = {}): Handler {
+  checkHandlerOptions(options)
   const { base = '', hosts = [], onError = warn } = options
   // Node's server does not catch: an exception from a request listener would end the process.
   const fail = (response: ServerResponse, error: unknown): void => {

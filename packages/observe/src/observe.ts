@@ -1,72 +1,91 @@
 import { formatAuthEntity } from '@cephwire/auth'
+import { checkOptions, onAbort } from '@cephwire/internal'
 import { logTag } from '@cephwire/messages'
 import { Known, logKey } from './known.js'
 import { STALE_AFTER_MS } from './model.js'
 import { OsdReader } from './osds.js'
 import { Pings } from './pings.js'
 import { Questions } from './usage.js'
+import type { OptionKinds } from '@cephwire/internal'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ClusterModel, OsdTree } from './model.js'
 
 /** Timers can fire slightly early by the wall clock. */
 const TIMER_SLACK_MS = 50
 
+/** Options of `observe()`. */
 export interface ObserveOptions {
-  /** Ends the observation. */
+  /** Aborts the observation: `ended` rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds since 1970. Default: `Date.now` */
+  /** Returns the time in milliseconds since the Unix epoch. Default: `Date.now`. */
   readonly now?: (() => number) | undefined
 }
 
-/** A cluster that is being observed. */
-export interface Observation {
-  /** What is known now. Each call gives a new object, whose parts stay as they are. */
+const optionKinds = { signal: 'signal', now: 'function' } as const satisfies OptionKinds<ObserveOptions>
+
+/** A live model of a cluster. */
+export interface Observation extends AsyncDisposable {
+  /** Current state of the cluster. Each access returns a new immutable object. */
   readonly model: ClusterModel
-  /** The CRUSH hierarchy with the state of each OSD; undefined until the osdmap is there. */
+  /** CRUSH hierarchy with the state of each OSD; undefined until the first osdmap. */
   readonly tree: OsdTree | undefined
   /**
    * Calls the listener after each change, and when the model becomes stale. An exception from the listener ends the
    * observation and rejects `ended`.
    *
-   * @returns stops that
+   * @returns a function that removes the listener
    */
   onChange(listener: () => void): () => void
-  /** Stops observing. The client stays open. */
-  close(): void
-  /** Resolves when the observation has ended. @throws MonCommandError without the caps; what a bug in here has thrown */
+  /** Ends the observation and leaves the client open. Idempotent; never rejects. */
+  close(): Promise<void>
+  /**
+   * Resolves after `close()`. Rejects with the signal's reason, with the exception of a listener, or with the error of a
+   * subscription. The rejection does not count as unhandled.
+   */
   readonly ended: Promise<void>
 }
 
 /**
- * Follows what monitors push, and asks for the rest. This goes on while managers are dead and sessions move.
+ * Starts to follow a cluster: subscribes to its maps, health and log, and polls the usage. The observation continues without a
+ * manager and across monitor failovers. It needs the caps `mon 'allow r'`. Close it before the client.
  *
- * It needs `mon 'allow r'`. The client must not be closed before the observation.
+ * @throws TypeError for an invalid option
+ * @throws the signal's reason if the signal is already aborted
  */
-export function observe(client: MonClient, { signal, now = Date.now }: ObserveOptions = {}): Observation {
-  const enough = new AbortController()
+export function observe(client: MonClient, options: ObserveOptions = {}): Observation {
+  checkOptions(options, optionKinds, 'observe')
+  const { signal, now = Date.now } = options
+  signal?.throwIfAborted()
+  const stopped = new AbortController()
   const known = new Known(client.monmap, now)
   const osds = new OsdReader()
   const listeners = new Set<() => void>()
   let failure: { readonly error: unknown } | undefined
+  // The first cause counts: errors that result from stopping are not failures.
   const fail = (error: unknown): void => {
-    failure ??= { error }
-    enough.abort()
+    if (!stopped.signal.aborted) failure = { error }
+    stopped.abort()
   }
   const changed = (): void => {
+    if (stopped.signal.aborted) return
     try {
       for (const listener of listeners) listener()
     } catch (error) {
       fail(error)
     }
   }
-  const until = signal === undefined ? enough.signal : AbortSignal.any([signal, enough.signal])
-  const ended = follow(client, known, osds, changed, until, now)
+  const unsubscribe = onAbort(signal, () => fail(signal!.reason))
+  const ended = follow(client, known, osds, changed, stopped.signal, now)
     .catch(fail)
     .then(() => {
+      unsubscribe()
       if (failure !== undefined) throw failure.error
     })
-  // Whoever does not look at it is not ended by it.
-  ended.catch(() => undefined)
+  const settled = ended.catch(() => undefined)
+  const close = (): Promise<void> => {
+    stopped.abort()
+    return settled
+  }
   return {
     get model() {
       return known.model
@@ -78,7 +97,8 @@ export function observe(client: MonClient, { signal, now = Date.now }: ObserveOp
       listeners.add(listener)
       return () => void listeners.delete(listener)
     },
-    close: () => enough.abort(),
+    close,
+    [Symbol.asyncDispose]: close,
     ended
   }
 }

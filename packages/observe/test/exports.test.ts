@@ -11,7 +11,8 @@ describe('@cephwire/observe', () => {
       'formatMetrics',
       'isUsageCurrent',
       'observe',
-      'staleReason'
+      'staleReason',
+      'stringifyJson'
     ])
     expect(Object.keys(json).sort()).to.deep.equal(['checksOf', 'fields', 'list', 'number', 'text'])
   })

@@ -19,8 +19,11 @@ class Played implements Observation {
     this.listeners.add(listener)
     return () => void this.listeners.delete(listener)
   }
-  close(): void {
-    this.listeners.clear()
+  close(): Promise<void> {
+    return Promise.resolve(this.listeners.clear())
+  }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
   }
 }
 

@@ -34,9 +34,12 @@ export async function serveCommand(line: CommandLine, io: Io): Promise<number> {
       const name = isIPv6(address) ? `[${address}]` : address
       await write(io.stdout, `http://${name}:${actual}/\n`)
       if (!isLoopback(address)) await tell(io, 'Everyone who reaches this address can read the state of the cluster')
-      await observation.ended
+      await observation.ended.catch((error: unknown) => {
+        // The signal is the normal way to stop a server.
+        if (!io.signal.aborted) throw error
+      })
     } finally {
-      observation.close()
+      await observation.close()
       server.closeAllConnections()
       server.close()
     }

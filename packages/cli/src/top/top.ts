@@ -25,7 +25,7 @@ export async function topCommand(line: CommandLine, io: Io): Promise<number> {
 
 async function top(client: MonClient, io: Io, hungUp: () => void): Promise<number> {
   const observation = observe(client, { signal: io.signal })
-  const quit = (): void => observation.close()
+  const quit = (): void => void observation.close()
   const failed = new AbortController()
   const init = {
     io,
@@ -47,6 +47,9 @@ async function top(client: MonClient, io: Io, hungUp: () => void): Promise<numbe
   observation.onChange(() => display.changed())
   try {
     await observation.ended
+  } catch (error) {
+    // The signal is a normal way to quit.
+    if (!io.signal.aborted) throw error
   } finally {
     quit()
     display.close()
