@@ -1,23 +1,9 @@
 /** `npm run docs`: writes the API of all published packages as HTML into docs/api. It fails if there is a warning. */
-import { readFileSync, readdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { Application } from 'typedoc'
+import { entryPoints, root } from './entry-points.mjs'
 
-const root = join(import.meta.dirname, '../..')
-
-/** The names by which programs import the entry points, each with its source. */
-function entryPoints() {
-  return readdirSync(join(root, 'packages')).flatMap(directory => {
-    const folder = join(root, 'packages', directory)
-    const { name, private: unpublished, exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-    if (unpublished) return []
-    return Object.entries(exports)
-      .filter(([, entry]) => entry['@cephwire/source'] !== undefined)
-      .map(([path, entry]) => ({ name: join(name, path), source: join(folder, entry['@cephwire/source']) }))
-  })
-}
-
-const entries = entryPoints()
+const entries = entryPoints().filter(({ name }) => !name.startsWith('@cephwire/internal'))
 const app = await Application.bootstrap({
   name: 'Cephwire',
   entryPoints: entries.map(({ source }) => source),

@@ -1,0 +1,85 @@
+/*
+  `npm run api-report`: writes the signatures of every entry point to api/, from the built types, so that a change of the public
+  API shows in a diff. With `--check` it writes nothing, and fails if a report is out of date.
+*/
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor'
+import { entryPoints, root } from './entry-points.mjs'
+
+const { check } = parseArgs({ options: { check: { type: 'boolean' } } }).values
+const reportFolder = join(root, 'api')
+const entries = entryPoints()
+
+/** `@cephwire/rados/striper` → `rados-striper.api.md` */
+const fileName = ({ name }) => `${name.replace('@cephwire/', '').replaceAll('/', '-')}.api.md`
+
+const quiet = { default: { logLevel: 'none', addToApiReportFile: false } }
+const configOf = (entry, scratch) =>
+  ExtractorConfig.prepare({
+    configObjectFullPath: undefined,
+    packageJsonFullPath: join(entry.folder, 'package.json'),
+    configObject: {
+      projectFolder: entry.folder,
+      mainEntryPointFilePath: entry.types,
+      newlineKind: 'lf',
+      compiler: {
+        overrideTsconfig: {
+          files: [entry.types],
+          compilerOptions: { module: 'nodenext', target: 'es2023', strict: true, skipLibCheck: true, types: ['node'] }
+        }
+      },
+      apiReport: {
+        enabled: true,
+        reportFileName: fileName(entry),
+        reportFolder: scratch,
+        reportTempFolder: scratch,
+        // A type that a signature mentions is part of the API even if it is not exported.
+        includeForgottenExports: true
+      },
+      messages: { extractorMessageReporting: quiet, tsdocMessageReporting: quiet }
+    }
+  })
+
+/** Returns the text of each report by file name. */
+function extract() {
+  const scratch = mkdtempSync(join(tmpdir(), 'cephwire-api-'))
+  try {
+    const configs = entries.map(entry => configOf(entry, scratch))
+    const compilerState = CompilerState.create(configs[0], { additionalEntryPoints: entries.map(({ types }) => types) })
+    return new Map(
+      entries.map((entry, i) => {
+        const { succeeded } = Extractor.invoke(configs[i], {
+          compilerState,
+          localBuild: true,
+          messageCallback: message => (message.handled = message.logLevel !== 'error')
+        })
+        if (!succeeded) throw new Error(`API Extractor failed for ${entry.name}`)
+        return [fileName(entry), signaturesOf(readFileSync(join(scratch, fileName(entry)), 'utf8'))]
+      })
+    )
+  } finally {
+    rmSync(scratch, { recursive: true })
+  }
+}
+
+/** Drops the lines about release tags and doc comments, which change no signature. */
+const signaturesOf = report => report.replaceAll(/^ *\/\/ (@public|\(undocumented\)|\(No @packageDoc).*\n/gm, '')
+
+const reports = extract()
+if (check) {
+  const stored = readdirSync(reportFolder)
+  const stale = [...new Set([...stored, ...reports.keys()])].filter(
+    name => !stored.includes(name) || readFileSync(join(reportFolder, name), 'utf8') !== reports.get(name)
+  )
+  if (stale.length > 0) {
+    console.error(`The public API has changed: ${stale.join(', ')}. Run \`npm run api-report\` and review the diff.`)
+    process.exitCode = 1
+  }
+} else {
+  rmSync(reportFolder, { recursive: true, force: true })
+  mkdirSync(reportFolder)
+  for (const [name, text] of reports) writeFileSync(join(reportFolder, name), text)
+}
