@@ -24,7 +24,7 @@ const body = `
   }
   await mon.close()
   const refused = await connect({ ...options, key: process.env.WRONG_KEY }).catch(error => error)
-  if (refused.code !== 'ERR_CEPH_AUTH_METHOD_REJECTED') throw refused
+  if (refused.code !== 'EACCES') throw refused
   if (fsid !== process.env.FSID) throw new Error('This is cluster ' + fsid)
 `
 const load = `import { connect } from '@cephwire/mon-client'\n`

@@ -1,10 +1,10 @@
 import { CephError, errnoName, errnoText, redactKeys } from '@cephwire/codec'
-import type { CephErrorOptions } from '@cephwire/codec'
+import type { CephErrorOptions, ErrnoName } from '@cephwire/codec'
 import type { AuthBadMethod } from '@cephwire/messenger'
 
 /** Authentication failed, or its input cannot be used. No error of this package holds a secret. */
 export class AuthError extends CephError {
-  override readonly code: `ERR_CEPH_AUTH${string}` = 'ERR_CEPH_AUTH'
+  override readonly code: `ERR_CEPH_AUTH${string}` | ErrnoName = 'ERR_CEPH_AUTH'
 }
 
 /** An AUTH_BAD_METHOD, or an MAuthReply with a negative result, which has no lists. */
@@ -39,13 +39,12 @@ function causes({ service, keyType, keyProven }: AuthRefusal): string {
  * that the peer does not allow.
  */
 export class AuthMethodRejectedError extends AuthError {
-  override readonly code = 'ERR_CEPH_AUTH_METHOD_REJECTED'
+  /** Name of the errno, usually `EACCES`. */
+  override readonly code: ErrnoName
   /** The refused method: CEPH_AUTH_*. */
   readonly method: number
   /** A negative errno of Linux. */
-  readonly result: number
-  /** `EACCES` */
-  readonly errnoName: string
+  readonly errno: number
   readonly allowedMethods: readonly number[]
   readonly allowedModes: readonly number[]
   /** The attempt asked to keep an old global_id. Its tickets are dropped, and a new attempt may succeed at once. */
@@ -63,8 +62,8 @@ export class AuthMethodRejectedError extends AuthError {
       options
     )
     this.method = refusal.method
-    this.result = refusal.result
-    this.errnoName = name
+    this.errno = refusal.result
+    this.code = name
     this.allowedMethods = refusal.allowedMethods ?? []
     this.allowedModes = refusal.allowedModes ?? []
     this.reclaim = refusal.reclaim ?? false

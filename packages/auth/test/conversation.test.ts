@@ -134,7 +134,7 @@ for (const keyType of keyTypes) {
       const authenticator = cephx({ entity: admin, key: CryptoKey.generate(keyType) })
       const error = await rejection(join(mon, authenticator))
       expect(error).to.be.instanceOf(AuthMethodRejectedError)
-      expect(error).to.deep.include({ result: -13, allowedModes: [2, 1] })
+      expect(error).to.deep.include({ errno: -13, allowedModes: [2, 1] })
     })
 
     for (const mode of [CRC, SECURE]) {
@@ -220,13 +220,13 @@ describe('none between both halves', () => {
   it('has no secure mode', async () => {
     const mon = createMon(CryptoKeyType.Aes, { methods: [AuthMethod.None] })
     const error = await rejection(join(mon, authNone({ entity: admin }), { mode: SECURE }))
-    expect(error).to.include({ result: -95 })
+    expect(error).to.include({ errno: -95 })
   })
 
   it('is refused where cephx is required', async () => {
     const error = await rejection(join(createMon(), authNone({ entity: admin }), { mode: CRC }))
     expect(error).to.be.instanceOf(AuthMethodRejectedError)
-    expect(error).to.deep.include({ result: -95, allowedMethods: [AuthMethod.Cephx] })
+    expect(error).to.deep.include({ errno: -95, allowedMethods: [AuthMethod.Cephx] })
   })
 
   it('gives an old global_id back to whoever says so', () => {
@@ -268,8 +268,8 @@ describe('a server that refuses', () => {
     const mon = createMon()
     const ghost = cephx({ entity: parseAuthEntity('client.ghost'), key: mon.key })
     const met = await meet(mon, ghost)
-    expect(reasonOf(met.client)).to.be.instanceOf(AuthMethodRejectedError).and.to.include({ result: -13 })
-    expect(reasonOf(met.mon)).to.be.instanceOf(AuthRefusedError).and.to.include({ result: -13 })
+    expect(reasonOf(met.client)).to.be.instanceOf(AuthMethodRejectedError).and.to.include({ errno: -13 })
+    expect(reasonOf(met.mon)).to.be.instanceOf(AuthRefusedError).and.to.include({ errno: -13 })
     expect(met.session.authenticated).to.equal(false)
   })
 })

@@ -42,8 +42,32 @@ const OPTION = new RegExp(`\\b[Tt]he option (${Object.keys(flags).join('|')})\\b
 
 /** What an error says, with flags for the options that it speaks of. */
 export function messageOf(error: unknown): string {
-  const message = isError(error) ? error.message : String(error)
+  const message = isError(error) ? withoutErrnoText(error) : String(error)
   return message.replace(OPTION, (_, name: string) => flags[name]!)
+}
+
+/** Returns the message without the text of strerror(3) that mon-client appends. `ceph` prints the errno's name only. */
+export function withoutErrnoText(error: Error): string {
+  const { message, errno } = error as Error & { readonly errno: number }
+  const isAppended = ['command', 'target'].includes(kindOf(error)) && message.endsWith(` (${errnoText(errno)})`)
+  return isAppended ? message.slice(0, message.lastIndexOf(' (')) : message
+}
+
+/**
+ * Returns the key of an error in the tables of this file: a word for the classes whose code is an errno's name, otherwise the
+ * code; '' for an error of another library. The classes are recognized by their fields, since importing them would load the client.
+ */
+export function kindOf(error: unknown): string {
+  if (isInvalidOption(error)) return 'ERR_CEPH_CONFIG'
+  if (!CephError.isCephError(error)) return ''
+  if ('allowedMethods' in error) return 'auth'
+  if ('errno' in error && 'status' in error) return 'command'
+  return 'errno' in error && 'target' in error ? 'target' : error.code
+}
+
+/** Returns whether the client has refused an argument or option. For a user of the command line that is a ConfigError. */
+export function isInvalidOption(error: unknown): error is Error & ConfigMistake {
+  return (error instanceof TypeError || error instanceof RangeError) && 'option' in error
 }
 
 /** Exit codes are those of `ceph`, which are mostly errno numbers. */
@@ -64,7 +88,7 @@ export const ExitCode = {
 } as const
 
 /** The fields of a ConfigError. The class itself would load the client. */
-interface ConfigMistake {
+export interface ConfigMistake {
   readonly message: string
   readonly file?: string | undefined
   readonly option?: string | undefined
@@ -73,7 +97,9 @@ interface ConfigMistake {
 /** The message of a ConfigError as a user of the command line needs it: with flags, and no file twice. */
 export function configMessage(error: ConfigMistake): string {
   const place = error.file ?? error.option
-  const text = messageOf(error).replace(/ \((?:given by )?options\)/, '')
+  const text = messageOf(error)
+    .replace(/ \((?:given by )?options\)/, '')
+    .replace(/^connect\(\): option /, 'Option ')
   if (place === undefined || !text.endsWith(` (${place})`)) return text
   const rest = text.slice(0, -` (${place})`.length)
   if (rest.split(/[\s"(),:]+/).includes(place)) return rest
@@ -94,7 +120,7 @@ const CONNECTING = 'Error connecting to the cluster'
 const PERMISSION_DENIED = 'Permission denied'
 const denied: Rule = { exitCode: ExitCode.PermissionDenied, say: 'Error EACCES' }
 
-/** By the code of the error. */
+/** By kindOf(). */
 const rules: Readonly<Record<string, Rule>> = {
   ERR_CEPH_CLI_USAGE: { exitCode: ExitCode.Usage, say: 'cephwire: error' },
   ERR_CEPH_ARGUMENT: { exitCode: ExitCode.Usage, say: 'cephwire: error' },
@@ -103,19 +129,20 @@ const rules: Readonly<Record<string, Rule>> = {
   ERR_CEPH_CLI_OUTPUT: { exitCode: ExitCode.Failed, say: 'Error' },
   ERR_CEPH_COMMAND_DESCRIPTIONS: { exitCode: ExitCode.Failed, say: 'Error' },
   ERR_CEPH_CONFIG: { exitCode: ExitCode.Failed, say: INITIALIZING },
+  target: { exitCode: ExitCode.Failed, say: INITIALIZING },
   ERR_CEPH_AUTH: { exitCode: ExitCode.Failed, say: INITIALIZING },
   ERR_CEPH_AUTH_KEYRING: { exitCode: ExitCode.Failed, say: INITIALIZING },
   ERR_CEPH_DNS: { exitCode: ExitCode.Failed, say: CONNECTING },
   ERR_CEPH_MON_HUNT: { exitCode: ExitCode.Failed, say: CONNECTING },
   ERR_CEPH_MON_SESSION: { exitCode: ExitCode.Failed, say: CONNECTING },
   ERR_CEPH_FSID_MISMATCH: { exitCode: ExitCode.Failed, say: CONNECTING },
-  ERR_CEPH_AUTH_METHOD_REJECTED: denied,
-  ERR_CEPH_MSGR_AUTH_REFUSED: denied
+  auth: denied
 }
 
 /** These count instead once there was a session. */
 const commandRules: Readonly<Record<string, Rule>> = {
   ERR_CEPH_CONFIG: { exitCode: ExitCode.InvalidCommand, say: 'Error EINVAL' },
+  target: { exitCode: ExitCode.InvalidCommand, say: 'Error EINVAL' },
   ERR_CEPH_MON_TIMEOUT: { exitCode: ExitCode.TimedOut, say: 'Error ETIMEDOUT' }
 }
 
@@ -130,10 +157,10 @@ interface Failure {
 export function failureOf(error: unknown, stage: Stage): Failure {
   const rule = ruleOf(error, stage)
   const { exitCode, say } = rule
-  const code = CephError.isCephError(error) ? error.code : ''
-  const message = code === 'ERR_CEPH_CONFIG' ? configMessage(error as ConfigMistake) : messageOf(error)
-  if (code === 'ERR_CEPH_MON_COMMAND') {
-    return { exitCode: (error as { errno: number }).errno, line: escapeLine(`Error ${message}`), needsDoctor: false }
+  const kind = kindOf(error)
+  const message = kind === 'ERR_CEPH_CONFIG' ? configMessage(error as ConfigMistake) : messageOf(error)
+  if (kind === 'command') {
+    return { exitCode: -(error as { errno: number }).errno, line: escapeLine(`Error ${message}`), needsDoctor: false }
   }
   // Scripts look for the text of strerror(), which an error about a keyring without the entity's key does not have.
   const reason = rule === denied && !message.includes(PERMISSION_DENIED) ? `${PERMISSION_DENIED}: ${message}` : message
@@ -147,9 +174,10 @@ export function failureOf(error: unknown, stage: Stage): Failure {
 function ruleOf(error: unknown, stage: Stage): Rule {
   if (hasRefusal(error) || hasNoKey(error)) return denied
   const unknown = { exitCode: ExitCode.Failed, say: stage === 'connect' ? CONNECTING : 'Error' }
-  if (!CephError.isCephError(error)) return { ...unknown, say: 'Error' }
-  const table = stage === 'command' && Object.hasOwn(commandRules, error.code) ? commandRules : rules
-  return (Object.hasOwn(table, error.code) ? table[error.code] : undefined) ?? unknown
+  const kind = kindOf(error)
+  if (kind === '') return { ...unknown, say: 'Error' }
+  const table = stage === 'command' && Object.hasOwn(commandRules, kind) ? commandRules : rules
+  return (Object.hasOwn(table, kind) ? table[kind] : undefined) ?? unknown
 }
 
 /** Whether a monitor has refused the credentials. As for `ceph`, that matters more than others that did not answer. */
@@ -158,7 +186,7 @@ function hasRefusal(error: unknown): boolean {
   if (!Array.isArray(attempts)) return false
   return attempts.some(attempt => {
     const cause: unknown = (attempt as { readonly error?: unknown } | null)?.error
-    return CephError.isCephError(cause) && rules[cause.code] === denied
+    return kindOf(cause) === 'auth'
   })
 }
 

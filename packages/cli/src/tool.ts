@@ -1,6 +1,6 @@
 import { CephError } from '@cephwire/codec'
 import { splitCephArgs } from '@cephwire/mon-client'
-import { ExitCode, UsageError, failureOf } from './errors.js'
+import { ExitCode, UsageError, failureOf, isInvalidOption } from './errors.js'
 import { tell, write } from './io.js'
 import { RadosFailure } from './rados/failure.js'
 import { version } from './version.js'
@@ -42,7 +42,7 @@ export async function runTool<Flags extends CommonFlags>(
     else return await tool.run(line, io)
     return ExitCode.Ok
   } catch (error) {
-    if (!CephError.isCephError(error)) throw error
+    if (!CephError.isCephError(error) && !isInvalidOption(error)) throw error
     const isOwn = error instanceof UsageError || error instanceof RadosFailure
     await tell(io, isOwn ? error.message : failureOf(error, 'connect').line)
     return error instanceof RadosFailure ? error.exitCode : ExitCode.Failed

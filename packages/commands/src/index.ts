@@ -12,7 +12,7 @@ export type {
   Int
 } from './command.js'
 export { InvalidCommandError } from './errors.js'
-export { isReadOnly, knownCommand } from './known.js'
+export { commandPrefix, isReadOnly, knownCommand } from './known.js'
 
 export type { FsDump, FsNames, MdsInfo, MdsMap, MdsStat } from './results/filesystems.js'
 export type { Health, HealthCheck, HealthMute, HealthStatus } from './results/health.js'

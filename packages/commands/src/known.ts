@@ -46,6 +46,28 @@ export function knownCommand(command: unknown): unknown {
   return custom === undefined ? checkKnown(fields) : isKnown(fields.prefix) ? custom : undefined
 }
 
+/** Words of the longest prefix in the table. */
+const MAX_PREFIX_WORDS = 8
+
+/**
+ * Returns the prefix of a command without its arguments, or '' if it has none. Of a line it returns the longest prefix that all
+ * releases have, or else the first word, since only the cluster's descriptions tell where the arguments begin.
+ *
+ * @param command a line, JSON, the fields of a command, or the result of custom()
+ */
+export function commandPrefix(command: unknown): string {
+  if (typeof command === 'object' && command !== null) {
+    const fields = CustomCommand.fieldsOf(command) ?? command
+    return isCommand(fields) ? fields.prefix : ''
+  }
+  if (typeof command !== 'string') return ''
+  const prefix = prefixOfText(command)
+  if (prefix !== undefined) return prefix
+  const words = command.trim().split(/\s+/, MAX_PREFIX_WORDS)
+  while (words.length > 1 && !isKnown(words.join(' '))) words.pop()
+  return words.join(' ')
+}
+
 /** Also for what is no command at all. */
 function isKnownJson(text: string): boolean {
   const prefix = prefixOfText(text)

@@ -7,6 +7,7 @@ describe('@cephwire/commands', () => {
     expect(Object.keys(commands).sort()).to.deep.equal([
       'CephFloat',
       'InvalidCommandError',
+      'commandPrefix',
       'custom',
       'isReadOnly',
       'knownCommand'

@@ -5,7 +5,7 @@ try {
   console.log((await mon.mgrCommand('osd df', { timeout: 3000 })).text())
 } catch (error) {
   if (!(error instanceof MonTimeoutError)) throw error
-  console.log(`${error.reason}: ${error.likely}`, error.mayHaveExecuted)
+  console.log(`${error.reason}: ${error.hint}`, error.mayHaveExecuted)
 } finally {
   await mon.close()
 }

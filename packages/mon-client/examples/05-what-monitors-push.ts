@@ -26,5 +26,10 @@ async function log(): Promise<void> {
   }
 }
 
-await Promise.all([health(), settings(), osds(), log()])
-await mon.close()
+try {
+  await Promise.all([health(), settings(), osds(), log()])
+} catch (error) {
+  if (error !== signal.reason) throw error // an aborted iterator throws the signal's reason
+} finally {
+  await mon.close()
+}

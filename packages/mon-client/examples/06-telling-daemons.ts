@@ -1,13 +1,13 @@
 import { MonCommandError, TargetError, connect } from '@cephwire/mon-client'
 
 const mon = await connect()
-for (const osd of await mon.tellTargets('osd.*')) {
+for (const osd of await mon.listTellTargets('osd.*')) {
   try {
     console.log(osd, (await mon.tell(osd, { prefix: 'config get', var: 'osd_max_backfills' })).json())
   } catch (error) {
     if (error instanceof TargetError)
-      console.log(error.message) // ENXIO: osd.3 is down
-    else if (error instanceof MonCommandError) console.log(osd, error.errnoName, error.status)
+      console.log(error.message) // ENXIO: osd.3 is down (No such device or address)
+    else if (error instanceof MonCommandError) console.log(osd, error.code, error.status)
     else throw error
   }
 }

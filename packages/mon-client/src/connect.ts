@@ -16,7 +16,8 @@ import type { MonClientOptions } from './options.js'
  *
  * @param options not needed if a ceph.conf and a keyring are in their usual places
  * @returns a client with a session and the monmap
- * @throws ConfigError, KeyringError for mistakes in the configuration; AuthError when the cluster refuses the
+ * @throws TypeError or RangeError for an invalid option; ConfigError or KeyringError for an invalid file or variable;
+ * AuthError when the cluster refuses the
  * credentials; MonHuntError when no monitor gives a session; MonTimeoutError; the signal's reason
  */
 export async function connect(options: MonClientOptions = {}): Promise<MonClient> {

@@ -27,22 +27,22 @@ export interface HuntAttemptDiagnostics {
   readonly error: unknown
 }
 
-/** `ceph:mon:request:sent`: a request was sent, for the first time or again with a new session. */
+/** `ceph:mon:request:sent`: a request was sent or resent. `client` and `tid` together identify it. */
 export interface RequestSentDiagnostics {
+  /** The MonClient. */
+  readonly client: object
   readonly tid: bigint
-  /** `command osd pool create`: no arguments. */
-  readonly what: string
-  /** Counted from 1. */
+  /** The request without its arguments, such as `command osd pool create`. */
+  readonly operation: string
+  /** Number of the transmission, from 1. */
   readonly attempt: number
 }
 
-/** `ceph:mon:request:end`: a request was settled. */
-export interface RequestEndDiagnostics {
-  readonly tid: bigint
-  readonly what: string
-  /** What it was rejected with; undefined when it was answered well. */
+/** `ceph:mon:request:end`: a request has settled. */
+export interface RequestEndDiagnostics extends Omit<RequestSentDiagnostics, 'attempt'> {
+  /** Reason of the rejection; undefined if the request succeeded. */
   readonly error: unknown
-  /** Milliseconds since it was asked. */
+  /** Milliseconds since the call. */
   readonly millis: number
 }
 
@@ -94,12 +94,12 @@ export function publishHuntAttempt(attempt: HuntAttemptDiagnostics): void {
   if (huntAttemptChannel.hasSubscribers) huntAttemptChannel.publish({ ...attempt })
 }
 
-export function publishRequestSent(tid: bigint, what: string, attempt: number): void {
+export function publishRequestSent(client: object, tid: bigint, operation: string, attempt: number): void {
   if (!requestSentChannel.hasSubscribers) return
-  requestSentChannel.publish({ tid, what, attempt } satisfies RequestSentDiagnostics)
+  requestSentChannel.publish({ client, tid, operation, attempt } satisfies RequestSentDiagnostics)
 }
 
-/** @param ended gives the facts: called only if somebody wants to know */
+/** @param ended returns the message; called only if the channel has a subscriber */
 export function publishRequestEnd(ended: () => RequestEndDiagnostics): void {
   if (requestEndChannel.hasSubscribers) requestEndChannel.publish(ended())
 }

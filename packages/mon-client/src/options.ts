@@ -1,8 +1,8 @@
-import { wrongOption } from '@cephwire/internal'
+import { optionError, wrongOption } from '@cephwire/internal'
 import { CephError, parseUuid, redactKeys } from '@cephwire/codec'
 import { defaultMessengerLimits } from '@cephwire/messenger'
-import { ConfigError } from './errors.js'
-import type { OptionKind, OptionKinds } from '@cephwire/internal'
+import { ConfigError, settingError } from './errors.js'
+import type { OptionKind, OptionKinds, WrongOption } from '@cephwire/internal'
 import type { Features } from '@cephwire/codec'
 import type { Clock, Dial, MessengerLimits } from '@cephwire/messenger'
 
@@ -182,56 +182,63 @@ export const monClientOptionKinds = {
  */
 export function checkOptions(options: unknown, kinds: Readonly<Record<string, OptionKind>>, exact = false): void {
   const wrong = wrongOption(options, kinds, exact)
-  if (wrong !== undefined) fail(wrong.option, wrong.message)
+  if (wrong !== undefined) throw new ConfigError(`Option ${wrong.option}: ${wrong.message}`, { option: wrong.option })
 }
 
-/** @throws ConfigError naming the option that makes no sense */
+/** Validates the options of `connect()`. @throws TypeError or RangeError that names the option */
 export function verifyOptions(options: MonClientOptions): void {
-  checkOptions(options, monClientOptionKinds, true)
+  const wrong = wrongOption(options, monClientOptionKinds, true)
+  if (wrong !== undefined) failOption(wrong.option, wrong.message, wrong.code)
   for (const [option, value] of Object.entries(options)) {
-    if (value === '') fail(option, 'it is empty: leave it out for the default')
+    if (value === '') failOption(option, 'it is empty: leave it out for the default')
   }
   const keys = (['key', 'keyfile', 'keyring'] as const).filter(option => options[option] !== undefined)
-  if (keys.length > 1) fail(keys[0]!, `give only one of ${keys.join(' and ')}`)
+  if (keys.length > 1) failOption(keys[0]!, `give only one of ${keys.join(' and ')}`)
   if (options.name !== undefined) parseConfigEntity(options.name, 'options')
   if (options.fsid !== undefined) verifyFsid(options.fsid)
   const { features = 0n, hunting = {}, keepalive = {} } = options
-  if (features < 0n || features >= 1n << 64n) fail('features', 'expected a bigint of 64 bits')
+  if (features < 0n || features >= 1n << 64n) failOption('features', 'expected a bigint of 64 bits', 'ERR_OUT_OF_RANGE')
   verifyNumber('hunting.interval', hunting.interval, 1)
   verifyNumber('hunting.parallel', hunting.parallel, 0, Number.isInteger)
   verifyNumber('hunting.backoff', hunting.backoff, 1)
   verifyNumber('hunting.maxMultiple', hunting.maxMultiple, 1)
   const { minMultiple, maxMultiple } = { ...defaultMonClientOptions.hunting, ...hunting }
-  if (minMultiple > maxMultiple) fail('hunting.minMultiple', 'it is greater than hunting.maxMultiple')
-  if ((hunting.jitter ?? 0) > 1) fail('hunting.jitter', 'expected a number of at most 1')
+  if (minMultiple > maxMultiple)
+    failOption('hunting.minMultiple', 'it is greater than hunting.maxMultiple', 'ERR_OUT_OF_RANGE')
+  if ((hunting.jitter ?? 0) > 1) failOption('hunting.jitter', 'expected a number of at most 1', 'ERR_OUT_OF_RANGE')
   verifyNumber('targetRank', options.targetRank, 0, Number.isInteger)
   verifyNumber('keepalive.interval', keepalive.interval, 1)
   verifyNumber('keepalive.timeout', keepalive.timeout, 1)
   if (Object.values<unknown>(options.env ?? {}).some(value => value !== undefined && typeof value !== 'string')) {
-    fail('env', 'expected strings as values')
+    failOption('env', 'expected strings as values')
   }
   for (const [name, value] of Object.entries(options.config ?? {})) {
-    if (typeof (value as unknown) !== 'string') fail(`config.${name}`, 'expected a string')
+    if (typeof (value as unknown) !== 'string') failOption(`config.${name}`, 'expected a string')
   }
 }
 
 function verifyNumber(option: string, value: number | undefined, least: number, isWhole = Number.isFinite): void {
   if (value === undefined) return
-  if (value < least) fail(option, `expected a number of at least ${least}`)
-  if (!isWhole(value)) fail(option, 'expected an integer')
+  if (value < least) failOption(option, `expected a number of at least ${least}`, 'ERR_OUT_OF_RANGE')
+  if (!isWhole(value)) failOption(option, 'expected an integer', 'ERR_OUT_OF_RANGE')
 }
 
 function verifyFsid(fsid: string): void {
   try {
     parseUuid(fsid)
   } catch (error) {
-    if (CephError.isCephError(error)) fail('fsid', 'expected a UUID of 36 characters')
+    if (CephError.isCephError(error)) failOption('fsid', 'expected a UUID of 36 characters')
     throw error
   }
 }
 
-function fail(option: string, message: string): never {
-  throw new ConfigError(`Option ${option}: ${message}`, { option })
+/** Throws the TypeError or RangeError for an option of `connect()`. Its property `option` has the name. */
+export function failOption(
+  option: string,
+  message: string,
+  code: WrongOption['code'] = 'ERR_INVALID_ARG_VALUE'
+): never {
+  throw Object.assign(optionError('connect', { option, message, code }), { option: redactKeys(option) })
 }
 
 /** Who authenticates: `client.admin`. The class EntityName of Ceph. */
@@ -251,7 +258,7 @@ const MAX_ID_LENGTH = 255
  * Reads `TYPE.ID`; `mon.`, whose key all monitors share, is the only name with an empty id.
  *
  * @param source for messages: where the name was given
- * @throws ConfigError when it is no name of an entity; spaces and control characters are refused
+ * @throws ConfigError, or TypeError if the source is `options`, for an invalid name; spaces and control characters are refused
  */
 export function parseConfigEntity(name: string, source: string): ConfigEntity {
   const dot = name.indexOf('.')
@@ -259,16 +266,18 @@ export function parseConfigEntity(name: string, source: string): ConfigEntity {
   const id = name.slice(dot + 1)
   if (!TYPES.includes(type) || (id === '' && type !== 'mon')) {
     const expected = `expected TYPE.ID such as client.admin, TYPE being one of ${TYPES.join(', ')}`
-    throw new ConfigError(`Not the name of an entity: ${quote(name)}, ${expected} (${source})`, { option: 'name' })
+    throw settingError(source, 'name', `Not the name of an entity: ${quote(name)}, ${expected} (${source})`)
   }
   if (id.length > MAX_ID_LENGTH) {
-    throw new ConfigError(`The name of an entity has an id of at most ${MAX_ID_LENGTH} characters (${source})`, {
-      option: 'name'
-    })
+    throw settingError(
+      source,
+      'name',
+      `The name of an entity has an id of at most ${MAX_ID_LENGTH} characters (${source})`
+    )
   }
   if (/[\s\p{Cc}\p{Cf}"[\]]/u.test(id)) {
     const message = `The name of an entity has no spaces, brackets, quotes or control characters: ${quote(name)} (${source})`
-    throw new ConfigError(message, { option: 'name' })
+    throw settingError(source, 'name', message)
   }
   return { type, id, name }
 }

@@ -152,21 +152,21 @@ describe('inTime()', () => {
 
   it('aborts with a MonTimeoutError when the time is over, with what is known by then', async () => {
     let asked = 0
-    const facts = (): { readonly mayHaveExecuted: boolean; readonly reason: 'caps'; readonly likely: string } => {
+    const facts = (): { readonly mayHaveExecuted: boolean; readonly reason: 'caps'; readonly hint: string } => {
       asked++
-      return { mayHaveExecuted: true, reason: 'caps', likely: 'no caps' }
+      return { mayHaveExecuted: true, reason: 'caps', hint: 'no caps' }
     }
     const result = rejection(inTime('x', { timeout: 100 }, clock, untilAborted, facts), MonTimeoutError)
     await clock.advance(99)
     expect(asked).to.equal(0)
     await clock.advance(1)
-    const { what, timeout, mayHaveExecuted, reason, likely, message } = await result
-    expect({ what, timeout, mayHaveExecuted, reason, likely, message }).to.deep.equal({
-      what: 'x',
+    const { operation, timeout, mayHaveExecuted, reason, hint, message } = await result
+    expect({ operation, timeout, mayHaveExecuted, reason, hint, message }).to.deep.equal({
+      operation: 'x',
       timeout: 100,
       mayHaveExecuted: true,
       reason: 'caps',
-      likely: 'no caps',
+      hint: 'no caps',
       message: 'No answer to x within 100 ms, it may have been executed: no caps'
     })
     expect(asked).to.equal(1)

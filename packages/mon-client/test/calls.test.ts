@@ -12,28 +12,29 @@ const calls: Readonly<Record<string, readonly [call: Call, changes: boolean]>> =
   command: [client => client.command('config-key set key value'), true],
   getVersion: [client => client.getVersion('osdmap'), false],
   statfs: [client => client.statfs(), false],
-  poolStats: [client => client.poolStats(['data']), false],
+  getPoolStats: [client => client.getPoolStats(['data']), false],
   getOsdMaps: [client => client.getOsdMaps(2, 3), false],
   log: [client => client.log('text'), true],
   blocklistAdd: [client => client.blocklistAdd('10.0.0.1:0/1234'), true],
   waitForMap: [client => client.waitForMap('osdmap', 1), false],
   ping: [client => client.ping('a'), false],
   tell: [client => client.tell('mon.a', 'version'), false],
-  tellTargets: [client => client.tellTargets('osd.*'), false],
+  listTellTargets: [client => client.listTellTargets('osd.*'), false],
   connectTo: [async client => (await client.connectTo('mon.a')).destroy(), false],
   mgrCommand: [client => client.mgrCommand({ prefix: 'config-key set', key: 'key', val: 'value' }), true],
   getConfig: [client => client.getConfig(), false],
   keepalive: [client => client.keepalive(), false],
   'pools.create': [client => client.pools.create('new'), true],
   'pools.delete': [client => client.pools.delete('doomed'), true],
-  'pools.createSnap': [client => client.pools.createSnap('data', 'friday'), true],
-  'pools.deleteSnap': [client => client.pools.deleteSnap('data', 'monday'), true],
-  'pools.createUnmanagedSnap': [client => client.pools.createUnmanagedSnap('images'), true],
-  'pools.deleteUnmanagedSnap': [client => client.pools.deleteUnmanagedSnap('images', 2n), true]
+  'pools.createSnapshot': [client => client.pools.createSnapshot('data', 'friday'), true],
+  'pools.removeSnapshot': [client => client.pools.removeSnapshot('data', 'monday'), true],
+  'pools.listSnapshots': [client => client.pools.listSnapshots('data'), false],
+  'pools.createSelfManagedSnapshot': [client => client.pools.createSelfManagedSnapshot('images'), true],
+  'pools.removeSelfManagedSnapshot': [client => client.pools.removeSelfManagedSnapshot('images', 2n), true]
 }
 
 /** Methods that wait for no reply. */
-const others = ['constructor', 'status', 'onMessage', 'registerService', 'close', 'destroy', 'open']
+const others = ['constructor', 'watchState', 'onMessage', 'registerService', 'close', 'destroy', 'open']
 
 describe('Closing a client', () => {
   let world: SmallWorld
@@ -49,8 +50,8 @@ describe('Closing a client', () => {
     const admin = await run(world.connect())
     await run(admin.command('config set mon mon_allow_pool_delete true'))
     for (const pool of ['data', 'doomed', 'images']) await run(admin.pools.create(pool))
-    await run(admin.pools.createSnap('data', 'monday'))
-    await run(admin.pools.createUnmanagedSnap('images'))
+    await run(admin.pools.createSnapshot('data', 'monday'))
+    await run(admin.pools.createSelfManagedSnapshot('images'))
     await run(admin.close())
     client = await run(world.connect())
   })

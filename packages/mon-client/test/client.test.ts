@@ -11,7 +11,7 @@ import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
 import { MonClient } from '../src/client.js'
 import { resolveConfig } from '../src/config/resolve-config.js'
-import { ConfigError, MonClientClosedError, MonTimeoutError } from '../src/errors.js'
+import { MonClientClosedError, MonTimeoutError, TargetError } from '../src/errors.js'
 import { rejection } from './support/canary.js'
 import { FakeConnection } from './support/fake-connection.js'
 import { FSID, monMapMessage, monmapOf, received } from './support/monmaps.js'
@@ -189,7 +189,7 @@ describe('MonClient', () => {
   it('leaves a monitor that sends the map of another cluster, and keeps its own', async () => {
     const causes: string[] = []
     const status = (async () => {
-      for await (const each of client.status()) if (each.state === 'hunting') causes.push(each.cause!.name)
+      for await (const each of client.watchState()) if (each.state === 'hunting') causes.push(each.cause!.name)
     })()
     connection().receive(monMapMessage(monmapOf(MONITORS, 9, '00000000-0000-4000-8000-000000000001')))
     await settle()
@@ -215,11 +215,11 @@ describe('MonClient', () => {
   })
 
   it('refuses what is no command and no time before anything is sent', async () => {
-    expect(await rejection(client.command(custom({ prefix: '' })))).to.be.instanceOf(ConfigError)
+    expect(await rejection(client.command(custom({ prefix: '' })))).to.be.instanceOf(TypeError)
     for (const timeout of [-1, Number.NaN, Number.POSITIVE_INFINITY]) {
-      expect(await rejection(client.command('fsid', { timeout }))).to.be.instanceOf(ConfigError)
+      expect(await rejection(client.command('fsid', { timeout }))).to.be.instanceOf(RangeError)
     }
-    expect(await rejection(client.ping('nobody'))).to.be.instanceOf(ConfigError)
+    expect(await rejection(client.ping('nobody'))).to.be.instanceOf(TargetError)
     expect(sent(monCommand.type)).to.deep.equal([])
   })
 

@@ -11,7 +11,7 @@ const TURNS = 40
 const PATIENCE = 500
 
 async function isClosed(client: MonClient): Promise<void> {
-  for await (const { state } of client.status()) if (state === 'closed') return
+  for await (const { state } of client.watchState()) if (state === 'closed') return
 }
 
 /** What a client goes through, from its first step on. */

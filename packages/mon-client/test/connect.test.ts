@@ -2,7 +2,7 @@ import { createHook } from 'node:async_hooks'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { writeFileSync } from 'node:fs'
 import { AuthMethodRejectedError } from '@cephwire/auth'
-import { ConfigError, connect } from '@cephwire/mon-client'
+import { connect } from '@cephwire/mon-client'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -47,7 +47,7 @@ describe('connect(), when the key is changed in the cluster later', () => {
   /** As after a restart of the monitors. */
   const loseSession = async (): Promise<void> => {
     const lost = (async () => {
-      for await (const { state } of client.status()) if (state === 'hunting') return
+      for await (const { state } of client.watchState()) if (state === 'hunting') return
     })()
     for (const { connections } of cluster.monitors) for (const connection of connections) connection.drop()
     await lost
@@ -83,7 +83,7 @@ describe('connect(), when the key is changed in the cluster later', () => {
     changeKey()
     await beRefused()
     const error = await rejection(ask(200), AuthMethodRejectedError)
-    expect(error).to.include({ errnoName: 'EACCES' }).and.not.have.property('retryable', true)
+    expect(error).to.include({ code: 'EACCES' }).and.not.have.property('retryable', true)
     expectNoSecret(error, adminKey)
     keyring()
     await ask(8000)
@@ -110,8 +110,8 @@ describe('connect(), when the key is changed in the cluster later', () => {
 
 describe('connect(), by callers without types', () => {
   it('rejects for an option that it does not know, and connects nowhere', async () => {
-    const error = await rejection(connect({ monhost: '127.0.0.1' } as MonClientOptions), ConfigError)
-    expect(error.message).to.equal('Option monhost: unknown, did you mean monHost?')
+    const error = await rejection(connect({ monhost: '127.0.0.1' } as MonClientOptions), TypeError)
+    expect(error.message).to.equal('connect(): option monhost: unknown, did you mean monHost?')
   })
 
   it('refuses options of its methods that do not exist or are of another type', async () => {
@@ -128,24 +128,21 @@ describe('connect(), by callers without types', () => {
         client.command('fsid', { re_send: false } as WaitOptions),
         client.getVersion('osdmap', text),
         client.statfs(text),
-        client.poolStats([], text),
+        client.getPoolStats([], text),
         client.waitForMap('osdmap', 1, text),
         client.log('x', { chanel: 'audit' } as WaitOptions),
         client.blocklistAdd('10.0.0.1:0/1', { expires: 1 } as WaitOptions),
         client.tell('mon', 'fsid', text),
         client.mgrCommand('fsid', text),
         client.pools.create('x', { crushrule: 1 } as WaitOptions),
-        client.pools.createSnap(1, 'x', text),
-        client.pools.createUnmanagedSnap(1, text),
+        client.pools.createSnapshot(1, 'x', text),
+        client.pools.createSelfManagedSnapshot(1, text),
         client.getConfig({ entitiy: 'osd.0' } as WaitOptions)
       ]) {
-        await rejection(call, ConfigError)
+        await rejection(call, TypeError)
       }
-      expect(() => client.watch.osdmap({ oneTime: true } as WatchOptions)).to.throw(
-        ConfigError,
-        'did you mean onetime?'
-      )
-      expect(() => client.watch.log('info', { chanel: 'audit' } as WatchOptions)).to.throw(ConfigError, 'channel?')
+      expect(() => client.watch.osdmap({ oneTime: true } as WatchOptions)).to.throw(TypeError, 'did you mean onetime?')
+      expect(() => client.watch.log('info', { chanel: 'audit' } as WatchOptions)).to.throw(TypeError, 'channel?')
     } finally {
       await client.close()
       await cluster.destroy()

@@ -47,7 +47,7 @@ describe('MonClient at work', () => {
   const losses = (): Promise<string[]> =>
     (async () => {
       const causes: string[] = []
-      for await (const each of fake.client.status()) if (each.state === 'hunting') causes.push(each.cause!.message)
+      for await (const each of fake.client.watchState()) if (each.state === 'hunting') causes.push(each.cause!.message)
       return causes
     })()
 
@@ -293,7 +293,7 @@ describe('MonClient at work', () => {
       const { fsid, dataPool } = decodeFront(statfs, received(fake.sent(statfs.type)[0]!))
       expect({ fsid, dataPool }).to.deep.equal({ fsid: FSID, dataPool: undefined })
       await fake.receive(reply())
-      expect(await result).to.deep.equal({ kb: 3n, kbUsed: 2n, kbAvail: 1n, objects: 4n })
+      expect(await result).to.deep.equal({ kb: 3, kbUsed: 2, kbAvail: 1, objects: 4 })
     })
 
     it('takes no answer that is not 56 bytes long, and waits on', async () => {
@@ -303,7 +303,7 @@ describe('MonClient at work', () => {
       expect(front).to.have.lengthOf(56)
       await fake.receive({ ...rest, front: front.subarray(0, 55) }, { ...rest, front: Buffer.concat([front, front]) })
       await fake.receive(reply())
-      expect((await result).kb).to.equal(3n)
+      expect((await result).kb).to.equal(3)
       expect(fake.connections).to.have.lengthOf(1)
     })
 
@@ -318,7 +318,7 @@ describe('MonClient at work', () => {
         await fake.receive(encodeMessage(ping, { text: '{"mon_status":{"name":"a","state":"peon"}}' }))
         await fake.clock.advance(2500)
         expect(await waiting).to.include({ reason: 'caps', mayHaveExecuted: false })
-        expect((await waiting).likely).to.match(likely)
+        expect((await waiting).hint).to.match(likely)
       }
     })
   })
@@ -326,13 +326,18 @@ describe('MonClient at work', () => {
   it('ends every iteration without an error when it is closed', async () => {
     await open()
     const { watch } = fake.client
-    const ends = [watch.monmap(), watch.osdmap(), watch.health(), watch.log(), watch.kv(''), fake.client.status()].map(
-      async each => {
-        const seen: unknown[] = []
-        for await (const value of each) seen.push(value)
-        return seen.length
-      }
-    )
+    const ends = [
+      watch.monmap(),
+      watch.osdmap(),
+      watch.health(),
+      watch.log(),
+      watch.kv(''),
+      fake.client.watchState()
+    ].map(async each => {
+      const seen: unknown[] = []
+      for await (const value of each) seen.push(value)
+      return seen.length
+    })
     await settle()
     await fake.client.close()
     expect(await Promise.all(ends)).to.deep.equal([1, 0, 0, 0, 0, 2])

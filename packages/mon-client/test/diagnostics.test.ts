@@ -86,13 +86,13 @@ describe('what the client publishes on diagnostics channels', () => {
     expect(error).to.be.instanceOf(MonCommandError)
     const [get, fsid] = ['command config-key get', 'command fsid']
     expect(of('request:sent')).to.deep.equal([
-      { tid: 1n, what: get, attempt: 1 },
-      { tid: 2n, what: fsid, attempt: 1 },
-      { tid: 1n, what: get, attempt: 2 }
+      { client: fake.client, tid: 1n, operation: get, attempt: 1 },
+      { client: fake.client, tid: 2n, operation: fsid, attempt: 1 },
+      { client: fake.client, tid: 1n, operation: get, attempt: 2 }
     ])
     expect(of('request:end')).to.deep.equal([
-      { tid: 2n, what: fsid, error: undefined, millis: 250 },
-      { tid: 1n, what: get, error, millis: 250 }
+      { client: fake.client, tid: 2n, operation: fsid, error: undefined, millis: 250 },
+      { client: fake.client, tid: 1n, operation: get, error, millis: 250 }
     ])
   })
 

@@ -19,9 +19,9 @@ const errors = [
   [new ConfigError('x'), 'ERR_CEPH_CONFIG', false],
   [new DnsError('x', { names: [], errors: [] }), 'ERR_CEPH_DNS', true],
   [new MonHuntError('x', []), 'ERR_CEPH_MON_HUNT', true],
-  [new MonCommandError({ code: -2, status: '' }), 'ERR_CEPH_MON_COMMAND', false],
+  [new MonCommandError({ code: -2, status: '' }), 'ENOENT', false],
   [new FsidMismatchError('a', 'b'), 'ERR_CEPH_FSID_MISMATCH', false],
-  [new MonTimeoutError({ what: 'x', timeout: 1 }), 'ERR_CEPH_MON_TIMEOUT', true],
+  [new MonTimeoutError({ operation: 'x', timeout: 1 }), 'ERR_CEPH_MON_TIMEOUT', true],
   [new MonClientClosedError(), 'ERR_CEPH_MON_CLIENT_CLOSED', false]
 ] as const
 
@@ -44,11 +44,11 @@ describe('errors', () => {
   it('MonCommandError names the errno and keeps what the monitor said', () => {
     const output = Uint8Array.of(1)
     const error = new MonCommandError({ code: -22, status: 'invalid', output }, 'osd crush')
-    expect(error.message).to.equal('osd crush: EINVAL: invalid')
-    const { errno, errnoName, status } = error
-    expect({ errno, errnoName, status, output: error.output }).to.deep.equal({
-      errno: 22,
-      errnoName: 'EINVAL',
+    expect(error.message).to.equal('osd crush: EINVAL: invalid (Invalid argument)')
+    const { errno, code, status } = error
+    expect({ errno, code, status, output: error.output }).to.deep.equal({
+      errno: -22,
+      code: 'EINVAL',
       status: 'invalid',
       output
     })
@@ -57,7 +57,7 @@ describe('errors', () => {
 
   it('a refused key is told as itself, unless something may have been executed', () => {
     const cause = new Error('refused')
-    const init = { what: 'x', timeout: 1, reason: 'refused', cause } as const
+    const init = { operation: 'x', timeout: 1, reason: 'refused', cause } as const
     expect(unansweredError(init)).to.equal(cause)
     expect(unansweredError({ ...init, mayHaveExecuted: true }))
       .to.be.instanceOf(MonTimeoutError)
@@ -99,7 +99,12 @@ describe('errors', () => {
   })
 
   it('MonTimeoutError tells whether asking again may do it twice', () => {
-    const error = new MonTimeoutError({ what: 'command log', timeout: 500, mayHaveExecuted: true, likely: 'no quorum' })
+    const error = new MonTimeoutError({
+      operation: 'command log',
+      timeout: 500,
+      mayHaveExecuted: true,
+      hint: 'no quorum'
+    })
     expect(error.message).to.equal('No answer to command log within 500 ms, it may have been executed: no quorum')
     expect({ retryable: error.retryable, mayHaveExecuted: error.mayHaveExecuted }).to.deep.equal({
       retryable: false,

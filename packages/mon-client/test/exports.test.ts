@@ -6,6 +6,7 @@ describe('@cephwire/mon-client', () => {
     expect(Object.keys(monClient).sort()).to.deep.equal([
       'CephConf',
       'CephFloat',
+      'CommandOutputError',
       'ConfigError',
       'DnsError',
       'FsidMismatchError',
@@ -39,7 +40,8 @@ describe('@cephwire/mon-client', () => {
       'resolveConfig',
       'resolveMonHost',
       'resolveMonitors',
-      'splitCephArgs'
+      'splitCephArgs',
+      'stringifyJson'
     ])
   })
 })

@@ -101,7 +101,7 @@ describe('What a client leaves behind', function () {
   it(`is nothing after ${RECONNECTS.toLocaleString('en')} sessions that were lost under commands and watchers`, async () => {
     const ends = new Map<bigint, number>()
     const listen = (message: unknown): void => {
-      const { tid, what } = message as RequestEndDiagnostics
+      const { tid, operation: what } = message as RequestEndDiagnostics
       // Each session is asked for its commands, by itself and for those that wait for that.
       if (what !== 'command get_command_descriptions') ends.set(tid, (ends.get(tid) ?? 0) + 1)
     }
@@ -184,7 +184,7 @@ const program = (options: readonly object[]): string => `
   const open = async options => {
     const mon = await connect(options)
     const { watch } = mon
-    for (const each of [watch.osdmap(), watch.log(), watch.health(), watch.kv('x'), mon.status()]) settle(read(each))
+    for (const each of [watch.osdmap(), watch.log(), watch.health(), watch.kv('x'), mon.watchState()]) settle(read(each))
     for (let i = 0; i < 100; i++) settle(mon.command('hang'))
     settle(mon.waitForMap('osdmap', 1_000_000))
     settle(mon.ping('a'))

@@ -60,15 +60,18 @@ describe('verifyOptions()', () => {
       } catch (caught) {
         error = caught
       }
-      expect(error).to.be.instanceOf(ConfigError)
-      expect((error as ConfigError).option).to.equal(option)
-      expect((error as ConfigError).message).not.to.contain('SECRET')
+      expect(error).to.be.an('error').and.include({ option })
+      expect((error as Error).name).to.be.oneOf(['TypeError', 'RangeError'])
+      expect((error as Error).message).not.to.contain('SECRET')
     })
   }
 
   it('names the option that was meant', () => {
     const options = { monhost: '10.0.0.1' } as MonClientOptions
-    expect(() => verifyOptions(options)).to.throw(ConfigError, /^Option monhost: unknown, did you mean monHost\?$/)
+    expect(() => verifyOptions(options)).to.throw(
+      TypeError,
+      /^connect\(\): option monhost: unknown, did you mean monHost\?$/
+    )
   })
 
   it('leaves options of Ceph alone that this client does not use', () => {
@@ -79,7 +82,7 @@ describe('verifyOptions()', () => {
 
   it('refuses features of less than none and of more than 64 bits', () => {
     for (const features of [-1n, 2n ** 64n]) {
-      expect(() => verifyOptions({ features })).to.throw(ConfigError, 'Option features: expected a bigint of 64 bits')
+      expect(() => verifyOptions({ features })).to.throw(RangeError, 'option features: expected a bigint of 64 bits')
     }
   })
 })
@@ -124,6 +127,6 @@ describe('parseConfigEntity()', () => {
   }
 
   it('prints no control characters', () => {
-    expect(() => parseConfigEntity('client.\x1b[31m', 'options')).to.throw(ConfigError, '"client.\\u001b[31m"')
+    expect(() => parseConfigEntity('client.\x1b[31m', 'options')).to.throw(TypeError, '"client.\\u001b[31m"')
   })
 })

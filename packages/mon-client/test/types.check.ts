@@ -15,7 +15,7 @@ export async function check(client: MonClient): Promise<void> {
   for await (const { map } of client.watch.monmap({ signal: AbortSignal.timeout(1) })) map satisfies MonMap
   for await (const { reset } of client.watch.osdmap({ signal: AbortSignal.timeout(1) }))
     reset satisfies true | undefined
-  for await (const status of client.status()) status satisfies MonClientStatus
+  for await (const status of client.watchState()) status satisfies MonClientStatus
   client.globalId satisfies bigint
   // @ts-expect-error a command has a prefix
   await client.command({ pool: 'x' })

@@ -43,7 +43,7 @@ async function live(step: number): Promise<Life> {
   const live = async (): Promise<void> => {
     const client = await world.connect({ keepalive: { interval: 1000, timeout: 3000 } })
     const status = (async () => {
-      for await (const { state } of client.status()) states.push(state)
+      for await (const { state } of client.watchState()) states.push(state)
     })()
     for (let second = 0; second < SECONDS; second++) {
       const offset = second >= SECONDS / 3 && second < (2 * SECONDS) / 3 ? step : 0

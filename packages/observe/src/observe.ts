@@ -136,7 +136,7 @@ async function follow(
   await Promise.all([
     pings.run(signal),
     log(),
-    each(client.status({ signal }), status => {
+    each(client.watchState({ signal }), status => {
       known.status(status)
       pings.poke()
       if (status.state === 'have_session') void questions.version(signal).then(changed)

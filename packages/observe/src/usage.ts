@@ -58,7 +58,7 @@ export class Questions {
       return true
     } catch (error) {
       if (!(error instanceof MonCommandError)) return false
-      this.#known.usageError = `${error.errnoName}: ${error.status}`
+      this.#known.usageError = `${error.code}: ${error.status}`
       return true
     } finally {
       this.#open = false

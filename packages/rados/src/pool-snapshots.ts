@@ -26,7 +26,7 @@ export const snapshotsIn = (pool: PgPool | undefined): readonly PoolSnapshot[] =
 export async function changeSnapshots(
   client: RadosClient,
   pool: { readonly id: bigint; readonly name: string; readonly isDeleted: boolean },
-  change: 'createSnap' | 'deleteSnap',
+  change: 'createSnapshot' | 'removeSnapshot',
   name: string,
   options: OpOptions = {}
 ): Promise<void> {

@@ -253,16 +253,16 @@ export class Pool {
    * Takes a snapshot of the whole pool. What this client writes from now on does not change it; other clients may change it
    * until they have heard of it, as with librados.
    *
-   * @throws as `createSnap` of mon-client's PoolOps; RadosTimeoutError
+   * @throws as `createSnapshot` of mon-client's PoolOps; RadosTimeoutError
    */
   async createSnapshot(name: string, options?: OpOptions): Promise<PoolSnapshot> {
-    await changeSnapshots(this.#client, this, 'createSnap', name, options)
+    await changeSnapshots(this.#client, this, 'createSnapshot', name, options)
     return this.snapshot(name)
   }
 
   /** Deletes a snapshot of the whole pool. @throws as createSnapshot() */
   async deleteSnapshot(name: string, options?: OpOptions): Promise<void> {
-    await changeSnapshots(this.#client, this, 'deleteSnap', name, options)
+    await changeSnapshots(this.#client, this, 'removeSnapshot', name, options)
   }
 
   /** A snapshot of the whole pool. @throws RadosError with ENOENT */

@@ -104,8 +104,8 @@ describe('A cluster of a release that does not exist yet', () => {
   it('takes commands and tells its state', async () => {
     const status = (await rados.mon.command({ prefix: 'status' })).json()
     expect(status).to.have.nested.property('osdmap.num_up_osds', 3)
-    expect((await rados.mon.statfs()).objects).to.be.a('bigint')
-    expect(await rados.mon.poolStats(['data'])).to.have.key('data')
+    expect((await rados.mon.statfs()).objects).to.be.a('number')
+    expect(await rados.mon.getPoolStats(['data'])).to.have.key('data')
   })
 
   it('keeps objects, and places them', async () => {

@@ -263,8 +263,8 @@ describe('Pool with test OSDs', () => {
       return ended.map(each => (each.status === 'rejected' ? (each.reason as RadosError).errnoName : 'done')).sort()
     }
     expect(await twice(() => pools.create('both'))).to.deep.equal(['EEXIST', 'done'])
-    expect(await twice(() => pools.createSnap(id, 'both'))).to.deep.equal(['EEXIST', 'done'])
-    expect(await twice(() => pools.deleteSnap(id, 'both'))).to.deep.equal(['ENOENT', 'done'])
+    expect(await twice(() => pools.createSnapshot(id, 'both'))).to.deep.equal(['EEXIST', 'done'])
+    expect(await twice(() => pools.removeSnapshot(id, 'both'))).to.deep.equal(['ENOENT', 'done'])
     const both = (await rados.pool('both')).id
     await pools.delete(both)
     expect(await twice(() => pools.delete(both))).to.deep.equal(['ENOENT', 'ENOENT'])

@@ -136,7 +136,8 @@ async function addSnapshot(
   owned: Owned,
   options: OpOptions
 ): Promise<bigint | undefined> {
-  const { snapid: id } = await rados.mon.pools.createUnmanagedSnap(data.id, options)
+  const { signal, timeout } = options
+  const { snapid: id } = await rados.mon.pools.createSelfManagedSnapshot(data.id, { signal, timeout })
   try {
     const kind = { kind: cls.SnapshotKind.User }
     await cls.perform(owned.changeHeader(), cls.addSnapshot({ name, id, kind })).run(options)
@@ -144,7 +145,7 @@ async function addSnapshot(
   } catch (error) {
     // The number is in use unless an OSD has refused it.
     if (!(error instanceof RadosError && error.code === 'ERR_CEPH_RADOS')) throw error
-    await rados.mon.pools.deleteUnmanagedSnap(data.id, id, options)
+    await rados.mon.pools.removeSelfManagedSnapshot(data.id, id, { signal, timeout })
     if (isErrno(error, 'ESTALE')) return undefined
     throw error
   }

@@ -186,7 +186,7 @@ async function askFor(
     const addr = formatEntityAddr({ ...owner.addr, type: 'any' })
     // This client may have failed to give it back. It writes no objects, and its changes of the header need the lock.
     const isOurs = owner.client === rados.mon.globalId || addr === rados.mon.addr
-    if (!isOurs) await rados.mon.blocklistAdd(addr, options)
+    if (!isOurs) await rados.mon.blocklistAdd(addr, { signal: options.signal, timeout: options.timeout })
     // Somebody else may have been faster.
     await pool.breakLock(oid, LOCK, owner, options).catch(() => undefined)
     return 0

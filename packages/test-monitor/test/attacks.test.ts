@@ -108,7 +108,7 @@ describe('A monitor under attack', () => {
       await rejection(TestClient.connect(cluster, { key, entity: 'client.admim' }))
     ]
     for (const error of errors) {
-      expect(error).to.include({ code: 'ERR_CEPH_AUTH_METHOD_REJECTED', result: -13 })
+      expect(error).to.include({ code: 'EACCES', errno: -13 })
       expect(error).to.deep.include({ allowedMethods: [AuthMethod.Cephx], allowedModes: [2, 1] })
     }
   })
@@ -367,7 +367,7 @@ describe('A monitor under attack', () => {
       done: () => ({})
     })
     const addr = cluster.monitor('a').v2Addr
-    const refused = { code: 'ERR_CEPH_MSGR_AUTH_REFUSED', result: -95 }
+    const refused = { code: 'ENOTSUP', errno: -95 }
     const strange = await rejection(connect({ addr, authenticator: authenticator(255) }))
     expect(strange)
       .to.include(refused)

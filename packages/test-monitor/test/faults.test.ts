@@ -181,7 +181,7 @@ describe('Faults of a monitor', () => {
     const tickets = new TicketStore()
     await (await open({ tickets })).close()
     set({ refuseReclaim: true })
-    expect(await rejection(open({ tickets }))).to.include({ result: -13, reclaim: true })
+    expect(await rejection(open({ tickets }))).to.include({ errno: -13, reclaim: true })
     expect(await ask(await open())).to.include({ code: 0 })
   })
 
@@ -243,7 +243,7 @@ describe('Faults of a monitor', () => {
     const tickets = new TicketStore()
     await (await TestClient.connect(short, { tickets })).close()
     await clock.advance(10_000)
-    expect(await rejection(TestClient.connect(short, { tickets }))).to.include({ result: -13 })
+    expect(await rejection(TestClient.connect(short, { tickets }))).to.include({ errno: -13 })
     await short.destroy()
   })
 })

@@ -89,7 +89,7 @@ describe('A test cluster', () => {
     const first = await open({ tickets })
     await first.close()
     cluster.expireTickets()
-    expect(await rejection(open({ tickets }))).to.include({ code: 'ERR_CEPH_AUTH_METHOD_REJECTED', result: -13 })
+    expect(await rejection(open({ tickets }))).to.include({ code: 'EACCES', errno: -13 })
   })
 
   it('goes on when a monitor is stopped, and has it back when it is started, at the same address', async () => {

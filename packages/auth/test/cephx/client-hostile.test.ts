@@ -225,7 +225,7 @@ describe('cephx, with a hostile monitor', () => {
     expect(refusalOf({ requestType: 0x0200 })).to.be.instanceOf(CodecError)
     const error = refusalOf({ status: -1 })
     expect(error).to.be.instanceOf(AuthMethodRejectedError)
-    expect((error as AuthMethodRejectedError).errnoName).to.equal('EPERM')
+    expect((error as AuthMethodRejectedError).code).to.equal('EPERM')
   })
 
   it('does without service tickets that cannot be read, and asks for them again (AU-22)', () => {

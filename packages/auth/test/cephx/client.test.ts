@@ -76,14 +76,13 @@ describe('cephx, with recorded monitors', () => {
     const refusal = { method: r.u32(), result: r.s32(), allowedMethods: list(), allowedModes: list() }
     const error = authenticator.refused(refusal)
     expect(error).to.be.instanceOf(AuthMethodRejectedError)
-    const { result, errnoName, allowedMethods, allowedModes, reclaim, code, message } = error
-    expect({ result, errnoName, allowedMethods, allowedModes, reclaim, code }).to.deep.equal({
-      result: -13,
-      errnoName: 'EACCES',
+    const { errno, allowedMethods, allowedModes, reclaim, code, message } = error
+    expect({ errno, allowedMethods, allowedModes, reclaim, code }).to.deep.equal({
+      errno: -13,
       allowedMethods: [2],
       allowedModes: [2, 1],
       reclaim: false,
-      code: 'ERR_CEPH_AUTH_METHOD_REJECTED'
+      code: 'EACCES'
     })
     expect(message).to.equal(
       'Monitor refused authentication method 2 for client.admin with EACCES (Permission denied): wrong key, unknown entity, no caps for mon, ' +

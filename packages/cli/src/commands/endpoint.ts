@@ -1,5 +1,6 @@
-import { CephError } from '@cephwire/codec'
-import { MonCommandError, errnoNumber } from '@cephwire/mon-client'
+import { AuthMethodRejectedError } from '@cephwire/auth'
+import { MonCommandError, TargetError } from '@cephwire/mon-client'
+import { withoutErrnoText } from '../errors.js'
 import { tell } from '../io.js'
 import { whileWaiting } from '../terminal/progress.js'
 import type { CommandReply, MonClient } from '@cephwire/mon-client'
@@ -46,10 +47,13 @@ export function daemon(client: MonClient, target: string): Endpoint {
         return await answerOf(client.tell(target, json, { input, signal, waitForAnswer }))
       } catch (error) {
         // A TargetError has the errno that `ceph` reports for a daemon that is not in the maps.
-        const errnoName: unknown = (error as { errnoName?: unknown } | null)?.errnoName
-        const errno = typeof errnoName === 'string' ? errnoNumber(errnoName) : undefined
-        if (!CephError.isCephError(error) || errno === undefined) throw error
-        return { output: new Uint8Array(0), status: error.message, errno, errnoName: errnoName as string }
+        if (!(error instanceof TargetError || error instanceof AuthMethodRejectedError)) throw error
+        return {
+          output: new Uint8Array(0),
+          status: withoutErrnoText(error),
+          errno: -error.errno,
+          errnoName: error.code
+        }
       }
     }
   }
@@ -61,8 +65,8 @@ async function answerOf(reply: Promise<CommandReply>): Promise<CommandAnswer> {
     return { output, status, errno: 0, errnoName: '' }
   } catch (error) {
     if (!(error instanceof MonCommandError)) throw error
-    const { output, status, errno, errnoName } = error
-    return { output, status, errno, errnoName }
+    const { output, status, errno, code } = error
+    return { output, status, errno: -errno, errnoName: code }
   }
 }
 

@@ -1,6 +1,6 @@
 import { CephError } from '@cephwire/codec'
 import { withClient } from '../client.js'
-import { ExitCode, UsageError } from '../errors.js'
+import { ExitCode, UsageError, withoutErrnoText } from '../errors.js'
 import { tell, write } from '../io.js'
 import { escapeText, forTerminal } from '../terminal/escape.js'
 import { whileWaiting } from '../terminal/progress.js'
@@ -37,7 +37,7 @@ async function ping(client: MonClient, monitor: string, io: Io): Promise<string 
     return forTerminal(io.stdout, `${JSON.stringify(answer, null, 4)}\n`, true)
   } catch (error) {
     if (io.signal.aborted || !CephError.isCephError(error)) throw error
-    await tell(io, `Error: ${error.message}`)
+    await tell(io, `Error: ${withoutErrnoText(error)}`)
     return undefined
   }
 }

@@ -45,6 +45,6 @@ export async function tryTarget(words: readonly string[], io: Io): Promise<Targe
 export async function endpointsOf(client: MonClient, target: Target, io: Io): Promise<readonly Endpoint[]> {
   if (target.kind === 'monitors') return [monitors(client)]
   if (target.kind === 'told') return [daemon(client, target.target)]
-  const targets = client.tellTargets(target.target, { signal: io.signal })
+  const targets = client.listTellTargets(target.target, { signal: io.signal })
   return (await whileWaiting('waiting for the cluster', io, targets)).map(name => daemon(client, name))
 }

@@ -1,6 +1,5 @@
-import { CephError } from '@cephwire/codec'
 import { withClient } from '../client.js'
-import { ExitCode, UsageError } from '../errors.js'
+import { ExitCode, UsageError, kindOf } from '../errors.js'
 import { inputOf, openSink } from '../files.js'
 import { tell } from '../io.js'
 import { DESCRIBE, tellStatus, withProgress } from './endpoint.js'
@@ -63,8 +62,8 @@ async function answerInAnyCase(endpoint: Endpoint, run: RunWords, io: Io): Promi
   try {
     return await runWords(endpoint, run, io)
   } catch (error) {
-    if (io.signal.aborted || !CephError.isCephError(error) || error instanceof UsageError) throw error
-    const status = `${endpoint.name}: ${error.message}`
+    if (io.signal.aborted || kindOf(error) === '' || error instanceof UsageError) throw error
+    const status = `${endpoint.name}: ${(error as Error).message}`
     return { output: new Uint8Array(0), status, errno: ExitCode.TimedOut, errnoName: 'ETIMEDOUT' }
   }
 }

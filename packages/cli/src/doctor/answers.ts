@@ -63,14 +63,12 @@ export async function askCluster(
   }
 }
 
-const EACCES = 13
-
 async function ask(client: MonClient, command: { readonly prefix: string }, timeout: number): Promise<Answer> {
   try {
     const reply = await client.command(custom({ ...command, format: 'json' }), { timeout })
     return { value: reply.json() }
   } catch (error) {
-    if (error instanceof MonCommandError && error.errno === EACCES) return { denied: true }
+    if (error instanceof MonCommandError && error.code === 'EACCES') return { denied: true }
     return { failure: messageOf(error) }
   }
 }

@@ -29,7 +29,7 @@ const NOT_YET: readonly number[] = [-11, -16, -110]
 export function isUndecided(probe: Probe): boolean {
   if (!isReached(probe) || isAuthenticated(probe) || losesPackets(probe)) return false
   const { error, silent } = probe
-  if (error instanceof AuthMethodRejectedError) return NOT_YET.includes(error.result)
+  if (error instanceof AuthMethodRejectedError) return NOT_YET.includes(error.errno)
   return silent || errorCode(error) === 'ERR_CEPH_MSGR_FAULT'
 }
 
@@ -79,7 +79,7 @@ export function examineAuthentication(probes: readonly Probe[], view: ClusterVie
 }
 
 function isRefusal(error: unknown): error is AuthMethodRejectedError {
-  return error instanceof AuthMethodRejectedError && !NOT_YET.includes(error.result)
+  return error instanceof AuthMethodRejectedError && !NOT_YET.includes(error.errno)
 }
 
 function refusalTrouble(
@@ -88,11 +88,11 @@ function refusalTrouble(
   { cluster }: ClusterView,
   { name, credentials }: Asker
 ): Trouble {
-  if (error.result === ENOTSUP) return methodTrouble(error, name)
-  if (error.result !== EACCES) {
+  if (error.errno === ENOTSUP) return methodTrouble(error, name)
+  if (error.errno !== EACCES) {
     return {
       problem: 'refused',
-      seen: `${name} is refused with ${errnoName(error.result)}`,
+      seen: `${name} is refused with ${errnoName(error.errno)}`,
       meaning: 'The monitors give no other reason.',
       advice: ['Their logs say more:', '  journalctl -u ceph-mon@ID']
     }

@@ -1,8 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import { ConfigError, parseCephConf, resolveConfig } from '@cephwire/mon-client'
-import { configMessage } from '../errors.js'
+import { configMessage, isInvalidOption } from '../errors.js'
 import { failed, ok, warning, joined, source } from './check.js'
 import type { Environment, MonClientOptions, ResolvedConfig } from '@cephwire/mon-client'
+import type { ConfigMistake } from '../errors.js'
 import type { Check, Trouble } from './check.js'
 
 /**
@@ -18,7 +19,7 @@ export async function examineConfiguration(
   try {
     config = await resolveConfig(options, env)
   } catch (error) {
-    if (!(error instanceof ConfigError)) throw error
+    if (!(error instanceof ConfigError || isInvalidOption(error))) throw error
     return { checks: [failed('configuration', trouble(error))], config: undefined }
   }
   const file = config.confFile ?? 'no configuration file'
@@ -36,7 +37,7 @@ function evidence({ sources, msMode, fsid, authMethods }: ResolvedConfig): reado
   ]
 }
 
-function trouble(error: ConfigError): Trouble {
+function trouble(error: ConfigMistake & { readonly line?: number | undefined }): Trouble {
   const { file, line, option } = error
   const seen = configMessage(error)
   if (seen.startsWith('No such configuration file')) {

@@ -1,5 +1,5 @@
 import { ConfigError, DnsError, resolveMonitors } from '@cephwire/mon-client'
-import { configMessage } from '../errors.js'
+import { configMessage, isInvalidOption } from '../errors.js'
 import { failed, ok, warning, count, source, address } from './check.js'
 import type { DnsSrvOptions, NamedMonitor, ResolvedConfig, MsMode } from '@cephwire/mon-client'
 import type { EntityAddr } from '@cephwire/codec'
@@ -48,7 +48,7 @@ function trouble(error: unknown, config: ResolvedConfig, from: string, signal: A
       ? { ...unresolved(error, from), problem: 'srv-missing', advice: srvAdvice(error) }
       : unresolved(error, from)
   }
-  if (!(error instanceof ConfigError)) throw error
+  if (!(error instanceof ConfigError || isInvalidOption(error))) throw error
   if (config.monitorSource.kind === 'dns_srv') {
     return {
       problem: 'mon-host-missing',

@@ -56,7 +56,7 @@ export async function probe(target: Target, init: ProbeInit): Promise<Probe> {
   const [first = 'none', ...others] = init.credentials?.methods ?? ['none' as const]
   let result = await probeBy(first, target, init)
   for (const method of others) {
-    if (!(result.error instanceof AuthMethodRejectedError) || result.error.result !== ENOTSUP) break
+    if (!(result.error instanceof AuthMethodRejectedError) || result.error.errno !== ENOTSUP) break
     result = await probeBy(method, target, init)
   }
   init.signal.throwIfAborted()

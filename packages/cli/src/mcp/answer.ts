@@ -1,5 +1,5 @@
-import { CephError, redactKeys } from '@cephwire/codec'
-import { failureOf } from '../errors.js'
+import { redactKeys } from '@cephwire/codec'
+import { failureOf, kindOf, withoutErrnoText } from '../errors.js'
 import { cut, escapeText } from '../terminal/escape.js'
 import type { Stage } from '../errors.js'
 
@@ -55,11 +55,11 @@ export function mistake(text: string): Answer {
 }
 
 /** Errors that say themselves what to do: the cluster has refused the command, or its words make no sense. */
-const clear: ReadonlySet<unknown> = new Set(['ERR_CEPH_MON_COMMAND', 'ERR_CEPH_ARGUMENT'])
+const clear: ReadonlySet<unknown> = new Set(['command', 'ERR_CEPH_ARGUMENT'])
 
 /** The same for something that was thrown. */
 export function failure(error: unknown, stage: Stage): Answer {
-  if (CephError.isCephError(error) && clear.has(error.code)) return mistake(`Error: ${error.message}`)
+  if (clear.has(kindOf(error))) return mistake(`Error: ${withoutErrnoText(error as Error)}`)
   const advice =
     stage === 'connect'
       ? 'Call doctor: it finds out why the cluster cannot be reached. The next call tries to connect again.'

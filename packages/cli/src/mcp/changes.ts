@@ -1,4 +1,5 @@
 import { MonCommandError } from '@cephwire/mon-client'
+import { withoutErrnoText } from '../errors.js'
 import { kindOf } from '../watch/kinds.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Change } from '../watch/kinds.js'
@@ -48,7 +49,7 @@ export class Changes {
           // Without the caps for one map, the others can still be followed.
           if (!(error instanceof MonCommandError)) throw error
           this.#expected.delete(name)
-          this.add([`${name}: ${error.message}`])
+          this.add([`${name}: ${withoutErrnoText(error)}`])
         })
     }
     await Promise.all(watched.map(follow))

@@ -7,8 +7,10 @@ import { poolNames } from './pools.js'
 import type { PoolStats } from '@cephwire/mon-client'
 import type { Job } from './job.js'
 
-const bytes = (count: bigint): string => formatBytes(Number(count))
-const plain = (count: bigint): string => String(count)
+const KIB = 1024
+const bytes = (count: number): string => formatBytes(count)
+const integer = (value: number | bigint): ReturnType<typeof dumpInt> => dumpInt(BigInt(value))
+const plain = (count: number): string => String(count)
 
 /** The columns behind the name of the pool. */
 const columns: readonly (readonly [title: string, text: (stats: PoolStats) => string])[] = [
@@ -20,9 +22,9 @@ const columns: readonly (readonly [title: string, text: (stats: PoolStats) => st
   ['UNFOUND', ({ numObjectsUnfound }) => plain(numObjectsUnfound)],
   ['DEGRADED', ({ numObjectsDegraded }) => plain(numObjectsDegraded)],
   ['RD_OPS', ({ numRd }) => plain(numRd)],
-  ['RD', ({ numRdKb }) => bytes(numRdKb << 10n)],
+  ['RD', ({ numRdKb }) => bytes(numRdKb * KIB)],
   ['WR_OPS', ({ numWr }) => plain(numWr)],
-  ['WR', ({ numWrKb }) => bytes(numWrKb << 10n)],
+  ['WR', ({ numWrKb }) => bytes(numWrKb * KIB)],
   ['USED COMPR', ({ compressedBytesAlloc }) => bytes(compressedBytesAlloc)],
   ['UNDER COMPR', ({ compressedBytesOrig }) => bytes(compressedBytesOrig)]
 ]
@@ -32,7 +34,7 @@ export async function df({ rados, flags, io, op }: Job): Promise<void> {
   const { mon } = rados
   const ids = new Map(Array.from(await poolNames(rados, io), ([id, name]) => [name, id]))
   const asked = flags.pool === undefined ? [...ids.keys()] : [flags.pool]
-  const stats = await tried('error fetching pool stats', mon.poolStats(asked, op))
+  const stats = await tried('error fetching pool stats', mon.getPoolStats(asked, op))
   const pools = [...stats].sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
   const total = await tried('error getting total cluster usage', mon.statfs(op))
   const format = formatOf(flags)
@@ -40,19 +42,19 @@ export async function df({ rados, flags, io, op }: Job): Promise<void> {
     const rows = pools.map(([name, each]) => [name, ...columns.map(([, text]) => text(each))])
     const totals = [
       ['total_objects', plain(total.objects)],
-      ['total_used', bytes(total.kbUsed << 10n)],
-      ['total_avail', bytes(total.kbAvail << 10n)],
-      ['total_space', bytes(total.kb << 10n)]
+      ['total_used', bytes(total.kbUsed * KIB)],
+      ['total_avail', bytes(total.kbAvail * KIB)],
+      ['total_space', bytes(total.kb * KIB)]
     ]
     const sums = totals.map(([name = '', text = '']) => `${name.padEnd(17)}${text}\n`)
     return print(io, `${table([['POOL_NAME', ...columns.map(([title]) => title)], ...rows])}\n${sums.join('')}`)
   }
   const json = {
     pools: pools.map(([name, each]) => poolToJson(name, ids.get(name) ?? -1n, each)),
-    total_objects: dumpInt(total.objects),
-    total_used: dumpInt(total.kbUsed),
-    total_avail: dumpInt(total.kbAvail),
-    total_space: dumpInt(total.kb)
+    total_objects: integer(total.objects),
+    total_used: integer(total.kbUsed),
+    total_avail: integer(total.kbAvail),
+    total_space: integer(total.kb)
   }
   await print(io, formatted(format, 'stats', json))
 }
@@ -69,13 +71,13 @@ function poolToJson(name: string, id: bigint, stats: PoolStats): object {
     num_objects_unfound: stats.numObjectsUnfound,
     num_objects_degraded: stats.numObjectsDegraded,
     read_ops: stats.numRd,
-    read_bytes: stats.numRdKb << 10n,
+    read_bytes: stats.numRdKb * KIB,
     write_ops: stats.numWr,
-    write_bytes: stats.numWrKb << 10n,
+    write_bytes: stats.numWrKb * KIB,
     compress_bytes_used: stats.compressedBytesAlloc,
     compress_under_bytes: stats.compressedBytesOrig
   }
-  return { name, ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, dumpInt(value)])) }
+  return { name, ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, integer(value)])) }
 }
 
 /** Names on the left, numbers on the right of their columns. */

@@ -58,6 +58,8 @@ export async function defaultPoolOf(
     for await (const options of mon.watch.config({ signal: AbortSignal.any([signal, expired.signal]) })) {
       return options.get(POOL_OPTION) ?? DEFAULT_POOL
     }
+  } catch (error) {
+    if (error !== expired.signal.reason) throw error
   } finally {
     clearTimeout(timer)
   }

@@ -16,7 +16,7 @@ import {
   serviceMapChanges
 } from './map-changes.js'
 import type { Json } from '@cephwire/codec'
-import type { KVUpdate, LogLevel, MapUpdate, MonClient } from '@cephwire/mon-client'
+import type { KVUpdate, LogLevel, MapUpdate, MonClient, WatchOptions } from '@cephwire/mon-client'
 
 /** A change that the monitors have reported. */
 export interface Change {
@@ -42,9 +42,12 @@ interface Watching {
 
 /** Something that can be watched. */
 export interface Kind {
-  /** Emits each change until the signal. @throws MonCommandError without the caps */
+  /** Emits each change until the client ends. @throws MonCommandError without the caps; the signal's reason */
   readonly watch: (watching: Watching) => Promise<void>
 }
+
+/** Returns the options of a watcher. */
+const until = ({ signal }: Watching): WatchOptions => ({ signal })
 
 function report({ now, emit }: Watching, subject: string, words: readonly string[], json: unknown): Promise<void> {
   return emit({ stamp: formatLocal(utimeFromMillis(now())), subject, words, json: json as Json })
@@ -73,7 +76,7 @@ const kinds: Readonly<Record<string, Kind>> = {
   health: {
     async watch(watching) {
       let before: Parameters<typeof healthChanges>[0]
-      for await (const { health, changed } of watching.client.watch.health(watching)) {
+      for await (const { health, changed } of watching.client.watch.health(until(watching))) {
         if (!changed) continue
         const words = healthChanges(before, health)
         before = health
@@ -84,19 +87,19 @@ const kinds: Readonly<Record<string, Kind>> = {
   monmap: { watch: watchMonMap },
   osdmap: {
     async watch(watching) {
-      for await (const { epoch, map, diff } of watching.client.watch.osdmap(watching)) {
+      for await (const { epoch, map, diff } of watching.client.watch.osdmap(until(watching))) {
         const json = { ...osdStatJson(map), ...(diff === undefined ? {} : { changes: toJson(diff.changes) }) }
         await report(watching, `osdmap e${epoch}`, osdMapChanges(map, diff), json)
       }
     }
   },
-  mgrmap: mapKind('mgrmap', w => w.client.watch.mgrmap(w), mgrMapChanges, mgrMapToJson),
-  fsmap: mapKind('fsmap', w => w.client.watch.fsmap(w), fsMapChanges, fsMapToJson),
-  servicemap: mapKind('servicemap', w => w.client.watch.servicemap(w), serviceMapChanges, serviceMapToJson),
+  mgrmap: mapKind('mgrmap', w => w.client.watch.mgrmap(until(w)), mgrMapChanges, mgrMapToJson),
+  fsmap: mapKind('fsmap', w => w.client.watch.fsmap(until(w)), fsMapChanges, fsMapToJson),
+  servicemap: mapKind('servicemap', w => w.client.watch.servicemap(until(w)), serviceMapChanges, serviceMapToJson),
   config: {
     async watch(watching) {
       let before: ReadonlyMap<string, string> | undefined
-      for await (const config of watching.client.watch.config(watching)) {
+      for await (const config of watching.client.watch.config(until(watching))) {
         const words = configChanges(before, config)
         before = config
         await report(watching, 'config', words, Object.fromEntries(config))
@@ -117,7 +120,7 @@ async function watchMonMap(watching: Watching): Promise<void> {
   }
   const maps = async (): Promise<void> => {
     let before: typeof map | undefined
-    for await (const update of client.watch.monmap(watching)) {
+    for await (const update of client.watch.monmap(until(watching))) {
       map = update.map
       const words = monMapChanges(before, map)
       before = map
@@ -125,7 +128,7 @@ async function watchMonMap(watching: Watching): Promise<void> {
     }
   }
   const quorums = async (): Promise<void> => {
-    for await (const { monStatus } of client.watch.health(watching)) {
+    for await (const { monStatus } of client.watch.health(until(watching))) {
       const after = quorumNames(monStatus, map)
       const words = quorumChanges(quorum, after, map.ranks)
       quorum = after

@@ -24,10 +24,15 @@ export async function watchLog(line: CommandLine, io: Io): Promise<number> {
       return errno
     }
     await writeData(io.stdout, `${forTerminal(io.stdout, output, json)}\n`)
-    for await (const entry of entries) {
-      if (entry.lost > 0) await write(io.stderr, lostWarning(entry.lost))
-      const text = json ? stringify(logEntryToJson(entry)) : forTerminal(io.stdout, formatLogEntry(entry))
-      await writeData(io.stdout, `${text}\n`)
+    try {
+      for await (const entry of entries) {
+        if (entry.lost > 0) await write(io.stderr, lostWarning(entry.lost))
+        const text = json ? stringify(logEntryToJson(entry)) : forTerminal(io.stdout, formatLogEntry(entry))
+        await writeData(io.stdout, `${text}\n`)
+      }
+    } catch (error) {
+      // ^C is the normal end.
+      if (!io.signal.aborted || error !== io.signal.reason) throw error
     }
     return errno
   })

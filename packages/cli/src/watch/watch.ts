@@ -32,6 +32,8 @@ export async function watchCommand(line: CommandLine, io: Io): Promise<number> {
           if (--left <= 0) end()
         }
       })
+    } catch (error) {
+      if (!signal.aborted || error !== signal.reason) throw error
     } finally {
       await client.destroy()
       await told
@@ -74,9 +76,13 @@ function plainLines({ stamp, subject, words }: Change): string {
 }
 
 /** Reports when the session is lost, and when there is a new one. Returns when the client is closed. */
-export async function tellSession(client: Pick<MonClient, 'status'>, stderr: Output, now: () => number): Promise<void> {
+export async function tellSession(
+  client: Pick<MonClient, 'watchState'>,
+  stderr: Output,
+  now: () => number
+): Promise<void> {
   let lostAt: number | undefined
-  for await (const status of client.status()) {
+  for await (const status of client.watchState()) {
     if (status.state === 'hunting') {
       lostAt ??= now()
       const cause = status.cause === undefined ? '' : `: ${status.cause.message}`

@@ -21,7 +21,7 @@ const programs: readonly (readonly [document: string, text: string, prints: RegE
   ['packages/auth/README.md', 'new TicketStore()', /^client\.\d+ \[ /],
   ['packages/messenger/README.md', 'monGetVersion', /^\d+n\n$/],
   ['packages/messenger/README.md', 'cephxService', /"osd_max_backfills": "\d+"/],
-  ['packages/mon-client/README.md', 'tellTargets', /^osd\.0 \{ osd_max_backfills: '\d+' \}\n\d+ pgs: /],
+  ['packages/mon-client/README.md', 'listTellTargets', /^osd\.0 \{ osd_max_backfills: '\d+' \}\n\d+ pgs: /],
   ['packages/test-monitor/README.md', 'managers: 2', /^plenty\n$/],
   ['packages/test-monitor/README.md', 'createVirtualClock', /^another monitor answers after 2 simulated seconds\n$/]
 ]

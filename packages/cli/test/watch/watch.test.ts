@@ -144,7 +144,7 @@ describe('news of the session', () => {
     let now = 0
     const have = (monitor: string) => ({ state: 'have_session', monitor, addr: 'x', globalId: 7n }) as const
     const client = {
-      async *status() {
+      async *watchState() {
         await Promise.resolve()
         yield have('a')
         yield { state: 'hunting', cause: new Error('reset\x1b') } as const

@@ -287,7 +287,7 @@ describe('services in words', () => {
 })
 
 describe('keys and options in words', () => {
-  const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1')
+  const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
   const data = new Map([
     ['app/a', bytes('one\ttwo')],
     ['app/b', bytes('\x00\xff')],

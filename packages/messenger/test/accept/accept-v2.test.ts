@@ -205,7 +205,7 @@ describe('accept() on msgr2', () => {
       }
       await client.authRequest()
       const error = await failure(accepting)
-      expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ result: -95 })
+      expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ errno: -95 })
       expect(await client.rest()).to.have.lengthOf(0)
     })
 
@@ -246,7 +246,7 @@ describe('accept() on msgr2', () => {
         },
         { accept: { authenticator } }
       )
-      expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ result: -13 })
+      expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ errno: -13 })
     })
 
     it('does not go round for ever', async () => {

@@ -27,7 +27,7 @@ describe('hostile authentication', () => {
   it('AU-01 reports a refusal with what it says', async () => {
     const error = await attack('auth', server => server.raw(vector('AU-01')), bothModes)
     expect(error).to.be.instanceOf(AuthRefusedError)
-    expect(error).to.deep.include({ result: -13, allowedMethods: [2], allowedModes: [2], retryable: false })
+    expect(error).to.deep.include({ errno: -13, allowedMethods: [2], allowedModes: [2], retryable: false })
   })
 
   it('AU-01 lets the authenticator say it', async () => {
@@ -66,7 +66,7 @@ describe('hostile authentication', () => {
   it('AU-03 never falls back to another method', async () => {
     const error = await attack('auth', server => server.raw(vector('AU-03')))
     expect(error).to.be.instanceOf(AuthRefusedError)
-    expect(error).to.deep.include({ result: -95, allowedMethods: [1] })
+    expect(error).to.deep.include({ errno: -95, allowedMethods: [1] })
   })
 
   it('AU-04 never falls back to another connection mode, and sends no credential', async () => {

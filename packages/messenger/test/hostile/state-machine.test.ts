@@ -119,7 +119,7 @@ describe('frames out of order', () => {
       },
       { connect: { authenticator } }
     )
-    expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ result: -13 })
+    expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ errno: -13 })
     expect(started).to.equal(1)
   })
 

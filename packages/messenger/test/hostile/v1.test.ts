@@ -112,7 +112,7 @@ describe('hostile msgr1', () => {
 
   it('V1-08 takes BADAUTHORIZER for a refusal, at once', async () => {
     const error = await attackV1('connect', server => server.raw(replyBytes({ tag: 11 })))
-    expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ result: -13 })
+    expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ errno: -13 })
   })
 
   for (const authorizerLen of [4096, 0x7fffffff, 0xffffffff]) {

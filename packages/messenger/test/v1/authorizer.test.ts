@@ -103,7 +103,7 @@ describe('an authorizer on msgr1', () => {
       const refused = meet({ authenticator: client(1) }, { authenticator: server(1, steps) })
       expect(await failure(refused.connecting))
         .to.be.instanceOf(AuthRefusedError)
-        .and.to.include({ result: -13 })
+        .and.to.include({ errno: -13 })
       await failure(refused.accepting)
       const reason = new Error('the authenticator knows why')
       const told = meet({ authenticator: client(1, { refused: () => reason }) }, { authenticator: server(1, steps) })

@@ -1,3 +1,4 @@
+import { checkOptions } from '@cephwire/internal'
 import { ConfigError } from '../errors.js'
 import { optionType, unknownOptionText } from './option-names.js'
 
@@ -66,6 +67,7 @@ const switches: Readonly<Record<string, readonly [option: string, value: string]
  * @throws ConfigError when an option has no value
  */
 export async function parseCephArgs(args: readonly string[], options: CephArgsOptions = {}): Promise<ParsedCephArgs> {
+  checkOptions(options, { source: 'string' }, 'parseCephArgs')
   const { source = 'command line' } = options
   const overrides: ConfigOverride[] = []
   const rest: string[] = []

@@ -8,6 +8,7 @@
 */
 import { isIP } from 'node:net'
 import { canonicalHost } from '@cephwire/codec'
+import { checkCall } from '../call-options.js'
 import { ConfigError, DnsError } from '../errors.js'
 import { MON_PORT_LEGACY, MON_PORT_MSGR2, NamedMonitors, nonameAt, resolveNames, systemLookup } from './monitors.js'
 import type { EntityAddr, EntityAddrType, EntityAddrvec } from '@cephwire/codec'
@@ -134,8 +135,8 @@ function parseNumber(text: string, max: number, what: string, pos: number): numb
 
 export interface ResolveMonHostOptions {
   /** All addresses of a name. Default: the system's resolver. */
-  readonly lookup?: Lookup
-  readonly signal?: AbortSignal
+  readonly lookup?: Lookup | undefined
+  readonly signal?: AbortSignal | undefined
 }
 
 /** What became of mon_host. */
@@ -153,8 +154,10 @@ export interface ResolvedMonitors {
  */
 export async function resolveMonHost(
   candidates: readonly MonHostCandidate[],
-  { lookup = systemLookup, signal }: ResolveMonHostOptions = {}
+  options: ResolveMonHostOptions = {}
 ): Promise<ResolvedMonitors> {
+  checkCall(options, { lookup: 'function', signal: 'signal' }, 'resolveMonHost')
+  const { lookup = systemLookup, signal } = options
   const names = candidates.flatMap(candidate => (candidate.kind === 'name' ? [candidate.name] : []))
   const answers = await resolveNames(names, lookup, signal)
   const monitors = new NamedMonitors()

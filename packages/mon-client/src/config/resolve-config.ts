@@ -1,7 +1,7 @@
 import { homedir, hostname } from 'node:os'
 import { CephError, NIL_UUID, parseUuid } from '@cephwire/codec'
-import { ConfigError } from '../errors.js'
-import { defaultMonClientOptions, parseConfigEntity, verifyOptions } from '../options.js'
+import { settingError } from '../errors.js'
+import { defaultMonClientOptions, failOption, parseConfigEntity, verifyOptions } from '../options.js'
 import { readCephArgsVariable } from './ceph-args.js'
 import { normalizeOptionName } from './ceph-conf.js'
 import { inlineKey } from './key-source.js'
@@ -47,10 +47,11 @@ export interface ResolvedConfig extends MonClientSettings {
  * something about an option decides it. Reads ceph.conf, and no other file.
  *
  * @param env the environment variables. Default: the option `env`, else `process.env`
- * @throws ConfigError for an invalid or unknown option, or a file that cannot be read
+ * @throws TypeError or RangeError for an invalid option; ConfigError for an invalid variable or file; the signal's reason
  */
 export async function resolveConfig(options: MonClientOptions = {}, env?: Environment): Promise<ResolvedConfig> {
   verifyOptions(options)
+  options.signal?.throwIfAborted()
   env ??= options.env ?? process.env
   const overrides = await collectOverrides(options, env)
   const entity = resolveEntity(overrides)
@@ -113,7 +114,7 @@ async function collectOverrides(options: MonClientOptions, env: Environment): Pr
   for (const [name, value] of Object.entries(options.config ?? {})) {
     const option = normalizeOptionName(name)
     if (!EARLY_OPTIONS.includes(option) && (await optionType(option)) === undefined) {
-      throw new ConfigError(`Option config.${name}: ${await unknownOptionText(option)}`, { option: `config.${name}` })
+      failOption(`config.${name}`, await unknownOptionText(option))
     }
     overrides.push({ option, value, source: 'options' })
   }
@@ -202,9 +203,11 @@ function resolveMonitorSource(
   const { source = 'default', rank = 0 } = srv ?? {}
   if (named !== undefined && named.rank >= rank) {
     if (named.option !== 'monmap') return { ...named, value: { kind: 'mon_host', text: named.value } }
-    throw new ConfigError(`A monmap file is not supported: give the monitors as mon_host (${named.source})`, {
-      option: 'monmap'
-    })
+    throw settingError(
+      named.source,
+      'monmap',
+      `A monmap file is not supported: give the monitors as mon_host (${named.source})`
+    )
   }
   const monitors = conf === undefined || rank > FILE ? [] : monitorsOfSections(conf, text => values.expand(text))
   if (monitors.length > 0) {

@@ -1,11 +1,13 @@
 import { promises as fs } from 'node:fs'
 import { CephError, parseEntityAddr } from '@cephwire/codec'
 import { within } from '../abort.js'
-import { ConfigError, DnsError } from '../errors.js'
+import { checkCall } from '../call-options.js'
+import { ConfigError, DnsError, invalidArgument } from '../errors.js'
 import { parseMonHost, resolveMonHost } from './mon-host.js'
 import { NamedMonitors, resolveNames, systemLookup } from './monitors.js'
+import type { OptionKinds } from '@cephwire/internal'
 import type { CephConf } from './ceph-conf.js'
-import type { ResolvedMonitors } from './mon-host.js'
+import type { MonHostCandidate, ResolvedMonitors } from './mon-host.js'
 import type { Lookup, NamedMonitor } from './monitors.js'
 
 /** Where the monitors are; names are not resolved here. */
@@ -20,17 +22,20 @@ export type MonitorSource =
 /**
  * The monitors to try first, with the names of hosts resolved.
  *
- * @throws ConfigError when nothing names a monitor, with what to add where; DnsError when names are given and none can
+ * @throws TypeError for an invalid `monHost` option; ConfigError when nothing names a monitor, with what to add where; DnsError when names are given and none can
  * be resolved; the signal's reason when it is aborted
  */
 export async function resolveMonitors(
   config: { readonly monitorSource: MonitorSource; readonly sources: Readonly<Record<string, string>> },
   options: DnsSrvOptions = {}
 ): Promise<ResolvedMonitors> {
+  checkCall(options, dnsSrvOptions, 'resolveMonitors')
   const source = config.monitorSource
   switch (source.kind) {
-    case 'mon_host':
-      return resolveMonHost(parseMonHost(source.text), options)
+    case 'mon_host': {
+      const { lookup, signal } = options
+      return resolveMonHost(parseSetting(source.text, config.sources['monitors']), { lookup, signal })
+    }
     case 'mon_addr':
       return { monitors: source.monitors, errors: [] }
     case 'dns_srv':
@@ -41,6 +46,15 @@ export async function resolveMonitors(
         if (!(error instanceof DnsError) || config.sources['monitors'] !== 'default') throw error
         throw new ConfigError(`${source.advice} (${error.message})`, { option: 'mon_host', cause: error })
       }
+  }
+}
+
+/** Parses `mon_host`. A syntax error is a TypeError if the text is from the caller's options. */
+function parseSetting(text: string, source: string | undefined): readonly MonHostCandidate[] {
+  try {
+    return parseMonHost(text)
+  } catch (error) {
+    throw source === 'options' && error instanceof ConfigError ? invalidArgument('mon_host', error.message) : error
   }
 }
 
@@ -117,6 +131,13 @@ export interface DnsSrvOptions {
   readonly readResolvConf?: () => Promise<string>
   readonly signal?: AbortSignal
 }
+
+const dnsSrvOptions = {
+  resolveSrv: 'function',
+  lookup: 'function',
+  readResolvConf: 'function',
+  signal: 'signal'
+} as const satisfies OptionKinds<DnsSrvOptions>
 
 /** mon_dns_srv_name, taken apart. */
 interface DnsSrvName {

@@ -1,5 +1,5 @@
 import { containsKey } from '@cephwire/codec'
-import { ConfigError } from '../errors.js'
+import { ConfigError, settingError } from '../errors.js'
 import { normalizeOptionName, sectionsOf } from './ceph-conf.js'
 import { DEFAULT_PREFIX } from './option-names.js'
 import type { ConfigOverride } from './ceph-args.js'
@@ -37,7 +37,7 @@ export function refuseMisplacedKey(option: string, value: string, source: string
   const expected = PATH_OPTIONS.includes(option)
     ? 'takes a path, not the key or the text of a keyring'
     : 'contains a key'
-  throw new ConfigError(`The option ${option} ${expected}: give a key alone as the option key (${source})`, { option })
+  throw settingError(source, option, `The option ${option} ${expected}: give a key alone as the option key (${source})`)
 }
 
 const PATH_OPTIONS: readonly string[] = ['conf', 'keyfile', 'keyring']
@@ -104,7 +104,8 @@ export class ConfigValues {
     const found = this.get(option)
     if (found === undefined) return undefined
     const value = parse(found.value)
-    if (value === undefined) throw new ConfigError(`Expected ${expected} as ${option} (${found.source})`, { option })
+    if (value === undefined)
+      throw settingError(found.source, option, `Expected ${expected} as ${option} (${found.source})`)
     return { ...found, value }
   }
 

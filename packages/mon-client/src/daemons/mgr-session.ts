@@ -13,7 +13,7 @@ import type { Core } from '../core.js'
 import type { CommandOptions, CommandReply, MonCommand } from '../requests/command.js'
 import type { Request } from '../requests/request.js'
 import type { Requests } from '../requests/requests.js'
-import type { RequestFacts, Silence } from '../requests/silence.js'
+import type { RequestFacts, TimeoutCause } from '../requests/silence.js'
 import type { ActiveMgr } from './locate.js'
 
 /** Milliseconds from one attempt to the next: mgr_connect_retry_interval */
@@ -102,7 +102,7 @@ class MgrSession {
     return true
   }
 
-  #explain(facts: RequestFacts): Silence | undefined {
+  #explain(facts: RequestFacts): TimeoutCause | undefined {
     if (this.#mgr?.map?.available === false) return NO_MGR
     return this.#progress.silence(() => this.#core.inquiry.explain({ ...facts, hints: { caps: 'mon r' } }))
   }

@@ -1,15 +1,17 @@
 import { arch, cpus, hostname, release, totalmem, version } from 'node:os'
+import { Errno } from '@cephwire/codec'
 import { decodeFront, encodeMessage, mgrClose, mgrConfigure, mgrOpen, mgrReport } from '@cephwire/messages'
-import { setTimer } from '@cephwire/internal'
+import { checkOptions, setTimer } from '@cephwire/internal'
 import { destroyedBy, inTime, Waiters } from '../abort.js'
-import { ConfigError, MonClientClosedError, printable } from '../errors.js'
+import { checkCall, checkString, waitOptions } from '../call-options.js'
+import { invalidArgument, MonClientClosedError, MonCommandError, printable } from '../errors.js'
 import { daemonsOf } from './connection.js'
 import { untilLeft, withActiveMgr } from './locate.js'
 import { NO_MGR, TellProgress } from './tell-daemon.js'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { Core } from '../core.js'
 import type { WaitOptions } from '../requests/request.js'
-import type { Silence } from '../requests/silence.js'
+import type { TimeoutCause } from '../requests/silence.js'
 import type { ActiveMgr } from './locate.js'
 
 /** A service that is not part of Ceph, such as a gateway. */
@@ -36,7 +38,7 @@ export interface RegisteredService extends AsyncDisposable {
    *
    * @throws MonTimeoutError, which says why; MonClientClosedError; the signal's reason
    */
-  ready(options?: WaitOptions): Promise<void>
+  waitUntilReady(options?: WaitOptions): Promise<void>
   /** Takes the service out of the cluster's list. Waits for the manager, but not for longer than a second. Idempotent. */
   close(): Promise<void>
 }
@@ -57,19 +59,36 @@ const NO_COUNTERS = Uint8Array.of(1, 1, 0, 0, 0, 0)
 /**
  * Registers a service with the active manager, and with each one that follows it.
  *
- * @throws ConfigError for an invalid name, and for a second service of one client
+ * @throws TypeError for an invalid name; MonCommandError with EEXIST for a second service of one client, as librados
  */
 export function registerService(core: Core, init: ServiceInit): RegisteredService {
   core.requests.throwIfClosed()
-  const { service, daemon } = init
+  checkOptions(
+    init,
+    { service: 'string', daemon: 'string', metadata: 'object', status: 'object' },
+    'mon.registerService'
+  )
+  const { service, daemon, metadata = {}, status = {} } = init
+  checkString(service, 'service')
+  checkString(daemon, 'daemon')
+  checkStrings(metadata, 'metadata')
+  checkStrings(status, 'status')
   if (service === '' || daemon === '' || RESERVED.has(service)) {
     const message = `Not a service that can register: ${JSON.stringify(printable(`${service}.${daemon}`, 128))}`
-    throw new ConfigError(`${message}, expected two names, the first none of ${[...RESERVED].join(', ')}`)
+    throw invalidArgument('service', `${message}, expected two names, the first none of ${[...RESERVED].join(', ')}`)
   }
   if (core.service !== undefined) {
-    throw new ConfigError('This client has registered a service: close that first, or use another client')
+    const status = 'this client has registered a service: close that first, or use another client'
+    throw new MonCommandError({ code: -Errno.EEXIST, status }, 'service register')
   }
   return (core.service = new Registration(core, init))
+}
+
+/** @throws TypeError unless the value is an object whose values are strings */
+function checkStrings(record: unknown, argument: string): void {
+  if (typeof record === 'object' && record !== null && Object.values(record).every(value => typeof value === 'string'))
+    return
+  throw invalidArgument(argument, `The ${argument} must be an object whose values are strings`)
 }
 
 /** Keeps a session with the active manager. */
@@ -99,12 +118,14 @@ class Registration implements RegisteredService {
   }
 
   setStatus(status: Readonly<Record<string, string>>): void {
+    checkStrings(status, 'status')
     this.#status = new Map(Object.entries(status))
   }
 
-  async ready(options: WaitOptions = {}): Promise<void> {
+  async waitUntilReady(options: WaitOptions = {}): Promise<void> {
+    checkCall(options, waitOptions, 'service.waitUntilReady')
     const what = `registration of ${this.#name.serviceName}.${this.#name.daemonName}`
-    const explain = (): Silence | undefined =>
+    const explain = (): TimeoutCause | undefined =>
       this.#mgr?.map?.available === false
         ? NO_MGR
         : this.#core.inquiry.explain({ what, hints: { caps: 'mon r' }, attempts: 0 })

@@ -1,4 +1,4 @@
-import { ConfigError } from '../errors.js'
+import { invalidArgument } from '../errors.js'
 import type { PreparedCommand } from '../requests/command.js'
 
 /** The target of `ceph tell`. */
@@ -28,9 +28,9 @@ export function parseTellWildcard(target: string): TellWildcard | undefined {
   return type === undefined ? undefined : { type: type as TellWildcard['type'] }
 }
 
-/** @throws ConfigError for an invalid target, and for a wildcard */
+/** @throws TypeError for an invalid target, and for a wildcard */
 export function parseTellTarget(target: string): TellTarget {
-  if (parseTellWildcard(target) !== undefined) fail(target, 'it is several: tell each of tellTargets()')
+  if (parseTellWildcard(target) !== undefined) fail(target, 'it is several: tell each of listTellTargets()')
   if (target === 'mon' || target === 'mgr') return { type: target, id: '' }
   const pool = PG.exec(target)?.[1]
   if (pool !== undefined && BigInt(pool) < 1n << 64n) return { type: 'pg', id: target }
@@ -50,15 +50,15 @@ function osdOf(target: string, id: string): number {
 }
 
 function fail(target: string, why: string): never {
-  throw new ConfigError(`Nobody to tell: ${JSON.stringify(target)}, ${why}`)
+  throw invalidArgument('target', `Nobody to tell: ${JSON.stringify(target)}, ${why}`)
 }
 
-/** Adds the placement group to a command for it. @throws ConfigError if the command names another */
+/** Adds the placement group to a command for it. @throws TypeError if the command names another */
 export function withPgid({ json, prefix }: PreparedCommand, pgid: string): PreparedCommand {
   const command = JSON.parse(json) as { readonly pgid?: unknown }
   if (command.pgid === pgid) return { json, prefix }
   if (command.pgid !== undefined) {
-    throw new ConfigError(`A command for ${pgid} names another placement group: leave its pgid out`, { option: 'pgid' })
+    throw invalidArgument('pgid', `A command for ${pgid} names another placement group: leave its pgid out`)
   }
   // The text is edited, not parsed: large numbers keep their digits.
   return { json: `{"pgid":${JSON.stringify(pgid)},${json.trimStart().slice(1)}`, prefix }

@@ -3,7 +3,7 @@ import { CephError, errnoNumber, isError } from '@cephwire/codec'
 import { commandReply, decodeFront, mgrCommandReply } from '@cephwire/messages'
 import { FrameIntegrityError, PeerMismatchError } from '@cephwire/messenger'
 import { destroyedBy } from '../abort.js'
-import { MonOutcomeUnknownError, MonSessionError, printable } from '../errors.js'
+import { MonOutcomeUnknownError, MonSessionError, printable, TargetError } from '../errors.js'
 import { commandReplyOf } from '../requests/command.js'
 import { answerOn } from '../session/mon-connection.js'
 import { untilLeft } from './locate.js'
@@ -11,7 +11,7 @@ import type { Ticket, TicketStore } from '@cephwire/auth'
 import type { Clock, Connection, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { MonTimeoutInit } from '../errors.js'
 import type { CommandReply } from '../requests/command.js'
-import type { Silence } from '../requests/silence.js'
+import type { TimeoutCause } from '../requests/silence.js'
 import type { Daemon } from './locate.js'
 
 /** A command for one daemon. */
@@ -95,7 +95,7 @@ class RefusedTicket extends Error {
 export const isRetryable = (error: unknown): boolean =>
   error instanceof PeerMismatchError ||
   (CephError.isCephError(error) &&
-    error.code !== 'ERR_CEPH_CONFIG' &&
+    !(error instanceof TargetError) &&
     (error as { retryable?: boolean }).retryable === true)
 
 async function attempt(
@@ -155,7 +155,7 @@ function replyOf(message: Message, { name, service }: Daemon, prefix: string): C
 }
 
 /** Why a manager is waited for. */
-export const NO_MGR: Silence = { reason: 'no-mgr', likely: 'no manager is active: start ceph-mgr' }
+export const NO_MGR: TimeoutCause = { reason: 'no-mgr', hint: 'no manager is active: start ceph-mgr' }
 
 /** How far a command for a daemon has come, to explain a timeout. */
 export class TellProgress {
@@ -175,17 +175,17 @@ export class TellProgress {
   /**
    * @param explain explains the silence of the monitors, while the daemon is not known yet
    */
-  facts(explain: () => Silence | undefined): Partial<MonTimeoutInit> {
+  facts(explain: () => TimeoutCause | undefined): Partial<MonTimeoutInit> {
     return { mayHaveExecuted: this.mayHaveExecuted, ...this.silence(explain) }
   }
 
-  silence(explain: () => Silence | undefined): Silence | undefined {
+  silence(explain: () => TimeoutCause | undefined): TimeoutCause | undefined {
     if (this.stage === 'locating' || this.stage === 'authorizing') return explain()
     if (this.stage === 'sent') {
-      return { reason: 'slow', likely: `${this.daemon} keeps the connection and has not answered: it may need longer` }
+      return { reason: 'slow', hint: `${this.daemon} keeps the connection and has not answered: it may need longer` }
     }
     const why = isError(this.#last) ? `: ${printable(this.#last.message, 1024)}` : ''
     const trouble = this.stage === 'lost' ? 'has given no answer that counts' : 'cannot be reached'
-    return { reason: 'unreachable', likely: `${this.daemon} ${trouble}${why}` }
+    return { reason: 'unreachable', hint: `${this.daemon} ${trouble}${why}` }
   }
 }

@@ -18,7 +18,7 @@ import type { MonTimeoutInit } from '../errors.js'
 import type { CommandOptions, CommandReply, MonCommand, PreparedCommand } from '../requests/command.js'
 import type { TellOptions } from '../requests/tell.js'
 import type { WaitOptions } from '../requests/request.js'
-import type { Silence } from '../requests/silence.js'
+import type { TimeoutCause } from '../requests/silence.js'
 import type { ConnectToOptions } from './connection.js'
 import type { ActiveMgr, Daemon } from './locate.js'
 import type { TellTarget, TellWildcard } from './target.js'
@@ -39,7 +39,7 @@ export async function tellElsewhere(
   if (target.type === 'mgr') return toActiveMgr(core, target.id, what, command, encode, options)
   const caps = target.type === 'mds' ? 'mds r' : 'osd r'
   const progress = new TellProgress()
-  const explain = (): Silence | undefined => core.inquiry.explain({ what, hints: { caps }, attempts: 0 })
+  const explain = (): TimeoutCause | undefined => core.inquiry.explain({ what, hints: { caps }, attempts: 0 })
   const locate = (signal: AbortSignal): Promise<Daemon> => locateIn(core, target, signal)
   const { prefix } = command
   const run = (signal: AbortSignal): Promise<CommandReply> =>
@@ -67,7 +67,7 @@ async function toActiveMgr(
 ): Promise<CommandReply> {
   const progress = new TellProgress()
   let known: ActiveMgr | undefined
-  const explain = (): Silence | undefined =>
+  const explain = (): TimeoutCause | undefined =>
     known?.map?.available === false ? NO_MGR : core.inquiry.explain({ what, hints: { caps: 'mon r' }, attempts: 0 })
   const run = (signal: AbortSignal): Promise<CommandReply> =>
     withActiveMgr(daemonsOf(core).maps.mgrMaps(), name, signal, mgr => {
@@ -89,7 +89,7 @@ async function toActiveMgr(
 function factsOf(
   { waitForAnswer = false }: TellOptions,
   progress: TellProgress,
-  explain: () => Silence | undefined
+  explain: () => TimeoutCause | undefined
 ): () => Partial<MonTimeoutInit> | 'wait' {
   let hadIt = false
   return () => {
@@ -132,7 +132,7 @@ export async function connectTo(core: Core, to: string, options: ConnectToOption
   const target = parseTellTarget(to)
   const what = `connect to ${to}`
   const progress = new TellProgress()
-  const explain = (): Silence | undefined => core.inquiry.explain({ what, hints: {}, attempts: 0 })
+  const explain = (): TimeoutCause | undefined => core.inquiry.explain({ what, hints: {}, attempts: 0 })
   const run = async (signal: AbortSignal): Promise<Connection> => {
     if (target.type === 'mon') {
       const name = target.id === '' ? core.keeper.monitor : target.id
@@ -160,7 +160,7 @@ export async function connectTo(core: Core, to: string, options: ConnectToOption
 }
 
 /** The daemons that a target of `ceph tell` stands for. */
-export async function tellTargets(core: Core, target: string, options: WaitOptions): Promise<readonly string[]> {
+export async function listTellTargets(core: Core, target: string, options: WaitOptions): Promise<readonly string[]> {
   core.requests.throwIfClosed()
   const wildcard = parseTellWildcard(target)
   if (wildcard === undefined) {

@@ -1,6 +1,6 @@
 import { CephFloat } from '@cephwire/commands'
 import { CodecError, formatEntityAddr, parseEntityAddr } from '@cephwire/codec'
-import { ConfigError, MonCommandError } from '../errors.js'
+import { invalidArgument, MonCommandError, outOfRange } from '../errors.js'
 import { commandRequest, prepareCommand } from './command.js'
 import { versionRequest, waitForMap } from './map-versions.js'
 import type { EntityAddr } from '@cephwire/codec'
@@ -63,7 +63,7 @@ const MAX_EXPIRE_SECONDS = 0x7fffffff
 /**
  * @param addr of a client, as in an osdmap's blocklist: `10.0.0.1:0/3710147553`, of any protocol. Without a nonce, or
  * with nonce 0, it stands for all clients of that host
- * @throws ConfigError for an invalid or ambiguous address
+ * @throws TypeError for an invalid or ambiguous address
  */
 export function blocklistCommands(addr: string, options: BlocklistOptions = {}): BlocklistCommands {
   const { op = 'add', expire, range = false } = options
@@ -85,12 +85,12 @@ export function blocklistCommands(addr: string, options: BlocklistOptions = {}):
 
 /** Whether a monitor may not know `osd blocklist`, so that the old spelling is worth a try. */
 export function isBeforeBlocklist(error: unknown): boolean {
-  return error instanceof MonCommandError && error.errnoName === 'EINVAL'
+  return error instanceof MonCommandError && error.code === 'EINVAL'
 }
 
 function expiry(seconds: number): CephFloat {
   if (seconds > 0 && seconds <= MAX_EXPIRE_SECONDS) return new CephFloat(seconds)
-  fail(`expected more than 0 seconds, at most ${MAX_EXPIRE_SECONDS}`, 'expire')
+  throw outOfRange('expire', `Option expire: expected more than 0 seconds, at most ${MAX_EXPIRE_SECONDS}`)
 }
 
 /** Where the address ends and the nonce begins. */
@@ -102,7 +102,7 @@ function clientText(text: string): string {
   const [end, port] = WITH_NONCE.exec(text) ?? []
   // Without a port it may be the length of a prefix, unless no prefix is so long.
   if (text.includes('/') && port === undefined && (end === undefined || addr.nonce <= maxBits(addr))) {
-    fail(`${JSON.stringify(text)} may be a range or an address with a nonce: set range, or write IP:0/NONCE`, 'addr')
+    fail(`${JSON.stringify(text)} may be a range or an address with a nonce: set range, or write IP:0/NONCE`)
   }
   return formatEntityAddr({ ...addr, type: 'any' })
 }
@@ -112,7 +112,7 @@ function rangeText(text: string): string {
   const { port, nonce: bits } = addr
   const most = maxBits(addr)
   if (port !== 0 || bits < 1 || bits > most) {
-    fail(`${JSON.stringify(text)} is no range: expected such as 10.1.0.0/24, with 1 to ${most} bits`, 'addr')
+    fail(`${JSON.stringify(text)} is no range: expected such as 10.1.0.0/24, with 1 to ${most} bits`)
   }
   return formatEntityAddr({ ...addr, type: 'any' })
 }
@@ -127,9 +127,9 @@ function parse(text: string): EntityAddr {
   } catch (cause) {
     if (!(cause instanceof CodecError)) throw cause
   }
-  fail(`${JSON.stringify(text)} is no address: expected such as 10.0.0.1:0/3710147553`, 'addr')
+  fail(`${JSON.stringify(text)} is no address: expected such as 10.0.0.1:0/3710147553`)
 }
 
-function fail(message: string, option: string): never {
-  throw new ConfigError(`Option ${option}: ${message}`, { option })
+function fail(message: string): never {
+  throw invalidArgument('addr', `Invalid addr: ${message}`)
 }

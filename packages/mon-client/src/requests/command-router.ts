@@ -5,6 +5,7 @@ import type * as Words from '@cephwire/commands/words'
 import type { DescribedCommand, GivenCommand } from '@cephwire/commands/words'
 import type { Core } from '../core.js'
 import type { CommandOptions, CommandReply, MonCommand } from './command.js'
+import type { CommandTrace } from './command-trace.js'
 import type { Request } from './request.js'
 
 const DESCRIBE: MonCommand = 'get_command_descriptions'
@@ -34,10 +35,15 @@ export class CommandRouter {
     this.#core = core
   }
 
-  /** The wait for the descriptions counts for the command's timeout. @throws as MonClient.command() */
-  run(given: GivenCommand, options: CommandOptions): Promise<CommandReply> {
+  /**
+   * Sends a command. The wait for the descriptions counts for its timeout.
+   *
+   * @param trace receives the prefix and the target, when the descriptions have told them
+   * @throws as MonClient.command()
+   */
+  run(given: GivenCommand, options: CommandOptions, trace?: CommandTrace): Promise<CommandReply> {
     const builtIn = knownCommand(given) as MonCommand | undefined
-    if (builtIn === undefined) return this.#runDescribed(given, undefined, options)
+    if (builtIn === undefined) return this.#runDescribed(given, undefined, options, trace)
     if (this.#queued > 0) return this.#runDescribed(given, prepareCommand(builtIn, options.input).json, options)
     return this.#core.requests.run(commandRequest(this.#core.monmaps.monmap.fsid, builtIn, options))
   }
@@ -46,7 +52,8 @@ export class CommandRouter {
   async #runDescribed(
     given: GivenCommand,
     builtIn: string | undefined,
-    options: CommandOptions
+    options: CommandOptions,
+    trace?: CommandTrace
   ): Promise<CommandReply> {
     const { requests, monmaps, clock } = this.#core
     const since = clock.now()
@@ -62,6 +69,10 @@ export class CommandRouter {
       }
     }
     const { command, ofManager } = described
+    if (trace !== undefined) {
+      trace.operation = prepareCommand(command, undefined).prefix
+      trace.target = ofManager ? 'mgr' : 'mon'
+    }
     if (ofManager) return await (await loadDaemons()).commandMgr(this.#core, command, options, since)
     return await requests.run({ ...commandRequest(monmaps.monmap.fsid, command, options), since })
   }

@@ -1,14 +1,15 @@
 import { redactKeys, toBytes } from '@cephwire/codec'
 import { CephFloat, isReadOnly } from '@cephwire/commands'
+import { toBuffer } from '@cephwire/internal'
 import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire/messages'
-import { ConfigError, MonCommandError } from '../errors.js'
+import { CommandOutputError, invalidArgument, MonCommandError, outOfRange } from '../errors.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 import type { Request, RequestOptions } from './request.js'
 
 /** How to treat a command. */
 export interface CommandOptions extends RequestOptions {
-  /** The input of the command, as with `ceph -i`. Text is sent as UTF-8. */
+  /** Input of the command, as with `ceph -i`: a string (sent as UTF-8), an ArrayBufferView or an ArrayBuffer. At most 64 MiB. */
   readonly input?: BytesLike | undefined
 }
 
@@ -21,13 +22,15 @@ export interface CommandReply<Result = unknown> {
   readonly code: number
   /** Text for people, as `ceph` prints it to stderr. */
   readonly status: string
-  readonly output: Uint8Array
-  /** The output as UTF-8. */
+  /** Bytes that `ceph` prints to stdout. */
+  readonly output: Buffer
+  /** Decodes the output as UTF-8. */
   text(): string
   /**
-   * The output as JSON. Integers beyond 2⁵³ lose digits; read `text()` where that matters.
+   * Parses the output as JSON. A line such as `'status'` is answered in plain text, as by `ceph`: send
+   * `{ prefix: 'status', format: 'json' }`. Integers beyond 2⁵³ lose digits; use `text()` where that matters.
    *
-   * @throws SyntaxError when the command has answered something else
+   * @throws CommandOutputError if the output is not JSON
    */
   json<T = Result>(): T
 }
@@ -42,18 +45,18 @@ export interface PreparedCommand {
   readonly prefix: string
 }
 
-/** @throws ConfigError when it has no prefix, or is too large, or holds what JSON cannot; TypeError for other input */
+/** @throws TypeError for a command without a prefix or JSON form, and for invalid input; RangeError if either is too large */
 export function prepareCommand(cmd: MonCommand, input: BytesLike | undefined): PreparedCommand {
   const command = typeof cmd === 'string' && !cmd.trimStart().startsWith('{') ? { prefix: cmd.trim() } : cmd
   const json = typeof command === 'string' ? command : stringify(command)
   const prefix = prefixOf(typeof command === 'string' ? parseObject(command) : command)
   // A toJSON() method of the caller may return undefined.
-  if (typeof (json as unknown) !== 'string') throw new ConfigError('The command cannot be written as JSON')
+  if (typeof (json as unknown) !== 'string') throw invalidArgument('command', 'The command cannot be written as JSON')
   const bytes = Buffer.byteLength(json)
-  if (bytes > MAX_COMMAND_BYTES) throw new ConfigError(`Command of ${bytes} bytes, at most ${MAX_COMMAND_BYTES}`)
+  if (bytes > MAX_COMMAND_BYTES) throw outOfRange('command', `Command of ${bytes} bytes, at most ${MAX_COMMAND_BYTES}`)
   const inputBytes = input === undefined ? 0 : toBytes(input, "A command's input").length
   if (inputBytes > MAX_INPUT_BYTES) {
-    throw new ConfigError(`Command input of ${inputBytes} bytes, at most ${MAX_INPUT_BYTES}`)
+    throw outOfRange('input', `Command input of ${inputBytes} bytes, at most ${MAX_INPUT_BYTES}`)
   }
   // A string may be a whole command line, and the prefix goes into errors and diagnostics.
   return { json, prefix: redactKeys(prefix) }
@@ -64,7 +67,7 @@ function prefixOf(command: unknown): string {
   const own = typeof command === 'object' && command !== null && Object.hasOwn(command, 'prefix')
   const prefix = own ? (command as { readonly prefix: unknown }).prefix : undefined
   if (typeof prefix === 'string' && prefix.trim() !== '') return prefix
-  throw new ConfigError('A command needs a prefix, such as "status"')
+  throw invalidArgument('command', 'A command needs a prefix, such as "status"')
 }
 
 /** Whether all arguments are text, whole numbers or the like, as in nearly every command. */
@@ -95,7 +98,7 @@ function stringify(command: unknown): string {
     while (json.includes(mark)) mark += '_'
     return write(text => `${mark}:${text}`).replaceAll(new RegExp(`"${mark}:([-+.\\de]+)"`, 'g'), '$1')
   } catch (cause) {
-    throw new ConfigError('The command cannot be written as JSON', { cause })
+    throw invalidArgument('command', 'The command cannot be written as JSON', { cause })
   }
 }
 
@@ -103,11 +106,11 @@ function parseObject(json: string): unknown {
   try {
     return JSON.parse(json)
   } catch (cause) {
-    throw new ConfigError('The command begins like JSON and is none', { cause })
+    throw invalidArgument('command', 'The command begins like JSON and is none', { cause })
   }
 }
 
-/** @throws ConfigError for an invalid command */
+/** @throws as prepareCommand() */
 export function commandRequest(
   fsid: string,
   cmd: MonCommand,
@@ -149,10 +152,18 @@ export function decodeCommandReply(message: Message, prefix: string): CommandRep
 /** @throws MonCommandError for a negative code */
 export function commandReplyOf(
   { r: code, rs: status }: { readonly r: number; readonly rs: string },
-  output: Uint8Array,
+  data: Uint8Array,
   prefix: string
 ): CommandReply {
+  const output = toBuffer(data)
   if (code < 0) throw new MonCommandError({ code, status, output }, prefix)
   const text = (): string => new TextDecoder().decode(output)
-  return { code, status, output, text, json: <T>() => JSON.parse(text()) as T }
+  const json = <T>(): T => {
+    try {
+      return JSON.parse(text()) as T
+    } catch {
+      throw new CommandOutputError(prefix, output)
+    }
+  }
+  return { code, status, output, text, json }
 }

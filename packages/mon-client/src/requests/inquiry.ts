@@ -3,7 +3,7 @@ import { MonClientClosedError, MonSessionError } from '../errors.js'
 import { explainSilence, isInQuorum } from './silence.js'
 import type { Clock, Message } from '@cephwire/messenger'
 import type { SessionKeeper } from '../session/keeper.js'
-import type { Findings, MonStatus, RequestFacts, Silence, SilenceExplainer } from './silence.js'
+import type { Findings, MonStatus, RequestFacts, TimeoutCause, SilenceExplainer } from './silence.js'
 
 type InquirySession = Pick<SessionKeeper, 'send' | 'monitor' | 'attempts'>
 
@@ -42,7 +42,7 @@ export class Inquiry implements SilenceExplainer {
   }
 
   /** Why an answer is missing, as far as the client can tell. */
-  explain(facts: RequestFacts): Silence | undefined {
+  explain(facts: RequestFacts): TimeoutCause | undefined {
     const { monitor, attempts } = this.#session
     return explainSilence(facts, { monitor, attempts, findings: this.findings })
   }

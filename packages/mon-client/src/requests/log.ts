@@ -1,6 +1,6 @@
 import { utimeFromMillis } from '@cephwire/codec'
 import { ClogType, decodeFront, encodeMessage, log, logAck } from '@cephwire/messages'
-import { ConfigError, MonCommandError, MonTimeoutError } from '../errors.js'
+import { invalidArgument, MonCommandError, MonTimeoutError, outOfRange } from '../errors.js'
 import { commandRequest } from './command.js'
 import type { AuthEntity } from '@cephwire/auth'
 import type { EntityAddrvec, Utime } from '@cephwire/codec'
@@ -54,7 +54,7 @@ export async function clusterLog(core: Core, text: string, options: ClusterLogOp
         await clock.sleep(PAUSE, { signal: both })
       }
     } finally {
-      settled.abort(new MonTimeoutError({ what: 'log', timeout: 0 }))
+      settled.abort(new MonTimeoutError({ operation: 'log', timeout: 0 }))
       await Promise.allSettled([acknowledged, patience])
     }
   }
@@ -136,7 +136,7 @@ const CHANNEL = /^[A-Za-z0-9_-]{1,64}$/
  * the entry without an answer.
  *
  * @param stamp the present time
- * @throws ConfigError for an empty text, a text that is too long or an invalid channel
+ * @throws TypeError for an empty text or an invalid channel; RangeError for a text that is too long
  */
 export function logRequest(
   fsid: string,
@@ -147,7 +147,8 @@ export function logRequest(
 ): BareRequest<void> {
   const lines = linesOf(text)
   const { level = 'info', channel = 'cluster' } = options
-  if (!CHANNEL.test(channel)) throw new ConfigError(`${JSON.stringify(channel)} is no channel of the cluster log`)
+  if (!CHANNEL.test(channel))
+    throw invalidArgument('channel', `${JSON.stringify(channel)} is no channel of the cluster log`)
   const rank = { type: sender.name.type, num: sender.globalId }
   // One number for all lines: the time tells them apart.
   const entry = (seq: bigint, msg: string, index: number): LogEntry => {
@@ -176,11 +177,11 @@ export function logAckTid(message: Message): bigint {
 
 function linesOf(text: string): readonly string[] {
   if (text.length > MAX_TEXT_LENGTH) {
-    throw new ConfigError(`${text.length} characters to be logged, at most ${MAX_TEXT_LENGTH}`)
+    throw outOfRange('text', `${text.length} characters to be logged, at most ${MAX_TEXT_LENGTH}`)
   }
   const lines = text.split('\n').filter(line => line !== '')
-  if (lines.length === 0) throw new ConfigError('Nothing to be logged')
-  if (lines.length > MAX_LINES) throw new ConfigError(`${lines.length} lines to be logged, at most ${MAX_LINES}`)
+  if (lines.length === 0) throw invalidArgument('text', 'Nothing to be logged')
+  if (lines.length > MAX_LINES) throw outOfRange('text', `${lines.length} lines to be logged, at most ${MAX_LINES}`)
   return lines
 }
 

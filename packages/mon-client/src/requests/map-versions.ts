@@ -1,5 +1,5 @@
 import { decodeFront, encodeMessage, monGetVersion, monGetVersionReply } from '@cephwire/messages'
-import { MonSessionError, printable } from '../errors.js'
+import { MonSessionError, outOfRange, printable } from '../errors.js'
 import { LatestBuffer } from '../watch/buffers.js'
 import { feedFor } from '../watch/raw.js'
 import { nextOf } from '../watch/watcher.js'
@@ -87,6 +87,7 @@ export async function waitForMap(
   options: WaitOptions
 ): Promise<void> {
   requests.throwIfClosed()
+  if (!Number.isSafeInteger(epoch) || epoch < 0) throw outOfRange('epoch', 'The epoch must be an integer of at least 0')
   if ((subscriptions.have(map) ?? -1n) >= BigInt(epoch)) return
   const what = `${map} of epoch ${epoch}`
   const wait = async (signal: AbortSignal): Promise<void> => {

@@ -5,13 +5,11 @@
   more.
 */
 import { randomInt } from 'node:crypto'
-import { errnoNumber } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
 import { decodeFront, monCommandAck } from '@cephwire/messages'
-import { MonCommandError, MonOutcomeUnknownError } from '../errors.js'
-import { checkOptions } from '../options.js'
+import { checkString } from '../call-options.js'
+import { invalidArgument, MonCommandError, MonOutcomeUnknownError, outOfRange } from '../errors.js'
 import { commandRequest, decodeCommandReply } from './command.js'
-import { requestOptions } from './request.js'
-import type { OptionKinds } from '@cephwire/internal'
 import type { Core } from '../core.js'
 import type { MonCommand } from './command.js'
 import type { BareRequest, RequestOptions } from './request.js'
@@ -27,46 +25,50 @@ export interface PoolOpResult {
   readonly epoch: number
 }
 
-/** A pool: a string is always its name, even `'8'`, and a number or a bigint is its id. */
-export type PoolRef = string | number | bigint
+/** A pool: a string is always its name, even `'8'`; a number or a bigint is its id; an object is a Pool of @cephwire/rados. */
+export type PoolRef = string | number | bigint | { readonly id: number | bigint }
+
+/** A snapshot of a whole pool. */
+export interface PoolSnapshot {
+  readonly id: bigint
+  readonly name: string
+  /** Creation time. */
+  readonly time: Date
+}
 
 /** The largest pool id that MPoolOp can carry. A larger id would wrap around to another pool. */
 const MAX_POOL_ID = 0xffff_ffff
 
-/** @throws TypeError for a value that is neither a name nor an integer; RangeError for an id that no pool can have */
-export function checkPoolRef(pool: unknown): void {
-  if (typeof pool === 'string') return
-  if (typeof pool !== 'bigint' && !Number.isInteger(pool)) {
-    throw new TypeError('The pool must be a name (string) or an id (integer or bigint)')
+/**
+ * Returns the name or the id of a pool.
+ *
+ * @throws TypeError for a value that is not a PoolRef; RangeError for an id that no pool can have
+ */
+export function nameOrId(pool: PoolRef): string | number {
+  if (typeof pool === 'string') return pool
+  const given = (pool as { readonly id?: unknown } | null | undefined)?.id ?? pool
+  if (typeof given !== 'bigint' && !Number.isInteger(given)) {
+    throw invalidArgument('pool', 'The pool must be a name (string) or an id (integer or bigint)')
   }
-  const id = Number(pool)
-  if (id < 0 || id > MAX_POOL_ID) throw new RangeError(`The pool id must be between 0 and ${MAX_POOL_ID}, got ${id}`)
+  const id = Number(given)
+  if (id < 0 || id > MAX_POOL_ID)
+    throw outOfRange('pool', `The pool id must be between 0 and ${MAX_POOL_ID}, got ${id}`)
+  return id
 }
 
-/** @throws TypeError unless the name is a string */
-function checkName(name: unknown, of: 'pool' | 'snapshot'): void {
-  if (typeof name !== 'string') throw new TypeError(`The ${of} name must be a string`)
-}
-
-/** What is used of a pool in the answer to `osd pool ls detail`. */
+/** The fields that are used of a pool in the reply to `osd pool ls detail`. */
 interface ListedPool {
   readonly pool_id: number
   readonly pool_name: string
-  readonly pool_snaps: readonly { readonly name: string }[]
+  readonly pool_snaps: readonly { readonly snapid: number; readonly name: string; readonly stamp: string }[]
   readonly options: { readonly target_size_bytes?: number }
 }
 
 /** Bytes: so little makes no difference to the autoscaler. */
 const SMALL = 2 ** 30
 
-const createPoolOptions = {
-  ...requestOptions,
-  crushRule: 'number'
-} as const satisfies OptionKinds<CreatePoolOptions>
-
 export async function createPool(core: Core, name: string, given: CreatePoolOptions): Promise<PoolOpResult> {
-  checkName(name, 'pool')
-  checkOptions(given, createPoolOptions)
+  checkString(name, 'pool name')
   const { crushRule, ...options } = given
   return inSteps(core, 'pool create', options, async steps => {
     const find = async (): Promise<ListedPool | undefined> =>
@@ -93,23 +95,34 @@ const snapChanges = {
   rmsnap: { done: 'removed ', errno: 'ENOENT', why: 'does not exist' }
 } as const
 
+/** Creates or removes a pool snapshot. Only a snapshot to be removed can be given by its id. */
 export function changeSnap(
   core: Core,
   change: keyof typeof snapChanges,
   ref: PoolRef,
-  name: string,
+  snapshot: string | number | bigint,
   options: RequestOptions
 ): Promise<PoolOpResult> {
-  checkPoolRef(ref)
-  checkName(name, 'snapshot')
+  const poolRef = nameOrId(ref)
+  const isId = change === 'rmsnap' && (typeof snapshot === 'bigint' || Number.isInteger(snapshot))
+  if (!isId) checkString(snapshot, 'snapshot name')
   const { done, errno, why } = snapChanges[change]
   return inSteps(core, `pool ${change}`, options, async steps => {
-    const { pool_name: pool, pool_snaps: snaps } = await steps.pool(ref)
-    const nothingToDo = (): MonCommandError => steps.refused(errno, `pool ${pool} snap ${name} ${why}`)
-    if (snaps.some(snap => snap.name === name) === (change === 'mksnap')) throw nothingToDo()
-    const { epoch, status } = await steps.change({ prefix: `osd pool ${change}`, pool, snap: name })
+    const { pool_name: pool, pool_snaps: snaps } = await steps.pool(poolRef)
+    const nothingToDo = (): MonCommandError => steps.refused(errno, `pool ${pool} snap ${snapshot} ${why}`)
+    const found = snaps.find(({ snapid, name }) => (isId ? snapid === Number(snapshot) : name === snapshot))
+    if ((found !== undefined) === (change === 'mksnap')) throw nothingToDo()
+    const { epoch, status } = await steps.change({ prefix: `osd pool ${change}`, pool, snap: found?.name ?? snapshot })
     if (!status.startsWith(done) && !(await steps.mayBeRepeated())) throw nothingToDo()
     return { epoch }
+  })
+}
+
+export function listSnaps(core: Core, ref: PoolRef, options: RequestOptions): Promise<readonly PoolSnapshot[]> {
+  const poolRef = nameOrId(ref)
+  return inSteps(core, 'pool lssnap', options, async steps => {
+    const { pool_snaps: snaps } = await steps.pool(poolRef)
+    return snaps.map(({ snapid, name, stamp }) => ({ id: BigInt(snapid), name, time: new Date(stamp) }))
   })
 }
 
@@ -120,7 +133,6 @@ export async function inSteps<T>(
   options: RequestOptions,
   run: (steps: Steps) => Promise<T>
 ): Promise<T> {
-  checkOptions(options, requestOptions)
   const { signal, timeout, resend } = options
   let steps: Steps | undefined
   return core.requests.inTime(
@@ -171,11 +183,9 @@ class Steps {
   }
 
   /** @throws MonCommandError with ENOENT */
-  async pool(ref: PoolRef): Promise<ListedPool> {
+  async pool(ref: string | number): Promise<ListedPool> {
     const isName = typeof ref === 'string'
-    const pool = (await this.pools()).find(({ pool_id, pool_name }) =>
-      isName ? pool_name === ref : pool_id === Number(ref)
-    )
+    const pool = (await this.pools()).find(({ pool_id, pool_name }) => (isName ? pool_name === ref : pool_id === ref))
     if (pool !== undefined) return pool
     throw this.refused('ENOENT', isName ? `there is no pool named '${ref}'` : `there is no pool ${ref}`)
   }
@@ -218,6 +228,6 @@ class Steps {
   }
 
   refused(errno: 'EEXIST' | 'ENOENT', status: string): MonCommandError {
-    return new MonCommandError({ code: -errnoNumber(errno)!, status }, this.#what)
+    return new MonCommandError({ code: -Errno[errno], status }, this.#what)
   }
 }

@@ -1,10 +1,11 @@
+import { toBuffer } from '@cephwire/internal'
 import { decodeFront, encodeMessage, monGetOSDMap, osdMap } from '@cephwire/messages'
-import { ConfigError } from '../errors.js'
+import { outOfRange } from '../errors.js'
 import type { MMonGetOSDMap, MOSDMap } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { Core } from '../core.js'
 import type { BareRequest, WaitOptions } from './request.js'
-import type { Silence } from './silence.js'
+import type { TimeoutCause } from './silence.js'
 
 export interface GetOsdMapsOptions extends Pick<OSDMapRange, 'kind'>, WaitOptions {}
 
@@ -21,7 +22,7 @@ export async function getOsdMaps(
   const collect = async (signal: AbortSignal): Promise<void> => {
     while ((await requests.run({ ...osdMapsRequest(what, collector), signal, timeout: 0 })) !== 'done');
   }
-  const facts = (): Silence | undefined => inquiry.explain({ what, hints: {}, attempts: 1 })
+  const facts = (): TimeoutCause | undefined => inquiry.explain({ what, hints: {}, attempts: 1 })
   await requests.inTime(what, { signal, timeout }, collect, facts)
   return collector.result
 }
@@ -66,9 +67,9 @@ export interface OSDMapRange {
 
 /** Osdmaps by epoch, as the monitors have encoded them. */
 export interface OSDMaps {
-  readonly maps: ReadonlyMap<number, Uint8Array>
+  readonly maps: ReadonlyMap<number, Buffer>
   /** By the epoch that they lead to. */
-  readonly incrementals: ReadonlyMap<number, Uint8Array>
+  readonly incrementals: ReadonlyMap<number, Buffer>
 }
 
 /** What one message asks for. */
@@ -91,7 +92,7 @@ const MAX_EPOCH = 0xffffffff
 
 /** The maps of one kind that are still to come. */
 class Missing {
-  readonly held = new Map<number, Uint8Array>()
+  readonly held = new Map<number, Buffer>()
   readonly #to: number
   #next: number
 
@@ -116,7 +117,7 @@ class Missing {
     let bytes = 0
     for (const [epoch, map] of maps) {
       if (epoch < this.#next || epoch > this.#to || this.held.has(epoch)) continue
-      this.held.set(epoch, map)
+      this.held.set(epoch, toBuffer(map))
       bytes += map.length
     }
     return bytes
@@ -134,10 +135,10 @@ export class OSDMapsCollector {
   readonly #incrementals: Missing
   #bytes = 0
 
-  /** @throws ConfigError for an invalid range */
+  /** @throws RangeError for an invalid range */
   constructor(fsid: string, { from, to, kind = 'both' }: OSDMapRange) {
     if (!isEpoch(from) || !isEpoch(to) || from > to) {
-      throw new ConfigError(`Osdmaps from ${from} to ${to}: expected epochs, the first not behind the last`)
+      throw outOfRange('from', `Osdmaps from ${from} to ${to}: expected epochs, the first not behind the last`)
     }
     this.#fsid = fsid
     this.#to = to
@@ -165,7 +166,7 @@ export class OSDMapsCollector {
   /**
    * @returns `done` when the sender has no more; `ask` when `question` has become another; `wait` when the answer to it
    * is still to come: an answer begins with the first map that is missing
-   * @throws ConfigError when the range has more maps or bytes than the client keeps
+   * @throws RangeError when the range has more maps or bytes than the client keeps
    */
   take(message: MOSDMap): 'done' | 'ask' | 'wait' {
     if (message.fsid !== this.#fsid) return 'wait'
@@ -174,7 +175,7 @@ export class OSDMapsCollector {
     const before = kinds.map(kind => kind.first)
     this.#bytes += this.#maps.take(message.maps) + this.#incrementals.take(message.incrementalMaps)
     if (this.#count > MAX_MAPS || this.#bytes > MAX_BYTES) {
-      throw new ConfigError(`More than ${MAX_MAPS} osdmaps or ${MAX_BYTES} bytes of them: ask for fewer`)
+      throw outOfRange('to', `More than ${MAX_MAPS} osdmaps or ${MAX_BYTES} bytes of them: ask for fewer`)
     }
     const after = kinds.map(kind => kind.first)
     if (after.every(epoch => epoch === undefined)) return 'done'

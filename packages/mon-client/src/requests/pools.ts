@@ -1,13 +1,12 @@
 import { Reader } from '@cephwire/codec'
 import { decodeFront, encodeMessage, poolOp, PoolOpCode, poolOpReply } from '@cephwire/messages'
-import { MonCommandError } from '../errors.js'
-import { checkOptions } from '../options.js'
-import { changeSnap, checkPoolRef, createPool, inSteps } from './named-pools.js'
-import { requestOptions } from './request.js'
+import { checkCall, createPoolOptions, requestOptions } from '../call-options.js'
+import { invalidArgument, MonCommandError } from '../errors.js'
+import { changeSnap, createPool, inSteps, listSnaps, nameOrId } from './named-pools.js'
 import type { MPoolOp, MPoolOpReply } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
 import type { Core } from '../core.js'
-import type { CreatePoolOptions, PoolOpResult, PoolRef } from './named-pools.js'
+import type { CreatePoolOptions, PoolOpResult, PoolRef, PoolSnapshot } from './named-pools.js'
 import type { BareRequest, RequestOptions } from './request.js'
 
 /**
@@ -29,60 +28,96 @@ export interface PoolOps {
    */
   delete(pool: PoolRef, options?: RequestOptions): Promise<PoolOpResult>
   /**
-   * Takes a snapshot of a whole pool. Refused with EEXIST for a name in use, EINVAL for a pool that has had unmanaged
-   * snapshots, ENOTSUP for a pool of a file system.
+   * Creates a snapshot of a whole pool. Implements `rados_ioctx_snap_create()`. Refused with EEXIST for a name in use, EINVAL
+   * for a pool that has had self-managed snapshots, ENOTSUP for a pool of a file system.
    *
    * If the session is lost or the monitors elect a leader meanwhile, success may mean that another client took the snapshot
    * during this call: `resend: false` makes that a MonOutcomeUnknownError.
    */
-  createSnap(pool: PoolRef, name: string, options?: RequestOptions): Promise<PoolOpResult>
-  /** Deletes a snapshot of a whole pool. Refused with ENOENT for a missing one, and otherwise as createSnap is. */
-  deleteSnap(pool: PoolRef, name: string, options?: RequestOptions): Promise<PoolOpResult>
+  createSnapshot(pool: PoolRef, name: string, options?: RequestOptions): Promise<PoolOpResult>
   /**
-   * Takes a number for a snapshot that the caller manages: nobody else gets the same. If the session is lost, one more may be
-   * taken, but not with `resend: false`. Refused with EINVAL for a pool that has had snapshots of the other kind, ENOTSUP
-   * for a pool of a file system.
+   * Removes a pool snapshot, given by its name (a string) or its id. Implements `rados_ioctx_snap_remove()`.
+   *
+   * @throws MonCommandError with ENOENT for a missing snapshot; otherwise as `createSnapshot()`
    */
-  createUnmanagedSnap(pool: PoolRef, options?: RequestOptions): Promise<UnmanagedSnap>
-  /** Gives such a number back; twice does no harm. Refused with ENOENT for a number that was never given out. */
-  deleteUnmanagedSnap(pool: PoolRef, snapid: bigint, options?: RequestOptions): Promise<PoolOpResult>
+  removeSnapshot(pool: PoolRef, snapshot: string | number | bigint, options?: RequestOptions): Promise<PoolOpResult>
+  /** Returns the pool's snapshots, oldest first, without self-managed ones. Implements `rados_ioctx_snap_list()`. */
+  listSnapshots(pool: PoolRef, options?: RequestOptions): Promise<readonly PoolSnapshot[]>
+  /**
+   * Allocates a unique id for a self-managed snapshot. Implements `rados_ioctx_selfmanaged_snap_create()`. A lost session may
+   * leak one id, unless `resend` is false.
+   *
+   * @throws MonCommandError with EINVAL for a pool that has had pool snapshots, ENOTSUP for a pool of a file system
+   */
+  createSelfManagedSnapshot(pool: PoolRef, options?: RequestOptions): Promise<SelfManagedSnapshot>
+  /**
+   * Removes a self-managed snapshot. Idempotent. Implements `rados_ioctx_selfmanaged_snap_remove()`.
+   *
+   * @throws MonCommandError with ENOENT for an id that was never allocated
+   */
+  removeSelfManagedSnapshot(pool: PoolRef, snapid: number | bigint, options?: RequestOptions): Promise<PoolOpResult>
 }
 
 export function createPoolOps(core: Core): PoolOps {
   const { calls, requests, monmaps } = core
   const ops = poolRequests
   /** Resolves the pool to its id first, so that a resent request cannot reach a new pool of the same name. */
-  const withListedId = <T>(what: string, pool: PoolRef, options: RequestOptions, request: RequestFor<T>): Promise<T> =>
-    inSteps(core, what, options, async steps =>
-      steps.run(request(monmaps.monmap.fsid, (await steps.pool(pool)).pool_id))
+  const withListedId = <T>(
+    what: string,
+    pool: PoolRef,
+    options: RequestOptions,
+    request: RequestFor<T>
+  ): Promise<T> => {
+    const ref = nameOrId(pool)
+    return inSteps(core, what, options, async steps =>
+      steps.run(request(monmaps.monmap.fsid, (await steps.pool(ref)).pool_id))
     )
-  const unmanaged = <T>(what: string, pool: PoolRef, options: RequestOptions, request: RequestFor<T>): Promise<T> =>
+  }
+  /** Sends the request at once if the pool is given by its id. */
+  const withId = <T>(what: string, pool: PoolRef, options: RequestOptions, request: RequestFor<T>): Promise<T> => {
+    const ref = nameOrId(pool)
+    if (typeof ref === 'string') return withListedId(what, ref, options, request)
+    return requests.run({ ...options, ...request(monmaps.monmap.fsid, ref) })
+  }
+  const call = <T>(method: keyof PoolOps, options: RequestOptions, run: () => Promise<T>): Promise<T> =>
     calls.run(() => {
-      checkPoolRef(pool)
-      if (typeof pool === 'string') return withListedId(what, pool, options, request)
-      checkOptions(options, requestOptions)
-      return requests.run({ ...options, ...request(monmaps.monmap.fsid, Number(pool)) })
+      checkCall(options, method === 'create' ? createPoolOptions : requestOptions, `mon.pools.${method}`)
+      return run()
     })
   return {
-    create: (name, options = {}) => calls.run(() => createPool(core, name, options)),
+    create: (name, options = {}) => call('create', options, () => createPool(core, name, options)),
     delete: (pool, options = {}) =>
-      calls.run(() => {
-        checkPoolRef(pool)
-        return withListedId('pool delete', pool, options, ops.delete)
-      }),
-    createSnap: (pool, name, options = {}) => calls.run(() => changeSnap(core, 'mksnap', pool, name, options)),
-    deleteSnap: (pool, name, options = {}) => calls.run(() => changeSnap(core, 'rmsnap', pool, name, options)),
-    createUnmanagedSnap: (pool, options = {}) =>
-      unmanaged('pool selfmanaged mksnap', pool, options, ops.createUnmanagedSnap),
-    deleteUnmanagedSnap: (pool, snapid, options = {}) =>
-      unmanaged('pool selfmanaged rmsnap', pool, options, (fsid, id) => ops.deleteUnmanagedSnap(fsid, id, snapid))
+      call('delete', options, () => withListedId('pool delete', pool, options, ops.delete)),
+    createSnapshot: (pool, name, options = {}) =>
+      call('createSnapshot', options, () => changeSnap(core, 'mksnap', pool, name, options)),
+    removeSnapshot: (pool, snapshot, options = {}) =>
+      call('removeSnapshot', options, () => changeSnap(core, 'rmsnap', pool, snapshot, options)),
+    listSnapshots: (pool, options = {}) => call('listSnapshots', options, () => listSnaps(core, pool, options)),
+    createSelfManagedSnapshot: (pool, options = {}) =>
+      call('createSelfManagedSnapshot', options, () =>
+        withId('pool selfmanaged mksnap', pool, options, ops.createSelfManagedSnapshot)
+      ),
+    removeSelfManagedSnapshot: (pool, snapid, options = {}) =>
+      call('removeSelfManagedSnapshot', options, () => {
+        const id = snapshotIdOf(snapid)
+        return withId('pool selfmanaged rmsnap', pool, options, (fsid, poolId) =>
+          ops.removeSelfManagedSnapshot(fsid, poolId, id)
+        )
+      })
   }
+}
+
+/** @throws TypeError unless the value is an unsigned 64-bit integer */
+function snapshotIdOf(snapid: number | bigint): bigint {
+  const id = Number.isSafeInteger(snapid) ? BigInt(snapid) : snapid
+  if (typeof id === 'bigint' && id === BigInt.asUintN(64, id)) return id
+  throw invalidArgument('snapid', 'The snapshot id must be an unsigned 64-bit integer')
 }
 
 type RequestFor<T> = (fsid: string, pool: number) => BareRequest<T>
 
-/** A new snapshot whose number the caller keeps. */
-export interface UnmanagedSnap extends PoolOpResult {
+/** A new self-managed snapshot. */
+export interface SelfManagedSnapshot extends PoolOpResult {
   readonly snapid: bigint
 }
 
@@ -118,9 +153,9 @@ export const poolRequests = {
   // No name: with that of any pool that exists, monitors answer 0 and delete nothing.
   delete: (fsid: string, pool: number): PoolRequest =>
     request('pool delete', { fsid, op: PoolOpCode.Delete, pool }, epochOf),
-  createUnmanagedSnap: (fsid: string, pool: number): BareRequest<UnmanagedSnap> =>
+  createSelfManagedSnapshot: (fsid: string, pool: number): BareRequest<SelfManagedSnapshot> =>
     request('pool selfmanaged mksnap', { fsid, op: PoolOpCode.CreateUnmanagedSnap, pool }, decodeUnmanagedSnap),
-  deleteUnmanagedSnap: (fsid: string, pool: number, snapid: bigint): PoolRequest =>
+  removeSelfManagedSnapshot: (fsid: string, pool: number, snapid: bigint): PoolRequest =>
     request('pool selfmanaged rmsnap', { fsid, op: PoolOpCode.DeleteUnmanagedSnap, pool, snapid }, epochOf)
 }
 
@@ -129,7 +164,7 @@ export const poolRequests = {
     u64 snapid
 */
 /** @throws CodecError for an answer without a number */
-function decodeUnmanagedSnap({ epoch, responseData }: MPoolOpReply): UnmanagedSnap {
+function decodeUnmanagedSnap({ epoch, responseData }: MPoolOpReply): SelfManagedSnapshot {
   const r = new Reader(responseData ?? new Uint8Array(0))
   return { epoch, snapid: r.field('snapid', r => r.u64()) }
 }

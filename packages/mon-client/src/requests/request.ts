@@ -1,5 +1,3 @@
-import { ConfigError } from '../errors.js'
-import type { OptionKinds } from '@cephwire/internal'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 
 /** How one request is to be treated. */
@@ -17,16 +15,6 @@ export interface RequestOptions {
 
 /** How long to wait. */
 export type WaitOptions = Pick<RequestOptions, 'signal' | 'timeout'>
-
-/** What values they take: see checkOptions(). */
-export const waitOptions = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<WaitOptions>
-export const requestOptions = { ...waitOptions, resend: 'boolean' } as const satisfies OptionKinds<RequestOptions>
-
-/** @throws ConfigError unless the timeout is a finite number of milliseconds, 0 or more */
-export function checkTimeout(timeout: number): void {
-  if (Number.isFinite(timeout) && timeout >= 0) return
-  throw new ConfigError('Option timeout: expected a finite number of at least 0', { option: 'timeout' })
-}
 
 /** A request before it has a tid. */
 export interface Request<T> extends RequestOptions {
@@ -71,8 +59,8 @@ export interface SilenceHints {
   readonly unknownName?: { readonly name: string; readonly known: readonly string[] }
 }
 
-/** Why a request has had no answer. */
-export type SilenceReason =
+/** Reason why a request timed out. */
+export type TimeoutReason =
   /** No monitor can be reached, or none lets this client in. */
   | 'no-session'
   /** It was sent, then its session was lost, and there has been no other. */

@@ -2,7 +2,7 @@ import { isError } from '@cephwire/codec'
 import { FsidMismatchError, MonSessionError, seemsWithoutQuorum } from '../errors.js'
 import { PACKETS_LOST, isHalfAuthenticated, isRefusal } from '../session/hunt.js'
 import type { MonHuntAttempt } from '../errors.js'
-import type { SilenceHints, SilenceReason } from './request.js'
+import type { SilenceHints, TimeoutReason } from './request.js'
 
 /** How a request has fared, for those who explain its silence. */
 export interface RequestFacts {
@@ -33,10 +33,10 @@ export function isInQuorum({ state }: MonStatus): boolean {
 }
 
 /** The most likely reason for a missing answer. */
-export interface Silence {
-  readonly reason: SilenceReason
+export interface TimeoutCause {
+  readonly reason: TimeoutReason
   /** For people. */
-  readonly likely: string
+  readonly hint: string
   /** The error that says so, where there is one. */
   readonly cause?: Error
 }
@@ -46,7 +46,7 @@ export interface SilenceExplainer {
   /** An answer is overdue: there is a moment left to find out why. */
   inquire(): void
   /** Why an answer is missing, as far as the client can tell. */
-  explain(facts: RequestFacts): Silence | undefined
+  explain(facts: RequestFacts): TimeoutCause | undefined
 }
 
 /** Where the client stands when the deadline passes. */
@@ -60,7 +60,10 @@ export interface Standing {
 }
 
 /** @returns undefined when nothing points to a reason */
-export function explainSilence(request: RequestFacts, { monitor, attempts, findings }: Standing): Silence | undefined {
+export function explainSilence(
+  request: RequestFacts,
+  { monitor, attempts, findings }: Standing
+): TimeoutCause | undefined {
   if (monitor === undefined) return explainHunt(attempts, findings, request.attempts > 0)
   return (
     (findings === undefined ? undefined : explainMonitor(monitor, findings)) ??
@@ -68,31 +71,31 @@ export function explainSilence(request: RequestFacts, { monitor, attempts, findi
   )
 }
 
-function explainHunt(attempts: readonly MonHuntAttempt[], findings: Findings | undefined, sent: boolean): Silence {
+function explainHunt(attempts: readonly MonHuntAttempt[], findings: Findings | undefined, sent: boolean): TimeoutCause {
   const other = attempts.find(({ error }) => error instanceof FsidMismatchError)
-  if (other !== undefined) return { reason: 'wrong-fsid', likely: `${other.addr}: ${(other.error as Error).message}` }
+  if (other !== undefined) return { reason: 'wrong-fsid', hint: `${other.addr}: ${(other.error as Error).message}` }
   const refusal = refusalOf(attempts)
   if (refusal !== undefined) {
-    return { reason: 'refused', likely: `${refusal.addr}: ${refusal.error.message}`, cause: refusal.error }
+    return { reason: 'refused', hint: `${refusal.addr}: ${refusal.error.message}`, cause: refusal.error }
   }
   const noQuorum = explainStatus(findings?.status)
   if (noQuorum !== undefined) return noQuorum
   const cut = attempts.findLast(({ error }) => error instanceof MonSessionError && isHalfAuthenticated(error.phase))
   if (cut !== undefined) {
-    return { reason: 'packets-lost', likely: `${cut.addr} stops in the middle of its answers: perhaps ${PACKETS_LOST}` }
+    return { reason: 'packets-lost', hint: `${cut.addr} stops in the middle of its answers: perhaps ${PACKETS_LOST}` }
   }
   const closed = attempts.findLast(({ error }) => seemsWithoutQuorum(error))
   if (closed !== undefined) {
     return {
       reason: 'no-quorum',
-      likely: `the monitors have no quorum: ${closed.addr} takes connections and lets nobody in`
+      hint: `the monitors have no quorum: ${closed.addr} takes connections and lets nobody in`
     }
   }
   const last = attempts.at(-1)
   const why = last !== undefined && isError(last.error) ? `: ${last.addr}: ${last.error.message}` : ''
   return sent
-    ? { reason: 'session-lost', likely: `its session was lost, and no monitor gives another${why}` }
-    : { reason: 'no-session', likely: `no monitor gives a session${why}` }
+    ? { reason: 'session-lost', hint: `its session was lost, and no monitor gives another${why}` }
+    : { reason: 'no-session', hint: `no monitor gives a session${why}` }
 }
 
 /** A monitor that has refused the key, and has said nothing else since. */
@@ -102,32 +105,36 @@ function refusalOf(attempts: readonly MonHuntAttempt[]): { readonly addr: string
   return undefined
 }
 
-function explainStatus(status: MonStatus | undefined): Silence | undefined {
+function explainStatus(status: MonStatus | undefined): TimeoutCause | undefined {
   if (status === undefined || isInQuorum(status)) return undefined
-  return { reason: 'no-quorum', likely: `the monitors have no quorum: mon.${status.name} is ${status.state}` }
+  return { reason: 'no-quorum', hint: `the monitors have no quorum: mon.${status.name} is ${status.state}` }
 }
 
-function explainMonitor(monitor: string, { status }: Findings): Silence | undefined {
+function explainMonitor(monitor: string, { status }: Findings): TimeoutCause | undefined {
   if (status === undefined) {
-    const likely = `mon.${monitor} keeps the connection and does not answer a ping either: it hangs, or ${PACKETS_LOST}`
-    return { reason: 'stalled', likely }
+    const hint = `mon.${monitor} keeps the connection and does not answer a ping either: it hangs, or ${PACKETS_LOST}`
+    return { reason: 'stalled', hint }
   }
   return explainStatus(status)
 }
 
-function explainRequest({ hints }: RequestFacts, findings: Findings | undefined, monitor: string): Silence | undefined {
+function explainRequest(
+  { hints }: RequestFacts,
+  findings: Findings | undefined,
+  monitor: string
+): TimeoutCause | undefined {
   if (hints.unknownName !== undefined) {
     const { name, known } = hints.unknownName
-    return { reason: 'unknown-name', likely: `monitors do not know ${name}, they know ${known.join(', ')}` }
+    return { reason: 'unknown-name', hint: `monitors do not know ${name}, they know ${known.join(', ')}` }
   }
   if (hints.caps !== undefined) {
     const otherwise = hints.otherwise === undefined ? '' : `, or ${hints.otherwise}`
     return {
       reason: 'caps',
-      likely: `monitors do not answer it to a client without the caps "${hints.caps}"${otherwise}`
+      hint: `monitors do not answer it to a client without the caps "${hints.caps}"${otherwise}`
     }
   }
-  if (hints.otherwise !== undefined) return { reason: 'slow', likely: hints.otherwise }
+  if (hints.otherwise !== undefined) return { reason: 'slow', hint: hints.otherwise }
   if (findings === undefined) return undefined
-  return { reason: 'slow', likely: `mon.${monitor} is in the quorum and answers a ping: it may need longer` }
+  return { reason: 'slow', hint: `mon.${monitor} is in the quorum and answers a ping: it may need longer` }
 }

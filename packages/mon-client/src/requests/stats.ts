@@ -1,28 +1,30 @@
 import { decode } from '@cephwire/codec'
 import { poolStatCodec } from '@cephwire/maps/pool-stat'
 import { decodeFront, encodeMessage, getPoolStats, getPoolStatsReply, statfs, statfsReply } from '@cephwire/messages'
-import { MonCommandError } from '../errors.js'
+import { invalidArgument, MonCommandError } from '../errors.js'
 import { commandRequest } from './command.js'
+import { inSteps, nameOrId } from './named-pools.js'
 import type { PoolStat } from '@cephwire/maps'
 import type { Message } from '@cephwire/messenger'
 import type { Core } from '../core.js'
+import type { PoolRef } from './named-pools.js'
 import type { BareRequest, RequestOptions } from './request.js'
 
 /** What to ask the usage of. */
 export interface StatfsOptions extends RequestOptions {
-  /** Number of a pool. Default: the whole cluster. */
-  readonly pool?: number | bigint | undefined
+  /** Pool to report on, by name or id. Default: the whole cluster. */
+  readonly pool?: PoolRef | undefined
 }
 
 /** How full the cluster or a pool is. */
 export interface ClusterStats {
   /** Size in KiB. */
-  readonly kb: bigint
+  readonly kb: number
   /** Used, in KiB. */
-  readonly kbUsed: bigint
+  readonly kbUsed: number
   /** Free, in KiB. */
-  readonly kbAvail: bigint
-  readonly objects: bigint
+  readonly kbAvail: number
+  readonly objects: number
 }
 
 /** ceph_mon_statfs_reply */
@@ -55,38 +57,48 @@ export function statfsRequest(fsid: string, pool?: number | bigint): BareRequest
 
 /** @throws CodecError */
 function decodeClusterStats(reply: Message): ClusterStats {
-  const { kb, kbUsed, kbAvail, numObjects: objects } = decodeFront(statfsReply, reply)
-  return { kb, kbUsed, kbAvail, objects }
+  const { kb, kbUsed, kbAvail, numObjects } = decodeFront(statfsReply, reply)
+  return { kb: Number(kb), kbUsed: Number(kbUsed), kbAvail: Number(kbAvail), objects: Number(numObjects) }
+}
+
+/** Returns the usage of the cluster or of a pool. MStatfs takes an id, so a name is looked up first. */
+export function clusterStats(core: Core, { pool, ...options }: StatfsOptions): Promise<ClusterStats> {
+  const { fsid } = core.monmaps.monmap
+  const ref = pool === undefined ? undefined : nameOrId(pool)
+  if (typeof ref !== 'string') return core.requests.run({ ...options, ...statfsRequest(fsid, ref) })
+  return inSteps(core, `statfs of pool ${ref}`, options, async steps =>
+    steps.run(statfsRequest(fsid, (await steps.pool(ref)).pool_id))
+  )
 }
 
 /** What a pool holds: rados_pool_stat_t, computed as librados does. */
 export interface PoolStats {
   /** Bytes that data and omap take on all OSDs together; without `perPool`, what objects hold, once. */
-  readonly numBytes: bigint
+  readonly numBytes: number
   /** The same in KiB, rounded up. */
-  readonly numKb: bigint
-  readonly numObjects: bigint
-  readonly numObjectClones: bigint
+  readonly numKb: number
+  readonly numObjects: number
+  readonly numObjectClones: number
   /** Objects times replicas or shards. */
-  readonly numObjectCopies: bigint
-  readonly numObjectsMissingOnPrimary: bigint
-  readonly numObjectsUnfound: bigint
+  readonly numObjectCopies: number
+  readonly numObjectsMissingOnPrimary: number
+  readonly numObjectsUnfound: number
   /** Copies that are missing or misplaced. */
-  readonly numObjectsDegraded: bigint
+  readonly numObjectsDegraded: number
   /** Operations that read. */
-  readonly numRd: bigint
-  readonly numRdKb: bigint
+  readonly numRd: number
+  readonly numRdKb: number
   /** Operations that write. */
-  readonly numWr: bigint
-  readonly numWrKb: bigint
+  readonly numWr: number
+  readonly numWrKb: number
   /** Bytes that users have written, with all replicas; without `perPool`, once. */
-  readonly numUserBytes: bigint
+  readonly numUserBytes: number
   /** Bytes that were compressed, before they were. */
-  readonly compressedBytesOrig: bigint
+  readonly compressedBytesOrig: number
   /** The same bytes, compressed. */
-  readonly compressedBytes: bigint
+  readonly compressedBytes: number
   /** What those take on the OSDs. */
-  readonly compressedBytesAlloc: bigint
+  readonly compressedBytesAlloc: number
   /** Whether the OSDs count each pool separately. If not, sizes are those of the objects. */
   readonly perPool: boolean
   /** Everything that the manager knows of the pool. */
@@ -108,8 +120,34 @@ export function poolStatsRequest(fsid: string, pools: readonly string[]): BareRe
   }
 }
 
-/** Pools that the manager has not reported yet have a 0 everywhere, as with librados. Others that are missing do not exist. */
-export async function poolStats(
+/** Returns the statistics of pools by name. MGetPoolStats takes names, so ids are looked up first. */
+export function poolStats(
+  core: Core,
+  pools: readonly PoolRef[],
+  options: RequestOptions
+): Promise<ReadonlyMap<string, PoolStats>> {
+  if (!Array.isArray(pools)) throw invalidArgument('pools', 'The pools must be an array of names or ids')
+  const refs = pools.map(nameOrId)
+  if (refs.every(ref => typeof ref === 'string')) return statsByName(core, refs, options)
+  return inSteps(core, 'statistics of pools', options, async steps => {
+    const listed = await steps.pools()
+    const names = listed
+      .filter(pool => refs.includes(pool.pool_id) || refs.includes(pool.pool_name))
+      .map(pool => pool.pool_name)
+    return withUnreported(await steps.run(poolStatsRequest(core.monmaps.monmap.fsid, names)), names)
+  })
+}
+
+/** Adds zeros for pools that exist but that the manager has not reported yet, as librados does. */
+function withUnreported(
+  reported: ReadonlyMap<string, PoolStats>,
+  existing: readonly string[]
+): ReadonlyMap<string, PoolStats> {
+  const blank = statsOf(poolStatCodec.zero, true)
+  return new Map([...reported, ...existing.filter(name => !reported.has(name)).map(name => [name, blank] as const)])
+}
+
+async function statsByName(
   { requests, monmaps }: Core,
   pools: readonly string[],
   options: RequestOptions
@@ -118,9 +156,10 @@ export async function poolStats(
   const reported = await requests.run(Object.assign({}, options, poolStatsRequest(fsid, pools)))
   if (pools.every(name => reported.has(name))) return reported
   const existing = await poolNames(requests, fsid, options)
-  const blank = statsOf(poolStatCodec.zero, true)
-  const made = pools.filter(name => existing.includes(name) && !reported.has(name))
-  return new Map([...reported, ...made.map(name => [name, blank] as const)])
+  return withUnreported(
+    reported,
+    pools.filter(name => existing.includes(name))
+  )
 }
 
 /** None for a client that may not know them. */
@@ -148,22 +187,22 @@ function statsOf(stat: PoolStat, perPool: boolean): PoolStats {
   const objectBytes = sum.numBytes + sum.numBytesHitSetArchive + sum.numOmapBytes
   const numBytes = perPool ? storeStats.allocated + storeStats.omapAllocated : objectBytes
   return {
-    numBytes,
-    numKb: (numBytes + 1023n) >> 10n,
-    numObjects: sum.numObjects,
-    numObjectClones: sum.numObjectClones,
-    numObjectCopies: sum.numObjectCopies,
-    numObjectsMissingOnPrimary: sum.numObjectsMissingOnPrimary,
-    numObjectsUnfound: sum.numObjectsUnfound,
-    numObjectsDegraded: sum.numObjectsDegraded + sum.numObjectsMisplaced,
-    numRd: sum.numRd,
-    numRdKb: sum.numRdKb,
-    numWr: sum.numWr,
-    numWrKb: sum.numWrKb,
-    numUserBytes: perPool ? storeStats.dataStored + storeStats.omapAllocated : objectBytes,
-    compressedBytesOrig: storeStats.dataCompressedOriginal,
-    compressedBytes: storeStats.dataCompressed,
-    compressedBytesAlloc: storeStats.dataCompressedAllocated,
+    numBytes: Number(numBytes),
+    numKb: Number((numBytes + 1023n) >> 10n),
+    numObjects: Number(sum.numObjects),
+    numObjectClones: Number(sum.numObjectClones),
+    numObjectCopies: Number(sum.numObjectCopies),
+    numObjectsMissingOnPrimary: Number(sum.numObjectsMissingOnPrimary),
+    numObjectsUnfound: Number(sum.numObjectsUnfound),
+    numObjectsDegraded: Number(sum.numObjectsDegraded + sum.numObjectsMisplaced),
+    numRd: Number(sum.numRd),
+    numRdKb: Number(sum.numRdKb),
+    numWr: Number(sum.numWr),
+    numWrKb: Number(sum.numWrKb),
+    numUserBytes: Number(perPool ? storeStats.dataStored + storeStats.omapAllocated : objectBytes),
+    compressedBytesOrig: Number(storeStats.dataCompressedOriginal),
+    compressedBytes: Number(storeStats.dataCompressed),
+    compressedBytesAlloc: Number(storeStats.dataCompressedAllocated),
     perPool,
     stat
   }

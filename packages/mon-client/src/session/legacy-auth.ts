@@ -7,6 +7,7 @@
 */
 import { AuthError, AuthMethod } from '@cephwire/auth'
 import { CodecError } from '@cephwire/codec'
+import { checkOptions } from '@cephwire/internal'
 import { auth, authReply, decodeFront, encodeMessage } from '@cephwire/messages'
 import { ConMode, defaultMessengerLimits } from '@cephwire/messenger'
 import type { MonAuthenticator } from '@cephwire/auth'
@@ -36,8 +37,10 @@ export async function authenticateLegacy(
   connection: Connection,
   messages: AsyncIterator<Message>,
   authenticator: MonAuthenticator,
-  { maxEarly, monmapEpoch, onPhase }: LegacyAuthOptions
+  options: LegacyAuthOptions
 ): Promise<LegacyAuthenticated> {
+  checkOptions(options, { maxEarly: 'size', monmapEpoch: 'size', onPhase: 'function' }, 'authenticateLegacy')
+  const { maxEarly, monmapEpoch, onPhase } = options
   const early: Message[] = []
   // The messenger cannot apply its limit: on msgr1 it does not know when the peer has proved that it knows the key.
   const { maxPreAuthBytes } = defaultMessengerLimits

@@ -103,8 +103,8 @@ export async function openConnection(
       // The monitors refused old tickets, which are dropped now: try again as a new client.
       if (error.reclaim && !reclaimed) reclaimed = true
       // Without cephx there is no ticket to drop, only the old global_id.
-      else if (method === 'none' && error.result === EACCES && tickets.globalId !== 0n) tickets.clear()
-      else if (methods.length > 1 && error.result === ENOTSUP) methods.shift()
+      else if (method === 'none' && error.errno === EACCES && tickets.globalId !== 0n) tickets.clear()
+      else if (methods.length > 1 && error.errno === ENOTSUP) methods.shift()
       else if (!(await hasAnotherKey(error, key, init))) throw error
     }
   }
@@ -115,11 +115,11 @@ const ENOTSUP = -95
 
 /** Whether the keyring has another key by now, so that another attempt makes sense. */
 async function hasAnotherKey(
-  { result }: AuthMethodRejectedError,
+  { errno }: AuthMethodRejectedError,
   refused: CryptoKey | undefined,
   { credentials, clock }: MonSessionInit
 ): Promise<boolean> {
-  return result === EACCES && (await credentials.renew?.(refused, clock.now())) === true
+  return errno === EACCES && (await credentials.renew?.(refused, clock.now())) === true
 }
 
 /** Messages that may come during authentication on msgr1: a monmap. */

@@ -33,11 +33,11 @@ export class StatusStream {
     for (const reader of this.#readers) tell(reader, status)
   }
 
-  /** The present state, then each change; ends after `closed`, or with the signal. */
+  /** Yields the current state, then each change, and ends after `closed`. @throws the signal's reason */
   async *read(signal?: AbortSignal): AsyncGenerator<MonClientStatus, void, undefined> {
-    if (signal?.aborted === true) return
+    signal?.throwIfAborted()
     const reader = new Queue<MonClientStatus>(MAX_WAITING)
-    const letGo = onAbort(signal, () => void reader.return())
+    const letGo = onAbort(signal, () => reader.abort(signal!.reason))
     this.#readers.add(reader)
     tell(reader, this.#last)
     try {

@@ -108,7 +108,7 @@ export class CapsCheck {
       await this.#init.ask(needed.command)
     } catch (error) {
       if (!(error instanceof MonCommandError)) return false
-      if (error.errno === EACCES) return true
+      if (error.code === 'EACCES') return true
     }
     this.#allowed.add(needed)
     return false

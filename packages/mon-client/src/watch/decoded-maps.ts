@@ -45,7 +45,7 @@ function once<T>(bytes: Uint8Array, decode: (bytes: Uint8Array) => T): T {
 /** Decodes a map when somebody asks for it, and once. */
 export class LazyMap<T> implements MapUpdate<T> {
   readonly epoch: number
-  readonly bytes: Uint8Array
+  readonly bytes: Buffer
   declare readonly reset?: true
   readonly #codec: Codec<T>
   #map: T | undefined

@@ -1,4 +1,5 @@
 import { fieldsToJson, printable } from '@cephwire/codec'
+import { toBuffer } from '@cephwire/internal'
 import { decodeFront, kvData } from '@cephwire/messages'
 import type { Feed, Update, WatchBuffer } from './watcher.js'
 
@@ -9,7 +10,7 @@ export interface KVUpdate {
   /** Whether `data` is what changed since the update before; otherwise it is everything there is. */
   readonly incremental: boolean
   /** Values by whole key; undefined: the key is gone. */
-  readonly data: ReadonlyMap<string, Uint8Array | undefined>
+  readonly data: ReadonlyMap<string, Buffer | undefined>
 }
 
 const printableUpdate = printable<KVUpdate>(fieldsToJson)
@@ -20,7 +21,9 @@ export const kvFeed: Feed<KVUpdate> = {
   dedicated: true,
   read(message, name) {
     const { prefix, version, incremental, data } = decodeFront(kvData, message)
-    return name === `kv:${prefix}` ? { version, value: { version, incremental, data } } : undefined
+    if (name !== `kv:${prefix}`) return undefined
+    const values = new Map(Array.from(data, ([key, bytes]) => [key, bytes && toBuffer(bytes)]))
+    return { version, value: { version, incremental, data: values } }
   }
 }
 

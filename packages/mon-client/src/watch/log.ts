@@ -1,6 +1,6 @@
 import { fieldsToJson, printable } from '@cephwire/codec'
 import { ClogType, decodeFront, log } from '@cephwire/messages'
-import { ConfigError } from '../errors.js'
+import { invalidArgument } from '../errors.js'
 import { Backlog } from '../queue.js'
 import type { LogEntry } from '@cephwire/messages'
 import type { Feed, Update, WatchBuffer } from './watcher.js'
@@ -28,10 +28,10 @@ export const isLogName = (name: string): boolean => /^log-(debug|info|sec|warn|w
  */
 export const ALL_LOG_ENTRIES = 'log-debug'
 
-/** The number of a level. @throws ConfigError */
+/** The number of a level. @throws TypeError */
 function prioOf(level: LogLevel): number {
   if (Object.hasOwn(PRIO, level)) return PRIO[level]
-  throw new ConfigError(`No level ${level} of the cluster log, there are ${LEVELS.join(', ')}`)
+  throw invalidArgument('level', `No level ${level} of the cluster log, there are ${LEVELS.join(', ')}`)
 }
 
 /** A line of the cluster log as a watcher is given it. */

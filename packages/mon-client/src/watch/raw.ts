@@ -1,5 +1,5 @@
 import { fieldsToJson, printable } from '@cephwire/codec'
-import { ConfigError } from '../errors.js'
+import { invalidArgument } from '../errors.js'
 import { Backlog } from '../queue.js'
 import { kvFeed } from './kv.js'
 import { isLogName, logFeed } from './log.js'
@@ -33,14 +33,14 @@ const byForm: readonly (readonly [isOne: (name: string) => boolean, feed: Feed<u
   [isLogName, logFeed]
 ]
 
-/** @throws ConfigError for a name that this package does not know, where no type is given either */
+/** @throws TypeError for a name that this package does not know, where no type is given either */
 export function feedFor(name: string, type: number | undefined): Feed<unknown> {
   if (Object.hasOwn(exact, name)) return exact[name]!
   const feed = byForm.find(([isOne]) => isOne(name))?.[1]
   if (feed !== undefined) return feed
   if (type !== undefined)
     return { type, whole: false, dedicated: true, read: () => ({ version: undefined, value: undefined }) }
-  throw new ConfigError(`Subscription ${name} is not known here: say the type of its messages`, { option: 'type' })
+  throw invalidArgument('type', `Subscription ${name} is not known here: say the type of its messages`)
 }
 
 /** Returns the feed for watch.raw(). Osdmap messages depend on the requested start, so a raw watcher cannot share them. */

@@ -95,7 +95,8 @@ export class Subscriptions {
     })
     // The client follows the monmap itself, so a watcher starts with `client.monmap`.
     const needsBarrier = !feed.dedicated && watcher.wanted === 0n && this.#shared.has(name) && name !== 'monmap'
-    if (this.#ended || signal?.aborted === true) watcher.end()
+    if (signal?.aborted === true) watcher.abort(signal.reason)
+    else if (this.#ended) watcher.end()
     else if (needsBarrier) this.#attachAfterBarrier([{ watcher, feed }])
     else this.#attach({ watcher, feed })
     return watcher

@@ -150,7 +150,7 @@ mon host = 10.0.0.2
 
   it('refuses an option that Ceph does not have, in config and in CEPH_ARGS', async () => {
     const inConfig = await rejection(resolveConfig({ conf, config: { ms_clinet_mode: 'secure' } }, {}))
-    expect(inConfig.message).to.equal('Option config.ms_clinet_mode: unknown, did you mean ms_client_mode?')
+    expect(inConfig.message).to.equal('connect(): option config.ms_clinet_mode: unknown, did you mean ms_client_mode?')
     expect((await rejection(resolveConfig({ conf, config: { monHost: 'a' } }, {}))).message).to.include(
       'did you mean mon_host?'
     )

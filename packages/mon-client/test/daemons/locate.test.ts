@@ -23,20 +23,20 @@ describe('osdIn()', () => {
 
   it('tells one that is down from those that do not exist', () => {
     expect(thrown(() => osdIn(map, 1), TargetError)).to.include({
-      errnoName: 'ENXIO',
-      errno: 6,
+      code: 'ENXIO',
+      errno: -6,
       target: 'osd.1',
       retryable: true
     })
     for (const osd of [2, 3, 99]) {
       const error = thrown(() => osdIn(map, osd), TargetError)
-      expect(error).to.include({ errnoName: 'ENOENT', errno: 2, retryable: false })
-      expect(error.message).to.equal(`ENOENT: osd.${osd} does not exist`)
+      expect(error).to.include({ code: 'ENOENT', errno: -2, retryable: false })
+      expect(error.message).to.equal(`ENOENT: osd.${osd} does not exist (No such file or directory)`)
     }
   })
 
   it('knows no placement group of a pool that there is not', () => {
-    expect(thrown(() => primaryIn(map, '9.0'), TargetError)).to.include({ errnoName: 'ENOENT', target: '9.0' })
+    expect(thrown(() => primaryIn(map, '9.0'), TargetError)).to.include({ code: 'ENOENT', target: '9.0' })
   })
 })
 
@@ -53,7 +53,7 @@ describe('activeMgrIn()', () => {
   })
 
   it('is not another', () => {
-    expect(thrown(() => activeMgrIn(map, 'y'), TargetError)).to.include({ errnoName: 'ENXIO', target: 'mgr.y' })
+    expect(thrown(() => activeMgrIn(map, 'y'), TargetError)).to.include({ code: 'ENXIO', target: 'mgr.y' })
   })
 })
 
@@ -93,7 +93,7 @@ describe('mdsIn()', () => {
     })
   }
 
-  for (const [spec, errnoName] of [
+  for (const [spec, code] of [
     ['zz', 'ENOENT'],
     ['99', 'ENOENT'],
     ['two:9', 'ENOENT'],
@@ -103,13 +103,13 @@ describe('mdsIn()', () => {
     ['two:0', 'ENOENT'],
     ['b', 'ENOENT']
   ] as const) {
-    it(`has ${errnoName} for ${spec}`, () => {
-      expect(thrown(() => mdsIn(map, spec), TargetError)).to.include({ errnoName, target: `mds.${spec}` })
+    it(`has ${code} for ${spec}`, () => {
+      expect(thrown(() => mdsIn(map, spec), TargetError)).to.include({ code, target: `mds.${spec}` })
     })
   }
 
   it('has no default rank without a default file system', () => {
-    expect(thrown(() => mdsIn({ ...map, legacyClientFscid: -1 }, '0'), TargetError).errnoName).to.equal('ENOENT')
+    expect(thrown(() => mdsIn({ ...map, legacyClientFscid: -1 }, '0'), TargetError).code).to.equal('ENOENT')
   })
 
   it('has a name that people can be shown', () => {
@@ -234,7 +234,7 @@ describe('ActiveMgr', () => {
       TargetError
     )
     await maps.put(7n)
-    expect(await error).to.include({ errnoName: 'ENXIO', target: 'mgr.m8' })
+    expect(await error).to.include({ code: 'ENXIO', target: 'mgr.m8' })
   })
 
   it('ends with the maps: with the client, with their signal, or with a map that does not decode', async () => {

@@ -59,7 +59,7 @@ describe('A command of the manager', () => {
     for (const run of forms) expect((await run()).text(), String(run)).to.equal('purged osd.3')
     const none = await open({ mon: 'allow *' })
     expect(await rejection(none.command('osd purge 3'), MonCommandError)).to.include({
-      errnoName: 'EACCES',
+      code: 'EACCES',
       prefix: 'osd purge'
     })
   })
@@ -150,7 +150,7 @@ describe('A command of the manager', () => {
     expect((await client.command('osd df')).text()).to.equal('done')
     expect((await client.command('osd df')).text()).to.equal('done')
     const refused = await open({ mon: 'allow command "osd tree"', mgr: 'allow *' })
-    expect(await rejection(refused.command('osd df'), MonCommandError)).to.include({ errnoName: 'EACCES' })
+    expect(await rejection(refused.command('osd df'), MonCommandError)).to.include({ code: 'EACCES' })
     expect(cluster.managers[0]!.connections).to.have.length(0)
   })
 

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { ServiceId } from '@cephwire/auth'
 import { decodeFront, encodeMessage, mgrClose, mgrCommand, mgrConfigure, mgrOpen, mgrReport } from '@cephwire/messages'
-import { ConfigError, connect, MonClientClosedError, MonTimeoutError } from '@cephwire/mon-client'
+import { connect, MonClientClosedError, MonTimeoutError } from '@cephwire/mon-client'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -55,7 +55,7 @@ describe('MonClient#registerService()', () => {
     setActiveMgr(cluster, mgr.addr, 7n)
     const metadata = { url: 'http://a', arch: 'mine' }
     const service = await client.registerService({ service: 'gw', daemon: 'a', metadata, status: { sessions: '0' } })
-    await service.ready()
+    await service.waitUntilReady()
     const open = decodeFront(mgrOpen, sent(mgr, mgrOpen.type)[0]!)
     expect(open).to.include({ serviceName: 'gw', daemonName: 'a' })
     const said = Object.fromEntries(open.serviceDaemon!.daemonMetadata)
@@ -74,11 +74,11 @@ describe('MonClient#registerService()', () => {
 
   it('waits for a manager, and registers with the next one after a failover', async () => {
     const service = await client.registerService({ service: 'gw', daemon: 'a', status: { x: '1' } })
-    const error = await rejection(service.ready({ timeout: 100 }), MonTimeoutError)
-    expect(error).to.include({ reason: 'no-mgr', what: 'registration of gw.a' })
+    const error = await rejection(service.waitUntilReady({ timeout: 100 }), MonTimeoutError)
+    expect(error).to.include({ reason: 'no-mgr', operation: 'registration of gw.a' })
     const [first, second] = [await startMgr(), await startMgr()]
     setActiveMgr(cluster, first.addr, 7n)
-    await service.ready()
+    await service.waitUntilReady()
     setActiveMgr(cluster, second.addr, 8n)
     while (sent(second, mgrReport.type).length === 0) await tick()
     while (first.connections[0]!.state !== 'closed') await tick()
@@ -109,7 +109,7 @@ describe('MonClient#registerService()', () => {
   it('registers again when the connection is lost', async () => {
     const mgr = await startMgr()
     setActiveMgr(cluster, mgr.addr, 7n)
-    await (await client.registerService({ service: 'gw', daemon: 'a' })).ready()
+    await (await client.registerService({ service: 'gw', daemon: 'a' })).waitUntilReady()
     mgr.connections[0]!.destroy()
     while (sent(mgr, mgrOpen.type).length < 2) await tick()
   })
@@ -120,12 +120,12 @@ describe('MonClient#registerService()', () => {
       setActiveMgr(cluster, mgr.addr, polite ? 7n : 8n)
       const other = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' } })
       const service = await other.registerService({ service: 'gw', daemon: 'a' })
-      await service.ready()
+      await service.waitUntilReady()
       const started = performance.now()
       await other.close()
       expect(performance.now() - started).to.be.within(polite ? 0 : 950, polite ? 900 : 3000)
       expect(sent(mgr, mgrClose.type)).to.have.lengthOf(1)
-      await rejection(service.ready(), MonClientClosedError)
+      await rejection(service.waitUntilReady(), MonClientClosedError)
       await rejection(other.registerService({ service: 'gw', daemon: 'a' }), MonClientClosedError)
     }
   })
@@ -133,7 +133,7 @@ describe('MonClient#registerService()', () => {
   it('leaves the connection of the service alone when somebody else speaks with the manager', async () => {
     const mgr = await startMgr()
     setActiveMgr(cluster, mgr.addr, 7n)
-    await (await client.registerService({ service: 'gw', daemon: 'a' })).ready()
+    await (await client.registerService({ service: 'gw', daemon: 'a' })).waitUntilReady()
     const connection = await client.connectTo('mgr')
     expect((await client.mgrCommand('pg stat')).code).to.equal(0)
     const nonces = mgr.connections.map(({ peer }) => peer.addrs[0]!.nonce)
@@ -147,12 +147,12 @@ describe('MonClient#registerService()', () => {
       ['', 'a'],
       ['gw', '']
     ] as const) {
-      await rejection(client.registerService({ service, daemon }), ConfigError)
+      await rejection(client.registerService({ service, daemon }), TypeError)
     }
     const first = await client.registerService({ service: 'gw', daemon: 'a' })
-    await rejection(client.registerService({ service: 'gw', daemon: 'b' }), ConfigError)
+    expect(await rejection(client.registerService({ service: 'gw', daemon: 'b' }))).to.include({ code: 'EEXIST' })
     await first.close()
-    await rejection(first.ready(), MonClientClosedError)
+    await rejection(first.waitUntilReady(), MonClientClosedError)
     await (await client.registerService({ service: 'gw', daemon: 'b' })).close()
   })
 })

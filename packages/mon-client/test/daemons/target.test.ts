@@ -1,6 +1,5 @@
 import { expect } from 'chai'
 import { parseTellTarget, parseTellWildcard, withPgid } from '../../src/daemons/target.js'
-import { ConfigError } from '../../src/errors.js'
 import { thrown } from '../support/canary.js'
 
 describe('parseTellTarget()', () => {
@@ -36,7 +35,7 @@ describe('parseTellTarget()', () => {
     'mon.*'
   ]) {
     it(`refuses ${JSON.stringify(text)}`, () => {
-      expect(thrown(() => parseTellTarget(text), ConfigError).message).to.include(JSON.stringify(text))
+      expect(thrown(() => parseTellTarget(text), TypeError).message).to.include(JSON.stringify(text))
     })
   }
 })
@@ -62,6 +61,6 @@ describe('withPgid()', () => {
   it('changes nothing where it is there, and refuses another', () => {
     const json = '{"prefix":"query","pgid":"1.0"}'
     expect(pgidOf(json)).to.equal(json)
-    expect(thrown(() => pgidOf('{"prefix":"query","pgid":"2.0"}'), ConfigError)).to.include({ option: 'pgid' })
+    expect(thrown(() => pgidOf('{"prefix":"query","pgid":"2.0"}'), TypeError)).to.include({ option: 'pgid' })
   })
 })

@@ -109,7 +109,7 @@ describe('tellDaemon()', () => {
 
   it('throws what the daemon refuses, with its output', async () => {
     const error = await rejection(new Script(answers(reply(-22, 'no', 'why'))).tell(), MonCommandError)
-    expect(error).to.include({ errnoName: 'EINVAL', status: 'no', prefix: 'version' })
+    expect(error).to.include({ code: 'EINVAL', status: 'no', prefix: 'version' })
     expect(Buffer.from(error.output).toString()).to.equal('why')
   })
 
@@ -118,8 +118,8 @@ describe('tellDaemon()', () => {
     expect(await rejection(new Script(answers(cut)).tell())).to.be.instanceOf(CodecError)
     const error = new AuthError('no')
     expect(await rejection(new Script(error).tell())).to.equal(error)
-    for (const errnoName of ['ENOENT', 'ENXIO'] as const) {
-      const gone = new TargetError(errnoName, 'osd.0', 'gone')
+    for (const code of ['ENOENT', 'ENXIO'] as const) {
+      const gone = new TargetError(code, 'osd.0', 'gone')
       expect(await rejection(new Script().tell({ locate: () => Promise.reject(gone) }))).to.equal(gone)
     }
   })
@@ -153,14 +153,14 @@ describe('tellDaemon()', () => {
     expect((await answer).status).to.equal('primary')
     const mds = new Script(answers(reply(-11, 'busy')))
     mds.daemon = { ...mds.daemon, service: ServiceId.Mds }
-    expect(await rejection(mds.tell(), MonCommandError)).to.include({ errnoName: 'EAGAIN' })
+    expect(await rejection(mds.tell(), MonCommandError)).to.include({ code: 'EAGAIN' })
   })
 
   it('does not send it twice when it must not be, once it was sent', async () => {
     const script = new Script(failed, connection => void settle().then(() => connection.destroy(failed)))
     const error = rejection(script.tell({ resend: false }), MonOutcomeUnknownError)
     await script.clock.advance(1000)
-    expect(await error).to.include({ what: 'tell osd.0 version', cause: failed })
+    expect(await error).to.include({ operation: 'tell osd.0 version', cause: failed })
   })
 
   it('does not send it again when an answer has come that cannot be believed', async () => {
@@ -168,7 +168,7 @@ describe('tellDaemon()', () => {
     const script = new Script(forged, connection => void settle().then(() => connection.destroy(forged)))
     const error = rejection(script.tell(), MonOutcomeUnknownError)
     await script.clock.advance(1000)
-    expect(await error).to.include({ what: 'tell osd.0 version', cause: forged })
+    expect(await error).to.include({ operation: 'tell osd.0 version', cause: forged })
     expect(script.opened, 'again where nothing was sent').to.deep.equal([0, 1000])
   })
 
@@ -179,7 +179,7 @@ describe('tellDaemon()', () => {
     expect(script.progress.facts(() => undefined)).to.deep.equal({
       mayHaveExecuted: true,
       reason: 'unreachable',
-      likely: 'osd.0 has given no answer that counts: osd.0 closed the connection instead of answering'
+      hint: 'osd.0 has given no answer that counts: osd.0 closed the connection instead of answering'
     })
     script.giveUp.abort(new Error('enough'))
     await error
@@ -189,7 +189,7 @@ describe('tellDaemon()', () => {
     const script = new Script(answers(reply(-11, `\u001b[2J${'x'.repeat(5000)}`)))
     const error = rejection(script.tell())
     await script.clock.advance(500)
-    const said = script.progress.facts(() => undefined).likely!
+    const said = script.progress.facts(() => undefined).hint!
     expect(said)
       .to.include('osd.0 says: \\u{1b}[2Jxxx')
       .and.satisfy((text: string) => text.length < 1200)
@@ -265,7 +265,7 @@ describe('tellDaemon()', () => {
 })
 
 describe('TellProgress', () => {
-  const explain = () => ({ reason: 'caps', likely: 'no caps' }) as const
+  const explain = () => ({ reason: 'caps', hint: 'no caps' }) as const
 
   it('leaves it to the monitors while nobody is found', () => {
     expect(new TellProgress().facts(explain)).to.deep.equal({ mayHaveExecuted: false, ...explain() })
@@ -275,15 +275,15 @@ describe('TellProgress', () => {
     const progress = new TellProgress()
     progress.daemon = 'osd.0'
     progress.stage = 'connecting'
-    expect(progress.facts(explain).likely).to.equal('osd.0 cannot be reached')
+    expect(progress.facts(explain).hint).to.equal('osd.0 cannot be reached')
     progress.failed(new Error('ECONNREFUSED'))
     expect(progress.facts(explain)).to.deep.equal({
       mayHaveExecuted: false,
       reason: 'unreachable',
-      likely: 'osd.0 cannot be reached: ECONNREFUSED'
+      hint: 'osd.0 cannot be reached: ECONNREFUSED'
     })
     progress.failed(new Error('\u0007'.repeat(2000)))
-    expect(progress.facts(explain).likely).to.equal(`osd.0 cannot be reached: ${'\\u{7}'.repeat(1024)}…`)
+    expect(progress.facts(explain).hint).to.equal(`osd.0 cannot be reached: ${'\\u{7}'.repeat(1024)}…`)
   })
 
   it('tells of a daemon that has not answered', () => {

@@ -7,7 +7,7 @@ import { command, decodeFront, mgrCommand } from '@cephwire/messages'
 import { connect } from '@cephwire/mon-client'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
-import { ConfigError, MonCommandError, MonOutcomeUnknownError, MonTimeoutError, TargetError } from '../../src/errors.js'
+import { MonCommandError, MonOutcomeUnknownError, MonTimeoutError, TargetError } from '../../src/errors.js'
 import { rejection } from '../support/canary.js'
 import { setActiveMgr } from './support/active-mgr.js'
 import { fakeDaemons } from './support/fake-daemon.js'
@@ -62,9 +62,9 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     const other = await start({ type: ServiceId.Osd })
     setOsds(null, undefined, other.addr)
     expect((await client.tell('osd.2', 'version')).code).to.equal(0)
-    expect(await rejection(client.tell('osd.0', 'version'), TargetError)).to.include({ errnoName: 'ENXIO' })
-    expect(await rejection(client.tell('osd.1', 'version'), TargetError)).to.include({ errnoName: 'ENOENT' })
-    expect(await client.tellTargets('osd.*')).to.deep.equal(['osd.0', 'osd.2'])
+    expect(await rejection(client.tell('osd.0', 'version'), TargetError)).to.include({ code: 'ENXIO' })
+    expect(await rejection(client.tell('osd.1', 'version'), TargetError)).to.include({ code: 'ENOENT' })
+    expect(await client.listTellTargets('osd.*')).to.deep.equal(['osd.0', 'osd.2'])
     expect(osd.connections.every(({ state }) => state === 'closed')).to.equal(true)
   })
 
@@ -75,7 +75,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     })
     setOsds(osd.addr)
     const error = await rejection(client.tell('osd.0', 'nosuch'), MonCommandError)
-    expect(error).to.include({ errnoName: 'EINVAL', status: 'no', prefix: 'nosuch' })
+    expect(error).to.include({ code: 'EINVAL', status: 'no', prefix: 'nosuch' })
   })
 
   it('waits for the answer of an OSD that works for long, if it is asked to', async () => {
@@ -97,13 +97,13 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     const osd = await start({ type: ServiceId.Osd, answer: () => 'silence' })
     setOsds(osd.addr)
     const silent = await rejection(client.tell('osd.0', 'version', { timeout: 300 }), MonTimeoutError)
-    expect(silent).to.include({ reason: 'slow', mayHaveExecuted: true, what: 'tell osd.0 version' })
+    expect(silent).to.include({ reason: 'slow', mayHaveExecuted: true, operation: 'tell osd.0 version' })
     const gone = await start({ type: ServiceId.Osd })
     await gone.stop()
     setOsds(gone.addr)
     const unreachable = await rejection(client.tell('osd.0', 'version', { timeout: 300 }), MonTimeoutError)
     expect(unreachable).to.include({ reason: 'unreachable', mayHaveExecuted: false })
-    expect(unreachable.likely).to.include('ECONNREFUSED')
+    expect(unreachable.hint).to.include('ECONNREFUSED')
   })
 
   it('ends with the signal, and with the client', async () => {
@@ -122,14 +122,14 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
 
   it('waits for a manager, and says that there is none', async () => {
     const error = await rejection(client.mgrCommand('pg stat', { timeout: 200 }), MonTimeoutError)
-    expect(error).to.include({ reason: 'no-mgr', mayHaveExecuted: false, what: 'mgr command pg stat' })
+    expect(error).to.include({ reason: 'no-mgr', mayHaveExecuted: false, operation: 'mgr command pg stat' })
     const mgr = await start({ type: ServiceId.Mgr })
     const answer = client.tell('mgr', 'version')
     setMgr(mgr.addr, 7n)
     expect((await answer).code).to.equal(0)
     expect((await client.tell('mgr.m7', 'version')).code).to.equal(0)
-    expect(await rejection(client.tell('mgr.m8', 'version'), TargetError)).to.include({ errnoName: 'ENXIO' })
-    expect(await client.tellTargets('mgr.*')).to.deep.equal(['mgr.m7'])
+    expect(await rejection(client.tell('mgr.m8', 'version'), TargetError)).to.include({ code: 'ENXIO' })
+    expect(await client.listTellTargets('mgr.*')).to.deep.equal(['mgr.m7'])
   })
 
   it('sends MMgrCommand to a manager that knows it, MCommand without an fsid to others', async () => {
@@ -187,16 +187,16 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
 
   it('finds no MDS where there is none, and knows what is no target', async () => {
     expect(decode(fsMapCodec, cluster.state.fsmap.bytes).standbyDaemons.size).to.equal(0)
-    expect(await client.tellTargets('mds.*')).to.deep.equal([])
-    expect(await rejection(client.tell('mds.a', 'version'), TargetError)).to.include({ errnoName: 'ENOENT' })
-    expect(await rejection(client.tell('1.0', 'query'), TargetError)).to.include({ errnoName: 'ENOENT', target: '1.0' })
-    expect(await rejection(client.tell('mon.zz', 'version'), TargetError)).to.include({ errnoName: 'ENOENT' })
+    expect(await client.listTellTargets('mds.*')).to.deep.equal([])
+    expect(await rejection(client.tell('mds.a', 'version'), TargetError)).to.include({ code: 'ENOENT' })
+    expect(await rejection(client.tell('1.0', 'query'), TargetError)).to.include({ code: 'ENOENT', target: '1.0' })
+    expect(await rejection(client.tell('mon.zz', 'version'), TargetError)).to.include({ code: 'ENOENT' })
     for (const target of ['osd.*', 'client.x']) {
-      expect(await rejection(client.tell(target, 'version'))).to.be.instanceOf(ConfigError)
+      expect(await rejection(client.tell(target, 'version'))).to.be.instanceOf(TypeError)
     }
-    expect(await client.tellTargets('mon.*')).to.deep.equal(['mon.a'])
-    expect(await client.tellTargets('osd.5')).to.deep.equal(['osd.5'])
-    expect(await rejection(client.tellTargets('client.x'))).to.be.instanceOf(ConfigError)
+    expect(await client.listTellTargets('mon.*')).to.deep.equal(['mon.a'])
+    expect(await client.listTellTargets('osd.5')).to.deep.equal(['osd.5'])
+    expect(await rejection(client.listTellTargets('client.x'))).to.be.instanceOf(TypeError)
     expect((await client.tell('mon', 'fsid')).text().trim()).to.equal(cluster.fsid)
   })
 })

@@ -57,7 +57,7 @@ for (const release of releasesUnderTest()) {
         const { globalId } = client
         const states: MonClientStatus[] = []
         const status = (async (client: MonClient) => {
-          for await (const each of client.status()) states.push(each)
+          for await (const each of client.watchState()) states.push(each)
         })(client)
         const killed = monitorInUse()
         const commands = Array.from({ length: 100 }, (_, i) =>
@@ -98,9 +98,9 @@ for (const release of releasesUnderTest()) {
       await Promise.all(cluster.monitors.map(monitor => monitor.kill('SIGKILL')))
       while (client.state !== 'hunting') await sleep(5)
       const error = await rejection(client.command('fsid', { timeout: 1500 }), MonTimeoutError)
-      expect(error).to.include({ mayHaveExecuted: false, what: 'command fsid', retryable: true })
+      expect(error).to.include({ mayHaveExecuted: false, operation: 'command fsid', retryable: true })
       // The last to be tried may still have been dying.
-      expect(error.likely).to.match(/^no monitor gives a session: v2:127\.0\.0\.1:\d+\/0: ./)
+      expect(error.hint).to.match(/^no monitor gives a session: v2:127\.0\.0\.1:\d+\/0: ./)
       expect(client.state).to.equal('hunting')
       const started = performance.now()
       await client.close()

@@ -50,7 +50,7 @@ for (const release of releasesUnderTest()) {
       const changed = await changeKey()
       await restart()
       expect(await rejection(client.command('fsid', { timeout: 5000 }), AuthMethodRejectedError)).to.include({
-        errnoName: 'EACCES'
+        code: 'EACCES'
       })
       const command = client.command('fsid', { timeout: 40_000 })
       writeFileSync(keyring, changed)

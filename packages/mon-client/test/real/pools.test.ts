@@ -19,8 +19,8 @@ const mon = await connect()
 const [{ poolnum }] = (await mon.command({ prefix: 'osd lspools', format: 'json' })).json()
 for (let i = 0; i < Number(count); i++) {
   const name = kind + i
-  const creating = kind.startsWith('pool') ? mon.pools.create(name) : mon.pools.createSnap(poolnum, name)
-  console.log(await creating.then(() => 'created', error => error.errnoName ?? error.stack))
+  const creating = kind.startsWith('pool') ? mon.pools.create(name) : mon.pools.createSnapshot(poolnum, name)
+  console.log(await creating.then(() => 'created', error => error.code ?? error.stack))
 }
 await mon.close()
 `

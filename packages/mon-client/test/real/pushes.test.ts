@@ -106,13 +106,13 @@ for (const release of releasesUnderTest()) {
       }[]
       const pool = BigInt(pools.find(({ poolname }) => poolname === 'p')!.poolnum)
       // The manager has not reported it yet.
-      const stats = await client.poolStats(['p', 'none'])
+      const stats = await client.getPoolStats(['p', 'none'])
       expect([...stats.keys()]).to.deep.equal(['p'])
-      expect(stats.get('p')).to.include({ numObjects: 0n, numBytes: 0n })
+      expect(stats.get('p')).to.include({ numObjects: 0, numBytes: 0 })
       const { kb, kbUsed, kbAvail } = await client.statfs()
-      expect(kb > 0n && kbUsed + kbAvail <= kb, `${kbUsed} and ${kbAvail} of ${kb}`).to.equal(true)
+      expect(kb > 0 && kbUsed + kbAvail <= kb, `${kbUsed} and ${kbAvail} of ${kb}`).to.equal(true)
       // Monitors answer for the whole cluster until the manager has reported the pool.
-      while ((await client.statfs({ pool })).objects > 0n) await new Promise(resolve => setTimeout(resolve, 200))
+      while ((await client.statfs({ pool })).objects > 0) await new Promise(resolve => setTimeout(resolve, 200))
     })
 
     it('tells one monitor something', async () => {

@@ -34,14 +34,14 @@ for (const release of releasesUnderTest()) {
       it(`tells a wrong key within two seconds (${msMode})`, async () => {
         const { error, millis } = await refusal({ msMode, key: WRONG_KEY })
         expect(error).to.be.instanceOf(AuthMethodRejectedError)
-        expect(error).to.include({ errnoName: 'EACCES', result: -13 })
+        expect(error).to.include({ code: 'EACCES', errno: -13 })
         expect(millis).to.be.lessThan(patience(2000))
       })
 
       it(`tells an unknown entity within two seconds (${msMode})`, async () => {
         const { error, millis } = await refusal({ msMode, name: 'client.nobody', key: WRONG_KEY })
         expect(error).to.be.instanceOf(AuthMethodRejectedError)
-        expect(error).to.include({ errnoName: 'EACCES' })
+        expect(error).to.include({ code: 'EACCES' })
         expect(error.message).to.include('client.nobody')
         expect(millis).to.be.lessThan(patience(2000))
       })
@@ -130,7 +130,7 @@ for (const release of releasesUnderTest()) {
           connect({ conf: cluster.conf, key: WRONG_KEY, config: { auth_client_required: 'cephx' } })
         )
         expect(cephx).to.be.instanceOf(AuthMethodRejectedError)
-        expect(cephx).to.include({ errnoName: 'ENOTSUP' })
+        expect(cephx).to.include({ code: 'ENOTSUP' })
         expectNoSecret(cephx, WRONG_KEY)
       })
     })
@@ -166,7 +166,7 @@ for (const release of releasesUnderTest()) {
         await withCluster({ keyType: 'aes' }, async cluster => {
           const error = await rejection(connect({ conf: cluster.conf }))
           expect(error).to.be.instanceOf(AuthMethodRejectedError)
-          expect(error).to.include({ errnoName: 'EACCES' })
+          expect(error).to.include({ code: 'EACCES' })
           expect((await cluster.ceph(['fsid'], { timeout: 20_000 })).code).to.equal(13)
         })
       })

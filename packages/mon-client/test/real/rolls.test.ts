@@ -30,7 +30,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       const { globalId } = client
       const states: MonClientStatus[] = []
       const status = (async () => {
-        for await (const each of client.status()) states.push(each)
+        for await (const each of client.watchState()) states.push(each)
       })()
       const witness = new Witness(client, 'roll/')
       await witness.begin()

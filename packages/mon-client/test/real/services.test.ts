@@ -48,7 +48,7 @@ for (const release of releasesUnderTest()) {
           metadata: { url: 'http://a:80' },
           status: { sessions: '0' }
         })
-        await service.ready()
+        await service.waitUntilReady()
         await waitUntil(async () => (await dump()) !== undefined)
         const { gid, addr, metadata } = (await dump())!
         expect({ gid, addr, url: metadata['url'] }).to.deep.equal({
@@ -67,7 +67,7 @@ for (const release of releasesUnderTest()) {
 
       it('is there again after a failover of the manager, and is gone when the client is closed', async () => {
         const service = await client.registerService({ service: 'my-gateway', daemon: 'a', status: { sessions: '1' } })
-        await service.ready()
+        await service.waitUntilReady()
         await waitUntil(async () => (await dump()) !== undefined)
         await client.command({ prefix: 'mgr fail', who: 'x' })
         await waitUntil(async () => JSON.stringify(await status()) === '{"sessions":"1"}')
@@ -81,7 +81,7 @@ for (const release of releasesUnderTest()) {
         await ceph(cluster, 'auth', 'get-or-create', 'client.gw', ...caps, '-o', `${inner}/gw.keyring`)
         const weak = await connect({ conf: cluster.conf, name: 'client.gw', keyring: `${cluster.dir}/gw.keyring` })
         try {
-          await (await weak.registerService({ service: 'my-gateway', daemon: 'a' })).ready()
+          await (await weak.registerService({ service: 'my-gateway', daemon: 'a' })).waitUntilReady()
           await waitUntil(async () => (await dump()) !== undefined)
         } finally {
           await weak.close()

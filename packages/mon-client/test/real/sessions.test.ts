@@ -58,9 +58,9 @@ for (const release of releasesUnderTest()) {
         it('rejects with what the monitors say of a wrong command', async () => {
           const error = await rejection(client.command(custom({ prefix: 'no such command' })))
           expect(error).to.be.instanceOf(MonCommandError)
-          expect(error).to.include({ errno: 22, errnoName: 'EINVAL', status: 'command not known' })
+          expect(error).to.include({ errno: -22, code: 'EINVAL', status: 'command not known' })
           const missing = await rejection(client.command({ prefix: 'config-key get', key: 'nothing' }))
-          expect(missing).to.include({ errno: 2, errnoName: 'ENOENT' })
+          expect(missing).to.include({ errno: -2, code: 'ENOENT' })
         })
 
         it('stores and gives back bytes, from none to 64 KiB', async () => {
@@ -75,7 +75,7 @@ for (const release of releasesUnderTest()) {
         it('rejects with EFBIG beyond the 64 KiB of config-key, and takes 1 MiB in its stride', async () => {
           const input = randomBytes(1024 * 1024)
           const error = await rejection(client.command({ prefix: 'config-key set', key: 'large' }, { input }))
-          expect(error).to.include({ errnoName: 'EFBIG' })
+          expect(error).to.include({ code: 'EFBIG' })
           expect((await client.command('fsid')).code).to.equal(0)
         })
 
@@ -163,7 +163,7 @@ for (const release of releasesUnderTest()) {
       const set = (val: string): Promise<unknown> => client.command({ prefix: 'config-key set', key: 'order', val })
       const first = set('first')
       wire.cut()
-      for await (const { state } of client.status()) if (state === 'hunting') break
+      for await (const { state } of client.watchState()) if (state === 'hunting') break
       await Promise.all([first, set('second')])
       expect((await client.command({ prefix: 'config-key get', key: 'order' })).text()).to.equal('second')
       await client.close()
@@ -199,7 +199,7 @@ for (const release of releasesUnderTest()) {
       const waiting = Array.from({ length: 20 }, () => rejection(client.command('quorum_status')))
       const states: string[] = []
       const status = (async () => {
-        for await (const { state } of client.status()) states.push(state)
+        for await (const { state } of client.watchState()) states.push(state)
       })()
       await new Promise(resolve => setImmediate(resolve))
       const started = performance.now()

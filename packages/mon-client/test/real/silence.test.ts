@@ -10,14 +10,14 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/too
 import { rejection } from '../support/canary.js'
 import type { Dial } from '@cephwire/messenger'
 import type { Cluster, Monitor } from '@cephwire/tools/ceph'
-import type { MonClient, MonClientOptions, SilenceReason, VersionedMap } from '@cephwire/mon-client'
+import type { MonClient, MonClientOptions, TimeoutReason, VersionedMap } from '@cephwire/mon-client'
 
 const run = promisify(execFile)
 
 /** What an error has to say of a silence. */
 interface Explained {
-  readonly reason: SilenceReason
-  readonly likely: RegExp
+  readonly reason: TimeoutReason
+  readonly hint: RegExp
   readonly mayHaveExecuted: boolean
 }
 
@@ -48,14 +48,14 @@ for (const release of releasesUnderTest()) {
         return dialTcp(addr, options)
       }
     const expectExplained = async (silent: Promise<unknown>, explained: Explained): Promise<void> => {
-      const { reason, likely, mayHaveExecuted, retryable, message } = await rejection(silent, MonTimeoutError)
+      const { reason, hint, mayHaveExecuted, retryable, message } = await rejection(silent, MonTimeoutError)
       expect({ reason, mayHaveExecuted, retryable }).to.deep.equal({
         reason: explained.reason,
         mayHaveExecuted: explained.mayHaveExecuted,
         retryable: !explained.mayHaveExecuted
       })
-      expect(likely).to.match(explained.likely)
-      expect(message).to.include(likely)
+      expect(hint).to.match(explained.hint)
+      expect(message).to.include(hint)
     }
 
     describe('that are well', () => {
@@ -71,7 +71,7 @@ for (const release of releasesUnderTest()) {
         await client.command('fsid')
         const caps = (cap: string): Explained => ({
           reason: 'caps',
-          likely: new RegExp(`^monitors do not answer it to a client without the caps "${cap}"`),
+          hint: new RegExp(`^monitors do not answer it to a client without the caps "${cap}"`),
           mayHaveExecuted: false
         })
         await Promise.all([
@@ -87,7 +87,7 @@ for (const release of releasesUnderTest()) {
         const client = await open()
         await expectExplained(client.getVersion('crushmap' as VersionedMap, { timeout: 1500 }), {
           reason: 'unknown-name',
-          likely: /^monitors do not know crushmap, they know monmap, osdmap, mdsmap, fsmap$/,
+          hint: /^monitors do not know crushmap, they know monmap, osdmap, mdsmap, fsmap$/,
           mayHaveExecuted: false
         })
       })
@@ -96,7 +96,7 @@ for (const release of releasesUnderTest()) {
         const client = await open()
         const explained = {
           reason: 'no-mgr',
-          likely: /^no manager is active: start ceph-mgr$/,
+          hint: /^no manager is active: start ceph-mgr$/,
           mayHaveExecuted: false
         } as const
         await Promise.all(
@@ -114,7 +114,7 @@ for (const release of releasesUnderTest()) {
       try {
         await expectExplained(client.command({ prefix: 'config-key set', key: 'x', val: 'y' }, { timeout: 2000 }), {
           reason: 'stalled',
-          likely: new RegExp(
+          hint: new RegExp(
             `^mon\\.${monitor.name} keeps the connection and does not answer a ping either: it hangs, or `
           ),
           mayHaveExecuted: true
@@ -132,17 +132,17 @@ for (const release of releasesUnderTest()) {
       const survivor = inUse(client)
       const others = cluster.monitors.filter(monitor => monitor !== survivor)
       await Promise.all(others.map(monitor => monitor.kill()))
-      const likely = new RegExp(`^the monitors have no quorum: mon\\.${survivor.name} is (probing|electing)$`)
+      const hint = new RegExp(`^the monitors have no quorum: mon\\.${survivor.name} is (probing|electing)$`)
       try {
         await expectExplained(client.command({ prefix: 'config-key set', key: 'x', val: 'z' }, { timeout: 4000 }), {
           reason: 'no-quorum',
-          likely,
+          hint,
           mayHaveExecuted: true
         })
         const later = client.getVersion('osdmap', { timeout: 4000 })
         await expectExplained(later, {
           reason: 'no-quorum',
-          likely: /^the monitors have no quorum: /,
+          hint: /^the monitors have no quorum: /,
           mayHaveExecuted: false
         })
       } finally {
@@ -160,7 +160,7 @@ for (const release of releasesUnderTest()) {
       const again = client.command({ ...command, val: 'again' })
       await new Promise(resolve => setImmediate(resolve))
       await monitor.kill()
-      expect(await unknown).to.include({ mayHaveExecuted: true, what: 'command config-key set' })
+      expect(await unknown).to.include({ mayHaveExecuted: true, operation: 'command config-key set' })
       expect((await again).code).to.equal(0)
       expect(client.session!.monitor).not.to.equal(monitor.name)
       await monitor.start()
@@ -176,12 +176,12 @@ for (const release of releasesUnderTest()) {
       await monitor.kill()
       await expectExplained(command, {
         reason: 'session-lost',
-        likely: /^its session was lost, and no monitor gives another: v2:127\.0\.0\.1:\d+\/0: /,
+        hint: /^its session was lost, and no monitor gives another: v2:127\.0\.0\.1:\d+\/0: /,
         mayHaveExecuted: true
       })
       await expectExplained(client.command('fsid', { timeout: 1500 }), {
         reason: 'no-session',
-        likely: /^no monitor gives a session: v2:127\.0\.0\.1:\d+\/0: /,
+        hint: /^no monitor gives a session: v2:127\.0\.0\.1:\d+\/0: /,
         mayHaveExecuted: false
       })
       await monitor.start()
@@ -218,9 +218,9 @@ for (const release of releasesUnderTest()) {
         await monitor.kill()
         await makeAnother(cluster, monitor, other)
         await monitor.start()
-        const { reason, likely, mayHaveExecuted } = await command
+        const { reason, hint, mayHaveExecuted } = await command
         expect({ reason, mayHaveExecuted }).to.deep.equal({ reason: 'wrong-fsid', mayHaveExecuted: true })
-        expect(likely).to.include(`The monitors belong to cluster ${other}, expected ${cluster.fsid}`)
+        expect(hint).to.include(`The monitors belong to cluster ${other}, expected ${cluster.fsid}`)
         expect(client.fsid).to.equal(cluster.fsid)
       } finally {
         await client.close()

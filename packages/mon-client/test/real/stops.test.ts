@@ -65,7 +65,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         const { globalId } = client
         const states: (MonClientStatus & { readonly at: number })[] = []
         const status = (async (client: MonClient) => {
-          for await (const each of client.status()) states.push({ ...each, at: performance.now() })
+          for await (const each of client.watchState()) states.push({ ...each, at: performance.now() })
         })(client)
 
         stopped.pause()
@@ -107,8 +107,8 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
           return error
         })
         for (const error of await Promise.all(deadlines)) {
-          expect(error).to.include({ reason: 'no-quorum', what: 'command config-key set', mayHaveExecuted: true })
-          expect(error.likely).to.match(
+          expect(error).to.include({ reason: 'no-quorum', operation: 'command config-key set', mayHaveExecuted: true })
+          expect(error.hint).to.match(
             new RegExp(`^the monitors have no quorum: mon.${left.name} is (probing|electing)$`)
           )
         }

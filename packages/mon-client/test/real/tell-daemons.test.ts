@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { command, commandReply, decodeFront, encodeMessage } from '@cephwire/messages'
 import { ConMode } from '@cephwire/messenger'
-import { ConfigError, MonCommandError, TargetError, connect } from '@cephwire/mon-client'
+import { MonCommandError, TargetError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
@@ -115,7 +115,7 @@ for (const release of releasesUnderTest()) {
         const own = sessions.find(session => BigInt(session.global_id) === client.globalId)
         expect(JSON.stringify(own)).to.include(`"nonce":${client.addr.split('/')[1]}`)
         const error = await rejection(client.connectTo('osd.99'), TargetError)
-        expect(error.errnoName).to.equal('ENOENT')
+        expect(error.code).to.equal('ENOENT')
       })
     })
 
@@ -161,12 +161,12 @@ for (const release of releasesUnderTest()) {
         await withClient({ msMode }, async client => {
           for (const target of ['osd.0', 'mgr', 'mds.a', pgid]) {
             const error = await rejection(client.tell(target, 'no such command'), MonCommandError)
-            expect(error, target).to.include({ errnoName: 'EINVAL', prefix: 'no such command' })
+            expect(error, target).to.include({ code: 'EINVAL', prefix: 'no such command' })
           }
           const stat = await client.mgrCommand({ prefix: 'pg stat', format: 'json' })
           expect(stat.json()).to.have.nested.property('pg_summary.num_pgs')
           const refused = await rejection(client.mgrCommand('no such command'), MonCommandError)
-          expect(refused).to.include({ errnoName: 'EINVAL' })
+          expect(refused).to.include({ code: 'EINVAL' })
         })
       })
     }
@@ -175,17 +175,17 @@ for (const release of releasesUnderTest()) {
       await withClient({}, async client => {
         // For this one ceph waits until another manager is active, and then says so too.
         expect(await rejection(client.tell('mgr.y', 'version'), TargetError)).to.include({
-          errnoName: 'ENXIO',
-          errno: 6
+          code: 'ENXIO',
+          errno: -6
         })
         for (const target of nobody) {
           const error = await rejection(client.tell(target, 'version'), TargetError)
-          expect(error).to.include({ errnoName: 'ENOENT', target })
+          expect(error).to.include({ code: 'ENOENT', target })
           const real = await cluster.ceph(['tell', target, 'version'])
-          expect(real.code, `${target}: ${real.stderr}`).to.equal(error.errno)
+          expect(real.code, `${target}: ${real.stderr}`).to.equal(-error.errno)
         }
         for (const target of ['osd.x', 'osd', 'client.admin', 'osd.*']) {
-          const error = await rejection(client.tell(target, 'version'), ConfigError)
+          const error = await rejection(client.tell(target, 'version'), TypeError)
           expect(error, target).to.not.be.instanceOf(TargetError)
         }
       })
@@ -193,11 +193,11 @@ for (const release of releasesUnderTest()) {
 
     it('knows whom a wildcard stands for', async () => {
       await withClient({}, async client => {
-        expect(await client.tellTargets('mon.*')).to.deep.equal(['mon.a'])
-        expect(await client.tellTargets('osd.*')).to.deep.equal(['osd.0', 'osd.1'])
-        expect(await client.tellTargets('mgr.*')).to.deep.equal(['mgr.x'])
-        expect([...(await client.tellTargets('mds.*'))].sort()).to.deep.equal(['mds.a', 'mds.b'])
-        expect(await client.tellTargets(pgid)).to.deep.equal([pgid])
+        expect(await client.listTellTargets('mon.*')).to.deep.equal(['mon.a'])
+        expect(await client.listTellTargets('osd.*')).to.deep.equal(['osd.0', 'osd.1'])
+        expect(await client.listTellTargets('mgr.*')).to.deep.equal(['mgr.x'])
+        expect([...(await client.listTellTargets('mds.*'))].sort()).to.deep.equal(['mds.a', 'mds.b'])
+        expect(await client.listTellTargets(pgid)).to.deep.equal([pgid])
       })
     })
 
@@ -217,7 +217,7 @@ for (const release of releasesUnderTest()) {
         `${inner}/weak.keyring`
       )
       await withClient({ name: 'client.weak', keyring, config: { auth_client_required: 'cephx' } }, async client => {
-        expect(await rejection(client.tell('osd.0', 'version'), MonCommandError)).to.include({ errnoName: 'EACCES' })
+        expect(await rejection(client.tell('osd.0', 'version'), MonCommandError)).to.include({ code: 'EACCES' })
         const real = await cluster.ceph([
           '-n',
           'client.weak',
@@ -230,7 +230,7 @@ for (const release of releasesUnderTest()) {
         expect(real.code).to.equal(13)
         // Since Quincy an MDS does not let such a client in, on which ceph tries again and again.
         for (const target of ['mds.a', 'mgr']) {
-          expect(await rejection(client.tell(target, 'version')), target).to.include({ errnoName: 'EACCES' })
+          expect(await rejection(client.tell(target, 'version')), target).to.include({ code: 'EACCES' })
         }
       })
     })
@@ -240,8 +240,8 @@ for (const release of releasesUnderTest()) {
       await ceph(cluster, 'osd', 'down', '1')
       await withClient({}, async client => {
         const error = await rejection(client.tell('osd.1', 'version'), TargetError)
-        expect(error).to.include({ errnoName: 'ENXIO', retryable: true })
-        expect((await cluster.ceph(['tell', 'osd.1', 'version'])).code).to.equal(error.errno)
+        expect(error).to.include({ code: 'ENXIO', retryable: true })
+        expect((await cluster.ceph(['tell', 'osd.1', 'version'])).code).to.equal(-error.errno)
         await ceph(cluster, 'osd', 'unset', 'noup')
         await waitUntil(async () => (await ceph(cluster, 'osd', 'stat')).includes('2 up'))
         expect((await client.tell('osd.1', 'version')).code).to.equal(0)

@@ -25,7 +25,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       client = await connect({ conf: cluster.conf })
       states = []
       status = (async () => {
-        for await (const each of client.status()) states.push(each)
+        for await (const each of client.watchState()) states.push(each)
       })()
     })
     afterEach(() => client.close())

@@ -9,7 +9,7 @@ import { QUICK } from './support/quick.js'
 import { History } from './watch-model/history.js'
 import { OutdatedError, randomModel } from './watch-model/models.js'
 import type { Dial, Transport } from '@cephwire/messenger'
-import type { MonClient, Watched } from '@cephwire/mon-client'
+import type { MonClient, WatchIterator } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { Random } from '../sim/random.js'
 import type { Model } from './watch-model/models.js'
@@ -48,7 +48,7 @@ class Network {
 interface Running {
   readonly model: Model
   readonly client: MonClient
-  readonly iterator: Watched<unknown>
+  readonly iterator: WatchIterator<unknown>
   readonly onetime: boolean
   updates: number
   closed: boolean

@@ -1,6 +1,6 @@
 import { decodeFront, encodeMessage, monCommand, monGetVersion, monGetVersionReply, osdMap } from '@cephwire/messages'
 import { expect } from 'chai'
-import { ConfigError, MonCommandError, MonSessionError, MonTimeoutError } from '../../src/errors.js'
+import { MonCommandError, MonSessionError, MonTimeoutError } from '../../src/errors.js'
 import { blocklistCommands, isBeforeBlocklist } from '../../src/requests/blocklist.js'
 import { rejection } from '../support/canary.js'
 import { ack, FakeClient, settle } from '../support/fake-client.js'
@@ -64,14 +64,14 @@ describe('blocklistAdd()', () => {
   it('has no older word for ranges', async () => {
     const adding = rejection(fake.client.blocklistAdd('10.1.0.0/24', { range: true }), MonCommandError)
     await answer('command not known', -22)
-    expect((await adding).errnoName).to.equal('EINVAL')
+    expect((await adding).code).to.equal('EINVAL')
     expect(commands()).to.have.lengthOf(1)
   })
 
   it('says what the monitors refuse', async () => {
     const adding = rejection(fake.client.blocklistAdd(ADDR), MonCommandError)
     await answer('access denied', -13)
-    expect((await adding).errnoName).to.equal('EACCES')
+    expect((await adding).code).to.equal('EACCES')
     expect(commands()).to.have.lengthOf(1)
   })
 
@@ -80,9 +80,9 @@ describe('blocklistAdd()', () => {
     await fake.clock.advance(3000)
     await answer()
     await fake.clock.advance(2000)
-    const { what, timeout, mayHaveExecuted, reason } = await adding
-    expect({ what, timeout, mayHaveExecuted, reason }).to.deep.equal({
-      what: `blocklisting ${ADDR}`,
+    const { operation, timeout, mayHaveExecuted, reason } = await adding
+    expect({ operation, timeout, mayHaveExecuted, reason }).to.deep.equal({
+      operation: `blocklisting ${ADDR}`,
       timeout: 5000,
       mayHaveExecuted: true,
       reason: 'caps'
@@ -98,7 +98,7 @@ describe('blocklistAdd()', () => {
   })
 
   it('refuses what is no address before anything is sent', async () => {
-    await rejection(fake.client.blocklistAdd('nonsense'), ConfigError)
+    await rejection(fake.client.blocklistAdd('nonsense'), TypeError)
     expect(commands()).to.deep.equal([])
   })
 })
@@ -147,7 +147,7 @@ describe('blocklistCommands()', () => {
 
   for (const expire of [0, -1, NaN, Infinity, 0x80000000]) {
     it(`does not take ${expire} seconds`, () => {
-      expect(() => blocklistCommands('10.0.0.1', { expire })).to.throw(ConfigError, 'expire')
+      expect(() => blocklistCommands('10.0.0.1', { expire })).to.throw(RangeError, 'expire')
     })
   }
 
@@ -176,13 +176,13 @@ describe('blocklistCommands()', () => {
     'cidr:10.0.0.0:0/24'
   ]) {
     it(`does not take ${JSON.stringify(text)} for an address`, () => {
-      expect(() => blocklistCommands(text)).to.throw(ConfigError, 'addr')
+      expect(() => blocklistCommands(text)).to.throw(TypeError, 'addr')
     })
   }
 
   for (const text of ['10.0.0.1/32', 'v2:10.0.0.1/24', 'fd00::1/64', 'fd00::1:0/700', '[fd00::1]/128']) {
     it(`does not guess what ${text} means`, () => {
-      expect(() => blocklistCommands(text)).to.throw(ConfigError, 'range')
+      expect(() => blocklistCommands(text)).to.throw(TypeError, 'range')
     })
   }
 
@@ -208,7 +208,7 @@ describe('blocklistCommands()', () => {
 
   for (const text of ['10.1.0.0', '10.1.0.0/0', '10.1.0.0/33', '10.1.0.7:5/24', 'fd00::/129', 'host/24', '-']) {
     it(`does not take ${text} for a range`, () => {
-      expect(() => blocklistCommands(text, { range: true })).to.throw(ConfigError, 'addr')
+      expect(() => blocklistCommands(text, { range: true })).to.throw(TypeError, 'addr')
     })
   }
 })

@@ -69,7 +69,7 @@ describe('MonClient#command()', () => {
     const line = rejection(fake.client.command('osd pool create k8s 128'))
     const fsid = fake.client.command('fsid')
     await fake.receive(ack(fake.sent(monCommand.type)[0]!.tid, 'access denied', -13))
-    expect(await line).to.include({ errnoName: 'EACCES' })
+    expect(await line).to.include({ code: 'EACCES' })
     await answer('done')
     expect((await fsid).text()).to.equal('done')
   })
@@ -114,7 +114,7 @@ describe('MonClient#command()', () => {
     await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
     expect(sent()).to.have.length(2)
     await fake.clock.advance(400)
-    expect(await late).to.include({ what: 'command osd pool create', mayHaveExecuted: true })
+    expect(await late).to.include({ operation: 'command osd pool create', mayHaveExecuted: true })
   })
 
   it('waits for the descriptions as long as each caller wants', async () => {

@@ -2,7 +2,7 @@ import { TruncatedError } from '@cephwire/codec'
 import { CephFloat, InvalidCommandError } from '@cephwire/commands'
 import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire/messages'
 import { expect } from 'chai'
-import { ConfigError, MonCommandError } from '../../src/errors.js'
+import { CommandOutputError, MonCommandError } from '../../src/errors.js'
 import { commandRequest, decodeCommandReply, encodeCommand, prepareCommand } from '../../src/requests/command.js'
 import { printed, thrown } from '../support/canary.js'
 import { FSID, received } from '../support/monmaps.js'
@@ -73,21 +73,24 @@ describe('prepareCommand()', () => {
     ['JSON without a prefix', '{}'],
     ['a prefix under __proto__', '{"__proto__":{"prefix":"status"}}'],
     ['a circle', circular],
-    ['what makes nothing of itself', { prefix: 'x', toJSON: () => undefined }],
-    ['more than a mebibyte', { prefix: 'x', value: 'y'.repeat(1024 * 1024) }]
+    ['what makes nothing of itself', { prefix: 'x', toJSON: () => undefined }]
   ]
   for (const [what, cmd] of nonsense) {
     it(`refuses ${what}`, () => {
-      expect(() => json(cmd)).to.throw(ConfigError)
+      expect(() => json(cmd)).to.throw(TypeError)
     })
   }
+
+  it('refuses more than a mebibyte', () => {
+    expect(() => json({ prefix: 'x', value: 'y'.repeat(1024 * 1024) })).to.throw(RangeError)
+  })
 
   it('takes a command and an input of the greatest length', () => {
     const value = 'y'.repeat(1024 * 1024 - json({ prefix: 'x', value: '' }).length)
     expect(json({ prefix: 'x', value })).to.have.lengthOf(1024 * 1024)
     const largest = new Uint8Array(64 * 1024 * 1024)
     expect(prepareCommand('x', largest).prefix).to.equal('x')
-    expect(() => prepareCommand('x', new Uint8Array(largest.length + 1))).to.throw(ConfigError)
+    expect(() => prepareCommand('x', new Uint8Array(largest.length + 1))).to.throw(RangeError)
   })
 
   it('takes text as input, which is sent as UTF-8, and refuses what is no data', () => {
@@ -116,7 +119,10 @@ describe('decodeCommandReply()', () => {
     expect(reply).to.include({ code: 0, status: 'done' })
     expect(reply.text()).to.equal('{"a":[1]}')
     expect(reply.json()).to.deep.equal({ a: [1] })
-    expect(() => answer(0, '', 'osd.0 up').json()).to.throw(SyntaxError)
+    expect(() => answer(0, '', 'osd.0 up').json()).to.throw(
+      CommandOutputError,
+      "{ prefix: 'osd dump', format: 'json' }"
+    )
   })
 
   it('takes a positive code for success', () => {
@@ -130,7 +136,7 @@ describe('decodeCommandReply()', () => {
       [-(2 ** 31), 'errno(2147483648)']
     ] as const) {
       const error = thrown(() => answer(code, 'no', 'more'), MonCommandError)
-      expect(error).to.include({ errno: -code, errnoName, status: 'no', prefix: 'osd dump' })
+      expect(error).to.include({ errno: code, code: errnoName, status: 'no', prefix: 'osd dump' })
       expect(Buffer.from(error.output).toString()).to.equal('more')
     }
   })
@@ -139,7 +145,7 @@ describe('decodeCommandReply()', () => {
     const status = `\x1b]0;owned\x07\u202e${'x'.repeat(1_000_000)}`
     const error = thrown(() => answer(-22, status, 'secret of the cluster'.repeat(1000)), MonCommandError)
     expect(error.status).to.equal(status)
-    expect(error.message).to.match(/^osd dump: EINVAL: \\u\{1b\}\]0;owned\\u\{7\}\\u\{202e\}x+…$/)
+    expect(error.message).to.match(/^osd dump: EINVAL: \\u\{1b\}\]0;owned\\u\{7\}\\u\{202e\}x+… \(Invalid argument\)$/)
     expect(error.message.length).to.be.lessThan(1200)
     expect(JSON.stringify(error).length + (error.stack ?? '').length).to.be.lessThan(4096)
     expect(printed(error).split('\n')[0]).not.to.include('\x1b')

@@ -5,7 +5,7 @@ import { Inquiry } from '../../src/requests/inquiry.js'
 import { explainSilence } from '../../src/requests/silence.js'
 import type { Message } from '@cephwire/messenger'
 import type { RequestFacts } from '../../src/requests/silence.js'
-import type { Silence } from '../../src/requests/silence.js'
+import type { TimeoutCause } from '../../src/requests/silence.js'
 
 const facts: RequestFacts = { what: 'command fsid', hints: {}, attempts: 1 }
 const says = (name: string, state: string): unknown => ({ health: {}, mon_status: { name, state } })
@@ -33,7 +33,7 @@ class Played {
     }
   })
 
-  explain(monitor: string | undefined): Silence | undefined {
+  explain(monitor: string | undefined): TimeoutCause | undefined {
     return explainSilence(facts, { monitor, attempts: [], findings: this.inquiry.findings })
   }
 
@@ -43,9 +43,9 @@ class Played {
   }
 }
 
-const noQuorum = (name: string, state: string): Silence => ({
+const noQuorum = (name: string, state: string): TimeoutCause => ({
   reason: 'no-quorum',
-  likely: `the monitors have no quorum: mon.${name} is ${state}`
+  hint: `the monitors have no quorum: mon.${name} is ${state}`
 })
 
 describe('Inquiry', () => {

@@ -1,7 +1,7 @@
 import { CodecError } from '@cephwire/codec'
 import { ClogType, decodeFront, encodeMessage, log, logAck, monCommand, monCommandAck } from '@cephwire/messages'
 import { expect } from 'chai'
-import { ConfigError, MonTimeoutError } from '../../src/errors.js'
+import { MonTimeoutError } from '../../src/errors.js'
 import { logAckTid, logRequest } from '../../src/requests/log.js'
 import { rejection } from '../support/canary.js'
 import { FakeClient, settle } from '../support/fake-client.js'
@@ -99,17 +99,13 @@ describe('MonClient#log()', () => {
     const error = rejection(fake.client.log('nobody answers', { timeout: 3000 }), MonTimeoutError)
     await fake.clock.advance(3000)
     expect(await error).to.include({ mayHaveExecuted: true, reason: 'caps' })
-    expect((await error).likely).to.include('mon w')
+    expect((await error).hint).to.include('mon w')
   })
 
   it('refuses nothing, too much and what is no channel before anything is sent', async () => {
-    for (const [text, options] of [
-      ['', {}],
-      ['x'.repeat(65_537), {}],
-      ['x', { channel: '../x' }]
-    ] as const) {
-      await rejection(fake.client.log(text, options), ConfigError)
-    }
+    await rejection(fake.client.log(''), TypeError)
+    await rejection(fake.client.log('x'.repeat(65_537)), RangeError)
+    await rejection(fake.client.log('x', { channel: '../x' }), TypeError)
     expect(written()).to.deep.equal([])
   })
 })
@@ -172,14 +168,14 @@ describe('logRequest()', () => {
 
   for (const channel of ['', '../x', 'a b', 'a/b', 'a'.repeat(65), 'a\n']) {
     it(`takes no channel ${JSON.stringify(channel).slice(0, 20)}`, () => {
-      expect(() => logRequest(FSID, sender, 'x', stamp, { channel })).to.throw(ConfigError, 'no channel')
+      expect(() => logRequest(FSID, sender, 'x', stamp, { channel })).to.throw(TypeError, 'no channel')
     })
   }
 
   it('does not log nothing, nor too much', () => {
-    expect(() => logRequest(FSID, sender, '\n\n', stamp)).to.throw(ConfigError, 'Nothing to be logged')
-    expect(() => logRequest(FSID, sender, 'x\n'.repeat(1001), stamp)).to.throw(ConfigError, '1001 lines')
-    expect(() => logRequest(FSID, sender, 'x'.repeat(65_537), stamp)).to.throw(ConfigError, '65537 characters')
+    expect(() => logRequest(FSID, sender, '\n\n', stamp)).to.throw(TypeError, 'Nothing to be logged')
+    expect(() => logRequest(FSID, sender, 'x\n'.repeat(1001), stamp)).to.throw(RangeError, '1001 lines')
+    expect(() => logRequest(FSID, sender, 'x'.repeat(65_537), stamp)).to.throw(RangeError, '65537 characters')
     expect(sent('x\n'.repeat(1000), 1n).entries).to.have.lengthOf(1000)
   })
 

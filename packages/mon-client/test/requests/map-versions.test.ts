@@ -113,13 +113,13 @@ describe('waitForMap()', () => {
     ] as const) {
       const waiting = rejection(fake.client.waitForMap(map, 7, { timeout: 3000 }), MonTimeoutError)
       await fake.clock.advance(3000)
-      const { what, reason, likely, mayHaveExecuted } = await waiting
-      expect({ what, reason, mayHaveExecuted }).to.deep.equal({
-        what: `${map} of epoch 7`,
+      const { operation, reason, hint, mayHaveExecuted } = await waiting
+      expect({ operation, reason, mayHaveExecuted }).to.deep.equal({
+        operation: `${map} of epoch 7`,
         reason: 'caps',
         mayHaveExecuted: false
       })
-      expect(likely).to.include(`"${caps}"`)
+      expect(hint).to.include(`"${caps}"`)
     }
   })
 

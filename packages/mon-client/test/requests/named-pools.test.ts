@@ -39,17 +39,17 @@ describe('Pools and their snapshots', () => {
   const pools = (): PoolOps => fake.client.pools
 
   const inVain = [
-    ['a snapshot whose name is in use', 'EEXIST', () => pools().createSnap(4, 'monday')],
-    ['a snapshot that is missing', 'ENOENT', () => pools().deleteSnap(4, 'friday')],
+    ['a snapshot whose name is in use', 'EEXIST', () => pools().createSnapshot(4, 'monday')],
+    ['a snapshot that is missing', 'ENOENT', () => pools().removeSnapshot(4, 'friday')],
     ['a pool whose name is in use', 'EEXIST', () => pools().create('data')],
     ['a pool that is missing', 'ENOENT', () => pools().delete(5)],
-    ['a snapshot of a pool that is missing', 'ENOENT', () => pools().createSnap(5, 'friday')]
+    ['a snapshot of a pool that is missing', 'ENOENT', () => pools().createSnapshot(5, 'friday')]
   ] as const
-  for (const [what, errnoName, change] of inVain) {
-    it(`are not changed for ${what}: ${errnoName}`, async () => {
+  for (const [what, code, change] of inVain) {
+    it(`are not changed for ${what}: ${code}`, async () => {
       const changing = rejection(change(), MonCommandError)
       await answer('osd pool ls', [data])
-      expect(await changing).to.include({ errnoName })
+      expect(await changing).to.include({ code })
       expect(commands()).to.have.lengthOf(1)
     })
   }
@@ -57,12 +57,12 @@ describe('Pools and their snapshots', () => {
   const numbered = [data, { ...data, pool_id: 7, pool_name: '4' }]
   const byId: Readonly<Record<string, (pool: PoolRef) => Promise<unknown>>> = {
     delete: pool => pools().delete(pool),
-    createUnmanagedSnap: pool => pools().createUnmanagedSnap(pool),
-    deleteUnmanagedSnap: pool => pools().deleteUnmanagedSnap(pool, 2n)
+    createSelfManagedSnapshot: pool => pools().createSelfManagedSnapshot(pool),
+    removeSelfManagedSnapshot: pool => pools().removeSelfManagedSnapshot(pool, 2n)
   }
   const byName: typeof byId = {
-    createSnap: pool => pools().createSnap(pool, 'friday'),
-    deleteSnap: pool => pools().deleteSnap(pool, 'monday')
+    createSnapshot: pool => pools().createSnapshot(pool, 'friday'),
+    removeSnapshot: pool => pools().removeSnapshot(pool, 'monday')
   }
   for (const [method, call] of Object.entries({ ...byId, ...byName })) {
     it(`take a string of digits for the pool's name, not its id: ${method}()`, async () => {
@@ -83,32 +83,32 @@ describe('Pools and their snapshots', () => {
   }
 
   it('say which of two clients has taken a snapshot', async () => {
-    const first = pools().createSnap(4, 'friday')
+    const first = pools().createSnapshot(4, 'friday')
     await answer('osd pool ls', [data])
     expect(commands().at(-1)).to.deep.equal({ prefix: 'osd pool mksnap', pool: 'data', snap: 'friday' })
     await answer('osd pool mksnap', 'created pool data snap friday')
     expect(await first).to.deep.equal({ epoch: 0 })
 
-    const second = rejection(pools().createSnap(4, 'friday'), MonCommandError)
+    const second = rejection(pools().createSnapshot(4, 'friday'), MonCommandError)
     await answer('osd pool ls', [data])
     await answer('osd pool mksnap', 'pool data snap friday already exists')
     await answer('quorum_status', { quorum_age: 60 })
-    expect(await second).to.include({ errnoName: 'EEXIST', status: 'pool data snap friday already exists' })
+    expect(await second).to.include({ code: 'EEXIST', status: 'pool data snap friday already exists' })
   })
 
   it('say which of two clients has deleted a snapshot', async () => {
-    const deleting = rejection(pools().deleteSnap(4, 'monday'), MonCommandError)
+    const deleting = rejection(pools().removeSnapshot(4, 'monday'), MonCommandError)
     await answer('osd pool ls', [data])
     await answer('osd pool rmsnap', 'already removed pool data snap monday')
     await answer('quorum_status', { quorum_age: 60 })
-    expect(await deleting).to.include({ errnoName: 'ENOENT' })
+    expect(await deleting).to.include({ code: 'ENOENT' })
   })
 
   for (const resend of [undefined, false]) {
     const outcome = resend === false ? 'unknown with `resend: false`' : 'a success'
     it(`take a snapshot that was there after an election for their own: ${outcome}`, async () => {
       const taking = pools()
-        .createSnap(4, 'friday', { resend })
+        .createSnapshot(4, 'friday', { resend })
         .catch((error: unknown) => error)
       await answer('osd pool ls', [data])
       await fake.clock.advance(5000)
@@ -120,7 +120,7 @@ describe('Pools and their snapshots', () => {
   }
 
   it('take a snapshot for their own that is there when the request goes again', async () => {
-    const taking = pools().createSnap(4, 'friday')
+    const taking = pools().createSnapshot(4, 'friday')
     await answer('osd pool ls', [data])
     await fake.lose()
     await answer('osd pool mksnap', 'pool data snap friday already exists')
@@ -145,7 +145,7 @@ describe('Pools and their snapshots', () => {
       const options = { target_size_bytes: isOurs ? mark : Number(mark) + 1 }
       await answer('osd pool ls', [data, { ...data, pool_id: 5, pool_name: 'new', options }])
       if (isOurs) await answer('osd pool set', 'set pool 5 target_size_bytes to 0')
-      else expect(await creating).to.include({ errnoName: 'EEXIST' })
+      else expect(await creating).to.include({ code: 'EEXIST' })
       if (isOurs) expect(await creating).to.deep.equal({ epoch: 0 })
     })
   }
@@ -161,11 +161,11 @@ describe('Pools and their snapshots', () => {
 
   for (const isSent of [false, true]) {
     it(`have one deadline for all steps, and say whether something ${isSent ? 'may' : 'cannot'} have changed`, async () => {
-      const taking = rejection(pools().createSnap(4, 'friday', { timeout: 5000 }), MonTimeoutError)
+      const taking = rejection(pools().createSnapshot(4, 'friday', { timeout: 5000 }), MonTimeoutError)
       await fake.clock.advance(3000)
       if (isSent) await answer('osd pool ls', [data])
       await fake.clock.advance(2000)
-      expect(await taking).to.include({ what: 'pool mksnap', timeout: 5000, mayHaveExecuted: isSent })
+      expect(await taking).to.include({ operation: 'pool mksnap', timeout: 5000, mayHaveExecuted: isSent })
     })
   }
 })

@@ -1,6 +1,5 @@
 import { decodeFront, monGetOSDMap } from '@cephwire/messages'
 import { expect } from 'chai'
-import { ConfigError } from '../../src/errors.js'
 import { encodeGetOsdMaps, OSDMapsCollector } from '../../src/requests/osd-maps.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { MOSDMap } from '@cephwire/messages'
@@ -181,11 +180,11 @@ describe('OSDMapsCollector', () => {
     const monitor = Object.assign(new Monitor(), { newest: 0xffffffff })
     const many = new OSDMapsCollector(FSID, everything)
     expect(many.take(monitor.message(mapsOf(1, 65_536), NONE))).to.equal('ask')
-    expect(() => many.take(monitor.message(mapsOf(65_537, 65_537), NONE))).to.throw(ConfigError, 'ask for fewer')
+    expect(() => many.take(monitor.message(mapsOf(65_537, 65_537), NONE))).to.throw(RangeError, 'ask for fewer')
     const large = new OSDMapsCollector(FSID, everything)
     const mebibytes = new Uint8Array(1024 * 1024)
     for (let epoch = 1; epoch <= 1024; epoch++) large.take(monitor.message(new Map([[epoch, mebibytes]]), NONE))
-    expect(() => large.take(monitor.message(mapsOf(1025, 1025), NONE))).to.throw(ConfigError, 'ask for fewer')
+    expect(() => large.take(monitor.message(mapsOf(1025, 1025), NONE))).to.throw(RangeError, 'ask for fewer')
   })
 
   for (const [from, to] of [
@@ -197,7 +196,7 @@ describe('OSDMapsCollector', () => {
     [1, NaN]
   ] as const) {
     it(`takes no range from ${from} to ${to}`, () => {
-      expect(() => new OSDMapsCollector(FSID, { from, to })).to.throw(ConfigError, `from ${from} to ${to}`)
+      expect(() => new OSDMapsCollector(FSID, { from, to })).to.throw(RangeError, `from ${from} to ${to}`)
     })
   }
 })

@@ -1,7 +1,7 @@
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { connect } from '../../src/connect.js'
-import { ConfigError, MonClientClosedError, MonTimeoutError } from '../../src/errors.js'
+import { TargetError, MonClientClosedError, MonTimeoutError } from '../../src/errors.js'
 import { rejection } from '../support/canary.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { MonClient } from '../../src/client.js'
@@ -63,8 +63,8 @@ describe('ping()', () => {
     expect(await rejection(client.ping('a', { signal: controller.signal }))).to.equal(reason)
   })
 
-  it('throws ConfigError for a monitor that there is not, and MonClientClosedError after the end', async () => {
-    expect((await rejection(client.ping('z'), ConfigError)).message).to.include('a, b, c')
+  it('throws TargetError for a monitor that there is not, and MonClientClosedError after the end', async () => {
+    expect((await rejection(client.ping('z'), TargetError)).message).to.include('a, b, c')
     await client.close()
     await rejection(client.ping('a'), MonClientClosedError)
   })

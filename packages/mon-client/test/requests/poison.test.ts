@@ -100,7 +100,7 @@ describe('A request over which sessions end', () => {
         const rejected = (await outcomes).flatMap((outcome, i) => (outcome.status === 'rejected' ? [i + 1] : []))
         expect(rejected).to.deep.equal([Number(guilty)])
         const error = await rejection(all[Number(guilty) - 1]!, MonOutcomeUnknownError)
-        expect(error).to.include({ sessions: most, mayHaveExecuted: true, what: `command ${guilty}` })
+        expect(error).to.include({ sessions: most, mayHaveExecuted: true, operation: `command ${guilty}` })
         expect(error.message).to.include(`ended right behind command ${guilty}`)
         expect(error.message).to.include(ends(guilty).message)
         expect(played.sessions).to.be.at.most(most + 4)

@@ -16,12 +16,12 @@ const requests = [
   { what: 'pool delete', request: poolRequests.delete(FSID, 4), sent: { ...nothing, op: PoolOpCode.Delete, pool: 4 } },
   {
     what: 'pool selfmanaged mksnap',
-    request: poolRequests.createUnmanagedSnap(FSID, 4),
+    request: poolRequests.createSelfManagedSnapshot(FSID, 4),
     sent: { ...nothing, op: PoolOpCode.CreateUnmanagedSnap, pool: 4 }
   },
   {
     what: 'pool selfmanaged rmsnap',
-    request: poolRequests.deleteUnmanagedSnap(FSID, 4, 2n ** 63n),
+    request: poolRequests.removeSelfManagedSnapshot(FSID, 4, 2n ** 63n),
     sent: { ...nothing, op: PoolOpCode.DeleteUnmanagedSnap, pool: 4, snapid: 2n ** 63n }
   }
 ]
@@ -38,7 +38,7 @@ describe('Operations on pools', () => {
 
     it(`${what} throws what the monitor refuses`, () => {
       const error = thrown(() => request.decode(reply({ replyCode: -2 })), MonCommandError)
-      expect(error).to.include({ errno: 2, errnoName: 'ENOENT', prefix: what })
+      expect(error).to.include({ errno: -2, code: 'ENOENT', prefix: what })
       expect(error.message).to.equal(`${what}: ENOENT: No such file or directory`)
     })
 
@@ -60,13 +60,13 @@ describe('Operations on pools', () => {
 
   it('tell the number of a new unmanaged snapshot', () => {
     const responseData = Uint8Array.of(3, 0, 0, 0, 0, 0, 0, 0x80)
-    const decoded = poolRequests.createUnmanagedSnap(FSID, 4).decode(reply({ responseData }))
+    const decoded = poolRequests.createSelfManagedSnapshot(FSID, 4).decode(reply({ responseData }))
     expect(decoded).to.deep.equal({ epoch: 9, snapid: 0x8000000000000003n })
   })
 
   it('do not make up the number of a snapshot', () => {
     for (const responseData of [undefined, new Uint8Array(0), new Uint8Array(7)]) {
-      expect(() => poolRequests.createUnmanagedSnap(FSID, 4).decode(reply({ responseData }))).to.throw(
+      expect(() => poolRequests.createSelfManagedSnapshot(FSID, 4).decode(reply({ responseData }))).to.throw(
         CodecError,
         'snapid'
       )

@@ -8,7 +8,7 @@ import { received } from '../support/monmaps.js'
 import type { Message } from '@cephwire/messenger'
 import type { FakeClock } from '@cephwire/messenger/testing'
 import type { Request } from '../../src/requests/request.js'
-import type { Silence } from '../../src/requests/silence.js'
+import type { TimeoutCause } from '../../src/requests/silence.js'
 
 const REPLY = 51
 const reply = (tid: bigint, front: number[] = [], type = REPLY): Message =>
@@ -31,8 +31,8 @@ describe('Requests', () => {
       if (session) sent.push(tid!)
       return session
     }
-    const explain = (): Silence | undefined =>
-      session ? undefined : { reason: 'no-session', likely: 'no monitor gives a session' }
+    const explain = (): TimeoutCause | undefined =>
+      session ? undefined : { reason: 'no-session', hint: 'no monitor gives a session' }
     const inquire = (): void => {
       inquiries++
     }
@@ -158,9 +158,9 @@ describe('Requests', () => {
     expect(requests.size).to.equal(4)
     await clock.advance(1)
     expect(requests.size).to.equal(1)
-    const likely = 'no monitor gives a session'
+    const hint = 'no monitor gives a session'
     expect(await sentOne).to.be.instanceOf(MonTimeoutError)
-    expect(await sentOne).to.include({ mayHaveExecuted: true, retryable: false, timeout: 100, likely })
+    expect(await sentOne).to.include({ mayHaveExecuted: true, retryable: false, timeout: 100, hint })
     expect(await readOnly).to.include({ mayHaveExecuted: false, retryable: true })
     expect(await unsent).to.include({ mayHaveExecuted: false, retryable: true })
     requests.rejectAll(new MonClientClosedError())

@@ -5,7 +5,7 @@ import { FsidMismatchError, MonSessionError } from '../../src/errors.js'
 import { explainSilence } from '../../src/requests/silence.js'
 import type { MonHuntAttempt } from '../../src/errors.js'
 import type { SilenceHints } from '../../src/requests/request.js'
-import type { Findings, RequestFacts, Silence, Standing } from '../../src/requests/silence.js'
+import type { Findings, RequestFacts, TimeoutCause, Standing } from '../../src/requests/silence.js'
 
 const [A, B] = ['v2:10.0.0.1:3300/0', 'v2:10.0.0.1:3301/0']
 
@@ -17,7 +17,7 @@ const findings = (init: Partial<Findings> = {}): Findings => ({
 
 describe('explainSilence()', () => {
   describe('with a session', () => {
-    const explain = (hints: SilenceHints, found?: Findings): Silence | undefined =>
+    const explain = (hints: SilenceHints, found?: Findings): TimeoutCause | undefined =>
       explainSilence(request(hints), { monitor: 'a', attempts: [], findings: found })
 
     it('knows nothing where nothing was asked and nothing is known of the request', () => {
@@ -27,8 +27,7 @@ describe('explainSilence()', () => {
     it('speaks of a monitor that answers no ping', () => {
       expect(explain({}, findings({ status: undefined }))).to.deep.equal({
         reason: 'stalled',
-        likely:
-          'mon.a keeps the connection and does not answer a ping either: it hangs, or large packets are lost on the way (check the MTU)'
+        hint: 'mon.a keeps the connection and does not answer a ping either: it hangs, or large packets are lost on the way (check the MTU)'
       })
     })
 
@@ -37,24 +36,24 @@ describe('explainSilence()', () => {
       for (const state of ['probing', 'electing', 'synchronizing', 'shutdown', 'undefined']) {
         expect(explain(hints, findings({ status: { name: 'b', state } }))).to.deep.equal({
           reason: 'no-quorum',
-          likely: `the monitors have no quorum: mon.b is ${state}`
+          hint: `the monitors have no quorum: mon.b is ${state}`
         })
       }
     })
 
     it('speaks of a name that monitors do not know, whether they were asked or not', () => {
       const hints = { unknownName: { name: 'crushmap', known: ['monmap', 'osdmap'] } }
-      const silence = { reason: 'unknown-name', likely: 'monitors do not know crushmap, they know monmap, osdmap' }
+      const silence = { reason: 'unknown-name', hint: 'monitors do not know crushmap, they know monmap, osdmap' }
       expect(explain(hints)).to.deep.equal(silence)
       expect(explain(hints, findings())).to.deep.equal(silence)
     })
 
     it('speaks of caps, and of what else makes monitors silent in the same way', () => {
-      const likely = 'monitors do not answer it to a client without the caps "mon r"'
-      expect(explain({ caps: 'mon r' })).to.deep.equal({ reason: 'caps', likely })
+      const hint = 'monitors do not answer it to a client without the caps "mon r"'
+      expect(explain({ caps: 'mon r' })).to.deep.equal({ reason: 'caps', hint })
       expect(explain({ caps: 'mon r', otherwise: 'there is no pool 9' }, findings())).to.deep.equal({
         reason: 'caps',
-        likely: `${likely}, or there is no pool 9`
+        hint: `${hint}, or there is no pool 9`
       })
     })
 
@@ -62,7 +61,7 @@ describe('explainSilence()', () => {
       for (const state of ['leader', 'peon']) {
         expect(explain({}, findings({ status: { name: 'a', state } }))).to.deep.equal({
           reason: 'slow',
-          likely: 'mon.a is in the quorum and answers a ping: it may need longer'
+          hint: 'mon.a is in the quorum and answers a ping: it may need longer'
         })
       }
     })
@@ -85,19 +84,19 @@ describe('explainSilence()', () => {
     it('tells a request that was sent from one that was not, with the last attempt', () => {
       expect(explain([{ addr: B, error: new Error('EPIPE') }, refused])).to.deep.equal({
         reason: 'session-lost',
-        likely: `its session was lost, and no monitor gives another: ${A}: ECONNREFUSED`
+        hint: `its session was lost, and no monitor gives another: ${A}: ECONNREFUSED`
       })
       expect(explain([refused], { sent: 0 })).to.deep.equal({
         reason: 'no-session',
-        likely: `no monitor gives a session: ${A}: ECONNREFUSED`
+        hint: `no monitor gives a session: ${A}: ECONNREFUSED`
       })
       expect(explain([])).to.deep.equal({
         reason: 'session-lost',
-        likely: 'its session was lost, and no monitor gives another'
+        hint: 'its session was lost, and no monitor gives another'
       })
       expect(explain([{ addr: A, error: 'text' }], { sent: 0 })).to.deep.equal({
         reason: 'no-session',
-        likely: 'no monitor gives a session'
+        hint: 'no monitor gives a session'
       })
     })
 
@@ -105,7 +104,7 @@ describe('explainSilence()', () => {
       for (const phase of ['AUTH_CONNECTING', 'MAUTH', 'MONMAP']) {
         expect(explain([silentIn(phase), refused])).to.deep.equal({
           reason: 'no-quorum',
-          likely: `the monitors have no quorum: ${B} takes connections and lets nobody in`
+          hint: `the monitors have no quorum: ${B} takes connections and lets nobody in`
         })
       }
       const closed = new ConnectionFaultError('The peer closed the connection', { peer: B, phase: 'AUTH_CONNECTING' })
@@ -119,7 +118,7 @@ describe('explainSilence()', () => {
       for (const phase of ['AUTH_CONNECTING_MORE', 'MAUTH_MORE']) {
         expect(explain([silentIn(phase), refused])).to.deep.equal({
           reason: 'packets-lost',
-          likely: `${B} stops in the middle of its answers: perhaps large packets are lost on the way (check the MTU)`
+          hint: `${B} stops in the middle of its answers: perhaps large packets are lost on the way (check the MTU)`
         })
       }
     })
@@ -127,7 +126,7 @@ describe('explainSilence()', () => {
     it('speaks of the quorum when a monitor says so itself', () => {
       expect(explain([refused], { findings: findings({ status: { name: 'b', state: 'electing' } }) })).to.deep.equal({
         reason: 'no-quorum',
-        likely: 'the monitors have no quorum: mon.b is electing'
+        hint: 'the monitors have no quorum: mon.b is electing'
       })
       expect(explain([refused], { findings: findings() })).to.have.property('reason', 'session-lost')
     })
@@ -138,7 +137,7 @@ describe('explainSilence()', () => {
       const found = findings({ status: { name: 'b', state: 'electing' } })
       expect(explain([{ addr: A, error }, silentIn('MONMAP')], { findings: found })).to.deep.equal({
         reason: 'refused',
-        likely: `${A}: ${error.message}`,
+        hint: `${A}: ${error.message}`,
         cause: error
       })
       expect(explain([{ addr: A, error }, refused])).to.have.property('reason', 'session-lost')
@@ -150,7 +149,7 @@ describe('explainSilence()', () => {
       const found = findings({ status: { name: 'b', state: 'electing' } })
       expect(explain([silentIn('MONMAP'), { addr: A, error }, refused], { findings: found })).to.deep.equal({
         reason: 'wrong-fsid',
-        likely: `${A}: ${error.message}`
+        hint: `${A}: ${error.message}`
       })
     })
   })

@@ -40,10 +40,10 @@ describe('statfsRequest()', () => {
 
   it('reads sizes and objects', () => {
     expect(statfsRequest(FSID).decode(statfsAnswer)).to.deep.equal({
-      kb: 262144n,
-      kbUsed: 701n,
-      kbAvail: 261442n,
-      objects: 2n
+      kb: 262144,
+      kbUsed: 701,
+      kbAvail: 261442,
+      objects: 2
     })
   })
 
@@ -100,22 +100,22 @@ const statsOf = (message: Message): readonly unknown[] =>
 
 /** What rados_ioctx_pool_stat() said at the same moment, and what it says of users and of compression. */
 const stats: Omit<PoolStats, 'stat'> = {
-  numBytes: 4_612_096n,
-  numKb: 4504n,
-  numObjects: 4n,
-  numObjectClones: 0n,
-  numObjectCopies: 4n,
-  numObjectsMissingOnPrimary: 0n,
-  numObjectsUnfound: 0n,
-  numObjectsDegraded: 0n,
-  numRd: 1n,
-  numRdKb: 98n,
-  numWr: 5n,
-  numWrKb: 8889n,
-  numUserBytes: 9_100_000n,
-  compressedBytesOrig: 8_994_816n,
-  compressedBytes: 46_116n,
-  compressedBytesAlloc: 4_497_408n,
+  numBytes: 4_612_096,
+  numKb: 4504,
+  numObjects: 4,
+  numObjectClones: 0,
+  numObjectCopies: 4,
+  numObjectsMissingOnPrimary: 0,
+  numObjectsUnfound: 0,
+  numObjectsDegraded: 0,
+  numRd: 1,
+  numRdKb: 98,
+  numWr: 5,
+  numWrKb: 8889,
+  numUserBytes: 9_100_000,
+  compressedBytesOrig: 8_994_816,
+  compressedBytes: 46_116,
+  compressedBytesAlloc: 4_497_408,
   perPool: true
 }
 
@@ -133,7 +133,7 @@ describe('poolStatsRequest()', () => {
 
   it('takes sizes of objects where the OSDs do not count by pool', () => {
     const before = [...REPLY.subarray(0, -1), 0]
-    const sizes = { numBytes: 9_100_000n, numKb: 8887n, numUserBytes: 9_100_000n, perPool: false }
+    const sizes = { numBytes: 9_100_000, numKb: 8887, numUserBytes: 9_100_000, perPool: false }
     expect(statsOf(reply(Uint8Array.from(before)))).to.deep.equal([['p1', 4n, { ...stats, ...sizes }]])
     expect(statsOf(reply(REPLY, 1))).to.deep.equal([['p1', 4n, { ...stats, ...sizes }]])
   })
@@ -161,16 +161,16 @@ describe('poolStats()', () => {
 
   it('has a 0 everywhere for a pool that was just created, and nothing for one that does not exist', async () => {
     const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    const stats = await client.poolStats(['none', 'new'])
+    const stats = await client.getPoolStats(['none', 'new'])
     expect([...stats.keys()]).to.deep.equal(['new'])
-    expect(stats.get('new')).to.include({ numObjects: 0n, numBytes: 0n, numUserBytes: 0n, numWr: 0n })
+    expect(stats.get('new')).to.include({ numObjects: 0, numBytes: 0, numUserBytes: 0, numWr: 0 })
     await client.close()
   })
 
   it('has only what is reported for a client that may not know which pools there are', async () => {
     const { keyText } = cluster.addEntity('client.pg', { caps: { mon: 'allow service pg r, allow service mon r' } })
     const client = await connect({ monHost: cluster.monHost, name: 'client.pg', key: keyText })
-    expect(await client.poolStats(['new'])).to.deep.equal(new Map())
+    expect(await client.getPoolStats(['new'])).to.deep.equal(new Map())
     await client.close()
   })
 })

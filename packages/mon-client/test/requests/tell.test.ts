@@ -96,7 +96,7 @@ describe('tellMonitor()', () => {
   it('throws what the monitor refuses, and asks once', async () => {
     const script = new Script(answers(reply(-13, 'insufficient caps')))
     const error = await rejection(script.tell(), MonCommandError)
-    expect(error).to.include({ errnoName: 'EACCES', status: 'insufficient caps', prefix: 'version' })
+    expect(error).to.include({ code: 'EACCES', status: 'insufficient caps', prefix: 'version' })
     expect(script.connections[0]!.state).to.equal('closed')
   })
 
@@ -158,7 +158,7 @@ describe('tellMonitor()', () => {
     const error = rejection(script.tell({ resend: false }), MonOutcomeUnknownError)
     await script.clock.advance(3000)
     script.connections[0]!.destroy(failed)
-    expect(await error).to.include({ what: 'tell mon.a version', cause: failed })
+    expect(await error).to.include({ operation: 'tell mon.a version', cause: failed })
   })
 
   it('ends with its signal: while it connects, waits for the answer or for the next attempt', async () => {

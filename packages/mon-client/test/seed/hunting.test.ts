@@ -97,7 +97,7 @@ describe('Row by row, hunting', () => {
     const client = await peers.connect(KERNEL)
     const states: string[] = []
     const following = (async () => {
-      for await (const { state } of client.status()) states.push(state)
+      for await (const { state } of client.watchState()) states.push(state)
     })()
     await advance(SHORT_SESSION)
     const heal = peers.network.fault('stall')
@@ -129,7 +129,7 @@ describe('Row by row, hunting', () => {
   it('40 finish_hunting: a refusal ends the hunt and is told without a second try; a session halves the interval, once and with each healthy tick', async () => {
     const refusing = await Peers.start({ auth: 'cephx' })
     const refusal = rejection(refusing.connecting({ ...KERNEL, key: WRONG_KEY }), AuthMethodRejectedError)
-    expect(await refusing.clock.run(refusal)).to.include({ errnoName: 'EACCES' })
+    expect(await refusing.clock.run(refusal)).to.include({ code: 'EACCES' })
     await refusing.clock.advance(60_000)
     expect(refusing.dials).to.have.lengthOf(1)
     await refusing.stop()

@@ -53,7 +53,8 @@ describe('Row by row, the monmap', () => {
   const hunts = (client: MonClient): Promise<readonly string[]> => {
     const causes: string[] = []
     const following = (async () => {
-      for await (const each of client.status()) if (each.state === 'hunting') causes.push(String(each.cause?.message))
+      for await (const each of client.watchState())
+        if (each.state === 'hunting') causes.push(String(each.cause?.message))
       return causes
     })()
     return following

@@ -189,7 +189,7 @@ for (const release of releasesUnderTest()) {
       session.connection.destroy()
       const client = await open()
       const { kb, kbUsed, kbAvail, objects } = await client.statfs()
-      expect([kb, kbUsed, kbAvail, objects]).to.deep.equal([0n, 0n, 0n, 0n])
+      expect([kb, kbUsed, kbAvail, objects]).to.deep.equal([0, 0, 0, 0])
     })
 
     it('row 32, on a real monitor: the versions of monmap, osdmap, mdsmap and fsmap are told, others never', async () => {
@@ -222,7 +222,7 @@ for (const release of releasesUnderTest()) {
       it(`row 41, on a real monitor: a wrong key is refused with EACCES within a second (${msMode})`, async () => {
         const began = performance.now()
         const error = await rejection(connect({ conf: cluster.conf, msMode, key: WRONG_KEY }), AuthMethodRejectedError)
-        expect(error).to.include({ errnoName: 'EACCES', result: -13 })
+        expect(error).to.include({ code: 'EACCES', errno: -13 })
         expect(performance.now() - began).to.be.lessThan(patience(1000))
       })
     }

@@ -171,7 +171,7 @@ describe('Row by row, requests', () => {
     const began = peers.clock.now()
     const patient = client.command('status', { timeout: 0 })
     const late = rejection(client.command('osd pause', { timeout: 1500 }), MonTimeoutError)
-    expect(await run(late)).to.include({ what: 'command osd pause', timeout: 1500, mayHaveExecuted: true })
+    expect(await run(late)).to.include({ operation: 'command osd pause', timeout: 1500, mayHaveExecuted: true })
     expect(peers.clock.now() - began).to.equal(1500)
     const abort = new AbortController()
     const reason = new Error('not wanted any more')
@@ -220,7 +220,7 @@ describe('Row by row, requests', () => {
       { type: statfsReply.type, tid, bytes: 57 }
     ])
     connection.sendRaw({ type: statfsReply.type, tid, front })
-    expect(await run(asked)).to.deep.equal({ kb: 262_144n, kbUsed: 701n, kbAvail: 261_443n, objects: 3n })
+    expect(await run(asked)).to.deep.equal({ kb: 262_144, kbUsed: 701, kbAvail: 261_443, objects: 3 })
   })
 
   it('30 ceph_monc_do_statfs: 18 bytes for the service, then the fsid; ours may also name a pool, as newer ones do', async () => {
@@ -230,7 +230,7 @@ describe('Row by row, requests', () => {
     const fronts = peers.heardOf(statfs.type).map(({ message }) => hex(message.front))
     expect(fronts).to.deep.equal([`${PAXOS}${FSID_HEX}00`, `${PAXOS}${FSID_HEX}010300000000000000`])
     const silent = rejection(client.statfs({ timeout: 5000 }), MonTimeoutError)
-    expect(await run(silent)).to.include({ what: 'statfs', mayHaveExecuted: false })
+    expect(await run(silent)).to.include({ operation: 'statfs', mayHaveExecuted: false })
   })
 
   it('31 handle_get_version_reply: found by its handle, also with the tid 0 of old monitors; with the tid of another request it is for nobody', async () => {
@@ -263,7 +263,7 @@ describe('Row by row, requests', () => {
     expect(await run(asked[1]!)).to.deep.equal({ newest: 22n, oldest: 1n })
     answerVersion({ tid: 1n }, peers.connection, 2n ** 64n - 1n)
     expect(await run(asked[0]!)).to.deep.equal({ newest: 2n ** 64n - 1n, oldest: 1n })
-    expect(await run(unknown)).to.include({ what: 'version of mgrmap', timeout: 3000 })
+    expect(await run(unknown)).to.include({ operation: 'version of mgrmap', timeout: 3000 })
   })
 
   it('33 handle_command_ack: the code behind 18 bytes for the service; ours gives text and output as well, which the seed throws away', async () => {
@@ -278,7 +278,7 @@ describe('Row by row, requests', () => {
     const { code, status, output } = await run(reply)
     expect({ code, status, output: hex(output) }).to.deep.equal({ code: 5, status: 'outs', output: '0001feff' })
     const error = await run(refused)
-    expect(error).to.include({ errno: 1, errnoName: 'EPERM', status: 'no', prefix: 'osd dump' })
+    expect(error).to.include({ errno: -1, code: 'EPERM', status: 'no', prefix: 'osd dump' })
     expect(hex(error.output)).to.equal('0001feff')
   })
 

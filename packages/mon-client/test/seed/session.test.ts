@@ -227,7 +227,7 @@ describe('Row by row, sessions', () => {
     const client = await peers.connect(KERNEL)
     const opened: unknown[] = []
     const following = (async () => {
-      for await (const status of client.status()) if (status.state === 'have_session') opened.push(status.globalId)
+      for await (const status of client.watchState()) if (status.state === 'have_session') opened.push(status.globalId)
     })()
     const commands = [client.command('fsid'), client.command('status')]
     await peers.settle()
@@ -251,7 +251,7 @@ describe('Row by row, sessions', () => {
 
     const began = peers.clock.now()
     const refusal = rejection(peers.connecting({ ...KERNEL, name: 'client.nobody' }), AuthMethodRejectedError)
-    expect(await peers.clock.run(refusal)).to.include({ errnoName: 'EACCES', result: -13 })
+    expect(await peers.clock.run(refusal)).to.include({ code: 'EACCES', errno: -13 })
     expect(peers.clock.now() - began).to.be.lessThan(1000)
   })
 

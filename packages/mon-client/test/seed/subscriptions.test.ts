@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
 import { acknowledge, sendMgrMap, sendOSDMap } from './support/answers.js'
 import { Peers } from './support/peers.js'
-import type { EncodedMap, MonClient, Watched } from '@cephwire/mon-client'
+import type { EncodedMap, MonClient, WatchIterator } from '@cephwire/mon-client'
 
 const SECOND = 1000
 
@@ -98,7 +98,7 @@ describe('Row by row, subscriptions', () => {
   })
 
   it('13 __ceph_monc_want_map: start and once are kept, and nothing is new that is wanted already', async () => {
-    const watching: Watched<unknown>[] = []
+    const watching: WatchIterator<unknown>[] = []
     for (const options of [{ start: 6, onetime: true }, { start: 6, onetime: true }, { start: 6 }, { start: 5 }]) {
       watching.push(client.watch.osdmap(options))
       await peers.settle()
@@ -108,7 +108,7 @@ describe('Row by row, subscriptions', () => {
   })
 
   it('14 ceph_monc_want_map: ours asks when a watcher needs what the others do not have', async () => {
-    const watches: Watched<EncodedMap>[] = [client.watch.mgrmap(), client.watch.mgrmap(), client.watch.monmap()]
+    const watches: WatchIterator<EncodedMap>[] = [client.watch.mgrmap(), client.watch.mgrmap(), client.watch.monmap()]
     await peers.settle()
     expect(asked()).to.deep.equal([['mgrmap 0']])
     sendMgrMap(peers.connection, 4)
@@ -155,7 +155,7 @@ describe('Row by row, subscriptions', () => {
   it('18 ceph_monc_wait_osdmap: until the epoch has come, for exactly as long as is said, for ever with 0, or until it is aborted', async () => {
     const late = rejection(client.waitForMap('osdmap', 8, { timeout: 2500 }), MonTimeoutError)
     const began = peers.clock.now()
-    expect(await peers.clock.run(late)).to.include({ what: 'osdmap of epoch 8', timeout: 2500, retryable: true })
+    expect(await peers.clock.run(late)).to.include({ operation: 'osdmap of epoch 8', timeout: 2500, retryable: true })
     expect(peers.clock.now() - began).to.equal(2500)
 
     const abort = new AbortController()

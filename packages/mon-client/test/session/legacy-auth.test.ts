@@ -91,7 +91,7 @@ describe('authenticateLegacy()', () => {
         connection = new FakeConnection()
         const error = await rejection(run(scripted(calls), ...script))
         expect(error).to.be.instanceOf(AuthMethodRejectedError)
-        expect(error).to.include({ result })
+        expect(error).to.include({ errno: result })
       }
     })
   }

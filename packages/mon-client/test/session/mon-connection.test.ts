@@ -97,7 +97,7 @@ describe('openOwnConnection()', () => {
       [-95, ['cephx', 'none']]
     ] as const) {
       const { methods, open } = monitor(new FakeConnection(), () => refusal(result))
-      expect(await rejection(open())).to.include({ result })
+      expect(await rejection(open())).to.include({ errno: result })
       expect(methods).to.deep.equal(tried)
     }
   })

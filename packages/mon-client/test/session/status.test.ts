@@ -1,5 +1,6 @@
 import { expect } from 'chai'
 import { StatusStream } from '../../src/session/status.js'
+import { rejection } from '../support/canary.js'
 import type { MonClientStatus } from '../../src/diagnostics.js'
 
 const session = (monitor: string): MonClientStatus => ({ state: 'have_session', monitor, addr: '', globalId: 1n })
@@ -26,8 +27,16 @@ describe('StatusStream', () => {
     ])
   })
 
-  it('says nothing to who has given up before', async () => {
-    for await (const status of new StatusStream({}).read(AbortSignal.abort())) expect.fail(status.state)
+  it('throws the reason of a signal that is aborted before or during the iteration', async () => {
+    const controller = new AbortController()
+    const { signal } = controller
+    const stream = new StatusStream({})
+    const iterator = stream.read(signal)
+    await iterator.next()
+    const pending = rejection(iterator.next())
+    controller.abort(new Error('enough'))
+    expect(await pending).to.equal(signal.reason)
+    expect(await rejection(stream.read(signal).next())).to.equal(signal.reason)
   })
 
   it('says closed to who comes after the end', async () => {

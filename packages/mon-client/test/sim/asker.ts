@@ -77,7 +77,9 @@ export class Asker {
           { what: 'statfs', ...asks },
           () => client.statfs(call),
           ({ kb, objects }) =>
-            kb === state.usage.kb && objects === state.usage.numObjects ? undefined : `${kb} KiB, ${objects} objects`
+            BigInt(kb) === state.usage.kb && BigInt(objects) === state.usage.numObjects
+              ? undefined
+              : `${kb} KiB, ${objects} objects`
         )
         break
       case 'getOsdMaps': {

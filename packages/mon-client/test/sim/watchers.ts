@@ -58,7 +58,7 @@ export class Watchers {
     const { fail, trace } = this.#init
     const following = async (): Promise<void> => {
       let last = ''
-      for await (const { state } of client.status()) {
+      for await (const { state } of client.watchState()) {
         trace(() => `client ${state}`)
         if (state === last) fail(`${state} follows ${last}`)
         last = state
@@ -76,18 +76,24 @@ export class Watchers {
     const sessions = what === 'kv' || what === 'log' ? 1 : 0
     this.#dedicated += sessions
     const options = { ...(signal === undefined ? {} : { signal }), ...(onetime ? { onetime } : {}) }
-    for await (const update of follower.watch(client, options)) {
-      times++
-      trace(() => `${what} ${describeUpdate(update)}`)
-      const wrong = follower.take(update)
-      if (wrong !== undefined) fail(`a watcher sees ${wrong}`)
-      if (pause > 0) await clock.sleep(pause)
+    let isAborted = false
+    try {
+      for await (const update of follower.watch(client, options)) {
+        times++
+        trace(() => `${what} ${describeUpdate(update)}`)
+        const wrong = follower.take(update)
+        if (wrong !== undefined) fail(`a watcher sees ${wrong}`)
+        if (pause > 0) await clock.sleep(pause)
+      }
+    } catch (error) {
+      if (signal?.aborted !== true || error !== signal.reason) throw error
+      isAborted = true
     }
     this.#dedicated -= sessions
     trace(() => `${what} ends`)
     const listeners = signal === undefined ? 0 : getEventListeners(signal, 'abort').length
     if (listeners > 0) fail(`a watcher of ${what} leaves ${listeners} listeners on its signal`)
-    const ended = signal?.aborted === true || client.state === 'closed'
+    const ended = isAborted || client.state === 'closed'
     // The first version of the log may bring several lines.
     const once = times === 1 || (what === 'log' && times > 1)
     if (onetime ? !once && (times > 0 || !ended) : !ended) {

@@ -141,14 +141,14 @@ export class World {
   }
 
   readonly #onSent = (message: unknown): void => {
-    const { tid, what, attempt } = message as RequestSentDiagnostics
+    const { tid, operation: what, attempt } = message as RequestSentDiagnostics
     this.#trace(() => `sent ${tid} ${what}, ${attempt}`)
     if (this.#closing > 0) return
     if (this.#settled.has(tid)) this.#fail(`${what}: sent again when it was settled already`)
   }
 
   readonly #onEnd = (message: unknown): void => {
-    const { tid, what } = message as RequestEndDiagnostics
+    const { tid, operation: what } = message as RequestEndDiagnostics
     if (this.#closing > 0) return
     if (this.#settled.has(tid)) this.#fail(`${what}: settled twice`)
     this.#settled.add(tid)

@@ -80,9 +80,8 @@ describe('LatestBuffer', () => {
   })
 })
 
-const bytes = (epoch: number): Uint8Array => Uint8Array.of(epoch)
-const mapsOf = (epochs: readonly number[]): Map<number, Uint8Array> =>
-  new Map(epochs.map(epoch => [epoch, bytes(epoch)]))
+const bytes = (epoch: number): Buffer => Buffer.of(epoch)
+const mapsOf = (epochs: readonly number[]): Map<number, Buffer> => new Map(epochs.map(epoch => [epoch, bytes(epoch)]))
 
 function osdMaps(full: readonly number[], incremental: readonly number[]): Update<EncodedOSDMaps> {
   const epoch = Math.max(...full, ...incremental)
@@ -126,8 +125,8 @@ describe('OSDMapBuffer', () => {
     put(buffer, [5], [6])
     expect(buffer.take()).to.deep.equal({
       epoch: 6,
-      maps: new Map([[5, Uint8Array.of(5)]]),
-      incrementals: new Map([[6, Uint8Array.of(6)]])
+      maps: new Map([[5, Buffer.of(5)]]),
+      incrementals: new Map([[6, Buffer.of(6)]])
     })
   })
 
@@ -192,7 +191,7 @@ describe('OSDMapBuffer', () => {
 
   it('asks for everything rather than let increments of more than 64 MiB wait', () => {
     const buffer = new OSDMapBuffer(1)
-    const large = new Uint8Array(32 * 1024 * 1024)
+    const large = Buffer.alloc(32 * 1024 * 1024)
     const putLarge = (epoch: number): boolean =>
       buffer.put({
         version: BigInt(epoch),
@@ -205,7 +204,7 @@ describe('OSDMapBuffer', () => {
 
   it('keeps a full map of any size', () => {
     const buffer = new OSDMapBuffer(0)
-    const large = new Uint8Array(65 * 1024 * 1024)
+    const large = Buffer.alloc(65 * 1024 * 1024)
     expect(
       buffer.put({ version: 1n, value: { epoch: 1, maps: new Map([[1, large]]), incrementals: new Map() } })
     ).to.equal(true)

@@ -29,11 +29,11 @@ describe('a watcher whose client lacks the caps', () => {
     const errors = Promise.all(watched.map(iterator => rejection((iterator as AsyncIterator<unknown>).next())))
     await world.clock.advance(15_000)
     const messages = (await errors).map(error => {
-      expect(error).to.be.instanceOf(MonCommandError).and.to.include({ errnoName: 'EACCES' })
+      expect(error).to.be.instanceOf(MonCommandError).and.to.include({ code: 'EACCES' })
       return error.message
     })
     const said = (name: string, caps: string): string =>
-      `EACCES: monitors send ${name} only to a client with the caps "${caps}"`
+      `EACCES: monitors send ${name} only to a client with the caps "${caps}" (Permission denied)`
     expect(messages).to.deep.equal([
       said('the log', 'mon r'),
       said('osdmap', 'osd r'),

@@ -16,19 +16,21 @@ describe('LazyMap', () => {
       return { n: r.u32() }
     }
     const codec: Codec<{ readonly n: number }> = { encode: () => undefined, decode }
-    const map = new LazyMap({ epoch: 3, bytes: Uint8Array.of(7, 0, 0, 0) }, codec)
+    const map = new LazyMap({ epoch: 3, bytes: Buffer.of(7, 0, 0, 0) }, codec)
     expect(decoded).to.equal(0)
     expect([map.map, map.map, decoded, map.epoch]).to.deep.equal([{ n: 7 }, { n: 7 }, 1, 3])
-    const short = new LazyMap({ epoch: 3, bytes: Uint8Array.of(7) }, codec)
+    const short = new LazyMap({ epoch: 3, bytes: Buffer.of(7) }, codec)
     thrown(() => short.map, TruncatedError)
   })
 })
 
 type Maps = readonly (readonly [number, Uint8Array])[]
 
+const buffers = (maps: Maps): Map<number, Buffer> => new Map(maps.map(([epoch, bytes]) => [epoch, Buffer.from(bytes)]))
+
 /** What a message brings. */
 function update(full: Maps, incremental: Maps = []): Update<EncodedOSDMaps> {
-  const [maps, incrementals] = [new Map(full), new Map(incremental)]
+  const [maps, incrementals] = [buffers(full), buffers(incremental)]
   const epoch = Math.max(...maps.keys(), ...incrementals.keys())
   return { version: BigInt(epoch), value: { epoch, maps, incrementals } }
 }

@@ -6,7 +6,7 @@ import { ClogType, decodeFront, osdMap } from '@cephwire/messages'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
 import { NOTHING, SmallWorld } from '../support/small-world.js'
-import type { KVUpdate, MonClient, MonClientOptions, Watched } from '@cephwire/mon-client'
+import type { KVUpdate, MonClient, MonClientOptions, WatchIterator } from '@cephwire/mon-client'
 import type { TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
 
 const vector = readFileSync(new URL('../../../maps/test/vectors/fsmap-20.2.4.hex', import.meta.url), 'latin1')
@@ -30,14 +30,14 @@ describe('watchers of one client', () => {
 
   const settle = (): Promise<void> => world.clock.advance(5000)
   /** Returns an array that grows with the updates of a watcher. */
-  function collect<T, R>(watched: Watched<T>, project: (update: T) => R): R[] {
+  function collect<T, R>(watched: WatchIterator<T>, project: (update: T) => R): R[] {
     const seen: R[] = []
     void (async () => {
       for await (const update of watched) seen.push(project(update))
     })()
     return seen
   }
-  const next = async <T>(watched: Watched<T>): Promise<T> => (await world.clock.run(watched.next())).value as T
+  const next = async <T>(watched: WatchIterator<T>): Promise<T> => (await world.clock.run(watched.next())).value as T
   /** Runs `change` while the client has no connection. */
   const duringOutage = async (change: () => void): Promise<void> => {
     world.network.reset()

@@ -14,7 +14,7 @@ const print = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
 
 describe('JSON.stringify of an update', () => {
   it('has the map as Ceph prints it, and not its bytes too', () => {
-    const bytes = encode(monMapCodec, createMonMap({ fsid, epoch: 3, mons: [mon] }))
+    const bytes = Buffer.from(encode(monMapCodec, createMonMap({ fsid, epoch: 3, mons: [mon] })))
     const update = monMapFeed.read(received(encodeMessage(monMap, { monmapBl: bytes })), 'monmap')!.value
     for (const each of [update, new LazyMap({ epoch: 3, bytes }, monMapCodec)]) {
       const { map, ...rest } = print(each) as { map: Record<string, unknown> }
@@ -28,7 +28,7 @@ describe('JSON.stringify of an update', () => {
     const take = (epoch: number, names: readonly string[]): unknown => {
       const pools = new Map(names.map((_, i) => [BigInt(i), createPgPool()]))
       const poolNames = new Map(names.map((name, i) => [BigInt(i), name]))
-      const bytes = encode(osdMapCodec, createOsdMap({ fsid, epoch, pools, poolNames }))
+      const bytes = Buffer.from(encode(osdMapCodec, createOsdMap({ fsid, epoch, pools, poolNames })))
       tracker.put({
         version: BigInt(epoch),
         value: { epoch, maps: new Map([[epoch, bytes]]), incrementals: new Map() }

@@ -5,7 +5,7 @@ import { received } from '../support/monmaps.js'
 
 type Data = Readonly<Record<string, string | undefined>>
 
-const dataOf = (data: Data): Map<string, Uint8Array | undefined> =>
+const dataOf = (data: Data): Map<string, Buffer | undefined> =>
   new Map(Object.entries(data).map(([key, value]) => [key, value === undefined ? undefined : Buffer.from(value)]))
 
 describe('kvFeed', () => {

@@ -1,6 +1,5 @@
 import { ClogType, encodeMessage, log } from '@cephwire/messages'
 import { expect } from 'chai'
-import { ConfigError } from '../../src/errors.js'
 import { LogBuffer, logFeed } from '../../src/watch/log.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { LogEntry } from '@cephwire/messages'
@@ -86,7 +85,7 @@ describe('LogBuffer', () => {
 
   it('refuses a level that there is not', () => {
     for (const level of ['fatal', 'toString', '']) {
-      expect(() => bufferOf({ level: level as LogLevel })).to.throw(ConfigError, 'debug, info, sec, warn, error')
+      expect(() => bufferOf({ level: level as LogLevel })).to.throw(TypeError, 'debug, info, sec, warn, error')
     }
   })
 })

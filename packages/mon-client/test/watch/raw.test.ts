@@ -1,6 +1,5 @@
 import { encodeMessage, osdMap } from '@cephwire/messages'
 import { expect } from 'chai'
-import { ConfigError } from '../../src/errors.js'
 import { kvFeed } from '../../src/watch/kv.js'
 import { logFeed } from '../../src/watch/log.js'
 import * as maps from '../../src/watch/maps.js'
@@ -35,8 +34,8 @@ describe('feedFor()', () => {
       value: undefined
     })
     for (const name of ['NVMeofGw', 'toString', 'kv', '', 'log-', 'log-loud', 'log-toString', 'mdsmap.one']) {
-      const error = thrown(() => feedFor(name, undefined), ConfigError)
-      expect(error.option, name).to.equal('type')
+      const error = thrown(() => feedFor(name, undefined), TypeError)
+      expect(error, name).to.include({ option: 'type' })
     }
   })
 })

@@ -5,6 +5,7 @@ import { expect } from 'chai'
 import { LatestBuffer } from '../../src/watch/buffers.js'
 import { FSID, received } from '../support/monmaps.js'
 import { SubscribedSession } from '../support/subscribed.js'
+import { rejection } from '../support/canary.js'
 import type { Message } from '@cephwire/messenger'
 import type { FakeClock } from '@cephwire/messenger/testing'
 import type { Subscriptions } from '../../src/watch/subscriptions.js'
@@ -311,8 +312,8 @@ describe('Subscriptions', () => {
   })
 
   it('does not subscribe for who has given up before', async () => {
-    const watcher = newest('fsmap', { signal: AbortSignal.abort() })
-    expect(await watcher.next()).to.deep.equal(END)
+    const watcher = newest('fsmap', { signal: AbortSignal.abort(new Error('enough')) })
+    expect((await rejection(watcher.next())).message).to.equal('enough')
     expect(session.sent).to.deep.equal([])
     expect(subscriptions.names).to.deep.equal([])
   })
@@ -320,8 +321,8 @@ describe('Subscriptions', () => {
   it('ends the subscription of who gives up', async () => {
     const controller = new AbortController()
     const next = newest('fsmap', { signal: controller.signal }).next()
-    controller.abort()
-    expect(await next).to.deep.equal(END)
+    controller.abort(new Error('enough'))
+    expect(await rejection(next)).to.equal(controller.signal.reason)
     expect(session.sent).to.deep.equal(['fsmap 0', 'fsmap 0 once'])
   })
 

@@ -11,7 +11,6 @@ import {
 } from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
-import { ConfigError } from '../../src/errors.js'
 import { createWatch } from '../../src/watch/watch.js'
 import { FSID, monMapMessage, monmapOf, received } from '../support/monmaps.js'
 import { fullOSDMap, incrementalOSDMap } from '../support/osdmaps.js'
@@ -187,13 +186,13 @@ describe('createWatch()', () => {
   })
 
   it('refuses invalid arguments, and subscribes to nothing', () => {
-    expect(() => watch.log('fatal' as 'error')).to.throw(ConfigError)
-    expect(() => watch.log('info', { maxWaiting: 0 })).to.throw(ConfigError, 'at least 1')
-    expect(() => watch.mdsmap({ fscid: 1.5 })).to.throw(ConfigError, 'a whole number')
-    expect(() => watch.raw('log-loud')).to.throw(ConfigError, 'log-loud is not known')
-    expect(() => watch.raw('NVMeofGw')).to.throw(ConfigError, 'say the type')
-    expect(() => watch.config({ start: 5 } as object)).to.throw(ConfigError, 'has no versions')
-    expect(() => watch.health({ start: 5 } as object)).to.throw(ConfigError, 'has no versions')
+    expect(() => watch.log('fatal' as 'error')).to.throw(TypeError)
+    expect(() => watch.log('info', { maxWaiting: 0 })).to.throw(RangeError, 'at least 1')
+    expect(() => watch.mdsmap({ fscid: 1.5 })).to.throw(RangeError, 'a whole number')
+    expect(() => watch.raw('log-loud')).to.throw(TypeError, 'log-loud is not known')
+    expect(() => watch.raw('NVMeofGw')).to.throw(TypeError, 'say the type')
+    expect(() => watch.config({ start: 5 } as object)).to.throw(TypeError, 'option start: unknown')
+    expect(() => watch.health({ start: 5 } as object)).to.throw(TypeError, 'option start: unknown')
     expect(subscriptions.names).to.deep.equal([])
   })
 

@@ -126,7 +126,7 @@ describe('Watcher', () => {
     expect((await next).message).to.equal('enough')
   })
 
-  it('ends with its signal, also while next() pends, and lets go of the signal when it ends first', async () => {
+  it('throws the reason of its signal, also while next() pends, and lets go of the signal when it ends first', async () => {
     const controller = new AbortController()
     const { signal } = controller
     const listeners = new Set<unknown>()
@@ -137,9 +137,17 @@ describe('Watcher', () => {
     expect(listeners.size).to.equal(0)
     const next = watcherOf({ signal }).next()
     controller.abort(new Error('enough'))
-    expect(await next).to.deep.equal(END)
+    expect(await rejection(next)).to.equal(signal.reason)
     expect(listeners.size).to.equal(0)
     expect(ended).to.equal(2)
+  })
+
+  it('discards unread updates when its signal is aborted', async () => {
+    const controller = new AbortController()
+    const watcher = watcherOf({ signal: controller.signal })
+    feed(watcher, 2)
+    controller.abort(new Error('enough'))
+    expect(await rejection(watcher.next())).to.equal(controller.signal.reason)
   })
 
   describe('that watches once', () => {

@@ -141,7 +141,7 @@ for (const release of releasesUnderTest()) {
       const own = await rados!.pool('own')
       const { mon } = rados!
       await own.writeFull('page', bytes('one'))
-      const { snapid } = await mon.pools.createUnmanagedSnap(own.id)
+      const { snapid } = await mon.pools.createSelfManagedSnapshot(own.id)
       const writer = own.with({ snapContext: { seq: snapid, snaps: [snapid] } })
       await writer.writeFull('page', bytes('two'))
       expect(text(await own.with({ snapshot: snapid }).read('page'))).to.equal('one')

@@ -73,7 +73,7 @@ export class Load {
     } else {
       const error = await run('osd find', { id: i }).catch((error: unknown) => error)
       expect(error).to.be.instanceOf(MonCommandError)
-      expect(error).to.include({ errnoName: 'ENOENT', status: `osd.${i} does not exist` })
+      expect(error).to.include({ code: 'ENOENT', status: `osd.${i} does not exist` })
     }
   }
 

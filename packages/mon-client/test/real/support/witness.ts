@@ -27,7 +27,9 @@ export class Witness {
       this.#readOSDMaps(watch.osdmap({ signal })),
       this.#readKeys(watch.kv(prefix, { signal })),
       this.#readLog(watch.log('info', { channel: 'cluster', signal }))
-    ])
+    ]).catch((error: unknown) => {
+      if (error !== signal.reason) throw error
+    })
   }
 
   async #readOSDMaps(updates: ReturnType<MonClient['watch']['osdmap']>): Promise<void> {

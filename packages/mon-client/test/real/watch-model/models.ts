@@ -1,14 +1,14 @@
 import { LEVELS } from '../../sim/followers.js'
 import { CHANNELS, CONFIG_OPTION, FILE_SYSTEMS, isLine } from './history.js'
 import type { FSMap, MDSMap } from '@cephwire/maps'
-import type { KVUpdate, Watch, Watched, WatchedLogEntry, WatchOptions } from '@cephwire/mon-client'
+import type { KVUpdate, Watch, WatchIterator, WatchedLogEntry, WatchOptions } from '@cephwire/mon-client'
 import type { Random } from '../../sim/random.js'
 import type { FileSystem, History, State } from './history.js'
 
 /** What one watcher has to yield, regardless of other watchers and of lost sessions. */
 export interface Model<T = unknown> {
   readonly name: string
-  open(watch: Watch, options: Pick<WatchOptions, 'onetime'>): Watched<T>
+  open(watch: Watch, options: Pick<WatchOptions, 'onetime'>): WatchIterator<T>
   /** @throws Error for an update that a fresh client would not get */
   take(update: T): void
   /** Describes what the watcher has not yet yielded; undefined if it is up to date. */
@@ -25,7 +25,7 @@ export class OutdatedError extends Error {}
 /** A kind of watcher that yields a part of the cluster's state. */
 interface View<T> {
   readonly name: string
-  open(watch: Watch, options: WatchOptions): Watched<T>
+  open(watch: Watch, options: WatchOptions): WatchIterator<T>
   expected(state: State): string
   /** Returns the text that `expected` returns for the same state. `before` is the result for the update before. */
   actual(update: T, before: string | undefined): string

@@ -1,0 +1,74 @@
+import { redactKeys } from '@cephwire/codec'
+import { commandPrefix } from '@cephwire/commands'
+import { createTracer } from '@cephwire/internal'
+import type { CommandOptions, CommandReply } from './command.js'
+
+/** Context of the tracing channel `ceph:mon:command`: one call of `command()`, `mgrCommand()` or `tell()`. */
+export interface CommandTrace {
+  /** The MonClient. */
+  readonly client: object
+  /**
+   * Prefix of the command without its arguments, such as `osd pool create`. For a line that only the cluster's descriptions
+   * can parse, it is the first word at `start` and the whole prefix at `asyncEnd`.
+   */
+  operation: string
+  /** `mon`, `mgr` or the target of `tell()`. It changes to `mgr` when `command()` finds that the manager has the command. */
+  target: string
+  /** Length of the input in bytes. */
+  readonly bytesSent: number
+  /** Length of the output in bytes. Set when the command has succeeded. */
+  bytesReceived?: number
+  /** The reply. Its output may contain keys. */
+  readonly result?: CommandReply
+  readonly error?: unknown
+}
+
+const trace = createTracer<CommandTrace>('ceph:mon:command')
+
+/**
+ * Runs a command and publishes it on the tracing channel.
+ *
+ * @param target undefined if the command is routed by its prefix
+ * @param run sends the command. It receives the context only if the channel has a subscriber.
+ */
+export function traceCommand(
+  client: object,
+  target: string | undefined,
+  command: unknown,
+  { input }: CommandOptions,
+  run: (context: CommandTrace | undefined) => Promise<CommandReply>
+): Promise<CommandReply> {
+  let context: CommandTrace | undefined
+  return trace(
+    () =>
+      (context = {
+        client,
+        operation: operationOf(command, target),
+        target: redactKeys(target ?? 'mon'),
+        bytesSent: sizeOf(input)
+      }),
+    () => (context === undefined ? run(undefined) : runTraced(context, run))
+  )
+}
+
+async function runTraced(
+  context: CommandTrace,
+  run: (context: CommandTrace) => Promise<CommandReply>
+): Promise<CommandReply> {
+  const reply = await run(context)
+  context.bytesReceived = reply.output.length
+  return reply
+}
+
+/** Returns 0 for invalid input, which the call refuses. */
+function sizeOf(input: CommandOptions['input']): number {
+  return typeof input === 'string'
+    ? Buffer.byteLength(input)
+    : ((input as { byteLength?: number } | null | undefined)?.byteLength ?? 0)
+}
+
+/** Returns the prefix of a command. Text is a line with arguments only for `command()`, which has no fixed target. */
+function operationOf(command: unknown, target: string | undefined): string {
+  const isPrefix = target !== undefined && typeof command === 'string' && !command.trimStart().startsWith('{')
+  return redactKeys(isPrefix ? command.trim() : commandPrefix(command))
+}

@@ -1,0 +1,278 @@
+import { authNone } from '@cephwire/auth'
+import * as api from '@cephwire/mon-client'
+import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
+import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { expect } from 'chai'
+import { rejection } from './support/canary.js'
+import { FakeConnection } from './support/fake-connection.js'
+import type { MonClient, MonClientOptions, PoolOps, ResolvedConfig, Watch } from '@cephwire/mon-client'
+import type { TestCluster } from '@cephwire/test-monitor'
+import type { MethodEntry } from '@cephwire/tools/api-rules'
+
+const INTERNAL = { exempt: 'internal, and not in the declarations' }
+
+describe('the API conventions in @cephwire/mon-client', () => {
+  let cluster: TestCluster
+  let connection: MonClientOptions
+  let config: ResolvedConfig
+  let client: MonClient
+  let names = 0
+  const unique = (): string => `name-${++names}`
+
+  before(async () => {
+    cluster = await createTestCluster({ monitors: 1, managers: 1 })
+    cluster.commands.register({ signature: 'coffee brew', flags: CommandFlag.Mgr, handler: () => ({ output: 'done' }) })
+    connection = { monHost: cluster.monHost, key: cluster.adminKey, config: { no_config_file: 'true' } }
+    config = await api.resolveConfig(connection)
+    client = await api.connect(connection)
+    await client.command('config set mon mon_allow_pool_delete true')
+    await client.command({ prefix: 'config-key set', key: 'app/colour', val: 'blue' })
+    for (const pool of ['data', 'images']) await client.pools.create(pool)
+  })
+  beforeEach(async () => {
+    if (client.state === 'closed') client = await api.connect(connection)
+  })
+  after(async () => {
+    await client.destroy()
+    await cluster.close()
+  })
+
+  const plain = (call: MethodEntry<typeof api>['call']): MethodEntry<typeof api> => ({ call, options: 'none' })
+  itFollowsTheApiRules({
+    name: 'mon-client',
+    subject: () => api,
+    cephNames: ['authenticateLegacy', 'parseCephArgs'],
+    members: {
+      connect: {
+        call: ({ connect }, options) => connect({ ...connection, ...options }),
+        refused: ['EACCES', ({ connect }) => connect({ ...connection, name: 'client.nobody' })]
+      },
+      resolveConfig: { call: ({ resolveConfig }, options) => resolveConfig({ ...connection, ...options }) },
+      resolveMonitors: { call: ({ resolveMonitors }, options) => resolveMonitors(config, options) },
+      resolveMonHost: { call: ({ resolveMonHost }, options) => resolveMonHost(api.parseMonHost('10.0.0.1'), options) },
+      parseCephArgs: {
+        call: ({ parseCephArgs }, options) => parseCephArgs(['--id', 'a'], options),
+        options: 'checked'
+      },
+      authenticateLegacy: { exempt: 'it needs a scripted monitor, and its options are tested below' },
+      loadCredentials: { ...plain(({ loadCredentials }) => loadCredentials(config)), wire: ['key'] },
+      parseCephConf: plain(({ parseCephConf }) => parseCephConf('[global]\n', 'ceph.conf')),
+      parseMonHost: plain(({ parseMonHost }) => parseMonHost('10.0.0.1')),
+      splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
+      custom: plain(({ custom }) => custom({ prefix: 'fsid' })),
+      errnoName: plain(({ errnoName }) => errnoName(2)),
+      errnoNumber: plain(({ errnoNumber }) => errnoNumber('ENOENT')),
+      errnoText: plain(({ errnoText }) => errnoText(2)),
+      stringifyJson: plain(({ stringifyJson }) => stringifyJson(client.monmap)),
+      checkOptions: { exempt: 'it validates the options of other packages' }
+    }
+  })
+
+  it('authenticateLegacy() refuses an unknown option with a TypeError', async () => {
+    const fake = new FakeConnection()
+    const options = { maxEarly: 1, monmapEpoch: 0, onphase: () => undefined }
+    const authenticator = authNone({ entity: { type: 8, id: 'admin' } })
+    const error = await rejection(api.authenticateLegacy(fake.asConnection, fake, authenticator, options), TypeError)
+    expect(error.message).to.include('did you mean onPhase?')
+  })
+
+  itFollowsTheApiRules<MonClient>({
+    name: 'MonClient',
+    subject: () => client,
+    cephNames: ['statfs', 'mgrCommand', 'keepalive'],
+    members: {
+      watch: 'property',
+      pools: 'property',
+      fsid: 'property',
+      globalId: 'property',
+      addr: 'property',
+      monmap: 'property',
+      state: 'property',
+      config: 'property',
+      session: 'property',
+      watchState: { call: (mon, options) => mon.watchState(options) },
+      command: {
+        call: (mon, options) => mon.command('fsid', options),
+        bytes: true,
+        refused: ['ENOENT', mon => mon.command({ prefix: 'config-key get', key: 'missing' })]
+      },
+      mgrCommand: {
+        call: (mon, options) => mon.mgrCommand('coffee brew', options),
+        bytes: true,
+        refused: ['EINVAL', mon => mon.mgrCommand('no such command')]
+      },
+      tell: {
+        call: (mon, options) => mon.tell('mon.a', 'version', options),
+        bytes: true,
+        refused: ['ENOENT', mon => mon.tell('osd.99', 'version')]
+      },
+      listTellTargets: { call: (mon, options) => mon.listTellTargets('mon.a', options) },
+      getVersion: { call: (mon, options) => mon.getVersion('osdmap', options) },
+      statfs: {
+        call: (mon, options) => mon.statfs({ pool: 'data', ...options }),
+        refused: ['ENOENT', mon => mon.statfs({ pool: 'missing' })]
+      },
+      getPoolStats: { call: (mon, options) => mon.getPoolStats(['data'], options), wire: ['stat'] },
+      getOsdMaps: { call: (mon, options) => mon.getOsdMaps(2, 3, options), bytes: true },
+      log: { call: (mon, options) => mon.log(unique(), options) },
+      blocklistAdd: { call: (mon, options) => mon.blocklistAdd('10.0.0.1:0/1234', options) },
+      waitForMap: { call: (mon, options) => mon.waitForMap('monmap', 1, options) },
+      ping: { call: (mon, options) => mon.ping('a', options), refused: ['ENOENT', mon => mon.ping('z')] },
+      connectTo: { call: async (mon, options) => (await mon.connectTo('mon.a', options)).close() },
+      registerService: {
+        call: (mon, options) => mon.registerService({ service: 'gateway', daemon: 'a', ...options }),
+        options: 'checked'
+      },
+      getConfig: { call: (mon, options) => mon.getConfig(options) },
+      keepalive: { call: (mon, options) => mon.keepalive(options) },
+      onMessage: { call: mon => mon.onMessage(() => false)(), options: 'none' },
+      close: { call: (mon, options) => mon.close(options) },
+      destroy: { call: mon => mon.destroy(), options: 'none' },
+      open: INTERNAL,
+      closed: INTERNAL,
+      hasLeftMsgr1: INTERNAL,
+      attempts: INTERNAL
+    }
+  })
+
+  itFollowsTheApiRules<PoolOps>({
+    name: 'MonClient.pools',
+    subject: () => client.pools,
+    members: {
+      create: {
+        call: (pools, options) => pools.create(unique(), options),
+        refused: ['EEXIST', pools => pools.create('data')]
+      },
+      delete: {
+        async call(pools, options) {
+          const name = unique()
+          await pools.create(name)
+          return pools.delete(name, options)
+        },
+        refused: ['ENOENT', pools => pools.delete('missing')]
+      },
+      createSnapshot: {
+        call: (pools, options) => pools.createSnapshot('data', unique(), options),
+        refused: ['ENOENT', pools => pools.createSnapshot('missing', 'monday')]
+      },
+      removeSnapshot: {
+        async call(pools, options) {
+          const name = unique()
+          await pools.createSnapshot('data', name)
+          return pools.removeSnapshot('data', name, options)
+        },
+        refused: ['ENOENT', pools => pools.removeSnapshot('data', 'missing')]
+      },
+      listSnapshots: {
+        call: (pools, options) => pools.listSnapshots('data', options),
+        refused: ['ENOENT', pools => pools.listSnapshots('missing')]
+      },
+      createSelfManagedSnapshot: {
+        call: (pools, options) => pools.createSelfManagedSnapshot('images', options),
+        refused: ['ENOENT', pools => pools.createSelfManagedSnapshot('missing')]
+      },
+      removeSelfManagedSnapshot: {
+        async call(pools, options) {
+          const { snapid } = await pools.createSelfManagedSnapshot('images')
+          return pools.removeSelfManagedSnapshot('images', snapid, options)
+        },
+        refused: ['ENOENT', pools => pools.removeSelfManagedSnapshot('missing', 1n)]
+      }
+    }
+  })
+
+  const map = (call: MethodEntry<Watch>['call']): MethodEntry<Watch> => ({ call, bytes: true, wire: ['map', 'diff'] })
+  const watchers: Record<keyof Watch, MethodEntry<Watch>> = {
+    monmap: map((watch, options) => watch.monmap(options)),
+    osdmap: map((watch, options) => watch.osdmap(options)),
+    mgrmap: map((watch, options) => watch.mgrmap(options)),
+    fsmap: map((watch, options) => watch.fsmap(options)),
+    fsmapUser: map((watch, options) => watch.fsmapUser(options)),
+    mdsmap: { call: (watch, options) => watch.mdsmap(options), idle: true },
+    servicemap: map((watch, options) => watch.servicemap(options)),
+    config: { call: (watch, options) => watch.config(options) },
+    health: { call: (watch, options) => watch.health(options) },
+    kv: { call: (watch, options) => watch.kv('app/', options), bytes: true },
+    log: { call: (watch, options) => watch.log('info', options), idle: true },
+    raw: { call: (watch, options) => watch.raw('fsmap', options), wire: ['message'] }
+  }
+  // These are named after Ceph's subscriptions; the verb is `watch`.
+  itFollowsTheApiRules({
+    name: 'MonClient.watch',
+    subject: () => client.watch,
+    members: watchers,
+    cephNames: Object.keys(watchers)
+  })
+
+  describe('a registered service', () => {
+    let service: api.RegisteredService
+    beforeEach(async () => void (service = await client.registerService({ service: 'gateway', daemon: 'b' })))
+    afterEach(() => service.close())
+
+    itFollowsTheApiRules<api.RegisteredService>({
+      name: 'RegisteredService',
+      subject: () => service,
+      members: {
+        setStatus: { call: service => service.setStatus({ sessions: '1' }), options: 'none' },
+        waitUntilReady: {
+          // A test manager does not answer a registration.
+          call: (service, options) =>
+            service.waitUntilReady({ timeout: 1, ...options }).catch((error: unknown) => {
+              if (!(error instanceof api.MonTimeoutError)) throw error
+            })
+        },
+        close: { call: service => service.close(), options: 'none' }
+      }
+    })
+  })
+
+  it('takes a pool by name, by id and as an object, and a snapshot by name or id', async () => {
+    await client.pools.create('8')
+    const id = (await client.command({ prefix: 'osd dump' })).json().pools.find(pool => pool.pool_name === '8')!.pool!
+    for (const pool of ['8', Number(id), BigInt(id), { id: BigInt(id) }]) {
+      expect(await client.getPoolStats([pool, 999])).to.have.all.keys('8')
+      expect((await client.statfs({ pool })).kb).to.be.a('number')
+      await client.pools.createSnapshot(pool, '99')
+      const [snapshot] = await client.pools.listSnapshots(pool)
+      expect(snapshot).to.include({ name: '99' })
+      expect(snapshot!.time.getTime()).to.be.closeTo(Date.now(), 600_000)
+      expect(await rejection(client.pools.removeSnapshot(pool, 99))).to.include({ code: 'ENOENT' })
+      await client.pools.removeSnapshot(pool, snapshot!.id)
+      expect(await client.pools.listSnapshots(pool)).to.deep.equal([])
+    }
+  })
+
+  it('takes the input of a command as a string, a view or an ArrayBuffer', async () => {
+    const bytes = Uint8Array.of(0, 97, 98, 0)
+    for (const input of ['ab', new DataView(bytes.buffer, 1, 2), bytes.slice(1, 3).buffer]) {
+      const key = unique()
+      await client.command({ prefix: 'config-key set', key }, { input })
+      expect((await client.command({ prefix: 'config-key get', key })).output.toString()).to.equal('ab')
+    }
+  })
+
+  it('says how to ask for JSON when json() is called on plain text', async () => {
+    const reply = await client.command('status')
+    expect(() => reply.json()).to.throw(api.CommandOutputError, "{ prefix: 'status', format: 'json' }")
+    expect((await client.command({ prefix: 'status', format: 'json' })).json()).to.include({ fsid: cluster.fsid })
+  })
+
+  it('refuses an invalid setting with a TypeError if it is an option, and with a ConfigError if it is in CEPH_ARGS', async () => {
+    const { key } = connection
+    for (const [option, value] of [
+      ['mon_host', '['],
+      ['fsid', 'x'],
+      ['name', 'admin'],
+      ['ms_client_mode', 'fast']
+    ] as const) {
+      const base = { key: key!, config: { no_config_file: 'true' } }
+      const monitors = option === 'mon_host' ? {} : { mon_host: cluster.monHost }
+      await rejection(
+        api.connect({ ...base, config: { ...base.config, ...monitors, [option]: value }, env: {} }),
+        TypeError
+      )
+      const env = { CEPH_ARGS: `--mon_host ${cluster.monHost} --${option} ${value}` }
+      await rejection(api.connect({ ...base, env }), api.ConfigError)
+    }
+  })
+})

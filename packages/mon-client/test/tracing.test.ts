@@ -1,0 +1,86 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { tracingChannel } from 'node:diagnostics_channel'
+import { connect, custom } from '@cephwire/mon-client'
+import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
+import { expect } from 'chai'
+import { rejection } from './support/canary.js'
+import type { CommandTrace, MonClient } from '@cephwire/mon-client'
+import type { TestCluster } from '@cephwire/test-monitor'
+
+describe('the tracing channel ceph:mon:command', () => {
+  const channel = tracingChannel<unknown, CommandTrace>('ceph:mon:command')
+  const storage = new AsyncLocalStorage<string>()
+  let cluster: TestCluster
+  let client: MonClient
+  let started: (CommandTrace & { readonly store: string | undefined })[]
+  let ended: CommandTrace[]
+  const ignore = (): void => undefined
+  const subscribers = {
+    start: (context: CommandTrace) => void started.push({ ...context, store: storage.getStore() }),
+    asyncEnd: (context: CommandTrace) => void ended.push(context),
+    end: ignore,
+    asyncStart: ignore,
+    error: ignore
+  }
+
+  before(async () => {
+    cluster = await createTestCluster({ monitors: 1, managers: 1 })
+    cluster.commands.register({ signature: 'coffee brew', flags: CommandFlag.Mgr, handler: () => ({ output: 'done' }) })
+    client = await connect({ monHost: cluster.monHost, key: cluster.adminKey, config: { no_config_file: 'true' } })
+    channel.subscribe(subscribers)
+  })
+  beforeEach(() => {
+    started = []
+    ended = []
+  })
+  after(async () => {
+    channel.unsubscribe(subscribers)
+    storage.disable()
+    await client.close()
+    await cluster.close()
+  })
+
+  it("starts in the caller's async context, and ends with the sizes and the reply", async () => {
+    const call = storage.run('request 1', () => client.command({ prefix: 'config-key set', key: 'k' }, { input: 'äb' }))
+    expect(started).to.have.lengthOf(1)
+    expect(started[0]).to.include({
+      client,
+      operation: 'config-key set',
+      target: 'mon',
+      bytesSent: 3,
+      store: 'request 1'
+    })
+    await call
+    const result = await client.command('config-key get k')
+    expect(ended).to.have.lengthOf(2)
+    expect(ended[1]).to.include({ operation: 'config-key get', bytesSent: 0, bytesReceived: 3, result })
+  })
+
+  it('names a command without its arguments, and the daemon that runs it', async () => {
+    await client.command('config-key set password secret')
+    await client.command(custom({ prefix: 'fsid' }))
+    await client.command('coffee brew')
+    await client.mgrCommand('coffee brew')
+    await client.tell('mon.a', 'version')
+    const names = (traces: readonly CommandTrace[]): string[] => traces.map(each => `${each.target}: ${each.operation}`)
+    expect(names(started)).to.deep.equal([
+      'mon: config-key set',
+      'mon: fsid',
+      'mon: coffee',
+      'mgr: coffee brew',
+      'mon.a: version'
+    ])
+    expect(names(ended)).to.deep.equal([
+      'mon: config-key set',
+      'mon: fsid',
+      'mgr: coffee brew',
+      'mgr: coffee brew',
+      'mon.a: version'
+    ])
+  })
+
+  it('ends with the error of a command that is refused or invalid', async () => {
+    const errors = [await rejection(client.command('config-key get missing')), await rejection(client.command(''))]
+    expect(ended.map(({ error }) => error)).to.have.ordered.members(errors)
+  })
+})
