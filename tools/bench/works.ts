@@ -28,6 +28,13 @@ const client = (options: string, rows: Work['rows']): Work => ({
 const objects = (options: string, name: string): Work =>
   client(options, { [name]: 'rate', [`${name}, processor time of each`]: 'cpu' })
 
+/** The cost of tracing: the same program with and without a subscriber that does nothing. */
+const traced = (options: string, name: string): Work => ({
+  rows: { [`${name}, traced`]: 'rate', [`${name}, traced, CPU time of each`]: 'cpu' },
+  ours: `node client.mjs ${options} --traced`,
+  other: `node client.mjs ${options}`
+})
+
 export const groups: readonly Group[] = [
   {
     init: { monitors: 1 },
@@ -38,6 +45,7 @@ export const groups: readonly Group[] = [
       client('-t 1 -m secure', { '1 command at a time, encrypted': 'time' }),
       client('-t 16', { '16 commands at a time': 'rate', '16 commands at a time, processor time of each': 'cpu' }),
       client('-t 16 -m secure', { '16 commands at a time, encrypted': 'rate' }),
+      traced('-t 16', '16 commands at a time'),
       client('-t 64', {
         '64 commands at a time': 'rate',
         '64 commands at a time, processor time of each': 'cpu',
@@ -76,6 +84,7 @@ export const groups: readonly Group[] = [
       objects('-w write -t 16', 'write 4 KiB, 16 objects at a time'),
       objects('-w read', 'read 4 KiB, 1 object at a time'),
       objects('-w read -t 16', 'read 4 KiB, 16 objects at a time'),
+      traced('-w read -t 16', 'read 4 KiB, 16 objects at a time'),
       objects('-w write -t 4 -b 4194304', 'write 4 MiB, 4 objects at a time'),
       objects('-w read -t 4 -b 4194304', 'read 4 MiB, 4 objects at a time'),
       {

@@ -17,11 +17,20 @@ const { values } = parseArgs({
     mode: { type: 'string', short: 'm', default: 'crc' },
     work: { type: 'string', short: 'w', default: 'command' },
     outstanding: { type: 'string', short: 't', default: '1' },
-    bytes: { type: 'string', short: 'b', default: '4096' }
+    bytes: { type: 'string', short: 'b', default: '4096' },
+    traced: { type: 'boolean' }
   }
 })
 const { mode, work } = values
 const options = { msMode: mode } as MonClientOptions
+
+if (values.traced === true) {
+  const { tracingChannel } = await import('node:diagnostics_channel')
+  const ignore = (): void => undefined
+  for (const name of ['ceph:mon:command', 'ceph:rados:op']) {
+    tracingChannel(name).subscribe({ start: ignore, end: ignore, asyncStart: ignore, asyncEnd: ignore, error: ignore })
+  }
+}
 
 /** Does it once. Resolves to the time when it was done: a client is closed after that. */
 type Operation = () => Promise<number>
