@@ -28,7 +28,7 @@ import { ConMode, connect, conModeName, dialTcp } from '@cephwire/messenger'
 import { createFakeClock, formatTranscript } from '@cephwire/messenger/testing'
 import { annotateV1, annotateV2, mergeByCompletion } from './transcript-frames.mjs'
 import type { MonAuthenticator } from '@cephwire/auth'
-import type { AuthSecrets, Connection, Dial, Message } from '@cephwire/messenger'
+import type { AuthSecrets, Connection, TransportDial, Message } from '@cephwire/messenger'
 import type { Chunk } from './transcript-frames.mjs'
 
 const { values: options } = parseArgs({
@@ -52,7 +52,7 @@ const random = createRandom(1)
 const key = options.keyring === undefined ? undefined : Keyring.parse(readFileSync(options.keyring)).require(entity)
 
 const chunks: Chunk[] = []
-const recordingDial: Dial = async (where, init) => {
+const recordingDial: TransportDial = async (where, init) => {
   const transport = await dialTcp(where, init)
   async function* received(): AsyncGenerator<Uint8Array> {
     for await (const bytes of transport.chunks) {

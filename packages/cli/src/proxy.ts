@@ -3,7 +3,7 @@
 */
 import { once } from 'node:events'
 import { BlockList, createConnection, isIP } from 'node:net'
-import { dialTcp, socketTransport } from '@cephwire/messenger'
+import { dialTcp } from '@cephwire/messenger'
 import { SocksClient } from 'socks'
 import { ProxyError, UsageError, messageOf } from './errors.js'
 import type { Socket } from 'node:net'
@@ -49,8 +49,7 @@ export function resolveProxy(flag: string | undefined, env: Environment, warn: (
   return {
     name,
     isUsedFor: addr => !isExempt(addr),
-    dial: async (addr, options) =>
-      isExempt(addr) ? dialTcp(addr, options) : socketTransport(await tunnel(server, name, addr, options.signal), addr)
+    dial: (addr, options) => (isExempt(addr) ? dialTcp(addr, options) : tunnel(server, name, addr, options.signal))
   }
 }
 

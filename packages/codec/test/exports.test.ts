@@ -66,6 +66,7 @@ describe('@cephwire/codec', () => {
       'redactKeys',
       'Errno',
       'isIPv6',
+      'parseIPv6',
       'legacyAddr',
       'msgr2Addr',
       'packed',

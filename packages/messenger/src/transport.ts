@@ -1,136 +1,70 @@
-import { Socket } from 'node:net'
-import { abortable, Queue } from '@cephwire/internal'
-import { SocketReads } from './frames/receive-buffer.js'
-import type { SocketConstructorOpts } from 'node:net'
+import type { Duplex } from 'node:stream'
 import type { EntityAddr } from '@cephwire/codec'
 
-/** A stream of bytes to a peer: all that this package needs of a socket. */
+/** A byte stream to a peer: the interface that a connection reads from and writes to. */
 export interface Transport {
-  /** The other end. */
+  /** Address of the peer. */
   readonly remote: EntityAddr
   /**
-   * Received bytes in pieces of any size, which do not change afterwards. Ends when the peer ends, throws when the
-   * transport fails. Read once.
+   * Received bytes, in chunks of any size that are not modified afterwards. Ends when the peer ends its side, and throws when
+   * the transport fails. Can be iterated once.
    *
-   * `next()` gets the place where the next bytes belong, if it is known: a Uint8Array. That saves a copy for a transport
-   * that reads them to there. It gives them as a view of it.
+   * `next()` receives the destination of the next bytes as a Uint8Array, if it is known. A transport may read directly into
+   * the destination and yield a view of it, which saves a copy.
    */
   readonly chunks: AsyncIterable<Uint8Array>
   /**
-   * Sends bytes. Resolves when the transport can take more, the bytes may be changed, and `destroy()` does not lose them any
-   * more: for a stream of Node, in the callback of its `write()`.
+   * Sends bytes. Resolves when the transport can take more, the caller may reuse `bytes`, and `destroy()` no longer loses
+   * them: for a Node stream, in the callback of `write()`.
    */
   write(bytes: Uint8Array): Promise<void>
   /**
-   * Optional: says that nothing more will be written, and drops what the peer still sends. Resolves when the peer has ended,
-   * too. Without it, a peer may lose the last bytes that were written: TCP resets a connection that is closed unread.
+   * Half-closes the transport and discards further input. Resolves when the peer has ended its side too. Without this method
+   * a peer may lose the last bytes, because TCP resets a connection that is closed with unread data.
    */
   end?(): Promise<void>
-  /** Ends the transport at once. `chunks` then throws `cause`, or ends if there is none. */
+  /** Closes the transport immediately. `chunks` then throws `cause`, or ends if there is none. */
   destroy(cause?: Error): void
 }
 
-/** Opens a transport. `signal` gives up. An error becomes the cause of a ConnectionFaultError. */
-export type Dial = (addr: EntityAddr, options: { readonly signal: AbortSignal }) => Promise<Transport>
-
-export interface TcpDialOptions {
-  /** Whether a connection keeps the process alive. Default true. */
-  readonly ref?: boolean
-}
-
-/** Dials TCP with Node's sockets, without Nagle's delay. */
-export const dialTcp: Dial = createTcpDial()
-
-/** A dial like {@link dialTcp}, with other options. */
-export function createTcpDial({ ref = true }: TcpDialOptions = {}): Dial {
-  return (addr, { signal }) =>
-    abortable(signal, (resolve, reject) => {
-      const received = new Queue<Uint8Array>()
-      const reads: SocketReads = new SocketReads(chunk => take(chunk, received, socket))
-      // Node's types have this option for connect() alone, which passes it on.
-      const socket: Socket = new Socket({ onread: reads } as SocketConstructorOpts)
-      const transport = transportOf(socket, addr, received, reads)
-      if (!ref) socket.unref()
-      const fail = (cause: Error): void => {
-        socket.destroy()
-        reject(cause)
-      }
-      socket.once('error', fail)
-      socket.once('connect', () => {
-        socket.removeListener('error', fail)
-        resolve(transport)
-      })
-      try {
-        // Node would dial this machine.
-        if (addr.host === '') throw new Error('The address has no host')
-        socket.connect({ host: addr.host, port: addr.port })
-      } catch (cause) {
-        fail(cause as Error)
-      }
-      return () => socket.destroy()
-    })
-}
-
-/** A transport over a connected socket, without Nagle's delay. It owns the socket from then on. */
-export function socketTransport(socket: Socket, remote: EntityAddr): Transport {
-  const received = new Queue<Uint8Array>()
-  socket.on('data', (chunk: Uint8Array) => take(chunk, received, socket))
-  return transportOf(socket, remote, received)
-}
-
-/** Takes what a socket has read, and reads no more until somebody asks. */
-function take(chunk: Uint8Array, received: Queue<Uint8Array>, socket: Socket): void {
-  received.push(chunk)
-  if (received.length > 0) socket.pause()
-}
-
-function transportOf(
-  socket: Socket,
-  remote: EntityAddr,
-  received: Queue<Uint8Array>,
-  reads: Pick<SocketReads, 'room'> = { room: undefined }
-): Transport {
-  socket.setNoDelay()
-  socket.on('error', error => received.end(error))
-  socket.on('end', () => received.end())
-  socket.on('close', () => received.end())
-  // Node's own iterator does the same, but several times slower for each chunk.
-  const chunks = {
-    next(room?: Uint8Array) {
-      // Bytes that nobody has taken yet belong in front of those that come next.
-      reads.room = received.length === 0 ? room : undefined
-      if (socket.isPaused()) socket.resume()
-      return received.next()
-    },
-    /** The reader has left the loop. */
-    return() {
-      socket.destroy()
-      return Promise.resolve({ value: undefined, done: true } as const)
+/** Web streams of bytes in both directions, such as a socket of `cloudflare:sockets` or a `Deno.Conn`. */
+export interface WebStreamPair {
+  /** A `ReadableStream` of Uint8Array or ArrayBuffer chunks. */
+  readonly readable: {
+    getReader(): {
+      read(): Promise<{ readonly done: boolean; readonly value?: unknown }>
+      cancel(reason?: unknown): Promise<void>
     }
   }
-  return {
-    remote,
-    chunks: { [Symbol.asyncIterator]: () => chunks },
-    write: bytes =>
-      new Promise((resolve, reject) => {
-        socket.write(bytes, error => {
-          // Node reports no error for a write that destroy() has cut off.
-          if (error == null && !socket.destroyed) resolve()
-          else reject(socket.errored ?? error ?? new Error('The socket is closed'))
-        })
-      }),
-    end: () =>
-      new Promise(resolve => {
-        // What the peer still sends is dropped.
-        received.clear()
-        received.end()
-        if (socket.destroyed) resolve()
-        else
-          socket
-            .once('close', () => resolve())
-            .end()
-            .resume()
-      }),
-    destroy: cause => void socket.destroy(cause)
+  /** A `WritableStream` that takes Uint8Array chunks. */
+  readonly writable: {
+    getWriter(): {
+      write(chunk: Uint8Array): Promise<void>
+      close(): Promise<void>
+      abort(reason?: unknown): Promise<void>
+    }
   }
+  /** Awaited before the handshake, if present. A rejection fails the dial. */
+  readonly opened?: PromiseLike<unknown>
+  /** Called when the connection ends, if present. */
+  close?(): unknown
 }
+
+/** The values that a {@link Dial} may return. The connection takes ownership and closes the stream when it ends. */
+export type DialResult = Duplex | WebStreamPair | Transport
+
+/** Options that a {@link Dial} receives. */
+export interface DialOptions {
+  /** Aborted when the attempt is abandoned. If the dial ignores it, a stream that arrives late is destroyed. */
+  readonly signal: AbortSignal
+}
+
+/**
+ * Opens a byte stream to a daemon at `addr.host` (an IP address) and `addr.port`. Called once for each connection.
+ *
+ * An error becomes the cause of a ConnectionFaultError. Any value other than a {@link DialResult} is a TypeError.
+ */
+export type Dial = (addr: EntityAddr, options: DialOptions) => DialResult | PromiseLike<DialResult>
+
+/** A {@link Dial} that resolves with a Transport, so that another dial can wrap it. */
+export type TransportDial = (addr: EntityAddr, options: DialOptions) => Promise<Transport>

@@ -112,7 +112,10 @@ export interface MonClientOptions {
   readonly ref?: boolean
   /** What peers may send: of the messenger, but answers may have 256 MiB. */
   readonly limits?: Partial<MessengerLimits>
-  /** Opens transports. Default: TCP. */
+  /**
+   * Opens the byte stream of each connection, for example through SOCKS5, SSH or a WebSocket. Returns any Duplex, a
+   * `{ readable, writable }` pair of web streams, or a promise of either. Default: TCP.
+   */
   readonly dial?: Dial
   /** Default: the system's clock. */
   readonly clock?: Clock

@@ -1,7 +1,7 @@
 import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import { SmallWorld, NOTHING } from './support/small-world.js'
-import type { Dial, Transport } from '@cephwire/messenger'
+import type { TransportDial, Transport } from '@cephwire/messenger'
 
 /** 1 breaks connections after every byte; otherwise a sample has to do. */
 const EVERY_BYTE = process.env['CEPHWIRE_EVERY_BYTE'] === '1'
@@ -22,16 +22,16 @@ interface Break {
 /** Counts the bytes of the first connection, and breaks it. Others are left alone. */
 class Breaker {
   readonly bytes: Record<Direction, number> = { server: 0, client: 0 }
-  readonly #dial: Dial
+  readonly #dial: TransportDial
   readonly #where: Break | undefined
   dials = 0
 
-  constructor(dial: Dial, where?: Break) {
+  constructor(dial: TransportDial, where?: Break) {
     this.#dial = dial
     this.#where = where
   }
 
-  readonly dial: Dial = async (addr, options) => {
+  readonly dial: TransportDial = async (addr, options) => {
     const transport = await this.#dial(addr, options)
     if (++this.dials > 1) return transport
     return {

@@ -3,8 +3,7 @@
 
   An entry counts until the monitors remove it from the map, whatever its expiry time says: that is how OSDs treat it.
 */
-import { BlockList } from 'node:net'
-import { parseEntityAddr } from '@cephwire/codec'
+import { parseEntityAddr, parseIPv6 } from '@cephwire/codec'
 import type { EntityAddr } from '@cephwire/codec'
 import type { OSDMap } from '@cephwire/maps'
 
@@ -24,11 +23,13 @@ export function isBlocklisted({ blocklist, rangeBlocklist }: Blocklists, addr: s
 
 /** The nonce of a range is the length of its prefix. */
 function isInRange({ host }: EntityAddr, { host: network, nonce: prefix }: EntityAddr): boolean {
-  const family = familyOf(host)
-  if (network === '' || familyOf(network) !== family || prefix > (family === 'ipv6' ? 128 : 32)) return false
-  const range = new BlockList()
-  range.addSubnet(network, prefix, family)
-  return range.check(host, family)
+  const [own, range] = [bitsOf(host), bitsOf(network)]
+  if (network === '' || own.length !== range.length || prefix > range.length) return false
+  return own.startsWith(range.slice(0, prefix))
 }
 
-const familyOf = (host: string): 'ipv4' | 'ipv6' => (host.includes(':') ? 'ipv6' : 'ipv4')
+/** Returns the 32 or 128 binary digits of an IP address. */
+function bitsOf(host: string): string {
+  const bytes = parseIPv6(host) ?? host.split('.').map(Number)
+  return Array.from(bytes, byte => byte.toString(2).padStart(8, '0')).join('')
+}

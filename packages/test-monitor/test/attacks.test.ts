@@ -7,7 +7,7 @@ import { command, commandReply, log } from '@cephwire/messages'
 import { expect } from 'chai'
 import { once } from 'node:events'
 import { TestClient, rejection } from './test-client.js'
-import type { ClientAuthenticator, Dial } from '@cephwire/messenger'
+import type { ClientAuthenticator, TransportDial } from '@cephwire/messenger'
 import type { Socket } from 'node:net'
 import type { CommandHandler, TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
 
@@ -138,7 +138,7 @@ describe('A monitor under attack', () => {
   it('SV-05: a replayed AUTH_REQUEST_MORE proves nothing', async () => {
     await start()
     const sent: Uint8Array[] = []
-    const recording: Dial = async (addr, options) => {
+    const recording: TransportDial = async (addr, options) => {
       const transport = await dialTcp(addr, options)
       return { ...transport, write: bytes => (sent.push(Uint8Array.from(bytes)), transport.write(bytes)) }
     }
@@ -380,7 +380,7 @@ describe('A monitor under attack', () => {
   it('drops who does not take what it is sent', async () => {
     await start({ limits: { maxBufferedBytes: 1_000_000 } })
     cluster.commands.register({ signature: 'much', handler: () => ({ output: 'x'.repeat(1_000_000) }) })
-    const held: Dial = async (addr, options) => {
+    const held: TransportDial = async (addr, options) => {
       const transport = await dialTcp(addr, options)
       let hold = false
       async function* chunks(): AsyncGenerator<Uint8Array> {

@@ -58,7 +58,7 @@ export interface ConnectInit extends SessionInit {
    * Default false.
    */
   readonly acceptLossless?: boolean
-  /** Default: TCP. */
+  /** Opens the byte stream: any Duplex, a pair of web streams or a Transport. Default: TCP. */
   readonly dial?: Dial
   /**
    * Called with each step of the attempt, in the words of ProtocolV2.cc and ProtocolV1.cc: first `CONNECTING`, which is

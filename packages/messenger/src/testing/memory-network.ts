@@ -1,7 +1,7 @@
 import { abortable } from '@cephwire/internal'
 import { MemoryConnection } from './memory-connection.js'
 import type { Clock } from '@cephwire/internal'
-import type { Dial, Transport } from '../transport.js'
+import type { Transport, TransportDial } from '../transport.js'
 import type { MemoryLink } from './memory-connection.js'
 
 /**
@@ -58,9 +58,9 @@ export interface MemoryPort {
  */
 export interface MemoryNetwork {
   /** Dials from the host 10.255.0.1. */
-  readonly dial: Dial
+  readonly dial: TransportDial
   /** Dials from another host. */
-  dialFrom(host: string): Dial
+  dialFrom(host: string): TransportDial
   /**
    * Listens.
    *
@@ -146,7 +146,7 @@ export function createMemoryNetwork(init: MemoryNetworkInit): MemoryNetwork {
     return connection
   }
 
-  const dialFrom = (host: string): Dial => {
+  const dialFrom = (host: string): TransportDial => {
     return async (server, { signal }) => {
       signal.throwIfAborted()
       const link: MemoryLink = { client: { type: 'any', nonce: 0, host, port: freePort() }, server }

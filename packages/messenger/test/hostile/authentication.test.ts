@@ -13,7 +13,7 @@ import {
 } from '@cephwire/messenger'
 import { authDoneCodec, authSignatureCodec, crcSeal, encodeBanner } from '@cephwire/messenger/frames'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
-import type { AuthBadMethod, Dial } from '@cephwire/messenger'
+import type { AuthBadMethod, TransportDial } from '@cephwire/messenger'
 import { noneAuthenticator, scriptedAuthenticator, secrets } from '../support/authenticators.js'
 import { attack, failure, readySession, scriptedSession } from '../support/attack.js'
 import { STEP, ascii, concat, flipBit } from '../support/bytes.js'
@@ -206,7 +206,7 @@ describe('hostile authentication', () => {
         at += bytes.length
         return changed
       }
-      const dial: Dial = () =>
+      const dial: TransportDial = () =>
         Promise.resolve({
           ...client,
           chunks: direction === 'in' ? changed(client.chunks, change) : client.chunks,

@@ -6,8 +6,7 @@
              | addr | name [ ":" port ]
     addr     = [ "v1:" | "v2:" | "any:" ] IP [ ":" port ] [ "/" nonce ]       IPv6 in brackets when a port follows
 */
-import { isIP } from 'node:net'
-import { canonicalHost } from '@cephwire/codec'
+import { canonicalHost, isIPv4, isIPv6 } from '@cephwire/codec'
 import { checkCall } from '../call-options.js'
 import { ConfigError, DnsError } from '../errors.js'
 import { MON_PORT_LEGACY, MON_PORT_MSGR2, NamedMonitors, nonameAt, resolveNames, systemLookup } from './monitors.js'
@@ -76,9 +75,10 @@ function endOfItem(text: string, start: number): number {
 }
 
 function parseItem(item: string, pos: number): MonHostCandidate {
-  // A type in front rules out an IPv6 address. isIP() would take milliseconds to find that out.
+  // A type in front rules out an IPv6 address.
   const typed = /^\[(v1|v2|any):/.test(item)
-  if (!item.startsWith('[') || (!typed && isIP(item.slice(1, item.indexOf(']'))) !== 0)) return parseAddr(item, pos)
+  if (!item.startsWith('[') || (!typed && isIP(item.slice(1, item.indexOf(']')).replace(/%.*/, ''))))
+    return parseAddr(item, pos)
   if (!item.endsWith(']')) fail('Unexpected text behind the brackets of an addrvec', pos + item.lastIndexOf(']') + 1)
   const addrs: EntityAddr[] = []
   let at = pos + 1
@@ -111,7 +111,7 @@ function parseAddr(text: string, pos: number): MonHostCandidate {
   const nonce = match[6] === undefined ? 0 : parseNumber(match[6], 0xffffffff, 'nonce', pos + text.lastIndexOf('/') + 1)
   // Nobody has such an address, but many forget the brackets.
   const isPort = match[3] !== undefined && USUAL_PORT.test(host)
-  if (isIP(host) !== 0 && !host.includes('%') && !isPort) {
+  if (isIP(host) && !isPort) {
     return { kind: 'addr', addr: { type, nonce, host: canonicalHost(host), port } }
   }
   if (match[3] !== undefined)
@@ -182,3 +182,5 @@ export async function resolveMonHost(
   }
   return { monitors: monitors.list, errors }
 }
+
+const isIP = (text: string): boolean => isIPv4(text) || isIPv6(text)

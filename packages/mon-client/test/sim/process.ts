@@ -1,4 +1,4 @@
-import type { Clock, Dial, Transport } from '@cephwire/messenger'
+import type { Clock, TransportDial, Transport } from '@cephwire/messenger'
 
 /**
  * The process of the clients, which can be stopped as by SIGSTOP. Nothing in it runs then. What was due in the meantime
@@ -50,7 +50,7 @@ export class SimProcess {
   }
 
   /** A network as this process sees it. */
-  dialBy(dial: Dial): Dial {
+  dialBy(dial: TransportDial): TransportDial {
     return async (addr, options) => {
       const transport = await this.#awake(dial(addr, options))
       return {

@@ -1,5 +1,5 @@
 import { dialTcp } from '@cephwire/messenger'
-import type { Dial, Transport } from '@cephwire/messenger'
+import type { TransportDial, Transport } from '@cephwire/messenger'
 
 /** Dials TCP, and lets each so many-th read or write end its connection: ms_inject_socket_failures of a client. */
 export class Injector {
@@ -12,7 +12,7 @@ export class Injector {
     this.#every = every
   }
 
-  readonly dial: Dial = async (addr, options) => {
+  readonly dial: TransportDial = async (addr, options) => {
     const transport = await dialTcp(addr, options)
     return {
       remote: transport.remote,

@@ -1,0 +1,90 @@
+import { isError } from '@cephwire/codec'
+import { abortable } from '@cephwire/internal'
+import { ConnectionFaultError } from '../errors.js'
+import { socketTransport } from './duplex.js'
+import { describeType } from './stream-state.js'
+import { webStreamTransport } from './web-streams.js'
+import type { Duplex } from 'node:stream'
+import type { EntityAddr } from '@cephwire/codec'
+import type { Place } from '../place.js'
+import type { Dial, Transport, WebStreamPair } from '../transport.js'
+
+/** The result of a dial, adapted. */
+interface Dialled {
+  readonly transport: Transport
+  /** Settles when a stream that is still connecting has connected. */
+  readonly opened?: PromiseLike<unknown> | undefined
+}
+
+/**
+ * Calls a dial and returns its result as a connected Transport.
+ *
+ * @throws ConnectionFaultError if the dial fails; TypeError if it returns no usable stream; the signal's reason
+ */
+export function openTransport(dial: Dial, addr: EntityAddr, place: Place, signal: AbortSignal): Promise<Transport> {
+  const fault = (cause: unknown): never => {
+    const reason = isError(cause) ? cause.message : String(cause)
+    throw new ConnectionFaultError(`Cannot connect: ${reason}`, place, { cause })
+  }
+  let transport: Transport | undefined
+  async function open(): Promise<Transport> {
+    const result = await new Promise(resolve => resolve(dial(addr, { signal }))).catch(fault)
+    const dialled = adapt(result, addr)
+    transport = dialled.transport
+    // A dial that ignores its signal may deliver a stream after the attempt was abandoned.
+    if (signal.aborted) transport.destroy()
+    try {
+      if (dialled.opened !== undefined) await dialled.opened
+    } catch (cause) {
+      transport.destroy()
+      fault(cause)
+    }
+    return transport
+  }
+  // Started first, because the dial itself may abort the signal.
+  const opening = open()
+  opening.catch(() => undefined)
+  return abortable(signal, (resolve, reject) => {
+    opening.then(resolve, reject)
+    return () => transport?.destroy()
+  })
+}
+
+/** Recognises streams by their methods, because they may come from another realm or from `readable-stream`. */
+function adapt(result: unknown, addr: EntityAddr): Dialled {
+  if (isTransport(result)) return { transport: result }
+  if (isWebStreamPair(result)) return { transport: webStreamTransport(result, addr), opened: result.opened }
+  if (!isDuplex(result)) {
+    const expected = 'a Duplex, a { readable, writable } pair of web streams or a Transport'
+    throw new TypeError(`The dial function must return ${expected}. Received ${describeType(result)}`)
+  }
+  const transport = socketTransport(result, addr)
+  if (result.readableEncoding == null) return { transport, opened: connectionOf(result) }
+  transport.destroy()
+  throw new TypeError('The dial function must return a stream of bytes. Do not call setEncoding() on it')
+}
+
+/** Waits for a socket that is still connecting, so that a refused connection is reported as a failed dial. */
+function connectionOf(stream: Duplex & { readonly connecting?: boolean }): Promise<void> | undefined {
+  if (stream.connecting !== true) return undefined
+  return new Promise((resolve, reject) => {
+    stream.once('connect', resolve).once('close', resolve).once('error', reject)
+  })
+}
+
+function hasMethods(value: unknown, names: readonly PropertyKey[]): boolean {
+  return names.every(name => typeof (value as Record<PropertyKey, unknown> | null | undefined)?.[name] === 'function')
+}
+
+function isTransport(value: unknown): value is Transport {
+  return hasMethods(value, ['write', 'destroy']) && hasMethods((value as Transport).chunks, [Symbol.asyncIterator])
+}
+
+function isWebStreamPair(value: unknown): value is WebStreamPair {
+  const pair = value as Partial<WebStreamPair> | null | undefined
+  return hasMethods(pair?.readable, ['getReader']) && hasMethods(pair?.writable, ['getWriter'])
+}
+
+function isDuplex(value: unknown): value is Duplex {
+  return hasMethods(value, ['on', 'once', 'pause', 'resume', 'isPaused', 'write', 'end', 'destroy'])
+}

@@ -1,0 +1,58 @@
+import { Queue } from '@cephwire/internal'
+
+/**
+ * The state that a transport keeps beside its stream. Third-party streams do not reliably report their own destruction, so
+ * the transport settles its reader and its writes itself.
+ */
+export class StreamState {
+  /** Chunks that the connection has not read yet. */
+  readonly received: Queue<Uint8Array> = new Queue()
+  /** The `reject` functions of the writes in flight. */
+  readonly #writes = new Set<(error: Error) => void>()
+  #isClosed = false
+  #cause: Error | undefined
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  /** Runs a write, which rejects as soon as the stream is closed. */
+  write(start: (done: (error?: Error | null) => void) => void): Promise<void> {
+    if (this.#isClosed) return Promise.reject(this.#cause ?? closedError())
+    return new Promise((resolve, reject) => {
+      this.#writes.add(reject)
+      start(error => {
+        this.#writes.delete(reject)
+        if (error == null) resolve()
+        else reject(error)
+      })
+    })
+  }
+
+  /** Rejects the writes in flight. The reader gets the queued chunks, then `cause` or the end. Idempotent. */
+  close(cause?: Error): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#cause = cause
+    this.received.end(cause)
+    for (const reject of this.#writes) reject(cause ?? closedError())
+    this.#writes.clear()
+  }
+}
+
+export const closedError = (): Error => new Error('The socket is closed')
+
+/** Returns a Uint8Array view of a chunk, or a TypeError if the chunk is not binary. */
+export function chunkBytes(chunk: unknown): Uint8Array | TypeError {
+  if (ArrayBuffer.isView(chunk)) return new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength)
+  if (Object.prototype.toString.call(chunk) === '[object ArrayBuffer]') return new Uint8Array(chunk as ArrayBuffer)
+  return new TypeError(`The stream must deliver bytes. Received ${describeType(chunk)}`)
+}
+
+/** Names the type of a value without showing its content, which may include credentials. */
+export function describeType(value: unknown): string {
+  if (value === null || value === undefined) return String(value)
+  if (typeof value !== 'object') return `type ${typeof value}`
+  const name = (value as { readonly constructor?: { readonly name?: string } }).constructor?.name
+  return name === undefined || name === 'Object' ? 'a plain object' : `an instance of ${name}`
+}

@@ -1,0 +1,61 @@
+import { abortable } from '@cephwire/internal'
+import { SocketReads } from '../frames/receive-buffer.js'
+import { DuplexAdapter, socketTransport } from './duplex.js'
+import type { Socket, SocketConstructorOpts } from 'node:net'
+import type { EntityAddr } from '@cephwire/codec'
+import type { Transport, TransportDial } from '../transport.js'
+
+/** Options of {@link createTcpDial}. */
+export interface TcpDialOptions {
+  /** Whether a connection keeps the process alive. Default: true. */
+  readonly ref?: boolean
+}
+
+/** The default dial: a TCP socket of `node:net` with Nagle's algorithm disabled. */
+export const dialTcp: TransportDial = createTcpDial()
+
+/** Returns a dial like {@link dialTcp} with the given options. */
+export function createTcpDial({ ref = true }: TcpDialOptions = {}): TransportDial {
+  return (addr, { signal }) =>
+    abortable(signal, (resolve, reject) => {
+      const { socket, transport } = createSocket(addr)
+      if (!ref) socket.unref()
+      const fail = (cause: Error): void => {
+        socket.destroy()
+        reject(cause)
+      }
+      socket.once('error', fail)
+      socket.once('connect', () => {
+        socket.removeListener('error', fail)
+        resolve(transport)
+      })
+      try {
+        // Node would dial localhost.
+        if (addr.host === '') throw new Error('The address has no host')
+        socket.connect({ host: addr.host, port: addr.port })
+      } catch (cause) {
+        fail(cause as Error)
+      }
+      return () => socket.destroy()
+    })
+}
+
+/** Returns an unconnected socket and its transport. */
+function createSocket(addr: EntityAddr): { readonly socket: Socket; readonly transport: Transport } {
+  // Loaded here, so that a program with its own dial needs no node:net at run time or in its bundle.
+  const net = process.getBuiltinModule('node:net')
+  if (!supportsOnread()) {
+    const socket = new net.Socket()
+    return { socket, transport: socketTransport(socket, addr) }
+  }
+  const reads = new SocketReads(chunk => adapter.push(chunk))
+  // Node's types declare this option only for connect(), which passes it on to the constructor.
+  const socket = new net.Socket({ onread: reads } as SocketConstructorOpts)
+  const adapter: DuplexAdapter = new DuplexAdapter(socket, reads)
+  return { socket, transport: adapter.toTransport(addr) }
+}
+
+/** workerd implements `onread` with BYOB reads, which detach the buffer. Ours are shared between reads and sockets. */
+function supportsOnread(): boolean {
+  return !('WebSocketPair' in globalThis)
+}

@@ -1,0 +1,70 @@
+import { StreamState, chunkBytes, closedError } from './stream-state.js'
+import type { EntityAddr } from '@cephwire/codec'
+import type { Transport, WebStreamPair } from '../transport.js'
+
+/**
+ * Returns a Transport over a pair of web streams, and locks both. Reads only on demand, which provides backpressure.
+ *
+ * @throws TypeError if a stream is locked already
+ */
+export function webStreamTransport(pair: WebStreamPair, remote: EntityAddr): Transport {
+  const reader = pair.readable.getReader()
+  const writer = pair.writable.getWriter()
+  const state = new StreamState()
+  const { received } = state
+  let hasPeerEnded = false
+  /** The read in flight: workerd allows only one at a time. */
+  let reading: Promise<void> | undefined
+
+  function read(): Promise<void> {
+    return (reading ??= reader.read().then(
+      ({ done, value }) => {
+        reading = undefined
+        hasPeerEnded = done
+        const bytes = done ? undefined : chunkBytes(value)
+        if (bytes === undefined) received.end()
+        else if (ArrayBuffer.isView(bytes)) received.push(bytes)
+        else destroy(bytes)
+      },
+      (error: Error | undefined) => destroy(error)
+    ))
+  }
+
+  function destroy(cause?: Error): void {
+    if (state.isClosed) return
+    state.close(cause)
+    // Each of these fails on a stream that has failed or closed already.
+    void Promise.allSettled([reader.cancel(cause), writer.abort(cause), Promise.resolve().then(() => pair.close?.())])
+  }
+
+  const chunks = {
+    next() {
+      if (received.length === 0 && !received.ended) void read()
+      return received.next()
+    },
+    return() {
+      destroy()
+      return Promise.resolve({ value: undefined, done: true } as const)
+    }
+  }
+  return {
+    remote,
+    chunks: { [Symbol.asyncIterator]: () => chunks },
+    write: bytes =>
+      state.write(done => {
+        // A copy, because a sink may keep the chunk or transfer its memory.
+        writer.write(new Uint8Array(bytes)).then(
+          () => done(),
+          (error: Error | undefined) => done(error ?? closedError())
+        )
+      }),
+    async end() {
+      received.clear()
+      received.end()
+      // Not awaited: the peer may read the rest only after its own output has been drained.
+      writer.close().catch(destroy)
+      while (!hasPeerEnded && !state.isClosed) await read()
+    },
+    destroy
+  }
+}
