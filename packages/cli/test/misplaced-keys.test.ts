@@ -8,7 +8,7 @@ import { connect as connectRados } from '@cephwire/rados'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { flagNames, spellings, takesValue } from '../src/argparse/flags.js'
-import { ownFlags } from '../src/argparse/own-flags.js'
+import { commandTable } from '../src/command-table.js'
 import { clusterCommands, localCommands, socketCommands, tools } from '../src/own-commands.js'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
@@ -201,7 +201,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
           await tryLine([flag, text, 'doctor'])
           await tryLine(['--verbose', 'status'], { CEPH_ARGS: `${flag} ${text}` })
         }
-        for (const [command, own] of Object.entries(ownFlags)) {
+        for (const [command, { flags: own }] of Object.entries(commandTable)) {
           for (const flag of Object.keys(own)) await tryLine([command, `--${flag}`, text])
         }
         for (const command of Object.keys({ ...localCommands, ...clusterCommands, ...socketCommands })) {

@@ -138,6 +138,11 @@ export function parseFlags(args: readonly string[]): Flags {
   }
 }
 
+/** Returns the names of the flags on a command line. @throws UsageError */
+export function givenFlags(args: readonly string[]): readonly FlagName[] {
+  return takeFlags(args).given.map(({ name }) => name)
+}
+
 /** Returns the last --ms-mode. No later mode replaces `secure`, which may come from CEPH_ARGS. */
 function msModeOf(given: readonly Given[]): Flags['msMode'] {
   const modes = given.filter(({ name }) => name === 'msMode').map(({ value }) => oneOf('msMode', msModes, value))

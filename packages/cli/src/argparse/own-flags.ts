@@ -1,47 +1,38 @@
 import { parseArgs } from 'node:util'
 import { containsKey } from '@cephwire/codec'
+import { commandTable, ownCommand } from '../command-table.js'
 import { UsageError, messageOf } from '../errors.js'
+import { commandFlags } from '../help/global-flags.js'
+import { alternatives } from '../help/page.js'
+import { givenFlags, spellings } from './flags.js'
+import type { FlagHelp } from '../help/page.js'
+import type { FlagName, Format } from './flags.js'
 
-/** What follows a flag: nothing, any text, or one of some words. */
-export type Takes = 'nothing' | 'text' | readonly string[]
+type Table = typeof commandTable
+type ValueOf<Flag> = Flag extends { readonly value: readonly (infer Choice)[] }
+  ? Choice
+  : Flag extends { readonly value: string }
+    ? string
+    : true
 
-const plainOrJson = ['plain', 'json'] as const
-
-/** Flags that only one command has. `--format` is also `-f`. */
-export const ownFlags = {
-  decode: { list: 'nothing', check: 'nothing', explain: 'nothing', pcap: 'text', format: plainOrJson },
-  osdmap: { format: plainOrJson },
-  serve: { listen: 'text', port: 'text', hosts: 'text' },
-  'test-monitor': {
-    monitors: 'text',
-    osds: 'text',
-    empty: 'nothing',
-    dir: 'text',
-    listen: 'text',
-    port: 'text',
-    auth: ['cephx', 'none'],
-    'key-type': ['aes', 'aes256k']
-  },
-  watch: { count: 'text' }
-} as const satisfies Readonly<Record<string, Readonly<Record<string, Takes>>>>
-
-type OwnFlags = typeof ownFlags
-type ValueOf<T> = T extends readonly (infer Word)[] ? Word : T extends 'text' ? string : true
-
-/** What was given to one of these commands. */
-interface OwnArguments<Command extends keyof OwnFlags> {
-  readonly values: { readonly [Name in keyof OwnFlags[Command]]?: ValueOf<OwnFlags[Command][Name]> }
+/** The parsed arguments of a command of this program. */
+interface OwnArguments<Command extends keyof Table> {
+  readonly values: { readonly [Name in keyof Table[Command]['flags']]?: ValueOf<Table[Command]['flags'][Name]> }
   readonly words: readonly string[]
 }
 
-/** @throws UsageError */
-export function parseOwnFlags<Command extends keyof OwnFlags>(
+/**
+ * Parses the flags that only this command has.
+ *
+ * @throws UsageError
+ */
+export function parseOwnFlags<Command extends keyof Table>(
   command: Command,
   args: readonly string[]
 ): OwnArguments<Command> {
-  const flags: Readonly<Record<string, Takes>> = ownFlags[command]
-  const options = Object.entries(flags).map(([name, takes]) => {
-    const type = takes === 'nothing' ? ('boolean' as const) : ('string' as const)
+  const flags: Readonly<Record<string, FlagHelp>> = commandTable[command].flags
+  const options = Object.entries(flags).map(([name, { value }]) => {
+    const type = value === undefined ? ('boolean' as const) : ('string' as const)
     return [name, name === 'format' ? { type, short: 'f' } : { type }] as const
   })
   try {
@@ -57,12 +48,31 @@ export function parseOwnFlags<Command extends keyof OwnFlags>(
     if (repeated !== undefined) throw new UsageError(`--${repeated} cannot be given more than once`)
     for (const [name, value] of Object.entries(values)) {
       if (containsKey(String(value))) throw new UsageError(`--${name} does not take a key`)
-      const takes = flags[name]!
-      if (typeof takes === 'string' || takes.includes(String(value))) continue
-      throw new UsageError(`--${name} takes ${takes.join(' or ')}`)
+      const choices = flags[name]!.value
+      if (typeof choices !== 'object' || choices.includes(String(value))) continue
+      throw new UsageError(`--${name} takes ${alternatives(choices)}`)
     }
     return { values: values as OwnArguments<Command>['values'], words: positionals }
   } catch (cause) {
     throw new UsageError(`${command}: ${messageOf(cause)}`, { cause })
+  }
+}
+
+/**
+ * Refuses flags of `ceph` that a command of this program would ignore.
+ *
+ * @param argv the command line without CEPH_ARGS, whose flags are defaults for the commands that accept them
+ * @param format the effective `--format`
+ * @throws UsageError
+ */
+export function checkGlobalFlags(name: string, argv: readonly string[], format: Format | undefined): void {
+  const { globalFlags = [], formats } = ownCommand(name)!
+  const accepted: readonly FlagName[] = globalFlags
+  const refused = givenFlags(argv).find(flag => Object.hasOwn(commandFlags, flag) && !accepted.includes(flag))
+  if (refused !== undefined) {
+    throw new UsageError(`${name} does not take ${spellings[refused].find(flag => flag.startsWith('--'))!}`)
+  }
+  if (format !== undefined && formats?.includes(format) === false) {
+    throw new UsageError(`${name}: --format takes ${alternatives(formats)}, not ${format}`)
   }
 }

@@ -1,5 +1,6 @@
 import { commandLine } from '../client.js'
 import { UsageError } from '../errors.js'
+import { isManagerCommand, startsWithWords } from '../own-commands.js'
 import { msModes, parseFlags } from './flags.js'
 import type { CommandLine } from '../client.js'
 
@@ -20,6 +21,8 @@ export interface Tool<Valued extends Spellings, Switches extends Spellings> {
   readonly switches: Switches
   /** The values that a flag takes. Others are free text. */
   readonly choices: { readonly [Name in keyof Valued]?: readonly string[] }
+  /** Commands (or their first words), flags and values of `--format` that Ceph's tool has and this program lacks. */
+  readonly unimplemented: Readonly<Record<'commands' | 'flags' | 'formats', readonly string[]>>
   /** What to say of a flag whose value is missing. */
   readonly needsValue: (flag: string) => string
   readonly unknown: (flag: string) => string
@@ -47,9 +50,10 @@ const PROXY = '--proxy'
 
 /** @throws UsageError; ConfigError for an option of the configuration without its value */
 export async function parseToolLine<Valued extends Spellings, Switches extends Spellings>(
-  { valued, switches, needsValue, unknown, repeated }: Tool<Valued, Switches>,
+  tool: Tool<Valued, Switches>,
   args: readonly string[]
 ): Promise<ToolLine<ToolFlags<Valued, Switches>>> {
+  const { valued, switches, needsValue, unknown, repeated } = tool
   const connection = Object.entries({ connectTimeout: [CONNECT_TIMEOUT], proxy: [PROXY] })
   const nameOf = new Map(
     [...Object.entries(valued), ...Object.entries(switches), ...connection].flatMap(([name, spellings]) =>
@@ -87,11 +91,38 @@ export async function parseToolLine<Valued extends Spellings, Switches extends S
   const line = await commandLine({ ...parseFlags(ownFlags), rest: others })
   // A negative number is a value.
   const wrong = line.words.find(word => /^-[^\d]/.test(word))
-  if (wrong !== undefined) throw new UsageError(unknown(wrong))
+  if (wrong !== undefined) {
+    const words = line.words.filter(word => !word.startsWith('-'))
+    const flag = wrong.split('=', 1)[0]!.replaceAll('_', '-')
+    const message = tool.unimplemented.flags.includes(flag) ? notImplemented(tool, flag) : unknown(wrong)
+    throw new UsageError(unavailableCommand(tool, words) ?? message)
+  }
+  if (tool.unimplemented.formats.includes(String(flags['format']))) {
+    throw new UsageError(
+      unavailableCommand(tool, line.words) ?? notImplemented(tool, `--format ${String(flags['format'])}`)
+    )
+  }
   return {
     flags: flags as ToolFlags<Valued, Switches>,
     line: { ...line, words: [...line.words, ...args.slice(end + 1)] }
   }
+}
+
+/** Returns the message for a command or flag that Ceph's tool has and this program lacks. */
+export function notImplemented({ name }: Pick<AnyTool, 'name'>, feature: string): string {
+  return `${name}: cephwire does not implement "${feature}"; use Ceph's ${name} for it`
+}
+
+/** Returns the message for words that are a command of Ceph, but not of this tool. Returns undefined for other words. */
+export function unavailableCommand(
+  tool: Pick<AnyTool, 'name' | 'unimplemented'>,
+  words: readonly string[]
+): string | undefined {
+  if (isManagerCommand([tool.name, ...words])) {
+    return `${tool.name}: this is a command of the manager, which takes the flags of ceph; see "cephwire help flags"`
+  }
+  const command = tool.unimplemented.commands.find(name => startsWithWords(words, name))
+  return command === undefined ? undefined : notImplemented(tool, command)
 }
 
 /** The values that can follow each flag; undefined for a switch. Other values are free text. */

@@ -1,30 +1,70 @@
 import { commandList, parseDescriptions } from '@cephwire/commands/words'
 import { commandLine, withClient } from '../client.js'
+import { ownCommand } from '../command-table.js'
 import { ExitCode } from '../errors.js'
+import { commandListPage, flagsPage, generalPage, ownPage, shortUsage } from '../help/own-pages.js'
+import { printPage } from '../help/page.js'
+import { reportTypo } from '../help/typos.js'
 import { tell, write } from '../io.js'
-import { clusterCommands, localCommands, socketCommands } from '../own-commands.js'
+import { isManagerCommand, localCommands } from '../own-commands.js'
 import { forTerminal } from '../terminal/escape.js'
 import { terminalSize } from '../terminal/screen.js'
-import { usage } from '../usage.js'
 import { DESCRIBE, daemon, monitors, tellStatus, withProgress } from './endpoint.js'
 import { endpointsOf, targetOf } from './target.js'
 import type { Flags } from '../argparse/flags.js'
+import type { CommandLine } from '../client.js'
+import type { Page } from '../help/page.js'
 import type { Io } from '../io.js'
 
 /** Seconds to connect, if no flag sets them. */
 const TIMEOUT = 5
 
 /**
- * `-h`: prints the usage, then the commands of the cluster that start with the words, or those of the daemon after
- * `tell`.
+ * Handles `--help`. Prints a page of this program without connecting, or else lists the commands of the cluster that start with
+ * the words.
  *
- * @returns the exit code: a failure only if the words ask for commands that cannot be shown
+ * @returns the exit code
  */
 export async function printHelp(flags: Flags, io: Io): Promise<number> {
-  await write(io.stdout, usage.text)
   const line = await commandLine({ ...flags, connectTimeout: flags.connectTimeout ?? TIMEOUT })
   const { words } = line
-  if (isOwn(words[0] ?? '')) return ExitCode.Ok
+  const [first, ...rest] = words
+  const page = pageOf(words)
+  if (page !== undefined) {
+    await printPage(page, io)
+    return ExitCode.Ok
+  }
+  if ((first === 'rados' || first === 'rbd') && !isManagerCommand(words)) {
+    return (await localCommands[first]())(['--help', ...rest], io)
+  }
+  return (await reportTypo(first, io)) ?? listCommands(first === 'commands' ? { ...line, words: rest } : line, io)
+}
+
+function pageOf([first, ...rest]: readonly string[]): Page | undefined {
+  if (first === undefined || first === 'help') return generalPage
+  if (first === 'flags') return flagsPage
+  const command = first === 'tell' && rest.length > 0 ? undefined : ownCommand(first)
+  return command && ownPage(first, command)
+}
+
+/**
+ * Prints a usage error below the synopsis of its command.
+ *
+ * @param name the first word of the command
+ * @returns the exit code
+ */
+export async function reportUsageError(name: string | undefined, message: string, io: Io): Promise<number> {
+  // In `rdb -p vms ls` the mistake is the name, although the flag fails first.
+  const typo = await reportTypo(name, io)
+  if (typo !== undefined) return typo
+  await write(io.stderr, `${shortUsage(name)}${message}\n`)
+  return ExitCode.Usage
+}
+
+/** Lists the commands of the cluster that start with the words, or those of the daemon after `tell`. */
+async function listCommands(line: CommandLine, io: Io): Promise<number> {
+  const { words } = line
+  await printPage(commandListPage, io)
   const list = { shown: false }
   const exitCode = await withClient(line, io, async client => {
     const toDaemon = words[0] === 'tell' && words.length > 1
@@ -40,14 +80,8 @@ export async function printHelp(flags: Flags, io: Io): Promise<number> {
     return answer.errno
   })
   if (list.shown || io.signal.aborted) return exitCode
-  await tell(io, 'The commands of the cluster are not shown: it did not tell them')
-  return words.length === 0 ? ExitCode.Ok : exitCode
-}
-
-/** Whether the usage says all about a command. */
-function isOwn(word: string): boolean {
-  if (word === 'tell' || word === 'ping') return false
-  return [localCommands, clusterCommands, socketCommands].some(table => Object.hasOwn(table, word))
+  await tell(io, 'Cannot list the commands: the list comes from the cluster')
+  return exitCode
 }
 
 /**

@@ -1,5 +1,6 @@
 import { withClient } from '../client.js'
 import { inputOf, openSink } from '../files.js'
+import { reportTypo } from '../help/typos.js'
 import { monitors, tellStatus } from './endpoint.js'
 import { runWords } from './run-words.js'
 import type { CommandLine } from '../client.js'
@@ -8,6 +9,8 @@ import type { Io } from '../io.js'
 /** Runs one command of the monitors: its output goes to stdout or -o, its status to stderr. */
 export async function monCommand(line: CommandLine, io: Io): Promise<number> {
   const { flags, words } = line
+  const typo = await reportTypo(words[0], io)
+  if (typo !== undefined) return typo
   const input = await inputOf(flags, io)
   return withClient(line, io, async client => {
     const [osd, verb = '', who] = words

@@ -17,10 +17,9 @@ const LOOPBACK = '127.0.0.1'
 
 /** Serves a live page, and metrics for Prometheus, until the signal. */
 export async function serveCommand(line: CommandLine, io: Io): Promise<number> {
-  const { flags, words } = line
+  const { words } = line
   const { values, words: others } = parseOwnFlags('serve', words.slice(1))
   if (others.length > 0) throw new UsageError(`serve: ${others.join(' ')} makes no sense here`)
-  if (flags.inFile !== undefined || flags.outFile !== undefined) throw new UsageError('serve: takes no files')
   const { host = LOOPBACK, port = PORT } = listenAddress('serve', values)
   const hosts = (values.hosts ?? '').split(',').filter(name => name !== '')
   return withClient(line, io, async client => {

@@ -60,7 +60,7 @@ async function lineOf(before: readonly string[], io: Io): Promise<CommandLine | 
 /** Commands of this program. Local ones must stand in front of all flags. */
 function firstWords(words: readonly string[], before: readonly string[]): readonly string[] {
   if (words.length > 0) return []
-  const local = before.length === 0 ? Object.keys(localCommands).filter(name => !name.startsWith('-')) : []
+  const local = before.length === 0 ? Object.keys(localCommands) : []
   return [...local, ...Object.keys(clusterCommands), ...Object.keys(socketCommands)]
 }
 

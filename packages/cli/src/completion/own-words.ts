@@ -1,8 +1,18 @@
 import { logLevels, formats, flagNames, spellings, takesValue, msModes } from '../argparse/flags.js'
-import { ownFlags } from '../argparse/own-flags.js'
-import { localCommands, tools } from '../own-commands.js'
+import { lookUpCommand } from '../argparse/tool-commands.js'
+import { flagValuesOf } from '../argparse/tool-line.js'
+import { ownCommand } from '../command-table.js'
+import { spellingsOf } from '../help/own-pages.js'
 import type { Format, FlagName } from '../argparse/flags.js'
-import type { Takes } from '../argparse/own-flags.js'
+import type { CommandTable, ToolCommand } from '../argparse/tool-commands.js'
+import type { ToolName } from '../own-commands.js'
+
+const toolTables: Readonly<Record<ToolName, () => Promise<CommandTable<ToolCommand>>>> = {
+  rados: async () => (await import('../rados/commands.js')).radosTable,
+  rbd: async () => (await import('../rbd/commands.js')).rbdTable
+}
+
+const isTool = (name: string): name is ToolName => Object.hasOwn(toolTables, name)
 
 /** Commands of this program, and the words that can follow `before`, which has no flags and no values of flags. */
 const own: Readonly<Record<string, (before: readonly string[]) => Promise<readonly string[]> | readonly string[]>> = {
@@ -11,19 +21,8 @@ const own: Readonly<Record<string, (before: readonly string[]) => Promise<readon
     return type === undefined ? [...(await import('../decode/types.js')).decodableTypes.keys()] : []
   },
   osdmap: ([verb]) => (verb === undefined ? ['diff'] : []),
-  async rados([command]) {
-    if (command !== undefined) return []
-    const { clusterCommands, poolCommands } = await import('../rados/commands.js')
-    return [...Object.keys(clusterCommands), ...Object.keys(poolCommands)]
-  },
-  async rbd([first, second]) {
-    const { commands } = await import('../rbd/commands.js')
-    const names = Object.keys(commands).map(name => name.split(' '))
-    const next = names.flatMap(([word, other]) =>
-      first === undefined ? [word!] : word === first && other ? [other] : []
-    )
-    return second === undefined ? [...new Set(next)] : []
-  },
+  rados: before => commandWords('rados', before),
+  rbd: before => commandWords('rbd', before),
   'test-monitor': () => [],
   doctor: () => [],
   mcp: () => [],
@@ -37,28 +36,13 @@ const own: Readonly<Record<string, (before: readonly string[]) => Promise<readon
   daemonperf: () => []
 }
 
-/** Values that -f takes for commands of this program that do not take all. */
-const ownFormats: Readonly<Record<string, readonly Format[]>> = {
-  doctor: ['plain', 'json', 'json-pretty'],
-  mcp: ['plain'],
-  serve: ['plain'],
-  top: ['plain'],
-  watch: ['plain', 'json']
-}
-
 /** The flags that a command has for itself, with the values that can follow. Switches have undefined. */
 async function flagsOf(name: string): Promise<Readonly<Record<string, readonly string[] | undefined>>> {
-  if (Object.hasOwn(tools, name)) {
-    return (await import('../argparse/tool-line.js')).flagValuesOf(await tools[name]!())
-  }
-  const flags: Readonly<Record<string, Takes>> = Object.hasOwn(ownFlags, name)
-    ? ownFlags[name as keyof typeof ownFlags]
-    : {}
+  if (isTool(name)) return flagValuesOf((await toolTables[name]()).tool)
   return Object.fromEntries(
-    Object.entries(flags).flatMap(([flag, takes]) => {
-      const values = takes === 'nothing' ? undefined : takes === 'text' ? [] : takes
-      return (flag === 'format' ? ['-f', '--format'] : [`--${flag}`]).map(spelling => [spelling, values] as const)
-    })
+    Object.entries(ownCommand(name)?.flags ?? {}).flatMap(([flag, { value }]) =>
+      spellingsOf(flag).map(spelling => [spelling, typeof value === 'string' ? [] : value] as const)
+    )
   )
 }
 
@@ -70,20 +54,40 @@ async function flagsOf(name: string): Promise<Readonly<Record<string, readonly s
 export async function ownWords(words: readonly string[], begun: string): Promise<readonly string[] | undefined> {
   const [name, ...before] = words
   if (name === undefined) return undefined
-  if (!Object.hasOwn(own, name)) return Object.hasOwn(localCommands, name) ? [] : undefined
+  if (!Object.hasOwn(own, name)) return undefined
   const flags = await flagsOf(name)
   const last = before.at(-1) ?? ''
   const values = Object.hasOwn(flags, last) ? flags[last] : undefined
   if (values !== undefined) return values
   const joined = begun.slice(0, Math.max(begun.indexOf('='), 0))
   if (Object.hasOwn(flags, joined)) return flags[joined]?.map(value => `${joined}=${value}`) ?? []
-  if (begun.startsWith('-')) return Object.keys(flags)
-  return own[name]!(before.filter((word, i) => !word.startsWith('-') && flags[before[i - 1] ?? ''] === undefined))
+  const args = before.filter((word, i) => !word.startsWith('-') && flags[before[i - 1] ?? ''] === undefined)
+  if (!begun.startsWith('-')) return own[name]!(args)
+  const refused = isTool(name) ? refusedFlags(await toolTables[name](), args) : []
+  return Object.keys(flags).filter(flag => !refused.includes(flag))
+}
+
+/** Returns the spellings of the tool's flags that the command in `args` does not accept. */
+function refusedFlags(table: CommandTable<ToolCommand>, args: readonly string[]): readonly string[] {
+  const accepted = lookUpCommand(table, args)?.command.flags
+  if (accepted === undefined) return []
+  return Object.entries({ ...table.tool.valued, ...table.tool.switches })
+    .filter(([name]) => name !== 'help' && !accepted.includes(name))
+    .flatMap(([, flags]) => flags)
+}
+
+/** Returns the next word of each command of a tool that starts with `before`. */
+async function commandWords(tool: ToolName, before: readonly string[]): Promise<readonly string[]> {
+  const names = Object.keys((await toolTables[tool]()).commands).map(name => name.split(' '))
+  const matching = names.filter(words => before.every((word, i) => words[i] === word))
+  return [...new Set(matching.flatMap(words => words[before.length] ?? []))]
 }
 
 /** The values of -f for a command. */
 export function formatsOf(name = ''): readonly Format[] {
-  return Object.hasOwn(ownFormats, name) ? ownFormats[name]! : formats
+  const command = ownCommand(name)
+  if (command === undefined) return formats
+  return command.globalFlags?.includes('format') === true ? (command.formats ?? formats) : []
 }
 
 /** Flags in the usage that parseCephArgs() of mon-client reads. All of them take a value. */

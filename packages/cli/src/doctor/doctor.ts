@@ -1,5 +1,4 @@
 import { parseAuthEntity } from '@cephwire/auth'
-import { isJson } from '../argparse/flags.js'
 import { connectionOptions, proxyOf } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { openSink } from '../files.js'
@@ -40,7 +39,6 @@ export async function doctorCommand(line: CommandLine, io: Io): Promise<number> 
   const { flags, words } = line
   const { format = 'plain' } = flags
   if (words.length > 1) throw new UsageError(`doctor: what is '${words[1]!}'?`)
-  if (format !== 'plain' && !isJson(format)) throw new UsageError('doctor: -f takes plain, json or json-pretty')
   const checks = redactStrings(await whileWaiting('asking the monitors', io, examine(line, io)))
   const plain = (colour: boolean): string => reportOf(checks, colour)
   const json = (): string => `${escapeJson(JSON.stringify(checks, undefined, format === 'json' ? 0 : 4))}\n`

@@ -14,9 +14,8 @@ import type { Io } from '../io.js'
  * or at the signal. It starts without a cluster, too: then the tools say what is wrong.
  */
 export async function mcpCommand(line: CommandLine, io: Io): Promise<number> {
-  const { flags, words } = line
+  const { words } = line
   if (words.length > 1) throw new UsageError(`mcp: ${words.slice(1).join(' ')} makes no sense here`)
-  if (flags.inFile !== undefined || flags.outFile !== undefined) throw new UsageError('mcp: takes no files')
   await warnOfKey(line, io)
   const sdk = await import('./sdk.js')
   const cluster = new Cluster(line, io)

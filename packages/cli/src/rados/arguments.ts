@@ -58,6 +58,41 @@ export const radosTool = {
     version: ['-v', '--version']
   },
   choices: { format: ['plain', 'json', 'json-pretty', 'xml', 'xml-pretty'] },
+  unimplemented: {
+    commands: [
+      'load-gen',
+      'cache-evict',
+      'cache-flush',
+      'cache-try-flush',
+      'cache-flush-evict-all',
+      'cache-try-flush-evict-all',
+      'set-chunk',
+      'set-redirect',
+      'tier-evict',
+      'tier-flush',
+      'tier-promote',
+      'unset-manifest'
+    ],
+    flags: [
+      '-d',
+      '--delete-after',
+      '--max-backlog',
+      '--max-object-size',
+      '--max-op-len',
+      '--max-ops',
+      '--min-object-size',
+      '--min-op-len',
+      '--num-objects',
+      '--offset-align',
+      '--read-percent',
+      '--run-length',
+      '--target-throughput',
+      '--with-clones',
+      '--with-reference',
+      '--workers'
+    ],
+    formats: ['table', 'table-kv', 'html', 'html-pretty']
+  },
   needsValue: (flag: string) => `rados: ${flag} needs a value`,
   unknown: (flag: string) => `rados: there is no flag ${flag}`
 } as const

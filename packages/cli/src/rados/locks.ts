@@ -6,26 +6,14 @@ import { print, sizeOf } from './job.js'
 import type { Locker, LockInfo } from '@cephwire/rados'
 import type { PoolJob } from './job.js'
 
-/** `lock list|info|get|break OBJECT [NAME] [LOCKER]`: prints JSON, also without `-f`. */
-export async function lock(job: PoolJob): Promise<void> {
-  const [what = '', , name, locker] = job.words
-  const run = Object.hasOwn(actions, what) ? actions[what as keyof typeof actions] : undefined
-  if (run === undefined) throw new RadosFailure(`lock: takes list, info, get or break, not ${what}`)
-  if (what !== 'list' && name === undefined) throw new RadosFailure(`lock ${what} needs the name of the lock`)
-  if (what === 'break' && locker === undefined) {
-    throw new RadosFailure('lock break needs the locker, such as client.4123')
-  }
-  await run(job)
-}
-
-const actions = { list, info, get, break: breakLock } as const
-
-async function list({ pool, words: [, oid = ''], flags, io, op }: PoolJob): Promise<void> {
+/** `lock list OBJECT`: prints JSON, also without `-f`. */
+export async function listLocks({ pool, words: [oid = ''], flags, io, op }: PoolJob): Promise<void> {
   const names = await tried('ERROR: rados_list_locks()', pool.locks(oid, op))
   await print(io, formatted(formatOrJson(flags), 'object', { objname: oid, locks: names.map(name => ({ name })) }))
 }
 
-async function info({ pool, words: [, oid = '', name = ''], flags, io, op }: PoolJob): Promise<void> {
+/** `lock info OBJECT NAME`: prints JSON, also without `-f`. */
+export async function lockInfo({ pool, words: [oid = '', name = ''], flags, io, op }: PoolJob): Promise<void> {
   const asked = (async () => {
     const lock = await pool.lockers(oid, name, op)
     // One that nobody has had yet is of no type.
@@ -50,8 +38,8 @@ const lockerToJson = ({ client, cookie, description, expires, addr }: Locker): o
   addr: `${formatSockaddr(addr)}/${addr.nonce}`
 })
 
-/** The lock stays when the program has ended. */
-async function get({ pool, words: [, oid = '', name = ''], flags, op }: PoolJob): Promise<void> {
+/** `lock get OBJECT NAME`: the lock stays held after the program exits. */
+export async function getLock({ pool, words: [oid = '', name = ''], flags, op }: PoolJob): Promise<void> {
   const {
     lockType = 'exclusive',
     lockCookie: cookie = '',
@@ -67,7 +55,13 @@ async function get({ pool, words: [, oid = '', name = ''], flags, op }: PoolJob)
   lock.leave()
 }
 
-async function breakLock({ pool, words: [, oid = '', name = '', locker = ''], flags, op }: PoolJob): Promise<void> {
+/** `lock break OBJECT NAME LOCKER` */
+export async function breakLock({
+  pool,
+  words: [oid = '', name = '', locker = ''],
+  flags,
+  op
+}: PoolJob): Promise<void> {
   const [, client] = /^client\.(\d{1,19})$/.exec(locker) ?? []
   if (client === undefined) throw new RadosFailure(`ERROR: failed to parse locker name (${locker})`)
   const holder = { client: BigInt(client), cookie: flags.lockCookie ?? '' }

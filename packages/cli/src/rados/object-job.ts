@@ -1,10 +1,11 @@
 import { decodeByteString } from '@cephwire/codec'
 import { connect, Striper } from '@cephwire/rados'
+import { findCommand, refusedFlag } from '../argparse/tool-commands.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { tell } from '../io.js'
 import { radosTool } from './arguments.js'
 import { contentOf } from './attributes.js'
-import { clusterCommands, poolCommands } from './commands.js'
+import { radosTable } from './commands.js'
 import { RadosFailure, tried } from './failure.js'
 import { closeRados, sizeOf, timeoutOf } from './job.js'
 import { openPool, poolOfPg } from './pools.js'
@@ -12,6 +13,7 @@ import type { MonClient } from '@cephwire/mon-client'
 import type { Pool, PoolSnapshot, Rados } from '@cephwire/rados'
 import type { Io } from '../io.js'
 import type { RadosFlags, RadosLine } from './arguments.js'
+import type { Command } from './commands.js'
 import type { Job } from './job.js'
 
 /**
@@ -20,23 +22,20 @@ import type { Job } from './job.js'
  * @throws UsageError; RadosFailure
  */
 export async function objectJob({ flags, line }: RadosLine, io: Io): Promise<(mon: MonClient) => Promise<number>> {
-  const [name, ...given] = line.words
-  if (name === undefined) throw new UsageError('rados: you must give a command. Try --help')
-  const onCluster = named(clusterCommands, name)
-  const onPool = named(poolCommands, name)
-  const [usage] = onCluster ?? onPool ?? []
-  if (usage === undefined) throw new UsageError(`unrecognized command ${name}; -h or --help for usage`)
+  if (line.words.length === 0) throw new UsageError('rados: you must give a command. Try --help')
+  const { name, command, args: given } = findCommand(radosTable, line.words)
+  const usage = command.args
+  checkFlags(name, command, flags)
   checkUtf8([...given, flags.namespace, flags.objectLocator, flags.targetNamespace, flags.targetLocator])
   const words = await withWordsFromFiles(given, usage, flags)
-  const needsPool = onPool !== undefined && flags.pool === undefined && (name !== 'ls' || flags.pgid === undefined)
+  const needsPool =
+    command.scope !== 'cluster' && flags.pool === undefined && (name !== 'ls' || flags.pgid === undefined)
   const mistake = needsPool
     ? 'needs a pool'
     : mistakeIn(words, flags.inputFile === undefined ? usage : usage.replace(/ \[?VALUE]?$/, ''))
   if (mistake !== undefined) {
-    const line = `usage: cephwire rados ${onPool === undefined ? '' : '-p POOL '}${name} ${usage}`
-    throw new UsageError(`${name} ${mistake}\n${line.trimEnd()}`)
+    throw new UsageError(`${name} ${mistake}\nusage: cephwire ${radosTable.synopsis(name, command)}`)
   }
-  checkFlags(name, flags)
   const timeout = timeoutOf(line)
   return async mon => {
     const rados = await connect({ mon, timeout })
@@ -46,10 +45,10 @@ export async function objectJob({ flags, line }: RadosLine, io: Io): Promise<(mo
         await tried(`error creating pool ${flags.pool!}`, mon.pools.create(flags.pool!, job.op))
       const poolName = flags.pgid === undefined ? flags.pool : await poolOfPgid(rados, flags.pgid, flags, io)
       const pool = poolName === undefined ? undefined : await poolOf(rados, poolName, flags, io)
-      if (onCluster !== undefined) await onCluster[1](job)
+      if (command.scope === 'cluster') await command.run(job)
       else {
-        const view = name === 'rm' && flags.forceFull === true ? pool!.with({ full: 'force' }) : pool!
-        await onPool![1]({ ...job, pool: view, objects: flags.striper === true ? new Striper(view) : view })
+        const view = flags.forceFull === true ? pool!.with({ full: 'force' }) : pool!
+        await command.run({ ...job, pool: view, objects: flags.striper === true ? new Striper(view) : view })
       }
       return ExitCode.Ok
     } catch (error) {
@@ -63,24 +62,17 @@ export async function objectJob({ flags, line }: RadosLine, io: Io): Promise<(mo
 }
 
 /** @throws UsageError for a flag that this command would not obey; RadosFailure */
-function checkFlags(name: string, flags: RadosFlags): void {
+function checkFlags(name: string, command: Command, flags: RadosFlags): void {
+  const refused = refusedFlag(radosTool, command, flags)
+  if (refused !== undefined) {
+    throw new UsageError(`rados: ${name} does not take ${refused.spelling}; see "cephwire rados ${name} --help"`)
+  }
   if (!radosTool.choices.format.some(format => format === (flags.format ?? 'plain'))) {
     throw new UsageError('rados: --format takes plain, json, json-pretty, xml or xml-pretty')
   }
   if (flags.createPool === true && flags.pool === undefined) throw new UsageError('rados: --create needs a pool')
-  if (flags.output !== undefined && name !== 'ls' && name !== 'bench')
-    throw new UsageError('rados: --output is for ls and bench')
-  if (flags.inputFile !== undefined && !name.startsWith('setomap'))
-    throw new UsageError('rados: --input-file is for setomapval and setomapheader')
-  if ((flags.dryRun ?? flags.noOverwrite) === true && name !== 'import')
-    throw new UsageError('rados: --dry-run and --no-overwrite are for import')
   if (flags.dryRun === true && flags.createPool === true)
     throw new UsageError('rados: --dry-run cannot --create a pool')
-  if (name === 'purge' && (flags.namespace ?? flags.default ?? flags.pgid ?? flags.snap ?? flags.snapid) !== undefined)
-    throw new UsageError('rados: purge empties the whole pool: it takes no namespace, placement group or snapshot')
-  // Only the objects that exist now can be listed.
-  if ((flags.snap ?? flags.snapid) !== undefined && (name === 'export' || name === 'cppool'))
-    throw new UsageError(`rados: ${name} takes no snapshot: it would miss the objects that were removed since`)
   for (const flag of ['offset', 'blockSize', 'objectSize', 'concurrentIos', 'maxObjects', 'snapid'] as const) {
     sizeOf(
       flag.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`),
@@ -126,9 +118,6 @@ function mistakeIn(words: readonly string[], usage: string): string | undefined 
   const isFull = words.length > places.length && places.at(-1)?.endsWith('...') !== true
   return isFull ? `has no use for ${JSON.stringify(words[places.length])}` : undefined
 }
-
-const named = <T>(table: Readonly<Record<string, T>>, name: string): T | undefined =>
-  Object.hasOwn(table, name) ? table[name] : undefined
 
 const snapshotOf = (pool: Pool, name: string): Promise<PoolSnapshot> =>
   tried(

@@ -3,14 +3,13 @@ import { ExitCode } from '../errors.js'
 import { runTool } from '../tool.js'
 import { parseRadosLine } from './arguments.js'
 import { listPools } from './list-pools.js'
-import { radosUsage } from './usage.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Io } from '../io.js'
 import type { RadosLine } from './arguments.js'
 
 /** `cephwire rados`: exits with 1 for every error, as `rados` does. */
 export const radosCommand = (args: readonly string[], io: Io): Promise<number> =>
-  runTool(args, io, { parse: parseRadosLine, usage: radosUsage, run: runLine })
+  runTool(args, io, { parse: parseRadosLine, help: async () => (await import('./help.js')).radosHelp, run: runLine })
 
 async function runLine(radosLine: RadosLine, io: Io): Promise<number> {
   const { flags, line } = radosLine

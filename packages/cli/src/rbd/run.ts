@@ -1,15 +1,17 @@
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
+import { findCommand, refusedFlag } from '../argparse/tool-commands.js'
+import { notImplemented } from '../argparse/tool-line.js'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
-import { tell, write } from '../io.js'
+import { tell } from '../io.js'
 import { RadosFailure } from '../rados/failure.js'
 import { closeRados, timeoutOf } from '../rados/job.js'
+import { printToolHelp } from '../tool.js'
 import { rbdTool } from './arguments.js'
-import { aliases, commands } from './commands.js'
+import { rbdTable } from './commands.js'
 import { defaultPoolOf, refuseIgnoredDefaults } from './defaults.js'
 import { imageTarget, invalid, poolTarget } from './target.js'
-import { rbdUsage } from './usage.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Io } from '../io.js'
 import type { RbdFlags, RbdLine } from './arguments.js'
@@ -19,14 +21,12 @@ import type { Target } from './target.js'
 /** @throws UsageError; RadosFailure */
 export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> {
   const { words } = line
-  const [command, rest] = commandOf(words) ?? []
-  if (command === undefined || rest === undefined) {
-    await write(io.stdout, rbdUsage)
-    if (words.length === 0) return ExitCode.Ok
-    await tell(io, `error: unknown option '${words.join(' ')}'\n`)
-    return ExitCode.Failed
+  if (words.length === 0) {
+    await printToolHelp((await import('./help.js')).rbdHelp, [], io)
+    return ExitCode.Ok
   }
-  checkFlags(command, flags)
+  const { name, command, args: rest } = findCommand(rbdTable, words)
+  checkFlags(name, command, flags)
   refuseIgnoredDefaults(line, command.flags)
   const named = targetOf(command, flags, rest)
   if (flags.prettyFormat === true && flags.format !== 'json') {
@@ -53,22 +53,17 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
   return withClient(line, io, job, true)
 }
 
-/** The command, of one word or two, and the words behind it. */
-function commandOf(words: readonly string[]): readonly [Command, readonly string[]] | undefined {
-  for (const length of [2, 1]) {
-    const name = words.slice(0, length).join(' ')
-    const known = Object.hasOwn(aliases, name) ? aliases[name]! : name
-    if (Object.hasOwn(commands, known)) return [commands[known]!, words.slice(length)]
+/** @throws UsageError for a flag that the command does not accept, or for an invalid value */
+function checkFlags(commandName: string, command: Command, flags: RbdFlags): void {
+  const refused = refusedFlag(rbdTool, command, flags)
+  if (refused !== undefined) {
+    const isUnimplemented = command.unimplementedFlags?.some(name => name === refused.name) === true
+    const { spelling } = refused
+    throw new UsageError(
+      isUnimplemented ? notImplemented(rbdTool, `${commandName} ${spelling}`) : rbdTool.unknown(spelling)
+    )
   }
-  return undefined
-}
-
-function checkFlags({ of, takesSnap, flags: own }: Command, flags: RbdFlags): void {
-  const naming = of === 'pool' ? ['pool', 'namespace'] : ['pool', 'namespace', 'image']
-  const known: readonly string[] = [...naming, ...(takesSnap === undefined ? [] : ['snap']), ...own]
-  const spellings: Readonly<Record<string, readonly string[]>> = { ...rbdTool.valued, ...rbdTool.switches }
-  const other = Object.keys(flags).find(name => !known.includes(name))
-  if (other !== undefined) throw new UsageError(rbdTool.unknown(spellings[other]!.at(-1)!))
+  const spellings: Readonly<Record<string, readonly string[]>> = rbdTool.valued
   for (const [name, values] of Object.entries(rbdTool.choices)) {
     const value = flags[name as keyof typeof rbdTool.choices]
     if (value !== undefined && !(values as readonly string[]).includes(value)) {

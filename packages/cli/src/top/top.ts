@@ -10,12 +10,8 @@ import type { Io } from '../io.js'
 
 /** Shows the cluster on the whole screen until `q` or ^C. Without a terminal it prints a line for each change. */
 export async function topCommand(line: CommandLine, io: Io): Promise<number> {
-  const { flags, words } = line
+  const { words } = line
   if (words.length > 1) throw new UsageError(`top: ${words.slice(1).join(' ')} makes no sense here`)
-  if (flags.inFile !== undefined || flags.outFile !== undefined) throw new UsageError('top: takes no files')
-  if (flags.format !== undefined && flags.format !== 'plain') {
-    throw new UsageError(`top: has no --format ${flags.format}; "watch KIND -f json" has`)
-  }
   const terminal = { hungUp: false }
   const exitCode = await withClient(line, io, client => top(client, io, () => (terminal.hungUp = true)))
   // The terminal may be gone. Node would try to reset it in exit(), and abort.

@@ -52,7 +52,6 @@ interface Asked {
 /** @throws UsageError */
 function parse({ flags, words: [, ...args] }: CommandLine): Asked {
   const { format = 'plain' } = flags
-  if (flags.outFile !== undefined || flags.inFile !== undefined) throw new UsageError('watch: takes no files')
   const { values, words } = parseOwnFlags('watch', args)
   const [name, ...others] = words
   if (name === undefined) throw new UsageError(`watch: expected one of ${kindNames.join(', ')}`)
@@ -64,9 +63,6 @@ function parse({ flags, words: [, ...args] }: CommandLine): Asked {
   if (others.length > 0) throw new UsageError(`watch: ${others.join(' ')} makes no sense here`)
   const count = values.count === undefined ? Infinity : /^\d{1,9}$/.test(values.count) ? Number(values.count) : 0
   if (count < 1) throw new UsageError('watch: --count takes a number of changes')
-  if (format !== 'plain' && format !== 'json') {
-    throw new UsageError(`watch: --format takes plain or json, not ${format}`)
-  }
   return { kind, count, print: format === 'plain' ? plainLines : ({ json }) => `${stringify(json)}\n` }
 }
 

@@ -1,7 +1,6 @@
 import { run } from '@cephwire/cli'
 import { expect } from 'chai'
 import { createTestCluster } from '@cephwire/test-monitor'
-import { usage } from '../../src/usage.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import type { TestCluster } from '@cephwire/test-monitor'
@@ -12,10 +11,11 @@ describe('help for commands that need no cluster', () => {
     ...['decode -h', 'decode MonMap --help', 'completion -h', 'osdmap --help', 'test-monitor --help']
   ]
   for (const line of lines) {
-    it(`is the usage, and no connection: ${line}`, async () => {
+    it(`prints the command's page without connecting: ${line}`, async () => {
       const io = fakeIo({ env: { CEPH_ARGS: '--no-config-file' } })
       expect(await run(line.split(' '), io)).to.equal(0)
-      expect(io.stdout.text()).to.equal(usage.text)
+      const name = line.split(' ').find(word => !word.startsWith('-'))!
+      expect(io.stdout.text()).to.match(new RegExp(`^usage: cephwire ${name} `))
       expect(io.stderr.text()).to.equal('')
     })
   }
@@ -53,8 +53,8 @@ describe('help and completion with a cluster', () => {
   const offered = async (...words: string[]): Promise<readonly string[]> =>
     (await said('--completion', ...where, ...words)).stdout.split('\n').slice(0, -1)
 
-  it('lists the commands behind the flags', async () => {
-    const { exitCode, stdout, stderr } = await said(...where, '-h')
+  it('lists all commands of the cluster for "help commands"', async () => {
+    const { exitCode, stdout, stderr } = await said(...where, 'help', 'commands')
     expect({ exitCode, stderr }).to.deep.equal({ exitCode: 0, stderr: '' })
     expect(stdout).to.match(/^usage: cephwire/)
     const list = stdout.split('\n Monitor commands: \n =================\n')[1]!.split('\n')
@@ -77,15 +77,19 @@ describe('help and completion with a cluster', () => {
   it('lists nothing for commands of this program, which stand among the flags', async () => {
     const { exitCode, stdout } = await said(...where, 'watch', '-h')
     expect(exitCode).to.equal(0)
-    expect(stdout).to.include('cephwire [FLAGS] watch').and.not.include('Monitor commands')
+    expect(stdout).to.include('usage: cephwire watch [FLAGS] WHAT').and.not.include('Monitor commands')
   })
 
-  it('says so where there is no cluster, which is a failure only when its commands were asked for', async () => {
-    const nowhere = await said('--no-config-file', '-h')
-    expect(nowhere.exitCode).to.equal(0)
-    expect(nowhere.stdout).to.match(/^usage: /)
-    expect(nowhere.stderr).to.match(/\nThe commands of the cluster are not shown: it did not tell them\n$/)
-    expect((await said('--no-config-file', 'osd', '-h')).exitCode).to.equal(1)
+  it('fails to list commands without a cluster, and says why', async () => {
+    for (const words of [
+      ['osd', '-h'],
+      ['help', 'commands']
+    ]) {
+      const { exitCode, stdout, stderr } = await said('--no-config-file', ...words)
+      expect(exitCode).to.equal(1)
+      expect(stdout).to.match(/^usage: /)
+      expect(stderr).to.match(/\nCannot list the commands: the list comes from the cluster\n$/)
+    }
   })
 
   it('offers the words of commands', async () => {

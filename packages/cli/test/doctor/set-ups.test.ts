@@ -334,7 +334,7 @@ describe('cephwire doctor', function () {
   it('refuses words behind it, and formats of others', async () => {
     for (const [args, line] of [
       [['doctor', 'who'], "doctor: what is 'who'?"],
-      [['doctor', '-f', 'xml'], 'doctor: -f takes plain, json or json-pretty']
+      [['doctor', '-f', 'xml'], 'doctor: --format takes plain, json or json-pretty, not xml']
     ] as const) {
       const io = fakeIo()
       expect(await run([...args], io)).to.equal(2)

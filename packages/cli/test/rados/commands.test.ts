@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { run } from '@cephwire/cli'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
-import { clusterCommands, poolCommands } from '../../src/rados/commands.js'
+import { radosTable } from '../../src/rados/commands.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
@@ -49,13 +49,13 @@ describe('cephwire rados', () => {
   it('does nothing with a flag that the command would not obey, or with a word that was not UTF-8', async () => {
     await printed(`put kept ${file('kept', Buffer.from('as it was'))}`)
     for (const [line, why] of [
-      ['purge data --dry-run --yes-i-really-really-mean-it', 'are for import'],
+      ['purge data --dry-run --yes-i-really-really-mean-it', 'purge does not take --dry-run'],
       ['purge data --yes-i-really-really-mean-it=false', 'takes no value'],
-      ['purge data -N other --yes-i-really-really-mean-it', 'empties the whole pool'],
+      ['purge data -N other --yes-i-really-really-mean-it', 'purge does not take --namespace'],
       ['--create import --dry-run -', 'cannot --create'],
-      ['rm --dry-run kept', 'are for import'],
-      ['put --no-overwrite kept -', 'are for import'],
-      ['-s any export -', 'takes no snapshot'],
+      ['rm --dry-run kept', 'rm does not take --dry-run'],
+      ['put --no-overwrite kept -', 'put does not take --no-overwrite'],
+      ['-s any export -', 'export does not take --snap'],
       ['put caf\ufffd -', 'is not UTF-8'],
       ['setxattr kept name \ufffd', 'is not UTF-8']
     ] as const) {
@@ -103,7 +103,7 @@ describe('cephwire rados', () => {
     expect(readFileSync(file('rest'), 'utf8')).to.equal('BBBBCCCC')
   })
 
-  for (const [name, [usage]] of Object.entries({ ...clusterCommands, ...poolCommands })) {
+  for (const [name, { args: usage }] of Object.entries(radosTable.commands)) {
     if (usage.endsWith('...')) continue
     it(`has no use for another word: ${name} ${usage}`, async () => {
       const places = usage.split(' ').filter(place => !/^(?:\[?--.*)?$/.test(place))
@@ -113,8 +113,8 @@ describe('cephwire rados', () => {
     })
   }
 
-  it('refuses a flag that is no number, also with a command that has no use for it', async () => {
-    const { code, stderr } = await rados('-b 4k df')
+  it('refuses a block size that is no number', async () => {
+    const { code, stderr } = await rados('-b 4k get a -')
     expect([code, stderr.text()]).to.deep.equal([1, "Invalid value for block-size: '4k'\n"])
   })
 
@@ -210,10 +210,10 @@ describe('cephwire rados', () => {
     ['stat --obj-name-file /no/file', /^error reading \/no\/file: ENOENT/],
     ['stat --obj-name-file /dev/zero', /longer than 64 MiB\n$/],
     ['ls -o /no/file', /^error listing data into \/no\/file: \(2\)/],
-    ['df -o /no/file', /--output is for ls and bench\n$/],
+    ['df -o /no/file', /^rados: df does not take --output; see "cephwire rados df --help"\n$/],
     ['bench 1 write -o /no/file', /--output needs --format\n$/],
     ['bench 1 write -f xml -o /no/file', /^error writing \/no\/file: \(2\)/],
-    ['setxattr a b --input-file /no/file', /--input-file is for setomapval and setomapheader\n$/],
+    ['setxattr a b --input-file /no/file', /^rados: setxattr does not take --input-file; /],
     ['ls --pgid 1', /^invalid pgid\n$/],
     ['ls --pgid 99.0', /^error opening pool with id 99: \(2\) No such file or directory\n$/],
     ['list-inconsistent-obj 1', /^bad pg: 1\n$/],

@@ -150,7 +150,7 @@ describe('cephwire rbd without Ceph', () => {
   })
 
   const mistakes: readonly (readonly [line: string, code: number, says: string])[] = [
-    ['nonsense', 1, "error: unknown option 'nonsense'\n"],
+    ['nonsense', 1, 'unrecognized command nonsense; -h or --help for usage'],
     ['info', 22, 'rbd: image name was not specified'],
     ['info disk@', 22, "rbd: invalid spec 'disk@'"],
     ['info a b', 1, 'rbd: too many arguments'],

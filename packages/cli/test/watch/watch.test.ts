@@ -126,7 +126,7 @@ describe('cephwire watch', () => {
     [['health', '--count', '0'], 'watch: --count takes a number of changes'],
     [['health', '--often'], "watch: Unknown option '--often'"],
     [['health', '-f', 'xml'], 'watch: --format takes plain or json, not xml'],
-    [['health', '-o', 'x'], 'watch: takes no files']
+    [['health', '-o', 'x'], 'watch does not take --out-file']
   ]
   for (const [args, text] of nonsense) {
     it(`refuses: watch ${args.join(' ')}`, async () => {

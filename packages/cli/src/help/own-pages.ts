@@ -1,0 +1,113 @@
+import { commandTable, ownCommand, toolSummaries } from '../command-table.js'
+import {
+  CONNECTION_NOTE,
+  commandFlagRows,
+  commandFlags,
+  configFlagRows,
+  connectionFlagRows,
+  globalFlagRow
+} from './global-flags.js'
+import { flagRow, formatUsage } from './page.js'
+import type { OwnCommand } from '../command-table.js'
+import type { Page, Row } from './page.js'
+
+const GENERAL_USAGE = '[FLAGS] COMMAND...'
+
+/** The page of `cephwire --help`. */
+export const generalPage: Page = {
+  usage: [GENERAL_USAGE],
+  blocks: [
+    'Runs any command of a Ceph cluster as ceph does, such as "status" or "osd pool create data 32". Without a ' +
+      'command, shows a prompt or reads commands from stdin.',
+    {
+      title: 'More commands',
+      rows: [
+        ...Object.entries(toolSummaries),
+        ...Object.entries(commandTable).map(([name, { summary }]): Row => [name, summary])
+      ]
+    },
+    { title: 'Connection flags', rows: connectionFlagRows },
+    {
+      title: 'More help',
+      rows: [
+        ['cephwire COMMAND --help', 'Help of one command, such as "top", "rados put" or "osd pool"'],
+        ['cephwire help flags', 'All flags, environment variables and exit codes'],
+        ['cephwire help commands', 'All commands of the cluster']
+      ]
+    }
+  ]
+}
+
+/** The page of `cephwire help flags`. */
+export const flagsPage: Page = {
+  usage: [GENERAL_USAGE],
+  blocks: [
+    'Flags work as in ceph: they can appear anywhere, be abbreviated and be bundled. COMMAND can also be JSON, such ' +
+      `as '{"prefix":"status"}'.`,
+    { title: 'Connection flags', rows: [...connectionFlagRows, ...configFlagRows] },
+    { title: 'Flags for commands of the cluster', rows: commandFlagRows },
+    {
+      title: 'Other flags',
+      rows: [globalFlagRow('version', { help: 'Print the version' }), globalFlagRow('help', { help: 'Print help' })]
+    },
+    {
+      title: 'Environment',
+      rows: [
+        ['CEPH_CONF', 'Path of ceph.conf'],
+        ['CEPH_KEYRING', 'Path of the keyring'],
+        ['CEPH_ARGS', 'More flags for every command'],
+        ['ALL_PROXY', 'Default of --proxy'],
+        ['NO_PROXY', 'Addresses that bypass ALL_PROXY']
+      ]
+    },
+    {
+      title: 'Exit codes',
+      rows: [
+        ['0', 'Success'],
+        ['1', 'No session with a monitor'],
+        ['2', 'Invalid flags'],
+        ['13', 'The cluster refused the credentials'],
+        ['other', 'The errno that the cluster returned']
+      ]
+    }
+  ]
+}
+
+/** The page that precedes a list of commands of the cluster or of a daemon. */
+export const commandListPage: Page = {
+  usage: [GENERAL_USAGE],
+  blocks: ['For the flags, see "cephwire help flags".']
+}
+
+/** Returns the page of a command of this program. */
+export function ownPage(name: string, command: OwnCommand): Page {
+  const { description, flags, globalFlags, formats, examples } = command
+  const ownRows = Object.entries(flags).map(([flag, help]) => flagRow(spellingsOf(flag), help))
+  const globalRows = (globalFlags ?? []).map(flag => {
+    const help = commandFlags[flag]
+    return globalFlagRow(flag, flag === 'format' && formats !== undefined ? { ...help, value: formats } : help)
+  })
+  return {
+    usage: usageOf(name, command),
+    blocks: [
+      ...description,
+      { title: 'Arguments', rows: command.arguments ?? [] },
+      { title: 'Flags', rows: [...ownRows, ...globalRows] },
+      { title: 'Examples', lines: examples.map(example => `cephwire ${example}`) },
+      globalFlags === undefined ? '' : CONNECTION_NOTE
+    ]
+  }
+}
+
+/** Returns the spellings of a flag from the command table. */
+export const spellingsOf = (flag: string): readonly string[] => (flag === 'format' ? ['-f', '--format'] : [`--${flag}`])
+
+/** Returns the synopsis that precedes a usage error: that of the named command, or else the general one. */
+export function shortUsage(name: string | undefined): string {
+  const command = ownCommand(name)
+  return formatUsage(
+    command === undefined ? [GENERAL_USAGE, '--help'] : [...usageOf(name!, command), `${name!} --help`]
+  )
+}
+
+const usageOf = (name: string, { usage }: OwnCommand): readonly string[] => usage.map(line => `${name} ${line}`)

@@ -1,0 +1,84 @@
+import { write } from '../io.js'
+import type { Io } from '../io.js'
+
+/** Help of one flag. */
+export interface FlagHelp {
+  /** Placeholder of the value, such as `FILE`, or the list of allowed values. Absent for a boolean flag. */
+  readonly value?: string | readonly string[]
+  readonly help: string
+}
+
+export type Row = readonly [term: string, description: string]
+
+/** A paragraph, a list of terms with descriptions, or lines that are not wrapped. An empty list is omitted. */
+export type Block =
+  | string
+  | { readonly title: string; readonly rows: readonly Row[] }
+  | { readonly title: string; readonly lines: readonly string[] }
+
+/** A help page. */
+export interface Page {
+  /** Synopsis lines, without the program's name. */
+  readonly usage: readonly string[]
+  readonly blocks: readonly Block[]
+}
+
+const MAX_COLUMNS = 100
+const MIN_COLUMNS = 60
+/** Maximum width of a term that shares its line with its description. */
+const MAX_TERM_COLUMNS = 30
+
+/** Prints a page on stdout, wrapped to the terminal's width and to at most 100 columns. */
+export function printPage({ usage, blocks }: Page, { stdout }: Io): Promise<void> {
+  const columns = Math.max(MIN_COLUMNS, Math.min(MAX_COLUMNS, stdout.columns || MAX_COLUMNS))
+  const terms = blocks.flatMap(block => (typeof block !== 'string' && 'rows' in block ? block.rows : []))
+  const termColumns = Math.max(0, ...terms.map(([term]) => term.length).filter(length => length <= MAX_TERM_COLUMNS))
+  const paragraphs = blocks.map(block => formatBlock(block, termColumns, columns)).filter(lines => lines.length > 0)
+  return write(stdout, [formatUsage(usage), ...paragraphs.map(lines => `${lines.join('\n')}\n`)].join('\n'))
+}
+
+/** Formats synopsis lines below one `usage:`. */
+export function formatUsage(usage: readonly string[]): string {
+  return usage.map((line, i) => `${i === 0 ? 'usage:' : '      '} cephwire ${line.trimEnd()}\n`).join('')
+}
+
+/** Returns the row of a flag. Long flags line up, whether or not they have a short form. */
+export function flagRow(spellings: readonly string[], { value, help }: FlagHelp): Row {
+  const long = spellings.filter(flag => flag.startsWith('--'))
+  const short = spellings.filter(flag => !long.includes(flag))
+  const names = `${short.length === 0 ? '    ' : ''}${[...short, ...long].join(', ')}`
+  if (value === undefined) return [names, help]
+  if (typeof value === 'string') return [`${names} ${value}`, help]
+  const placeholder = long[0]!.split('-').at(-1)!.toUpperCase()
+  return [`${names} ${placeholder}`, `${help}: ${alternatives(value)}`]
+}
+
+/** Joins words as in `a, b or c`. */
+export function alternatives(words: readonly string[]): string {
+  return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} or ${words.at(-1)!}`
+}
+
+function formatBlock(block: Block, termColumns: number, columns: number): readonly string[] {
+  if (typeof block === 'string') return wrap(block, columns)
+  const lines = 'lines' in block ? block.lines : block.rows.flatMap(row => formatRow(row, termColumns, columns - 2))
+  return lines.length === 0 ? [] : [`${block.title}:`, ...lines.map(line => `  ${line}`)]
+}
+
+function formatRow([term, description]: Row, termColumns: number, columns: number): readonly string[] {
+  const indent = termColumns + 2
+  const sharesLine = term.length <= termColumns
+  const lines = wrap(description, columns - indent)
+  const indented = lines.map((line, i) => (i === 0 && sharesLine ? term : '').padEnd(indent) + line)
+  return sharesLine ? indented : [term, ...indented]
+}
+
+/** Breaks a text at spaces. A command in double quotes stays on one line. */
+function wrap(text: string, columns: number): readonly string[] {
+  const lines: string[] = []
+  for (const word of text.match(/(?:"[^"]*"|\S)+/g) ?? []) {
+    const last = lines.at(-1)
+    if (last === undefined || last.length + 1 + word.length > columns) lines.push(word)
+    else lines[lines.length - 1] = `${last} ${word}`
+  }
+  return lines
+}
