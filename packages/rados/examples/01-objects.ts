@@ -1,11 +1,11 @@
 import { connect } from '@cephwire/rados'
 
 const rados = await connect() // reads ceph.conf and the keyring, as for the monitors
-const pool = await rados.pool('data')
+const pool = await rados.openPool('data')
 
 await pool.writeFull('greeting', 'hello')
 await pool.append('greeting', ' world')
-console.log(Buffer.from(await pool.read('greeting')).toString())
+console.log(await pool.read('greeting', { encoding: 'utf8' }))
 
 const { size } = await pool.stat('greeting')
 console.log(`${size} bytes`)

@@ -1,7 +1,7 @@
 import { connect, RadosError } from '@cephwire/rados'
 
 const rados = await connect()
-const pool = await rados.pool('data')
+const pool = await rados.openPool('data')
 
 /** Takes a job that nobody has taken. */
 async function take(job: string, worker: string): Promise<boolean> {
@@ -9,7 +9,7 @@ async function take(job: string, worker: string): Promise<boolean> {
     await pool.writeOp(job).create({ exclusive: true }).setXattr('worker', worker).run()
     return true
   } catch (error) {
-    if (error instanceof RadosError && error.errnoName === 'EEXIST') return false
+    if (error instanceof RadosError && error.code === 'EEXIST') return false
     throw error
   }
 }

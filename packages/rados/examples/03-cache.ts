@@ -1,17 +1,17 @@
 import { connect } from '@cephwire/rados'
 
 const rados = await connect()
-const pool = await rados.pool('data')
+const pool = await rados.openPool('data')
 await pool.writeFull('settings', 'blue')
 
 let settings: string | undefined
 const watch = pool.watch('settings')
 await watch.ready()
 const listening = (async () => {
-  // After an interruption comes `{ kind: 'missed' }`: it may have changed, too.
+  // After an interruption comes `{ kind: 'gap' }`: it may have changed, too.
   while ((await watch.next()).done !== true) settings = undefined
 })()
-const read = async (): Promise<string> => (settings ??= Buffer.from(await pool.read('settings')).toString())
+const read = async (): Promise<string> => (settings ??= await pool.read('settings', { encoding: 'utf8' }))
 
 console.log(await read())
 await pool.writeFull('settings', 'green')

@@ -2,11 +2,11 @@ import { hostname } from 'node:os'
 import { connect } from '@cephwire/rados'
 
 const rados = await connect()
-const pool = await rados.pool('data')
+const pool = await rados.openPool('data')
 
 const lock = await pool.lock('cluster', 'leader', { description: hostname() })
 // For everybody else it is EBUSY now.
-const { lockers } = await pool.lockers('cluster', 'leader')
+const { lockers } = await pool.listLockers('cluster', 'leader')
 console.log(lockers.map(({ description }) => description))
 await lock.release()
 await rados.close()

@@ -5,7 +5,7 @@ import { connect } from '@cephwire/rados'
 import type { AddressInfo } from 'node:net'
 
 const rados = await connect()
-const pool = await rados.pool('data')
+const pool = await rados.openPool('data')
 
 const server = createServer((request, response) => {
   const oid = decodeURIComponent(request.url!.slice(1))

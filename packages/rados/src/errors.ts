@@ -1,17 +1,16 @@
-import { CephError } from '@cephwire/codec'
+import { CephError, Errno, errnoName, errnoText } from '@cephwire/codec'
 import { FIRST_MISMATCH } from '@cephwire/messages/osd-ops'
-import { errnoName, errnoNumber, errnoText } from '@cephwire/mon-client'
-import type { CephErrorOptions } from '@cephwire/codec'
+import type { CephErrorCode, CephErrorOptions } from '@cephwire/codec'
 
-/** Which object an error is about. */
-export interface ObjectPlace {
-  /** The pool's name. */
+/** The object that an error refers to. */
+export interface ObjectRef {
+  /** Name of the pool. */
   readonly pool: string
-  /** Empty for operations on a whole pool. */
+  /** Empty for an operation on a whole pool. */
   readonly oid: string
 }
 
-const objectText = ({ pool, oid }: ObjectPlace): string =>
+const objectText = ({ pool, oid }: ObjectRef): string =>
   oid !== '' ? ` (${pool}/${oid})` : pool !== '' ? ` (pool ${pool})` : ''
 
 /** Options of a RadosError. */
@@ -21,18 +20,17 @@ export interface RadosErrorOptions extends CephErrorOptions {
 }
 
 /** Creates the error for one of the many calls, locks and watches that end together. */
-export type ErrorFactory = (place: ObjectPlace, mayHaveExecuted: boolean) => RadosError
+export type ErrorFactory = (place: ObjectRef, mayHaveExecuted: boolean) => RadosError
 
 const withOutcome = (what: string, mayHaveExecuted: boolean): string =>
   mayHaveExecuted ? `${what}; the operation may have been executed` : what
 
-/** `ERR_CEPH_RADOS`: an OSD has refused an operation. */
+/** An operation has failed. Base class of the errors of this package. */
 export class RadosError extends CephError {
-  override readonly code: `ERR_CEPH_${string}` = 'ERR_CEPH_RADOS'
-  /** Of Linux, positive: 2 for ENOENT. */
+  /** Name of the errno, such as `ENOENT`, unless a subclass documents an `ERR_CEPH_RADOS_…` code. */
+  override readonly code: CephErrorCode
+  /** Negative errno of Linux, as in Node's system errors: -2 for ENOENT. */
   readonly errno: number
-  /** `ENOENT` */
-  readonly errnoName: string
   readonly pool: string
   readonly oid: string
   /**
@@ -41,29 +39,29 @@ export class RadosError extends CephError {
    */
   readonly mayHaveExecuted: boolean
 
+  /** @param errno of either sign */
   constructor(
     errno: number,
-    place: ObjectPlace,
+    place: ObjectRef,
     what = errnoText(errno),
     { mayHaveExecuted = false, ...options }: RadosErrorOptions = {}
   ) {
     super(`${errnoName(errno)}: ${what}${objectText(place)}`, options)
-    this.errno = Math.abs(errno)
-    this.errnoName = errnoName(errno)
+    this.code = errnoName(errno)
+    this.errno = -Math.abs(errno)
     this.pool = place.pool
     this.oid = place.oid
     this.mayHaveExecuted = mayHaveExecuted
   }
 }
 
-/** `ERR_CEPH_RADOS_EXTENT`: an object has other bytes than compareExtent() has been given. */
+/** `ECANCELED`: the guard `compareExtent()` has found different bytes. */
 export class ExtentMismatchError extends RadosError {
-  override readonly code = 'ERR_CEPH_RADOS_EXTENT'
-  /** Of the first byte that differs, in what was given. */
+  /** Index of the first byte that differs, in the compared data. */
   readonly offset: number
 
-  constructor(place: ObjectPlace, offset: number) {
-    super(errnoNumber('ECANCELED')!, place, `The object has another byte than was expected, the one at ${offset}`)
+  constructor(place: ObjectRef, offset: number) {
+    super(Errno.ECANCELED, place, `The object has another byte than was expected, the one at ${offset}`)
     this.offset = offset
   }
 }
@@ -73,64 +71,64 @@ export class StriperFormatError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_STRIPER'
   /** Such as `striper.size`. */
   readonly attribute: string
-  /** What is wrong, for people. */
-  readonly likely: string
+  /** The fault, as a phrase for people. */
+  readonly hint: string
 
-  constructor(place: ObjectPlace, attribute: string, what: string) {
-    const likely = `the attribute ${attribute} ${what}`
-    super(errnoNumber('EINVAL')!, place, `Not a valid striped object: ${likely}`)
+  constructor(place: ObjectRef, attribute: string, what: string) {
+    const hint = `the attribute ${attribute} ${what}`
+    super(Errno.EINVAL, place, `Not a valid striped object: ${hint}`)
     this.attribute = attribute
-    this.likely = likely
+    this.hint = hint
   }
 }
 
-/** What an OSD has against an operation. @param result less than 0 */
-export function refusal(result: number, place: ObjectPlace): RadosError {
+/** Returns the error for the negative result of an op. */
+export function refusal(result: number, place: ObjectRef): RadosError {
   return -result < FIRST_MISMATCH
     ? new RadosError(-result, place)
     : new ExtentMismatchError(place, -result - FIRST_MISMATCH)
 }
 
-/** Why an operation has had no answer. */
-export type SilenceReason =
-  /** No OSD that is up leads the placement group. */
+/** Why an operation has timed out. */
+export type TimeoutReason =
+  /** The PG has no primary that is up. */
   | 'no-primary'
   /** The pool is full, or has reached its quota. */
   | 'pool-full'
-  /** The cluster pauses reads or writes. */
+  /** The cluster has paused reads or writes. */
   | 'paused'
-  /** The OSD has asked to wait: it repairs the object. */
+  /** The OSD has sent a backoff, for example while it recovers the object. */
   | 'backoff'
   /** The OSD cannot be reached. */
   | 'unreachable'
-  /** It was sent, and there is no answer yet. */
+  /** The op was sent, and the OSD has not replied. */
   | 'slow'
 
-/** What is known of an operation that waits. */
-export interface Silence {
-  readonly reason: SilenceReason
-  /** Such as `3.1f`. */
+/** Diagnosis of an operation that has not completed. */
+export interface TimeoutCause {
+  readonly reason: TimeoutReason
+  /** Id of the object's PG, such as `3.1f`; empty if unknown. */
   readonly pg: string
-  /** The OSDs that should serve it. */
+  /** Ids of the OSDs that should serve the PG. */
   readonly osds: readonly number[]
-  /** For people. */
-  readonly likely: string
+  /** The probable cause, as a phrase for people. */
+  readonly hint: string
 }
 
-/** `ERR_CEPH_RADOS_TIMEOUT`: an operation was not done in time. */
-export class RadosTimeoutError extends RadosError {
+/** `ERR_CEPH_RADOS_TIMEOUT`: an operation has not completed within its timeout. */
+export class RadosTimeoutError extends RadosError implements TimeoutCause {
   override readonly code = 'ERR_CEPH_RADOS_TIMEOUT'
-  readonly reason: SilenceReason
+  readonly reason: TimeoutReason
   readonly pg: string
   readonly osds: readonly number[]
-  readonly likely: string
+  readonly hint: string
 
-  constructor(place: ObjectPlace, timeout: number, silence: Silence, mayHaveExecuted: boolean) {
-    super(errnoNumber('ETIMEDOUT')!, place, `Not done after ${timeout} ms: ${silence.likely}`, { mayHaveExecuted })
-    this.reason = silence.reason
-    this.pg = silence.pg
-    this.osds = silence.osds
-    this.likely = silence.likely
+  constructor(place: ObjectRef, timeout: number, cause: TimeoutCause, mayHaveExecuted: boolean) {
+    super(Errno.ETIMEDOUT, place, `Not done after ${timeout} ms: ${cause.hint}`, { mayHaveExecuted })
+    this.reason = cause.reason
+    this.pg = cause.pg
+    this.osds = cause.osds
+    this.hint = cause.hint
   }
 
   /** Whether the call can be repeated without the risk of executing it twice. */
@@ -140,15 +138,13 @@ export class RadosTimeoutError extends RadosError {
 }
 
 /**
- * `ERR_CEPH_RADOS_BLOCKLISTED`: the cluster has fenced this client. It stays fenced after the blocklist entry has expired, as
+ * `ESHUTDOWN` (Ceph's EBLOCKLISTED): the cluster has fenced this client. It stays fenced after the blocklist entry has expired, as
  * does every Rados on the same MonClient.
  */
 export class BlocklistedError extends RadosError {
-  override readonly code = 'ERR_CEPH_RADOS_BLOCKLISTED'
-
-  constructor(place: ObjectPlace, mayHaveExecuted = false) {
+  constructor(place: ObjectRef, mayHaveExecuted = false) {
     const what = withOutcome('This client was blocklisted, and stays fenced', mayHaveExecuted)
-    super(errnoNumber('ESHUTDOWN')!, place, what, { mayHaveExecuted })
+    super(Errno.ESHUTDOWN, place, what, { mayHaveExecuted })
   }
 }
 
@@ -156,8 +152,8 @@ export class BlocklistedError extends RadosError {
 export class RadosOutcomeUnknownError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_UNKNOWN'
 
-  constructor(place: ObjectPlace, why: string, options: CephErrorOptions = {}) {
-    super(errnoNumber('ECONNRESET')!, place, withOutcome(why, true), { ...options, mayHaveExecuted: true })
+  constructor(place: ObjectRef, why: string, options: CephErrorOptions = {}) {
+    super(Errno.ECONNRESET, place, withOutcome(why, true), { ...options, mayHaveExecuted: true })
   }
 }
 
@@ -165,31 +161,29 @@ export class RadosOutcomeUnknownError extends RadosError {
 export class RadosClosedError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_CLOSED'
 
-  constructor(place: ObjectPlace, mayHaveExecuted = false) {
-    super(errnoNumber('ESHUTDOWN')!, place, withOutcome('The client is closed', mayHaveExecuted), { mayHaveExecuted })
+  constructor(place: ObjectRef, mayHaveExecuted = false) {
+    super(Errno.ESHUTDOWN, place, withOutcome('The client is closed', mayHaveExecuted), { mayHaveExecuted })
   }
 }
 
-/**
- * `ERR_CEPH_RADOS_POOL_NOT_FOUND`: the pool does not exist, or was deleted. The errno is ENOENT, as in librados: use
- * `isErrno()` of `@cephwire/rados/work` to test for a missing object.
- */
+/** `ENOENT`: no pool has this name or id. */
 export class PoolNotFoundError extends RadosError {
-  override readonly code = 'ERR_CEPH_RADOS_POOL_NOT_FOUND'
-
-  constructor(place: ObjectPlace, mayHaveExecuted = false) {
-    super(errnoNumber('ENOENT')!, place, 'There is no such pool', { mayHaveExecuted })
+  constructor(place: ObjectRef, mayHaveExecuted = false) {
+    super(Errno.ENOENT, place, 'There is no such pool', { mayHaveExecuted })
   }
 }
 
 /**
- * `ERR_CEPH_RADOS_POOL_FULL`: a write to a full pool was given up to keep the order of calls on its object. The errno is
- * ENOSPC, or EDQUOT for a quota.
+ * `ERR_CEPH_RADOS_POOL_DELETED`: the pool of an open Pool was deleted. librados reports ENOENT, and `errno` is that; the code differs
+ * so that `error.code === 'ENOENT'` never takes a deleted pool for a missing object.
  */
-export class PoolFullError extends RadosError {
-  override readonly code = 'ERR_CEPH_RADOS_POOL_FULL'
+export class PoolDeletedError extends PoolNotFoundError {
+  override readonly code = 'ERR_CEPH_RADOS_POOL_DELETED'
+}
 
-  constructor(errno: number, place: ObjectPlace, why: string, mayHaveExecuted: boolean) {
+/** `ENOSPC`, or `EDQUOT` for a quota: a write to a full pool was abandoned to keep the order of calls on its object. */
+export class PoolFullError extends RadosError {
+  constructor(errno: number, place: ObjectRef, why: string, mayHaveExecuted: boolean) {
     super(errno, place, withOutcome(`The pool is full, and ${why}`, mayHaveExecuted), { mayHaveExecuted })
   }
 }
@@ -198,8 +192,27 @@ export class PoolFullError extends RadosError {
 export class LockLostError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_LOCK_LOST'
 
-  constructor(place: ObjectPlace, name: string, why: string, options?: CephErrorOptions) {
-    super(errnoNumber('ENOLCK')!, place, `The lock ${name} was lost: ${why}`, options)
+  constructor(place: ObjectRef, name: string, why: string, options?: CephErrorOptions) {
+    super(Errno.ENOLCK, place, `The lock ${name} was lost: ${why}`, options)
+  }
+}
+
+/**
+ * Returns whether `error` is a RadosError with one of these errnos. Unlike a test of `error.code`, it is false for errors of other
+ * modules, such as `node:fs`, and for a PoolNotFoundError.
+ */
+export const isErrno = (error: unknown, ...names: readonly (keyof typeof Errno)[]): boolean =>
+  error instanceof RadosError &&
+  !(error instanceof PoolNotFoundError) &&
+  names.some(name => Errno[name] === -error.errno)
+
+/** Resolves to undefined if `call` rejects with an error that `isErrno()` matches: `await ignoreErrno('ENOENT', pool.read(oid))`. */
+export async function ignoreErrno<T>(name: keyof typeof Errno, call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call
+  } catch (error) {
+    if (isErrno(error, name)) return undefined
+    throw error
   }
 }
 

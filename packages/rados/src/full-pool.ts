@@ -11,7 +11,7 @@
 */
 import { PoolFlag } from '@cephwire/maps'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
-import { errnoNumber } from '@cephwire/mon-client'
+import { Errno } from '@cephwire/codec'
 import { PoolFullError } from './errors.js'
 import { mayHaveExecuted, objectKey } from './op.js'
 import { isFull } from './target.js'
@@ -41,7 +41,8 @@ export function markOvertaken(op: Op, started: Iterable<Op>): void {
     for (const other of opsBefore(op, started)) other.isOvertaken = isWrite(other)
 }
 
-export const waitsForSpace = ({ request, silence }: Op): boolean => request.writes && silence?.reason === 'pool-full'
+export const waitsForSpace = ({ request, timeoutCause }: Op): boolean =>
+  request.writes && timeoutCause?.reason === 'pool-full'
 
 /** Returns what an op does about `first`, the first op on its object that cannot be sent now. */
 export function resolveConflict(op: Op, first: Op): 'pass' | 'wait' | 'supersede' | 'fail' {
@@ -62,6 +63,6 @@ export function poolFullError(
   why = 'a later call on the object has superseded this write'
 ): PoolFullError {
   const { flags = 0n } = map.pools.get(op.request.locator.pool) ?? {}
-  const errno = errnoNumber((flags & PoolFlag.FULL_QUOTA) === 0n ? 'ENOSPC' : 'EDQUOT')!
+  const errno = (flags & PoolFlag.FULL_QUOTA) === 0n ? Errno.ENOSPC : Errno.EDQUOT
   return new PoolFullError(errno, op.request.place, why, mayHaveExecuted(op))
 }

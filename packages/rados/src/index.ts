@@ -1,19 +1,35 @@
 /** Objects in Ceph's pools. */
 export { connect, Rados } from './rados.js'
-export type { RadosOptions } from './rados.js'
+export type { CreatePoolOptions, ListedPool, RadosOptions } from './rados.js'
 export type { CloseOptions } from './lifecycle.js'
 export { Pool } from './pool.js'
+export type { CopySource, PoolRef } from './pool.js'
 export { ReadOp, WriteOp } from './operation.js'
-export type { Done } from './operation.js'
-export type { StreamOptions } from './streams.js'
-export type { PoolSnapshot } from './pool-snapshots.js'
-export type { OpOptions, PoolView, ReadOptions, ReadRange, WriteOptions, Written } from './pool-options.js'
-export type { ReadFrom } from './near.js'
+export type { ChecksumOptions, ExtentOptions, OpResult, SparseReadOptions } from './operation.js'
+export type { RangeStreamOptions, ReadStreamOptions, WriteStreamOptions } from './streams.js'
+export type { PoolSnapshot, SnapshotRef } from './pool-snapshots.js'
+export type {
+  EncodingOptions,
+  ExecOptions,
+  GetOptions,
+  ListOmapKeysOptions,
+  ListOmapOptions,
+  OffsetOptions,
+  OpOptions,
+  PoolView,
+  RangeOptions,
+  ReadOpOptions,
+  ReadOptions,
+  WriteOpOptions,
+  WriteOptions,
+  WriteResult
+} from './pool-options.js'
+export type { ReadPolicy } from './near.js'
 export { Striper } from './striper/striper.js'
-export type { StripedStat } from './striper/striper.js'
+export type { StripedReadOptions, StripedStat } from './striper/striper.js'
 export type { Layout } from './layout.js'
 export { Watch } from './watch.js'
-export type { Missed, Notification, WatchEvent } from './watch.js'
+export type { Notification, WatchEvent, WatchGap } from './watch.js'
 export type { ListOptions } from './list.js'
 export { ObjectLock } from './object-lock.js'
 export type { LockOptions } from './object-lock.js'
@@ -25,6 +41,8 @@ export type {
   Clone,
   Comparison,
   DataExtent,
+  Decoded,
+  Encoding,
   Extent,
   Inconsistencies,
   InconsistentObject,
@@ -34,18 +52,25 @@ export type {
   ListedWatcher,
   ObjectError,
   ObjectStat,
+  OmapEntries,
   OmapKeyPage,
+  OmapKeyPageOptions,
   OmapPage,
+  OmapPageOptions,
   ScrubbedObject,
   ShardError,
   SnapSet,
   SnapSetError,
+  ValueMap,
   Watcher
 } from './steps.js'
 export {
   BlocklistedError,
   ExtentMismatchError,
+  ignoreErrno,
+  isErrno,
   LockLostError,
+  PoolDeletedError,
   PoolFullError,
   PoolNotFoundError,
   RadosClosedError,
@@ -54,5 +79,7 @@ export {
   RadosTimeoutError,
   StriperFormatError
 } from './errors.js'
-export type { ObjectPlace, RadosErrorOptions, Silence, SilenceReason } from './errors.js'
-export { checkOptions } from '@cephwire/mon-client'
+export type { ObjectRef, RadosErrorOptions, TimeoutCause, TimeoutReason } from './errors.js'
+export type { RadosOpTrace } from './tracing.js'
+export { stringifyJson } from '@cephwire/codec'
+export type { BytesLike } from '@cephwire/codec'

@@ -6,13 +6,15 @@
 
   The MonClient is ended only if it belongs to this client, and last: calls in flight need it for maps and connections.
 */
-import { onAbort, setTimer, systemClock } from '@cephwire/internal'
+import { abortable, checkOptions, onAbort, setTimer, systemClock } from '@cephwire/internal'
 import { Calls } from './calls.js'
 import { closedError } from './errors.js'
+import { opKinds } from './pool-options.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ErrorFactory } from './errors.js'
 import type { Objecter } from './objecter.js'
 import type { OpOwner } from './op.js'
+import type { OpOptions } from './pool-options.js'
 
 /** Options of `Rados#close()`. */
 export interface CloseOptions {
@@ -28,6 +30,33 @@ export interface Resource {
   readonly release: () => Promise<void>
   /** Ends it without I/O, since the client is fenced or destroyed. */
   readonly abort: (error: ErrorFactory) => void
+}
+
+/** Waits for a promise. The signal ends the wait, not the work. */
+export function waitFor<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return work
+  work.catch(() => undefined)
+  return abortable(signal, (resolve, reject) => {
+    work.then(resolve, reject)
+    return () => undefined
+  })
+}
+
+/**
+ * Runs a public method whose callers share one request, such as `watch.close()`. Not async: without a signal, it returns the shared
+ * promise, which may already have a rejection handler.
+ */
+export function joinRequest(
+  method: string,
+  options: OpOptions | undefined,
+  request: (timeout: number | undefined) => Promise<void>
+): Promise<void> {
+  try {
+    checkOptions(options, opKinds, method)
+    return waitFor(request(options?.timeout), options?.signal)
+  } catch (error) {
+    return Promise.reject(error as Error)
+  }
 }
 
 /** The calls and resources of one Rados, and its end. */

@@ -1,10 +1,13 @@
-import { parsePgId } from '@cephwire/codec'
-import { errnoNumber } from '@cephwire/mon-client'
+import { Errno, parsePgId } from '@cephwire/codec'
+import { osdMapObjectToPg } from '@cephwire/maps'
 import { compareHObjects, FIRST_HOBJECT, reverseBits } from '@cephwire/messages/osd-ops'
-import { RadosError } from './errors.js'
+import { PoolDeletedError, RadosError } from './errors.js'
+import { opKinds } from './pool-options.js'
 import * as steps from './steps.js'
-import type { ObjectLocator } from '@cephwire/messages'
+import type { PgId } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 import type { HObject } from '@cephwire/messages/osd-ops'
+import type { IoContext } from './io-context.js'
 import type { OpOptions } from './pool-options.js'
 import type { ListedObject } from './steps.js'
 
@@ -14,61 +17,79 @@ const PAGE = 1024
 const ALL_NAMESPACES = '\x01'
 const HASHES = 2 ** 32
 
-type ListStep = ReturnType<typeof steps.listPg>
-
-/** Which objects to list. */
+/** Options of `Pool#list()`. */
 export interface ListOptions extends OpOptions {
-  readonly allNamespaces?: boolean
-  /** Goes on behind an object of an earlier listing, which may be gone meanwhile. */
-  readonly after?: ListedObject
-  /** One of so many parts of the pool, from 0 on: for several who list it at the same time. */
-  readonly part?: { readonly number: number; readonly of: number }
-  /** Only those of this placement group, such as `2.1f`; in place of `part`. */
-  readonly pg?: string
+  /** Whether to list all namespaces, and not only that of the Pool. Default: false. */
+  readonly allNamespaces?: boolean | undefined
+  /** Resumes after an entry of an earlier listing. The object need not exist any more. */
+  readonly after?: ListedObject | undefined
+  /** Lists one of `count` disjoint slices of the pool; `index` starts at 0. Implements `rados_object_list_slice()`. */
+  readonly slice?: { readonly index: number; readonly count: number } | undefined
+  /** Lists only one PG, such as `2.1f`. Cannot be combined with `slice`. */
+  readonly pg?: string | undefined
 }
 
-/** What is asked in a listing. */
-export interface Listing {
-  readonly pool: ObjectLocator
-  readonly pgNum: number
-  /** Of an object in that pool. */
-  readonly hashOf: (object: ListedObject) => number
-  readonly run: (step: ListStep, locator: ObjectLocator) => Promise<ReturnType<ListStep['read']>>
+export const listKinds = {
+  allNamespaces: 'boolean',
+  after: 'object',
+  slice: { index: 'size', count: 'size' },
+  pg: 'string',
+  ...opKinds
+} as const satisfies OptionKinds<ListOptions>
+
+/** Validates the selection, and returns the function that lists it. @throws TypeError; RangeError */
+export function listPool(pool: bigint, options: ListOptions): (io: IoContext) => AsyncIterable<ListedObject> {
+  const { after, slice, pg } = options
+  if (after !== undefined && [after.oid, after.namespace, after.locator].some(field => typeof field !== 'string')) {
+    throw new TypeError('The option after must be an entry of a listing: { oid, namespace, locator }')
+  }
+  if (pg === undefined) {
+    const range = rangeOfSlice(slice ?? { index: 0, count: 1 })
+    return io => listObjects(io, () => range, options)
+  }
+  if (slice !== undefined) throw new TypeError('The options pg and slice cannot be combined')
+  const seed = seedIn(pool, pg)
+  return io => listObjects(io, pgNum => rangeOfPg(seed, pgNum), options)
 }
 
 /**
- * The objects of a pool in the order of their hashes, read backwards bit by bit: a placement group is a piece of that order.
- * So an answer says where the next group begins, also if the pool is split meanwhile.
+ * Yields objects in the order of their bit-reversed hashes, in which each PG is a contiguous range. So a reply says where the next
+ * PG begins, also if PGs split meanwhile.
  */
-export async function* listObjects(
-  { pool, pgNum, hashOf, run }: Listing,
-  { allNamespaces = false, after, part = { number: 0, of: 1 }, pg }: ListOptions
+async function* listObjects(
+  io: IoContext,
+  rangeOf: (pgNum: number) => HashRange,
+  options: ListOptions
 ): AsyncGenerator<ListedObject, void, undefined> {
-  const nspace = allNamespaces ? ALL_NAMESPACES : pool.nspace
-  const [from, end] = pg === undefined ? rangeOfPart(part) : rangeOfPg(seedIn(pool.pool, pg), pgNum)
+  const { allNamespaces = false, after } = options
+  const { id: pool, pgPool } = io
+  if (pgPool === undefined) throw new PoolDeletedError(io.refOf(''))
+  const map = io.client.objecter.map.newest!
+  const hashOf = ({ oid: name, locator: key, namespace }: ListedObject): number =>
+    osdMapObjectToPg(map, { pool, name, key, namespace })!.hash
+  const nspace = allNamespaces ? ALL_NAMESPACES : io.locator.nspace
+  const [from, end] = rangeOf(pgPool.pgNum)
   const isBefore = (hash: number): boolean => reverseBits(hash) < end
-  let cursor: HObject = from === 0 ? FIRST_HOBJECT : { ...FIRST_HOBJECT, pool: pool.pool, hash: reverseBits(from) }
-  if (after !== undefined) cursor = behind(after, pool.pool, hashOf(after))
+  let cursor: HObject = from === 0 ? FIRST_HOBJECT : { ...FIRST_HOBJECT, pool, hash: reverseBits(from) }
+  if (after !== undefined) cursor = behind(after, pool, hashOf(after))
   while (!cursor.max && isBefore(cursor.hash)) {
-    const page = await run(steps.listPg(cursor, 0, PAGE), { ...pool, key: '', nspace, hash: BigInt(cursor.hash) })
+    const locator = { pool, key: '', nspace, hash: BigInt(cursor.hash) }
+    const page = await io.getOfPg('list', locator, steps.listPg(cursor, 0, PAGE), options)
     const isWhole = end === HASHES || (!page.next.max && isBefore(page.next.hash))
     yield* isWhole ? page.objects : page.objects.filter(object => isBefore(hashOf(object)))
     if (compareHObjects(page.next, cursor) <= 0) {
-      const place = { pool: String(pool.pool), oid: '' }
-      throw new RadosError(errnoNumber('EIO')!, place, 'An OSD does not say where the listing goes on')
+      throw new RadosError(Errno.EIO, io.refOf(''), 'An OSD does not say where the listing goes on')
     }
     cursor = page.next
   }
 }
 
-/** Hashes, read backwards: from the first up to the second, which is not in the range. */
+/** Half-open range of bit-reversed hashes. */
 type HashRange = readonly [from: number, end: number]
 
-function rangeOfPart({ number, of }: NonNullable<ListOptions['part']>): HashRange {
-  if (!(Number.isInteger(of) && Number.isInteger(number) && number >= 0 && number < of)) {
-    throw new RangeError(`There is no part ${number} of ${of}: expected 0 to ${of - 1}`)
-  }
-  return [number, number + 1].map(part => Math.floor((HASHES * part) / of)) as [number, number]
+function rangeOfSlice({ index, count }: NonNullable<ListOptions['slice']>): HashRange {
+  if (!(index < count)) throw new RangeError(`There is no slice ${index} of ${count}: expected 0 to ${count - 1}`)
+  return [Math.floor((HASHES * index) / count), Math.floor((HASHES * (index + 1)) / count)]
 }
 
 /** Its hashes end with the bits of the seed. A group that has not been split yet has those of the later one, too. */
@@ -81,9 +102,14 @@ function rangeOfPg(seed: number, pgNum: number): HashRange {
   return [from, from + HASHES / (isWhole ? half : 2 ** bits)]
 }
 
-/** @throws CodecError for what is no placement group; RangeError for one of another pool */
+/** @throws TypeError for an invalid PG id; RangeError for a PG of another pool */
 export function seedIn(pool: bigint, text: string): number {
-  const pg = parsePgId(text)
+  let pg: PgId
+  try {
+    pg = parsePgId(text)
+  } catch (cause) {
+    throw new TypeError('The PG must be an id such as 2.1f', { cause })
+  }
   if (pg.pool === pool) return pg.seed
   throw new RangeError(`Placement group ${text} is not in pool ${pool}`)
 }

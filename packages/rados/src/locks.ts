@@ -16,7 +16,6 @@ import {
 import { list, record, string, u8, versioned } from '@cephwire/codec/struct'
 import * as steps from './steps.js'
 import type { EntityAddr } from '@cephwire/codec'
-import type { OpOptions } from './pool-options.js'
 import type { Step } from './steps.js'
 
 /** ClsLockType */
@@ -59,31 +58,24 @@ const infoOutput = versioned(HEAD, {
 /** cls_lock_list_locks_reply */
 const namesOutput = versioned(HEAD, { locks: list(string) })
 
-/** Somebody who holds a lock. */
+/** A holder of a lock. */
 export interface Locker {
   /** The global_id of the client. */
   readonly client: bigint
   readonly cookie: string
   readonly addr: EntityAddr
   readonly description: string
-  /** Undefined for a lock that never ends by itself. */
+  /** Undefined for a lock that does not expire. */
   readonly expires: Date | undefined
 }
 
-/** What is known of a lock. */
+/** State of a lock. */
 export interface LockInfo {
-  /** False also for a lock that nobody has had yet. */
+  /** False for a shared lock, and for a lock that was never taken. */
   readonly exclusive: boolean
   readonly tag: string
   readonly lockers: readonly Locker[]
 }
-
-/** Calls a method of the class `lock` for one object. */
-export type CallLock = (
-  method: string,
-  input: Uint8Array,
-  options: (OpOptions & { readonly writes?: boolean }) | undefined
-) => Promise<Uint8Array>
 
 /** The arguments of the method `lock`, without its flags. */
 export interface LockRequest {
@@ -104,14 +96,21 @@ export function lockStep({ shared, duration, ...request }: LockRequest, flags: n
 export const unlockStep = ({ name, cookie }: LockRequest): Step<unknown> =>
   steps.call('lock', 'unlock', encode(unlockInput, { name, cookie }))
 
-export const breakStep = ({ name, cookie }: LockRequest, client: bigint): Step<unknown> =>
-  steps.call('lock', 'break_lock', encodeBreak(name, { client, cookie }))
+export function breakLockStep(name: string, { client, cookie }: Pick<Locker, 'client' | 'cookie'>): Step<unknown> {
+  if (typeof client !== 'bigint' || typeof cookie !== 'string') {
+    throw new TypeError('The locker must be an entry of listLockers(): { client: bigint, cookie: string }')
+  }
+  const locker = { type: EntityType.Client, num: client }
+  return steps.call('lock', 'break_lock', encode(breakInput, { name, locker, cookie }))
+}
 
-const encodeBreak = (name: string, { client, cookie }: Pick<Locker, 'client' | 'cookie'>): Uint8Array =>
-  encode(breakInput, { name, locker: { type: EntityType.Client, num: client }, cookie })
+export const lockInfoStep = (name: string): Step<LockInfo> => ({
+  ...steps.call('lock', 'get_info', encode(infoInput, { name })),
+  read: decodeLockInfo
+})
 
-export async function lockInfo(call: CallLock, name: string, options?: OpOptions): Promise<LockInfo> {
-  const { lockers, type, tag } = decode(infoOutput, await call('get_info', encode(infoInput, { name }), options))
+function decodeLockInfo(output: Uint8Array): LockInfo {
+  const { lockers, type, tag } = decode(infoOutput, output)
   return {
     // There is another exclusive type, whose object is removed with the lock.
     exclusive: type !== LockType.None && type !== LockType.Shared,
@@ -123,15 +122,7 @@ export async function lockInfo(call: CallLock, name: string, options?: OpOptions
   }
 }
 
-export async function lockNames(call: CallLock, options?: OpOptions): Promise<readonly string[]> {
-  return decode(namesOutput, await call('list_locks', new Uint8Array(0), options)).locks
-}
-
-export async function breakLock(
-  call: CallLock,
-  name: string,
-  locker: Pick<Locker, 'client' | 'cookie'>,
-  options?: OpOptions
-): Promise<void> {
-  await call('break_lock', encodeBreak(name, locker), { ...options, writes: true })
-}
+export const lockNamesStep = (): Step<readonly string[]> => ({
+  ...steps.call('lock', 'list_locks', ''),
+  read: output => decode(namesOutput, output).locks
+})

@@ -2,10 +2,10 @@ import { osdMapDistance } from '@cephwire/maps'
 import type { CrushLocation, OSDMap } from '@cephwire/maps'
 
 /**
- * Who answers reads: the OSD that leads, the one that is nearest to this client, or each in turn. An OSD that has only a copy
- * says so when it cannot answer, and the one that leads is asked.
+ * Replica read policy: the primary, the nearest replica by CRUSH location, or round-robin. A read that a replica cannot serve is
+ * sent to the primary.
  */
-export type ReadFrom = 'primary' | 'nearest' | 'balanced'
+export type ReadPolicy = 'primary' | 'nearest' | 'balanced'
 
 /** Chooses among the OSDs that have a copy. The first is the one that leads. */
 export type ChooseCopy = (osds: readonly number[], map: OSDMap) => number

@@ -1,30 +1,34 @@
 import { notifyResult } from '@cephwire/messages/osd-ops'
-import { abortable, onAbort, setTimer, systemClock } from '@cephwire/internal'
+import { abortable, onAbort, setTimer, systemClock, toBuffer } from '@cephwire/internal'
 import { RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { MOVED } from './op.js'
+import { opKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import { PAUSE, WatchOpcode } from './watch.js'
 import type { BytesLike } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from './pool-options.js'
 import type { Watcher } from './steps.js'
 import type { ObjectLine } from './watch.js'
 
-/** How to notify. */
+/** Options of `Pool#notify()`. */
 export interface NotifyOptions extends OpOptions {
-  /** Milliseconds for the watchers to reply, counted in seconds. Default: 10 000, as in librados. */
+  /** Milliseconds that the OSD waits for the watchers' replies, rounded up to seconds. Default: 10 000, as in librados. */
   readonly replyTimeout?: number | undefined
 }
 
-/** What a watcher has replied. */
+export const notifyKinds = { replyTimeout: 'number', ...opKinds } as const satisfies OptionKinds<NotifyOptions>
+
+/** The reply of one watcher. */
 export interface NotifyReply extends Watcher {
-  readonly payload: Uint8Array
+  readonly payload: Buffer
 }
 
-/** What became of a notification. */
+/** Result of `Pool#notify()`. */
 export interface NotifyResult {
   readonly replies: readonly NotifyReply[]
-  /** Watchers that have not replied in time. */
-  readonly silent: readonly Watcher[]
+  /** Watchers that have not replied within `replyTimeout`. */
+  readonly timedOut: readonly Watcher[]
 }
 
 const REPLY_TIMEOUT = 10_000
@@ -56,7 +60,7 @@ export async function notify(
         completed = resolve
         cancels.push(onAbort(link.signal, () => reject(link.signal.reason as Error)))
         if (timeout > 0) {
-          const late = new RadosTimeoutError(place, timeout, silenceOf(seconds), true)
+          const late = new RadosTimeoutError(place, timeout, timeoutCauseOf(seconds), true)
           cancels.push(setTimer(systemClock, deadline - systemClock.now(), () => reject(late)))
         }
         return () => undefined
@@ -73,15 +77,17 @@ export async function notify(
   }
 }
 
-const silenceOf = (seconds: number): ConstructorParameters<typeof RadosTimeoutError>[2] => ({
-  ...{ reason: 'slow', pg: '', osds: [] },
-  likely: `somebody who watches the object has not replied; the OSD waits ${seconds} s for them`
+const timeoutCauseOf = (seconds: number): ConstructorParameters<typeof RadosTimeoutError>[2] => ({
+  reason: 'slow',
+  pg: '',
+  osds: [],
+  hint: `somebody who watches the object has not replied; the OSD waits ${seconds} s for them`
 })
 
 function resultOf(data: Uint8Array): NotifyResult {
   const { replies, missed } = steps.decode(notifyResult, data)
   return {
-    replies: replies.map(({ gid, cookie, reply }) => ({ client: gid, cookie, payload: reply })),
-    silent: missed.map(({ gid, cookie }) => ({ client: gid, cookie }))
+    replies: replies.map(({ gid, cookie, reply }) => ({ client: gid, cookie, payload: toBuffer(reply) })),
+    timedOut: missed.map(({ gid, cookie }) => ({ client: gid, cookie }))
   }
 }

@@ -1,40 +1,39 @@
 import { randomUUID } from 'node:crypto'
 import { setTimer, systemClock } from '@cephwire/internal'
-import { checkOptions } from '@cephwire/mon-client'
-import { LockLostError, PoolNotFoundError, RadosError, withMayHaveExecuted } from './errors.js'
-import { breakStep, lockStep, MAY_RENEW, MUST_RENEW, unlockStep } from './locks.js'
-import { opOptionKinds } from './pool-options.js'
+import { isErrno, LockLostError, PoolNotFoundError, RadosError, withMayHaveExecuted } from './errors.js'
+import { joinRequest } from './lifecycle.js'
+import { breakLockStep, lockStep, MAY_RENEW, MUST_RENEW, unlockStep } from './locks.js'
+import { opKinds } from './pool-options.js'
 import * as steps from './steps.js'
-import { isErrno } from './work.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { ObjectPlace } from './errors.js'
+import type { ObjectRef } from './errors.js'
 import type { Resource } from './lifecycle.js'
 import type { LockRequest } from './locks.js'
 import type { Outcome } from './op.js'
 import type { OpOptions } from './pool-options.js'
 import type { Step } from './steps.js'
 
-/** How to take a lock. */
+/** Options of `Pool#lock()`. `signal` and `timeout` apply to taking the lock. */
 export interface LockOptions extends OpOptions {
-  /** Whether others may have it, too, if they want it shared. Default: false. */
-  readonly shared?: boolean
+  /** Whether other clients may hold the lock too, if they also ask for a shared lock. Default: false. */
+  readonly shared?: boolean | undefined
   /**
-   * Milliseconds after which the lock ends unless it is renewed, which happens by itself while this process lives. 0: it never
-   * ends by itself, not even if this process dies. Default: 30 000.
+   * Milliseconds after which the lock expires. It is renewed automatically until it is released. With 0 it never expires, not even
+   * if this process dies. Default: 30 000.
    */
-  readonly duration?: number
-  /** For people who look at the lockers. */
-  readonly description?: string
-  /** Others have to give the same for a shared lock. */
-  readonly tag?: string
-  /** Tells the locks of one client apart. Default: a random one. */
-  readonly cookie?: string
-  /** Fails with ENOENT if there is no such object. Default: false, the object is made. */
-  readonly mustExist?: boolean
+  readonly duration?: number | undefined
+  /** Text that `listLockers()` shows. Default: empty. */
+  readonly description?: string | undefined
+  /** All holders of a shared lock must give the same tag. Default: empty. */
+  readonly tag?: string | undefined
+  /** Distinguishes the locks of one client. Default: a random UUID. */
+  readonly cookie?: string | undefined
+  /** Whether to fail with ENOENT if the object does not exist. Default: false, the object is created. */
+  readonly mustExist?: boolean | undefined
 }
 
-const lockKinds = {
-  ...opOptionKinds,
+export const lockKinds = {
+  ...opKinds,
   shared: 'boolean',
   duration: 'number',
   description: 'string',
@@ -48,12 +47,12 @@ const NOT_HELD = 'it has expired, was broken, or its object was removed'
 
 /** The object that is locked, and the client that locks it. */
 export interface LockHost {
-  readonly place: ObjectPlace
+  readonly place: ObjectRef
   /** Identifies the object in the cluster, including its namespace and locator. */
   readonly key: string
   readonly mon: { readonly globalId: bigint }
-  /** Runs a write op on the object. */
-  run(request: readonly Step<unknown>[], options?: OpOptions): Promise<Outcome>
+  /** Runs a write op on the object. @param operation name in the trace; undefined for no trace */
+  run(request: readonly Step<unknown>[], options?: OpOptions, operation?: string): Promise<Outcome>
   /** As `Lifecycle#hold()`. */
   hold(resource: Resource): () => void
 }
@@ -63,6 +62,9 @@ export interface LockHost {
  * cookie apart, so unlocking one would remove the other.
  */
 const withGivenCookie = new WeakMap<LockHost['mon'], Set<ObjectLock>>()
+
+/** Takes a lock, and keeps renewing it. @throws as Pool#lock() */
+export let takeLock: (host: LockHost, name: string, options: LockOptions) => Promise<ObjectLock>
 
 /** A lock that this client holds. */
 export class ObjectLock implements AsyncDisposable {
@@ -92,9 +94,11 @@ export class ObjectLock implements AsyncDisposable {
     })
   }
 
-  /** @internal use Pool#lock() */
-  static async take(host: LockHost, name: string, options: LockOptions): Promise<ObjectLock> {
-    checkOptions(options, lockKinds)
+  static {
+    takeLock = (host, name, options) => ObjectLock.#create(host, name, options)
+  }
+
+  static async #create(host: LockHost, name: string, options: LockOptions): Promise<ObjectLock> {
     options.signal?.throwIfAborted()
     const {
       shared = false,
@@ -143,7 +147,7 @@ export class ObjectLock implements AsyncDisposable {
       // The caller gets no lock to release, though the OSD may have granted it.
       const mayBeHeld = wasGranted || !(error instanceof RadosError) || error.mayHaveExecuted
       if (mayBeHeld) this.#released = this.release().catch(() => this.#unregister())
-      else this.leave()
+      else this.abandon()
       throw mayBeHeld ? withMayHaveExecuted(error) : error
     }
     this.#isGranted = true
@@ -195,18 +199,20 @@ export class ObjectLock implements AsyncDisposable {
 
   /**
    * Releases the lock. Idempotent; after a failure other than LockLostError, another call tries again. Implements
-   * `rados_unlock()`.
+   * `rados_unlock()`. An abort ends the wait, not the request.
    *
    * @throws LockLostError if the lock was not held any more, so another client may have held it meanwhile; any other RadosError
    * if it may still be held, until it expires or is broken
    */
-  release(): Promise<void> {
-    const released = (this.#released ??= this.#unlock())
-    this.#end(new Error('The lock was released'))
-    return released
+  release(options?: OpOptions): Promise<void> {
+    return joinRequest('lock.release', options, timeout => {
+      const released = (this.#released ??= this.#unlock(timeout))
+      this.#end(new Error('The lock was released'))
+      return released
+    })
   }
 
-  async #unlock(): Promise<void> {
+  async #unlock(timeout: number | undefined): Promise<void> {
     for (let others = this.#withSameCookie(); others.length > 0; others = this.#withSameCookie()) {
       if (others.some(other => other.#isGranted)) {
         this.#unregister()
@@ -215,7 +221,7 @@ export class ObjectLock implements AsyncDisposable {
       await Promise.allSettled(others.map(other => other.#taken))
     }
     try {
-      await this.#removeLocker()
+      await this.#removeLocker(timeout)
       this.#unregister()
     } catch (error) {
       const isGone = isErrno(error, 'ENOENT')
@@ -230,9 +236,11 @@ export class ObjectLock implements AsyncDisposable {
   }
 
   /** The method `unlock` finds only locks of the global_id that it is sent under, which may change while it waits. */
-  async #removeLocker(): Promise<void> {
-    const unlock = (): Promise<unknown> =>
-      this.#host.run([this.#hasNewGlobalId() ? breakStep(this.#request, this.#locker) : unlockStep(this.#request)])
+  async #removeLocker(timeout: number | undefined): Promise<void> {
+    const { name, cookie } = this.#request
+    const step = (): Step<unknown> =>
+      this.#hasNewGlobalId() ? breakLockStep(name, { client: this.#locker, cookie }) : unlockStep(this.#request)
+    const unlock = (): Promise<unknown> => this.#host.run([step()], { timeout }, 'unlock')
     const hadNewGlobalId = this.#hasNewGlobalId()
     try {
       await unlock()
@@ -251,10 +259,10 @@ export class ObjectLock implements AsyncDisposable {
     }
   }
 
-  /** Leaves the lock as it is: it ends after its duration, or when somebody breaks it. */
-  leave(): void {
+  /** Stops renewing the lock without releasing it. It remains until it expires or is broken. Does no I/O. */
+  abandon(): void {
     this.#released = Promise.resolve()
-    this.#lose(new Error('The lock was left'))
+    this.#lose(new Error('The lock was abandoned'))
   }
 
   #hasNewGlobalId(): boolean {
@@ -284,7 +292,3 @@ export class ObjectLock implements AsyncDisposable {
     return this.release()
   }
 }
-
-/** Takes a lock, and keeps renewing it. @throws as Pool#lock() */
-export const takeLock = (host: LockHost, name: string, options: LockOptions): Promise<ObjectLock> =>
-  ObjectLock.take(host, name, options)

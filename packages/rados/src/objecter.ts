@@ -1,13 +1,12 @@
-import { formatPgId } from '@cephwire/codec'
+import { Errno, formatPgId } from '@cephwire/codec'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
 import { onAbort, PendingMap, releaseBuffer, setTimer, systemClock } from '@cephwire/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
-import { errnoNumber } from '@cephwire/mon-client'
 import { isBlocklisted } from './blocklist.js'
 import {
   blocklistedError,
   closedError,
-  PoolNotFoundError,
+  PoolDeletedError,
   RadosError,
   RadosOutcomeUnknownError,
   refusal
@@ -27,12 +26,13 @@ import { Links } from './links.js'
 import { abortReason, mapError, mayHaveExecuted, messageOf, objectKey, outputsOf, placeOf, timeoutError } from './op.js'
 import { OsdSession } from './osd-session.js'
 import { PendingWrites } from './pending-writes.js'
+import { inputBytes } from './steps.js'
 import { addrsOf, targetIn } from './target.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { MOSDOpReply, MWatchNotify } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
-import type { ErrorFactory, Silence } from './errors.js'
+import type { ErrorFactory, TimeoutCause } from './errors.js'
 import type { InflightLimits } from './inflight.js'
 import type { Op, OpOwner, Outcome, Request } from './op.js'
 import type { Target } from './target.js'
@@ -44,10 +44,7 @@ export type TakeEvent = (event: MWatchNotify, data: Uint8Array) => void
 const PAUSE = 200
 /** Milliseconds for the answer of a monitor. Without a quorum there is none, and the OSDs are spoken with all the same. */
 const ASKING = 10_000
-const EAGAIN = errnoNumber('EAGAIN')!
-const ESHUTDOWN = errnoNumber('ESHUTDOWN')!
-const EIO = errnoNumber('EIO')!
-const EMSGSIZE = errnoNumber('EMSGSIZE')!
+const { EAGAIN, EIO, EMSGSIZE, ESHUTDOWN } = Errno
 /** More than an object may have. */
 const MAX_DATA_BYTES = 256 * 1024 * 1024
 
@@ -88,9 +85,11 @@ export class Objecter {
   /** Whether the monitors are asked for the newest epoch. */
   #isAsking = false
   readonly map: FollowedMap
+  readonly limits: InflightLimits
 
   constructor(mon: MonClient, limits: InflightLimits) {
     this.#mon = mon
+    this.limits = limits
     this.#inflight = new Inflight(limits)
     if (fenced.has(mon)) this.#stopped = blocklistedError
     this.map = new FollowedMap(mon, {
@@ -131,7 +130,7 @@ export class Objecter {
       signal?.throwIfAborted()
       this.throwIfStopped(request)
       link?.signal.throwIfAborted()
-      const bytes = request.steps.reduce((sum, { input }) => sum + input.length, 0)
+      const bytes = inputBytes(request.steps)
       if (bytes > MAX_DATA_BYTES) {
         throw new RadosError(EMSGSIZE, request.place, `${bytes} bytes are more than an OSD takes: write them in parts`)
       }
@@ -141,7 +140,7 @@ export class Objecter {
         tid,
         request,
         target: undefined,
-        silence: undefined,
+        timeoutCause: undefined,
         session: undefined,
         attempts: 0,
         globalId: undefined,
@@ -216,15 +215,15 @@ export class Objecter {
     const conflict = first === undefined ? 'pass' : resolveConflict(op, first)
     if (conflict === 'supersede') return this.#inflight.pause(() => this.#supersede(op, map))
     if (conflict === 'fail') return this.#fail(op, poolFullError(map, op, 'an earlier write to the object waits'))
-    let target: Target | Silence | undefined
+    let target: Target | TimeoutCause | undefined
     try {
-      target = conflict === 'pass' ? targetIn(map, op.request) : first!.silence
+      target = conflict === 'pass' ? targetIn(map, op.request) : first!.timeoutCause
     } catch (error) {
       return this.#fail(op, mapError(op, error))
     }
     if (target === undefined) return void this.#withoutPool(op, map.epoch)
     if ('reason' in target) {
-      op.silence = target
+      op.timeoutCause = target
       op.session?.remove(op.tid)
       op.session = undefined
       if (first !== undefined && first !== op) first.isFollowed = true
@@ -233,7 +232,7 @@ export class Objecter {
     }
     const isSame = op.session !== undefined && op.target?.interval === target.interval
     if (first === op) this.#waiting.delete(objectKey(op))
-    op.silence = undefined
+    op.timeoutCause = undefined
     // It stays with the copy that it was sent to.
     op.target = isSame ? { ...target, osd: op.target!.osd, isCopy: op.target!.isCopy } : target
     if (isSame) return
@@ -259,7 +258,7 @@ export class Objecter {
         const { newest } = await this.#mon.getVersion('osdmap', { timeout: ASKING, signal: this.#closing.signal })
         if (newest > BigInt(epoch)) return
       }
-      this.#fail(op, new PoolNotFoundError(op.request.place, mayHaveExecuted(op)))
+      this.#fail(op, new PoolDeletedError(op.request.place, mayHaveExecuted(op)))
     } catch (error) {
       this.#fail(op, mapError(op, error))
     }
@@ -320,11 +319,11 @@ export class Objecter {
     // The map may say for long that a copy is there.
     op.request = { ...op.request, copy: undefined }
     const pg = formatPgId(op.target!.pg)
-    op.silence = { reason: 'unreachable', pg, osds: [osd], likely: `osd.${osd} cannot be reached` }
+    op.timeoutCause = { reason: 'unreachable', pg, osds: [osd], hint: `osd.${osd} cannot be reached` }
     const first = this.#waiting.get(objectKey(op))
     if (first !== undefined) first.isFollowed = op.isFollowed = true
     // What waits for room in a full pool lets others pass.
-    if (first === undefined || first.silence?.reason === 'pool-full') this.#waiting.set(objectKey(op), op)
+    if (first === undefined || first.timeoutCause?.reason === 'pool-full') this.#waiting.set(objectKey(op), op)
   }
 
   #encode(op: Op, features: bigint, globalId: bigint): OutgoingMessage | undefined {
@@ -364,7 +363,7 @@ export class Objecter {
     else {
       try {
         const outputs = outputsOf(request, reply, data)
-        const outcome = { result: reply.result, version: reply.userVersion, outputs, globalId: op.globalId }
+        const outcome = { version: reply.userVersion, outputs, globalId: op.globalId, bytesReceived: data.length }
         if (request.steps.every(({ copies }) => copies)) releaseBuffer(data)
         if (this.#writes.count(request.oid) > 1) markOvertaken(op, this.#started.values())
         if (this.#settle(op)) op.resolve(outcome)
@@ -459,7 +458,7 @@ export class Objecter {
     this.#links.aim(map, skipped)
     this.#waiting.clear()
     for (const op of [...this.#started.values()]) {
-      op.silence = undefined
+      op.timeoutCause = undefined
       if (skipped && op.session !== undefined) {
         op.session.remove(op.tid)
         op.session = undefined

@@ -6,17 +6,17 @@ import type { PgId } from '@cephwire/codec'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { HObject } from '@cephwire/messages/osd-ops'
 import type { OutgoingMessage } from '@cephwire/messenger'
-import type { ErrorFactory, ObjectPlace, Silence } from './errors.js'
+import type { ErrorFactory, ObjectRef, TimeoutCause } from './errors.js'
 import type { Timed } from './op-deadlines.js'
 import type { OsdSession, SessionOp } from './osd-session.js'
 import type { Step } from './steps.js'
 import type { Subject, Target } from './target.js'
 
-/** The snapshots that a write must keep apart from what it changes. */
+/** Snapshot context: the self-managed snapshots that a write must preserve. */
 export interface SnapContext {
-  /** The newest one. */
+  /** Id of the newest snapshot. */
   readonly seq: bigint
-  /** Those that exist, the newest first. */
+  /** Ids of the existing snapshots, newest first. */
   readonly snaps: readonly bigint[]
 }
 
@@ -32,7 +32,7 @@ export interface OpOwner {
 /** An operation on one object: all of its steps are done, or none. */
 export interface Request extends Subject {
   readonly owner: OpOwner
-  readonly place: ObjectPlace
+  readonly place: ObjectRef
   readonly steps: readonly Step<unknown>[]
   /** The snapshot that is read. Default: the object as it is now. */
   readonly snapid?: bigint | undefined
@@ -56,9 +56,10 @@ export const MOVED: Error = new Error('Another OSD or another connection serves 
 
 /** What an OSD has answered. */
 export interface Outcome {
-  readonly result: number
   readonly version: bigint
   readonly outputs: readonly unknown[]
+  /** Total length of the outputs. */
+  readonly bytesReceived: number
   /** The global_id under which the OSD has executed the op. */
   readonly globalId?: bigint | undefined
 }
@@ -68,7 +69,7 @@ export interface Op extends SessionOp, Timed {
   request: Request
   target: Target | undefined
   /** Why it is not sent. */
-  silence: Silence | undefined
+  timeoutCause: TimeoutCause | undefined
   session: OsdSession<Op> | undefined
   attempts: number
   /** Under which it was sent first: an OSD knows what it has done by this and the tid. */
@@ -131,23 +132,23 @@ function joined(inputs: readonly Uint8Array[]): Uint8Array {
 }
 
 /** Why it has had no answer. */
-function silenceOf({ tid, silence, target, session, request }: Op): Silence {
-  if (silence !== undefined) return silence
+function timeoutCauseOf({ tid, timeoutCause, target, session, request }: Op): TimeoutCause {
+  if (timeoutCause !== undefined) return timeoutCause
   if (target === undefined) {
     const isAgain = request.since !== undefined
-    const likely = isAgain
+    const hint = isAgain
       ? 'its OSD cannot be reached, or changes again and again'
       : 'no osdmap has come, or too much else is on its way'
-    return { reason: 'unreachable', pg: '', osds: [], likely }
+    return { reason: 'unreachable', pg: '', osds: [], hint }
   }
   const { pg, osd } = target
   const reason = session?.stateOf(tid) ?? 'unreachable'
-  const likely = {
+  const hint = {
     unreachable: `osd.${osd} cannot be reached`,
     backoff: `osd.${osd} has asked to wait, since it repairs the object`,
     slow: `osd.${osd} has it and has not answered`
   }[reason]
-  return { reason, pg: formatPgId(pg), osds: [osd], likely }
+  return { reason, pg: formatPgId(pg), osds: [osd], hint }
 }
 
 /** Where the object of an operation that has a target stands in its placement group. */
@@ -170,7 +171,7 @@ export const mayHaveExecuted = ({ request, attempts }: Op): boolean =>
   attempts > 0 && (request.writes || request.steps.some(({ op }) => op === OsdOpCode.Notify))
 
 export const timeoutError = (op: Op): RadosTimeoutError =>
-  new RadosTimeoutError(op.request.place, op.request.timeout, silenceOf(op), mayHaveExecuted(op))
+  new RadosTimeoutError(op.request.place, op.request.timeout, timeoutCauseOf(op), mayHaveExecuted(op))
 
 /** Returns the signal's reason. A RadosError, such as that of a lost lock, must not deny that the op was sent. */
 export const abortReason = (op: Op, { reason }: AbortSignal): unknown =>

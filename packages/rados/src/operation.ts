@@ -1,13 +1,68 @@
+import { checkOptions } from '@cephwire/internal'
 import { OsdOpFlag } from '@cephwire/messages/osd-ops'
+import { encodingKinds, offsetKinds, rangeKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import type { BytesLike } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 import type { RadosError } from './errors.js'
 import type { Outcome } from './op.js'
-import type { ReadOptions, WriteOptions, Written } from './pool-options.js'
-import type { Step } from './steps.js'
+import type {
+  EncodingOptions,
+  OffsetOptions,
+  RangeOptions,
+  ReadOpOptions,
+  WriteOpOptions,
+  WriteResult
+} from './pool-options.js'
+import type { Decoded, Encoding, Step } from './steps.js'
 
-/** Does an operation on one object. */
-type Run<Options> = (request: readonly Step<unknown>[], options: Options | undefined, asks: boolean) => Promise<Outcome>
+/** Validates the options and runs the steps. @param hasOutput whether a step has a result */
+type Run<Options> = <T>(
+  request: readonly Step<unknown>[],
+  resultOf: (outcome: Outcome) => T,
+  options: Options | undefined,
+  hasOutput: boolean
+) => Promise<T>
+
+/** A byte range whose length is required. */
+export interface ExtentOptions extends OffsetOptions {
+  /** Number of bytes. */
+  readonly length: number
+}
+
+/** Options of the step `sparseRead()`. At least one of `length` and `into` is required. */
+export interface SparseReadOptions extends RangeOptions {
+  /** Buffer that receives each extent at its position in the range. Its bytes at the holes are not changed. */
+  readonly into?: ArrayBufferView | undefined
+}
+
+/** Options of the step `checksum()`. */
+export interface ChecksumOptions extends RangeOptions {
+  /** Bytes that each checksum covers; must divide `length`. Default: the whole range. */
+  readonly chunkBytes?: number | undefined
+}
+
+const readKinds = { ...rangeKinds, ...encodingKinds } as const
+const sparseReadKinds = { ...rangeKinds, into: 'object' } as const satisfies OptionKinds<SparseReadOptions>
+const checksumKinds = { ...rangeKinds, chunkBytes: 'size' } as const satisfies OptionKinds<ChecksumOptions>
+const keyPageKinds = { after: 'string', limit: 'size' } as const satisfies OptionKinds<steps.OmapKeyPageOptions>
+const pageKinds = {
+  ...keyPageKinds,
+  prefix: 'string',
+  ...encodingKinds
+} as const satisfies OptionKinds<steps.OmapPageOptions>
+const allocHintKinds = {
+  objectSize: 'size',
+  writeSize: 'size',
+  flags: 'size'
+} as const satisfies OptionKinds<steps.AllocHint>
+
+/** @throws TypeError; RangeError */
+function extentOf(options: Partial<ExtentOptions> | undefined, method: string): [offset: number, length: number] {
+  checkOptions(options, rangeKinds, method)
+  if (options?.length === undefined) throw new TypeError(`${method}(): option length is required`)
+  return [options.offset ?? 0, options.length]
+}
 
 type Many = readonly unknown[]
 
@@ -19,18 +74,25 @@ interface Kinds<Results extends Many> {
 
 type MayFail<Results extends Many> = { readonly [Place in keyof Results]: Results[Place] | RadosError }
 
-/** What an operation has done. */
-export interface Done<Results extends Many> extends Written {
-  /** Of the steps that ask for something, in their order. */
+/** Result of `run()`. */
+export interface OpResult<Results extends Many> extends WriteResult {
+  /** Results of the steps that have one, in the order of the steps. */
   readonly results: Results
 }
 
-/** Steps for one object. Each method gives a new operation, with one step more. */
+/** Adds a step without a result. Not a method, since a protected method would be public at run time. */
+let withStep: <Op extends object>(op: Op, step: Step<undefined>) => Op
+
+/** Immutable list of steps on one object. Each method returns a new operation with one more step. */
 abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends Many> {
   readonly #run: Run<Options>
   readonly #steps: readonly Step<unknown>[]
   /** Which steps have a result. */
   readonly #asked: readonly number[]
+
+  static {
+    withStep = (op, step) => (op as unknown as ObjectOp<'write', unknown, []>).#act(step) as typeof op
+  }
 
   /** @internal use Pool#readOp() or Pool#writeOp() */
   constructor(run: Run<Options>, steps: readonly Step<unknown>[] = [], asked: readonly number[] = []) {
@@ -53,108 +115,136 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     return this.#with([step], [0])
   }
 
-  protected act(step: Step<undefined>): Kinds<Results>[Kind] {
+  #act(step: Step<undefined>): Kinds<Results>[Kind] {
     return this.#with([step], [])
   }
 
-  /** Goes on only if there is such an object: otherwise ENOENT. */
+  /** Guard: fails the whole operation with ENOENT unless the object exists. */
   assertExists(): Kinds<Results>[Kind] {
-    return this.act({ ...steps.stat(), read: () => undefined })
+    return this.#act({ ...steps.stat(), read: () => undefined })
   }
 
-  /** Goes on only with this version: otherwise ERANGE or EOVERFLOW. */
+  /** Guard: fails the whole operation with ERANGE or EOVERFLOW unless the object has this version. */
   assertVersion(version: bigint): Kinds<Results>[Kind] {
-    return this.act(steps.assertVersion(version))
+    if (typeof version !== 'bigint') throw new TypeError(`The version must be a bigint, not ${typeof version}`)
+    return this.#act(steps.assertVersion(version))
   }
 
   /**
-   * Goes on only if the attribute is so to the value: otherwise ECANCELED.
+   * Guard: fails the whole operation with ECANCELED unless the comparison holds.
    *
-   * @param value a bigint for an attribute that is a number in decimal
-   * @param how `>` for an attribute that is greater than the value
+   * @param value a bigint compares the xattr as a decimal number
+   * @param comparison `>` holds if the xattr is greater than `value`
    */
-  compareXattr(name: string, value: BytesLike | bigint, how: steps.Comparison = '='): Kinds<Results>[Kind] {
-    return this.act(steps.compareXattr(name, value, how))
+  compareXattr(name: string, value: BytesLike | bigint, comparison: steps.Comparison = '='): Kinds<Results>[Kind] {
+    return this.#act(steps.compareXattr(name, value, comparison))
   }
 
-  /** Goes on only if the entry of the omap is so to the value: otherwise ECANCELED. */
-  compareOmap(key: string, value: BytesLike, how: '=' | '>' | '<' = '='): Kinds<Results>[Kind] {
-    return this.act(steps.compareOmap(key, value, how))
+  /** Guard: like `compareXattr()`, for an omap entry. A missing entry compares as empty. */
+  compareOmap(key: string, value: BytesLike, comparison: '=' | '>' | '<' = '='): Kinds<Results>[Kind] {
+    return this.#act(steps.compareOmap(key, value, comparison))
   }
 
-  /** Goes on only if the object has these bytes there: otherwise ExtentMismatchError. */
-  compareExtent(data: BytesLike, offset = 0): Kinds<Results>[Kind] {
-    return this.act(steps.compareExtent(data, offset))
+  /** Guard: fails the whole operation with ExtentMismatchError unless the object has these bytes at `offset`. */
+  compareExtent(data: BytesLike, options?: OffsetOptions): Kinds<Results>[Kind] {
+    checkOptions(options, offsetKinds, 'op.compareExtent')
+    return this.#act(steps.compareExtent(data, options?.offset ?? 0))
   }
 
+  /** Adds the size and the modification time to the results. */
   stat(): Kinds<[...Results, steps.ObjectStat]>[Kind] {
     return this.#ask(steps.stat())
   }
 
-  /** @param length default: up to the end */
-  read({ offset = 0, length }: { readonly offset?: number; readonly length?: number } = {}): Kinds<
-    [...Results, Uint8Array]
-  >[Kind] {
-    return this.#ask(steps.read(offset, length))
+  /** Adds the data, or a range of it, to the results. */
+  read<E extends Encoding = undefined>(
+    options?: RangeOptions & EncodingOptions<E>
+  ): Kinds<[...Results, Decoded<E>]>[Kind] {
+    checkOptions(options, readKinds, 'op.read')
+    return this.#ask(steps.read(options))
+  }
+
+  /** Adds the allocated extents of a range, with their data, to the results. */
+  sparseRead(options: SparseReadOptions): Kinds<[...Results, readonly steps.DataExtent[]]>[Kind] {
+    checkOptions(options, sparseReadKinds, 'op.sparseRead')
+    const { offset = 0, length, into } = options
+    if (into !== undefined) return this.#ask(steps.sparseReadInto(steps.bufferOf(into).subarray(0, length), offset))
+    if (length === undefined) throw new TypeError('op.sparseRead(): option length or into is required')
+    return this.#ask(steps.sparseRead(offset, length))
+  }
+
+  /** Adds the allocated extents of a range to the results. The rest of the range consists of holes. */
+  mapExtents(options: ExtentOptions): Kinds<[...Results, readonly steps.Extent[]]>[Kind] {
+    return this.#ask(steps.mapExtents(...extentOf(options, 'op.mapExtents')))
+  }
+
+  /** Adds the CRC-32C of each chunk to the results. As everywhere in Ceph, the seed is -1 and the result is not inverted. */
+  checksum(options: ChecksumOptions = {}): Kinds<[...Results, readonly number[]]>[Kind] {
+    checkOptions(options, checksumKinds, 'op.checksum')
+    const { offset = 0, length = 0, chunkBytes = 0 } = options
+    return this.#ask(steps.checksum(offset, length, chunkBytes))
+  }
+
+  /** Adds the value of an xattr to the results, or fails with ENODATA. */
+  getXattr<E extends Encoding = undefined>(
+    name: string,
+    options?: EncodingOptions<E>
+  ): Kinds<[...Results, Decoded<E>]>[Kind] {
+    checkOptions(options, encodingKinds, 'op.getXattr')
+    return this.#ask(steps.getXattr(name, options))
+  }
+
+  /** Adds all xattrs to the results. */
+  getXattrs<E extends Encoding = undefined>(
+    options?: EncodingOptions<E>
+  ): Kinds<[...Results, steps.ValueMap<E>]>[Kind] {
+    checkOptions(options, encodingKinds, 'op.getXattrs')
+    return this.#ask(steps.getXattrs(options))
+  }
+
+  /** Adds one page of the omap to the results, in the byte order of its keys. */
+  listOmap<E extends Encoding = undefined>(
+    options: steps.OmapPageOptions<E> = {}
+  ): Kinds<[...Results, steps.OmapPage<E>]>[Kind] {
+    checkOptions(options, pageKinds, 'op.listOmap')
+    return this.#ask(steps.listOmap(options))
+  }
+
+  /** Adds one page of omap keys to the results. */
+  listOmapKeys(options: steps.OmapKeyPageOptions = {}): Kinds<[...Results, steps.OmapKeyPage]>[Kind] {
+    checkOptions(options, keyPageKinds, 'op.listOmapKeys')
+    return this.#ask(steps.listOmapKeys(options))
+  }
+
+  /** Adds the omap entries with the given keys to the results. Missing keys are omitted. */
+  getOmap<E extends Encoding = undefined>(
+    keys: Iterable<string>,
+    options?: EncodingOptions<E>
+  ): Kinds<[...Results, steps.ValueMap<E>]>[Kind] {
+    checkOptions(options, encodingKinds, 'op.getOmap')
+    return this.#ask(steps.getOmap(keys, options))
+  }
+
+  /** Adds the omap header to the results. */
+  getOmapHeader<E extends Encoding = undefined>(options?: EncodingOptions<E>): Kinds<[...Results, Decoded<E>]>[Kind] {
+    checkOptions(options, encodingKinds, 'op.getOmapHeader')
+    return this.#ask(steps.getOmapHeader(options))
+  }
+
+  /** Calls a method of an object class, and adds its output to the results. In a ReadOp, the method must not write. */
+  exec<E extends Encoding = undefined>(
+    className: string,
+    method: string,
+    input: BytesLike = '',
+    options?: EncodingOptions<E>
+  ): Kinds<[...Results, Decoded<E>]>[Kind] {
+    checkOptions(options, encodingKinds, 'op.exec')
+    return this.#ask(steps.call(className, method, input, options))
   }
 
   /**
-   * The data of a part, without the holes in it.
-   *
-   * @param length bytes, or a buffer that is as long as the part. That gets the data, and keeps what it has at the holes
-   */
-  sparseRead(offset: number, length: number | Uint8Array): Kinds<[...Results, readonly steps.DataExtent[]]>[Kind] {
-    const isInto = typeof length === 'object'
-    return this.#ask(isInto ? steps.sparseReadInto(length, offset) : steps.sparseRead(offset, length))
-  }
-
-  /** Where the object has data: the rest are zeros that take no space. */
-  mapExtents(offset: number, length: number): Kinds<[...Results, readonly steps.Extent[]]>[Kind] {
-    return this.#ask(steps.mapExtents(offset, length))
-  }
-
-  /**
-   * CRC-32C of each part of so many bytes, or of all. It begins with −1 and is not inverted at the end, as everywhere in
-   * Ceph.
-   */
-  checksum({ offset = 0, length = 0, chunk = 0 } = {}): Kinds<[...Results, readonly number[]]>[Kind] {
-    return this.#ask(steps.checksum(offset, length, chunk))
-  }
-
-  getXattr(name: string): Kinds<[...Results, Uint8Array]>[Kind] {
-    return this.#ask(steps.getXattr(name))
-  }
-
-  xattrs(): Kinds<[...Results, ReadonlyMap<string, Uint8Array>]>[Kind] {
-    return this.#ask(steps.getXattrs())
-  }
-
-  /** A page of the omap, sorted by the bytes of the keys: 1024 entries at most. */
-  omap({ after = '', prefix = '', most = steps.OMAP_PAGE } = {}): Kinds<[...Results, steps.OmapPage]>[Kind] {
-    return this.#ask(steps.getOmap(after, prefix, most))
-  }
-
-  /** A page of keys: 1024 at most. */
-  omapKeys({ after = '', most = steps.OMAP_PAGE } = {}): Kinds<[...Results, steps.OmapKeyPage]>[Kind] {
-    return this.#ask(steps.getOmapKeys(after, most))
-  }
-
-  /** Some entries of the omap; keys that do not exist are left out. */
-  getOmap(keys: Iterable<string>): Kinds<[...Results, ReadonlyMap<string, Uint8Array>]>[Kind] {
-    return this.#ask(steps.getOmapValues(keys))
-  }
-
-  getOmapHeader(): Kinds<[...Results, Uint8Array]>[Kind] {
-    return this.#ask(steps.getOmapHeader())
-  }
-
-  /** Calls a method of an object class. In a read, one that changes nothing. */
-  exec(className: string, method: string, input: BytesLike = ''): Kinds<[...Results, Uint8Array]>[Kind] {
-    return this.#ask(steps.call(className, method, input))
-  }
-
-  /**
-   * Adds steps that may fail: the operation goes on all the same, and the result of such a step is its error.
+   * Adds steps whose failure does not fail the operation. The result of a failed step is its RadosError. Implements
+   * `LIBRADOS_OP_FLAG_FAILOK`.
    *
    * ```ts
    * pool.readOp('a').read().mayFail(op => op.getXattr('colour'))
@@ -169,99 +259,120 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     return this.#with(optional, added.#asked)
   }
 
-  /** @throws RadosError; the signal's reason */
-  async run(options?: Options): Promise<Done<Results>> {
-    const { version, outputs } = await this.#run(this.#steps, options, this.#asked.length > 0)
-    return { version, results: this.#asked.map(step => outputs[step]) as unknown as Results }
+  /**
+   * Sends the operation. It can be run more than once. Implements `rados_read_op_operate()` and `rados_write_op_operate()`.
+   *
+   * @throws RadosError; the signal's reason
+   */
+  async run(options?: Options): Promise<OpResult<Results>> {
+    const resultOf = ({ version, outputs }: Outcome): OpResult<Results> => ({
+      version,
+      results: this.#asked.map(step => outputs[step]) as unknown as Results
+    })
+    return this.#run(this.#steps, resultOf, options, this.#asked.length > 0)
   }
 }
 
 /**
- * Several questions about one object, answered together: nothing changes between them.
+ * Several reads of one object, executed atomically.
  *
  * ```ts
  * const [{ size }, content] = (await pool.readOp('a').stat().read().run()).results
  * ```
  */
-export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOptions, Results> {}
+export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOpOptions, Results> {}
 
 /**
- * Several changes of one object: all are made, or none.
+ * Several changes of one object, executed atomically.
  *
  * ```ts
  * await pool.writeOp('a').create({ exclusive: true }).append(data).setXattr('owner', me).run()
  * ```
  *
- * It may ask, too. OSDs give such answers up to 64 bytes (osd_max_write_op_reply_len), and refuse the whole with EOVERFLOW if
- * one is longer. Bytes that are read are those from before the operation.
+ * It may also have steps with results. OSDs fail the operation with EOVERFLOW if such a result exceeds 64 bytes
+ * (osd_max_write_op_reply_len). A read returns the data from before the operation.
  */
-export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteOptions, Results> {
-  /** Makes the object. @param options `exclusive`: EEXIST if there is one */
-  create({ exclusive = false }: { readonly exclusive?: boolean } = {}): WriteOp<Results> {
-    return this.act(steps.create(exclusive))
+export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteOpOptions, Results> {
+  /** Creates the object. With `exclusive`, fails the whole operation with EEXIST if the object exists. */
+  create(options?: { readonly exclusive?: boolean | undefined }): WriteOp<Results> {
+    checkOptions(options, { exclusive: 'boolean' }, 'op.create')
+    return withStep(this, steps.create(options?.exclusive ?? false))
   }
 
-  write(data: BytesLike, offset: number): WriteOp<Results> {
-    return this.act(steps.write(data, offset))
+  /** Writes at `offset`, extending the object if necessary. */
+  write(data: BytesLike, options?: OffsetOptions): WriteOp<Results> {
+    checkOptions(options, offsetKinds, 'op.write')
+    return withStep(this, steps.write(data, options?.offset ?? 0))
   }
 
+  /** Replaces the data. */
   writeFull(data: BytesLike): WriteOp<Results> {
-    return this.act(steps.writeFull(data))
+    return withStep(this, steps.writeFull(data))
   }
 
+  /** Appends to the data. */
   append(data: BytesLike): WriteOp<Results> {
-    return this.act(steps.append(data))
+    return withStep(this, steps.append(data))
   }
 
-  /** Writes the same bytes again and again. @param length a multiple of theirs */
-  writeSame(data: BytesLike, offset: number, length: number): WriteOp<Results> {
-    return this.act(steps.writeSame(data, offset, length))
+  /** Fills a range with copies of `data`. `length` must be a multiple of the length of `data`. */
+  writeSame(data: BytesLike, options: ExtentOptions): WriteOp<Results> {
+    return withStep(this, steps.writeSame(data, ...extentOf(options, 'op.writeSame')))
   }
 
-  /** Makes a part of the object zeros. A part that goes up to the end, or further, is cut off. */
-  zero(offset: number, length: number): WriteOp<Results> {
-    return this.act(steps.zero(offset, length))
+  /** Zeroes a range. If the range reaches the end of the object, the object is truncated to `offset`. */
+  zero(options: ExtentOptions): WriteOp<Results> {
+    return withStep(this, steps.zero(...extentOf(options, 'op.zero')))
   }
 
+  /** Truncates the object to `size` bytes, or extends it with zeros. */
   truncate(size: number): WriteOp<Results> {
-    return this.act(steps.truncate(size))
+    return withStep(this, steps.truncate(size))
   }
 
+  /** Removes the object. */
   remove(): WriteOp<Results> {
-    return this.act(steps.remove())
+    return withStep(this, steps.remove())
   }
 
-  /** Says how the object will be used. */
+  /** Tells the OSDs how the object will be used. */
   setAllocHint(hint: steps.AllocHint): WriteOp<Results> {
-    return this.act(steps.setAllocHint(hint))
+    checkOptions(hint, allocHintKinds, 'op.setAllocHint')
+    return withStep(this, steps.setAllocHint(hint))
   }
 
+  /** Sets an xattr. */
   setXattr(name: string, value: BytesLike): WriteOp<Results> {
-    return this.act(steps.setXattr(name, value))
+    return withStep(this, steps.setXattr(name, value))
   }
 
+  /** Removes an xattr. */
   removeXattr(name: string): WriteOp<Results> {
-    return this.act(steps.removeXattr(name))
+    return withStep(this, steps.removeXattr(name))
   }
 
-  setOmap(entries: Iterable<readonly [key: string, value: BytesLike]>): WriteOp<Results> {
-    return this.act(steps.setOmap(entries))
+  /** Adds or replaces omap entries. */
+  setOmap(entries: steps.OmapEntries): WriteOp<Results> {
+    return withStep(this, steps.setOmap(entries))
   }
 
+  /** Replaces the omap header. */
   setOmapHeader(header: BytesLike): WriteOp<Results> {
-    return this.act(steps.setOmapHeader(header))
+    return withStep(this, steps.setOmapHeader(header))
   }
 
+  /** Removes the omap entries with the given keys. */
   removeOmap(keys: Iterable<string>): WriteOp<Results> {
-    return this.act(steps.removeOmap(keys))
+    return withStep(this, steps.removeOmap(keys))
   }
 
-  /** Removes the entries from one key up to another, which stays. */
+  /** Removes the omap entries from the key `from`, inclusive, to the key `to`, exclusive. */
   removeOmapRange(from: string, to: string): WriteOp<Results> {
-    return this.act(steps.removeOmapRange(from, to))
+    return withStep(this, steps.removeOmapRange(from, to))
   }
 
+  /** Removes all omap entries and the omap header. */
   clearOmap(): WriteOp<Results> {
-    return this.act(steps.clearOmap())
+    return withStep(this, steps.clearOmap())
   }
 }

@@ -1,86 +1,139 @@
-import { OsdFlag } from '@cephwire/messages/osd-ops'
 import type { OptionKinds } from '@cephwire/internal'
-import type { ReadFrom } from './near.js'
+import type { ReadPolicy } from './near.js'
 import type { SnapContext } from './op.js'
+import type { SnapshotRef } from './pool-snapshots.js'
+import type { Encoding } from './steps.js'
 
-/** How one operation is to be treated. */
+/** Options of every call that does I/O. */
 export interface OpOptions {
-  /** Gives up: rejects with its reason. A write may still be done. */
+  /** Aborts the call, which rejects with the signal's reason. A write that was sent may still be executed. */
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds; 0 for no limit. Default: the client's. */
+  /** Milliseconds; 0 for no limit. Default: the `timeout` of `connect()`. */
   readonly timeout?: number | undefined
 }
 
-export interface ReadOptions extends OpOptions {
-  /** Who answers. Default: that of the pool's view, then the client's. */
-  readonly read?: ReadFrom | undefined
-  /** Waits for the writes that other clients have on their way. Default: false. */
+/** Options of a call that only reads an object. */
+export interface ReadOpOptions extends OpOptions {
+  /** Replica read policy. Default: that of the pool's view, or else of the client. */
+  readonly readPolicy?: ReadPolicy | undefined
+  /** Whether the read waits for the in-flight writes of other clients: `LIBRADOS_OPERATION_ORDER_READS_WRITES`. Default: false. */
   readonly ordered?: boolean | undefined
 }
 
-/** How several changes are to be made. */
-export interface WriteOptions extends OpOptions {
-  /** What `stat` says from then on. Default: now. */
-  readonly mtime?: Date
+/** Options of a call that changes an object. */
+export interface WriteOpOptions extends OpOptions {
+  /** Modification time to record. Default: now. */
+  readonly mtime?: Date | undefined
 }
 
-/** Which bytes of an object to read, and where to. */
-export interface ReadRange {
-  /** Default: 0. */
-  readonly offset?: number
-  /** Default: up to the end, or as much as fits into `into`. */
-  readonly length?: number
+/** Option of a call that returns bytes. */
+export interface EncodingOptions<E extends Encoding = undefined> {
+  /** Returns strings in this encoding, such as `'utf8'`. Default: Buffers. */
+  readonly encoding?: E
+}
+
+/** Options of a call that returns xattrs or parts of an omap. */
+export interface GetOptions<E extends Encoding = undefined> extends ReadOpOptions, EncodingOptions<E> {}
+
+/** Position in an object. */
+export interface OffsetOptions {
+  /** Bytes from the start of the object. Default: 0. */
+  readonly offset?: number | undefined
+}
+
+/** Byte range of an object. */
+export interface RangeOptions extends OffsetOptions {
+  /** Maximum number of bytes. Default: up to the end of the object. */
+  readonly length?: number | undefined
+}
+
+/** Options of `Pool#read()`. */
+export interface ReadOptions<E extends Encoding = undefined> extends GetOptions<E>, RangeOptions {
   /**
-   * Takes the bytes, and the result is a part of it. Reading large objects into a buffer that serves again and again takes
-   * half the processor's time. After an error nothing is written to it any more.
+   * Buffer to read into, which also limits the length. The result is a view of it. Reusing one buffer halves the CPU time of
+   * large reads. Nothing is written to the buffer after the call has rejected.
    */
-  readonly into?: Uint8Array
+  readonly into?: ArrayBufferView | undefined
 }
 
-/** What a write has made of the object. */
-export interface Written {
+/** Options of `Pool#write()`. */
+export interface WriteOptions extends WriteOpOptions, OffsetOptions {}
+
+/** Options of `Pool#exec()`. */
+export interface ExecOptions<E extends Encoding = undefined> extends OpOptions, EncodingOptions<E> {
+  /** Whether the method changes the object. Default: false. */
+  readonly writes?: boolean | undefined
+}
+
+/** Options of `Pool#listOmapKeys()`. */
+export interface ListOmapKeysOptions extends ReadOpOptions {
+  /** Lists only the keys that sort after this key. Default: all. */
+  readonly after?: string | undefined
+}
+
+/** Options of `Pool#listOmap()`. */
+export interface ListOmapOptions<E extends Encoding = undefined> extends ListOmapKeysOptions, EncodingOptions<E> {
+  /** Lists only the keys with this prefix. Default: all. */
+  readonly prefix?: string | undefined
+}
+
+/** Result of a call that changes an object. */
+export interface WriteResult {
+  /** Version of the object after the call, as `rados_get_last_version()` returns it. */
   readonly version: bigint
 }
 
-/** Which objects of a pool are meant, and how they are read and written. */
+/** Options of `Pool#with()`: the settings of an `IoCtx` of librados. */
 export interface PoolView {
-  /** Default: the namespace without a name. */
-  readonly namespace?: string
-  /** Objects with the same locator are kept together. Default: the name of each. */
-  readonly locator?: string
-  /** Reads the objects as they were in this snapshot, and refuses writes with EROFS. Default: as they are now. */
-  readonly snapshot?: bigint | undefined
-  /** The snapshots that writes keep apart, in a pool whose snapshots its users manage. */
+  /** Default: the default namespace, `''`. */
+  readonly namespace?: string | undefined
+  /** Locator key: objects with the same key are placed in the same PG. Default: the name of each object. */
+  readonly locator?: string | undefined
+  /** Snapshot to read, by name or id. Writes then fail with EROFS. Undefined selects the current objects (HEAD). */
+  readonly snapshot?: SnapshotRef | undefined
+  /** Snapshot context of writes, in a pool with self-managed snapshots. */
   readonly snapContext?: SnapContext | undefined
   /**
-   * What writes do when the pool is full: `try` has those that take space refused with ENOSPC or EDQUOT, `force` does them all
-   * the same. Default: they wait for room.
+   * Behaviour of writes in a full pool. With `try`, a write that needs space fails with ENOSPC or EDQUOT; with `force`, it is
+   * executed. Default: writes wait for space.
    */
   readonly full?: 'try' | 'force' | undefined
-  /** Who answers reads. Default: the client's. */
-  readonly read?: ReadFrom | undefined
+  /** Replica read policy. Default: that of the client. */
+  readonly readPolicy?: ReadPolicy | undefined
 }
 
-export const readFromKinds: readonly ReadFrom[] = ['primary', 'nearest', 'balanced']
+export const readPolicies: readonly ReadPolicy[] = ['primary', 'nearest', 'balanced']
 
-export const opOptionKinds = {
-  signal: 'signal',
-  timeout: 'number',
-  mtime: 'any',
-  read: readFromKinds,
+export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<OpOptions>
+export const encodingKinds = { encoding: 'encoding' } as const satisfies OptionKinds<EncodingOptions>
+export const offsetKinds = { offset: 'size' } as const satisfies OptionKinds<OffsetOptions>
+export const rangeKinds = { ...offsetKinds, length: 'size' } as const satisfies OptionKinds<RangeOptions>
+
+export const readOpKinds = {
+  ...opKinds,
+  readPolicy: readPolicies,
   ordered: 'boolean'
-} as const satisfies OptionKinds<ReadOptions & WriteOptions>
+} as const satisfies OptionKinds<ReadOpOptions>
 
-/** What they may be is said where all places in objects are checked. */
-export const rangeKinds = { offset: 'any', length: 'any', into: 'any' } as const satisfies OptionKinds<ReadRange>
+export const getKinds = { ...readOpKinds, ...encodingKinds } as const satisfies OptionKinds<GetOptions>
+export const readKinds = { ...rangeKinds, into: 'object', ...getKinds } as const satisfies OptionKinds<ReadOptions>
+export const omapKeysKinds = { after: 'string', ...readOpKinds } as const satisfies OptionKinds<ListOmapKeysOptions>
+
+export const omapKinds = {
+  ...omapKeysKinds,
+  prefix: 'string',
+  ...encodingKinds
+} as const satisfies OptionKinds<ListOmapOptions>
+
+export const writeOpKinds = { ...opKinds, mtime: 'object' } as const satisfies OptionKinds<WriteOpOptions>
+export const writeKinds = { ...offsetKinds, ...writeOpKinds } as const satisfies OptionKinds<WriteOptions>
+export const execKinds = { writes: 'boolean', ...encodingKinds, ...opKinds } as const satisfies OptionKinds<ExecOptions>
 
 export const viewKinds = {
   namespace: 'string',
   locator: 'string',
-  snapshot: 'bigint',
-  snapContext: 'object',
+  snapshot: 'any',
+  snapContext: { seq: 'bigint', snaps: 'object' },
   full: ['try', 'force'],
-  read: readFromKinds
+  readPolicy: readPolicies
 } as const satisfies OptionKinds<PoolView>
-
-export const fullFlags = { try: OsdFlag.FullTry, force: OsdFlag.FullTry | OsdFlag.FullForce } as const

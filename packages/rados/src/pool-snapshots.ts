@@ -1,44 +1,60 @@
-import { utimeToMillis } from '@cephwire/codec'
-import { systemClock } from '@cephwire/internal'
-import { checkOptions } from '@cephwire/mon-client'
-import { PoolNotFoundError, withMayHaveExecuted } from './errors.js'
-import { opOptionKinds } from './pool-options.js'
+import { Errno, utimeToMillis } from '@cephwire/codec'
+import { PoolDeletedError, RadosError } from './errors.js'
 import type { PgPool } from '@cephwire/maps'
-import type { OpOptions } from './pool-options.js'
-import type { RadosClient } from './rados-client.js'
+import type { ObjectRef } from './errors.js'
 
 /** A snapshot of a whole pool. */
 export interface PoolSnapshot {
   readonly id: bigint
   readonly name: string
+  /** Creation time. */
   readonly time: Date
 }
 
-/** Returns the snapshots of a pool, oldest first. */
-export const snapshotsIn = (pool: PgPool | undefined): readonly PoolSnapshot[] =>
-  Array.from(pool?.snaps.values() ?? [], ({ snapid: id, name, stamp }) => ({
+/** A snapshot: a string is always its name, even `'8'`, and a bigint or a number is its id. */
+export type SnapshotRef = string | bigint | number
+
+/** The pool whose snapshots are meant. */
+interface SnapshotHost {
+  readonly name: string
+  readonly pgPool: PgPool | undefined
+}
+
+const refOf = ({ name }: SnapshotHost): ObjectRef => ({ pool: name, oid: '' })
+
+/** Returns the snapshots in the client's current osdmap, oldest first. @throws PoolDeletedError */
+export function knownSnapshots(pool: SnapshotHost): PoolSnapshot[] {
+  const { pgPool } = pool
+  if (pgPool === undefined) throw new PoolDeletedError(refOf(pool))
+  return Array.from(pgPool.snaps.values(), ({ snapid: id, name, stamp }) => ({
     id,
     name,
     time: new Date(utimeToMillis(stamp))
   }))
+}
 
-/** Creates or deletes a snapshot, and waits for the osdmap that has the change. */
-export async function changeSnapshots(
-  client: RadosClient,
-  pool: { readonly id: bigint; readonly name: string; readonly isDeleted: boolean },
-  change: 'createSnapshot' | 'removeSnapshot',
-  name: string,
-  options: OpOptions = {}
-): Promise<void> {
-  checkOptions(options, opOptionKinds)
-  const since = systemClock.now()
-  const { timeout = client.timeout } = options
-  const place = { pool: pool.name, oid: '' }
-  if (pool.isDeleted) throw new PoolNotFoundError(place)
-  await client.askMonitors(place, { signal: options.signal, writes: true }, async signal => {
-    const { epoch } = await client.mon.pools[change](pool.id, name, { signal, timeout })
-    await client.mapOf(epoch, pool.name, { since, signal, timeout }).catch((error: unknown) => {
-      throw withMayHaveExecuted(error)
-    })
-  })
+/** Finds a snapshot in the client's current osdmap. @throws RadosError with ENOENT; PoolDeletedError */
+export function findSnapshot(pool: SnapshotHost, snapshot: SnapshotRef): PoolSnapshot {
+  const wanted = nameOrId(snapshot)
+  const found = knownSnapshots(pool).find(({ id, name }) => name === wanted || id === wanted)
+  if (found !== undefined) return found
+  const what = typeof wanted === 'string' ? wanted : `with the id ${wanted}`
+  throw new RadosError(Errno.ENOENT, refOf(pool), `There is no snapshot ${what}`)
+}
+
+/** Resolves a name as findSnapshot() does. An id is not looked up, since it may be that of a self-managed snapshot. */
+export function snapshotId(pool: SnapshotHost, snapshot: SnapshotRef): bigint {
+  const wanted = nameOrId(snapshot)
+  return typeof wanted === 'string' ? findSnapshot(pool, wanted).id : wanted
+}
+
+/** @throws TypeError; RangeError */
+export function nameOrId(snapshot: unknown): string | bigint {
+  if (typeof snapshot === 'string') return snapshot
+  if (typeof snapshot !== 'bigint' && !Number.isSafeInteger(snapshot)) {
+    throw new TypeError('The snapshot must be a name (string) or an id (bigint or integer)')
+  }
+  const id = BigInt(snapshot as bigint | number)
+  if (id !== BigInt.asUintN(64, id)) throw new RangeError(`The snapshot id ${id} is not an unsigned 64-bit integer`)
+  return id
 }

@@ -1,492 +1,458 @@
+import { Errno, toBytes } from '@cephwire/codec'
+import { checkOptions } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, SNAP_DIR } from '@cephwire/messages/osd-ops'
-import { osdMapObjectToPg, PoolFlag, PoolType } from '@cephwire/maps'
-import { checkOptions, errnoNumber } from '@cephwire/mon-client'
-import { PoolNotFoundError, RadosError } from './errors.js'
-import { inconsistencies } from './inconsistencies.js'
-import { listObjects, seedIn } from './list.js'
-import { breakLock, lockInfo, lockNames } from './locks.js'
-import { takeLock } from './object-lock.js'
-import { notify } from './notify.js'
+import { isErrno, PoolDeletedError, RadosError } from './errors.js'
+import { listInconsistencies } from './inconsistencies.js'
+import { checkName, FREES, IoContext, RETURNS_OUTPUT, wholeOutcome } from './io-context.js'
+import { listKinds, listPool } from './list.js'
+import { breakLockStep, lockInfoStep, lockNamesStep } from './locks.js'
+import { notify, notifyKinds } from './notify.js'
+import { lockKinds, takeLock } from './object-lock.js'
 import { omapEntries, omapKeys } from './omap.js'
 import { objectKey } from './op.js'
 import { ReadOp, WriteOp } from './operation.js'
-import { ORDERED } from './pending-writes.js'
-import { fullFlags, opOptionKinds, rangeKinds, viewKinds } from './pool-options.js'
-import { changeSnapshots, snapshotsIn } from './pool-snapshots.js'
+import * as kinds from './pool-options.js'
+import { findSnapshot, knownSnapshots, nameOrId, snapshotId } from './pool-snapshots.js'
+import { findPool } from './pools.js'
 import * as steps from './steps.js'
 import { createReadStream, createWriteStream } from './streams.js'
 import { Watch } from './watch.js'
-import { isErrno } from './work.js'
 import type { BytesLike } from '@cephwire/codec'
-import type { ObjectLocator } from '@cephwire/messages'
-import type { Listing, ListOptions } from './list.js'
-import type { CallLock, Locker, LockInfo } from './locks.js'
-import type { LockHost, LockOptions, ObjectLock } from './object-lock.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { ListOptions } from './list.js'
+import type { Locker, LockInfo } from './locks.js'
 import type { NotifyOptions, NotifyResult } from './notify.js'
-import type { Outcome, Request } from './op.js'
-import type { OpOptions, PoolView, ReadOptions, ReadRange, WriteOptions, Written } from './pool-options.js'
+import type { LockHost, LockOptions, ObjectLock } from './object-lock.js'
+import type { Outcome } from './op.js'
 import type {
-  Inconsistencies,
-  InconsistentObject,
-  InconsistentSnapSet,
-  ListedObject,
-  ListedWatcher,
-  ObjectStat,
-  SnapSet,
-  Step
-} from './steps.js'
-import type { StreamOptions } from './streams.js'
-import type { PoolSnapshot } from './pool-snapshots.js'
-import type { OpenCall, RadosClient } from './rados-client.js'
+  ExecOptions,
+  GetOptions,
+  ListOmapKeysOptions,
+  ListOmapOptions,
+  OpOptions,
+  PoolView,
+  ReadOpOptions,
+  ReadOptions,
+  WriteOpOptions,
+  WriteOptions,
+  WriteResult
+} from './pool-options.js'
+import type { PoolSnapshot, SnapshotRef } from './pool-snapshots.js'
+import type { Decoded, Encoding, Inconsistencies } from './steps.js'
+import type { ReadStreamOptions, WriteStreamOptions } from './streams.js'
 import type { ObjectLine } from './watch.js'
 import type { Readable, Writable } from 'node:stream'
 
-/** The objects of a pool. Data that is text is written as UTF-8. Bytes are not copied: leave them alone until the write is done. */
+/** A pool: a string is always its name, even `'8'`, and a bigint or a number is its id. */
+export type PoolRef = Pool | string | bigint | number
+
+/** Source of `Pool#copy()`. */
+export interface CopySource {
+  readonly oid: string
+  /** A Pool, with its namespace and snapshot, or a name or id, for the default namespace. Default: the target's Pool. */
+  readonly pool?: PoolRef | undefined
+}
+
+const sourceKinds = { oid: 'string', pool: 'any' } as const satisfies OptionKinds<CopySource>
+
+const statResult = ({ version, outputs }: Outcome): steps.ObjectStat & WriteResult => ({
+  version,
+  ...(outputs[0] as steps.ObjectStat)
+})
+
+/** Returns the I/O context of a Pool, for the other modules of this package. */
+export let contextOf: (pool: Pool) => IoContext
+
+/**
+ * The objects of a pool: `rados_ioctx_t` of librados. Calls on one object are executed in the order in which they are made.
+ *
+ * Strings are written as UTF-8. Bytes are not copied: do not change them until the write has settled. Every call may reject with
+ * RadosTimeoutError, PoolDeletedError, BlocklistedError, RadosClosedError or the signal's reason.
+ */
 export class Pool {
   readonly id: bigint
   readonly name: string
-  readonly #client: RadosClient
-  readonly #view: PoolView
+  readonly #io: IoContext
 
-  /** @internal use Rados#pool() */
-  constructor(client: RadosClient, id: bigint, name: string, view: PoolView = {}) {
-    this.#client = client
-    this.id = id
-    this.name = name
-    this.#view = view
+  static {
+    contextOf = pool => pool.#io
+  }
+
+  /** @internal use Rados#openPool() */
+  constructor(io: IoContext) {
+    this.id = io.id
+    this.name = io.name
+    this.#io = io
+  }
+
+  /** Required write alignment in bytes: the stripe width of an erasure-coded pool without overwrites, otherwise 1. */
+  get alignment(): number {
+    return this.#io.alignment
+  }
+
+  /** Whether the client's current osdmap lacks the pool. Calls then reject with PoolDeletedError. */
+  get isDeleted(): boolean {
+    return this.#io.pgPool === undefined
   }
 
   /**
-   * Bytes of which writes have to be multiples, but for the last: pools with erasure codes take no others unless they allow
-   * overwrites. 1 for other pools.
+   * Returns another view of the pool. Omitted options keep their values; undefined resets one. Does no I/O: a snapshot name is
+   * resolved in the client's current osdmap.
+   *
+   * @throws RadosError with ENOENT for an unknown snapshot name
    */
-  get alignment(): number {
-    const pool = this.#client.objecter.map.newest?.pools.get(this.id)
-    const isFree = pool?.type !== PoolType.Erasure || (pool.flags & PoolFlag.EC_OVERWRITES) !== 0n
-    return isFree ? 1 : Math.max(1, pool.stripeWidth)
-  }
-
-  /** Whether this client has heard that the pool is gone. Calls then reject with PoolNotFoundError. */
-  get isDeleted(): boolean {
-    return this.#client.objecter.map.newest?.pools.has(this.id) === false
-  }
-
-  /** The same pool with another namespace or locator. */
   with(view: PoolView): Pool {
-    checkOptions(view, viewKinds)
-    return new Pool(this.#client, this.id, this.name, { ...this.#view, ...view })
-  }
-
-  /** @internal use Rados#bind() */
-  static withClient(pool: Pool, client: RadosClient): Pool {
-    if (pool.#client.lifecycle !== client.lifecycle) throw new TypeError('The pool belongs to another client')
-    return pool.#through(client)
-  }
-
-  #through(client: RadosClient): Pool {
-    return new Pool(client, this.id, this.name, this.#view)
+    checkOptions(view, kinds.viewKinds, 'pool.with')
+    const io = this.#io
+    const merged = { ...io.view, ...view }
+    const snapshot = merged.snapshot === undefined ? undefined : snapshotId(io, merged.snapshot)
+    return new Pool(new IoContext(io.client, io.id, io.name, { ...merged, snapshot }))
   }
 
   /** Runs several calls on this pool as one call in flight, as `Rados#keepOpen()` does. */
   keepOpen<T>(work: (pool: Pool) => Promise<T>): Promise<T> {
-    return this.#client.keepOpen({ pool: this.name, oid: '' }, client => work(this.#through(client)))
-  }
-
-  /** @internal Begins the call of a stream. @param idleTimeout milliseconds; 0 for no limit. Default: that of an op */
-  begin(idleTimeout = this.#client.timeout): OpenCall<Pool> {
-    const call = this.#client.begin(idleTimeout === 0 ? Infinity : idleTimeout)
-    return { ...call, handle: this.#through(call.handle) }
+    return this.#io.keepOpen(io => work(new Pool(io)))
   }
 
   /**
-   * Reads bytes of an object: fewer where it ends, none behind its end.
+   * Reads an object, or a range of it. The result is shorter than `length` if the object ends first. Implements `rados_read()`.
    *
-   * @throws RadosError with ENOENT for an object that does not exist
+   * @throws RadosError with ENOENT if the object does not exist
    */
-  async read(oid: string, range: ReadRange = {}, options?: ReadOptions): Promise<Uint8Array> {
-    checkOptions(range, rangeKinds)
-    const { offset = 0, length, into } = range
-    const step = into === undefined ? steps.read(offset, length) : steps.readInto(into, offset, length)
-    return this.#ask(oid, step, options)
+  async read<E extends Encoding = undefined>(oid: string, options?: ReadOptions<E>): Promise<Decoded<E>> {
+    checkOptions(options, kinds.readKinds, 'pool.read')
+    return this.#io.get('read', oid, steps.read(options), options)
   }
 
-  /** Size, time of the last change, and version. @throws RadosError with ENOENT */
-  async stat(oid: string, options?: ReadOptions): Promise<ObjectStat & Written> {
-    const { version, outputs } = await this.#run(oid, [steps.stat()], options)
-    return { version, ...(outputs[0] as ObjectStat) }
+  /** Returns size, modification time and version of an object, or rejects with ENOENT. Implements `rados_stat2()`. */
+  async stat(oid: string, options?: ReadOpOptions): Promise<steps.ObjectStat & WriteResult> {
+    checkOptions(options, kinds.readOpKinds, 'pool.stat')
+    return this.#io.run('stat', oid, [steps.stat()], statResult, options)
   }
 
-  /** Writes into an object, which becomes longer if need be. */
-  async write(oid: string, data: BytesLike, offset: number, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.write(data, offset), options)
+  /** Writes at `offset`, creating or extending the object. Other bytes remain: see `writeFull()`. Implements `rados_write()`. */
+  async write(oid: string, data: BytesLike, options?: WriteOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeKinds, 'pool.write')
+    return this.#io.change('write', oid, steps.write(data, options?.offset ?? 0), options)
   }
 
-  /** Replaces the content of an object. */
-  async writeFull(oid: string, data: BytesLike, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.writeFull(data), options)
+  /** Creates an object, or replaces its data atomically. Implements `rados_write_full()`. */
+  async writeFull(oid: string, data: BytesLike, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeOpKinds, 'pool.writeFull')
+    return this.#io.change('writeFull', oid, steps.writeFull(data), options)
   }
 
-  async append(oid: string, data: BytesLike, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.append(data), options)
+  /** Appends to an object, creating it if it does not exist. Implements `rados_append()`. */
+  async append(oid: string, data: BytesLike, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeOpKinds, 'pool.append')
+    return this.#io.change('append', oid, steps.append(data), options)
   }
 
-  /** Cuts an object, or fills it up with zeros. */
-  async truncate(oid: string, size: number, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.truncate(size), options)
+  /** Truncates an object to `size` bytes, or extends it with zeros. Implements `rados_trunc()`. */
+  async truncate(oid: string, size: number, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeOpKinds, 'pool.truncate')
+    return this.#io.change('truncate', oid, steps.truncate(size), options)
   }
 
-  /** @throws RadosError with ENOENT */
-  remove(oid: string, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.remove(), options, true)
+  /** Removes an object, or rejects with ENOENT. Implements `rados_remove()`. */
+  async remove(oid: string, options?: OpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.opKinds, 'pool.remove')
+    return this.#io.change('remove', oid, steps.remove(), options, FREES)
   }
 
   /**
-   * Makes an object a copy of another one, with its attributes and its omap. No bytes come through this client.
+   * Copies an object with its xattrs and omap to the object `to` of this pool. The OSDs transfer the data among themselves.
    *
-   * @param from an object of this pool, or of another one
-   * @throws RadosError with ENOENT; with EINVAL for a copy of itself
+   * @throws RadosError with ENOENT if the source does not exist, with EINVAL if it is the target; PoolNotFoundError
    */
-  async copy(from: { readonly oid: string; readonly pool?: Pool }, to: string, options?: OpOptions): Promise<Written> {
-    const source = from.pool ?? this
-    const step = steps.copyFrom(from.oid, source.#locator, source.#view.snapshot ?? NO_SNAP)
-    return this.#change(to, step, options).catch((error: unknown) => {
+  async copy(from: CopySource, to: string, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(from, sourceKinds, 'pool.copy')
+    checkOptions(options, kinds.writeOpKinds, 'pool.copy')
+    const { oid, pool = this } = from
+    checkName(oid, 'source object')
+    const source = pool instanceof Pool ? pool.#io : findPool(this.#io.client, pool)
+    const step = steps.copyFrom(oid, source.locator, source.view.snapshot ?? NO_SNAP)
+    return this.#io.change('copy', to, step, options).catch((error: unknown) => {
       // The OSD reports a deleted source pool as a missing object.
-      const isPoolMissing = isErrno(error, 'ENOENT') && source.isDeleted
-      throw isPoolMissing ? new PoolNotFoundError({ pool: source.name, oid: from.oid }) : error
+      throw isErrno(error, 'ENOENT') && source.pgPool === undefined ? new PoolDeletedError(source.refOf(oid)) : error
     })
   }
 
-  /** @throws RadosError with ENODATA for an attribute that does not exist */
-  async getXattr(oid: string, name: string, options?: ReadOptions): Promise<Uint8Array> {
-    return this.#ask(oid, steps.getXattr(name), options)
-  }
-
-  /** All attributes, by name. */
-  xattrs(oid: string, options?: ReadOptions): Promise<ReadonlyMap<string, Uint8Array>> {
-    return this.#ask(oid, steps.getXattrs(), options)
-  }
-
-  async setXattr(oid: string, name: string, value: BytesLike, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.setXattr(name, value), options)
-  }
-
-  async removeXattr(oid: string, name: string, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.removeXattr(name), options, true)
-  }
-
-  /** The entries of an object's omap, sorted by the bytes of their keys. */
-  omap(
+  /** Returns the value of an xattr, or rejects with ENODATA. Implements `rados_getxattr()`. */
+  async getXattr<E extends Encoding = undefined>(
     oid: string,
-    { after = '', prefix = '', ...options }: ReadOptions & { readonly after?: string; readonly prefix?: string } = {}
-  ): AsyncGenerator<readonly [key: string, value: Uint8Array], void, undefined> {
-    return this.#client.iterate(client => {
-      const pool = this.#through(client)
-      return omapEntries({ pool: this.name, oid }, step => pool.#ask(oid, step, options), after, prefix)
-    })
+    name: string,
+    options?: GetOptions<E>
+  ): Promise<Decoded<E>> {
+    checkOptions(options, kinds.getKinds, 'pool.getXattr')
+    return this.#io.get('getXattr', oid, steps.getXattr(name, options), options)
   }
 
-  async setOmap(
+  /** Returns all xattrs by name. Implements `rados_getxattrs()`. */
+  async getXattrs<E extends Encoding = undefined>(oid: string, options?: GetOptions<E>): Promise<steps.ValueMap<E>> {
+    checkOptions(options, kinds.getKinds, 'pool.getXattrs')
+    return this.#io.get('getXattrs', oid, steps.getXattrs(options), options)
+  }
+
+  /** Sets an xattr, creating the object if it does not exist. Implements `rados_setxattr()`. */
+  async setXattr(oid: string, name: string, value: BytesLike, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeOpKinds, 'pool.setXattr')
+    return this.#io.change('setXattr', oid, steps.setXattr(name, value), options)
+  }
+
+  /** Removes an xattr. Implements `rados_rmxattr()`. */
+  async removeXattr(oid: string, name: string, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeOpKinds, 'pool.removeXattr')
+    return this.#io.change('removeXattr', oid, steps.removeXattr(name), options, FREES)
+  }
+
+  /** Iterates over the omap of an object, in the byte order of its keys. `timeout` applies to each page. */
+  listOmap<E extends Encoding = undefined>(
     oid: string,
-    entries: Iterable<readonly [key: string, value: BytesLike]>,
-    options?: OpOptions
-  ): Promise<Written> {
-    return this.#change(oid, steps.setOmap(entries), options)
+    options: ListOmapOptions<E> = {}
+  ): AsyncGenerator<readonly [key: string, value: Decoded<E>], void, undefined> {
+    checkOptions(options, kinds.omapKinds, 'pool.listOmap')
+    return this.#io.iterate(options, io => omapEntries(io, oid, options))
   }
 
-  async removeOmap(oid: string, keys: Iterable<string>, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.removeOmap(keys), options, true)
+  /** Iterates over the omap keys of an object, in byte order. `timeout` applies to each page. */
+  listOmapKeys(oid: string, options: ListOmapKeysOptions = {}): AsyncGenerator<string, void, undefined> {
+    checkOptions(options, kinds.omapKeysKinds, 'pool.listOmapKeys')
+    return this.#io.iterate(options, io => omapKeys(io, oid, options))
   }
 
-  /** The keys of an object's omap, sorted by their bytes. */
-  omapKeys(oid: string, options?: ReadOptions): AsyncGenerator<string, void, undefined> {
-    return this.#client.iterate(client => {
-      const pool = this.#through(client)
-      return omapKeys({ pool: this.name, oid }, step => pool.#ask(oid, step, options))
-    })
+  /** Returns the omap entries with the given keys. Missing keys are omitted. */
+  async getOmap<E extends Encoding = undefined>(
+    oid: string,
+    keys: Iterable<string>,
+    options?: GetOptions<E>
+  ): Promise<steps.ValueMap<E>> {
+    checkOptions(options, kinds.getKinds, 'pool.getOmap')
+    return this.#io.get('getOmap', oid, steps.getOmap(keys, options), options)
   }
 
-  /** Some entries of an object's omap; keys that do not exist are left out. */
-  async getOmap(oid: string, keys: Iterable<string>, options?: ReadOptions): Promise<ReadonlyMap<string, Uint8Array>> {
-    return this.#ask(oid, steps.getOmapValues(keys), options)
+  /** Adds or replaces omap entries, creating the object if it does not exist. */
+  async setOmap(oid: string, entries: steps.OmapEntries, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeOpKinds, 'pool.setOmap')
+    return this.#io.change('setOmap', oid, steps.setOmap(entries), options)
   }
 
-  clearOmap(oid: string, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.clearOmap(), options, true)
+  /** Removes the omap entries with the given keys. */
+  async removeOmap(oid: string, keys: Iterable<string>, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeOpKinds, 'pool.removeOmap')
+    return this.#io.change('removeOmap', oid, steps.removeOmap(keys), options, FREES)
   }
 
-  /** Bytes that stand in front of an object's omap. */
-  getOmapHeader(oid: string, options?: ReadOptions): Promise<Uint8Array> {
-    return this.#ask(oid, steps.getOmapHeader(), options)
+  /** Removes all omap entries and the omap header. */
+  async clearOmap(oid: string, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeOpKinds, 'pool.clearOmap')
+    return this.#io.change('clearOmap', oid, steps.clearOmap(), options, FREES)
   }
 
-  async setOmapHeader(oid: string, header: BytesLike, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.setOmapHeader(header), options)
+  /** Returns the omap header, which is empty unless it was set. */
+  async getOmapHeader<E extends Encoding = undefined>(oid: string, options?: GetOptions<E>): Promise<Decoded<E>> {
+    checkOptions(options, kinds.getKinds, 'pool.getOmapHeader')
+    return this.#io.get('getOmapHeader', oid, steps.getOmapHeader(options), options)
   }
 
-  /**
-   * Watches an object: everybody who watches it hears of each notify(). The watch outlives OSDs and connections; after an
-   * interruption it brings `{ kind: 'missed' }`.
-   *
-   * @param options the timeout is for the beginning; the signal ends the watch
-   */
-  watch(oid: string, options: OpOptions = {}): Watch {
-    const line = this.#through(this.#client.background()).#lineTo(oid)
-    return new Watch(line, { ...options, timeout: options.timeout ?? this.#client.timeout })
-  }
-
-  /**
-   * Tells everybody who watches an object, and waits for their replies.
-   *
-   * @throws RadosError with ENOENT for an object that does not exist
-   */
-  notify(oid: string, payload: BytesLike, options: NotifyOptions = {}): Promise<NotifyResult> {
-    const timeout = options.timeout ?? this.#client.timeout
-    return this.keepOpen(pool => notify(pool.#lineTo(oid), payload, { ...options, timeout }))
-  }
-
-  /** Who watches an object. */
-  watchers(oid: string, options?: OpOptions): Promise<readonly ListedWatcher[]> {
-    return this.#ask(oid, steps.listWatchers(), options)
+  /** Replaces the omap header. */
+  async setOmapHeader(oid: string, header: BytesLike, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeOpKinds, 'pool.setOmapHeader')
+    return this.#io.change('setOmapHeader', oid, steps.setOmapHeader(header), options)
   }
 
   /**
-   * Takes a snapshot of the whole pool. What this client writes from now on does not change it; other clients may change it
-   * until they have heard of it, as with librados.
+   * Calls a method of an object class on the OSD, and returns its output. Implements `rados_exec()`.
    *
-   * @throws as `createSnapshot` of mon-client's PoolOps; RadosTimeoutError
+   * @throws RadosError with ENOTSUP for an unknown method, with EPERM for a class that is not loaded
    */
-  async createSnapshot(name: string, options?: OpOptions): Promise<PoolSnapshot> {
-    await changeSnapshots(this.#client, this, 'createSnapshot', name, options)
-    return this.snapshot(name)
-  }
-
-  /** Deletes a snapshot of the whole pool. @throws as createSnapshot() */
-  async deleteSnapshot(name: string, options?: OpOptions): Promise<void> {
-    await changeSnapshots(this.#client, this, 'removeSnapshot', name, options)
-  }
-
-  /** A snapshot of the whole pool. @throws RadosError with ENOENT */
-  snapshot(name: string): PoolSnapshot {
-    const found = this.snapshots.find(snapshot => snapshot.name === name)
-    if (found !== undefined) return found
-    if (this.isDeleted) throw new PoolNotFoundError({ pool: this.name, oid: '' })
-    throw new RadosError(errnoNumber('ENOENT')!, { pool: this.name, oid: '' }, `There is no snapshot ${name}`)
-  }
-
-  /** The snapshots of the whole pool, in the order in which they were made. */
-  get snapshots(): readonly PoolSnapshot[] {
-    return snapshotsIn(this.#client.objecter.map.newest?.pools.get(this.id))
-  }
-
-  /** What is kept of an object for snapshots. */
-  async clones(oid: string, options?: OpOptions): Promise<SnapSet> {
-    const { outputs } = await this.#run(oid, [steps.listSnaps()], options, { snapid: SNAP_DIR })
-    return outputs[0] as SnapSet
-  }
-
-  /** Makes an object again what it was in a snapshot. */
-  async rollback(oid: string, snapshot: bigint, options?: OpOptions): Promise<Written> {
-    return this.#change(oid, steps.rollback(snapshot), options)
-  }
-
-  /**
-   * Calls a method of an object class, which runs beside the object.
-   *
-   * @param options `writes: true` for a method that changes the object
-   * @throws RadosError with ENOTSUP for a method that does not exist, with EPERM for a class that is not loaded
-   */
-  async exec(
+  async exec<E extends Encoding = undefined>(
     oid: string,
     className: string,
     method: string,
     input: BytesLike = '',
-    { writes = false, ...options }: OpOptions & { readonly writes?: boolean } = {}
-  ): Promise<Uint8Array> {
-    const { outputs } = await this.#run(oid, [steps.call(className, method, input)], options, {
-      writes,
-      flags: writes ? OsdFlag.ReturnVec : 0
-    })
-    return outputs[0] as Uint8Array
+    options?: ExecOptions<E>
+  ): Promise<Decoded<E>> {
+    checkOptions(options, kinds.execKinds, 'pool.exec')
+    const step = steps.call(className, method, input, options)
+    return this.#io.get('exec', oid, step, options, options?.writes === true ? RETURNS_OUTPUT : undefined)
   }
 
-  /** Several questions about one object, answered together. */
+  /** Returns a builder of several reads of one object, which are executed atomically. Implements `rados_create_read_op()`. */
   readOp(oid: string): ReadOp {
-    return new ReadOp((request, options) => this.#run(oid, request, options))
+    return new ReadOp((request, resultOf, options) => {
+      checkOptions(options, kinds.readOpKinds, 'readOp.run')
+      return this.#io.run('readOp', oid, request, resultOf, options)
+    })
   }
 
-  /** Several changes of one object: all are made, or none. */
+  /** Returns a builder of several changes of one object, which are executed atomically. Implements `rados_create_write_op()`. */
   writeOp(oid: string): WriteOp {
-    return new WriteOp((request, options, asks) =>
-      this.#run(oid, request, options, { writes: true, flags: asks ? OsdFlag.ReturnVec : 0 })
+    return new WriteOp((request, resultOf, options, hasOutput) => {
+      checkOptions(options, kinds.writeOpKinds, 'writeOp.run')
+      const overrides = { writes: true, flags: hasOutput ? OsdFlag.ReturnVec : 0 }
+      return this.#io.run('writeOp', oid, request, resultOf, options, overrides)
+    })
+  }
+
+  /** Returns a stream of an object's data, from `start` to `end` inclusive, as `fs.createReadStream()` does. */
+  createReadStream(oid: string, options?: ReadStreamOptions): Readable {
+    return createReadStream(this.#io, oid, options)
+  }
+
+  /** Returns a stream that replaces an object's data from `start` on. It emits `finish` when the cluster has stored all of it. */
+  createWriteStream(oid: string, options?: WriteStreamOptions): Writable {
+    return createWriteStream(this.#io, oid, options)
+  }
+
+  /**
+   * Iterates over the objects of the namespace, in hash order. An object may be listed twice while PGs split. `timeout` applies to
+   * each page. Implements `rados_nobjects_list_next()`.
+   */
+  list(options: ListOptions = {}): AsyncGenerator<steps.ListedObject, void, undefined> {
+    checkOptions(options, listKinds, 'pool.list')
+    return this.#io.iterate(options, listPool(this.id, options))
+  }
+
+  /**
+   * Watches an object for notifications. The watch survives OSD failures and reconnects, and then yields `{ kind: 'gap' }`.
+   * `timeout` applies to the registration, and `signal` ends the watch. Implements `rados_watch3()`.
+   */
+  watch(oid: string, options?: OpOptions): Watch {
+    checkOptions(options, kinds.opKinds, 'pool.watch')
+    const { client } = this.#io
+    const line = lineTo(this.#io.through(client.background()), oid)
+    return new Watch(line, { signal: options?.signal, timeout: options?.timeout ?? client.timeout })
+  }
+
+  /** Notifies the watchers of an object and waits for their replies, or rejects with ENOENT. Implements `rados_notify2()`. */
+  async notify(oid: string, payload: BytesLike, options?: NotifyOptions): Promise<NotifyResult> {
+    checkOptions(options, notifyKinds, 'pool.notify')
+    const bytes = toBytes(payload, 'The payload')
+    const limits = { ...options, timeout: options?.timeout ?? this.#io.client.timeout }
+    return this.#io.trace('notify', oid, bytes.length, () =>
+      this.#io.keepOpen(io => notify(lineTo(io, oid), bytes, limits))
     )
   }
 
-  /** The content of an object as a stream. */
-  createReadStream(oid: string, options?: StreamOptions): Readable {
-    return createReadStream(this, oid, options)
-  }
-
-  /** Replaces the content of an object by what is written to the stream. */
-  createWriteStream(oid: string, options?: StreamOptions): Writable {
-    return createWriteStream(this, oid, options)
+  /** Returns the watchers of an object. */
+  async listWatchers(oid: string, options?: OpOptions): Promise<readonly steps.ListedWatcher[]> {
+    checkOptions(options, kinds.opKinds, 'pool.listWatchers')
+    return this.#io.get('listWatchers', oid, steps.listWatchers(), options)
   }
 
   /**
-   * The objects of the pool, in no order that matters. While the pool is split, objects may come twice.
+   * Takes an advisory lock, creating the object if it does not exist. Implements `rados_lock_exclusive()` and `rados_lock_shared()`.
    *
-   * ```ts
-   * for await (const object of pool.list({ after: last })) last = object
-   * ```
-   */
-  list(options: ListOptions = {}): AsyncGenerator<ListedObject, void, undefined> {
-    return this.#client.iterate(client => {
-      const pool = this.#through(client)
-      const map = client.objecter.map.newest!
-      const pgNum = map.pools.get(this.id)?.pgNum
-      if (pgNum === undefined) throw new PoolNotFoundError({ pool: this.name, oid: '' })
-      const hashOf = ({ oid: name, locator: key, namespace }: ListedObject): number =>
-        osdMapObjectToPg(map, { pool: this.id, name, key, namespace })!.hash
-      const run: Listing['run'] = (step, locator) => pool.#askPg(step, locator, options)
-      return listObjects({ pool: this.#locator, pgNum, hashOf, run }, options)
-    })
-  }
-
-  /**
-   * Objects of a placement group whose copies differ, as its last scrub has found them. `ceph pg repair` mends them.
-   *
-   * @param pg such as `2.1f`: the monitors' `pg ls inconsistent` says which
-   * @throws RadosError with ENOENT if no scrub is known since the OSDs of the group changed; with EAGAIN if they change
-   *   meanwhile; CodecError for what is no placement group; RangeError for one of another pool
-   */
-  async inconsistentObjects(pg: string, options?: OpOptions): Promise<Inconsistencies<InconsistentObject>> {
-    return this.#listScrubErrors(pg, steps.listInconsistentObjects, options)
-  }
-
-  /** The same for objects whose snapshots are not as they should be. */
-  async inconsistentSnapSets(pg: string, options?: OpOptions): Promise<Inconsistencies<InconsistentSnapSet>> {
-    return this.#listScrubErrors(pg, steps.listInconsistentSnapSets, options)
-  }
-
-  #listScrubErrors<T extends steps.ScrubbedObject>(
-    pg: string,
-    step: (cursor: steps.ScrubCursor) => Step<Inconsistencies<T>>,
-    options?: OpOptions
-  ): Promise<Inconsistencies<T>> {
-    const locator = { pool: this.id, key: '', nspace: '', hash: BigInt(seedIn(this.id, pg)) }
-    return this.keepOpen(pool => inconsistencies(cursor => pool.#askPg(step(cursor), locator, options)))
-  }
-
-  /** Asks a placement group. Without the snapshot of this pool: OSDs list only what is there now. */
-  async #askPg<T>(step: Step<T>, locator: ObjectLocator, options?: OpOptions): Promise<T> {
-    const more = { locator, flags: OsdFlag.PgOp, snapid: undefined }
-    return (await this.#run('', [step], options, more)).outputs[0] as T
-  }
-
-  /**
-   * Takes a lock on an object, which comes into being if need be. The lock keeps nobody from the object who does not ask for
-   * it.
-   *
-   * ```ts
-   * await using lock = await pool.lock('cluster', 'leader')
-   * ```
-   *
-   * @throws RadosError with EBUSY while somebody else has it; with EROFS in a snapshot
+   * @throws RadosError with EBUSY while another client holds the lock, with EROFS in a snapshot
    */
   async lock(oid: string, name: string, options: LockOptions = {}): Promise<ObjectLock> {
-    if (this.#view.snapshot !== undefined) throw new RadosError(errnoNumber('EROFS')!, { pool: this.name, oid })
-    const { mon, lifecycle } = this.#client
-    const pool = this.#through(this.#client.background())
-    const host: LockHost = {
-      place: { pool: this.name, oid },
-      key: objectKey({ request: { locator: this.#locator, oid } }),
-      mon,
-      run: (request, options) => pool.#run(oid, request, options, { writes: true, flags: OsdFlag.ReturnVec }),
-      hold: resource => lifecycle.hold(resource)
-    }
-    return this.keepOpen(() => takeLock(host, name, options))
+    checkOptions(options, lockKinds, 'pool.lock')
+    checkName(name, 'lock')
+    const io = this.#io
+    if (io.view.snapshot !== undefined) throw new RadosError(Errno.EROFS, io.refOf(oid))
+    const host = lockHost(io.through(io.client.background()), oid)
+    return io.trace('lock', oid, 0, () => io.keepOpen(() => takeLock(host, name, options)))
   }
 
-  /** Who has a lock on an object. */
-  lockers(oid: string, name: string, options?: OpOptions): Promise<LockInfo> {
-    return lockInfo(this.#lockClass(oid), name, options)
+  /** Returns the names of all locks that were ever taken on an object. */
+  async listLocks(oid: string, options?: OpOptions): Promise<readonly string[]> {
+    checkOptions(options, kinds.opKinds, 'pool.listLocks')
+    return this.#io.get('listLocks', oid, lockNamesStep(), options)
   }
 
-  /** The names of all locks that an object has had. */
-  locks(oid: string, options?: OpOptions): Promise<readonly string[]> {
-    return lockNames(this.#lockClass(oid), options)
+  /** Returns the holders of a lock, with its type and tag. Implements `rados_list_lockers()`. */
+  async listLockers(oid: string, name: string, options?: OpOptions): Promise<LockInfo> {
+    checkOptions(options, kinds.opKinds, 'pool.listLockers')
+    return this.#io.get('listLockers', oid, lockInfoStep(name), options)
   }
 
-  /** Takes a lock away from somebody, who may not hear of it for a while. @throws RadosError with ENOENT */
-  breakLock(oid: string, name: string, locker: Pick<Locker, 'client' | 'cookie'>, options?: OpOptions): Promise<void> {
-    return breakLock(this.#lockClass(oid), name, locker, options)
-  }
-
-  #lockClass(oid: string): CallLock {
-    return (method, input, options) => this.exec(oid, 'lock', method, input, options)
-  }
-
-  get #locator(): ObjectLocator {
-    const { namespace: nspace = '', locator: key = '' } = this.#view
-    return { pool: this.id, key, nspace, hash: -1n }
-  }
-
-  async #ask<T>(oid: string, step: Step<T>, options?: ReadOptions): Promise<T> {
-    return (await this.#run(oid, [step], options)).outputs[0] as T
-  }
-
-  async #change(oid: string, step: Step<unknown>, options?: OpOptions, frees = false): Promise<Written> {
-    const { version } = await this.#run(oid, [step], options, { frees })
-    return { version }
-  }
-
-  #lineTo(oid: string): ObjectLine {
-    return {
-      place: { pool: this.name, oid },
-      hold: resource => this.#client.lifecycle.hold(resource),
-      run: (request, options, more) => this.#run(oid, request, options, more),
-      listen: take => this.#client.objecter.listen(take)
-    }
-  }
-
-  /** An error is thrown from here, so that its stack has lines of the caller. */
-  async #run(
+  /** Breaks the lock of a holder, which may not notice at once, or rejects with ENOENT. Implements `rados_break_lock()`. */
+  async breakLock(
     oid: string,
-    request: readonly Step<unknown>[],
-    options: ReadOptions & WriteOptions = {},
-    {
-      flags = 0,
-      ...more
-    }: Partial<Pick<Request, 'locator' | 'writes' | 'frees' | 'upkeep' | 'flags' | 'snapid' | 'link'>> = {}
-  ): Promise<Outcome> {
-    checkOptions(options, opOptionKinds)
-    const { signal, timeout = this.#client.timeout, mtime, ordered = false } = options
-    const { snapshot, snapContext, full, read } = this.#view
-    const place = { pool: this.name, oid }
-    const writes = request.some(steps.writes)
-    if (writes && snapshot !== undefined) throw new RadosError(errnoNumber('EROFS')!, place)
-    // OSDs refuse that, librados does not.
-    if (request.length === 0) return { result: 0, version: 0n, outputs: [] }
-    try {
-      return await this.#client.submit({
-        owner: this.#client.lifecycle,
-        place,
-        locator: this.#locator,
-        oid,
-        steps: request,
-        writes,
-        frees: false,
-        snapid: snapshot,
-        snapContext,
-        mtime,
-        copy: ordered || request.some(steps.needsPrimary) ? undefined : this.#client.copyFor(options.read ?? read),
-        signal,
-        timeout,
-        flags: flags | (full === undefined ? 0 : fullFlags[full]) | (ordered && !writes ? ORDERED : 0),
-        ...more
-      })
-    } catch (error) {
-      if (error instanceof RadosError) Error.captureStackTrace(error)
-      throw error
-    }
+    name: string,
+    locker: Pick<Locker, 'client' | 'cookie'>,
+    options?: OpOptions
+  ): Promise<void> {
+    checkOptions(options, kinds.opKinds, 'pool.breakLock')
+    await this.#io.get('breakLock', oid, breakLockStep(name, locker), options, RETURNS_OUTPUT)
+  }
+
+  /**
+   * Takes a snapshot of the whole pool. Later writes of this client do not change it; those of another client may, until that
+   * client has the new osdmap. Implements `rados_ioctx_snap_create()`.
+   *
+   * @throws MonCommandError with EEXIST for a name in use, with EINVAL for a pool with self-managed snapshots
+   */
+  async createSnapshot(name: string, options?: OpOptions): Promise<PoolSnapshot> {
+    checkOptions(options, kinds.opKinds, 'pool.createSnapshot')
+    await this.#io.changePool(options, (pools, limits) => pools.createSnapshot(this.id, name, limits))
+    return findSnapshot(this.#io, name)
+  }
+
+  /** Removes a pool snapshot, or rejects with ENOENT. Implements `rados_ioctx_snap_remove()`. */
+  async removeSnapshot(snapshot: SnapshotRef, options?: OpOptions): Promise<void> {
+    checkOptions(options, kinds.opKinds, 'pool.removeSnapshot')
+    const name = typeof snapshot === 'string' ? snapshot : findSnapshot(this.#io, snapshot).name
+    await this.#io.changePool(options, (pools, limits) => pools.removeSnapshot(this.id, name, limits))
+  }
+
+  /** Returns the pool snapshots in the monitors' newest osdmap, oldest first. Implements `rados_ioctx_snap_list()`. */
+  async listSnapshots(options?: OpOptions): Promise<readonly PoolSnapshot[]> {
+    checkOptions(options, kinds.opKinds, 'pool.listSnapshots')
+    await this.#io.client.latestMap(this.name, options)
+    return knownSnapshots(this.#io)
+  }
+
+  /** Looks a pool snapshot up in the monitors' newest osdmap, or rejects with ENOENT. Implements `rados_ioctx_snap_lookup()`. */
+  async getSnapshot(snapshot: SnapshotRef, options?: OpOptions): Promise<PoolSnapshot> {
+    checkOptions(options, kinds.opKinds, 'pool.getSnapshot')
+    const wanted = nameOrId(snapshot)
+    await this.#io.client.latestMap(this.name, options)
+    return findSnapshot(this.#io, wanted)
+  }
+
+  /** Returns the clones that preserve an object for snapshots, as `rados listsnaps` does. */
+  async listClones(oid: string, options?: OpOptions): Promise<steps.SnapSet> {
+    checkOptions(options, kinds.opKinds, 'pool.listClones')
+    return this.#io.get('listClones', oid, steps.listSnaps(), options, { snapid: SNAP_DIR })
+  }
+
+  /** Rolls an object back to a snapshot. A name is resolved as in `with()`. Implements `rados_ioctx_snap_rollback()`. */
+  async rollback(oid: string, snapshot: SnapshotRef, options?: WriteOpOptions): Promise<WriteResult> {
+    checkOptions(options, kinds.writeOpKinds, 'pool.rollback')
+    return this.#io.change('rollback', oid, steps.rollback(snapshotId(this.#io, snapshot)), options)
+  }
+
+  /**
+   * Returns the objects whose replicas differed in the last scrub of a PG, as `rados list-inconsistent-obj` does.
+   *
+   * @param pg id of a PG of this pool, such as `2.1f`. The command `pg ls inconsistent` lists the candidates
+   * @throws RadosError with ENOENT if the PG was not scrubbed in its current interval, with EAGAIN if the interval changes
+   */
+  async listInconsistentObjects(pg: string, options?: OpOptions): Promise<Inconsistencies<steps.InconsistentObject>> {
+    checkOptions(options, kinds.opKinds, 'pool.listInconsistentObjects')
+    return listInconsistencies(this.#io, 'listInconsistentObjects', pg, steps.listInconsistentObjects, options)
+  }
+
+  /** Like `listInconsistentObjects()`, for objects with inconsistent snapshots: `rados list-inconsistent-snapset`. */
+  async listInconsistentSnapSets(pg: string, options?: OpOptions): Promise<Inconsistencies<steps.InconsistentSnapSet>> {
+    checkOptions(options, kinds.opKinds, 'pool.listInconsistentSnapSets')
+    return listInconsistencies(this.#io, 'listInconsistentSnapSets', pg, steps.listInconsistentSnapSets, options)
   }
 }
+
+const lineTo = (io: IoContext, oid: string): ObjectLine => ({
+  place: io.refOf(oid),
+  hold: resource => io.client.lifecycle.hold(resource),
+  run: (request, options, overrides, operation) => io.run(operation, oid, request, wholeOutcome, options, overrides),
+  listen: take => io.client.objecter.listen(take)
+})
+
+const lockHost = (io: IoContext, oid: string): LockHost => ({
+  place: io.refOf(oid),
+  key: objectKey({ request: { locator: io.locator, oid } }),
+  mon: io.client.mon,
+  run: (request, options, operation) => io.run(operation, oid, request, wholeOutcome, options, RETURNS_OUTPUT),
+  hold: resource => io.client.lifecycle.hold(resource)
+})

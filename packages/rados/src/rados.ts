@@ -1,91 +1,121 @@
-import { systemClock } from '@cephwire/internal'
-import { checkOptions, ConfigError, connect as connectToMonitors, monClientOptionKinds } from '@cephwire/mon-client'
-import { PoolNotFoundError } from './errors.js'
+import { checkOptions, optionError } from '@cephwire/internal'
+import { connect as connectToMonitors, monClientOptionKinds } from '@cephwire/mon-client'
+import { PoolDeletedError } from './errors.js'
+import { checkName } from './io-context.js'
 import { Lifecycle } from './lifecycle.js'
 import { Objecter } from './objecter.js'
-import { Pool } from './pool.js'
-import { readFromKinds } from './pool-options.js'
+import { contextOf, Pool } from './pool.js'
+import { opKinds, readPolicies } from './pool-options.js'
+import { checkPoolRef, findPool } from './pools.js'
 import { RadosClient, readPolicy } from './rados-client.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { MonClient, MonClientOptions, WaitOptions } from '@cephwire/mon-client'
+import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { InflightLimits } from './inflight.js'
 import type { CloseOptions } from './lifecycle.js'
-import type { ReadFrom } from './near.js'
+import type { ReadPolicy } from './near.js'
+import type { PoolRef } from './pool.js'
+import type { OpOptions } from './pool-options.js'
 
-/** How to connect: as for the monitors, with some options of one's own. */
+/** Options of `connect()`: those of mon-client, and the following. */
 export interface RadosOptions extends MonClientOptions, Partial<InflightLimits> {
-  /** A session that is there already. It stays open when this client is closed. Default: one of its own. */
-  readonly mon?: MonClient
-  /** Milliseconds for one operation; 0 for no limit. Default: 30 000. */
-  readonly timeout?: number
-  /** Who answers reads. Default: rados_replica_read_policy of ceph.conf, else `primary`. */
-  readonly read?: ReadFrom
   /**
-   * Where this client is, by types of the CRUSH map, for `read: 'nearest'`: `datacenter=east rack=r1`. Default: crush_location
-   * of ceph.conf, else the host's name.
+   * An open MonClient to use, which stays open when this client is closed. The options of mon-client are then refused. All clients
+   * on one MonClient share the in-flight limits of the first. Default: a MonClient of its own.
    */
-  readonly crushLocation?: string
+  readonly mon?: MonClient | undefined
+  /** Default timeout of a call in milliseconds; 0 for no limit. Default: 30 000. */
+  readonly timeout?: number | undefined
+  /** Replica read policy. Default: rados_replica_read_policy of ceph.conf, or else `primary`. */
+  readonly readPolicy?: ReadPolicy | undefined
+  /**
+   * CRUSH location of this client, for the read policy `nearest`: `datacenter=east rack=r1`. Default: crush_location of ceph.conf,
+   * or else the host name.
+   */
+  readonly crushLocation?: string | undefined
+}
+
+/** Options of `Rados#createPool()`. */
+export interface CreatePoolOptions extends OpOptions {
+  /** Id of a CRUSH rule. Default: the cluster's default rule. */
+  readonly crushRule?: number | undefined
+}
+
+/** An entry of `Rados#listPools()`. */
+export interface ListedPool {
+  readonly id: bigint
+  readonly name: string
 }
 
 export const optionKinds = {
   ...monClientOptionKinds,
   mon: 'object',
   timeout: 'number',
-  read: readFromKinds,
+  readPolicy: readPolicies,
   crushLocation: 'string',
-  maxInflightOps: 'number',
-  maxInflightBytes: 'number'
+  maxInflightOps: 'size',
+  maxInflightBytes: 'size'
 } as const satisfies OptionKinds<RadosOptions>
+
+const createPoolKinds = { ...opKinds, crushRule: 'size' } as const satisfies OptionKinds<CreatePoolOptions>
 
 const TIMEOUT = 30_000
 const MAX_INFLIGHT_OPS = 1024
 const MAX_INFLIGHT_BYTES = 100 * 1024 * 1024
 
-const waitKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<CloseOptions>
-
 /** One for each session: of two connections from the same address, an OSD ends the older one. */
 const objecters = new WeakMap<MonClient, Objecter>()
 
+const invalidOption = (option: string, message: string): Error =>
+  optionError('connect', { option, message, code: 'ERR_INVALID_ARG_VALUE' })
+
 /**
- * Connects to a cluster, to read and write objects.
+ * Connects to a cluster, to read and write objects. Implements `rados_connect()`.
  *
- * @throws as connect() of mon-client
+ * @throws TypeError or RangeError for an invalid option; the errors of mon-client's `connect()`
  */
 export async function connect(options: RadosOptions = {}): Promise<Rados> {
-  checkOptions(options, optionKinds, true)
-  const {
-    mon,
-    timeout = TIMEOUT,
-    maxInflightOps = MAX_INFLIGHT_OPS,
-    maxInflightBytes = MAX_INFLIGHT_BYTES,
-    read,
-    ...forMonitors
-  } = options
+  checkOptions(options, optionKinds, 'connect')
+  const { mon, timeout = TIMEOUT, maxInflightOps, maxInflightBytes, readPolicy: policy, ...forMonitors } = options
   const [ignored] = Object.entries<unknown>(forMonitors).find(([, value]) => value !== undefined) ?? []
-  if (mon !== undefined && ignored !== undefined) {
-    throw new ConfigError(`Option ${ignored}: it has no effect on a session that is there, mon`, { option: ignored })
-  }
+  if (mon !== undefined && ignored !== undefined) throw invalidOption(ignored, 'has no effect together with mon')
   const session = mon ?? (await connectToMonitors(withLocation(forMonitors)))
-  const known = objecters.get(session)
-  const objecter = known?.isClosed === false ? known : new Objecter(session, { maxInflightOps, maxInflightBytes })
-  objecters.set(session, objecter)
+  const objecter = objecterOf(session, { maxInflightOps, maxInflightBytes })
   const lifecycle = new Lifecycle(objecter, mon === undefined ? session : undefined)
-  return new Rados(new RadosClient({ mon: session, objecter, lifecycle, timeout, copyFor: readPolicy(session, read) }))
+  const copyFor = readPolicy(session, policy)
+  const rados: Rados = new Rados(
+    new RadosClient({ mon: session, objecter, lifecycle, timeout, copyFor, rados: () => rados })
+  )
+  return rados
 }
 
-/** The session knows the place, since ceph.conf may have it. @throws ConfigError */
-function withLocation({ crushLocation, ...options }: MonClientOptions & { crushLocation?: string }): MonClientOptions {
+/** Returns the objecter of a MonClient, creating it if necessary. @throws TypeError for limits that would be ignored */
+function objecterOf(mon: MonClient, limits: Record<keyof InflightLimits, number | undefined>): Objecter {
+  const known = objecters.get(mon)
+  if (known?.isClosed === false) {
+    for (const option of ['maxInflightOps', 'maxInflightBytes'] as const) {
+      const shared = known.limits[option]
+      if ((limits[option] ?? shared) !== shared) throw invalidOption(option, `the clients of this mon share ${shared}`)
+    }
+    return known
+  }
+  const { maxInflightOps = MAX_INFLIGHT_OPS, maxInflightBytes = MAX_INFLIGHT_BYTES } = limits
+  const objecter = new Objecter(mon, { maxInflightOps, maxInflightBytes })
+  objecters.set(mon, objecter)
+  return objecter
+}
+
+/** Passes the location to the MonClient, which also reads it from ceph.conf. @throws TypeError */
+function withLocation({ crushLocation, ...options }: RadosOptions): MonClientOptions {
   if (crushLocation === undefined) return options
   if (crushLocation.split(/[;, \t]+/).some(item => item !== '' && !/^[^=]+=./.test(item))) {
-    const option = 'crushLocation'
-    throw new ConfigError(`Option ${option}: expected types with names, such as datacenter=east host=a`, { option })
+    throw invalidOption('crushLocation', 'expected types with names, such as datacenter=east host=a')
   }
   return { ...options, config: { ...options.config, crush_location: crushLocation } }
 }
 
-/** A client of the cluster's objects. */
+/** A client of the cluster's pools and objects: `rados_t` of librados. */
 export class Rados implements AsyncDisposable {
-  /** The session with the monitors. */
+  /** The client of the monitors. */
   readonly mon: MonClient
   readonly #client: RadosClient
 
@@ -96,23 +126,56 @@ export class Rados implements AsyncDisposable {
   }
 
   /**
-   * Opens a pool. A string is always a name, even if it consists of digits; a number or a bigint is an id.
+   * Opens a pool. A string is always a name, even if it consists of digits; a number or a bigint is an id. A Pool of this client keeps
+   * its view. The result need not be closed. Implements `rados_ioctx_create()`.
    *
    * @throws PoolNotFoundError; MonTimeoutError; RadosTimeoutError; RadosClosedError; the signal's reason
    */
-  async pool(pool: string | bigint | number, options: WaitOptions = {}): Promise<Pool> {
-    checkOptions(options, waitKinds)
-    const { timeout = this.#client.timeout } = options
-    const since = systemClock.now()
-    const place = { pool: String(pool), oid: '' }
-    const map = await this.#client.askMonitors(place, { signal: options.signal }, async signal => {
-      const { newest } = await this.mon.getVersion('osdmap', { signal, timeout })
-      return this.#client.mapOf(Number(newest), place.pool, { since, signal, timeout })
-    })
-    for (const [id, name] of map.poolNames) {
-      if (pool === name || pool === id || pool === Number(id)) return new Pool(this.#client, id, name)
+  async openPool(pool: PoolRef, options?: OpOptions): Promise<Pool> {
+    checkOptions(options, opKinds, 'rados.openPool')
+    if (pool instanceof Pool) {
+      const bound = this.bind(pool)
+      await this.#client.latestMap(pool.name, options)
+      if (bound.isDeleted) throw new PoolDeletedError({ pool: pool.name, oid: '' })
+      return bound
     }
-    throw new PoolNotFoundError(place)
+    checkPoolRef(pool)
+    await this.#client.latestMap(String(pool), options)
+    return new Pool(findPool(this.#client, pool))
+  }
+
+  /** Returns the pools in the monitors' newest osdmap, in the order of their ids. Implements `rados_pool_list()`. */
+  async listPools(options?: OpOptions): Promise<readonly ListedPool[]> {
+    checkOptions(options, opKinds, 'rados.listPools')
+    const { poolNames } = await this.#client.latestMap('', options)
+    return Array.from(poolNames, ([id, name]) => ({ id, name })).sort((a, b) => Number(a.id - b.id))
+  }
+
+  /**
+   * Creates a replicated pool with the cluster's defaults, and opens it. Implements `rados_pool_create()`.
+   *
+   * @throws MonCommandError with EEXIST for a name in use, with ENOENT for an unknown CRUSH rule
+   */
+  async createPool(name: string, options?: CreatePoolOptions): Promise<Pool> {
+    checkOptions(options, createPoolKinds, 'rados.createPool')
+    checkName(name, 'pool')
+    const crushRule = options?.crushRule
+    await this.#client.changePools(name, options, (pools, limits) => pools.create(name, { ...limits, crushRule }))
+    return new Pool(findPool(this.#client, name))
+  }
+
+  /**
+   * Deletes a pool with all its objects. Implements `rados_pool_delete()`.
+   *
+   * @throws MonCommandError with ENOENT for an unknown pool, with EPERM unless mon_allow_pool_delete is set, with EBUSY for a pool of
+   * a file system; TypeError for a Pool of another client
+   */
+  async deletePool(pool: PoolRef, options?: OpOptions): Promise<void> {
+    checkOptions(options, opKinds, 'rados.deletePool')
+    const ref = pool instanceof Pool ? this.bind(pool).id : pool
+    checkPoolRef(ref)
+    const name = pool instanceof Pool ? pool.name : String(ref)
+    await this.#client.changePools(name, options, (pools, limits) => pools.delete(ref, limits))
   }
 
   /**
@@ -133,7 +196,10 @@ export class Rados implements AsyncDisposable {
    * @throws TypeError for a pool of another client
    */
   bind(pool: Pool): Pool {
-    return Pool.withClient(pool, this.#client)
+    const io = pool instanceof Pool ? contextOf(pool) : undefined
+    if (io === undefined) throw new TypeError('The pool must be a Pool')
+    if (io.client.lifecycle !== this.#client.lifecycle) throw new TypeError('The pool belongs to another client')
+    return new Pool(io.through(this.#client))
   }
 
   /**
@@ -143,7 +209,7 @@ export class Rados implements AsyncDisposable {
    * @throws the signal's reason; RadosError if a lock could not be released. The client has ended in both cases
    */
   async close(options: CloseOptions = {}): Promise<void> {
-    checkOptions(options, waitKinds, true)
+    checkOptions(options, opKinds, 'rados.close')
     return this.#client.lifecycle.close(options)
   }
 

@@ -1,18 +1,47 @@
 import { Readable, Writable } from 'node:stream'
-import { onAbort } from '@cephwire/internal'
+import { checkOptions, onAbort } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
-import type { Pool } from './pool.js'
-import type { OpOptions } from './pool-options.js'
+import { checkName, wholeOutcome } from './io-context.js'
+import { getKinds, opKinds } from './pool-options.js'
+import * as steps from './steps.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { IoContext } from './io-context.js'
+import type { OpOptions, ReadOpOptions } from './pool-options.js'
 
-/** How to read or write an object as a stream. */
-export interface StreamOptions extends OpOptions {
-  /** Where to begin. Default: at the start. */
-  readonly offset?: number
-  /** Bytes of one request. Default: 4 MiB, as large objects of Ceph's own programs are. */
-  readonly chunkBytes?: number
+/** Options of `Pool#createWriteStream()`. `timeout` applies to each request, and `signal` destroys the stream with its reason. */
+export interface WriteStreamOptions extends OpOptions {
+  /** Offset of the first byte. Default: 0. */
+  readonly start?: number | undefined
+  /** Size of one request in bytes. Default: 4 MiB. */
+  readonly chunkBytes?: number | undefined
 }
 
-export const CHUNK_BYTES = 4 * 1024 * 1024
+/** Options of `Striper#createReadStream()`. */
+export interface RangeStreamOptions extends WriteStreamOptions {
+  /** Offset of the last byte, inclusive. Default: Infinity. */
+  readonly end?: number | undefined
+  /** Emits strings in this encoding. Default: Buffers. */
+  readonly encoding?: BufferEncoding | null | undefined
+}
+
+/** Options of `Pool#createReadStream()`. */
+export interface ReadStreamOptions extends RangeStreamOptions, ReadOpOptions {}
+
+const writeStreamKinds = {
+  start: 'size',
+  chunkBytes: 'size',
+  ...opKinds
+} as const satisfies OptionKinds<WriteStreamOptions>
+
+export const rangeStreamKinds = {
+  ...writeStreamKinds,
+  end: 'any',
+  encoding: 'encoding'
+} as const satisfies OptionKinds<RangeStreamOptions>
+
+const readStreamKinds = { ...rangeStreamKinds, ...getKinds } as const satisfies OptionKinds<ReadStreamOptions>
+
+const CHUNK_BYTES = 4 * 1024 * 1024
 /** Requests of one stream that are on their way at the same time. */
 const AHEAD = 4
 
@@ -27,37 +56,48 @@ function controllerFor(signal: AbortSignal | undefined): AbortController {
 
 const OVER = new Error('The stream is over')
 
-export function checkChunk(bytes: number): void {
-  if (!(Number.isInteger(bytes) && bytes > 0)) throw new RangeError(`chunkBytes is ${bytes}, expected at least 1`)
+/** Applies the defaults, and returns the half-open range of a stream. @throws TypeError; RangeError */
+export function rangeOf({ start = 0, end = Infinity, chunkBytes = CHUNK_BYTES }: RangeStreamOptions): {
+  readonly start: number
+  readonly stop: number
+  readonly chunkBytes: number
+} {
+  if (chunkBytes === 0) throw new RangeError('chunkBytes is 0, expected at least 1')
+  if (typeof end !== 'number') throw new TypeError(`The option end must be a number, not ${typeof end}`)
+  if (!(end >= start && (Number.isSafeInteger(end) || end === Infinity))) {
+    throw new RangeError(`The option end is ${end}: expected a whole number of at least start (${start})`)
+  }
+  return { start, stop: end + 1, chunkBytes }
 }
 
-/** Reads piece by piece, a few ahead of the reader. */
-export function createReadStream(source: Pool, oid: string, options: StreamOptions = {}): Readable {
-  const { offset = 0, chunkBytes = CHUNK_BYTES, ...op } = options
-  checkChunk(chunkBytes)
-  const { handle: pool, end } = source.begin(READER_IDLE_TIMEOUT_MS)
-  const reading = controllerFor(op.signal)
-  const { signal } = reading
-  async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
-    const asked: Promise<Uint8Array>[] = []
-    let at = offset
-    // An object that fits into the first answer costs one question.
+/** Reads chunk by chunk, with read-ahead. */
+export function createReadStream(source: IoContext, oid: string, options: ReadStreamOptions = {}): Readable {
+  checkOptions(options, readStreamKinds, 'pool.createReadStream')
+  checkName(oid, 'object')
+  const { start, stop, chunkBytes } = rangeOf(options)
+  const { handle: io, end } = source.begin(READER_IDLE_TIMEOUT_MS)
+  const reading = controllerFor(options.signal)
+  const op = { ...options, signal: reading.signal }
+  async function* chunks(): AsyncGenerator<Buffer, void, undefined> {
+    const requested: Promise<Buffer>[] = []
+    let offset = start
+    // An object that fits into the first chunk costs one request.
     for (let ahead = 1; ; ahead = AHEAD) {
-      while (asked.length < ahead) {
-        const chunk = pool.read(oid, { offset: at, length: chunkBytes }, Object.assign({}, op, { signal }))
-        // Nobody asks for it behind the end, or after an error.
+      for (; requested.length < ahead && offset < stop; offset += chunkBytes) {
+        const chunk = io.get('read', oid, steps.read({ offset, length: Math.min(chunkBytes, stop - offset) }), op)
+        // A chunk beyond the end, or after an error, is never awaited.
         chunk.catch(() => undefined)
-        asked.push(chunk)
-        at += chunkBytes
+        requested.push(chunk)
       }
-      const chunk = await asked.shift()!
+      const chunk = await requested.shift()!
+      const isLast = chunk.length < chunkBytes || (requested.length === 0 && offset >= stop)
       // close() need not wait for the reader to take the last chunk.
-      if (chunk.length < chunkBytes) end()
+      if (isLast) end()
       if (chunk.length > 0) yield chunk
-      if (chunk.length < chunkBytes) return
+      if (isLast) return
     }
   }
-  const stream = Readable.from(chunks(), { objectMode: false })
+  const stream = Readable.from(chunks(), { objectMode: false, encoding: options.encoding ?? undefined })
   const destroy = stream._destroy.bind(stream)
   // Node's own waits for the answer that is on its way.
   stream._destroy = (error, callback) => {
@@ -65,6 +105,7 @@ export function createReadStream(source: Pool, oid: string, options: StreamOptio
     end()
     destroy(error, callback)
   }
+  onAbort(reading.signal, () => stream.destroy(reading.signal.reason as Error))
   return stream
 }
 
@@ -72,11 +113,12 @@ export function createReadStream(source: Pool, oid: string, options: StreamOptio
  * Replaces the object, piece by piece: up to the first piece it stays as it was, so a small one changes at once. `finish` comes
  * when the cluster has everything.
  */
-export function createWriteStream(target: Pool, oid: string, given: StreamOptions = {}): Writable {
-  const { offset = 0, chunkBytes: wanted = CHUNK_BYTES, ...options } = given
-  checkChunk(wanted)
-  const { handle: pool, touch, annotate, end } = target.begin(options.timeout)
-  const chunkBytes = Math.ceil(wanted / pool.alignment) * pool.alignment
+export function createWriteStream(target: IoContext, oid: string, options: WriteStreamOptions = {}): Writable {
+  checkOptions(options, writeStreamKinds, 'pool.createWriteStream')
+  checkName(oid, 'object')
+  const { start: offset, chunkBytes: wanted } = rangeOf(options)
+  const { handle: io, touch, annotate, end } = target.begin(options.timeout)
+  const chunkBytes = Math.ceil(wanted / io.alignment) * io.alignment
   const writing = controllerFor(options.signal)
   const op = { ...options, signal: writing.signal }
   const running = new Set<Promise<unknown>>()
@@ -101,9 +143,9 @@ export function createWriteStream(target: Pool, oid: string, given: StreamOption
     running.add(one)
   }
   const replace = (data: Uint8Array): Promise<unknown> => {
-    if (offset === 0) return pool.writeFull(oid, data, op)
-    const cut = pool.writeOp(oid).truncate(offset)
-    return (data.length === 0 ? cut : cut.write(data, offset)).run(op)
+    if (offset === 0) return io.change('writeFull', oid, steps.writeFull(data), op)
+    const write = data.length === 0 ? [] : [steps.write(data, offset)]
+    return io.run('writeOp', oid, [steps.truncate(offset), ...write], wholeOutcome, op)
   }
   const flush = async (): Promise<void> => {
     const [data, place] = [piece.subarray(0, filled), at]
@@ -111,7 +153,7 @@ export function createWriteStream(target: Pool, oid: string, given: StreamOption
     piece = Buffer.alloc(0)
     filled = 0
     if (place === offset) await begin(() => replace(data))
-    else if (data.length > 0) await begin(() => pool.write(oid, data, place, op))
+    else if (data.length > 0) await begin(() => io.change('write', oid, steps.write(data, place), op))
   }
   /** Takes as much as belongs to the present piece. */
   const take = (bytes: Uint8Array): number => {

@@ -13,7 +13,7 @@ import { OsdFlag } from '@cephwire/messages/osd-ops'
 import type { PgId } from '@cephwire/codec'
 import type { OSDMap, PgOsds, PgPool } from '@cephwire/maps'
 import type { ObjectLocator } from '@cephwire/messages'
-import type { Silence } from './errors.js'
+import type { TimeoutCause } from './errors.js'
 import type { ChooseCopy } from './near.js'
 
 /** What an operation is for. */
@@ -52,7 +52,7 @@ export interface Target {
  * @returns why there is none now; undefined for a pool that the map does not have
  * @throws CrushPlacementError, CodecError
  */
-export function targetIn(map: OSDMap, subject: Subject): Target | Silence | undefined {
+export function targetIn(map: OSDMap, subject: Subject): Target | TimeoutCause | undefined {
   const { oid, upkeep = false } = subject
   const locator = tierOf(map, subject)
   const pool = map.pools.get(locator.pool)
@@ -61,19 +61,19 @@ export function targetIn(map: OSDMap, subject: Subject): Target | Silence | unde
   const { hash, pg } = found
   const osds = osdMapPgToOsds(map, pg)
   const { acting, actingPrimary } = osds
-  const silence = (reason: Silence['reason'], likely: string): Silence => {
-    return { reason, pg: formatPgId(pg), osds: acting.filter(osd => osd !== CRUSH_ITEM_NONE), likely }
+  const timeoutCause = (reason: TimeoutCause['reason'], hint: string): TimeoutCause => {
+    return { reason, pg: formatPgId(pg), osds: acting.filter(osd => osd !== CRUSH_ITEM_NONE), hint }
   }
   const pause = subject.writes && !upkeep ? OSDMapFlag.PAUSEWR : OSDMapFlag.PAUSERD
   if ((map.flags & pause) !== 0) {
-    return silence('paused', `the cluster pauses ${subject.writes ? 'writes' : 'reads'}: ceph osd unpause`)
+    return timeoutCause('paused', `the cluster pauses ${subject.writes ? 'writes' : 'reads'}: ceph osd unpause`)
   }
   const full = isFull(map, locator.pool)
   const triesAnyway = ((subject.flags ?? 0) & (OsdFlag.FullTry | OsdFlag.FullForce)) !== 0
   if (full && subject.writes && !subject.frees && !upkeep && !triesAnyway) {
-    return silence('pool-full', `pool ${map.poolNames.get(locator.pool) ?? locator.pool} is full`)
+    return timeoutCause('pool-full', `pool ${map.poolNames.get(locator.pool) ?? locator.pool} is full`)
   }
-  if (actingPrimary < 0) return silence('no-primary', noPrimary(map, pg, osds))
+  if (actingPrimary < 0) return timeoutCause('no-primary', noPrimary(map, pg, osds))
   const { shard, intervals } = groupOf(map, osds, pool, pg)
   // When a pool becomes full, its OSDs forget all writes that were sent before.
   const interval = intervals[full && subject.writes ? 1 : 0]

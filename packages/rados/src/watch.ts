@@ -11,14 +11,14 @@
 */
 import { ownBytes } from '@cephwire/codec'
 import { OsdWatchOp } from '@cephwire/messages/osd-ops'
-import { onAbort, Queue, systemClock } from '@cephwire/internal'
-import { PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
+import { onAbort, Queue, systemClock, toBuffer } from '@cephwire/internal'
+import { isErrno, PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
+import { joinRequest } from './lifecycle.js'
 import { MOVED } from './op.js'
 import * as steps from './steps.js'
-import { isErrno } from './work.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { MWatchNotify } from '@cephwire/messages'
-import type { ObjectPlace } from './errors.js'
+import type { ObjectRef } from './errors.js'
 import type { Resource } from './lifecycle.js'
 import type { TakeEvent } from './objecter.js'
 import type { Outcome, Request } from './op.js'
@@ -27,40 +27,43 @@ import type { Step } from './steps.js'
 
 /** A way to one object, and back. */
 export interface ObjectLine {
-  readonly place: ObjectPlace
+  readonly place: ObjectRef
   /** As `Lifecycle#hold()`. */
   hold(resource: Resource): () => void
+  /** @param operation name in the trace; undefined for no trace */
   run(
     request: readonly Step<unknown>[],
     options?: OpOptions,
-    more?: Partial<Pick<Request, 'link' | 'upkeep' | 'since'>>
+    more?: Partial<Pick<Request, 'link' | 'upkeep' | 'since'>>,
+    operation?: string
   ): Promise<Outcome>
   /** As the objecter's. */
   listen(take: TakeEvent): { readonly cookie: bigint; readonly stop: () => void }
 }
 
-/** Somebody has notified those who watch an object. */
+/** A notification from `Pool#notify()`. */
 export interface Notification {
   readonly kind: 'notify'
-  /** The same for everybody who watches the object. */
+  /** Id of the notification, the same for all watchers. */
   readonly id: bigint
-  readonly payload: Uint8Array
-  /** The global_id of who notifies. */
-  readonly from: bigint
+  readonly payload: Buffer
+  /** The global_id of the notifier. */
+  readonly notifier: bigint
   /**
-   * Answers who notifies, and waits for that. Without it, an empty answer is sent when the next event is asked for.
+   * Replies to the notifier; only the first call sends a reply. Without a call, an empty reply is sent when the next event is
+   * requested. An abort ends the wait, not the request. Implements `rados_notify_ack()`.
    *
    * @throws RadosError
    */
-  reply(payload?: BytesLike): Promise<void>
+  reply(payload?: BytesLike, options?: OpOptions): Promise<void>
 }
 
-/** The watch was interrupted: notifications may have been lost. Look at the object. */
-export interface Missed {
-  readonly kind: 'missed'
+/** The watch was interrupted, so notifications may have been lost. Read the object again. */
+export interface WatchGap {
+  readonly kind: 'gap'
 }
 
-export type WatchEvent = Notification | Missed
+export type WatchEvent = Notification | WatchGap
 
 /** CEPH_WATCH_EVENT_*: src/include/rados.h */
 export const WatchOpcode = { Notify: 1, NotifyComplete: 2, Disconnect: 3 } as const
@@ -77,10 +80,10 @@ const MAX_WAITING = 1024
 const OVER = new Error('The watch is over')
 const UNLIMITED: OpOptions = { timeout: 0 }
 
-/** An open watch. Iterate over it, and close it, or those who notify wait for it in vain. */
+/** An open watch. Iterate over it or close it: notifiers wait for its replies. */
 export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable {
   readonly #line: ObjectLine
-  /** This client's number for the watch, as `Pool#watchers()` lists it. */
+  /** Id of the watch within this client, as `Pool#listWatchers()` lists it. */
   readonly cookie: bigint
   readonly #stopListening: () => void
   readonly #events = new Queue<WatchEvent>()
@@ -166,7 +169,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
       try {
         await this.#send(isKnown ? OsdWatchOp.Reconnect : OsdWatchOp.Watch, gen, limit, since)
         // Those who have notified in the meantime may have given up.
-        if (wasKnown) this.#events.push({ kind: 'missed' })
+        if (wasKnown) this.#events.push({ kind: 'gap' })
         isKnown = wasKnown = true
         isInterrupted = false
         limit = UNLIMITED
@@ -178,12 +181,12 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
       } catch (error) {
         this.#link.abort(OVER)
         if (this.#isOver()) return
-        const isLost = isKnown && (error === OVER || isNotConnected(error))
+        const isLost = isKnown && (error === OVER || isErrno(error, 'ENOTCONN'))
         const hasMoved = error === MOVED || hasToReconnect(error)
         if (isLost) this.#confirmed = undefined
         if (!isLost && !hasMoved) throw error
         // It may take long until the OSD knows the watch again.
-        if (wasKnown && !isInterrupted) this.#events.push({ kind: 'missed' })
+        if (wasKnown && !isInterrupted) this.#events.push({ kind: 'gap' })
         isInterrupted = true
         if (hasMoved) await systemClock.sleep(PAUSE)
         else isKnown = false
@@ -198,32 +201,32 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
 
   async #send(op: number, gen: number, options: OpOptions, since?: number): Promise<void> {
     const asked = systemClock.now()
-    await this.#line.run([steps.watch(this.cookie, op, gen)], options, {
-      link: this.#link,
-      since,
-      // To begin with, the object may have to be written first.
-      upkeep: op !== OsdWatchOp.Watch
-    })
+    // Registering may have to write the object. Pings and reconnects are not traced.
+    const isUpkeep = op !== OsdWatchOp.Watch
+    const overrides = { link: this.#link, since, upkeep: isUpkeep }
+    await this.#line.run([steps.watch(this.cookie, op, gen)], options, overrides, isUpkeep ? undefined : 'watch')
     this.#confirmed = asked
   }
 
-  #take({ opcode, notifyId, notifierGid: from, bl }: MWatchNotify): void {
+  #take({ opcode, notifyId, notifierGid: notifier, bl }: MWatchNotify): void {
     if (opcode === WatchOpcode.Disconnect) this.#link.abort(OVER)
     if (opcode !== WatchOpcode.Notify) return
     let answered: Promise<void> | undefined
-    const reply = async (payload: BytesLike = ''): Promise<void> =>
+    const send = (payload: BytesLike, timeout: number | undefined): Promise<void> =>
       (answered ??= this.#line
-        .run([steps.notifyAck(notifyId, this.cookie, payload)], {}, { upkeep: true })
+        .run([steps.notifyAck(notifyId, this.cookie, payload)], { timeout }, { upkeep: true }, 'notifyAck')
         .then(() => undefined))
+    const reply: Notification['reply'] = (payload = '', options?) =>
+      joinRequest('notification.reply', options, timeout => send(payload, timeout))
     if (this.#waiting === MAX_WAITING) {
-      if (!this.#isFull) this.#events.push({ kind: 'missed' })
+      if (!this.#isFull) this.#events.push({ kind: 'gap' })
       this.#isFull = true
       reply().catch(() => undefined)
       return
     }
     this.#waiting++
     // A copy, since it may be kept for long.
-    this.#events.push({ kind: 'notify', id: notifyId, payload: ownBytes(bl), from, reply })
+    this.#events.push({ kind: 'notify', id: notifyId, payload: toBuffer(ownBytes(bl)), notifier, reply })
   }
 
   async next(): Promise<IteratorResult<WatchEvent, undefined>> {
@@ -250,29 +253,33 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
   }
 
   /**
-   * Ends the watch, and unregisters it from the OSD. Idempotent. Implements `rados_unwatch2()`.
+   * Ends the watch, and unregisters it from the OSD. Idempotent. An abort ends the wait, not the request. Implements
+   * `rados_unwatch2()`.
    *
-   * @throws RadosError if the OSD has not confirmed that within 2 seconds. The iteration has ended all the same, and notifiers
+   * @throws RadosError if the OSD has not confirmed that within `timeout`, 2 seconds by default. The iteration has ended all the same, and notifiers
    * may wait for this watch until the OSD drops it, after 30 seconds by default
    */
-  close(): Promise<void> {
-    return this.#closeOnce()
+  close(options?: OpOptions): Promise<void> {
+    return joinRequest('watch.close', options, timeout => this.#closeOnce(undefined, timeout))
   }
 
-  #closeOnce(error?: Error): Promise<void> {
-    this.#closed ??= this.#close(error)
+  #closeOnce(error?: Error, timeout?: number): Promise<void> {
+    this.#closed ??= this.#close(error, timeout)
     // After an abort, no caller may be there to handle the error.
     this.#closed.catch(() => undefined)
     return this.#closed
   }
 
-  async #close(error: Error | undefined): Promise<void> {
+  async #close(error: Error | undefined, timeout: number | undefined): Promise<void> {
     this.#answerLast()
     this.#isClosed = true
     this.#link.abort(OVER)
-    const unwatched = this.#unwatch()
-    // Who has given up does not wait for the OSD.
-    if (error !== undefined) this.#end(error)
+    const unwatched = this.#unwatch(timeout)
+    // After an abort, the reader neither waits for the OSD nor gets the queued events.
+    if (error !== undefined) {
+      this.#events.clear()
+      this.#end(error)
+    }
     try {
       await unwatched
     } finally {
@@ -281,10 +288,10 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
     }
   }
 
-  async #unwatch(): Promise<void> {
+  async #unwatch(timeout = UNWATCH_TIMEOUT): Promise<void> {
     const unwatch = [steps.watch(this.cookie, OsdWatchOp.Unwatch, 0)]
     try {
-      await this.#line.run(unwatch, { timeout: UNWATCH_TIMEOUT }, { upkeep: true })
+      await this.#line.run(unwatch, { timeout }, { upkeep: true }, 'unwatch')
     } catch (error) {
       // A watch ends with its object.
       if (!isErrno(error, 'ENOENT') && !(error instanceof PoolNotFoundError)) throw error
@@ -318,7 +325,4 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
 }
 
 /** The OSD knows the watch, but not this connection. */
-const hasToReconnect = (error: unknown): boolean =>
-  error instanceof RadosError && !(error instanceof RadosTimeoutError) && error.errnoName === 'ETIMEDOUT'
-
-const isNotConnected = (error: unknown): boolean => error instanceof RadosError && error.errnoName === 'ENOTCONN'
+const hasToReconnect = (error: unknown): boolean => error instanceof RadosError && error.code === 'ETIMEDOUT'

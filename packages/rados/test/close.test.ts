@@ -31,7 +31,7 @@ describe('Rados#close()', () => {
       pool.list().next(),
       finished(pool.createWriteStream('a').end('y')),
       new Striper(pool).append('a', 'y'),
-      rados.pool('data'),
+      rados.openPool('data'),
       rados.keepOpen(() => Promise.resolve())
     ]
     for (const error of await Promise.all(refused.map(rejectionOf))) expectClosed(error, false)
@@ -42,10 +42,10 @@ describe('Rados#close()', () => {
 
   type Start = (client: Awaited<ReturnType<typeof open>>) => Promise<unknown>
   const calls: Readonly<Record<string, readonly [start: Start, result: unknown]>> = {
-    'pool()': [async ({ rados }) => (await rados.pool('data')).name, 'data'],
+    'pool()': [async ({ rados }) => (await rados.openPool('data')).name, 'data'],
     'createSnapshot()': [async ({ pool }) => (await pool.createSnapshot('s')).name, 's'],
-    'an omap of two pages': [async ({ pool }) => (await collect(pool.omap('a'))).length, 1100],
-    'omap keys of two pages': [async ({ pool }) => (await collect(pool.omapKeys('a'))).length, 1100],
+    'an omap of two pages': [async ({ pool }) => (await collect(pool.listOmap('a'))).length, 1100],
+    'omap keys of two pages': [async ({ pool }) => (await collect(pool.listOmapKeys('a'))).length, 1100],
     'a read stream': [({ pool }) => text(pool.createReadStream('a', { chunkBytes: 1 })), '0123456789'],
     'a write stream': [
       ({ pool }) => finished(pool.createWriteStream('b', { chunkBytes: 1 }).end('0123456789')),
@@ -57,7 +57,7 @@ describe('Rados#close()', () => {
       ({ rados, pool }) =>
         rados.keepOpen(async rados => {
           await rados.bind(pool).append('b', 'x')
-          return (await (await rados.pool('data')).stat('b')).size
+          return (await (await rados.openPool('data')).stat('b')).size
         }),
       1
     ]
@@ -76,7 +76,7 @@ describe('Rados#close()', () => {
   it('lets a listing of several PGs finish that began before it', async () => {
     fixture.cluster.state.osdmap.addPool('wide', { size: 1, pgNum: 8 })
     const { rados } = await open()
-    const pool = await rados.pool('wide')
+    const pool = await rados.openPool('wide')
     await Promise.all(Array.from({ length: 20 }, (_, i) => pool.writeFull(`${i}`, '')))
     const [listed] = await Promise.all([collect(pool.list()), rados.close()])
     expect(listed).to.have.lengthOf(20)
@@ -88,7 +88,7 @@ describe('Rados#close()', () => {
       'a',
       Array.from({ length: 1100 }, (_, i) => [`${i}`, ''] as const)
     )
-    const keys = pool.omapKeys('a')
+    const keys = pool.listOmapKeys('a')
     await keys.next()
     const stream = pool.createWriteStream('b', { chunkBytes: 1, timeout: 1000 })
     stream.write('x')
@@ -124,7 +124,7 @@ describe('Rados#close()', () => {
     fixture.cluster.osd(0).faults = { errno: 5 }
     expect(await rejectionOf(rados.close()))
       .to.be.instanceOf(RadosError)
-      .and.to.include({ errnoName: 'EIO', oid: 'a' })
+      .and.to.include({ code: 'EIO', oid: 'a' })
     expect(rados.mon.state).to.equal('closed')
     await rados.close()
   })
@@ -206,7 +206,7 @@ describe('Aborting a Rados', () => {
 
   it('ends pool() on a MonClient that stays open', async () => {
     const { rados } = await fixture.open({ mon: (await fixture.open()).rados.mon })
-    const [error] = await Promise.all([rejectionOf(rados.pool('data')), rados.destroy()])
+    const [error] = await Promise.all([rejectionOf(rados.openPool('data')), rados.destroy()])
     expectClosed(error, false)
   })
 })
@@ -218,7 +218,7 @@ describe('The error of keepOpen()', () => {
     const { pool } = await fixture.open()
     fixture.cluster.osd(0).faults = { silent: true }
     const call = pool.keepOpen(pool => Promise.all([pool.stat('a', { timeout: 20 }), pool.append('a', 'x')]))
-    expect(await rejectionOf(call)).to.include({ errnoName: 'ETIMEDOUT', mayHaveExecuted: true })
+    expect(await rejectionOf(call)).to.include({ code: 'ERR_CEPH_RADOS_TIMEOUT', mayHaveExecuted: true })
   })
 
   const first: Readonly<Record<string, readonly [call: (pool: Pool) => Promise<unknown>, mayHaveExecuted: boolean]>> = {
@@ -229,7 +229,7 @@ describe('The error of keepOpen()', () => {
     it(`has mayHaveExecuted: ${mayHaveExecuted} after ${name}`, async () => {
       const { pool } = await fixture.open()
       const failed = pool.keepOpen(pool => call(pool).then(() => pool.stat('none')))
-      expect(await rejectionOf(failed)).to.include({ errnoName: 'ENOENT', mayHaveExecuted })
+      expect(await rejectionOf(failed)).to.include({ code: 'ENOENT', mayHaveExecuted })
     })
   }
 })
@@ -243,7 +243,7 @@ describe('Watch#close()', () => {
     const watch = pool.watch('a')
     await watch.ready()
     fixture.cluster.osd(0).faults = { errno: 5 }
-    expect(await rejectionOf(watch.close())).to.include({ errnoName: 'EIO' })
+    expect(await rejectionOf(watch.close())).to.include({ code: 'EIO' })
     expect(await collect(watch)).to.deep.equal([])
   })
 })

@@ -22,7 +22,7 @@ describe('Data', () => {
     cluster.state.osdmap.addPool('data', { pgNum: 1 })
     cluster.objectClasses.set('echo.it', input => ({ output: input }))
     rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    pool = await rados.pool('data')
+    pool = await rados.openPool('data')
     await pool.writeFull('o', '')
   })
   after(async () => {
@@ -38,7 +38,7 @@ describe('Data', () => {
     },
     write: async data => {
       await pool.truncate('o', 0)
-      await pool.write('o', data, 0)
+      await pool.write('o', data)
       return pool.read('o')
     },
     append: async data => {
@@ -79,7 +79,7 @@ describe('Data', () => {
         .setOmap([['key', data]])
         .run()
       await pool.writeOp('o').compareXattr('x', data).truncate(0).append(data).run()
-      await pool.writeOp('o').truncate(0).write(data, 0).run()
+      await pool.writeOp('o').truncate(0).write(data).run()
       expect((await pool.getOmap('o', ['key'])).get('key')).to.deep.equal(await pool.getXattr('o', 'x'))
       return (await pool.readOp('o').compareXattr('x', data).read().run()).results[0]
     }
@@ -90,11 +90,12 @@ describe('Data', () => {
       for (const [data, expected] of [
         [TEXT, utf8],
         [utf8, utf8],
-        [view, utf8.subarray(1, 4)]
+        [view, utf8.subarray(1, 4)],
+        [Uint8Array.from(utf8).buffer, utf8]
       ]) {
         expect(Buffer.from((await way(data as never)) as Uint8Array)).to.deep.equal(Buffer.from(expected as Uint8Array))
       }
-      for (const wrong of [5, null, {}, [1, 2], new ArrayBuffer(2)]) {
+      for (const wrong of [5, null, {}, [1, 2]]) {
         const error = await (async () => way(wrong as never))().catch((error: unknown) => error)
         expect(error, JSON.stringify(wrong)).to.be.instanceOf(TypeError)
       }
@@ -107,12 +108,12 @@ describe('Data', () => {
   })
 
   const places: Readonly<Record<string, (place: Anything) => unknown>> = {
-    'write() to an offset': offset => pool.write('o', 'x', offset),
+    'write() to an offset': offset => pool.write('o', 'x', { offset }),
     'read() from an offset': offset => pool.read('o', { offset }),
     'read() of a length': length => pool.read('o', { length }),
     'read() into a buffer': length => pool.read('o', { length, into: new Uint8Array(5) }),
     'truncate()': size => pool.truncate('o', size),
-    'a step that writes': offset => pool.writeOp('o').write('x', offset).run(),
+    'a step that writes': offset => pool.writeOp('o').write('x', { offset }).run(),
     'a step that reads': offset => pool.readOp('o').read({ offset }).run()
   }
   for (const [name, use] of Object.entries(places)) {
@@ -141,10 +142,10 @@ describe('Data', () => {
     expect((await pool.getOmap('o', ['a', 'b', 'c', 'abc'])).size).to.equal(4)
   })
 
-  it('needs an offset to be written to', async () => {
-    const error = await (pool as { write: (...given: unknown[]) => Promise<unknown> })
-      .write('o', 'x')
-      .catch((error: unknown) => error)
-    expect(error).to.be.instanceOf(TypeError).and.to.have.property('message').that.includes('offset')
+  it('is written at offset 0 by default, and a bare number is refused as an offset', async () => {
+    await pool.writeFull('o', 'abc')
+    await pool.write('o', 'x')
+    expect(await pool.write('o', 'y', 1 as never).catch((error: unknown) => error)).to.be.instanceOf(TypeError)
+    expect(await pool.read('o', { encoding: 'utf8' })).to.equal('xbc')
   })
 })

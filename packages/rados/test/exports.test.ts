@@ -1,6 +1,5 @@
 import * as rados from '@cephwire/rados'
 import * as layout from '@cephwire/rados/layout'
-import * as work from '@cephwire/rados/work'
 import { describeExamples } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 
@@ -12,6 +11,7 @@ describe('@cephwire/rados', () => {
       'LockLostError',
       'ObjectLock',
       'Pool',
+      'PoolDeletedError',
       'PoolFullError',
       'PoolNotFoundError',
       'Rados',
@@ -24,17 +24,15 @@ describe('@cephwire/rados', () => {
       'StriperFormatError',
       'Watch',
       'WriteOp',
-      'checkOptions',
-      'connect'
+      'connect',
+      'ignoreErrno',
+      'isErrno',
+      'stringifyJson'
     ])
   })
 
   it('exports these names from /layout', () => {
     expect(Object.keys(layout).sort()).to.deep.equal(['countObjects', 'periodOf', 'toImage', 'toObjects'])
-  })
-
-  it('exports these names from /work', () => {
-    expect(Object.keys(work).sort()).to.deep.equal(['isErrno', 'unless'])
   })
 })
 

@@ -36,7 +36,7 @@ describe('A fenced client', () => {
 
       fixture.cluster.state.osdmap.blocklistClear()
       fixture.cluster.osd(0).faults = {}
-      const again = await rados.pool('data')
+      const again = await rados.openPool('data')
       const calls = [
         again.writeFull('a', 'after'),
         again.createSnapshot('s'),

@@ -1,5 +1,4 @@
-import { PoolFullError, PoolNotFoundError, Striper } from '@cephwire/rados'
-import { unless } from '@cephwire/rados/work'
+import { ignoreErrno, PoolDeletedError, PoolFullError, PoolNotFoundError, Striper } from '@cephwire/rados'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
 import { rejectionOf } from './support/errors.js'
@@ -14,7 +13,7 @@ describe('In a full pool', () => {
   const setFull = (rados: Rados, pool: Pool, isFull: boolean): Promise<unknown> => {
     const flags = new Set(isFull ? (['hashpspool', 'full'] as const) : (['hashpspool'] as const))
     fixture.cluster.state.osdmap.updatePool(Number(pool.id), { flags })
-    return rados.pool('data')
+    return rados.openPool('data')
   }
 
   const passing: Readonly<Record<string, (pool: Pool) => Promise<unknown>>> = {
@@ -37,7 +36,7 @@ describe('In a full pool', () => {
       await passed
       expect(await read).to.have.lengthOf(1)
       for (const error of await Promise.all(waiting)) {
-        expect(error).to.be.instanceOf(PoolFullError).and.to.include({ errnoName: 'ENOSPC', mayHaveExecuted: false })
+        expect(error).to.be.instanceOf(PoolFullError).and.to.include({ code: 'ENOSPC', mayHaveExecuted: false })
       }
       await setFull(rados, pool, false)
       await Promise.all([other, later])
@@ -102,10 +101,10 @@ describe('In a full pool', () => {
 describe('A deleted pool', () => {
   const fixture = useFixture()
 
-  it('gives PoolNotFoundError for every call, which unless() does not take for a missing object', async () => {
+  it('gives PoolNotFoundError for every call, which ignoreErrno() does not take for a missing object', async () => {
     const { rados, pool } = await fixture.open()
     fixture.cluster.state.osdmap.addPool('other', { size: 1, pgNum: 1 })
-    const other = await rados.pool('other')
+    const other = await rados.openPool('other')
     await pool.writeFull('a', '')
     const watch = pool.watch('a')
     await watch.ready()
@@ -117,8 +116,10 @@ describe('A deleted pool', () => {
       .to.be.instanceOf(PoolNotFoundError)
       .and.to.include({ mayHaveExecuted: true })
     fixture.cluster.osd(0).faults = {}
+    expect(await rejectionOf(ignoreErrno('ENOENT', rados.openPool('data')))).to.be.instanceOf(PoolNotFoundError)
     const calls: readonly Promise<unknown>[] = [
-      rados.pool('data'),
+      rados.openPool(pool),
+      pool.listSnapshots(),
       pool.read('a'),
       pool.remove('a'),
       pool.createSnapshot('s'),
@@ -128,28 +129,32 @@ describe('A deleted pool', () => {
       other.copy({ oid: 'missing', pool }, 'a'),
       new Striper(pool).read('a')
     ]
-    for (const error of await Promise.all(calls.map(call => rejectionOf(unless('ENOENT', call))))) {
-      expect(error).to.be.instanceOf(PoolNotFoundError).and.to.include({ errnoName: 'ENOENT', mayHaveExecuted: false })
+    for (const error of await Promise.all(calls.map(call => rejectionOf(ignoreErrno('ENOENT', call))))) {
+      expect(error)
+        .to.be.instanceOf(PoolDeletedError)
+        .and.to.include({ code: 'ERR_CEPH_RADOS_POOL_DELETED', errno: -2, mayHaveExecuted: false })
     }
   })
 })
 
-describe('Rados#pool()', () => {
+describe('Rados#openPool()', () => {
   const fixture = useFixture()
 
   it('takes a string of digits as a name, and a number as an id', async () => {
     const { rados, pool } = await fixture.open()
     const digits = String(pool.id)
-    expect(await rejectionOf(rados.pool(digits))).to.be.instanceOf(PoolNotFoundError)
+    expect(await rejectionOf(rados.openPool(digits)))
+      .to.be.instanceOf(PoolNotFoundError)
+      .and.to.include({ code: 'ENOENT' })
     fixture.cluster.state.osdmap.addPool(digits)
-    expect((await rados.pool(digits)).name).to.equal(digits)
-    expect((await rados.pool(Number(digits))).name).to.equal('data')
+    expect((await rados.openPool(digits)).name).to.equal(digits)
+    expect((await rados.openPool(Number(digits))).name).to.equal('data')
   })
 
   it('returns a pool that takes no string as the id of a snapshot', async () => {
     const { pool } = await fixture.open()
     const { id } = await pool.createSnapshot('first')
-    expect(() => pool.with({ snapshot: String(id) as never })).to.throw(/snapshot/)
-    expect(await rejectionOf(pool.rollback('a', String(id) as never))).to.be.instanceOf(TypeError)
+    expect(() => pool.with({ snapshot: String(id) })).to.throw(`There is no snapshot ${id}`)
+    expect(await rejectionOf(pool.rollback('a', String(id)))).to.include({ code: 'ENOENT' })
   })
 })

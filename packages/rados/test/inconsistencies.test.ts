@@ -29,7 +29,7 @@ describe('what a scrub has found', () => {
 
   it('is read in pages, each behind the last object of the one before', async () => {
     const asked: (readonly [interval: number, name: string])[] = []
-    const { epoch, found } = await inconsistencies(cursor => {
+    const { epoch, items } = await inconsistencies(cursor => {
       const step = listInconsistentObjects(cursor)
       expect(needsPrimary(step)).to.equal(true)
       const { interval, name, maxReturn } = decode(scrubLsInput, step.input)
@@ -38,7 +38,7 @@ describe('what a scrub has found', () => {
       return Promise.resolve(step.read(encode(scrubLsOutput, { interval: EPOCH, vals: page.map(objectOf) }), 0))
     })
     expect(epoch).to.equal(EPOCH)
-    expect(found.map(({ oid }) => oid)).to.deep.equal(names)
+    expect(items.map(({ oid }) => oid)).to.deep.equal(names)
     expect(asked).to.deep.equal([
       [0, ''],
       [EPOCH, 'o255'],
@@ -48,7 +48,7 @@ describe('what a scrub has found', () => {
 
   it('has names for errors, and no size of a copy that is missing', () => {
     const output = encode(scrubLsOutput, { interval: EPOCH, vals: [objectOf('a')] })
-    const [object] = listInconsistentObjects({ epoch: 0, most: 1 }).read(output, 0).found
+    const [object] = listInconsistentObjects({ epoch: 0, limit: 1 }).read(output, 0).items
     expect(object).to.deep.include({
       ...{ oid: 'a', namespace: 'ns', snapshot: undefined },
       errors: ['data_digest_mismatch', 'size_mismatch'],

@@ -109,7 +109,7 @@ describe('A cluster of a release that does not exist yet', () => {
   })
 
   it('keeps objects, and places them', async () => {
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     const names = Array.from({ length: 20 }, (_, i) => `object ${i}`)
     await Promise.all(names.map(name => pool.writeFull(name, Buffer.from(name))))
     const read = await Promise.all(names.map(name => pool.read(name)))

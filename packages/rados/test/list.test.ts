@@ -16,7 +16,7 @@ describe('Pool#list()', () => {
     cluster = await createTestMonitor({ osds: 3 })
     cluster.state.osdmap.addPool('data', { pgNum: 12 })
     rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    pool = await rados.pool('data')
+    pool = await rados.openPool('data')
     const names = Array.from({ length: 300 }, (_, i) => `o${i}`)
     // Some that have the same place.
     const views = [pool, pool.with({ locator: 'o7' }), pool.with({ namespace: 'other' })]
@@ -56,19 +56,26 @@ describe('Pool#list()', () => {
       }
     }
     expect(await collect(pool.list({ pg: `${pool.id}.c` }))).to.deep.equal([])
-    expect(await collect(pool.list({ pg: '99.0' })).catch(String)).to.equal(
-      `RangeError: Placement group 99.0 is not in pool ${pool.id}`
+    expect(() => pool.list({ pg: '99.0' })).to.throw(RangeError, `Placement group 99.0 is not in pool ${pool.id}`)
+    expect(() => pool.list({ pg: 'none' })).to.throw(TypeError, 'The PG must be an id')
+    expect(() => pool.list({ pg: `${pool.id}.0`, slice: { index: 0, count: 2 } })).to.throw(
+      TypeError,
+      'cannot be combined'
     )
   })
 
   it('gives each object to one of those who share the work', async () => {
     for (const of of [1, 2, 3, 7, 64]) {
       const parts = await Promise.all(
-        Array.from({ length: of }, (_, number) => collect(pool.list({ allNamespaces: true, part: { number, of } })))
+        Array.from({ length: of }, (_, number) =>
+          collect(pool.list({ allNamespaces: true, slice: { index: number, count: of } }))
+        )
       )
       expect(parts.flat()).to.deep.equal(all)
     }
-    const wrong = await collect(pool.list({ part: { number: 2, of: 2 } })).catch(String)
-    expect(wrong).to.equal('RangeError: There is no part 2 of 2: expected 0 to 1')
+    expect(() => pool.list({ slice: { index: 2, count: 2 } })).to.throw(
+      RangeError,
+      'There is no slice 2 of 2: expected 0 to 1'
+    )
   })
 })

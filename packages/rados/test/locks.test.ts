@@ -11,7 +11,7 @@ const place = { pool: 'p', oid: 'o' }
 const busy = new RadosError(16, place)
 const missing = new RadosError(2, place)
 const timeout = (wasSent: boolean): Error =>
-  new RadosTimeoutError(place, 1, { reason: 'slow', pg: '', osds: [], likely: '' }, wasSent)
+  new RadosTimeoutError(place, 1, { reason: 'slow', pg: '', osds: [], hint: '' }, wasSent)
 
 describe('ObjectLock', () => {
   let clock: Clock
@@ -45,7 +45,7 @@ describe('ObjectLock', () => {
         const reply = replies.shift()
         if (reply instanceof Error) throw reply
         if (reply !== undefined) await new Promise(resolve => setTimeout(resolve, reply))
-        return { result: 0, version: 0n, outputs: [], globalId: mon.globalId }
+        return { bytesReceived: 0, version: 0n, outputs: [], globalId: mon.globalId }
       },
       hold: resource => {
         held.add(resource)
@@ -72,7 +72,7 @@ describe('ObjectLock', () => {
   it('rejects if another client has taken the lock during a late reply', async () => {
     replies = [10_000, new RadosError(16, place)]
     const [error] = await Promise.all([rejectionOf(take(9000)), clock.tickAsync(10_000)])
-    expect(error).to.include({ errnoName: 'EBUSY' })
+    expect(error).to.include({ code: 'EBUSY' })
   })
 
   it('unlocks after a failed request only if the request was sent', async () => {

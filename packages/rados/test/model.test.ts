@@ -11,7 +11,7 @@ describe('objects and a Map in memory', () => {
     cluster.state.osdmap.addPool('data', { pgNum: 8 })
     const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     const random = createRandom(seed)
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     const goesOn = (done: number): boolean => {
       if (done % 300 === 100) void cluster.osd(random.below(3)).stop()
       if (done % 300 === 200) for (const osd of cluster.osds) void osd.start()

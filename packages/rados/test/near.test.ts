@@ -15,7 +15,7 @@ describe('A read that a copy may answer', () => {
     cluster = await createTestMonitor({ osds: 3 })
     cluster.state.osdmap.addPool('data', { pgNum: 8 })
     rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    pool = (await rados.pool('data')).with({ read: 'balanced' })
+    pool = (await rados.openPool('data')).with({ readPolicy: 'balanced' })
     await pool.writeFull('a', 'old')
     const { map } = cluster.state.osdmap
     primary = osdMapPgToOsds(map, osdMapObjectToPg(map, { pool: pool.id, name: 'a' })!.pg).actingPrimary
@@ -30,7 +30,9 @@ describe('A read that a copy may answer', () => {
 
   it('needs a place that makes sense, if one is given', async () => {
     const options = { monHost: cluster.monHost, key: cluster.adminKey, crushLocation: 'nowhere' }
-    expect(await connect(options).catch(String)).to.include('Option crushLocation: expected types with names')
+    expect(await connect(options).catch(String)).to.include(
+      'TypeError: connect(): option crushLocation: expected types with names'
+    )
   })
 
   it('goes to each of them in turn', async () => {
@@ -56,9 +58,9 @@ describe('A read that a copy may answer', () => {
     })
     expect(await Promise.all(answers)).to.deep.equal(['1', '2', '3'])
     for (let i = 0; i < 3; i++) {
-      expect(await pool.watchers('a')).to.deep.equal([])
-      expect((await pool.clones('a')).clones).to.have.lengthOf(1)
-      expect(Buffer.from(await pool.read('a', {}, { read: 'primary' })).toString()).to.equal('3')
+      expect(await pool.listWatchers('a')).to.deep.equal([])
+      expect((await pool.listClones('a')).clones).to.have.lengthOf(1)
+      expect(Buffer.from(await pool.read('a', { readPolicy: 'primary' })).toString()).to.equal('3')
     }
   })
 })

@@ -21,11 +21,11 @@ describe('notify()', () => {
       run(_steps, _options, { link } = {}) {
         if (++runs === 1) queueMicrotask(() => link!.abort(MOVED))
         else take!({ opcode: WatchOpcode.NotifyComplete } as never, encode(notifyResult, { replies: [], missed: [] }))
-        return Promise.resolve({ result: 0, version: 1n, outputs: [] })
+        return Promise.resolve({ bytesReceived: 0, version: 1n, outputs: [] })
       }
     }
     const result = await notify(line, 'hello', { timeout: 0 })
-    expect(result).to.deep.equal({ replies: [], silent: [] })
+    expect(result).to.deep.equal({ replies: [], timedOut: [] })
     expect(runs).to.equal(2)
   })
 })

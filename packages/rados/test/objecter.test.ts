@@ -42,7 +42,7 @@ describe('Operations', () => {
     const mon = await connectToMonitors(access())
     for (const content of ['first', 'second']) {
       const rados = await connect({ mon })
-      const pool = await rados.pool('data')
+      const pool = await rados.openPool('data')
       await pool.writeFull('a', bytes(content))
       expect(text(await pool.read('a'))).to.equal(content)
       await rados.close()
@@ -53,10 +53,10 @@ describe('Operations', () => {
   it('end with their client, not with others that use its session', async () => {
     const mon = await connectToMonitors(access())
     const [one, two] = [await connect({ mon }), await connect({ mon })]
-    const [its, others] = [await one.pool('data'), await two.pool('data')]
+    const [its, others] = [await one.openPool('data'), await two.openPool('data')]
     await its.writeFull('a', bytes(''))
     cluster.state.osdmap.setFlags(['pausewr'])
-    await two.pool('data')
+    await two.openPool('data')
     const waiting = errorOf(its.append('a', bytes('x')))
     await one.close({ timeout: 1 })
     expect(await waiting).to.be.instanceOf(RadosClosedError)
@@ -68,13 +68,15 @@ describe('Operations', () => {
 
   it('are not sent any more when they are cancelled all at once', async () => {
     const rados = await connect({ ...access(), maxInflightOps: 10 })
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     // Opens the connections.
     const others = pool.with({ namespace: 'others' })
     await Promise.all(Array.from({ length: 20 }, (_, i) => others.writeFull(`${i}`, bytes(''))))
     for (const osd of cluster.osds) osd.faults = { delay: 20 }
     const stop = new AbortController()
-    const all = Array.from({ length: 1000 }, (_, i) => errorOf(pool.writeFull(`${i}`, bytes(''), stop)))
+    const all = Array.from({ length: 1000 }, (_, i) =>
+      errorOf(pool.writeFull(`${i}`, bytes(''), { signal: stop.signal }))
+    )
     stop.abort(new Error('enough'))
     await Promise.all(all)
     // What was sent before is done by then.
@@ -85,7 +87,7 @@ describe('Operations', () => {
 
   it('have their answers when ten thousand others were given up', async () => {
     const rados = await connect({ ...access(), maxInflightOps: 10 })
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     for (const osd of cluster.osds) osd.faults = { delay: 20 }
     const sent = Array.from({ length: 10 }, (_, i) => pool.writeFull(`${i}`, bytes('')))
     const stop = new AbortController()
@@ -102,7 +104,7 @@ describe('Operations', () => {
     const one = await createTestMonitor({ osds: 1 })
     one.state.osdmap.addPool('data', { size: 1, pgNum: 1 })
     const rados = await connect({ monHost: one.monHost, key: one.adminKey })
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     await pool.writeFull('a', bytes(''))
     await changeGlobalId(one, rados)
     one.osd(0).faults = { dropReplyEvery: 1 }
@@ -118,7 +120,7 @@ describe('Operations', () => {
     const one = await createTestMonitor({ osds: 1 })
     one.state.osdmap.addPool('data', { size: 1, pgNum: 1 })
     const rados = await connect({ monHost: one.monHost, key: one.adminKey, maxInflightOps: 4 })
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     await Promise.all(['a', 'b'].map(oid => pool.writeFull(oid, bytes(''))))
     const osd = one.osd(0)
     osd.faults = { dropReplyEvery: 1 }
@@ -137,7 +139,7 @@ describe('Operations', () => {
 
   it('read as much as an object may have, and say what is more', async () => {
     const rados = await connect(access())
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     await pool.writeFull('large', bytes(''))
     await pool.truncate('large', 70 << 20)
     expect(await pool.read('large')).to.have.lengthOf(70 << 20)
@@ -147,13 +149,13 @@ describe('Operations', () => {
     expect(others.map(({ length }) => length)).to.deep.equal([0, 1, 2, 3, 4])
     expect(await tooMuch)
       .to.be.instanceOf(RadosError)
-      .and.to.include({ errnoName: 'EMSGSIZE' })
+      .and.to.include({ code: 'EMSGSIZE' })
     await rados.close()
   })
 
   it('have their time though this process is busy before it has reached an OSD', async () => {
     const rados = await connect({ ...access(), timeout: 2000 })
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     const written = pool.writeFull('a', 'x')
     for (const until = performance.now() + 2500; performance.now() < until;);
     await written
@@ -179,13 +181,13 @@ describe('Operations', () => {
     other.state.osdmap.addPool('data', { pgNum: 1 })
     const rados = await connect({ ...access(), monHost: other.monHost })
     try {
-      const pool = await rados.pool('data')
+      const pool = await rados.openPool('data')
       await pool.writeFull('a', bytes('here'))
       isDead = true
       await other.osd(0).stop()
       isDead = false
       await other.osd(0).start()
-      expect(text(await pool.read('a', {}, { timeout: 2000 }))).to.equal('here')
+      expect(text(await pool.read('a', { timeout: 2000 }))).to.equal('here')
     } finally {
       await rados.close()
       for (const socket of silent) socket.destroy()
@@ -195,13 +197,14 @@ describe('Operations', () => {
 
   it('that make no sense fail alone, before the OSD is reached and after', async () => {
     const rados = await connect(access())
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     const nonsense = (): Promise<unknown> =>
       errorOf(
         pool
+          .with({ snapContext: { seq: 1n, snaps: ['x' as never] } })
           .writeOp('a')
           .create()
-          .run({ mtime: new Date(NaN), timeout: 3000 })
+          .run({ timeout: 3000 })
       )
     for (let i = 0; i < 2; i++) {
       const [error, written] = await Promise.all([nonsense(), pool.append('b', bytes('x'), { timeout: 3000 })])
@@ -215,7 +218,7 @@ describe('Operations', () => {
     const mon = await connectToMonitors(access())
     const rados = await connect({ mon, timeout: 0 })
     cluster.state.osdmap.setFlags(['pausewr'])
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     const waiting = errorOf(pool.append('a', bytes('x')))
     await mon.close()
     expect(await waiting).to.be.instanceOf(RadosClosedError)

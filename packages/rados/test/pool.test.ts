@@ -23,7 +23,7 @@ describe('Pool with test OSDs', () => {
     cluster = await createTestMonitor({ osds: 3 })
     cluster.state.osdmap.addPool('data', { pgNum: 8 })
     rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    pool = await rados.pool('data')
+    pool = await rados.openPool('data')
   })
   after(async () => {
     await rados.close()
@@ -40,7 +40,7 @@ describe('Pool with test OSDs', () => {
     const cluster = await createTestMonitor({ osds: 3 })
     cluster.state.osdmap.addPool('data', { pgNum: 32 })
     const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     await pool.writeFull('first', Buffer.from('x'))
     cluster.monitor('a').leaveQuorum()
     const oids = Array.from({ length: 30 }, (_, i) => `o${i}`)
@@ -54,9 +54,7 @@ describe('Pool with test OSDs', () => {
     const message = (call: Promise<unknown>): Promise<string> => call.then(() => 'done', String)
     const wrong = (options: object): object => options
     expect(await message(connect(wrong({ timeOut: 1 })))).to.include('did you mean timeout?')
-    expect(await message(connect({ mon: rados.mon, monHost: '127.0.0.1' }))).to.include(
-      'Option monHost: it has no effect'
-    )
+    expect(await message(connect({ mon: rados.mon, monHost: '127.0.0.1' }))).to.include('option monHost: has no effect')
     expect(await message(pool.read('a', wrong({ ofset: 6 })))).to.include('did you mean offset?')
     expect(await message(pool.writeFull('a', bytes('x'), wrong({ timeout: '5s' })))).to.include(
       'expected a finite number'
@@ -84,7 +82,7 @@ describe('Pool with test OSDs', () => {
   it('reads the data of a part into a buffer, and leaves the rest of that alone', async () => {
     await pool.writeFull('short', 'hello')
     const into = Buffer.from('......')
-    const { results } = await pool.readOp('short').sparseRead(2, into).run()
+    const { results } = await pool.readOp('short').sparseRead({ offset: 2, into }).run()
     expect(results[0].map(({ offset, data }) => [offset, text(data)])).to.deep.equal([[2, 'llo']])
     expect(text(into)).to.equal('llo...')
   })
@@ -105,18 +103,18 @@ describe('Pool with test OSDs', () => {
     await pool.writeFull('some', bytes('hello'))
     expect(await pool.read('some', { offset: 1, length: 0 })).to.have.lengthOf(0)
     expect((await pool.readOp('some').read({ length: 0 }).read().run()).results.map(text)).to.deep.equal(['', 'hello'])
-    expect(await failure(pool.read('none', { length: 0 }))).to.include({ errnoName: 'ENOENT' })
+    expect(await failure(pool.read('none', { length: 0 }))).to.include({ code: 'ENOENT' })
   })
 
   it('is found by its name and by its id', async () => {
-    const all = await Promise.all(['data', pool.id, Number(pool.id)].map(wanted => rados.pool(wanted)))
+    const all = await Promise.all(['data', pool.id, Number(pool.id)].map(wanted => rados.openPool(wanted)))
     expect(all.map(({ name, id }) => [name, id])).to.deep.equal(all.map(() => ['data', pool.id]))
   })
 
   it('is looked for as long as the client may take, while no monitor answers', async () => {
     const hurried = await connect({ mon: rados.mon, timeout: 50 })
     cluster.monitor('a').faults.set({ silentTypes: [monGetVersion.type] })
-    const error = await hurried.pool('data').catch((error: unknown) => error)
+    const error = await hurried.openPool('data').catch((error: unknown) => error)
     cluster.monitor('a').faults.clear()
     expect(error).to.be.instanceOf(MonTimeoutError).and.to.include({ timeout: 50 })
     await hurried.close()
@@ -125,7 +123,7 @@ describe('Pool with test OSDs', () => {
   it('takes an operation without steps for done, as librados does', async () => {
     expect(await pool.readOp('none').run()).to.deep.equal({ version: 0n, results: [] })
     expect(await pool.writeOp('none').run()).to.deep.equal({ version: 0n, results: [] })
-    expect(await failure(pool.stat('none'))).to.include({ errnoName: 'ENOENT' })
+    expect(await failure(pool.stat('none'))).to.include({ code: 'ENOENT' })
   })
 
   it('appends once though answers are lost', async () => {
@@ -147,7 +145,7 @@ describe('Pool with test OSDs', () => {
   it('says at the deadline why nothing has happened', async () => {
     const late = async (oid = 'late'): Promise<RadosError> => {
       // Waits for the newest map.
-      await rados.pool('data')
+      await rados.openPool('data')
       const error = await failure(pool.append(oid, bytes('x'), { timeout: 150 }))
       expect(error).to.be.instanceOf(RadosTimeoutError)
       return error
@@ -155,7 +153,7 @@ describe('Pool with test OSDs', () => {
     const { osdmap } = cluster.state
     const id = Number(pool.id)
     osdmap.updatePool(id, { flags: new Set(['hashpspool', 'full']) })
-    expect(await late()).to.include({ reason: 'pool-full', likely: 'pool data is full', mayHaveExecuted: false })
+    expect(await late()).to.include({ reason: 'pool-full', hint: 'pool data is full', mayHaveExecuted: false })
     osdmap.updatePool(id, { flags: new Set(['hashpspool']) })
     osdmap.setFlags(['pausewr'])
     expect(await late()).to.include({ reason: 'paused', mayHaveExecuted: false })
@@ -175,18 +173,18 @@ describe('Pool with test OSDs', () => {
   it('fails when its pool is deleted, and when the client is shut out', async () => {
     const { osdmap } = cluster.state
     osdmap.addPool('short', { pgNum: 1 })
-    const short = await rados.pool('short')
+    const short = await rados.openPool('short')
     await short.writeFull('a', bytes('x'))
     for (const osd of cluster.osds) osd.faults = { silent: true }
     const waiting = failure(short.append('a', bytes('x')))
     osdmap.removePool(Number(short.id))
     expect(await waiting)
-      .to.include({ errnoName: 'ENOENT' })
+      .to.include({ code: 'ERR_CEPH_RADOS_POOL_DELETED' })
       .and.to.have.property('message')
       .that.includes('no such pool')
     for (const osd of cluster.osds) osd.faults = {}
     const other = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    const its = await other.pool('data')
+    const its = await other.openPool('data')
     await its.append('b', bytes('!'))
     osdmap.blocklistAdd(other.mon.addr, { sec: 4e9, nsec: 0 })
     expect(await failure(its.append('b', bytes('!')))).to.be.instanceOf(BlocklistedError)
@@ -194,13 +192,13 @@ describe('Pool with test OSDs', () => {
     const third = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     // Everybody on this host.
     await third.mon.command({ prefix: 'osd blocklist', blocklistop: 'add', addr: '127.0.0.1:0/0' })
-    expect(await failure((await third.pool('data')).append('b', bytes('!')))).to.be.instanceOf(BlocklistedError)
+    expect(await failure((await third.openPool('data')).append('b', bytes('!')))).to.be.instanceOf(BlocklistedError)
     osdmap.blocklistClear()
     await third.close()
     // The entry for the host has fenced the client of this suite too.
     await rados.close()
     rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    pool = await rados.pool('data')
+    pool = await rados.openPool('data')
   })
 
   it('has names and keys of any bytes, in their order', async () => {
@@ -209,7 +207,7 @@ describe('Pool with test OSDs', () => {
       [key, bytes('1')],
       ['ä', bytes('2')]
     ])
-    expect(await collect(pool.omapKeys(name))).to.deep.equal([key, 'ä'])
+    expect(await collect(pool.listOmapKeys(name))).to.deep.equal([key, 'ä'])
     expect((await collect(pool.list())).map(({ oid }) => oid)).to.include(name)
     await pool.remove(name)
   })
@@ -217,16 +215,16 @@ describe('Pool with test OSDs', () => {
   it('writes into a full pool, or hears at once that it cannot, where it is asked to', async () => {
     const { osdmap } = cluster.state
     osdmap.updatePool(Number(pool.id), { flags: new Set(['hashpspool', 'full']) })
-    await rados.pool('data')
-    expect(await failure(pool.with({ full: 'try' }).append('f', bytes('x')))).to.include({ errnoName: 'ENOSPC' })
+    await rados.openPool('data')
+    expect(await failure(pool.with({ full: 'try' }).append('f', bytes('x')))).to.include({ code: 'ENOSPC' })
     await pool.with({ full: 'force' }).append('f', bytes('x'))
     await pool.with({ full: 'try' }).remove('f')
     osdmap.updatePool(Number(pool.id), { flags: new Set(['hashpspool']) })
-    await rados.pool('data')
+    await rados.openPool('data')
   })
 
   it('has errors of the OSD', async () => {
-    expect(await failure(pool.read('nothing'))).to.include({ errnoName: 'ENOENT' })
+    expect(await failure(pool.read('nothing'))).to.include({ code: 'ENOENT' })
   })
 
   it('copies an object with all that it has, also to another pool', async () => {
@@ -245,7 +243,7 @@ describe('Pool with test OSDs', () => {
       await pool.copy({ oid: 'nothing' }, 'd').catch((error: unknown) => error),
       await pool.copy({ oid: 'c' }, 'c').catch((error: unknown) => error)
     ]
-    expect(errors.map(error => (error as RadosError).errnoName)).to.deep.equal(['ENOENT', 'EINVAL'])
+    expect(errors.map(error => (error as RadosError).code)).to.deep.equal(['ENOENT', 'EINVAL'])
   })
 
   it('sets the time of a change, and removes an attribute that does not exist without an error', async () => {
@@ -260,12 +258,12 @@ describe('Pool with test OSDs', () => {
     const { id } = pool
     const twice = async (change: () => Promise<unknown>): Promise<readonly string[]> => {
       const ended = await Promise.allSettled([change(), change()])
-      return ended.map(each => (each.status === 'rejected' ? (each.reason as RadosError).errnoName : 'done')).sort()
+      return ended.map(each => (each.status === 'rejected' ? (each.reason as RadosError).code : 'done')).sort()
     }
     expect(await twice(() => pools.create('both'))).to.deep.equal(['EEXIST', 'done'])
     expect(await twice(() => pools.createSnapshot(id, 'both'))).to.deep.equal(['EEXIST', 'done'])
     expect(await twice(() => pools.removeSnapshot(id, 'both'))).to.deep.equal(['ENOENT', 'done'])
-    const both = (await rados.pool('both')).id
+    const both = (await rados.openPool('both')).id
     await pools.delete(both)
     expect(await twice(() => pools.delete(both))).to.deep.equal(['ENOENT', 'ENOENT'])
   })
@@ -277,15 +275,15 @@ describe('Pool with test OSDs', () => {
     const then = pool.with({ snapshot })
     expect(text(await then.read('s'))).to.equal('one')
     const error = await then.writeFull('s', bytes('three')).catch((error: unknown) => error)
-    expect(error).to.include({ errnoName: 'EROFS' })
+    expect(error).to.include({ code: 'EROFS' })
     expect(text(await pool.read('s'))).to.equal('two')
     // What is made later was not there then.
     await pool.writeFull('later', bytes('x'))
-    expect(await failure(then.read('later'))).to.include({ errnoName: 'ENOENT' })
-    await pool.deleteSnapshot('monday')
-    expect(pool.snapshots).to.deep.equal([])
-    const missing = await pool.deleteSnapshot('monday').catch((error: unknown) => error)
-    expect(missing).to.include({ errnoName: 'ENOENT' })
+    expect(await failure(then.read('later'))).to.include({ code: 'ENOENT' })
+    await pool.removeSnapshot('monday')
+    expect(await pool.listSnapshots()).to.deep.equal([])
+    const missing = await pool.removeSnapshot('monday').catch((error: unknown) => error)
+    expect(missing).to.include({ code: 'ENOENT' })
   })
 
   it('calls a method that changes an object once, also when its answer is lost', async () => {
@@ -304,7 +302,7 @@ describe('Pool with test OSDs', () => {
       calls++
       throw new Error('my bug')
     })
-    expect(await failure(pool.exec('a', 'bad', 'method'))).to.include({ errnoName: 'EIO' })
+    expect(await failure(pool.exec('a', 'bad', 'method'))).to.include({ code: 'EIO' })
     expect(calls).to.equal(1)
     expect(cluster.state.log.entries.at(-1)!.entry.msg).to.include('my bug')
   })
@@ -317,7 +315,7 @@ describe('Pool with test OSDs', () => {
     for await (const { oid } of many.list()) {
       if (listed.push(oid) !== 30) continue
       cluster.state.osdmap.updatePool(Number(pool.id), { pgNum: 16, pgpNum: 16 })
-      await rados.pool('data')
+      await rados.openPool('data')
     }
     expect(listed.sort()).to.deep.equal(names.sort())
   })
@@ -332,7 +330,7 @@ describe('streams with test OSDs', () => {
     cluster = await createTestMonitor({ osds: 2 })
     cluster.state.osdmap.addPool('data', { pgNum: 8 })
     rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    pool = await rados.pool('data')
+    pool = await rados.openPool('data')
   })
   after(async () => {
     await rados.close()
@@ -414,7 +412,7 @@ describe('streams with test OSDs', () => {
 
   it('write from an offset on, and make an object even of nothing', async () => {
     await pool.writeFull('part', bytes('0123456789'))
-    await pipeline(Readable.from([bytes('ab')]), pool.createWriteStream('part', { offset: 4 }))
+    await pipeline(Readable.from([bytes('ab')]), pool.createWriteStream('part', { start: 4 }))
     expect(text(await pool.read('part'))).to.equal('0123ab')
     await pipeline(Readable.from([]), pool.createWriteStream('empty'))
     expect((await pool.stat('empty')).size).to.equal(0)
@@ -426,7 +424,7 @@ describe('streams with test OSDs', () => {
       Readable.from([Buffer.alloc(50_000)]),
       pool.createWriteStream('full', { chunkBytes: 1000 })
     )
-    expect(await writing.catch((error: unknown) => error)).to.include({ errnoName: 'ENOSPC' })
+    expect(await writing.catch((error: unknown) => error)).to.include({ code: 'ENOSPC' })
     for (const osd of cluster.osds) osd.faults = {}
   })
 })

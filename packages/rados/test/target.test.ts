@@ -106,13 +106,13 @@ describe('targetIn()', () => {
     const down = { ...map, osdState: [UP, EXISTS, EXISTS] }
     expect(targetIn(down, subject())).to.deep.include({
       reason: 'no-primary',
-      likely: `no OSD serves placement group ${pool}.0: osd.1, osd.2 are down`
+      hint: `no OSD serves placement group ${pool}.0: osd.1, osd.2 are down`
     })
   })
 
   it('is none for writes to a full pool, but for those that free space', () => {
     const full = withPool(PoolFlag.FULL_QUOTA)
-    expect(targetIn(full, subject())).to.include({ reason: 'pool-full', likely: 'pool data is full' })
+    expect(targetIn(full, subject())).to.include({ reason: 'pool-full', hint: 'pool data is full' })
     for (const more of [{ frees: true }, { writes: false }, { upkeep: true }]) {
       expect(targetIn(full, subject(more))).to.include({ osd: 1 })
     }

@@ -17,7 +17,7 @@ describe('Pool#watch() and notify()', () => {
     cluster = await createTestMonitor({ osds: 3 })
     cluster.state.osdmap.addPool('data', { pgNum: 8 })
     rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    pool = await rados.pool('data')
+    pool = await rados.openPool('data')
   })
   beforeEach(() => pool.writeFull('bell', bytes('')))
   afterEach(() => Promise.all(watches.splice(0).map(watch => watch.close())))
@@ -45,24 +45,24 @@ describe('Pool#watch() and notify()', () => {
     const notified = pool.notify('bell', bytes('ding'))
     const event = await nextOf(one)
     if (event.kind !== 'notify') throw new Error('It has missed something')
-    expect([text(event.payload), event.from]).to.deep.equal(['ding', rados.mon.globalId])
+    expect([text(event.payload), event.notifier]).to.deep.equal(['ding', rados.mon.globalId])
     await event.reply(bytes('dong'))
     await nextOf(two)
     // Who asks for the next event has taken the last one.
     const waiting = two.next()
-    const { replies, silent } = await notified
+    const { replies, timedOut } = await notified
     expect(replies.map(({ payload }) => text(payload)).sort()).to.deep.equal(['', 'dong'])
-    expect(silent).to.deep.equal([])
+    expect(timedOut).to.deep.equal([])
     await two.close()
     expect(await waiting).to.deep.equal({ value: undefined, done: true })
   })
 
   it('name those who do not reply in time', async () => {
     await watching()
-    const { replies, silent } = await pool.notify('bell', bytes('ding'), { replyTimeout: 1000 })
-    expect([replies.length, silent.map(({ client }) => client)]).to.deep.equal([0, [rados.mon.globalId]])
+    const { replies, timedOut } = await pool.notify('bell', bytes('ding'), { replyTimeout: 1000 })
+    expect([replies.length, timedOut.map(({ client }) => client)]).to.deep.equal([0, [rados.mon.globalId]])
     const late = await pool.notify('bell', bytes('ding'), { timeout: 100 }).catch((error: unknown) => error)
-    expect(late).to.be.instanceOf(RadosTimeoutError).and.to.have.property('likely').that.includes('has not replied')
+    expect(late).to.be.instanceOf(RadosTimeoutError).and.to.have.property('hint').that.includes('has not replied')
   })
 
   it('go on when their OSD goes, and when it comes back', async () => {
@@ -76,7 +76,7 @@ describe('Pool#watch() and notify()', () => {
     await watch.close()
     // Who has notified while the watch was on its way may have given up.
     const all = new Set(await hearing)
-    expect(all.delete('missed')).to.equal(true)
+    expect(all.delete('gap')).to.equal(true)
     expect([...all]).to.deep.equal(['without 0', 'without 1', 'without 2'])
   })
 
@@ -97,7 +97,7 @@ describe('Pool#watch() and notify()', () => {
     await pool.remove('bell')
     expect(await hearing)
       .to.be.instanceOf(RadosError)
-      .and.to.include({ errnoName: 'ENOENT' })
+      .and.to.include({ code: 'ENOENT' })
     await pool.writeFull('bell', bytes(''))
     const stop = new AbortController()
     const watch = pool.watch('bell', { signal: stop.signal })
@@ -105,7 +105,7 @@ describe('Pool#watch() and notify()', () => {
     const next = watch.next().catch((error: unknown) => error)
     stop.abort(new Error('enough'))
     expect(await next).to.include({ message: 'enough' })
-    expect(await pool.watchers('bell')).to.deep.equal([])
+    expect(await pool.listWatchers('bell')).to.deep.equal([])
   })
 
   it('hear notifications again after there were more than they keep, and say that they missed some', async () => {
@@ -116,22 +116,22 @@ describe('Pool#watch() and notify()', () => {
     // Those that find no room are answered at once.
     await Promise.race(notified)
     const kinds: string[] = []
-    while (kinds.at(-1) !== 'missed') kinds.push((await nextOf(watch)).kind)
+    while (kinds.at(-1) !== 'gap') kinds.push((await nextOf(watch)).kind)
     expect(kinds).to.have.lengthOf(1025)
     const last = notify('last')
     let event
     do event = await nextOf(watch)
-    while (event.kind === 'missed' || text(event.payload) !== 'last')
+    while (event.kind === 'gap' || text(event.payload) !== 'last')
     await Promise.all([...notified, event.reply(), last])
   })
 
   it('answer though the cluster pauses writes and other operations wait', async () => {
     const busy = await connect({ monHost: cluster.monHost, key: cluster.adminKey, maxInflightOps: 2 })
-    const its = await busy.pool('data')
+    const its = await busy.openPool('data')
     const watch = its.watch('bell')
     await watch.ready()
     cluster.state.osdmap.setFlags(['pausewr'])
-    await busy.pool('data')
+    await busy.openPool('data')
     const stuck = Array.from({ length: 5 }, (_, i) => its.append('bell', bytes(`${i}`)))
     const event = nextOf(watch).then(() => watch.next())
     expect((await pool.notify('bell', bytes('ding'), { replyTimeout: 3000 })).replies).to.have.lengthOf(1)
@@ -155,15 +155,15 @@ describe('Pool#watch() and notify()', () => {
 
   it('leave no watch behind when the client closes', async () => {
     const other = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    const watch = (await other.pool('data')).watch('bell')
+    const watch = (await other.openPool('data')).watch('bell')
     await watch.ready()
     const stop = new AbortController()
-    const aborted = (await other.pool('data')).watch('bell', { signal: stop.signal })
+    const aborted = (await other.openPool('data')).watch('bell', { signal: stop.signal })
     await aborted.ready()
-    expect(await pool.watchers('bell')).to.have.lengthOf(2)
+    expect(await pool.listWatchers('bell')).to.have.lengthOf(2)
     stop.abort()
     await other.close()
-    expect(await pool.watchers('bell')).to.deep.equal([])
+    expect(await pool.listWatchers('bell')).to.deep.equal([])
   })
 
   it('end in time when the OSD cannot be reached, with the time that was given', async () => {

@@ -3,7 +3,8 @@
 
   Each is one operation, or an order of operations that may stop anywhere and leaves no image that loses data.
 */
-import { checkOptions, RadosError } from '@cephwire/rados'
+import { checkOptions } from '@cephwire/internal'
+import { RadosError } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
 import { isName, isSize } from './create.js'
@@ -39,7 +40,7 @@ async function change<T>(
   options: OpOptions,
   how: (header: Header, owned: Owned, options: OpOptions) => Promise<T>
 ): Promise<T> {
-  checkOptions(options, opKinds, true)
+  checkOptions(options, opKinds, 'rbd')
   // The owner of a refused image keeps its lock.
   refuseChange(pool, await readHeader(pool, id, options))
   const locked = async (owned: Owned): Promise<T> => {
@@ -93,7 +94,7 @@ export interface SnapshotOptions extends OpOptions {
 
 /** @throws RadosError with EEXIST; with EINVAL for a wrong name; as whileQuiesced() */
 export async function createSnapshot(image: Changeable, name: string, given: SnapshotOptions): Promise<void> {
-  checkOptions(given, { ...opKinds, quiesce: 'string' }, true)
+  checkOptions(given, { ...opKinds, quiesce: 'string' }, 'rbd')
   const { quiesce = 'required', ...options } = given
   if (!quiesceModes.includes(quiesce)) throw new RangeError(`Option quiesce must be one of ${quiesceModes.join(', ')}`)
   const { rados, pool } = image
@@ -123,7 +124,7 @@ function takeSnapshot(image: Changeable, name: string, assertQuiesced: () => voi
     }
     if (!features.has('object-map')) return
     // A snapshot without a map, or with an old one, is read without it.
-    const map = await pool.read(mapOf(id), {}, options)
+    const map = await pool.read(mapOf(id), options)
     await pool.writeFull(mapOf(id, snapshot), map, options)
     if (features.has('fast-diff')) await cls.perform(owned.changeMap(), cls.addSnapshotToMap({})).run(options)
   })
@@ -144,7 +145,7 @@ async function addSnapshot(
     return id
   } catch (error) {
     // The number is in use unless an OSD has refused it.
-    if (!(error instanceof RadosError && error.code === 'ERR_CEPH_RADOS')) throw error
+    if (!(error instanceof RadosError && error.constructor === RadosError)) throw error
     await rados.mon.pools.removeSelfManagedSnapshot(data.id, id, { signal, timeout })
     if (isErrno(error, 'ESTALE')) return undefined
     throw error

@@ -1,6 +1,6 @@
 import { periodOf, toImage } from '@cephwire/rados/layout'
 import { mapConcurrent } from '@cephwire/internal'
-import { unless } from '@cephwire/rados/work'
+import { ignoreErrno } from '@cephwire/rados'
 import { union, upTo } from './extents.js'
 import { imageError, headerOf, objectName, opKinds } from './header.js'
 import { objectChanges, wholeObject } from './object-changes.js'
@@ -91,7 +91,7 @@ async function changesOfObject(
   const known = byMaps?.(object)
   const isSame = known?.data.length === 0 && known.zeros.length === 0
   if (known !== undefined && (isWhole || isSame)) return known
-  const clones = await unless('ENOENT', image.data.clones(objectName(image.header, object), options))
+  const clones = await ignoreErrno('ENOENT', image.data.listClones(objectName(image.header, object), options))
   if (clones === undefined) return { data: [], zeros: [] }
   const changes = objectChanges(clones, from, image.moment.id)
   return isWhole ? wholeObject(changes, clones, image.moment.id, image.header.layout.objectSize) : changes

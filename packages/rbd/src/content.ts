@@ -6,7 +6,7 @@
 */
 import { toObjects } from '@cephwire/rados/layout'
 import { mapConcurrent } from '@cephwire/internal'
-import { unless } from '@cephwire/rados/work'
+import { ignoreErrno } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { objectName } from './header.js'
 import { existingObjects } from './object-map.js'
@@ -118,8 +118,8 @@ export class ContentReader {
     const { data, header, moment } = this.#image
     const pool = moment.id === cls.HEAD ? data : data.with({ snapshot: moment.id })
     let op: SparseReads = pool.readOp(objectName(header, object))
-    for (const { offset, into } of parts) op = op.sparseRead(offset, into)
-    const done = await unless('ENOENT', op.run(this.#options))
+    for (const { offset, into } of parts) op = op.sparseRead({ offset, into })
+    const done = await ignoreErrno('ENOENT', op.run(this.#options))
     if (done === undefined) {
       this.#hasMissed = true
       return this.#fillFromParent(parts)
@@ -153,7 +153,7 @@ export class ContentReader {
 
 /** A ReadOp with any number of these steps. */
 interface SparseReads {
-  sparseRead(offset: number, into: Uint8Array): SparseReads
+  sparseRead(options: { readonly offset: number; readonly into: Uint8Array }): SparseReads
   run(options: OpOptions): Promise<{ readonly results: readonly (readonly DataExtent[])[] }>
 }
 

@@ -4,9 +4,9 @@
 import { randomBytes } from 'node:crypto'
 import { encode } from '@cephwire/codec'
 import { string } from '@cephwire/codec/struct'
-import { checkOptions } from '@cephwire/rados'
+import { checkOptions } from '@cephwire/internal'
+import { ignoreErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
-import { unless } from '@cephwire/rados/work'
 import * as cls from './cls-rbd.js'
 import { bitsOf, CHANGEABLE, FEATURES, headerOf, imageError, isErrno, isMissing, opKinds } from './header.js'
 import { mapOf } from './object-map.js'
@@ -43,7 +43,7 @@ const createKinds = {
 
 /** @throws ConfigError; TypeError */
 export function checkCreateOptions(options: CreateOptions): void {
-  checkOptions(options, createKinds, true)
+  checkOptions(options, createKinds, 'rbd')
   if (!Array.isArray(options.features ?? [])) throw new TypeError('Option features: expected an array')
 }
 
@@ -81,7 +81,7 @@ export async function createImage(
   { namespace = '', objectSize = OBJECT_SIZE, stripe, dataPool, features = CHOSEN, ...options }: CreateOptions,
   origin?: Origin
 ): Promise<ImagePlace> {
-  const pool = (await rados.pool(wanted, options)).with({ namespace })
+  const pool = (await rados.openPool(wanted, options)).with({ namespace })
   const invalid = (what: string): Error => imageError('EINVAL', pool, isName(name) ? name : '', what)
   if (!isName(name)) throw invalid('The name of an image has a letter at least, and no / and no @')
   if (!isSize(size)) throw invalid(`An image cannot have ${size} bytes`)
@@ -92,9 +92,10 @@ export async function createImage(
     throw invalid(`${count} stripes of ${unit} bytes do not fit objects of ${objectSize} bytes`)
   const all = featuresOf(pool, name, features)
   if (unit !== objectSize || count !== 1) all.add('striping')
-  const store = dataPool === undefined ? pool : await rados.pool(dataPool, options)
+  const store = dataPool === undefined ? pool : await rados.openPool(dataPool, options)
   if (store.alignment > 1) throw invalid(`Pool ${store.name} is erasure-coded, and needs allow_ec_overwrites`)
-  if (store.snapshots.length > 0) throw invalid(`Pool ${store.name} has pool snapshots, so images could have none`)
+  if ((await store.listSnapshots(options)).length > 0)
+    throw invalid(`Pool ${store.name} has pool snapshots, so images could have none`)
   const data = store.id === pool.id ? undefined : store.id
   if (data !== undefined) all.add('data-pool')
   if (await hasFormat1(pool, name, options)) throw imageError('EEXIST', pool, name, 'There is such an image')
@@ -151,7 +152,7 @@ function featuresOf(pool: Pool, name: string, wanted: readonly Feature[]): Set<F
 
 /** Whether an image of format 1 has this name. */
 export async function hasFormat1(pool: Pool, name: string, options: OpOptions): Promise<boolean> {
-  return (await unless('ENOENT', pool.stat(`${name}.rbd`, options))) !== undefined
+  return (await ignoreErrno('ENOENT', pool.stat(`${name}.rbd`, options))) !== undefined
 }
 
 /** The parent knows its child first: so its snapshot stays as long as the child may need it. */

@@ -72,7 +72,7 @@ async function groupOf(
   { pool: id, group }: { readonly pool: bigint; readonly group: string },
   options?: OpOptions
 ): Promise<ImageDetails['group']> {
-  const pool = await rados.pool(id, options)
+  const pool = await rados.openPool(id, options)
   const [name] = await cls.ask(pool, 'rbd_group_directory', [cls.getName(group)], options)
   return { pool: pool.name, name }
 }

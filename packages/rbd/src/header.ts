@@ -1,6 +1,5 @@
 import { errnoNumber, utimeToMillis } from '@cephwire/codec'
-import { RadosError } from '@cephwire/rados'
-import { isErrno } from '@cephwire/rados/work'
+import { isErrno, RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool } from '@cephwire/rados'

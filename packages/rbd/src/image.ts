@@ -1,5 +1,6 @@
 import { errnoNumber } from '@cephwire/codec'
-import { checkOptions, RadosError } from '@cephwire/rados'
+import { checkOptions } from '@cephwire/internal'
+import { RadosError } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
 import { createSnapshot, grow, protect } from './changes.js'
@@ -70,10 +71,10 @@ export async function openImage(
   { pool: wanted, namespace, id, name }: ImagePlace,
   options?: OpOptions
 ): Promise<Image> {
-  const pool = (await rados.pool(wanted, options)).with({ namespace })
+  const pool = (await rados.openPool(wanted, options)).with({ namespace })
   const header = await readHeader(pool, id, options)
   const { dataPool } = header
-  const data = dataPool < 0n ? pool : (await rados.pool(dataPool, options)).with({ namespace })
+  const data = dataPool < 0n ? pool : (await rados.openPool(dataPool, options)).with({ namespace })
   return new Image({ rados, namespace, pool, data, header, cache: {} }, name, header.now)
 }
 
@@ -202,7 +203,7 @@ export class Image {
 
   /** Who has the image open. */
   watchers(options?: OpOptions): Promise<readonly ListedWatcher[]> {
-    return this.#source.pool.watchers(headerOf(this.id), options)
+    return this.#source.pool.listWatchers(headerOf(this.id), options)
   }
 
   /** What its header says now. */
@@ -318,7 +319,7 @@ export class Image {
    * @throws RadosError with ENOENT for a missing snapshot, with EINVAL for a later one
    */
   changes(options: ChangeOptions = {}): AsyncGenerator<Change, void, undefined> {
-    checkOptions(options, changeKinds, true)
+    checkOptions(options, changeKinds, 'rbd')
     const { from, ...how } = options
     return changesSince(this.#present, from === undefined ? 0n : this.#snapshot(from).id, how)
   }
@@ -349,14 +350,14 @@ export class Image {
   }
 
   #export(options: ExportOptions): Exported {
-    checkOptions(options, exportKinds, true)
+    checkOptions(options, exportKinds, 'rbd')
     const { format = 1, ...how } = options
     if (![1, 2].includes(format)) throw new RangeError(`There is no format ${format}: expected 1 or 2`)
     return format === 1 ? exportContent(this.#present, how) : exportWhole(this.#present, op => this.meta(op), how)
   }
 
   #exportDiff(options: DiffOptions): Exported {
-    checkOptions(options, diffKinds, true)
+    checkOptions(options, diffKinds, 'rbd')
     const { from, ...how } = options
     return exportDiff(this.#present, from === undefined ? undefined : this.#snapshot(from), how)
   }

@@ -1,5 +1,4 @@
-import { PoolNotFoundError } from '@cephwire/rados'
-import { unless } from '@cephwire/rados/work'
+import { ignoreErrno, PoolNotFoundError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { headerOf } from './header.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
@@ -22,9 +21,9 @@ export async function findName(
   id: string,
   options?: OpOptions
 ): Promise<Pick<LinkedImage, 'name' | 'inTrash'> | undefined> {
-  const listed = await unless('ENOENT', cls.ask(pool, 'rbd_directory', [cls.getName(id)], options))
+  const listed = await ignoreErrno('ENOENT', cls.ask(pool, 'rbd_directory', [cls.getName(id)], options))
   if (listed !== undefined) return { name: listed[0], inTrash: false }
-  const trashed = await unless('ENOENT', cls.ask(pool, 'rbd_trash', [cls.getTrashed(id)], options))
+  const trashed = await ignoreErrno('ENOENT', cls.ask(pool, 'rbd_trash', [cls.getTrashed(id)], options))
   return trashed && { name: trashed[0].name, inTrash: true }
 }
 
@@ -42,7 +41,7 @@ export async function linkedImage(
   { poolId, namespace, id }: Place,
   options?: OpOptions
 ): Promise<LinkedImage> {
-  const pool = (await unlessPoolMissing(rados.pool(poolId, options)))?.with({ namespace })
+  const pool = (await unlessPoolMissing(rados.openPool(poolId, options)))?.with({ namespace })
   const found = pool && (await findName(pool, id, options))
   return { poolId, pool: pool?.name ?? '', namespace, id, name: '', inTrash: false, ...found }
 }
@@ -57,17 +56,17 @@ export async function childrenOf(
   const found: Place[] = []
   for (const snapshot of snapshots) {
     const asked = cls.ask(pool, headerOf(id), [cls.listChildren(snapshot.id)], options)
-    const [children = []] = (await unless('ENOENT', asked)) ?? []
+    const [children = []] = (await ignoreErrno('ENOENT', asked)) ?? []
     found.push(...children.map(({ pool: poolId, image: id, namespace }) => ({ poolId, id, namespace })))
   }
   // Clones of version 1 are only known in their own pools, and only protected snapshots have any.
   const mayHaveOld = snapshots.filter(snapshot => snapshot.protected)
   for (const poolId of mayHaveOld.length === 0 ? [] : await poolIds(rados, options)) {
-    const other = (await unlessPoolMissing(rados.pool(poolId, options)))?.with({ namespace })
+    const other = (await unlessPoolMissing(rados.openPool(poolId, options)))?.with({ namespace })
     for (const snapshot of other === undefined ? [] : mayHaveOld) {
       const question = cls.listOldChildren({ pool: pool.id, image: id, snapshot: snapshot.id })
       const [ids = []] =
-        (await unlessPoolMissing(unless('ENOENT', cls.ask(other!, 'rbd_children', [question], options)))) ?? []
+        (await unlessPoolMissing(ignoreErrno('ENOENT', cls.ask(other!, 'rbd_children', [question], options)))) ?? []
       found.push(...ids.map(id => ({ poolId, namespace, id })))
     }
   }

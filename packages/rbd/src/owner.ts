@@ -8,8 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { decode, encode, errnoNumber, formatEntityAddr } from '@cephwire/codec'
 import { string, u8, versioned } from '@cephwire/codec/struct'
-import { RadosError } from '@cephwire/rados'
-import { unless } from '@cephwire/rados/work'
+import { ignoreErrno, RadosError } from '@cephwire/rados'
 import { headerOf, isErrno } from './header.js'
 import { mapOf } from './object-map.js'
 import { NOT_SUPPORTED, NotifyOp, notifyMessage, ownerMessage, requestMessage, response } from './watch-notify.js'
@@ -92,12 +91,12 @@ export async function asOwner<T>(
       } finally {
         // Also after an error: a writer that does not know of a new snapshot would write into it.
         const update = encode(notifyMessage, { op: NotifyOp.HeaderUpdate })
-        await pool.notify(oid, update, always).finally(() => map && unless('ENOLCK', map.release()))
+        await pool.notify(oid, update, always).finally(() => map && ignoreErrno('ENOLCK', map.release()))
       }
     } finally {
       state.owns = false
       // Each change asserts the lock, so a lock that was lost has failed the change already, or was lost after it.
-      await unless('ENOLCK', lock.release())
+      await ignoreErrno('ENOLCK', lock.release())
       await tell(NotifyOp.ReleasedLock).catch(() => undefined)
     }
   } finally {
@@ -150,7 +149,7 @@ async function takeLock(image: OwnedImage, watch: Watch, state: LockState, optio
     const lock = { cookie: `auto ${watch.cookie}`, tag: TAG, duration: 0, ...options }
     const taken = await pool.lock(oid, LOCK, lock).catch(unlessBusy)
     if (taken !== undefined) return taken
-    const { lockers, tag } = await pool.lockers(oid, LOCK, options)
+    const { lockers, tag } = await pool.listLockers(oid, LOCK, options)
     const [owner] = lockers
     if (owner === undefined) continue
     const who = `client.${owner.client} at ${formatEntityAddr(owner.addr)}`
@@ -178,10 +177,10 @@ async function askFor(
   options: OpOptions
 ): Promise<number> {
   const oid = headerOf(id)
-  const watchers = await pool.watchers(oid, options)
+  const watchers = await pool.listWatchers(oid, options)
   if (!watchers.some(({ client, cookie }) => client === owner.client && `auto ${cookie}` === owner.cookie)) {
     // An owner that has just finished has no watch either. It gave the lock back first.
-    const { lockers } = await pool.lockers(oid, LOCK, options)
+    const { lockers } = await pool.listLockers(oid, LOCK, options)
     if (!lockers.some(({ client, cookie }) => client === owner.client && cookie === owner.cookie)) return 0
     const addr = formatEntityAddr({ ...owner.addr, type: 'any' })
     // This client may have failed to give it back. It writes no objects, and its changes of the header need the lock.
@@ -202,7 +201,7 @@ async function takeMap(pool: Pool, id: string, options: OpOptions): Promise<Obje
   for (;;) {
     const taken = await pool.lock(mapOf(id), LOCK, { cookie: '', duration: 0, ...options }).catch(unlessBusy)
     if (taken !== undefined) return taken
-    const { lockers } = await pool.lockers(mapOf(id), LOCK, options)
+    const { lockers } = await pool.listLockers(mapOf(id), LOCK, options)
     for (const locker of lockers) await pool.breakLock(mapOf(id), LOCK, locker, options).catch(() => undefined)
   }
 }

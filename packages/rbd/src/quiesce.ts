@@ -73,9 +73,9 @@ class QuiesceRequest {
   async quiesce(signal: AbortSignal | undefined): Promise<RadosError | undefined> {
     for (let attempt = 1; ; attempt++) {
       const sentAt = performance.now()
-      const { replies, silent } = await this.#notify(NotifyOp.Quiesce, signal)
+      const { replies, timedOut } = await this.#notify(NotifyOp.Quiesce, signal)
       this.#expiresAt = replies.length === 0 ? Infinity : sentAt + EXPIRY_MS
-      const [late] = silent
+      const [late] = timedOut
       if (late === undefined) return this.#failureIn(replies)
       if (attempt < MAX_ATTEMPTS) continue
       const why = `client.${late.client} has not quiesced the image within ${MAX_ATTEMPTS * REPLY_TIMEOUT_MS} ms`

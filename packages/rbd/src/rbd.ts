@@ -1,7 +1,7 @@
 import { decode, errnoNumber, utimeToMillis } from '@cephwire/codec'
 import { blob, map, record, string } from '@cephwire/codec/struct'
-import { checkOptions, RadosError } from '@cephwire/rados'
-import { unless } from '@cephwire/rados/work'
+import { checkOptions } from '@cephwire/internal'
+import { ignoreErrno, RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { isMissing, opKinds } from './header.js'
 import { checkCreateOptions, createImage, hasFormat1 } from './create.js'
@@ -51,7 +51,7 @@ export class Rbd {
   }
 
   async #pool(pool: string, { namespace = '', ...options }: NamespaceOptions): Promise<Pool> {
-    return (await this.#rados.pool(pool, options)).with({ namespace })
+    return (await this.#rados.openPool(pool, options)).with({ namespace })
   }
 
   /** The namespaces of a pool, without the one that has no name. */
@@ -59,7 +59,7 @@ export class Rbd {
     return this.#rados.keepOpen(async rados => {
       const all: string[] = []
       const names = entriesOf(
-        await rados.pool(pool, options),
+        await rados.openPool(pool, options),
         'rbd_namespace',
         cls.listNamespaces,
         name => name,
@@ -72,17 +72,19 @@ export class Rbd {
 
   /** The images of a pool, by name. Those of format 1 come first. */
   async *list(pool: string, options: NamespaceOptions = {}): AsyncGenerator<ListedImage, void, undefined> {
-    checkOptions(options, namespaceKinds, true)
+    checkOptions(options, namespaceKinds, 'rbd')
+    const op = { signal: options.signal, timeout: options.timeout }
     const directory = await this.#pool(pool, options)
-    for (const name of await oldNames(directory, options)) yield { name, id: '' }
-    const images = entriesOf(directory, 'rbd_directory', cls.listImages, ([name]) => name, options)
+    for (const name of await oldNames(directory, op)) yield { name, id: '' }
+    const images = entriesOf(directory, 'rbd_directory', cls.listImages, ([name]) => name, op)
     for await (const [name, id] of images) yield { name, id }
   }
 
   /** Images that were moved to the trash. */
   async *trash(pool: string, options: NamespaceOptions = {}): AsyncGenerator<TrashedImage, void, undefined> {
-    checkOptions(options, namespaceKinds, true)
-    const images = entriesOf(await this.#pool(pool, options), 'rbd_trash', cls.listTrash, ([id]) => id, options)
+    checkOptions(options, namespaceKinds, 'rbd')
+    const op = { signal: options.signal, timeout: options.timeout }
+    const images = entriesOf(await this.#pool(pool, options), 'rbd_trash', cls.listTrash, ([id]) => id, op)
     for await (const [id, { name, source, deleted, until }] of images) {
       const times = { deleted: new Date(utimeToMillis(deleted)), until: new Date(utimeToMillis(until)) }
       yield { id, name, source: SOURCES[source] ?? 'unknown', ...times }
@@ -100,10 +102,10 @@ export class Rbd {
     image: string | { readonly id: string },
     options: NamespaceOptions & { readonly snapshot?: string | undefined } = {}
   ): Promise<Image> {
-    checkOptions(options, openKinds, true)
+    checkOptions(options, openKinds, 'rbd')
     const { snapshot, namespace = '', ...op } = options
     return this.#rados.keepOpen(async rados => {
-      const directory = (await rados.pool(pool, op)).with({ namespace })
+      const directory = (await rados.openPool(pool, op)).with({ namespace })
       const [id, name] =
         typeof image === 'string'
           ? [await idOf(directory, image, op), image]
@@ -145,7 +147,7 @@ async function* entriesOf<T>(
 }
 
 async function oldNames(pool: Pool, { signal, timeout }: OpOptions): Promise<Iterable<string>> {
-  const bytes = await unless('ENOENT', pool.read('rbd_directory', {}, { signal, timeout }))
+  const bytes = await ignoreErrno('ENOENT', pool.read('rbd_directory', { signal, timeout }))
   return bytes === undefined || bytes.length === 0 ? [] : decode(oldDirectory, bytes).images.keys()
 }
 

@@ -4,8 +4,7 @@
   An OSD says ENOENT for an object that was never written, and for one that was removed. It also answers some reads of a
   snapshot that is gone. Only the header can tell: librbd moves a snapshot or an image to the trash before it removes any data.
 */
-import { PoolNotFoundError } from '@cephwire/rados'
-import { unless } from '@cephwire/rados/work'
+import { ignoreErrno, PoolNotFoundError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { headerOf, imageError } from './header.js'
 import type { OpOptions } from '@cephwire/rados'
@@ -29,7 +28,7 @@ export async function expectNotRemoved(
   if (data.isDeleted) throw new PoolNotFoundError({ pool: data.name, oid: '' })
   const oid = headerOf(header.id)
   const ask = async <T>(oid: string, question: cls.Question<T>): Promise<T | undefined> =>
-    (await unless('ENOENT', cls.ask(pool, oid, [question], options)))?.[0]
+    (await ignoreErrno('ENOENT', cls.ask(pool, oid, [question], options)))?.[0]
   if (snapshot === cls.HEAD) {
     // The entry in the trash goes after the header, so it is looked at first.
     const trashed = await ask('rbd_trash', cls.getTrashed(header.id))

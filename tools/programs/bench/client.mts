@@ -55,7 +55,7 @@ async function command(): Promise<Operation> {
 /** Objects are taken in turn by all workers, and each worker reads into a buffer of its own. */
 async function objects(): Promise<() => Operation> {
   const rados = await (await import('@cephwire/rados')).connect(options)
-  const pool = await rados.pool('bench')
+  const pool = await rados.openPool('bench')
   const data = Buffer.alloc(Number(values.bytes), 1)
   for (let i = 0; i < OBJECTS; i++) await pool.writeFull(`o${i}`, data)
   let next = 0

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { readAll } from '../io.js'
 import { RadosFailure, tried } from './failure.js'
-import { print } from './job.js'
+import { print, printData } from './job.js'
 import type { PoolJob } from './job.js'
 import type { Io } from '../io.js'
 
@@ -21,14 +21,14 @@ export async function contentOf(path: string): Promise<Uint8Array> {
 
 /** `listxattr OBJECT` */
 export async function listXattrs({ pool, objects, words: [oid = ''], io, op }: PoolJob): Promise<void> {
-  const all = await tried(`error getting xattr set ${pool.name}/${oid}`, objects.xattrs(oid, op))
+  const all = await tried(`error getting xattr set ${pool.name}/${oid}`, objects.getXattrs(oid, op))
   await print(io, [...all.keys()].map(name => `${name}\n`).join(''))
 }
 
 /** `getxattr OBJECT NAME` */
 export async function getXattr({ pool, objects, words: [oid = '', name = ''], io, op }: PoolJob): Promise<void> {
   const value = objects.getXattr(oid, name, op)
-  await print(io, await tried(`error getting xattr ${pool.name}/${oid}/${name}`, value))
+  await printData(io, await tried(`error getting xattr ${pool.name}/${oid}/${name}`, value))
 }
 
 /** `setxattr OBJECT NAME [VALUE]` */

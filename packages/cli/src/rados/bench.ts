@@ -10,7 +10,7 @@ import { hostname } from 'node:os'
 import { decode, encode, utimeFromMillis } from '@cephwire/codec'
 import { record, s32, u64 } from '@cephwire/codec/struct'
 import { AllocHintFlag } from '@cephwire/messages/osd-ops'
-import { isErrno } from '@cephwire/rados/work'
+import { isErrno } from '@cephwire/rados'
 import { tell, write } from '../io.js'
 import { formatLocal } from '../terminal/units.js'
 import { BenchReport, short } from './bench-report.js'
@@ -171,7 +171,7 @@ function writeTo({ flags }: PoolJob, op: WriteOp, notes: Notes, data: Uint8Array
   if (toObject === true || (toOmap ?? toXattr) === undefined) {
     const sizes = { objectSize: Number(notes.objectSize), writeSize: Number(notes.opSize) }
     if (noHints !== true) op = op.setAllocHint({ ...sizes, flags: HINTS })
-    op = op.write(data, offset)
+    op = op.write(data, { offset })
   }
   if (toOmap === true) op = op.setOmap([[`bench-omap-key-${offset}`, data]])
   return toXattr === true ? op.setXattr(`bench-xattr-key-${offset}`, data) : op
@@ -188,7 +188,7 @@ async function readBench(run: Run, notes: Notes, mode: 'seq' | 'rand'): Promise<
   await repeat(run, report, mode === 'seq' ? notes.ops : Infinity, async next => {
     const index = mode === 'seq' ? next : randomInt(notes.ops)
     const { oid, offset } = placeOf(notes, index)
-    const op = flags.toOmap === true ? pool.readOp(oid).omap({ after, prefix, most }) : undefined
+    const op = flags.toOmap === true ? pool.readOp(oid).listOmap({ after, prefix, limit: most }) : undefined
     if (op !== undefined && flags.toObject !== true) {
       await op.run()
       return

@@ -11,7 +11,7 @@ export async function copyPool({ rados, words: [from = '', to = ''], flags, io, 
   if (from === to) throw new RadosFailure('cannot copy pool into itself')
   await tell(io, 'WARNING: pool copy does not preserve user_version, which some apps may rely on.')
   const what = `failed to query pool ${from} for selfmanaged snaps`
-  const source = await tried(what, rados.pool(from, op))
+  const source = await tried(what, rados.openPool(from, op))
   if (await managesSnapshots(rados, source, op)) {
     await tell(io, `WARNING: pool ${from} has selfmanaged snaps, which are not preserved`)
     await tell(io, '    by the cppool operation.  This will break any snapshot user.')
@@ -22,7 +22,7 @@ export async function copyPool({ rados, words: [from = '', to = ''], flags, io, 
     }
   }
   const failed = `error copying pool ${from} => ${to}`
-  const target = await tried(`cannot open target pool: ${to}\n${failed}`, rados.pool(to, op))
+  const target = await tried(`cannot open target pool: ${to}\n${failed}`, rados.openPool(to, op))
   const copied = forEachConcurrent(source.list({ allNamespaces: true, signal: io.signal }), async object => {
     const { oid, namespace, locator } = object
     const name = namespace === '' ? oid : `${namespace}/${oid}`

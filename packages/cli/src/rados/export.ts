@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises'
 import { encode } from '@cephwire/codec'
 import { FIRST_HOBJECT, NO_SNAP } from '@cephwire/messages/osd-ops'
-import { isErrno } from '@cephwire/rados/work'
+import { isErrno } from '@cephwire/rados'
 import { whileWaiting } from '../terminal/progress.js'
 import { formatBytes } from '../terminal/units.js'
 import { SectionType, beginning, dataCodec, entriesCodec, objectBeginCodec, omapHdrCodec, section } from './dump.js'
@@ -63,7 +63,8 @@ interface Asked {
 }
 
 const askFirst = async (pool: Pool, oid: string, op: PoolJob['op']) =>
-  (await pool.readOp(oid).read({ length: PIECE }).xattrs().getOmapHeader().omap({ most: ENTRIES }).run(op)).results
+  (await pool.readOp(oid).read({ length: PIECE }).getXattrs().getOmapHeader().listOmap({ limit: ENTRIES }).run(op))
+    .results
 
 /** Gives undefined for an object that was removed meanwhile. */
 function ask(all: Pool, object: ListedObject, op: PoolJob['op']): Promise<Asked | undefined> {
@@ -101,7 +102,7 @@ async function* dumpObject(asked: Asked | undefined, op: PoolJob['op']): AsyncGe
     yield parts
     parts = []
     at += data.length
-    data = await tried(what, pool.read(oid, { offset: at, length: PIECE }, op))
+    data = await tried(what, pool.read(oid, { offset: at, length: PIECE, ...op }))
   }
   // The names of attributes begin with _ in the stores of OSDs.
   const attrs = new Map(Array.from(xattrs, ([name, value]) => [`_${name}`, value]))
@@ -116,7 +117,7 @@ async function* dumpObject(asked: Asked | undefined, op: PoolJob['op']): AsyncGe
     yield parts
     parts = []
     const after = [...page.values.keys()].at(-1)!
-    page = (await tried(what, pool.readOp(oid).omap({ after, most: ENTRIES }).run(op))).results[0]
+    page = (await tried(what, pool.readOp(oid).listOmap({ after, limit: ENTRIES }).run(op))).results[0]
   }
   yield [...parts, ...section(SectionType.ObjectEnd)]
 }

@@ -40,8 +40,8 @@ function errnoOf(error: unknown): number | undefined {
 
 /** `(2) No such file or directory` */
 function reasonOf(error: unknown, errno: number): string {
-  // RadosTimeoutError and StriperFormatError say what is likely.
-  const { likely } = error as { readonly likely?: unknown }
+  // RadosTimeoutError and StriperFormatError name the probable cause.
+  const { hint } = error as { readonly hint?: unknown }
   const text = `(${errno}) ${errnoText(errno)}`
-  return typeof likely === 'string' ? `${text}: ${likely}` : text
+  return typeof hint === 'string' ? `${text}: ${hint}` : text
 }

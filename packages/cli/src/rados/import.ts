@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises'
 import { CodecError, decode, encodeByteString, formatPgId } from '@cephwire/codec'
 import { NO_SNAP, reverseBits, SNAP_DIR } from '@cephwire/messages/osd-ops'
-import { unless } from '@cephwire/rados/work'
+import { ignoreErrno } from '@cephwire/rados'
 import { BytesIn } from '../bytes-in.js'
 import { FileError } from '../errors.js'
 import { tell } from '../io.js'
@@ -98,14 +98,14 @@ async function begin({ flags, op }: PoolJob, pool: Pool, { oid, nspace, snap }: 
   if (snap !== NO_SNAP) return { says: 'Skipping non-head for', writes: false }
   const keeps = flags.noOverwrite === true
   if (flags.dryRun === true) {
-    const exists = (await unless('ENOENT', pool.stat(oid, op))) !== undefined
+    const exists = (await ignoreErrno('ENOENT', pool.stat(oid, op))) !== undefined
     return { says: !exists ? 'Write' : keeps ? 'Skipping existing' : '***Overwrite***', writes: false }
   }
   const create = async (): Promise<boolean> =>
-    (await unless('EEXIST', pool.writeOp(oid).create({ exclusive: true }).run(op))) !== undefined
+    (await ignoreErrno('EEXIST', pool.writeOp(oid).create({ exclusive: true }).run(op))) !== undefined
   if (await create()) return { says: 'Write', writes: true }
   if (keeps) return { says: 'Skipping existing', writes: false }
-  await unless('ENOENT', pool.remove(oid, op))
+  await ignoreErrno('ENOENT', pool.remove(oid, op))
   // Somebody else may be faster.
   const isMade = await create()
   return { says: isMade ? '***Overwrite***' : 'Skipping in-use object', writes: isMade }
@@ -161,7 +161,7 @@ class ObjectWriter {
 
   #write(data: Uint8Array): void {
     if (data.length === 0) return
-    this.#op = this.#op.write(data, this.#at)
+    this.#op = this.#op.write(data, { offset: this.#at })
     this.#at += data.length
     this.#waiting += data.length
   }
@@ -174,7 +174,7 @@ class ObjectWriter {
 
   /** Pools with erasure codes have no omaps: the object is imported all the same. */
   async #omap(what: string, op: ReturnType<Pool['writeOp']>): Promise<void> {
-    if ((await unless('ENOTSUP', op.run(this.#job.op))) !== undefined) return
+    if ((await ignoreErrno('ENOTSUP', op.run(this.#job.op))) !== undefined) return
     await tell(this.#job.io, `${what} failed: (95) Operation not supported`)
   }
 

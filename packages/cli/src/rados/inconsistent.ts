@@ -1,6 +1,6 @@
 import { decodeByteString, dumpInt } from '@cephwire/codec'
 import { SNAP_DIR } from '@cephwire/messages/osd-ops'
-import { isErrno } from '@cephwire/rados/work'
+import { isErrno } from '@cephwire/rados'
 import { RadosFailure, tried } from './failure.js'
 import { formatOrJson, formatted } from './format.js'
 import { print } from './job.js'
@@ -31,11 +31,11 @@ export async function listInconsistentPgs({ rados, words: [name = ''], flags, io
 
 /** `list-inconsistent-obj PGID` */
 export const listInconsistentObjects = (job: Job): Promise<void> =>
-  listWith(job, (pool, pg) => pool.inconsistentObjects(pg, job.op), objectToJson)
+  listWith(job, (pool, pg) => pool.listInconsistentObjects(pg, job.op), objectToJson)
 
 /** `list-inconsistent-snapset PGID` */
 export const listInconsistentSnapSets = (job: Job): Promise<void> =>
-  listWith(job, (pool, pg) => pool.inconsistentSnapSets(pg, job.op), snapSetErrorsToJson)
+  listWith(job, (pool, pg) => pool.listInconsistentSnapSets(pg, job.op), snapSetErrorsToJson)
 
 async function listWith<T>(
   { rados, words: [pg = ''], flags, io }: Job,
@@ -47,8 +47,8 @@ async function listWith<T>(
     if (!isErrno(error, 'ENOENT')) throw error
     throw new RadosFailure(`No scrub information available for pg ${pg}`, { cause: error })
   })
-  const { epoch, found } = await tried(`error listing what the scrub of pg ${pg} has found`, listing)
-  await print(io, formatted(formatOrJson(flags), 'info', { epoch, inconsistents: found.map(toJson) }))
+  const { epoch, items } = await tried(`error listing what the scrub of pg ${pg} has found`, listing)
+  await print(io, formatted(formatOrJson(flags), 'info', { epoch, inconsistents: items.map(toJson) }))
 }
 
 const idToJson = ({ oid: name, namespace: nspace, locator, snapshot }: ScrubbedObject): object => {

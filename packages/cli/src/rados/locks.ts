@@ -8,16 +8,16 @@ import type { PoolJob } from './job.js'
 
 /** `lock list OBJECT`: prints JSON, also without `-f`. */
 export async function listLocks({ pool, words: [oid = ''], flags, io, op }: PoolJob): Promise<void> {
-  const names = await tried('ERROR: rados_list_locks()', pool.locks(oid, op))
+  const names = await tried('ERROR: rados_list_locks()', pool.listLocks(oid, op))
   await print(io, formatted(formatOrJson(flags), 'object', { objname: oid, locks: names.map(name => ({ name })) }))
 }
 
 /** `lock info OBJECT NAME`: prints JSON, also without `-f`. */
 export async function lockInfo({ pool, words: [oid = '', name = ''], flags, io, op }: PoolJob): Promise<void> {
   const asked = (async () => {
-    const lock = await pool.lockers(oid, name, op)
+    const lock = await pool.listLockers(oid, name, op)
     // One that nobody has had yet is of no type.
-    const isKnown = lock.lockers.length > 0 || (await pool.locks(oid, op)).includes(name)
+    const isKnown = lock.lockers.length > 0 || (await pool.listLocks(oid, op)).includes(name)
     return { lock, type: !isKnown ? 'none' : lock.exclusive ? 'exclusive' : 'shared' }
   })()
   const { lock, type }: { readonly lock: LockInfo; readonly type: string } = await tried(
@@ -52,7 +52,7 @@ export async function getLock({ pool, words: [oid = '', name = ''], flags, op }:
   const duration = sizeOf('lock-duration', flags.lockDuration, 0) * 1000
   const taken = pool.lock(oid, name, { ...op, shared: lockType === 'shared', duration, cookie, tag, description })
   const lock = await tried('ERROR: failed locking', taken)
-  lock.leave()
+  lock.abandon()
 }
 
 /** `lock break OBJECT NAME LOCKER` */

@@ -1,5 +1,5 @@
 import { decodeByteString } from '@cephwire/codec'
-import { connect, Striper } from '@cephwire/rados'
+import { connect, ignoreErrno, Striper } from '@cephwire/rados'
 import { findCommand, refusedFlag } from '../argparse/tool-commands.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { tell } from '../io.js'
@@ -119,14 +119,8 @@ function mistakeIn(words: readonly string[], usage: string): string | undefined 
   return isFull ? `has no use for ${JSON.stringify(words[places.length])}` : undefined
 }
 
-const snapshotOf = (pool: Pool, name: string): Promise<PoolSnapshot> =>
-  tried(
-    `error looking up snap '${name}'`,
-    Promise.resolve().then(() => pool.snapshot(name))
-  )
-
-function snapshotById(pool: Pool, id: number): PoolSnapshot {
-  const found = pool.snapshots.find(snapshot => snapshot.id === BigInt(id))
+async function snapshotById(pool: Pool, id: number, { signal }: Io): Promise<PoolSnapshot> {
+  const found = await tried(`error looking up snapid ${id}`, ignoreErrno('ENOENT', pool.getSnapshot(id, { signal })))
   if (found !== undefined) return found
   throw new RadosFailure(`snapid ${id} doesn't exist in pool ${pool.name}`)
 }
@@ -136,7 +130,10 @@ async function poolOf(rados: Rados, name: string, flags: RadosFlags, io: Io): Pr
   const { namespace = '', objectLocator: locator = '', snap, snapid } = flags
   const pool = (await openPool(rados, name, 'pool', io)).with({ namespace, locator })
   if (snap === undefined && snapid === undefined) return pool
-  const found = snap === undefined ? snapshotById(pool, sizeOf('snapid', snapid, 0)) : await snapshotOf(pool, snap)
+  const found =
+    snap === undefined
+      ? await snapshotById(pool, sizeOf('snapid', snapid, 0), io)
+      : await tried(`error looking up snap '${snap}'`, pool.getSnapshot(snap, { signal: io.signal }))
   // Not on stdout, where it would become a part of the object.
   await tell(io, `selected snap ${found.id} '${found.name}'`)
   return pool.with({ snapshot: found.id })

@@ -1,5 +1,5 @@
 import { utimeFromMillis } from '@cephwire/codec'
-import { unless } from '@cephwire/rados/work'
+import { ignoreErrno } from '@cephwire/rados'
 import { formatLocal } from '../terminal/units.js'
 import { openPool } from './pools.js'
 import { RadosFailure, tried } from './failure.js'
@@ -24,7 +24,7 @@ async function printStat({ pool, objects, words: [oid = ''], io, op }: PoolJob, 
 
 /** `mapext OBJECT`: where it has data, in hexadecimal. */
 export async function mapExtents({ pool, words: [oid = ''], io, op }: PoolJob): Promise<void> {
-  const asked = pool.readOp(oid).mapExtents(0, Number.MAX_SAFE_INTEGER).run(op)
+  const asked = pool.readOp(oid).mapExtents({ length: Number.MAX_SAFE_INTEGER }).run(op)
   const [extents] = (await tried(`mapext error on ${pool.name}/${oid}`, asked)).results
   await print(io, extents.map(({ offset, length }) => `${offset.toString(16)}\t${length.toString(16)}\n`).join(''))
 }
@@ -68,7 +68,7 @@ export async function remove({ pool, objects, words, flags, op }: PoolJob): Prom
     // For `rados --striper`, a missing object is no error.
     await tried<unknown>(
       `error removing ${pool.name}>${name}`,
-      flags.striper === true ? unless<unknown>('ENOENT', removed) : removed
+      flags.striper === true ? ignoreErrno<unknown>('ENOENT', removed) : removed
     )
   }
 }

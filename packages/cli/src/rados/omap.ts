@@ -14,7 +14,7 @@ const printable = /^[ -~]*$/
 /** `listomapkeys OBJECT` */
 export async function listKeys({ pool, words: [oid = ''], io, op }: PoolJob): Promise<void> {
   const listed = (async () => {
-    for await (const key of pool.omapKeys(oid, op)) await print(io, `${key}\n`)
+    for await (const key of pool.listOmapKeys(oid, op)) await print(io, `${key}\n`)
   })()
   await tried(`error getting omap key set ${pool.name}/${oid}`, listed)
 }
@@ -22,7 +22,7 @@ export async function listKeys({ pool, words: [oid = ''], io, op }: PoolJob): Pr
 /** `listomapvals OBJECT` */
 export async function listValues({ pool, words: [oid = ''], io, op }: PoolJob): Promise<void> {
   const listed = (async () => {
-    for await (const [key, value] of pool.omap(oid, op)) {
+    for await (const [key, value] of pool.listOmap(oid, op)) {
       const bytes = encodeByteString(key)
       const named = printable.test(key) ? key : `key (${bytes.length} bytes):\n${hexdump(bytes)}`
       await print(io, `${named}\n${dumped('value', value)}`)

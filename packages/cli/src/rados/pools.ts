@@ -1,5 +1,5 @@
 import { forEachConcurrent } from '@cephwire/internal'
-import { unless } from '@cephwire/rados/work'
+import { ignoreErrno } from '@cephwire/rados'
 import { writeFile } from 'node:fs/promises'
 import { encodeByteString } from '@cephwire/codec'
 import { RadosFailure, tried } from './failure.js'
@@ -11,7 +11,7 @@ import type { Job, PoolJob } from './job.js'
 
 /** @param what stands in an error in front of the name */
 export function openPool(rados: Rados, name: string, what: string, { signal }: Io): Promise<Pool> {
-  return tried(`error opening ${what} ${name}`, rados.pool(name, { signal }))
+  return tried(`error opening ${what} ${name}`, rados.openPool(name, { signal }))
 }
 
 /** Names of all pools by their numbers. */
@@ -94,5 +94,5 @@ type Objects = AsyncIterable<ListedObject> | Iterable<ListedObject>
 /** Removes objects, each with its namespace and locator. Those that are gone already count as well. */
 export const removeAll = (pool: Pool, objects: Objects): Promise<number> =>
   forEachConcurrent(objects, ({ oid, namespace, locator }) =>
-    tried(`error removing ${pool.name}>${oid}`, unless('ENOENT', pool.with({ namespace, locator }).remove(oid)))
+    tried(`error removing ${pool.name}>${oid}`, ignoreErrno('ENOENT', pool.with({ namespace, locator }).remove(oid)))
   )

@@ -12,8 +12,9 @@ const stampOf = (time: Date): string =>
   [time.getHours(), time.getMinutes(), time.getSeconds()].map(two).join(':')
 
 /** `lssnap` */
-export async function listPoolSnapshots({ pool, io }: PoolJob): Promise<void> {
-  const lines = pool.snapshots.map(({ id, name, time }) => `${id}\t${name}\t${stampOf(time)}\n`)
+export async function listPoolSnapshots({ pool, io, op }: PoolJob): Promise<void> {
+  const snapshots = await tried(`error listing snapshots of pool ${pool.name}`, pool.listSnapshots(op))
+  const lines = snapshots.map(({ id, name, time }) => `${id}\t${name}\t${stampOf(time)}\n`)
   await print(io, `${lines.join('')}${lines.length} snaps\n`)
 }
 
@@ -26,28 +27,28 @@ export async function makeSnapshot({ pool, words: [name = ''], io, op }: PoolJob
 
 /** `rmsnap SNAP` */
 export async function removeSnapshot({ pool, words: [name = ''], io, op }: PoolJob): Promise<void> {
-  const removing = pool.deleteSnapshot(name, op)
+  const removing = pool.removeSnapshot(name, op)
   await tried(`error removing pool ${pool.name} snapshot ${name}`, removing)
   await print(io, `removed pool ${pool.name} snap ${name}\n`)
 }
 
 /** `rollback OBJECT SNAP` */
 export async function rollBack({ pool, words: [oid = '', name = ''], io, op }: PoolJob): Promise<void> {
-  const rolling = async (): Promise<unknown> => pool.rollback(oid, pool.snapshot(name).id, op)
-  await tried(`error rolling back pool ${pool.name} to snapshot ${name}`, rolling())
+  await tried(`error rolling back pool ${pool.name} to snapshot ${name}`, pool.rollback(oid, name, op))
   await print(io, `rolled back pool ${pool.name} to snapshot ${name}\n`)
 }
 
 /** `listsnaps OBJECT`: what is kept of it. */
 export async function listClones({ pool, words: [oid = ''], flags, io, op }: PoolJob): Promise<void> {
-  const { seq, clones } = await tried(`error listing snap shots ${pool.name}/${oid}`, pool.clones(oid, op))
+  const { seq, clones } = await tried(`error listing snap shots ${pool.name}/${oid}`, pool.listClones(oid, op))
   const format = formatOf(flags)
   if (format === undefined) {
     const head = `${oid} (seq:${seq}):\ncloneid\tsnaps\tsize\toverlap\n`
     // The object as it is now has no overlap, and its line ends behind the list.
     return print(io, `${head}${clones.map(lineOf).join('')}\n`)
   }
-  const names = new Map(pool.snapshots.map(({ id, name }) => [id, name]))
+  const snapshots = await tried(`error listing snapshots of pool ${pool.name}`, pool.listSnapshots(op))
+  const names = new Map(snapshots.map(({ id, name }) => [id, name]))
   const json = { name: oid, seq, clones: clones.map(clone => cloneToJson(clone, names)) }
   await print(io, formatted(format, 'object', json))
 }

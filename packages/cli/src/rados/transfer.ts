@@ -20,7 +20,7 @@ export function blockSize({ pool, flags }: PoolJob): number {
 /** `get OBJECT FILE [--offset N]`: the file is made when the first bytes are there. */
 export async function get(job: PoolJob): Promise<void> {
   const source = job.objects.createReadStream(job.words[0]!, {
-    offset: sizeOf('offset', job.flags.offset, 0),
+    start: sizeOf('offset', job.flags.offset, 0),
     chunkBytes: blockSize(job),
     signal: job.io.signal
   })
@@ -69,7 +69,7 @@ export async function put(job: PoolJob): Promise<void> {
       await objects.writeFull(oid, piece, options)
       if (from > 0) await objects.truncate(oid, from, options)
     } else if (at === 0 && flags.offset === undefined) await objects.writeFull(oid, piece, options)
-    else await objects.write(oid, piece, from + at, options)
+    else await objects.write(oid, piece, { offset: from + at, ...options })
   })
 }
 

@@ -7,7 +7,7 @@ import type { PoolJob } from './job.js'
 
 /** `listwatchers OBJECT` */
 export async function listWatchers({ pool, words: [oid = ''], io, op }: PoolJob): Promise<void> {
-  const watchers = await tried(`error listing watchers ${pool.name}/${oid}`, pool.watchers(oid, op))
+  const watchers = await tried(`error listing watchers ${pool.name}/${oid}`, pool.listWatchers(oid, op))
   const lines = watchers.map(
     ({ addr, client, cookie }) => `watcher=${formatEntityAddr(addr)} client.${client} cookie=${cookie}\n`
   )
@@ -25,10 +25,10 @@ export async function watch({ pool, words: [oid = ''], io }: PoolJob): Promise<v
     await tell(io, `Watching ${pool.name}/${oid} until ^C`)
     const printed = (async () => {
       for await (const event of watch) {
-        if (event.kind === 'missed') await tell(io, 'The watch was interrupted: notifications may have been lost')
+        if (event.kind === 'gap') await tell(io, 'The watch was interrupted: notifications may have been lost')
         else {
-          const { id, from, payload } = event
-          await printData(io, `NOTIFY cookie ${watch.cookie} notify_id ${id} from ${from}\n${hexdump(payload)}`)
+          const { id, notifier, payload } = event
+          await printData(io, `NOTIFY cookie ${watch.cookie} notify_id ${id} from ${notifier}\n${hexdump(payload)}`)
           // Who notifies may have given up.
           await event.reply(payload).catch(() => undefined)
         }
@@ -47,12 +47,12 @@ export async function notify({ pool, words: [oid = '', message = ''], io, op }: 
   const length = Buffer.alloc(4)
   length.writeUInt32LE(text.length)
   const notified = pool.notify(oid, Buffer.concat([length, text]), op)
-  const { replies, silent } = await tried('error calling notify', notified)
+  const { replies, timedOut } = await tried('error calling notify', notified)
   const answered = replies.map(
     ({ client, cookie, payload }) =>
       `reply client.${client} cookie ${cookie} : ${payload.length} bytes\n${hexdump(payload)}`
   )
-  const late = silent.map(({ client, cookie }) => `timeout client.${client} cookie ${cookie}\n`)
+  const late = timedOut.map(({ client, cookie }) => `timeout client.${client} cookie ${cookie}\n`)
   await print(io, [...answered, ...late].join(''))
   if (late.length > 0) throw new RadosFailure('error calling notify: (110) Connection timed out')
 }

@@ -21,7 +21,7 @@ export async function info(job: Job): Promise<void> {
     )
   )
   const order = Math.log2(objectSize)
-  const dataPoolName = dataPool === undefined ? undefined : (await rados.pool(dataPool, op)).name
+  const dataPoolName = dataPool === undefined ? undefined : (await rados.openPool(dataPool, op)).name
   const group = details.group && `${details.group.pool}/${details.group.name}`
   const isStriped = features.has('striping')
   const journal = features.has('journaling') ? image.id : undefined

@@ -1,5 +1,5 @@
 import { errnoNumber, errnoText, stringifyJson } from '@cephwire/codec'
-import { PoolNotFoundError } from '@cephwire/rados'
+import { isErrno } from '@cephwire/rados'
 import { RadosFailure, tried } from '../rados/failure.js'
 import { print } from '../rados/job.js'
 import type { Pool, Rados } from '@cephwire/rados'
@@ -29,7 +29,7 @@ export const missing = (message: string): RadosFailure => new RadosFailure(messa
 /** The pool of the target, with its namespace. @throws RadosFailure */
 export async function openPool({ rados, target, op }: Job): Promise<Pool> {
   const { pool: name, namespace } = target
-  const pool = (await tried(`rbd: error opening pool '${name}'`, rados.pool(name, op))).with({ namespace })
+  const pool = (await tried(`rbd: error opening pool '${name}'`, rados.openPool(name, op))).with({ namespace })
   if (namespace === '') return pool
   try {
     await pool.stat('rbd_directory', op)
@@ -40,8 +40,7 @@ export async function openPool({ rados, target, op }: Job): Promise<Pool> {
   return pool
 }
 
-export const isMissing = (error: unknown): boolean =>
-  !(error instanceof PoolNotFoundError) && (error as { readonly errno?: unknown }).errno === ENOENT
+export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
 
 /** The image as it is now. @throws RadosFailure */
 export async function openHead(job: Job): Promise<Image> {
@@ -58,8 +57,8 @@ export async function explained<T>(what: string, work: Promise<T>): Promise<T> {
   try {
     return await tried(what, work)
   } catch (error) {
-    const { cause } = error as { readonly cause?: { readonly errnoName?: string; readonly message: string } }
-    if (cause?.errnoName !== 'ENOTSUP') throw error
+    const { cause } = error as { readonly cause?: { readonly code?: string; readonly message: string } }
+    if (cause?.code !== 'ENOTSUP') throw error
     const { message, exitCode } = error as RadosFailure
     throw new RadosFailure(`${message}: ${cause.message.replace(/^ENOTSUP: /, '')}`, { cause, exitCode })
   }

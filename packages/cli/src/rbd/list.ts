@@ -65,7 +65,7 @@ async function listLong(job: Job, pool: Pool, images: readonly ListedImage[]): P
 
 async function rowsOf(pool: Pool, image: Image, op: Job['op']): Promise<readonly Row[]> {
   const { name, id } = image
-  const { lockers, exclusive } = await pool.lockers(`rbd_header.${id}`, 'rbd_lock', op)
+  const { lockers, exclusive } = await pool.listLockers(`rbd_header.${id}`, 'rbd_lock', op)
   const lock = lockers.length === 0 ? undefined : exclusive ? 'exclusive' : 'shared'
   const snapshots = image.snapshots.map(async (snap): Promise<Row> => {
     return { name, snap, id, size: snap.size, parent: await parentOf(image.at(snap.id), op) }

@@ -21,7 +21,7 @@ describe('cephwire rados, when its work is cut short', () => {
     cluster.state.osdmap.addPool('data', { size: 1, pgNum: 1 })
     conf = await cluster.writeConf(dirname(file('ceph.conf')))
     admin = await connect({ conf })
-    pool = await admin.pool('data')
+    pool = await admin.openPool('data')
     await pool.writeFull('a', 'x')
   })
   afterEach(async () => {

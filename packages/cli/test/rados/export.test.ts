@@ -38,7 +38,7 @@ describe('cephwire rados export and import', () => {
     for (const pool of ['full', 'empty', 'small']) cluster.state.osdmap.addPool(pool, { pgNum: 4 })
     conf = await cluster.writeConf(dirname(file('ceph.conf')))
     const client = await connect({ conf })
-    const pool = await client.pool('full')
+    const pool = await client.openPool('full')
     await pool.writeFull('large', randomBytes(9_000_000))
     await pool.writeOp('large').setXattr('owner', 'me').setOmapHeader('head').run()
     await pool.setOmap(
@@ -49,7 +49,7 @@ describe('cephwire rados export and import', () => {
     await pool.with({ locator: 'beside' }).writeFull('located', 'x')
     await pool.writeOp('nothing').create().run()
     await (
-      await client.pool('small')
+      await client.openPool('small')
     )
       .writeOp('a')
       .writeFull('abc')

@@ -17,11 +17,13 @@ const objectInfo = encode(objectInfoCodec, {
   manifest: { type: 1 },
   shardVersions: new Map([[1, { version: 3n, epoch: 17 }]])
 })
-const snapSet = encode(snapSetCodec, {
-  ...{ seq: 2n, clones: [1n, 2n], cloneSize: new Map([[1n, 5n]]) },
-  cloneOverlap: new Map([[1n, [{ offset: 0n, length: 3n }]]]),
-  cloneSnaps: new Map([[1n, [1n]]])
-})
+const snapSet = Buffer.from(
+  encode(snapSetCodec, {
+    ...{ seq: 2n, clones: [1n, 2n], cloneSize: new Map([[1n, 5n]]) },
+    cloneOverlap: new Map([[1n, [{ offset: 0n, length: 3n }]]]),
+    cloneSnaps: new Map([[1n, [1n]]])
+  })
+)
 const clones = [
   { snap: 1, size: 5, overlap: '[0~3]', snaps: [1] },
   { snap: 2, size: '????', overlap: '????' }
@@ -31,11 +33,11 @@ const place = { oid: 'a', namespace: 'ns', locator: '', snapshot: undefined }
 const shard = {
   ...{ osd: 1, shard: 2, isPrimary: true, isSelected: true, errors: [] },
   ...{ size: 6, omapDigest: undefined, dataDigest: 42 },
-  attributes: new Map<string, Uint8Array>([
-    ['_', objectInfo],
+  attributes: new Map<string, Buffer>([
+    ['_', Buffer.from(objectInfo)],
     ['_colour', Buffer.from('red')],
     ['_raw', Buffer.of(0, 1)],
-    ['hinfo_key', encode(hashInfoCodec, { totalChunkSize: 4096n, cumulativeShardHashes: [1, 2] })],
+    ['hinfo_key', Buffer.from(encode(hashInfoCodec, { totalChunkSize: 4096n, cumulativeShardHashes: [1, 2] }))],
     ['snapset', snapSet]
   ])
 } as const
@@ -113,7 +115,7 @@ describe('cephwire rados list-inconsistent-snapset', () => {
       'extra clones': [3],
       missing: [1]
     })
-    const bare = { ...found, snapSet: new Uint8Array(0), errors: ['headless'] as const }
+    const bare = { ...found, snapSet: Buffer.alloc(0), errors: ['headless'] as const }
     expect(jsonOf(snapSetErrorsToJson(bare))).to.deep.equal({ ...id, errors: ['headless'] })
   })
 })

@@ -55,7 +55,7 @@ describe('cephwire rbd without Ceph', () => {
     }
     conf = await cluster.writeConf(folder)
     const client = await connect({ conf })
-    const pool = await client.pool('rbd')
+    const pool = await client.openPool('rbd')
     for (const oid of ['rbd_directory', 'rbd_id.disk', 'rbd_header.a1']) await pool.writeOp(oid).create().run()
     await pool.writeFull('rbd_data.a1.0000000000000000', content.subarray(0, 1000))
     await pool.writeFull('rbd_data.a1.0000000000000003', content.subarray(3 * OBJECT))

@@ -89,7 +89,7 @@ for (const release of releasesUnderTest()) {
       }
       const rados = await connect({ conf: plainConf, env: {}, dial, ...options })
       try {
-        await (await rados.pool('rbd')).writeFull('wire', PLAINTEXT)
+        await (await rados.openPool('rbd')).writeFull('wire', PLAINTEXT)
       } finally {
         await rados.close()
       }

@@ -41,9 +41,9 @@ for (const release of releasesUnderTest()) {
           await cluster.ceph(['osd', 'pool', 'create', pool, '3', '3', '--autoscale-mode', 'off'])
         }
         const client = await connect({ conf: cluster.conf })
-        const pool = await client.pool('spoilt')
+        const pool = await client.openPool('spoilt')
         id = String(pool.id)
-        wholeId = String((await client.pool('whole')).id)
+        wholeId = String((await client.openPool('whole')).id)
         await Promise.all(Array.from({ length: 30 }, (_, i) => pool.writeFull(`o${i}`, 'hello')))
         await pool.setXattr('o1', 'colour', 'red')
         await pool.createSnapshot('kept')

@@ -91,7 +91,7 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
 
     it('keeps and gives objects', async () => {
       const rados = await connect({ conf: cluster.conf, timeout: 120_000 })
-      const pool = await rados.pool('wide')
+      const pool = await rados.openPool('wide')
       await Promise.all(NAMES.map(name => pool.writeFull(name, Buffer.from(`content of ${name}`))))
       const read = await Promise.all(NAMES.map(name => pool.read(name)))
       expect(read.map(bytes => Buffer.from(bytes).toString())).to.deep.equal(NAMES.map(name => `content of ${name}`))

@@ -365,7 +365,7 @@ for (const release of releasesUnderTest()) {
 
       it('cppool does not break the snapshots of users without --yes-i-really-mean-it', async () => {
         const client = await connect({ conf: cluster.conf })
-        const pool = await client.pool('alpha2')
+        const pool = await client.openPool('alpha2')
         await client.mon.pools.createSelfManagedSnapshot(pool.id)
         await client.close()
         for (const [flags, code] of [

@@ -236,11 +236,11 @@ for (const release of releasesUnderTest()) {
       const stop = new AbortController()
       const read = Reflect.get(Pool.prototype, 'read')
       // The object map is read after the header has got the snapshot.
-      Pool.prototype.read = function (...args) {
+      Pool.prototype.read = function (this: Pool, ...args: Parameters<Pool['read']>) {
         const reading = read.apply(this, args)
         stop.abort()
         return reading
-      }
+      } as Pool['read']
       const words = ['rbd', '-c', cluster.conf, 'snap', 'create', 'ours/stopped@s']
       await run(words, fakeIo({ signal: stop.signal })).finally(() => (Pool.prototype.read = read))
       expect(stop.signal.aborted).to.equal(true)

@@ -3,6 +3,7 @@
 */
 import { CodecError, encode, toBytes, utimeToMillis } from '@cephwire/codec'
 import { list, u32 } from '@cephwire/codec/struct'
+import { toBuffer } from '@cephwire/internal'
 import {
   allocHintUnion,
   assertVerUnion,
@@ -15,28 +16,39 @@ import {
   statOutput,
   writeSameUnion
 } from '@cephwire/messages/osd-ops'
-import { NOTHING, act, ask, decode, extent, same, whole } from './step.js'
+import { NOTHING, act, ask, decode, decoderOf, extent, whole } from './step.js'
 import type { BytesLike } from '@cephwire/codec'
-import type { Step } from './step.js'
+import type { Decoded, Encoding, Step } from './step.js'
 
-/** @param length default: up to the end */
-export function read(offset: number, length?: number): Step<Uint8Array> {
-  // To an OSD, 0 means all. So a byte is asked for, and not passed on.
-  if (length === 0) return ask(OsdOpCode.Read, extent(offset, 1), NOTHING, () => NOTHING)
-  return ask(OsdOpCode.Read, extent(offset, length === undefined ? 0 : length), NOTHING, same)
+interface ReadRequest<E extends Encoding> {
+  readonly offset?: number | undefined
+  /** Default: up to the end of the object, or of `into`. */
+  readonly length?: number | undefined
+  readonly into?: ArrayBufferView | undefined
+  readonly encoding?: E
 }
 
-/** Reads as much as fits into the caller's buffer, and gives the part that it fills. */
-export function readInto(buffer: Uint8Array, offset: number, length?: number): Step<Uint8Array> {
-  const into = toBytes(buffer, '`into`')
-  const most = length === undefined ? into.length : Math.min(Number(whole(length, 'The length')), into.length)
-  if (most === 0) return read(offset, 0)
-  const copy = (output: Uint8Array): Uint8Array => {
-    if (output.length > most) throw new CodecError(`${output.length} bytes: asked for ${most}`)
+/** Reads a range. With `into`, the bytes are copied there, and the output is a view of the filled part. */
+export function read<E extends Encoding = undefined>(request?: ReadRequest<E>): Step<Decoded<E>> {
+  const offset = request?.offset ?? 0
+  const into = request?.into === undefined ? undefined : bufferOf(request.into)
+  const length = into === undefined ? request?.length : Math.min(request?.length ?? Infinity, into.length)
+  const decoded = decoderOf(request)
+  // To an OSD, a length of 0 means the whole object. So one byte is requested and dropped.
+  if (length === 0) return ask(OsdOpCode.Read, extent(offset, 1), NOTHING, () => decoded(NOTHING))
+  if (into === undefined) return ask(OsdOpCode.Read, extent(offset, length ?? 0), NOTHING, decoded)
+  const copy = (output: Uint8Array): Decoded<E> => {
+    if (output.length > length!) throw new CodecError(`${output.length} bytes: asked for ${length!}`)
     into.set(output)
-    return into.subarray(0, output.length)
+    return decoded(into.subarray(0, output.length))
   }
-  return { copies: true, ...ask(OsdOpCode.Read, extent(offset, most), NOTHING, copy) }
+  return { copies: true, ...ask(OsdOpCode.Read, extent(offset, length!), NOTHING, copy) }
+}
+
+/** Returns a Buffer on the memory of the option `into`. @throws TypeError */
+export function bufferOf(into: ArrayBufferView): Buffer {
+  if (!ArrayBuffer.isView(into)) throw new TypeError('The option into must be a Buffer, a TypedArray or a DataView')
+  return toBuffer(toBytes(into, 'into'))
 }
 
 export const write = (data: BytesLike, offset: number): Step<undefined> => put(OsdOpCode.Write, data, offset)
@@ -55,16 +67,16 @@ export function writeSame(data: BytesLike, offset: number, length: number): Step
 /** Ends the operation if the object has other bytes there; behind its end it has zeros. */
 export const compareExtent = (data: BytesLike, offset: number): Step<undefined> => put(OsdOpCode.CmpExt, data, offset)
 
-/** A part of an object. */
+/** A byte range of an object. */
 export interface Extent {
   readonly offset: number
   readonly length: number
 }
 
-/** The data of a part of an object. */
+/** A byte range of an object, with its data. */
 export interface DataExtent {
   readonly offset: number
-  readonly data: Uint8Array
+  readonly data: Buffer
 }
 
 const extentsOf = (extents: ReadonlyMap<bigint, bigint>): readonly Extent[] =>
@@ -79,8 +91,7 @@ export const sparseRead = (offset: number, length: number): Step<readonly DataEx
   ask(OsdOpCode.SparseRead, extent(offset, length), NOTHING, dataExtentsOf)
 
 /** The same for the part that fits into the caller's buffer: each extent is copied to its place there. */
-export function sparseReadInto(buffer: Uint8Array, start: number): Step<readonly DataExtent[]> {
-  const into = toBytes(buffer, 'The buffer')
+export function sparseReadInto(into: Buffer, start: number): Step<readonly DataExtent[]> {
   const copy = ({ offset, data }: DataExtent): DataExtent => {
     const at = offset - start
     if (at < 0 || at + data.length > into.length) {
@@ -94,7 +105,8 @@ export function sparseReadInto(buffer: Uint8Array, start: number): Step<readonly
 }
 
 function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {
-  const { extents, data } = decode(sparseReadOutput, output)
+  const { extents, data: bytes } = decode(sparseReadOutput, output)
+  const data = toBuffer(bytes)
   let at = 0
   return extentsOf(extents).map(({ offset, length }) => ({ offset, data: data.subarray(at, (at += length)) }))
 }
@@ -102,7 +114,7 @@ function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {
 /** CRC-32C of parts of an object that are as long as `chunk`. It begins with -1, and is not inverted at the end. */
 export function checksum(offset: number, length: number, chunk: number): Step<readonly number[]> {
   const union = { offset: whole(offset, 'The offset'), length: whole(length, 'The length') }
-  const chunkSize = Number(whole(chunk, 'The chunk'))
+  const chunkSize = Number(whole(chunk, 'The chunk size'))
   return ask(
     OsdOpCode.Checksum,
     encode(checksumUnion, { ...union, chunkSize, type: ChecksumType.Crc32c }),
@@ -112,14 +124,14 @@ export function checksum(offset: number, length: number, chunk: number): Step<re
 }
 const checksumOutput = list(u32)
 
-/** How an object will be used. OSDs may lay it out accordingly. */
+/** Expected use of an object, which OSDs may consider when they allocate space. */
 export interface AllocHint {
-  /** Bytes that it will have. */
-  readonly objectSize?: number
-  /** Bytes of each write. */
-  readonly writeSize?: number
-  /** AllocHintFlag */
-  readonly flags?: number
+  /** Expected size of the object in bytes. Default: 0, unknown. */
+  readonly objectSize?: number | undefined
+  /** Expected size of a write in bytes. Default: 0, unknown. */
+  readonly writeSize?: number | undefined
+  /** Bits of `LIBRADOS_ALLOC_HINT_FLAG_*`. Default: 0. */
+  readonly flags?: number | undefined
 }
 
 export const setAllocHint = ({ objectSize = 0, writeSize = 0, flags = 0 }: AllocHint): Step<undefined> =>
@@ -145,7 +157,7 @@ export const zero = (offset: number, length: number): Step<undefined> =>
 
 export const remove = (): Step<undefined> => act(OsdOpCode.Delete)
 
-/** Size and time of the last change. */
+/** Size in bytes and modification time of an object. */
 export interface ObjectStat {
   readonly size: number
   readonly mtime: Date

@@ -17,9 +17,9 @@ import {
   valuesByKey,
   xattrUnion
 } from '@cephwire/messages/osd-ops'
-import { NOTHING, act, ask, decode, same } from './step.js'
+import { NOTHING, act, ask, decode, decoderOf } from './step.js'
 import type { BytesLike } from '@cephwire/codec'
-import type { Step } from './step.js'
+import type { Decoded, Encoding, Step, WithEncoding } from './step.js'
 
 const NO_COMPARISON = { cmpOp: 0, cmpMode: 0 }
 
@@ -29,22 +29,40 @@ function xattr(
   value: BytesLike = NOTHING,
   how = NO_COMPARISON
 ): readonly [union: Uint8Array, input: Uint8Array] {
+  if (typeof name !== 'string') throw new TypeError(`The xattr name must be a string, not ${typeof name}`)
   const [key, bytes] = [encodeByteString(name), toBytes(value, 'The value')]
   const union = encode(xattrUnion, { nameLen: key.length, valueLen: bytes.length, ...how })
   return [union, Buffer.concat([key, bytes])]
 }
 
-export const getXattr = (name: string): Step<Uint8Array> => ask(OsdOpCode.GetXattr, ...xattr(name), same)
+/** Xattrs by name, or omap values by key. */
+export type ValueMap<E extends Encoding = undefined> = ReadonlyMap<string, Decoded<E>>
 
-export const getXattrs = (): Step<ReadonlyMap<string, Uint8Array>> =>
-  ask(OsdOpCode.GetXattrs, NOTHING, NOTHING, output => decode(valuesByKey, output))
+/** Pairs of key and value, such as a Map or the result of `Object.entries()`. */
+export type OmapEntries = Iterable<readonly [key: string, value: BytesLike]>
+
+export function decodeValues<E extends Encoding = undefined>(
+  values: ReadonlyMap<string, Uint8Array>,
+  options?: WithEncoding<E>
+): ValueMap<E> {
+  const decoded = decoderOf(options)
+  const result = new Map<string, Decoded<E>>()
+  for (const [key, value] of values) result.set(key, decoded(value))
+  return result
+}
+
+export const getXattr = <E extends Encoding>(name: string, options: WithEncoding<E>): Step<Decoded<E>> =>
+  ask(OsdOpCode.GetXattr, ...xattr(name), decoderOf(options))
+
+export const getXattrs = <E extends Encoding>(options: WithEncoding<E>): Step<ValueMap<E>> =>
+  ask(OsdOpCode.GetXattrs, NOTHING, NOTHING, output => decodeValues(decode(valuesByKey, output), options))
 
 export const setXattr = (name: string, value: BytesLike): Step<undefined> =>
   act(OsdOpCode.SetXattr, ...xattr(name, value))
 
 export const removeXattr = (name: string): Step<undefined> => act(OsdOpCode.RmXattr, ...xattr(name))
 
-/** How what an object has must be to a value that is given: `>` for greater. */
+/** Operator of a guard. The stored value is on the left: `>` holds if it is greater than the given value. */
 export type Comparison = '=' | '!=' | '>' | '>=' | '<' | '<='
 
 /** OSDs compare the given value with the attribute, so `>` is their `<`. */
@@ -84,43 +102,66 @@ export function compareOmap(key: string, value: BytesLike, how: keyof typeof oma
   return act(OsdOpCode.OmapCmp, NOTHING, encode(omapCmpInput, new Map([[key, comparison]])))
 }
 
-/** Entries that OSDs give at most: osd_max_omap_entries_per_request */
-export const OMAP_PAGE = 1024
+/** Maximum number of entries in a reply: osd_max_omap_entries_per_request */
+const OMAP_PAGE = 1024
 
-export interface OmapPage {
-  readonly values: ReadonlyMap<string, Uint8Array>
-  /** Whether there are others behind them. */
+/** A page of omap entries. */
+export interface OmapPage<E extends Encoding = undefined> {
+  readonly values: ValueMap<E>
+  /** Whether more entries follow. */
   readonly more: boolean
 }
 
+/** A page of omap keys. */
 export interface OmapKeyPage {
   readonly keys: readonly string[]
+  /** Whether more keys follow. */
   readonly more: boolean
 }
 
-export const getOmap = (startAfter: string, filterPrefix: string, most: number): Step<OmapPage> =>
-  ask(
-    OsdOpCode.OmapGetVals,
-    NOTHING,
-    encode(omapGetValsInput, { startAfter, maxReturn: BigInt(most), filterPrefix }),
-    output => decode(omapGetValsOutput, output)
+/** Options of the step `listOmapKeys()`. */
+export interface OmapKeyPageOptions {
+  /** Lists only the keys that sort after this key. Default: all. */
+  readonly after?: string | undefined
+  /** Maximum number of entries. Default: 1024, which is also the default limit of OSDs. */
+  readonly limit?: number | undefined
+}
+
+/** Options of the step `listOmap()`. */
+export interface OmapPageOptions<E extends Encoding = undefined> extends OmapKeyPageOptions {
+  /** Lists only the keys with this prefix. Default: all. */
+  readonly prefix?: string | undefined
+  /** Returns the values as strings in this encoding. Default: Buffers. */
+  readonly encoding?: E
+}
+
+export function listOmap<E extends Encoding>(options: OmapPageOptions<E>): Step<OmapPage<E>> {
+  const { after: startAfter = '', prefix: filterPrefix = '', limit = OMAP_PAGE } = options
+  const input = encode(omapGetValsInput, { startAfter, maxReturn: BigInt(limit), filterPrefix })
+  return ask(OsdOpCode.OmapGetVals, NOTHING, input, output => {
+    const { values, more } = decode(omapGetValsOutput, output)
+    return { values: decodeValues(values, options), more }
+  })
+}
+
+export function listOmapKeys({ after: startAfter = '', limit = OMAP_PAGE }: OmapKeyPageOptions): Step<OmapKeyPage> {
+  const input = encode(omapGetKeysInput, { startAfter, maxReturn: BigInt(limit) })
+  return ask(OsdOpCode.OmapGetKeys, NOTHING, input, output => decode(omapGetKeysOutput, output))
+}
+
+/** Missing keys are omitted. */
+export const getOmap = <E extends Encoding>(keys: Iterable<string>, options: WithEncoding<E>): Step<ValueMap<E>> =>
+  ask(OsdOpCode.OmapGetValsByKeys, NOTHING, encodeKeys(keys), output =>
+    decodeValues(decode(valuesByKey, output), options)
   )
 
-export const getOmapKeys = (startAfter: string, most: number): Step<OmapKeyPage> =>
-  ask(OsdOpCode.OmapGetKeys, NOTHING, encode(omapGetKeysInput, { startAfter, maxReturn: BigInt(most) }), output =>
-    decode(omapGetKeysOutput, output)
-  )
-
-/** Keys that do not exist are left out. */
-export const getOmapValues = (keys: Iterable<string>): Step<ReadonlyMap<string, Uint8Array>> =>
-  ask(OsdOpCode.OmapGetValsByKeys, NOTHING, encodeKeys(keys), output => decode(valuesByKey, output))
-
-export const getOmapHeader = (): Step<Uint8Array> => ask(OsdOpCode.OmapGetHeader, NOTHING, NOTHING, same)
+export const getOmapHeader = <E extends Encoding>(options: WithEncoding<E>): Step<Decoded<E>> =>
+  ask(OsdOpCode.OmapGetHeader, NOTHING, NOTHING, decoderOf(options))
 
 export const setOmapHeader = (header: BytesLike): Step<undefined> =>
   act(OsdOpCode.OmapSetHeader, NOTHING, toBytes(header, 'The header'))
 
-export function setOmap(entries: Iterable<readonly [key: string, value: BytesLike]>): Step<undefined> {
+export function setOmap(entries: OmapEntries): Step<undefined> {
   const values = new Map<string, Uint8Array>()
   for (const [key, value] of entries) values.set(key, toBytes(value, 'The value'))
   return act(OsdOpCode.OmapSetVals, NOTHING, encode(valuesByKey, values))

@@ -18,25 +18,26 @@ import {
   rollbackUnion,
   watchUnion
 } from '@cephwire/messages/osd-ops'
-import { NOTHING, act, ask, decode, same } from './step.js'
+import { NOTHING, act, ask, decode, decoderOf } from './step.js'
 import type { BytesLike, EntityAddr } from '@cephwire/codec'
 import type { ObjectLocator } from '@cephwire/messages'
 import type { HObject } from '@cephwire/messages/osd-ops'
 import type { Extent } from './data.js'
-import type { Step } from './step.js'
+import type { Decoded, Encoding, Step, WithEncoding } from './step.js'
 
-export const call = (className: string, method: string, input: BytesLike): Step<Uint8Array> => {
+export function call<E extends Encoding = undefined>(
+  className: string,
+  method: string,
+  input: BytesLike,
+  options?: WithEncoding<E>
+): Step<Decoded<E>> {
   const [first, second, data] = [Buffer.from(className), Buffer.from(method), toBytes(input, 'The input')]
   const lengths = { classLen: first.length, methodLen: second.length, argc: 0, indataLen: data.length }
-  return ask(OsdOpCode.Call, encode(callUnion, lengths), Buffer.concat([first, second, data]), same)
+  return ask(OsdOpCode.Call, encode(callUnion, lengths), Buffer.concat([first, second, data]), decoderOf(options))
 }
 
 /** Makes the object what it was in a snapshot. */
-export function rollback(snapid: bigint): Step<undefined> {
-  if (typeof snapid === 'string')
-    throw new TypeError('A snapshot id is a bigint. For a name, use pool.snapshot(name).id')
-  return act(OsdOpCode.Rollback, encode(rollbackUnion, { snapid }))
-}
+export const rollback = (snapid: bigint): Step<undefined> => act(OsdOpCode.Rollback, encode(rollbackUnion, { snapid }))
 
 /** Puts a copy of another object in the place of this one. The OSDs do it among themselves. */
 export const copyFrom = (oid: string, locator: ObjectLocator, snapid: bigint): Step<undefined> =>
@@ -46,21 +47,22 @@ export const copyFrom = (oid: string, locator: ObjectLocator, snapid: bigint): S
     encode(copyFromInput, { oid, locator })
   )
 
-/** A state of an object that is kept for snapshots, or the present one. */
+/** A clone that preserves an object for snapshots, or the current object (HEAD). */
 export interface Clone {
-  /** Undefined for the object as it is now. */
+  /** Undefined for HEAD. */
   readonly id: bigint | undefined
+  /** Ids of the snapshots that the clone belongs to. */
   readonly snapshots: readonly bigint[]
   readonly size: number
-  /** Bytes that the next newer one has as well. */
+  /** Byte ranges shared with the next newer clone. */
   readonly overlap: readonly Extent[]
 }
 
-/** What is kept of an object for snapshots. */
+/** The clones of an object. */
 export interface SnapSet {
-  /** The newest snapshot that a write has kept apart. */
+  /** Id of the newest snapshot at the last write. */
   readonly seq: bigint
-  /** The oldest first. */
+  /** Oldest first. */
   readonly clones: readonly Clone[]
 }
 
@@ -76,15 +78,15 @@ export const listSnaps = (): Step<SnapSet> =>
     return { seq, clones: all }
   })
 
-/** Somebody who watches an object. */
+/** A watcher of an object. */
 export interface Watcher {
   /** The global_id of the client. */
   readonly client: bigint
-  /** The client's number for this watch. */
+  /** Id of the watch within its client. */
   readonly cookie: bigint
 }
 
-/** A watcher, and where it is. */
+/** A watcher with its address. */
 export interface ListedWatcher extends Watcher {
   readonly addr: EntityAddr
 }
@@ -120,11 +122,11 @@ export interface ListedObject {
 export const listPg = (
   cursor: HObject,
   startEpoch: number,
-  most: number
+  limit: number
 ): Step<{ readonly next: HObject; readonly objects: readonly ListedObject[] }> =>
   ask(
     OsdOpCode.PgNls,
-    encode(pgNlsUnion, { count: BigInt(most), startEpoch }),
+    encode(pgNlsUnion, { count: BigInt(limit), startEpoch }),
     encode(hobjectCodec, cursor),
     output => {
       const { handle: next, entries } = decode(pgNlsOutput, output)

@@ -2,6 +2,7 @@
   What a scrub has found                         src/include/rados/rados_types.hpp
 */
 import { encode } from '@cephwire/codec'
+import { toBuffer } from '@cephwire/internal'
 import {
   inconsistentObjCodec,
   inconsistentSnapsetCodec,
@@ -10,6 +11,7 @@ import {
   scrubLsInput,
   scrubLsOutput
 } from '@cephwire/messages/osd-ops'
+import { decodeValues } from './keys.js'
 import { ask, decode, NOTHING } from './step.js'
 import type { Step } from './step.js'
 
@@ -65,58 +67,58 @@ export type SnapSetError = (typeof snapSetErrors)[number][1]
 const errorsIn = <T>(bits: bigint, names: readonly (readonly [bit: number, name: T])[]): readonly T[] =>
   names.filter(([bit]) => (bits & (1n << BigInt(bit))) !== 0n).map(([, name]) => name)
 
-/** An object, or what a snapshot keeps of it. */
+/** An object or one of its clones. */
 export interface ScrubbedObject {
   readonly oid: string
   readonly namespace: string
   readonly locator: string
-  /** Undefined for the object as it is now. */
+  /** Id of the clone; undefined for HEAD. */
   readonly snapshot: bigint | undefined
 }
 
-/** One copy of an object; in a pool with erasure codes, one part of it. */
+/** One replica of an object, or one shard in an erasure-coded pool. */
 export interface InconsistentShard {
   readonly osd: number
-  /** Which part; undefined in replicated pools. */
+  /** Index of the shard; undefined in replicated pools. */
   readonly shard: number | undefined
   readonly isPrimary: boolean
   readonly errors: readonly ShardError[]
-  /** Undefined if it is missing. */
+  /** Bytes; undefined if the shard is missing. */
   readonly size: number | undefined
   /** CRC-32C, if the scrub has read it. */
   readonly omapDigest: number | undefined
   readonly dataDigest: number | undefined
-  /** As the OSD keeps them: the users' have `_` in front, and `_` alone is the OSD's own. */
-  readonly attributes: ReadonlyMap<string, Uint8Array>
-  /** Whether the others are compared with what this one says of the object. */
+  /** Raw xattrs: user xattrs have the prefix `_`, and `_` alone is the object info. */
+  readonly attributes: ReadonlyMap<string, Buffer>
+  /** Whether the object info of this shard is the authoritative one. */
   readonly isSelected: boolean
 }
 
-/** An object whose copies are not the same. */
+/** An object whose replicas differ. */
 export interface InconsistentObject extends ScrubbedObject {
   readonly version: bigint
-  /** In what the copies differ from each other. */
+  /** Differences between the replicas. */
   readonly errors: readonly ObjectError[]
-  /** Those of all shards. */
+  /** Union of the errors of all shards. */
   readonly shardErrors: readonly ShardError[]
   readonly shards: readonly InconsistentShard[]
 }
 
-/** An object whose snapshots are not as they should be. */
+/** An object with inconsistent snapshots. */
 export interface InconsistentSnapSet extends ScrubbedObject {
   readonly errors: readonly SnapSetError[]
-  /** Snapshots that are there and should not be. */
+  /** Ids of clones that should not exist. */
   readonly extra: readonly bigint[]
   readonly missing: readonly bigint[]
-  /** SnapSet as the OSD keeps it; may be empty. */
-  readonly snapSet: Uint8Array
+  /** Encoded SnapSet; may be empty. */
+  readonly snapSet: Buffer
 }
 
-/** What the last scrub of a placement group has found. */
+/** Findings of the last scrub of a PG. */
 export interface Inconsistencies<T> {
-  /** The epoch since which the same OSDs serve the group. */
+  /** First epoch of the PG's current interval. */
   readonly epoch: number
-  readonly found: readonly T[]
+  readonly items: readonly T[]
 }
 
 type Raw = Readonly<Record<'name' | 'nspace' | 'locator', string>> & { readonly snap: bigint }
@@ -143,7 +145,7 @@ function readObject(bytes: Uint8Array): InconsistentObject {
         size: errors.includes('missing') || errors.includes('stat_error') ? undefined : Number(found.size),
         omapDigest: found.omapDigestPresent ? found.omapDigest : undefined,
         dataDigest: found.dataDigestPresent ? found.dataDigest : undefined,
-        attributes: found.attrs,
+        attributes: decodeValues(found.attrs),
         isSelected: found.selectedOi
       }
     })
@@ -152,7 +154,13 @@ function readObject(bytes: Uint8Array): InconsistentObject {
 
 function readSnapSet(bytes: Uint8Array): InconsistentSnapSet {
   const { object, errors, clones, missing, snapset } = decode(inconsistentSnapsetCodec, bytes)
-  return { ...objectOf(object), errors: errorsIn(errors, snapSetErrors), extra: clones, missing, snapSet: snapset }
+  return {
+    ...objectOf(object),
+    errors: errorsIn(errors, snapSetErrors),
+    extra: clones,
+    missing,
+    snapSet: toBuffer(snapset)
+  }
 }
 
 /** What to read, and behind which object to go on. */
@@ -160,18 +168,18 @@ export interface ScrubCursor {
   /** That of an earlier page; 0 for the first. */
   readonly epoch: number
   readonly after?: ScrubbedObject | undefined
-  readonly most: number
+  readonly limit: number
 }
 
 const scrubLs =
   <T>(getSnapsets: number, read: (bytes: Uint8Array) => T) =>
-  ({ epoch: interval, after, most }: ScrubCursor): Step<Inconsistencies<T>> => {
+  ({ epoch: interval, after, limit }: ScrubCursor): Step<Inconsistencies<T>> => {
     const { oid: name = '', namespace: nspace = '' } = after ?? {}
     const snap = after === undefined ? 0n : (after.snapshot ?? NO_SNAP)
-    const input = { interval, getSnapsets, name, nspace, snap, maxReturn: BigInt(most) }
+    const input = { interval, getSnapsets, name, nspace, snap, maxReturn: BigInt(limit) }
     return ask(OsdOpCode.ScrubLs, NOTHING, encode(scrubLsInput, input), output => {
       const { interval: epoch, vals } = decode(scrubLsOutput, output)
-      return { epoch, found: vals.map(read) }
+      return { epoch, items: vals.map(read) }
     })
   }
 

@@ -1,4 +1,5 @@
 import { encode, Reader } from '@cephwire/codec'
+import { toBuffer } from '@cephwire/internal'
 import { extentUnion, OSD_OP_MODE_WR, OsdOpCode } from '@cephwire/messages/osd-ops'
 import type { Codec } from '@cephwire/codec'
 import type { OsdStep } from '@cephwire/messages'
@@ -35,7 +36,24 @@ export function ask<T>(op: number, union: Uint8Array, input: Uint8Array, read: S
 export const act = (op: number, union: Uint8Array = NOTHING, input: Uint8Array = NOTHING): Step<undefined> =>
   ask(op, union, input, () => undefined)
 
-export const same = (output: Uint8Array): Uint8Array => output
+export const inputBytes = (steps: readonly Step<unknown>[]): number =>
+  steps.reduce((sum, { input }) => sum + input.length, 0)
+
+/** Value of the option `encoding`. */
+export type Encoding = BufferEncoding | null | undefined
+
+/** Bytes as a call returns them: a string if it was given an encoding, otherwise a Buffer. */
+export type Decoded<E extends Encoding> = E extends BufferEncoding ? string : Buffer
+
+/** Options that may have an encoding. */
+export type WithEncoding<E extends Encoding> = { readonly encoding?: E } | undefined
+
+/** Returns the function that converts bytes as the option `encoding` asks. A Buffer shares the memory of the bytes. */
+export function decoderOf<E extends Encoding>(options: WithEncoding<E>): (bytes: Uint8Array) => Decoded<E> {
+  const encoding = options?.encoding ?? undefined
+  const decoder = encoding === undefined ? toBuffer : (bytes: Uint8Array) => toBuffer(bytes).toString(encoding)
+  return decoder as (bytes: Uint8Array) => Decoded<E>
+}
 
 /** @throws TypeError, RangeError: callers in JavaScript have no compiler to tell them */
 export function whole(value: number, what: string): bigint {

@@ -7,7 +7,7 @@
 import { decodeByteString } from '@cephwire/codec'
 import { StriperFormatError } from '../errors.js'
 import { countObjects } from '../layout.js'
-import type { ObjectPlace } from '../errors.js'
+import type { ObjectRef } from '../errors.js'
 import type { Layout } from '../layout.js'
 
 export const SIZE = 'striper.size'
@@ -59,7 +59,7 @@ export function mistakeIn(layout: Layout): readonly [field: keyof Layout, expect
 }
 
 /** @throws StriperFormatError */
-export function parseHeader(attributes: ReadonlyMap<string, Uint8Array>, place: ObjectPlace): Header {
+export function parseHeader(attributes: ReadonlyMap<string, Uint8Array>, place: ObjectRef): Header {
   const numberIn = (attribute: string): number => {
     const bytes = attributes.get(attribute)
     if (bytes === undefined) throw new StriperFormatError(place, attribute, 'is missing')

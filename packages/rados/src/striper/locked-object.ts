@@ -1,8 +1,15 @@
-import { abortable, forEachConcurrent, onAbort, systemClock, withDeadline } from '@cephwire/internal'
-import { errnoNumber } from '@cephwire/mon-client'
-import { BlocklistedError, LockLostError, PoolNotFoundError, RadosClosedError, RadosError } from '../errors.js'
+import { forEachConcurrent, onAbort, systemClock, withDeadline } from '@cephwire/internal'
+import { Errno } from '@cephwire/codec'
+import {
+  BlocklistedError,
+  ignoreErrno,
+  LockLostError,
+  PoolNotFoundError,
+  RadosClosedError,
+  RadosError
+} from '../errors.js'
 import { countObjects, periodOf, toObjects } from '../layout.js'
-import { unless } from '../work.js'
+import { waitFor } from '../lifecycle.js'
 import { isTooLarge, LOCK, oidOf, parseHeader, SHARED_TAG, SIZE } from './format.js'
 import type { Layout } from '../layout.js'
 import type { ObjectLock } from '../object-lock.js'
@@ -52,7 +59,7 @@ export class LockedObject {
     // A full pool must not stop readers and removers. The request has no signal, because unlock() needs its answer.
     const taking = this.#pool.with({ full: 'try' }).lock(this.#first, LOCK, { ...kind, mustExist: true, timeout })
     // A snapshot cannot be locked, and does not change.
-    this.#lock = access === 'read' ? unless('EROFS', taking) : taking
+    this.#lock = access === 'read' ? ignoreErrno('EROFS', taking) : taking
     const lock = await waitFor(this.#lock, signal)
     onAbort(lock?.signal, () => this.#stop.abort(this.#lockError(lock!.signal.reason)))
     lock?.signal.throwIfAborted()
@@ -81,14 +88,15 @@ export class LockedObject {
     )
   }
 
-  async read(offset: number, wanted = Infinity): Promise<Uint8Array> {
-    const length = Math.max(0, Math.min(wanted, this.size - offset))
+  async read(offset: number, wanted = Infinity, into?: Buffer): Promise<Buffer> {
+    const length = Math.max(0, Math.min(wanted, into?.length ?? Infinity, this.size - offset))
     if (length > MAX_READ) throw this.#error('EMSGSIZE', `${length} bytes are too many for one read: use a stream`)
-    const bytes = new Uint8Array(length)
+    // Holes stay zero.
+    const bytes = into?.subarray(0, length).fill(0) ?? Buffer.alloc(length)
     let missing = 0
     await forEachConcurrent(toObjects(this.#header.layout, { offset, length }), async part => {
-      const range = { offset: part.offset, length: part.length, into: bytes.subarray(part.at - offset) }
-      const found = await unless('ENOENT', this.#pool.read(oidOf(this.#name, part.object), range, this.#op))
+      const options = { offset: part.offset, length: part.length, into: bytes.subarray(part.at - offset), ...this.#op }
+      const found = await ignoreErrno('ENOENT', this.#pool.read(oidOf(this.#name, part.object), options))
       if (found === undefined) missing++
     })
     // Missing objects are holes, unless everything is gone: the lock does not protect against `purge`.
@@ -131,18 +139,18 @@ export class LockedObject {
     await this.#pool.remove(this.#first, this.#op)
     // The lock was an attribute of that object.
     const lock = await this.#lock
-    lock?.leave()
+    lock?.abandon()
   }
 
   async #readHeader(): Promise<void> {
-    const attributes = await this.#pool.xattrs(this.#first, { ...this.#op, read: 'primary' })
+    const attributes = await this.#pool.getXattrs(this.#first, { ...this.#op, readPolicy: 'primary' })
     this.#header = parseHeader(attributes, { pool: this.#pool.name, oid: this.#first })
   }
 
   async #put(bytes: Uint8Array, offset: number): Promise<void> {
     await forEachConcurrent(toObjects(this.#header.layout, { offset, length: bytes.length }), part => {
       const data = bytes.subarray(part.at - offset, part.at - offset + part.length)
-      return this.#pool.write(oidOf(this.#name, part.object), data, part.offset, this.#op)
+      return this.#pool.write(oidOf(this.#name, part.object), data, { offset: part.offset, ...this.#op })
     })
   }
 
@@ -150,7 +158,7 @@ export class LockedObject {
   async #setSizeIf(how: '<' | '=', expected: number, size: number): Promise<boolean> {
     this.#checkSize(size)
     const compared = this.#pool.writeOp(this.#first).assertExists().compareXattr(SIZE, BigInt(expected), how)
-    return (await unless('ECANCELED', compared.setXattr(SIZE, String(size)).run(this.#op))) !== undefined
+    return (await ignoreErrno('ECANCELED', compared.setXattr(SIZE, String(size)).run(this.#op))) !== undefined
   }
 
   /** Changes the objects from the last one down to this one. Missing ones are skipped. */
@@ -159,15 +167,15 @@ export class LockedObject {
     function* objects(): Generator<number, void, undefined> {
       for (let object = count - 1; object >= lowest; object--) yield object
     }
-    await forEachConcurrent(objects(), object => unless('ENOENT', change(oidOf(this.#name, object), object)))
+    await forEachConcurrent(objects(), object => ignoreErrno('ENOENT', change(oidOf(this.#name, object), object)))
   }
 
   #checkSize(size: number): void {
     if (isTooLarge({ ...this.#header, size })) throw this.#error('EFBIG')
   }
 
-  #error(errnoName: string, what?: string): RadosError {
-    return new RadosError(errnoNumber(errnoName)!, { pool: this.#pool.name, oid: this.#first }, what)
+  #error(errno: keyof typeof Errno, what?: string): RadosError {
+    return new RadosError(Errno[errno], { pool: this.#pool.name, oid: this.#first }, what)
   }
 }
 
@@ -180,10 +188,3 @@ function bytesIn(layout: Layout, object: number, size: number): number {
 }
 
 const clamp = (value: number, most: number): number => Math.max(0, Math.min(value, most))
-
-/** The signal ends the waiting, not the work. */
-const waitFor = <T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> =>
-  abortable(signal, (resolve, reject) => {
-    work.then(resolve, reject)
-    return () => undefined
-  })

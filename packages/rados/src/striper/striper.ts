@@ -1,22 +1,23 @@
 import { Readable } from 'node:stream'
 import { toBytes } from '@cephwire/codec'
-import { onAbort } from '@cephwire/internal'
-import { checkOptions } from '@cephwire/mon-client'
+import { checkOptions, onAbort } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from '../calls.js'
-import { Pool } from '../pool.js'
-import { opOptionKinds } from '../pool-options.js'
-import { whole } from '../steps/step.js'
-import { checkChunk, CHUNK_BYTES } from '../streams.js'
-import { unless } from '../work.js'
+import { ignoreErrno } from '../errors.js'
+import { listKinds } from '../list.js'
+import { contextOf, Pool } from '../pool.js'
+import { encodingKinds, offsetKinds, opKinds, rangeKinds } from '../pool-options.js'
+import { bufferOf } from '../steps/data.js'
+import { decoderOf, whole } from '../steps/step.js'
+import { rangeOf, rangeStreamKinds } from '../streams.js'
 import { isInternal, layoutAttributes, mistakeIn, nameOf, oidOf, parseHeader, SIZE } from './format.js'
 import { LockedObject } from './locked-object.js'
-import type { OptionKinds } from '@cephwire/internal'
 import type { BytesLike } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 import type { Layout } from '../layout.js'
 import type { ListOptions } from '../list.js'
-import type { OpOptions, ReadRange } from '../pool-options.js'
-import type { ListedObject, ObjectStat } from '../steps.js'
-import type { StreamOptions } from '../streams.js'
+import type { EncodingOptions, OffsetOptions, OpOptions, ReadOptions } from '../pool-options.js'
+import type { Decoded, Encoding, ListedObject, ObjectStat, ValueMap } from '../steps.js'
+import type { RangeStreamOptions } from '../streams.js'
 import type { Access } from './locked-object.js'
 
 /** The default of libradosstriper. */
@@ -24,7 +25,14 @@ const OBJECT_SIZE = 4 * 1024 * 1024
 
 const layoutKinds = { objectSize: 'number', unit: 'number', count: 'number' } as const satisfies OptionKinds<Layout>
 
-/** What is known of a striped object. The time is that of its first object. */
+/** Options of `Striper#read()`, as those of `Pool#read()`. The read policy is that of the Pool. */
+export type StripedReadOptions<E extends Encoding = undefined> = Omit<ReadOptions<E>, 'readPolicy' | 'ordered'>
+
+const getKinds = { ...encodingKinds, ...opKinds } as const
+const readKinds = { ...rangeKinds, into: 'object', ...getKinds } as const satisfies OptionKinds<StripedReadOptions>
+const writeKinds = { ...offsetKinds, ...opKinds } as const
+
+/** Size, layout and modification time of a striped object. The time is that of its first object. */
 export interface StripedStat extends ObjectStat {
   readonly layout: Layout
 }
@@ -48,8 +56,8 @@ export class Striper {
    * @throws RangeError unless `unit` is a multiple of 64 KiB, and `objectSize` a multiple of `unit`
    */
   constructor(pool: Pool, layout: Partial<Layout> = {}) {
-    if (!(pool instanceof Pool)) throw new TypeError('A Striper needs a Pool: await rados.pool(name)')
-    checkOptions(layout, layoutKinds, true)
+    if (!(pool instanceof Pool)) throw new TypeError('A Striper needs a Pool: await rados.openPool(name)')
+    checkOptions(layout, layoutKinds, 'new Striper')
     const { objectSize = OBJECT_SIZE, unit = objectSize, count = 1 } = layout
     this.#pool = pool
     this.#layout = { objectSize, unit, count }
@@ -58,54 +66,65 @@ export class Striper {
     if (objectSize % unit !== 0) throw new RangeError('objectSize must be a multiple of unit')
   }
 
-  /** Reads bytes: fewer where the object ends, zeros in holes. @throws RadosError with ENOENT; with EMSGSIZE above 256 MiB */
-  async read(name: string, range: Omit<ReadRange, 'into'> = {}, options?: OpOptions): Promise<Uint8Array> {
-    checkOptions(range, { offset: 'any', length: 'any' }, true)
-    const { offset = 0, length } = range
-    whole(offset, 'The offset')
-    if (length !== undefined) whole(length, 'The length')
-    return this.#locked(name, { access: 'read' }, object => object.read(offset, length), options)
+  /**
+   * Reads an object, or a range of it. Holes are zeros. Implements `rados_striper_read()`.
+   *
+   * @throws RadosError with ENOENT, with EMSGSIZE for more than 256 MiB
+   */
+  async read<E extends Encoding = undefined>(name: string, options: StripedReadOptions<E> = {}): Promise<Decoded<E>> {
+    checkOptions(options, readKinds, 'striper.read')
+    const { offset = 0, length } = options
+    const into = options.into === undefined ? undefined : bufferOf(options.into)
+    const bytes = await this.#locked(name, { access: 'read' }, object => object.read(offset, length, into), options)
+    return decoderOf(options)(bytes)
   }
 
-  /** The content as a stream. From the first read until `close`, nobody can replace, cut or remove the object. */
-  createReadStream(name: string, options: StreamOptions = {}): Readable {
-    checkOptions(options, { ...opOptionKinds, offset: 'any', chunkBytes: 'any' })
-    const { offset = 0, chunkBytes = CHUNK_BYTES, signal } = options
-    whole(offset, 'The offset')
-    checkChunk(chunkBytes)
-    const { handle: pool, end } = this.#pool.begin(READER_IDLE_TIMEOUT_MS)
-    const object = new LockedObject(pool, name, options)
+  /**
+   * Returns a stream of the data from `start` to `end` inclusive. From its first read until `close`, the object cannot be replaced,
+   * truncated or removed.
+   */
+  createReadStream(name: string, options: RangeStreamOptions = {}): Readable {
+    checkOptions(options, rangeStreamKinds, 'striper.createReadStream')
+    const { start, stop, chunkBytes } = rangeOf(options)
+    const { signal, encoding } = options
+    const { handle, end } = contextOf(this.#pool).begin(READER_IDLE_TIMEOUT_MS)
+    const object = new LockedObject(new Pool(handle), name, options)
     async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
       let lost: Error | undefined
       try {
         await object.lock('read')
-        for (let at = offset; at < object.size; at += chunkBytes) yield await object.read(at, chunkBytes)
+        for (let offset = start; offset < Math.min(stop, object.size); offset += chunkBytes) {
+          yield await object.read(offset, Math.min(chunkBytes, stop - offset))
+        }
       } finally {
         lost = await object.unlock()
       }
       if (lost !== undefined) throw lost
     }
-    const stream = Readable.from(chunks(), { objectMode: false })
+    const stream = Readable.from(chunks(), { objectMode: false, encoding: encoding ?? undefined })
     const stopWaiting = onAbort(signal, () => stream.destroy(signal!.reason as Error))
     return stream.once('close', stopWaiting).once('close', end)
   }
 
-  /** Size, time and layout. @throws RadosError with ENOENT */
+  /** Returns size, modification time and layout, or rejects with ENOENT. Implements `rados_striper_stat()`. */
   async stat(name: string, options?: OpOptions): Promise<StripedStat> {
+    checkOptions(options, opKinds, 'striper.stat')
     const oid = oidOf(name, 0)
-    const [stat, attributes] = (await this.#pool.readOp(oid).stat().xattrs().run(options)).results
+    const [stat, attributes] = (await this.#pool.readOp(oid).stat().getXattrs().run(options)).results
     return { ...stat, ...parseHeader(attributes, { pool: this.#pool.name, oid }) }
   }
 
-  /** Writes into an object, which is made or becomes longer if need be. */
-  async write(name: string, data: BytesLike, offset: number, options?: OpOptions): Promise<void> {
+  /** Writes at `offset`, creating or extending the object. Implements `rados_striper_write()`. */
+  async write(name: string, data: BytesLike, options?: OpOptions & OffsetOptions): Promise<void> {
+    checkOptions(options, writeKinds, 'striper.write')
     const bytes = toBytes(data)
-    whole(offset, 'The offset')
+    const offset = options?.offset ?? 0
     await this.#locked(name, { access: 'write', create: true }, object => object.write(bytes, offset), options)
   }
 
-  /** Replaces the content of an object. Its layout and its attributes stay. */
+  /** Creates an object or replaces its data. Its layout and xattrs remain. Implements `rados_striper_write_full()`. */
   async writeFull(name: string, data: BytesLike, options?: OpOptions): Promise<void> {
+    checkOptions(options, opKinds, 'striper.writeFull')
     const bytes = toBytes(data)
     const replace = async (object: LockedObject): Promise<void> => {
       if (object.size > 0) await object.truncate(0)
@@ -114,36 +133,49 @@ export class Striper {
     await this.#locked(name, { access: 'exclusive', create: true }, replace, options)
   }
 
-  /** Adds bytes at the end. Calls at the same time each get a place of their own, in any order. */
+  /** Appends to an object. Concurrent calls get disjoint ranges, in any order. Implements `rados_striper_append()`. */
   async append(name: string, data: BytesLike, options?: OpOptions): Promise<void> {
+    checkOptions(options, opKinds, 'striper.append')
     const bytes = toBytes(data)
     await this.#locked(name, { access: 'write', create: true }, object => object.append(bytes), options)
   }
 
-  /** Cuts an object, or adds a hole at its end. @throws RadosError with ENOENT */
+  /** Truncates an object or extends it with a hole, or rejects with ENOENT. Implements `rados_striper_trunc()`. */
   async truncate(name: string, size: number, options?: OpOptions): Promise<void> {
+    checkOptions(options, opKinds, 'striper.truncate')
     whole(size, 'The size')
     await this.#locked(name, { access: 'exclusive' }, object => object.truncate(size), options)
   }
 
-  /** @throws RadosError with ENOENT */
+  /** Removes an object with all its stripes, or rejects with ENOENT. Implements `rados_striper_remove()`. */
   async remove(name: string, options?: OpOptions): Promise<void> {
+    checkOptions(options, opKinds, 'striper.remove')
     await this.#locked(name, { access: 'exclusive' }, object => object.remove(), options)
   }
 
-  /** @throws RadosError with ENODATA for an attribute that does not exist */
-  async getXattr(name: string, attribute: string, options?: OpOptions): Promise<Uint8Array> {
+  /** Returns the value of an xattr, or rejects with ENODATA. */
+  async getXattr<E extends Encoding = undefined>(
+    name: string,
+    attribute: string,
+    options?: OpOptions & EncodingOptions<E>
+  ): Promise<Decoded<E>> {
+    checkOptions(options, getKinds, 'striper.getXattr')
     return this.#pool.getXattr(oidOf(name, 0), attribute, options)
   }
 
-  /** All attributes by name, without those for the layout, the size and the lock. */
-  async xattrs(name: string, options?: OpOptions): Promise<ReadonlyMap<string, Uint8Array>> {
-    const all = await this.#pool.xattrs(oidOf(name, 0), options)
+  /** Returns all xattrs by name, except those that hold the layout, the size and the lock. */
+  async getXattrs<E extends Encoding = undefined>(
+    name: string,
+    options?: OpOptions & EncodingOptions<E>
+  ): Promise<ValueMap<E>> {
+    checkOptions(options, getKinds, 'striper.getXattrs')
+    const all = await this.#pool.getXattrs(oidOf(name, 0), options)
     return new Map([...all].filter(([attribute]) => !isInternal(attribute)))
   }
 
-  /** Makes an empty object if there is none. */
+  /** Sets an xattr, creating an empty object if it does not exist. */
   async setXattr(name: string, attribute: string, value: BytesLike, options?: OpOptions): Promise<void> {
+    checkOptions(options, opKinds, 'striper.setXattr')
     await this.#pool.keepOpen(async pool => {
       const change = pool.writeOp(oidOf(name, 0)).assertExists().setXattr(attribute, value)
       await this.#create(pool, name, options)
@@ -151,18 +183,17 @@ export class Striper {
     })
   }
 
+  /** Removes an xattr. */
   async removeXattr(name: string, attribute: string, options?: OpOptions): Promise<void> {
+    checkOptions(options, opKinds, 'striper.removeXattr')
     await this.#pool.removeXattr(oidOf(name, 0), attribute, options)
   }
 
-  /** The striped objects of the pool, in no order. `oid` is the name that the other methods take. */
-  async *list(options: ListOptions = {}): AsyncGenerator<ListedObject, void, undefined> {
+  /** Iterates over the striped objects, as `Pool#list()` does. `oid` is the name that the other methods take. */
+  list(options: ListOptions = {}): AsyncGenerator<ListedObject, void, undefined> {
+    checkOptions(options, listKinds, 'striper.list')
     const { after } = options
-    const from = after === undefined ? {} : { after: { ...after, oid: oidOf(after.oid, 0) } }
-    for await (const object of this.#pool.list({ ...options, ...from })) {
-      const oid = nameOf(object.oid)
-      if (oid !== undefined) yield { ...object, oid }
-    }
+    return stripedOf(this.#pool.list({ ...options, after: after && { ...after, oid: oidOf(after.oid, 0) } }))
   }
 
   /** Makes an empty object, unless there is one. */
@@ -175,16 +206,16 @@ export class Striper {
       .setXattr(layoutAttributes.unit, String(unit))
       .setXattr(layoutAttributes.count, String(count))
       .setXattr(SIZE, '0')
-    await unless('EEXIST', create.run(options))
+    await ignoreErrno('EEXIST', create.run(options))
   }
 
   async #locked<T>(
     name: string,
     { access, create = false }: { readonly access: Access; readonly create?: boolean },
     work: (object: LockedObject) => Promise<T>,
-    options: OpOptions = {}
+    { signal, timeout }: OpOptions = {}
   ): Promise<T> {
-    checkOptions(options, opOptionKinds)
+    const options = { signal, timeout }
     return this.#pool.keepOpen(async pool => {
       if (create) await this.#create(pool, name, options)
       const object = new LockedObject(pool, name, options)
@@ -199,5 +230,13 @@ export class Striper {
       if (lost !== undefined) throw lost
       return result
     })
+  }
+}
+
+/** Yields the first object of each striped object, under the name of the striped object. */
+async function* stripedOf(objects: AsyncIterable<ListedObject>): AsyncGenerator<ListedObject, void, undefined> {
+  for await (const object of objects) {
+    const oid = nameOf(object.oid)
+    if (oid !== undefined) yield { ...object, oid }
   }
 }

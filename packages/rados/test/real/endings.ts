@@ -6,8 +6,15 @@ import { createConnection } from 'node:net'
 import { PoolFlag } from '@cephwire/maps'
 import { socketTransport } from '@cephwire/messenger'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
-import { BlocklistedError, connect, LockLostError, PoolFullError, PoolNotFoundError, Striper } from '@cephwire/rados'
-import { unless } from '@cephwire/rados/work'
+import {
+  BlocklistedError,
+  connect,
+  ignoreErrno,
+  LockLostError,
+  PoolFullError,
+  PoolNotFoundError,
+  Striper
+} from '@cephwire/rados'
 import { expect } from 'chai'
 import { takeLock } from '../../src/object-lock.js'
 import { collect } from '../support/collect.js'
@@ -28,11 +35,11 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
     const open = async (name = 'data', options: RadosOptions = {}): Promise<{ rados: Rados; pool: Pool }> => {
       const rados = await connect({ conf: context().cluster.conf, ...options })
       clients.push(rados)
-      return { rados, pool: await rados.pool(name) }
+      return { rados, pool: await rados.openPool(name) }
     }
     const breakLocks = async (oid: string, name: string): Promise<void> => {
       const { one } = context()
-      for (const locker of (await one.lockers(oid, name)).lockers) await one.breakLock(oid, name, locker)
+      for (const locker of (await one.listLockers(oid, name)).lockers) await one.breakLock(oid, name, locker)
     }
 
     before(async () => {
@@ -52,7 +59,7 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
       await Promise.all([...appends, new Striper(pool).append('drained', 'y'), rados.close()])
       const { one } = context()
       expect(await python.ask('io.read(o)', 'drained')).to.deep.equal({ value: 'x'.repeat(20) })
-      expect((await one.lockers('drained', 'it')).lockers).to.deep.equal([])
+      expect((await one.listLockers('drained', 'it')).lockers).to.deep.equal([])
       expect(text(await new Striper(one).read('drained'))).to.equal('y')
       await new Striper(one).remove('drained')
     })
@@ -79,14 +86,14 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
         run: async ([step]: readonly { readonly input: Uint8Array }[]) => {
           const [prefix, method] = /^lock(lock|unlock|break_lock)/.exec(text(step!.input))!
           await present.pool.exec('renamed', 'lock', method!, step!.input.subarray(prefix.length), { writes: true })
-          return { result: 0, version: 0n, outputs: [] }
+          return { bytesReceived: 0, version: 0n, outputs: [] }
         },
         hold: () => () => undefined
       }
       const lock = await takeLock(host, 'it', { duration: 0 })
       present = after
       await lock.release()
-      expect((await after.pool.lockers('renamed', 'it')).lockers).to.deep.equal([])
+      expect((await after.pool.listLockers('renamed', 'it')).lockers).to.deep.equal([])
     })
 
     it('a striper read stream fails if its lock was broken while it was read', async () => {
@@ -122,7 +129,9 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
         expect(await abortOf(lock.signal)).to.be.instanceOf(BlocklistedError)
         expect(await next).to.be.instanceOf(BlocklistedError)
         await admin.command('osd blocklist clear')
-        expect(await rejectionOf((await rados.pool('data')).writeFull(oid, 'after'))).to.be.instanceOf(BlocklistedError)
+        expect(await rejectionOf((await rados.openPool('data')).writeFull(oid, 'after'))).to.be.instanceOf(
+          BlocklistedError
+        )
         expect(await python.ask('io.read(o)', oid)).to.deep.equal({ value: 'before' })
       })
     }
@@ -135,7 +144,7 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
         for await (const { map } of admin.watch.osdmap()) {
           if (((map.pools.get(pool.id)!.flags & PoolFlag.FULL) !== 0n) === isFull) break
         }
-        await rados.pool('small')
+        await rados.openPool('small')
       }
       await admin.command('osd pool set-quota small max_bytes 1')
       await untilFull(true)
@@ -143,10 +152,10 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
       await pool.remove('a')
       expect(await waiting)
         .to.be.instanceOf(PoolFullError)
-        .and.to.include({ errnoName: 'EDQUOT', mayHaveExecuted: false })
+        .and.to.include({ code: 'EDQUOT', mayHaveExecuted: false })
 
       await admin.pools.delete(pool.id)
-      expect(await rejectionOf(unless('ENOENT', pool.read('a')))).to.be.instanceOf(PoolNotFoundError)
+      expect(await rejectionOf(ignoreErrno('ENOENT', pool.read('a')))).to.be.instanceOf(PoolNotFoundError)
     })
   })
 }

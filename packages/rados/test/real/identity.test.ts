@@ -49,7 +49,7 @@ for (const release of releasesUnderTest()) {
     for (const msMode of ['crc', 'legacy'] as const) {
       it(`is fenced by its one address although it reaches the OSD from another (${msMode})`, async () => {
         const [old, next] = [await open({ msMode, dial: fromTwoAddresses }), await open()]
-        const [oldPool, nextPool] = [await old.pool('data'), await next.pool('data')]
+        const [oldPool, nextPool] = [await old.openPool('data'), await next.openPool('data')]
         expect(old.mon.addr).to.match(/^127\.0\.0\.2:0\//)
         await oldPool.lock(msMode, 'owner')
         const { stdout } = await cluster.rados(['-p', 'data', 'lock', 'info', msMode, 'owner'])
@@ -57,7 +57,7 @@ for (const release of releasesUnderTest()) {
 
         await next.mon.blocklistAdd(old.mon.addr)
         // A new handle has the osdmap with the entry, and so has the OSD that serves its write.
-        await (await next.pool('data')).writeFull(msMode, 'new owner')
+        await (await next.openPool('data')).writeFull(msMode, 'new owner')
         const outcome = await oldPool.writeFull(msMode, 'old owner').catch((error: unknown) => error)
         expect(outcome).to.be.instanceOf(BlocklistedError)
         expect(Buffer.from(await nextPool.read(msMode)).toString()).to.equal('new owner')
@@ -69,7 +69,7 @@ for (const release of releasesUnderTest()) {
       const lines = createInterface({ input: python.stdout })[Symbol.asyncIterator]()
       const libradosId = async (): Promise<unknown> => (python.stdin.write('\n'), (await lines.next()).value)
       const ours = [await open({ msMode: 'crc' }), await open({ msMode: 'legacy' })]
-      const pools = await Promise.all(ours.map(client => client.pool('data')))
+      const pools = await Promise.all(ours.map(client => client.openPool('data')))
       const locks = await Promise.all(pools.map((pool, i) => pool.lock(`job ${i}`, 'worker', { duration: 0 })))
       const ids = async (): Promise<unknown[]> => {
         await Promise.all(ours.map(({ mon }) => mon.command('fsid')))
@@ -87,7 +87,7 @@ for (const release of releasesUnderTest()) {
       }
       for (const [i, lock] of locks.entries()) {
         await lock.release()
-        expect((await pools[i]!.lockers(`job ${i}`, 'worker')).lockers).to.deep.equal([])
+        expect((await pools[i]!.listLockers(`job ${i}`, 'worker')).lockers).to.deep.equal([])
       }
     })
   })

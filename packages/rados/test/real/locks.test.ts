@@ -11,7 +11,7 @@ const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 const failure = (call: Promise<unknown>): Promise<unknown> =>
   call.then(
     () => 'done',
-    (error: unknown) => (error instanceof RadosError ? error.errnoName : error)
+    (error: unknown) => (error instanceof RadosError ? error.code : error)
   )
 
 for (const release of releasesUnderTest()) {
@@ -31,7 +31,7 @@ for (const release of releasesUnderTest()) {
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1 })
       await cluster.ceph(['osd', 'pool', 'create', 'data', '8'])
       clients = await Promise.all([1, 2].map(() => connect({ conf: cluster.conf })))
-      ;[one, two] = (await Promise.all(clients.map(client => client.pool('data')))) as [Pool, Pool]
+      ;[one, two] = (await Promise.all(clients.map(client => client.openPool('data')))) as [Pool, Pool]
     })
     after(async () => {
       await Promise.all(clients.map(client => client.close()))
@@ -41,9 +41,9 @@ for (const release of releasesUnderTest()) {
     it('are held by one client at a time, and given back', async () => {
       const lock = await one.lock('job', 'worker', { description: 'one' })
       expect(await failure(two.lock('job', 'worker'))).to.equal('EBUSY')
-      const { exclusive, lockers } = await two.lockers('job', 'worker')
+      const { exclusive, lockers } = await two.listLockers('job', 'worker')
       expect(exclusive).to.equal(true)
-      expect(await two.lockers('job', 'nobody')).to.deep.equal({ exclusive: false, tag: '', lockers: [] })
+      expect(await two.listLockers('job', 'nobody')).to.deep.equal({ exclusive: false, tag: '', lockers: [] })
       expect(lockers).to.have.lengthOf(1)
       expect(lockers[0]).to.include({ client: clients[0]!.mon.globalId, cookie: lock.cookie, description: 'one' })
       expect(await theirs('info', 'job', 'worker')).to.deep.include({ name: 'worker', type: 'exclusive', tag: '' })
@@ -52,8 +52,8 @@ for (const release of releasesUnderTest()) {
       expect(lock.signal.aborted).to.equal(true)
       const next = await two.lock('job', 'worker')
       await next[Symbol.asyncDispose]()
-      expect((await one.lockers('job', 'worker')).lockers).to.deep.equal([])
-      expect(await one.locks('job')).to.deep.equal(['worker'])
+      expect((await one.listLockers('job', 'worker')).lockers).to.deep.equal([])
+      expect(await one.listLocks('job')).to.deep.equal(['worker'])
     })
 
     it('are shared by those who want that', async () => {
@@ -61,28 +61,28 @@ for (const release of releasesUnderTest()) {
       const locks = await Promise.all([one, two].map(pool => pool.lock('book', 'page', options)))
       expect(await failure(one.lock('book', 'page'))).to.equal('EBUSY')
       expect(await failure(one.lock('book', 'page', { shared: true }))).to.equal('EBUSY')
-      expect(await one.lockers('book', 'page')).to.deep.include({ exclusive: false, tag: 'readers' })
+      expect(await one.listLockers('book', 'page')).to.deep.include({ exclusive: false, tag: 'readers' })
       await Promise.all(locks.map(lock => lock.release()))
     })
 
     it('are renewed while their client lives, and end by themselves when it is gone', async () => {
       const third = await connect({ conf: cluster.conf })
-      const lock = await (await third.pool('data')).lock('turn', 'it', { duration: 900 })
-      const { lockers } = await one.lockers('turn', 'it')
+      const lock = await (await third.openPool('data')).lock('turn', 'it', { duration: 900 })
+      const { lockers } = await one.listLockers('turn', 'it')
       await new Promise(resolve => setTimeout(resolve, 1200))
       expect(lock.signal.aborted).to.equal(false)
-      const renewed = (await one.lockers('turn', 'it')).lockers
+      const renewed = (await one.listLockers('turn', 'it')).lockers
       expect(renewed[0]!.expires!.getTime()).to.be.greaterThan(lockers[0]!.expires!.getTime())
       await third.close()
-      expect((await one.lockers('turn', 'it')).lockers).to.deep.equal([])
+      expect((await one.listLockers('turn', 'it')).lockers).to.deep.equal([])
     })
 
     it('can be left behind when the client closes', async () => {
       const third = await connect({ conf: cluster.conf })
-      const lock = await (await third.pool('data')).lock('left', 'it', { duration: 0 })
-      lock.leave()
+      const lock = await (await third.openPool('data')).lock('left', 'it', { duration: 0 })
+      lock.abandon()
       await third.close()
-      const { lockers } = await one.lockers('left', 'it')
+      const { lockers } = await one.listLockers('left', 'it')
       expect(lockers.map(({ client, expires }) => [client, expires])).to.deep.equal([[third.mon.globalId, undefined]])
       await one.breakLock('left', 'it', lockers[0]!)
     })
@@ -90,7 +90,7 @@ for (const release of releasesUnderTest()) {
     it('can be taken away, and who had it hears of that', async () => {
       const lock = await one.lock('job', 'worker', { duration: 600 })
       expect(await failure(two.breakLock('job', 'worker', { client: 1n, cookie: 'no' }))).to.equal('ENOENT')
-      const [locker] = (await two.lockers('job', 'worker')).lockers
+      const [locker] = (await two.listLockers('job', 'worker')).lockers
       await two.breakLock('job', 'worker', locker!)
       const mine = await two.lock('job', 'worker')
       await new Promise(resolve => lock.signal.addEventListener('abort', resolve, { once: true }))

@@ -46,7 +46,7 @@ for (const release of releasesUnderTest()) {
       await ceph('osd pool set data size 2')
       await ceph('osd pool set data min_size 1')
       rados = await connect({ conf: cluster.conf, msMode: 'secure', timeout: 0 })
-      pool = (await rados.pool('data')).with({ read: 'balanced' })
+      pool = (await rados.openPool('data')).with({ readPolicy: 'balanced' })
     })
     afterEach(async () => {
       await rados.close()

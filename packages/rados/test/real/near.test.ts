@@ -33,7 +33,7 @@ for (const release of releasesUnderTest()) {
       await ceph('osd pool set data size 2')
       await ceph('osd pool set data min_size 1')
       const rados = await connected()
-      const pool = await rados.pool('data')
+      const pool = await rados.openPool('data')
       for (let i = 0; i < OBJECTS; i++) await pool.writeFull(`o${i}`, `${i}`)
       // Only with the next write does a copy hear that all others have the one before: until then it sends readers away.
       for (let i = 0; i < 200; i++) await pool.writeFull(`later${i}`, `${i}`)
@@ -59,7 +59,7 @@ for (const release of releasesUnderTest()) {
         )
       const before = await counted()
       const rados = await connected(options)
-      const pool = await rados.pool('data')
+      const pool = await rados.openPool('data')
       for (let i = 0; i < OBJECTS; i++) expect(Buffer.from(await read(pool, `o${i}`)).toString()).to.equal(`${i}`)
       const after = await counted()
       return after.map((count, osd) => count - before[osd]!)
@@ -70,25 +70,27 @@ for (const release of releasesUnderTest()) {
       const crushLocation = 'datacenter=west host=mine'
       // A copy answers when heartbeats have told it of the other OSD's clock, some seconds after they have met.
       for (let tries = 0; tries < 20; tries++) {
-        const [far] = await readersOf({ read: 'nearest', crushLocation }, read)
+        const [far] = await readersOf({ readPolicy: 'nearest', crushLocation }, read)
         if (far === 0) break
         await new Promise(resolve => setTimeout(resolve, 1000))
       }
-      expect(await readersOf({ read: 'nearest', crushLocation }, read)).to.deep.equal([0, OBJECTS])
+      expect(await readersOf({ readPolicy: 'nearest', crushLocation }, read)).to.deep.equal([0, OBJECTS])
       const config = { crush_location: 'datacenter=east', rados_replica_read_policy: 'localize' }
       expect(await readersOf({ config }, read)).to.deep.equal([OBJECTS, 0])
       const primaries = await readersOf({ crushLocation }, read)
       expect(Math.min(...primaries), 'OSDs that lead').to.be.greaterThan(0)
       expect(
-        await readersOf({ crushLocation, read: 'nearest' }, (pool, oid) => pool.read(oid, {}, { read: 'primary' }))
+        await readersOf({ crushLocation, readPolicy: 'nearest' }, (pool, oid) =>
+          pool.read(oid, { readPolicy: 'primary' })
+        )
       ).to.deep.equal(primaries)
-      const balanced = await readersOf({}, (pool, oid) => pool.with({ read: 'balanced' }).read(oid))
+      const balanced = await readersOf({}, (pool, oid) => pool.with({ readPolicy: 'balanced' }).read(oid))
       expect(Math.min(...balanced)).to.be.greaterThan(OBJECTS / 4)
     })
 
     it('answers reads of what was just written, too', async () => {
-      const rados = await connected({ read: 'nearest', crushLocation: 'datacenter=west' })
-      const pool = await rados.pool('data')
+      const rados = await connected({ readPolicy: 'nearest', crushLocation: 'datacenter=west' })
+      const pool = await rados.openPool('data')
       const read = async (oid: string): Promise<string> => {
         await pool.writeFull(oid, oid)
         return Buffer.from(await pool.read(oid)).toString()
@@ -100,27 +102,25 @@ for (const release of releasesUnderTest()) {
     it('lets no read overtake a write that waits for the repair of its object', async () => {
       await ceph('osd pool create degraded 1 1 replicated sites')
       const rados = await connected()
-      const pool = await rados.pool('degraded')
+      const pool = await rados.openPool('degraded')
       const oids = Array.from({ length: 10 }, (_, i) => `o${i}`)
       for (const oid of oids) await pool.writeFull(oid, 'old')
       // The second copy is made only when a write needs it.
       await ceph('osd set norecover')
       await ceph('osd pool set degraded size 2')
-      await rados.pool('degraded')
+      await rados.openPool('degraded')
       const reads = oids.map(async oid => (await Promise.all([pool.writeFull(oid, 'new'), pool.read(oid)]))[1])
       await ceph('osd unset norecover')
       expect((await Promise.all(reads)).map(bytes => Buffer.from(bytes).toString())).to.eql(oids.map(() => 'new'))
     })
 
     it('answers reads from the other site while the near one is gone', async () => {
-      const rados = await connected({ read: 'nearest', crushLocation: 'datacenter=east' })
-      const pool = await rados.pool('data')
+      const rados = await connected({ readPolicy: 'nearest', crushLocation: 'datacenter=east' })
+      const pool = await rados.openPool('data')
       expect(Buffer.from(await pool.read('o1')).toString()).to.equal('1')
       // Nobody has told the monitors yet.
       cluster.daemons.get('osd.0')!.signal('SIGKILL')
-      const read = await Promise.all(
-        Array.from({ length: OBJECTS }, (_, i) => pool.read(`o${i}`, {}, { timeout: 60_000 }))
-      )
+      const read = await Promise.all(Array.from({ length: OBJECTS }, (_, i) => pool.read(`o${i}`, { timeout: 60_000 })))
       expect(read.map(bytes => Buffer.from(bytes).toString())).to.deep.equal(read.map((_, i) => `${i}`))
     })
   })

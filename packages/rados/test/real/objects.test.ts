@@ -52,7 +52,7 @@ for (const release of releasesUnderTest()) {
       await ceph('osd pool set data size 2')
       await ceph('osd pool set data min_size 1')
       rados = await connect({ conf: cluster.conf, timeout: 60_000 })
-      pool = await rados.pool('data')
+      pool = await rados.openPool('data')
       await pool.writeFull('theirs', bytes(''))
     })
     after(async () => {
@@ -77,7 +77,7 @@ for (const release of releasesUnderTest()) {
       await pool.append('ours', bytes('end'))
       expect(await said('stat', 'ours')).to.match(/size 8\n$/)
       await pool.remove('ours')
-      expect((await failure(pool.read('ours'))).errnoName).to.equal('ENOENT')
+      expect((await failure(pool.read('ours'))).code).to.equal('ENOENT')
     })
 
     it('are listed in parts, and from any object on', async () => {
@@ -89,7 +89,9 @@ for (const release of releasesUnderTest()) {
         .split('\n')
         .map(line => line.split('\t')[0])
       expect(all.map(({ oid }) => oid).sort()).to.deep.equal(theirNames.sort())
-      const parts = await Promise.all([0, 1, 2].map(number => collect(pool.list({ part: { number, of: 3 } }))))
+      const parts = await Promise.all(
+        [0, 1, 2].map(number => collect(pool.list({ slice: { index: number, count: 3 } })))
+      )
       expect(parts.flat()).to.deep.equal(all)
       for (const at of [0, 50, 100, 150]) {
         expect(await collect(pool.list({ after: all[at]! }))).to.deep.equal(all.slice(at + 1))
@@ -100,7 +102,7 @@ for (const release of releasesUnderTest()) {
 
     it('are the same in secure mode', async () => {
       const secure = await connect({ conf: cluster.conf, msMode: 'secure' })
-      const its = await secure.pool('data')
+      const its = await secure.openPool('data')
       const content = Buffer.alloc(100_000, 'secret')
       await its.writeFull('secret', content)
       expect(Buffer.compare(await theirs(['get', 'secret', '-']), content)).to.equal(0)
@@ -113,19 +115,19 @@ for (const release of releasesUnderTest()) {
       await pool.setXattr('meta', 'one', bytes('1'))
       expect(await said('getxattr', 'meta', 'one')).to.equal('1')
       await said('setxattr', 'meta', 'two', '2')
-      const all = await pool.xattrs('meta')
+      const all = await pool.getXattrs('meta')
       expect([...all].map(([name, value]) => [name, text(value)])).to.deep.equal([
         ['one', '1'],
         ['two', '2']
       ])
-      expect((await failure(pool.getXattr('meta', 'three'))).errnoName).to.equal('ENODATA')
+      expect((await failure(pool.getXattr('meta', 'three'))).code).to.equal('ENODATA')
       const entries = Array.from(
         { length: 2500 },
         (_, i) => [`key${String(i).padStart(5, '0')}`, bytes(`${i}`)] as const
       )
       await pool.setOmap('meta', entries)
       const read: string[] = []
-      for await (const [key, value] of pool.omap('meta')) read.push(`${key}=${text(value)}`)
+      for await (const [key, value] of pool.listOmap('meta')) read.push(`${key}=${text(value)}`)
       expect(read).to.deep.equal(entries.map(([key, value]) => `${key}=${text(value)}`))
       expect((await said('listomapkeys', 'meta')).trim().split('\n')).to.have.lengthOf(2500)
     })
@@ -141,7 +143,7 @@ for (const release of releasesUnderTest()) {
         ['ä', bytes('between')],
         ['a', bytes('first')]
       ])
-      expect(await collect(pool.omapKeys('index'))).to.deep.equal(['a', key, 'ä'])
+      expect(await collect(pool.listOmapKeys('index'))).to.deep.equal(['a', key, 'ä'])
       expect(text((await pool.getOmap('index', [key])).get(key)!)).to.equal('behind')
       const { stdout } = await cluster.rados(['-p', 'data', 'listomapkeys', 'index'])
       expect(stdout.equals(raw(`a\n${key}\nä\n`))).to.equal(true)
@@ -149,7 +151,7 @@ for (const release of releasesUnderTest()) {
       expect(listed.map(({ oid }) => oid)).to.include(name)
       expect(theirs.stdout.includes(raw(`${name}\n`))).to.equal(true)
       expect(text(await pool.read(name))).to.equal('latin1')
-      expect([...(await pool.xattrs(name)).keys()]).to.deep.equal([attribute])
+      expect([...(await pool.getXattrs(name)).keys()]).to.deep.equal([attribute])
       await pool.remove(name)
     })
 
@@ -160,24 +162,24 @@ for (const release of releasesUnderTest()) {
       const other = pool.with({ namespace: 'copies', locator: 'together' })
       await other.copy({ oid: 'old', pool }, 'new')
       expect(text(await other.read('new'))).to.equal('old')
-      expect([...(await other.xattrs('new')).keys()]).to.deep.equal(['x'])
+      expect([...(await other.getXattrs('new')).keys()]).to.deep.equal(['x'])
       expect((await other.stat('new')).mtime).to.deep.equal(mtime)
-      expect((await failure(pool.copy({ oid: 'old' }, 'old'))).errnoName).to.equal('EINVAL')
-      expect((await failure(pool.copy({ oid: 'nothing' }, 'new'))).errnoName).to.equal('ENOENT')
+      expect((await failure(pool.copy({ oid: 'old' }, 'old'))).code).to.equal('EINVAL')
+      expect((await failure(pool.copy({ oid: 'nothing' }, 'new'))).code).to.equal('ENOENT')
       await pool.removeXattr('old', 'nothing')
     })
 
     it('are changed and read in several steps at once, or not at all', async () => {
       const make = pool.writeOp('lock').create({ exclusive: true }).append(bytes('free')).setXattr('owner', bytes('me'))
       await make.run()
-      expect((await failure(make.run())).errnoName).to.equal('EEXIST')
+      expect((await failure(make.run())).code).to.equal('EEXIST')
       const { version, results } = await pool.readOp('lock').stat().read().getXattr('owner').run()
       const [{ size }, content, owner] = results
       expect([size, text(content), text(owner)]).to.deep.equal([4, 'free', 'me'])
       const steal = pool.writeOp('lock').compareXattr('owner', bytes('you')).writeFull(bytes('stolen'))
-      expect((await failure(steal.run())).errnoName).to.equal('ECANCELED')
+      expect((await failure(steal.run())).code).to.equal('ECANCELED')
       await pool.writeOp('lock').assertVersion(version).writeFull(bytes('taken')).run()
-      expect((await failure(pool.readOp('lock').assertVersion(version).read().run())).errnoName).to.equal('ERANGE')
+      expect((await failure(pool.readOp('lock').assertVersion(version).read().run())).code).to.equal('ERANGE')
       expect(text(await pool.read('lock'))).to.equal('taken')
     })
 
@@ -204,6 +206,7 @@ for (const release of releasesUnderTest()) {
         printed.push(stdout)
       }
       const [hello, taken, ...others] = printed
+      expect(others.pop()).to.match(/^\[.*\{"id":\d+,"name":"data"\}.*\]\n$/)
       expect(hello).to.equal('hello world\n11 bytes\n')
       expect(taken!.match(/true/g)).to.have.lengthOf(1)
       expect(others).to.deep.equal(['blue\ngreen\n', `[ '${hostname()}' ]\n`, 'stored\n10000000\n'])
@@ -212,7 +215,7 @@ for (const release of releasesUnderTest()) {
     it('are written in whole stripes where a pool has erasure codes, and lists come while it is merged', async () => {
       await ceph('osd erasure-code-profile set odd k=2 m=1 stripe_unit=12K crush-failure-domain=osd')
       await ceph('osd pool create coded 8 8 erasure odd')
-      const coded = await rados!.pool('coded')
+      const coded = await rados!.openPool('coded')
       expect(coded.alignment).to.equal(24 * 1024)
       const content = Buffer.from(Array.from({ length: 9_000_000 }, (_, i) => i % 251))
       await pipeline(Readable.from([content]), coded.createWriteStream('large'))
@@ -232,20 +235,20 @@ for (const release of releasesUnderTest()) {
       const real = (await said('ls', '--all')).trim().split('\n')
       expect(listed.sort()).to.deep.equal(real.map(line => line.split('\t').slice(0, 2).join('\t')).sort())
       expect(text(await pool.exec('theirs', 'hello', 'say_hello', bytes('you')))).to.equal('Hello, you!')
-      expect((await failure(pool.exec('theirs', 'hello', 'nothing'))).errnoName).to.equal('ENOTSUP')
+      expect((await failure(pool.exec('theirs', 'hello', 'nothing'))).code).to.equal('ENOTSUP')
     })
 
     it('are the same for the rados command where a pool has a cache tier', async () => {
       await ceph('osd pool create behind 4')
       await ceph('osd pool create front 4')
-      const behind = await rados!.pool('behind')
+      const behind = await rados!.openPool('behind')
       await behind.writeFull('old', bytes('old'))
       await ceph('osd tier add behind front')
       await ceph('osd tier cache-mode front writeback --yes-i-really-mean-it')
       await ceph('osd pool set front hit_set_type bloom')
       await ceph('osd tier set-overlay behind front')
       // Waits for the newest map.
-      await rados!.pool('behind')
+      await rados!.openPool('behind')
       await behind.writeFull('new', bytes('new'))
       await behind.append('old', bytes('er'))
       const through = async (pool: string, oid: string): Promise<string> =>
@@ -258,7 +261,7 @@ for (const release of releasesUnderTest()) {
     it('say at the deadline why nothing happens', async () => {
       await ceph('osd pause')
       // Waits for the newest map.
-      await rados!.pool('behind')
+      await rados!.openPool('behind')
       const paused = await failure(pool.append('meta', bytes('x'), { timeout: 300 }))
       await ceph('osd unpause')
       expect(paused).to.be.instanceOf(RadosTimeoutError).and.to.include({ reason: 'paused', mayHaveExecuted: false })
@@ -274,7 +277,7 @@ for (const release of releasesUnderTest()) {
       await ceph('osd crush add-bucket nowhere root')
       await ceph('osd crush rule create-simple nowhere nowhere osd')
       await ceph('osd pool create homeless 1 1 replicated nowhere')
-      const homeless = await rados!.pool('homeless')
+      const homeless = await rados!.openPool('homeless')
       const error = await failure(homeless.writeFull('a', bytes('x'), { timeout: 500 }))
       expect(error).to.be.instanceOf(RadosTimeoutError)
       expect(error).to.include({ reason: 'no-primary', mayHaveExecuted: false }).and.have.deep.property('osds', [])
@@ -282,7 +285,7 @@ for (const release of releasesUnderTest()) {
 
     it('say that their pool is full, and that it is gone', async () => {
       await ceph('osd pool create small 1')
-      const small = await rados!.pool('small')
+      const small = await rados!.openPool('small')
       await small.writeFull('a', bytes('x'))
       await ceph('osd pool set-quota small max_objects 1')
       let full: RadosError | undefined
@@ -303,7 +306,7 @@ for (const release of releasesUnderTest()) {
 
     it('are out of reach for a client that was shut out, which says so', async () => {
       const other = await connect({ conf: cluster.conf })
-      const its = await other.pool('data')
+      const its = await other.openPool('data')
       await its.append('meta', bytes('x'))
       const admin = await connectToMonitors({ conf: cluster.conf })
       await admin.blocklistAdd(other.mon.addr)

@@ -22,7 +22,7 @@ const steps: readonly Step[] = [
   ['io.stat(o)[0]', async (pool, o) => (await pool.stat(o)).size],
   ['done(io.remove_object(o))', (pool, o) => done(pool.remove(o))],
   ['done(io.write_full(o, b"hello"))', (pool, o) => done(pool.writeFull(o, bytes('hello')))],
-  ['done(io.write(o, b"XYZ", 8))', (pool, o) => done(pool.write(o, bytes('XYZ'), 8))],
+  ['done(io.write(o, b"XYZ", 8))', (pool, o) => done(pool.write(o, bytes('XYZ'), { offset: 8 }))],
   ['done(io.append(o, b"end"))', (pool, o) => done(pool.append(o, bytes('end')))],
   ['io.read(o)', (pool, o) => pool.read(o)],
   ['io.read(o, 4, 6)', (pool, o) => pool.read(o, { offset: 6, length: 4 })],
@@ -32,7 +32,7 @@ const steps: readonly Step[] = [
   ['io.get_xattr(o, "a")', (pool, o) => pool.getXattr(o, 'a')],
   ['done(io.set_xattr(o, "b", b"\\x00\\xff"))', (pool, o) => done(pool.setXattr(o, 'b', Uint8Array.of(0, 255)))],
   ['done(io.set_xattr(o, "a", b"1"))', (pool, o) => done(pool.setXattr(o, 'a', bytes('1')))],
-  ['sorted(io.get_xattrs(o))', (pool, o) => pool.xattrs(o)],
+  ['sorted(io.get_xattrs(o))', (pool, o) => pool.getXattrs(o)],
   ['done(io.rm_xattr(o, "a"))', (pool, o) => done(pool.removeXattr(o, 'a'))],
   ['io.get_xattr(o, "a")', (pool, o) => pool.getXattr(o, 'a')],
   ['io.get_xattr(o, "b")', (pool, o) => pool.getXattr(o, 'b')],
@@ -46,8 +46,8 @@ const steps: readonly Step[] = [
         )
       )
   ],
-  ['omap(o)', (pool, o) => collect(pool.omap(o))],
-  ['omap(o, "k2", "k2")', (pool, o) => collect(pool.omap(o, { after: 'k2', prefix: 'k2' }))],
+  ['omap(o)', (pool, o) => collect(pool.listOmap(o))],
+  ['omap(o, "k2", "k2")', (pool, o) => collect(pool.listOmap(o, { after: 'k2', prefix: 'k2' }))],
   ['io.execute(o, "hello", "say_hello", b"you")[1]', (pool, o) => pool.exec(o, 'hello', 'say_hello', bytes('you'))],
   ['io.execute(o, "hello", "nothing", b"")[1]', (pool, o) => pool.exec(o, 'hello', 'nothing')],
   ['io.execute(o, "nothing", "nothing", b"")[1]', (pool, o) => pool.exec(o, 'nothing', 'nothing')],
@@ -61,25 +61,31 @@ const steps: readonly Step[] = [
   ['done(io.write_full(o, b"0123456789"))', (pool, o) => done(pool.writeFull(o, '0123456789'))],
   [
     'done(write_op(o, lambda op: op.zero(3, 3), lambda op: op.writesame(b"ab", 4, 6)))',
-    (pool, o) => done(pool.writeOp(o).zero(3, 3).writeSame('ab', 6, 4).run())
+    (pool, o) => done(pool.writeOp(o).zero({ offset: 3, length: 3 }).writeSame('ab', { offset: 6, length: 4 }).run())
   ],
   [
     'done(write_op(o, lambda op: op.writesame(b"abc", 4, 0)))',
-    (pool, o) => done(pool.writeOp(o).writeSame('abc', 0, 4).run())
+    (pool, o) => done(pool.writeOp(o).writeSame('abc', { length: 4 }).run())
   ],
-  ['done(write_op(o, lambda op: op.zero(100, 100)))', (pool, o) => done(pool.writeOp(o).zero(100, 100).run())],
+  [
+    'done(write_op(o, lambda op: op.zero(100, 100)))',
+    (pool, o) => done(pool.writeOp(o).zero({ offset: 100, length: 100 }).run())
+  ],
   // OSDs of Pacific would abort if librados asked for it.
-  ['done(None)', (pool, o) => done(pool.writeOp(o).zero(3, 0).run())],
-  ['done(None)', (pool, o) => done(pool.writeOp(`${o}no`).zero(3, 0).run())],
-  ['done(io.writesame(o, b"xy", 8, 4))', (pool, o) => done(pool.writeOp(o).writeSame('xy', 4, 8).run())],
+  ['done(None)', (pool, o) => done(pool.writeOp(o).zero({ offset: 3, length: 0 }).run())],
+  ['done(None)', (pool, o) => done(pool.writeOp(`${o}no`).zero({ offset: 3, length: 0 }).run())],
+  [
+    'done(io.writesame(o, b"xy", 8, 4))',
+    (pool, o) => done(pool.writeOp(o).writeSame('xy', { offset: 4, length: 8 }).run())
+  ],
   ['checksum(o, 0, 0, 0)', async (pool, o) => (await pool.readOp(o).checksum().run()).results[0]],
   [
     'checksum(o, 8, 4, 4)',
-    async (pool, o) => (await pool.readOp(o).checksum({ offset: 4, length: 8, chunk: 4 }).run()).results[0]
+    async (pool, o) => (await pool.readOp(o).checksum({ offset: 4, length: 8, chunkBytes: 4 }).run()).results[0]
   ],
   [
     'checksum(o, 8, 4, 3)',
-    async (pool, o) => (await pool.readOp(o).checksum({ offset: 4, length: 8, chunk: 3 }).run()).results[0]
+    async (pool, o) => (await pool.readOp(o).checksum({ offset: 4, length: 8, chunkBytes: 3 }).run()).results[0]
   ],
   ...['write_op', 'read_op'].flatMap((kind): readonly Step[] => {
     const op = (pool: Pool, o: string): ReadOp | WriteOp => (kind === 'read_op' ? pool.readOp(o) : pool.writeOp(o))
@@ -88,7 +94,7 @@ const steps: readonly Step[] = [
       [`done(${kind}(o, lambda op: op.cmpext(b"0x", 0)))`, (pool, o) => done(op(pool, o).compareExtent('0x').run())],
       [
         `done(${kind}(o, lambda op: op.cmpext(b"y\\0\\0", 11)))`,
-        (pool, o) => done(op(pool, o).compareExtent('y\0\0', 11).run())
+        (pool, o) => done(op(pool, o).compareExtent('y\0\0', { offset: 11 }).run())
       ],
       [
         `done(${kind}(o + "no", lambda op: op.cmpext(b"0", 0)))`,
@@ -128,9 +134,9 @@ const steps: readonly Step[] = [
     'done(write_op(o, lambda op: io.remove_omap_range2(op, "b", "d")))',
     (pool, o) => done(pool.writeOp(o).removeOmapRange('b', 'd').run())
   ],
-  ['omap(o)', (pool, o) => collect(pool.omap(o))],
+  ['omap(o)', (pool, o) => collect(pool.listOmap(o))],
   ['done(write_op(o, lambda op: io.clear_omap(op)))', (pool, o) => done(pool.writeOp(o).clearOmap().run())],
-  ['omap(o)', (pool, o) => collect(pool.omap(o))],
+  ['omap(o)', (pool, o) => collect(pool.listOmap(o))],
   [
     'done(write_op(o + "hi", lambda op: op.execute("hello", "record_hello", b"you")))',
     (pool, o) => done(pool.writeOp(`${o}hi`).exec('hello', 'record_hello', 'you').run())
@@ -176,7 +182,7 @@ for (const release of releasesUnderTest()) {
         const python = new Python(cluster, msMode)
         const rados: Rados = await connect({ conf: cluster.conf, msMode })
         try {
-          const pool = await rados.pool('data')
+          const pool = await rados.openPool('data')
           const [theirs, ours] = [`theirs-${msMode}`, `mine--${msMode}`]
           for (const [i, [expression, step]] of steps.entries()) {
             const expected = await python.ask(expression, theirs)

@@ -56,9 +56,9 @@ export function describeStriper(
       const sizes = [40 * UNIT, 27 * UNIT + 1, 14 * UNIT, 6 * UNIT, 4 * UNIT + 9, UNIT + 1, 0]
       const changes: readonly (readonly [string, () => Promise<void>])[] = [
         ['put b -', () => striper.writeFull('a', data)],
-        ['put b - --offset 1300000', () => striper.write('a', data, 1_300_000)],
+        ['put b - --offset 1300000', () => striper.write('a', data, { offset: 1_300_000 })],
         ['append b -', () => striper.append('a', data)],
-        ['put b - --offset 5', () => striper.write('a', data, 5)],
+        ['put b - --offset 5', () => striper.write('a', data, { offset: 5 })],
         ...sizes.map(size => [`truncate b ${size}`, () => striper.truncate('a', size)] as const)
       ]
       for (const [line, change] of changes) {
@@ -72,7 +72,7 @@ export function describeStriper(
       const data = noise(4_300_000)
       await Promise.all([new Striper(pool).writeFull('a', data), rados('put b -', data)])
       expect((await striper.stat('a')).layout).to.deep.equal((await striper.stat('b')).layout)
-      expect(digest(await buffer(striper.createReadStream('b', { offset: 7 })))).to.equal(digest(data.subarray(7)))
+      expect(digest(await buffer(striper.createReadStream('b', { start: 7 })))).to.equal(digest(data.subarray(7)))
       expect(await striper.read('b', { offset: data.length + 1 })).to.have.lengthOf(0)
       const [first, ...rest] = await collect(striper.list())
       expect(await collect(striper.list({ after: first! })))
@@ -95,19 +95,19 @@ export function describeStriper(
       await striper.writeFull('a', noise(9 * UNIT))
       const stream = striper.createReadStream('a', { chunkBytes: UNIT })
       await once(stream, 'readable')
-      expect((await pool.lockers(FIRST, 'striper.lock')).lockers[0]!.expires).to.be.instanceOf(Date)
+      expect((await pool.listLockers(FIRST, 'striper.lock')).lockers[0]!.expires).to.be.instanceOf(Date)
       await rados('get a -')
       expect(String(await failure(rados('rm a')))).to.include('(16)')
-      expect(await failure(other.writeFull('a', ''))).to.include({ errnoName: 'EBUSY' })
+      expect(await failure(other.writeFull('a', ''))).to.include({ code: 'EBUSY' })
       await once(stream.destroy(), 'close')
       await rados(`lock get ${FIRST} striper.lock`)
-      expect(await failure(striper.read('a'))).to.include({ errnoName: 'EBUSY' })
+      expect(await failure(striper.read('a'))).to.include({ code: 'EBUSY' })
     })
 
     it('ends a stream with an error, not with zeros, when its lock or its objects are gone', async () => {
-      await striper.write('a', 'x', 30 * UNIT)
+      await striper.write('a', 'x', { offset: 30 * UNIT })
       const client = await connect({ conf: given().cluster.conf })
-      const closing = new Striper((await client.pool('data')).with({ namespace }))
+      const closing = new Striper((await client.openPool('data')).with({ namespace }))
       const streams = [closing, striper].map(each => each.createReadStream('a', { chunkBytes: UNIT }))
       await Promise.all(
         streams.map(stream =>
@@ -120,13 +120,15 @@ export function describeStriper(
       await client.close()
       expect(await failure(buffer(streams[0]!))).to.include({ code: 'ERR_CEPH_RADOS_CLOSED' })
       await pool.remove(FIRST)
-      expect(await failure(buffer(streams[1]!))).to.include({ errnoName: 'ENOENT' })
+      expect(await failure(buffer(streams[1]!))).to.include({ code: 'ENOENT' })
     })
 
     it('loses nothing when two clients append or write at once', async () => {
       const letters = 'abcdefgh'.split('')
       const by = (i: number): Striper => (i % 2 === 0 ? striper : other)
-      await Promise.all(letters.flatMap((letter, i) => [by(i).append('a', letter), by(i).write('b', letter, 7 - i)]))
+      await Promise.all(
+        letters.flatMap((letter, i) => [by(i).append('a', letter), by(i).write('b', letter, { offset: 7 - i })])
+      )
       expect(Buffer.from((await striper.read('a')).sort()).toString()).to.equal('abcdefgh')
       expect(Buffer.from(await striper.read('b')).toString()).to.equal('hgfedcba')
     })
@@ -158,7 +160,7 @@ export function describeStriper(
       const old = new Striper(pool.with({ snapshot: (await pool.createSnapshot('striped')).id }))
       await striper.remove('a')
       expect(digest(await old.read('a'))).to.equal(digest(noise(3 * UNIT)))
-      expect(await failure(old.remove('a'))).to.include({ errnoName: 'EROFS' })
+      expect(await failure(old.remove('a'))).to.include({ code: 'EROFS' })
     })
 
     it('names a damaged attribute, and leaves the object as it is', async () => {
@@ -184,10 +186,10 @@ export function describeStriper(
     })
 
     it('refuses sizes above its limits', async () => {
-      await striper.write('a', 'x', 2 ** 33)
-      expect(await failure(striper.read('a'))).to.include({ errnoName: 'EMSGSIZE' })
-      expect(await failure(striper.write('a', 'x', 2 ** 50))).to.include({ errnoName: 'EFBIG' })
-      expect(await failure(striper.truncate('a', 2 ** 50))).to.include({ errnoName: 'EFBIG' })
+      await striper.write('a', 'x', { offset: 2 ** 33 })
+      expect(await failure(striper.read('a'))).to.include({ code: 'EMSGSIZE' })
+      expect(await failure(striper.write('a', 'x', { offset: 2 ** 50 }))).to.include({ code: 'EFBIG' })
+      expect(await failure(striper.truncate('a', 2 ** 50))).to.include({ code: 'EFBIG' })
       await striper.append('a', 'y')
       expect(String(await rados('stat a'))).to.include(`size ${2 ** 33 + 2}`)
     })

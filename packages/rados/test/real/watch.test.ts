@@ -44,7 +44,7 @@ for (const release of releasesUnderTest()) {
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
       for (const name of ['data', 'own']) await ceph(`osd pool create ${name} 8 8`)
       rados = await connect({ conf: cluster.conf, timeout: 60_000 })
-      pool = await rados.pool('data')
+      pool = await rados.openPool('data')
       await pool.writeFull('bell', bytes(''))
     })
     after(async () => {
@@ -55,7 +55,7 @@ for (const release of releasesUnderTest()) {
     it('bring what the rados command notifies, which gets the reply', async () => {
       const watch = opened(pool.watch('bell'))
       await watch.ready()
-      const { client, cookie } = (await pool.watchers('bell'))[0]!
+      const { client, cookie } = (await pool.listWatchers('bell'))[0]!
       expect(client).to.equal(rados!.mon.globalId)
       expect(await theirs('listwatchers', 'bell')).to.include(`client.${client} cookie=${cookie}`)
       const notified = theirs('notify', 'bell', 'ding')
@@ -73,9 +73,9 @@ for (const release of releasesUnderTest()) {
       const answering = (async () => {
         for await (const event of quick) if (event.kind === 'notify') await event.reply(event.payload)
       })()
-      const { replies, silent } = await pool.notify('bell', bytes('who'), { replyTimeout: 1000 })
+      const { replies, timedOut } = await pool.notify('bell', bytes('who'), { replyTimeout: 1000 })
       expect(replies.map(({ payload }) => text(payload))).to.deep.equal(['who'])
-      expect(silent).to.have.lengthOf(1)
+      expect(timedOut).to.have.lengthOf(1)
       await quick.close()
       await answering
       const nobody = await pool.notify('bell', bytes('who'), { replyTimeout: 1000 }).catch((error: unknown) => error)
@@ -87,7 +87,7 @@ for (const release of releasesUnderTest()) {
       await watch.ready()
       const heard: string[] = []
       const listening = (async () => {
-        for await (const event of watch) heard.push(event.kind === 'notify' ? text(event.payload) : 'missed')
+        for await (const event of watch) heard.push(event.kind === 'notify' ? text(event.payload) : 'gap')
       })()
       for (const osd of [0, 1, 2]) {
         await ceph(`osd down ${osd}`)
@@ -100,13 +100,13 @@ for (const release of releasesUnderTest()) {
       await watch.close()
       await listening
       // A notification whose connection breaks is sent again.
-      expect([...new Set(heard)].filter(what => what !== 'missed')).to.deep.equal(['osd.0', 'osd.1', 'osd.2', 'size'])
+      expect([...new Set(heard)].filter(what => what !== 'gap')).to.deep.equal(['osd.0', 'osd.1', 'osd.2', 'size'])
     })
 
     it('end the watch when they are removed, and say so when it was interrupted', async () => {
       const gone = pool.watch('nothing')
       const error = await gone.next().catch((error: unknown) => error)
-      expect(error).to.be.instanceOf(RadosError).and.to.include({ errnoName: 'ENOENT' })
+      expect(error).to.be.instanceOf(RadosError).and.to.include({ code: 'ENOENT' })
       await pool.writeFull('short', bytes(''))
       const watch = opened(pool.watch('short'))
       await watch.ready()
@@ -114,31 +114,31 @@ for (const release of releasesUnderTest()) {
       await ceph('config set osd osd_client_watch_timeout 2')
       const forgotten = opened(pool.watch('bell'))
       await forgotten.ready()
-      expect(await nextOf(forgotten)).to.deep.equal({ kind: 'missed' })
+      expect(await nextOf(forgotten)).to.deep.equal({ kind: 'gap' })
       await ceph('config rm osd osd_client_watch_timeout')
       await pool.remove('short')
       const events: string[] = []
       const end = await (async () => {
         for await (const { kind } of watch) events.push(kind)
       })().catch((error: unknown) => error)
-      expect(end).to.include({ errnoName: 'ENOENT' })
-      expect(events).to.deep.equal(['missed'])
+      expect(end).to.include({ code: 'ENOENT' })
+      expect(events).to.deep.equal(['gap'])
     })
 
     it('are kept in snapshots of the pool as the rados command keeps them', async () => {
       await pool.writeFull('page', bytes('one'))
       await theirs('mksnap', 'monday')
       await pool.writeFull('page', bytes('three'))
-      const [monday] = pool.snapshots
+      const [monday] = await pool.listSnapshots()
       expect(monday).to.include({ name: 'monday' })
       expect(text(await pool.with({ snapshot: monday!.id }).read('page'))).to.equal('one')
-      expect((await pool.clones('page')).clones.map(({ size }) => size)).to.deep.equal([3, 5])
+      expect((await pool.listClones('page')).clones.map(({ size }) => size)).to.deep.equal([3, 5])
       await pool.rollback('page', monday!.id)
       expect(await theirs('get', 'page', '-')).to.equal('one')
     })
 
     it('are kept in snapshots that their users manage', async () => {
-      const own = await rados!.pool('own')
+      const own = await rados!.openPool('own')
       const { mon } = rados!
       await own.writeFull('page', bytes('one'))
       const { snapid } = await mon.pools.createSelfManagedSnapshot(own.id)

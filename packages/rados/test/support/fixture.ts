@@ -29,7 +29,7 @@ export function useFixture(): Fixture {
     const access = options.mon === undefined ? { monHost: cluster.monHost, key: cluster.adminKey } : {}
     const rados = await connect({ ...access, ...options })
     clients.push(rados)
-    const pool = await rados.pool('data')
+    const pool = await rados.openPool('data')
     await pool.stat('none').catch(() => undefined)
     return { rados, pool }
   }

@@ -44,8 +44,8 @@ const READS: readonly Read[] = [
   readData,
   readData,
   ['io.stat(o)[0]', async (pool, oid) => (await pool.stat(oid)).size, ({ data }) => data.length],
-  ['sorted(io.get_xattrs(o))', (pool, oid) => pool.xattrs(oid), ({ xattrs }) => sorted(xattrs)],
-  ['omap(o)', (pool, oid) => collect(pool.omap(oid)), ({ omap }) => sorted(omap)]
+  ['sorted(io.get_xattrs(o))', (pool, oid) => pool.getXattrs(oid), ({ xattrs }) => sorted(xattrs)],
+  ['omap(o)', (pool, oid) => collect(pool.listOmap(oid)), ({ omap }) => sorted(omap)]
 ]
 
 export interface ModelCounts {
@@ -117,7 +117,7 @@ export async function followModel(init: ModelInit): Promise<ModelCounts> {
         data.copy(next)
         bytes.copy(next, offset)
         change({ data: next })
-        await pool.write(oid, bytes, offset)
+        await pool.write(oid, bytes, { offset })
         return
       }
       case 4:
@@ -144,7 +144,7 @@ export async function followModel(init: ModelInit): Promise<ModelCounts> {
         const next = end < data.length ? Buffer.from(data).fill(0, offset, end) : data.subarray(0, offset)
         // Zeros make no object.
         if (now !== undefined) change({ data: next })
-        await pool.writeOp(oid).zero(offset, bytes.length).run()
+        await pool.writeOp(oid).zero({ offset, length: bytes.length }).run()
         return
       }
       case 9: {
@@ -154,7 +154,7 @@ export async function followModel(init: ModelInit): Promise<ModelCounts> {
         change({ data: next })
         await pool
           .writeOp(oid)
-          .writeSame(bytes, offset, 4 * bytes.length)
+          .writeSame(bytes, { offset, length: 4 * bytes.length })
           .run()
         return
       }

@@ -130,7 +130,7 @@ export async function answerOf(step: () => unknown): Promise<PythonAnswer> {
     // librados has no error for that, but a number that says where.
     if (error instanceof ExtentMismatchError) return { errno: FIRST_MISMATCH + error.offset }
     if (!(error instanceof RadosError)) throw error
-    return { errno: error.errno }
+    return { errno: -error.errno }
   }
 }
 

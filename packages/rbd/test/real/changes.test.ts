@@ -159,8 +159,8 @@ for (const release of releasesUnderTest()) {
         expect(same(ours)).to.deep.equal(same(right))
         if (image.features.has('object-map')) await expectRightMaps(`rbd/${space}ours${i}`)
       }
-      expect(await rejectionOf(rbd.create('rbd', 'ours0', 1))).to.include({ errnoName: 'EEXIST' })
-      expect(await rejectionOf(rbd.create('rbd', 'x', 1, { namespace: 'none' }))).to.include({ errnoName: 'ENOENT' })
+      expect(await rejectionOf(rbd.create('rbd', 'ours0', 1))).to.include({ code: 'EEXIST' })
+      expect(await rejectionOf(rbd.create('rbd', 'x', 1, { namespace: 'none' }))).to.include({ code: 'ENOENT' })
       expect(await theirs('ls')).to.equal('ours0\nours1\nours3\ntheirs0\ntheirs1\ntheirs3\n')
     })
 
@@ -174,8 +174,8 @@ for (const release of releasesUnderTest()) {
       expect(await say('image.size()')).to.equal(String(12 * 2 ** 20))
       expect(await say(`image.write(b'third', 11 << 20)`)).to.equal('5')
       image = await image.createSnapshot('two')
-      expect(await rejectionOf(image.createSnapshot('two'))).to.include({ errnoName: 'EEXIST' })
-      expect(await rejectionOf(image.grow(1))).to.include({ errnoName: 'EINVAL' })
+      expect(await rejectionOf(image.createSnapshot('two'))).to.include({ code: 'EEXIST' })
+      expect(await rejectionOf(image.grow(1))).to.include({ code: 'EINVAL' })
       await end()
       expect(Buffer.from(await image.at('one').read(0, 10)).toString()).to.equal('firstfirst')
       expect(Buffer.from(await image.at('two').read(0, 10)).toString()).to.equal('secondseco')
@@ -205,7 +205,7 @@ for (const release of releasesUnderTest()) {
       expect(clone.parent).to.include({ id: parent.id, overlap: 8 * 2 ** 20 })
       expect(await theirs('children', 'busy@one')).to.equal('other/child\n')
       expect(await theirs('export', 'other/child', '-')).to.equal(await theirs('export', 'busy@one', '-'))
-      expect(await rejectionOf(parent.clone('other', 'x'))).to.include({ errnoName: 'EINVAL' })
+      expect(await rejectionOf(parent.clone('other', 'x'))).to.include({ code: 'EINVAL' })
     })
 
     it('of several clients at once all are made', async () => {
@@ -263,9 +263,9 @@ for (const release of releasesUnderTest()) {
 
     it('need layering for clones and for protection', async () => {
       const image = await (await rbd.create('rbd', 'flat', 1, { features: [] })).createSnapshot('s')
-      expect(await rejectionOf(image.protect('s'))).to.include({ errnoName: 'ENOSYS' })
+      expect(await rejectionOf(image.protect('s'))).to.include({ code: 'ENOSYS' })
       const cloning = image.at('s').clone('rbd', 'x', { features: ['layering'] })
-      expect(await rejectionOf(cloning)).to.include({ errnoName: 'ENOSYS' })
+      expect(await rejectionOf(cloning)).to.include({ code: 'ENOSYS' })
     })
 
     it('are refused for wrong options and names', async () => {
@@ -283,8 +283,8 @@ for (const release of releasesUnderTest()) {
       }
       const image = await rbd.create('other', 'x', 1)
       for (const name of ['', 'a@b', 'a/b', undefined as never]) {
-        expect(await rejectionOf(image.createSnapshot(name))).to.include({ errnoName: 'EINVAL' })
-        expect(await rejectionOf(rbd.create('other', name, 1))).to.include({ errnoName: 'EINVAL' })
+        expect(await rejectionOf(image.createSnapshot(name))).to.include({ code: 'EINVAL' })
+        expect(await rejectionOf(rbd.create('other', name, 1))).to.include({ code: 'EINVAL' })
       }
       expect(await rejectionOf(image.grow(2, { shrink: true } as never))).to.include({ option: 'shrink' })
       expect(await rejectionOf(rbd.open('other', 'x', { snap: 's' } as never))).to.include({ option: 'snap' })
@@ -293,7 +293,7 @@ for (const release of releasesUnderTest()) {
 
     it('do not make an empty object map out of one that is lost', async () => {
       const image = await rbd.create('rbd', 'unmapped', 2 ** 20)
-      await (await rados!.pool('rbd')).remove(`rbd_object_map.${image.id}`)
+      await (await rados!.openPool('rbd')).remove(`rbd_object_map.${image.id}`)
       expect((await rejectionOf(image.grow(2 ** 24))).message).to.include('rbd object-map rebuild')
       const empty = await rbd.create('rbd', 'empty', 0)
       expect((await empty.grow(2 ** 24)).size).to.equal(2 ** 24)
@@ -307,7 +307,7 @@ for (const release of releasesUnderTest()) {
         expect((await rejectionOf(create('coded'))).message).to.include('allow_ec_overwrites')
         await cluster.ceph(['osd', 'pool', 'set', 'coded', 'allow_ec_overwrites', 'true'])
         await create('coded')
-        await (await rados!.pool('coded')).createSnapshot('s')
+        await (await rados!.openPool('coded')).createSnapshot('s')
         expect((await rejectionOf(create('late'))).message).to.include('pool snapshots')
       } finally {
         // rbd looks for clones in all pools, and would wait for this one.
@@ -329,7 +329,7 @@ for (const release of releasesUnderTest()) {
         const image = await rbd.open('rbd', 'copy', { namespace })
         expect(await image.read(0, 4096)).to.have.lengthOf(4096)
         await Promise.all([image.details(), image.meta(), image.watchers(), image.exportDiff().toArray()])
-        expect(await rejectionOf(image.grow(8192))).to.include({ errnoName: 'EPERM' })
+        expect(await rejectionOf(image.grow(8192))).to.include({ code: 'EPERM' })
       })
     })
 
@@ -346,7 +346,7 @@ for (const release of releasesUnderTest()) {
 
     it('make rbd wait, which then makes its own', async () => {
       const image = await rbd.create('rbd', 'both', 2 ** 20)
-      const pool = await rados!.pool('rbd')
+      const pool = await rados!.openPool('rbd')
       let resizing: Promise<void> | undefined
       beforeNext('writeFull', async () => {
         const watch = pool.watch(`rbd_header.${image.id}`)
@@ -384,8 +384,8 @@ for (const release of releasesUnderTest()) {
       const image = await rbd.create('rbd', 'failing', 4096)
       const hooks = await withQuiesceClient(cluster, 'failing', { result: -5 }, async () => {
         await image.createSnapshot('skipped', { quiesce: 'skip' })
-        expect(await rejectionOf(image.createSnapshot('skipped'))).to.include({ errnoName: 'EEXIST' })
-        expect(await rejectionOf(image.createSnapshot('failed'))).to.include({ errnoName: 'EIO' })
+        expect(await rejectionOf(image.createSnapshot('skipped'))).to.include({ code: 'EEXIST' })
+        expect(await rejectionOf(image.createSnapshot('failed'))).to.include({ code: 'EIO' })
         expect(await cluster.rbd(['snap', 'create', 'failing@failed'])).to.include({ code: 5 })
         await image.createSnapshot('ignored', { quiesce: 'ignore-error' })
       })
@@ -407,11 +407,11 @@ for (const release of releasesUnderTest()) {
     it('let rbd take a group snapshot that begins while they own the lock, also after a malformed notification', async () => {
       const image = await rbd.create('rbd', 'member', 4096)
       await script('group create team', 'group image add team member')
-      const [pool, header] = [await rados!.pool('rbd'), `rbd_header.${image.id}`]
+      const [pool, header] = [await rados!.openPool('rbd'), `rbd_header.${image.id}`]
       let grouping: Promise<void> | undefined
       beforeNext('writeFull', async () => {
         await pool.notify(header, '')
-        expect(await pool.watchers(header)).to.have.lengthOf(1)
+        expect(await pool.listWatchers(header)).to.have.lengthOf(1)
         const watch = pool.watch(header)
         await watch.ready()
         grouping = script('group snap create team@s')
@@ -434,7 +434,7 @@ for (const release of releasesUnderTest()) {
 
     it('do not shut out their own client when it could not give the locks back', async () => {
       const image = await rbd.create('rbd', 'kept', 2 ** 20)
-      const pool = await rados!.pool('rbd')
+      const pool = await rados!.openPool('rbd')
       const before = await blocklist()
       await pool.lock(`rbd_header.${image.id}`, 'rbd_lock', { cookie: 'auto 0', tag: 'internal', duration: 0 })
       await pool.lock(`rbd_object_map.${image.id}`, 'rbd_lock', { cookie: '', duration: 0 })
@@ -473,7 +473,7 @@ for (const release of releasesUnderTest()) {
       await image.grow(2 ** 24)
       await expectRightMaps('turned')
       beforeNext('lock', () => script('feature enable turned journaling'))
-      expect(await rejectionOf(image.grow(2 ** 25))).to.include({ errnoName: 'ENOTSUP' })
+      expect(await rejectionOf(image.grow(2 ** 25))).to.include({ code: 'ENOTSUP' })
     })
 
     describe('are refused with the reason, and leave the header as it was,', () => {
@@ -481,7 +481,7 @@ for (const release of releasesUnderTest()) {
 
       async function expectRefusal(work: Promise<unknown>, reason: string): Promise<void> {
         const error = await rejectionOf(work)
-        expect(error).to.include({ errnoName: 'ENOTSUP' })
+        expect(error).to.include({ code: 'ENOTSUP' })
         expect(error.message).to.include(reason)
       }
 
@@ -492,7 +492,7 @@ for (const release of releasesUnderTest()) {
         spoil: (pool: Pool, header: string) => Promise<unknown>
       ): Promise<string> {
         const image = await (await rbd.create('rbd', name, 2 ** 20)).createSnapshot('s')
-        const [pool, header] = [await rados!.pool('rbd'), `rbd_header.${image.id}`]
+        const [pool, header] = [await rados!.openPool('rbd'), `rbd_header.${image.id}`]
         await spoil(pool, header)
         const { version } = await pool.stat(header)
         await expectRefusal(image.grow(2 ** 21), reason)
@@ -500,7 +500,7 @@ for (const release of releasesUnderTest()) {
         await expectRefusal(image.protect('s'), reason)
         await expectRefusal(image.at('s').clone('rbd', `${name}-clone`), reason)
         expect(await pool.stat(header)).to.include({ version })
-        expect(await rejectionOf(rbd.open('rbd', `${name}-clone`))).to.include({ errnoName: 'ENOENT' })
+        expect(await rejectionOf(rbd.open('rbd', `${name}-clone`))).to.include({ code: 'ENOENT' })
         return image.id
       }
 
@@ -540,7 +540,7 @@ for (const release of releasesUnderTest()) {
       it('for an image of format 1, which is listed and keeps its name', async () => {
         await script('create old -s 1M --image-format 1')
         await expectRefusal(rbd.open('rbd', 'old'), 'format 1')
-        expect(await rejectionOf(rbd.create('rbd', 'old', 1))).to.include({ errnoName: 'EEXIST' })
+        expect(await rejectionOf(rbd.create('rbd', 'old', 1))).to.include({ code: 'EEXIST' })
         expect((await rbd.list('rbd').next()).value).to.deep.equal({ name: 'old', id: '' })
       })
     })

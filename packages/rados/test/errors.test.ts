@@ -1,5 +1,4 @@
-import { RadosError } from '@cephwire/rados'
-import { unless } from '@cephwire/rados/work'
+import { ignoreErrno, RadosError } from '@cephwire/rados'
 import { expect } from 'chai'
 
 const failure = (work: Promise<unknown>): Promise<unknown> =>
@@ -8,15 +7,15 @@ const failure = (work: Promise<unknown>): Promise<unknown> =>
     (error: unknown) => error
   )
 
-describe('unless()', () => {
+describe('ignoreErrno()', () => {
   const missing = new RadosError(2, { pool: 'p', oid: 'o' })
 
   it('gives undefined for the error that it names, and the result without one', async () => {
-    expect(await unless('ENOENT', Promise.reject<number>(missing))).to.equal(undefined)
-    expect(await unless('ENOENT', Promise.resolve(7))).to.equal(7)
+    expect(await ignoreErrno('ENOENT', Promise.reject<number>(missing))).to.equal(undefined)
+    expect(await ignoreErrno('ENOENT', Promise.resolve(7))).to.equal(7)
   })
 
   it('throws other errors', async () => {
-    expect(await failure(unless('EEXIST', Promise.reject(missing)))).to.equal(missing)
+    expect(await failure(ignoreErrno('EEXIST', Promise.reject(missing)))).to.equal(missing)
   })
 })
