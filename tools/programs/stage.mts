@@ -24,12 +24,13 @@ export function realStage(conf: string): Stage {
   }
 }
 
-/** Three monitors in this process, with cephx, in secure mode. */
+/** A cluster with sample data in this process, with cephx, in secure mode. */
 export async function embeddedStage(): Promise<Stage> {
-  const cluster = await createTestCluster({ monitors: 3 })
+  const cluster = await createTestCluster({ monitors: 3, osds: 3, managers: 1, sampleData: true })
   return {
-    title: 'Cephwire meets a cluster of three monitors in this process, with cephx and encrypted connections',
-    options: { monHost: cluster.monHost, key: cluster.adminKey, msMode: 'secure' },
+    title: 'Cephwire meets a cluster in this process, with cephx and encrypted connections',
+    // CEPH_CONF and CEPH_ARGS may name another cluster.
+    options: { monHost: cluster.monHost, fsid: cluster.fsid, key: cluster.adminKey, msMode: 'secure', env: {} },
     writable: true,
     changeMonMap: async () => {
       await cluster.addMonitor('d')

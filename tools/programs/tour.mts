@@ -36,6 +36,10 @@ interface Status {
   readonly osdmap?: { readonly num_osds?: number; readonly num_up_osds?: number }
 }
 
+interface Df {
+  readonly pools: readonly { readonly name: string; readonly stats: Readonly<Record<'objects' | 'stored', number>> }[]
+}
+
 async function showStatus(mon: MonClient): Promise<void> {
   heading('The cluster')
   const { value, took } = await timed(() => mon.command({ prefix: 'status', format: 'json' }))
@@ -45,6 +49,13 @@ async function showStatus(mon: MonClient): Promise<void> {
   line('quorum', status.quorum_names.join(', '))
   line('osds', `${status.osdmap?.num_osds ?? 0}, ${status.osdmap?.num_up_osds ?? 0} up`)
   line('asked in', millis(took))
+}
+
+async function showPools(mon: MonClient): Promise<void> {
+  const { pools } = (await mon.command({ prefix: 'df', format: 'json' })).json<Df>()
+  if (pools.length > 0) heading('The pools')
+  for (const { name, stats } of pools)
+    line(name, `${stats.objects} objects, ${(stats.stored / 2 ** 20).toFixed(1)} MiB`)
 }
 
 async function showMonitors(mon: MonClient): Promise<void> {
@@ -118,6 +129,7 @@ try {
   try {
     await showSession(mon, took)
     await showStatus(mon)
+    await showPools(mon)
     await showMonitors(mon)
     await showParallelCommands(mon)
     await showPushed(mon, stage)

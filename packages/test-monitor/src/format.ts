@@ -1,4 +1,5 @@
 /* How Ceph prints JSON, tables, sizes and times. */
+import { checkOptions } from '@cephwire/internal'
 
 /** A value that JSON can express. A bigint is a number with all its digits. */
 export type JsonValue =
@@ -11,11 +12,14 @@ const MAX_DEPTH = 256
 export class JsonFormatError extends TypeError {}
 
 /**
- * JSON in the layout of Ceph's JSONFormatter. Properties that are undefined are left out.
+ * Returns JSON in the layout of Ceph's JSONFormatter: that of `-f json`, or with `pretty` that of `-f json-pretty`.
+ * Properties that are undefined are left out.
  *
  * @throws JsonFormatError
  */
-export function formatJson(value: JsonValue, pretty = false): string {
+export function formatJson(value: JsonValue, options: { readonly pretty?: boolean | undefined } = {}): string {
+  checkOptions(options, { pretty: 'boolean' }, 'formatJson')
+  const { pretty = false } = options
   return write(value, pretty ? '\n' : '', pretty, 0) + (pretty ? '\n' : '')
 }
 
@@ -76,7 +80,7 @@ const controls: ReadonlyMap<string, string> = new Map([
 
 /** JSON that ends with a newline in every format, as many of the monitors' commands print it. */
 export function jsonLine(value: JsonValue, format: string): string {
-  return format === 'json' ? `${formatJson(value)}\n` : formatJson(value, true)
+  return format === 'json' ? `${formatJson(value)}\n` : formatJson(value, { pretty: true })
 }
 
 /** The JSON of a map: its types name their fields, which JsonValue does not. */
@@ -107,23 +111,23 @@ export function formatTable(columns: readonly Column[], rows: readonly (readonly
   )
 }
 
-const prefixes = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei']
+const binaryUnits = [' B', ' KiB', ' MiB', ' GiB', ' TiB', ' PiB', ' EiB']
+const decimalUnits = ['', 'k', 'M', 'G', 'T', 'P', 'E']
+/** Ceph drops decimals until a number with its unit fits. */
+const MAX_SCALED_LENGTH = 7
 
 /** `43 KiB`, `1.3 MiB`: src/include/types.h, byte_u_t */
-export function formatBytes(bytes: bigint): string {
-  let index = 0
-  let divisor = 1n
-  while (bytes / divisor >= 1024n && index < prefixes.length - 1) {
-    divisor *= 1024n
-    index++
-  }
-  return `${threeDigits(bytes, divisor)} ${prefixes[index]!}B`
-}
+export const formatBytes = (bytes: number): string => formatScaled(Math.floor(bytes), 1024, binaryUnits)
 
-function threeDigits(bytes: bigint, divisor: bigint): string {
-  if (bytes % divisor === 0n) return String(bytes / divisor)
-  const fraction = bytes / divisor < 10n ? 1 : 0
-  return (Number(bytes) / Number(divisor)).toFixed(fraction)
+/** `999`, `1.23k`: src/include/types.h, si_u_t */
+export const formatCount = (count: number): string => formatScaled(Math.floor(count), 1000, decimalUnits)
+
+function formatScaled(value: number, base: number, units: readonly string[]): string {
+  let index = 0
+  while (value >= base ** (index + 1) && index < units.length - 1) index++
+  const scaled = value / base ** index
+  const candidates = (Number.isInteger(scaled) ? [0] : [2, 1, 0]).map(digits => scaled.toFixed(digits) + units[index]!)
+  return candidates.find(text => text.length <= MAX_SCALED_LENGTH) ?? candidates.at(-1)!
 }
 
 const MINUTE = 60

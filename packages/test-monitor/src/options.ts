@@ -1,12 +1,11 @@
 import { AuthMethod, CryptoKeyType } from '@cephwire/auth'
 import { ConMode } from '@cephwire/messenger'
 import { isIP } from 'node:net'
-import { wrongOption } from '@cephwire/internal'
+import { checkOptions, optionError } from '@cephwire/internal'
 import { listenTcp } from './connection/listener.js'
-import { TestMonitorError } from './errors.js'
 import type { Clock } from '@cephwire/messenger'
 import type { RandomBytes } from '@cephwire/auth'
-import type { OptionKinds } from '@cephwire/internal'
+import type { OptionKinds, WrongOption } from '@cephwire/internal'
 import type { Uuid } from '@cephwire/codec'
 import type { Listen } from './connection/listener.js'
 
@@ -65,6 +64,11 @@ export interface TestClusterOptions {
   readonly osds?: number
   /** Managers that run the commands of the cluster: x, y, … The first is active. Default 0. */
   readonly managers?: number
+  /**
+   * Adds the pools `rbd` and `vms` with RBD images, snapshots and a clone, and the pool `data` with objects. Needs
+   * `osds`. Default false.
+   */
+  readonly sampleData?: boolean
   /** Connection modes that clients may choose from. Default both. */
   readonly msModes?: readonly ('secure' | 'crc')[]
   /** Address to listen on. Default 127.0.0.1. */
@@ -91,15 +95,16 @@ export interface TestClusterOptions {
   readonly serviceTicketTtl?: number
 }
 
-const optionKinds = {
-  monitors: 'number',
+export const clusterOptionKinds = {
+  monitors: 'size',
   auth: ['cephx', 'none'],
   keyType: ['aes', 'aes256k'],
-  osds: 'number',
-  managers: 'number',
+  osds: 'size',
+  managers: 'size',
+  sampleData: 'boolean',
   msModes: 'object',
   host: 'string',
-  port: 'number',
+  port: 'size',
   listen: 'function',
   fsid: 'string',
   clock: 'object',
@@ -122,9 +127,11 @@ export const authMethods: Readonly<Record<'cephx' | 'none', AuthMethod>> = {
 }
 export const conModes: Readonly<Record<'secure' | 'crc', ConMode>> = { secure: ConMode.Secure, crc: ConMode.Crc }
 
+const DEFAULT_MONITORS = 3
 const MAX_MONITORS = 26
+export const MAX_PORT = 65_535
 
-export function placeOf({ listen = listenTcp, host = '127.0.0.1' }: TestClusterOptions): PlaceOfMonitors {
+export function listenerOf({ listen = listenTcp, host = '127.0.0.1' }: TestClusterOptions): Listener {
   return { listen, host }
 }
 
@@ -137,21 +144,34 @@ export interface TestMonitorInit {
   readonly ports: { readonly v2: number; readonly v1: number }
 }
 
-type PlaceOfMonitors = Pick<TestMonitorInit, 'listen' | 'host'>
+type Listener = Pick<TestMonitorInit, 'listen' | 'host'>
 
-/** Names and ports of the monitors. @throws TestMonitorError for invalid options */
+/** @throws TypeError for an unknown option or a value of the wrong type, RangeError for a value out of range */
+export function checkClusterOptions(options: TestClusterOptions, method: string): void {
+  checkOptions(options, clusterOptionKinds, method)
+  const { monitors = DEFAULT_MONITORS, port = 0, osds = 0, host, msModes } = options
+  const refuse = (option: string, message: string, code: WrongOption['code']): never => {
+    throw optionError(method, { option, message, code })
+  }
+  if (monitors < 1 || monitors > MAX_MONITORS) {
+    refuse('monitors', `expected 1 to ${MAX_MONITORS}, not ${monitors}`, 'ERR_OUT_OF_RANGE')
+  }
+  if (port + 2 * monitors - 1 > MAX_PORT) {
+    refuse('port', `${2 * monitors} ports from ${port} exceed ${MAX_PORT}`, 'ERR_OUT_OF_RANGE')
+  }
+  if (host !== undefined && isIP(host) === 0) refuse('host', 'expected an IP address', 'ERR_INVALID_ARG_VALUE')
+  if (msModes !== undefined && !(Array.isArray(msModes) && msModes.every(isMode))) {
+    refuse('msModes', 'expected an array of secure and crc', 'ERR_INVALID_ARG_VALUE')
+  }
+  if (options.sampleData === true && osds === 0) refuse('sampleData', 'needs the option osds', 'ERR_INVALID_ARG_VALUE')
+}
+
+const isMode = (mode: string): boolean => Object.hasOwn(conModes, mode)
+
+/** Returns the names and ports of the monitors. */
 export function planMonitors(options: TestClusterOptions): TestMonitorInit[] {
-  const wrong = wrongOption(options, optionKinds, true)
-  if (wrong !== undefined) throw new TestMonitorError(`Option ${wrong.option}: ${wrong.message}`)
-  const { monitors = 3, port = 0 } = options
-  const { listen, host } = placeOf(options)
-  if (!Number.isInteger(monitors) || monitors < 1 || monitors > MAX_MONITORS) {
-    throw new TestMonitorError(`A cluster has 1 to ${MAX_MONITORS} monitors, not ${monitors}`)
-  }
-  if (isIP(host) === 0) throw new TestMonitorError(`Not an IP address: ${JSON.stringify(host)}`)
-  if (!Number.isInteger(port) || port < 0 || port + 2 * monitors - 1 > 65_535) {
-    throw new TestMonitorError(`Not a port that ${2 * monitors} fit behind: ${port}`)
-  }
+  const { monitors = DEFAULT_MONITORS, port = 0 } = options
+  const { listen, host } = listenerOf(options)
   return Array.from({ length: monitors }, (_, i) => ({
     name: String.fromCharCode(97 + i),
     listen,

@@ -1,18 +1,18 @@
 import { once } from 'node:events'
 import { mkdir, rm, rmdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { checkOptions, optionError } from '@cephwire/internal'
 import { checkDirectory, CONF_FILES } from './conf.js'
-import { createTestCluster } from './test-cluster.js'
+import { createTestMonitor } from './test-cluster.js'
+import { clusterOptionKinds } from './options.js'
 import type { TestClusterOptions } from './options.js'
+import type { OptionKinds } from '@cephwire/internal'
 
-/** What `cephwire test-monitor` runs. */
-export interface RunTestMonitorOptions extends Pick<
-  TestClusterOptions,
-  'monitors' | 'osds' | 'managers' | 'auth' | 'keyType' | 'host' | 'port'
-> {
+/** Options of `runTestMonitor()`. The default is one monitor. */
+export interface RunTestMonitorOptions extends TestClusterOptions {
   /** Directory for ceph.conf and keyring. If it does not exist, it exists only while the monitors run. */
   readonly dir: string
-  /** Ends the monitors. */
+  /** Stops the cluster. */
   readonly signal: AbortSignal
   /** Receives one line of JSON when the monitors are ready. */
   readonly print: (line: string) => void
@@ -30,32 +30,49 @@ export interface TestMonitorReady {
   readonly note: string
 }
 
+const runKinds = {
+  ...clusterOptionKinds,
+  dir: 'string',
+  signal: 'signal',
+  print: 'function'
+} as const satisfies OptionKinds<RunTestMonitorOptions>
+
 /**
- * Runs monitors for other programs until the signal comes, and leaves nothing behind.
+ * Runs a cluster for other programs until the signal is aborted, and then removes its files. Implements
+ * `cephwire test-monitor`.
  *
- * @throws TestMonitorError when a port is taken, or the directory is that of a real cluster or has files of one
+ * @throws the signal's reason, once the cluster has stopped
+ * @throws TestMonitorError if a port is in use, or the directory belongs to a real cluster
  */
-export async function runTestMonitor({ dir, signal, print, ...options }: RunTestMonitorOptions): Promise<void> {
-  const place = resolve(dir)
-  await checkDirectory(place)
-  const cluster = await createTestCluster({ monitors: 1, ...options })
+export async function runTestMonitor(init: RunTestMonitorOptions): Promise<never> {
+  checkOptions(init, runKinds, 'runTestMonitor')
+  for (const option of ['dir', 'signal', 'print'] as const) {
+    if ((init as Partial<RunTestMonitorOptions> | undefined)?.[option] !== undefined) continue
+    throw optionError('runTestMonitor', { option, message: 'is required', code: 'ERR_INVALID_ARG_TYPE' })
+  }
+  const { dir, signal, print, ...options } = init
+  const directory = resolve(dir)
+  await checkDirectory(directory)
+  signal.throwIfAborted()
+  const cluster = await createTestMonitor(options)
   try {
-    const made = await mkdir(place, { recursive: true })
+    const made = await mkdir(directory, { recursive: true })
     try {
-      const conf = await cluster.writeConf(place)
+      const conf = await cluster.writeConf(directory)
       const ready: TestMonitorReady = {
         fsid: cluster.fsid,
         mon_host: cluster.monHost,
         conf,
-        keyring: join(place, 'keyring'),
+        keyring: join(directory, 'keyring'),
         auth: options.auth ?? 'cephx',
         monitors: cluster.monitors.map(({ name }) => name),
         note: 'test monitor: keeps everything in memory, not for data'
       }
       print(JSON.stringify(ready))
       if (!signal.aborted) await once(signal, 'abort')
+      throw signal.reason
     } finally {
-      await removeConf(place, made)
+      await removeConf(directory, made)
     }
   } finally {
     await cluster.destroy()
@@ -65,7 +82,7 @@ export async function runTestMonitor({ dir, signal, print, ...options }: RunTest
 /** @param made the topmost directory that was created for `dir`, if any */
 async function removeConf(dir: string, made: string | undefined): Promise<void> {
   for (const name of [...CONF_FILES].reverse()) await rm(join(dir, name), { force: true })
-  // Not empty when somebody else has put something there: it is theirs.
+  // A directory that has other files stays.
   if (made === undefined) return
   for (let path = dir; path.startsWith(made); path = dirname(path)) await rmdir(path).catch(() => undefined)
 }

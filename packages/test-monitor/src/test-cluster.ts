@@ -3,29 +3,43 @@ import { formatEntityAddrvec } from '@cephwire/codec'
 import { ServiceId } from '@cephwire/auth'
 import { CommandTable } from './command/command-table.js'
 import { formatKeyring } from './services/auth.js'
-import { builtinCommands } from './services/index.js'
+import { builtinCommands, managerCommands } from './services/index.js'
 import { tellCommands } from './services/requests.js'
 import { ClusterState } from './state/cluster-state.js'
 import { TestMonitor } from './test-monitor.js'
 import { TestMonitorError } from './errors.js'
-import { ObjectStore } from './osd/objects.js'
+import { builtinClassMethods } from './osd/classes/index.js'
 import { TestOsd } from './osd/test-osd.js'
 import { TestManager } from './test-manager.js'
 import { Watches } from './osd/watches.js'
-import { authMethods, conModes, defaultTestMonitorLimits, keyTypes, placeOf, planMonitors } from './options.js'
+import {
+  authMethods,
+  checkClusterOptions,
+  clusterOptionKinds,
+  conModes,
+  defaultTestMonitorLimits,
+  keyTypes,
+  listenerOf,
+  MAX_PORT,
+  planMonitors
+} from './options.js'
 import { formatConf, writeConfFiles } from './conf.js'
 import { join } from 'node:path'
+import { checkOptions, onAbort, optionError, setTimer } from '@cephwire/internal'
 import { InFlight } from './connection/in-flight.js'
+import { parseSignature } from './command/signature.js'
+import { addSampleData } from './sample-data.js'
 import type { AuthChange, AuthEntry } from './state/auth-state.js'
 import type { ClusterContext } from './connection/mon-session.js'
 import type { MsMode } from './conf.js'
 import type { NewLogEntry } from './state/log-state.js'
 import type { TestClusterOptions, TestMonitorInit } from './options.js'
-import type { ClassMethod } from './osd/steps.js'
+import type { ClassMethod } from './osd/classes/class-method.js'
 import type { OsdContext } from './osd/test-osd.js'
 import type { ManagerContext } from './test-manager.js'
+import type { OptionKinds } from '@cephwire/internal'
 
-/** Options of `conf` and `writeConf`. */
+/** Options of `formatConf()` and `writeConf()`. */
 export interface ConfOptions {
   /** `legacy` lists only addresses of msgr1; the others force a mode of msgr2. Default: the reader chooses. */
   readonly msMode?: MsMode
@@ -34,6 +48,28 @@ export interface ConfOptions {
   /** More lines for [global]. */
   readonly settings?: Readonly<Record<string, string>>
 }
+
+/** Options of `close()`. */
+export interface CloseOptions {
+  /** Destroys the cluster. `close()` then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined
+  /** Milliseconds after which the cluster is destroyed. Default 0: no limit but `limits.handlerTimeout`. */
+  readonly timeout?: number | undefined
+}
+
+const confKinds = {
+  msMode: ['legacy', 'crc', 'secure'],
+  clientDir: 'string',
+  settings: 'object'
+} as const satisfies OptionKinds<ConfOptions>
+
+const closeKinds = {
+  signal: 'signal',
+  timeout: 'number'
+} as const satisfies OptionKinds<CloseOptions>
+
+/** Time for the last replies to reach the network, in case a client does not read. */
+const FLUSH_TIMEOUT_MS = 1000
 
 const allowAll = { mon: 'allow *', osd: 'allow *', mds: 'allow *', mgr: 'allow *' }
 
@@ -45,10 +81,10 @@ export class TestCluster implements AsyncDisposable {
   readonly commands: CommandTable = new CommandTable()
   /** The commands of `ceph tell mon.a`. */
   readonly tellCommands: CommandTable = new CommandTable()
-  /** What `exec` of a client finds on the OSDs, by class and method: `lock.lock`. Add your own. */
-  readonly objectClasses: Map<string, ClassMethod> = new Map()
+  /** The methods that `exec` calls, by `class.method`. The classes `lock` and `rbd` are built in. Add your own. */
+  readonly objectClasses: Map<string, ClassMethod> = builtinClassMethods()
   readonly #auth: 'cephx' | 'none'
-  readonly #place: Pick<TestMonitorInit, 'listen' | 'host'>
+  readonly #listener: Pick<TestMonitorInit, 'listen' | 'host'>
   readonly #context: ClusterContext
   readonly #keyServer: KeyServer
   readonly #stopListening: () => void
@@ -62,7 +98,7 @@ export class TestCluster implements AsyncDisposable {
   constructor(options: TestClusterOptions, monitors: readonly TestMonitor[]) {
     const { auth = 'cephx', keyType = 'aes', msModes = ['secure', 'crc'], clock, random } = options
     this.#auth = auth
-    this.#place = placeOf(options)
+    this.#listener = listenerOf(options)
     this.#monitors = monitors
     const state = new ClusterState({
       fsid: options.fsid,
@@ -104,7 +140,7 @@ export class TestCluster implements AsyncDisposable {
     }
     const { clock: now } = state.time
     const daemonContext = {
-      ...this.#place,
+      ...this.#listener,
       state,
       inFlight,
       secrets: auth === 'none' ? undefined : this.#keyServer,
@@ -112,7 +148,9 @@ export class TestCluster implements AsyncDisposable {
     }
     this.#osdContext = {
       ...daemonContext,
-      ...{ objects: new ObjectStore(), watches: new Watches(now), answers: new Map(), classes: this.objectClasses }
+      watches: new Watches(now),
+      answers: new Map(),
+      classes: this.objectClasses
     }
     this.#managerContext = { ...this.#context, ...daemonContext, managers: this.#managers }
     state.auth.set('mon.', { caps: { mon: 'allow *' } })
@@ -156,8 +194,10 @@ export class TestCluster implements AsyncDisposable {
     return formatKeyring(this.state.auth.entries.filter(({ entity }) => entity.id !== ''))
   }
 
-  /** The text of a ceph.conf whose keyring lies in a directory. */
-  conf(dir: string, { msMode, clientDir = dir, settings }: ConfOptions = {}): string {
+  /** Returns the text of a ceph.conf that names the keyring in `dir`. */
+  formatConf(dir: string, options: ConfOptions = {}): string {
+    checkOptions(options, confKinds, 'cluster.formatConf')
+    const { msMode, clientDir = dir, settings } = options
     const legacy = this.#monitors.map(({ v1Addr: { host, port } }) => `[v1:${hostText(host)}:${port}/0]`).join(' ')
     return formatConf({
       fsid: this.fsid,
@@ -176,7 +216,8 @@ export class TestCluster implements AsyncDisposable {
    * @throws TestMonitorError for a directory of a real cluster
    */
   async writeConf(dir: string, options: ConfOptions = {}): Promise<string> {
-    await writeConfFiles(dir, { conf: this.conf(dir, options), keyring: this.keyring })
+    checkOptions(options, confKinds, 'cluster.writeConf')
+    await writeConfFiles(dir, { conf: this.formatConf(dir, options), keyring: this.keyring })
     return join(dir, 'ceph.conf')
   }
 
@@ -202,12 +243,22 @@ export class TestCluster implements AsyncDisposable {
     for (const service of Object.values(ServiceId)) this.#keyServer.wipe(service)
   }
 
-  /** Starts another monitor and adds it to the map. */
+  /**
+   * Starts another monitor and adds it to the monmap.
+   *
+   * @param ports of msgr2 and msgr1. Default: any free ports
+   * @throws TestMonitorError if the name or a port is in use
+   */
   async addMonitor(name: string, ports: { readonly v2?: number; readonly v1?: number } = {}): Promise<TestMonitor> {
+    checkOptions(ports, { v2: 'size', v1: 'size' }, 'cluster.addMonitor')
+    for (const [option, port] of Object.entries(ports)) {
+      const message = `expected at most ${MAX_PORT}, not ${port}`
+      if (port > MAX_PORT) throw optionError('cluster.addMonitor', { option, message, code: 'ERR_OUT_OF_RANGE' })
+    }
     if (this.#monitors.some(monitor => monitor.name === name)) {
       throw new TestMonitorError(`There is a monitor ${JSON.stringify(name)} already`)
     }
-    const monitor = new TestMonitor({ name, ...this.#place, ports: { v2: ports.v2 ?? 0, v1: ports.v1 ?? 0 } })
+    const monitor = new TestMonitor({ name, ...this.#listener, ports: { v2: ports.v2 ?? 0, v1: ports.v1 ?? 0 } })
     monitor.attach(this.#context)
     await monitor.listen()
     this.#monitors = [...this.#monitors, monitor]
@@ -244,6 +295,10 @@ export class TestCluster implements AsyncDisposable {
   /** Starts another manager: the first is active, the others stand by. */
   async addManager(): Promise<TestManager> {
     const number = this.#managers.length
+    for (const command of managerCommands) {
+      const isReplaced = this.commands.lookup(parseSignature(command.signature).prefix) !== undefined
+      if (!isReplaced) this.commands.register(command)
+    }
     const name = 'xyzabcdefghijklmnopqrstuvw'[number] ?? `m${number}`
     const manager = new TestManager(name, this.state.auth.nextGlobalId(), this.#managerContext)
     this.#managers.push(manager)
@@ -259,10 +314,37 @@ export class TestCluster implements AsyncDisposable {
     await monitor.stop()
   }
 
-  /** Refuses new commands and ops, waits for the replies to those in flight, and then stops all daemons. */
-  async close(): Promise<void> {
-    await this.#context.inFlight.drain()
+  /**
+   * Ignores new commands and ops, sends the replies to those that are executing, and then stops all daemons. `await using`
+   * calls it. Idempotent.
+   */
+  async close(options: CloseOptions = {}): Promise<void> {
+    checkOptions(options, closeKinds, 'cluster.close')
+    const { signal, timeout = 0 } = options
+    const { clock } = this.state.time
+    const cleanups: (() => void)[] = []
+    await new Promise<void>(resolve => {
+      if (signal?.aborted === true) return resolve()
+      cleanups.push(onAbort(signal, resolve))
+      if (timeout > 0) cleanups.push(setTimer(clock, timeout, resolve))
+      void this.#drain().then(resolve)
+    })
+    for (const cleanup of cleanups) cleanup()
     await this.destroy()
+    signal?.throwIfAborted()
+  }
+
+  async #drain(): Promise<void> {
+    await this.#context.inFlight.drain()
+    const connections = [
+      ...this.#monitors.flatMap(({ sessions }) => sessions.map(({ connection }) => connection)),
+      ...[...this.#osds, ...this.#managers].flatMap(daemon => daemon.connections)
+    ]
+    const flushed = Promise.allSettled(connections.map(connection => connection.flushed()))
+    await new Promise<void>(resolve => {
+      const cancel = setTimer(this.state.time.clock, FLUSH_TIMEOUT_MS, resolve)
+      void flushed.then(cancel).then(resolve)
+    })
   }
 
   /** Stops all daemons at once and closes their connections. Requests in flight get no reply. */
@@ -280,8 +362,15 @@ export class TestCluster implements AsyncDisposable {
 
 const hostText = (host: string): string => (host.includes(':') ? `[${host}]` : host)
 
-/** Starts monitors on 127.0.0.1 and resolves when they are a quorum. */
+/**
+ * Starts a cluster in this process, by default three monitors on 127.0.0.1. Resolves when the monitors have a quorum and
+ * all other daemons are up.
+ *
+ * @throws TypeError or RangeError for an invalid option
+ * @throws TestMonitorError if a port is in use
+ */
 export async function createTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  checkClusterOptions(options, 'createTestCluster')
   const monitors = planMonitors(options).map(plan => new TestMonitor(plan))
   let cluster: TestCluster | undefined
   try {
@@ -291,6 +380,7 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
     await Promise.all(monitors.map(monitor => monitor.start()))
     for (let i = 0; i < (options.osds ?? 0); i++) await cluster.addOsd()
     for (let i = 0; i < (options.managers ?? 0); i++) await cluster.addManager()
+    if (options.sampleData === true) addSampleData(cluster.state, cluster.osds.length)
     return cluster
   } catch (error) {
     await (cluster?.destroy() ?? Promise.all(monitors.map(monitor => monitor.stop())))
@@ -298,7 +388,8 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
   }
 }
 
-/** Starts a cluster of one monitor. */
-export function createTestMonitor(options: TestClusterOptions = {}): Promise<TestCluster> {
-  return createTestCluster({ monitors: 1, ...options })
+/** Starts a cluster as {@link createTestCluster} does, by default with one monitor. */
+export async function createTestMonitor(options: TestClusterOptions = {}): Promise<TestCluster> {
+  checkOptions(options, clusterOptionKinds, 'createTestMonitor')
+  return createTestCluster({ ...options, monitors: options.monitors ?? 1 })
 }

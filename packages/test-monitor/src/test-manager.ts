@@ -26,7 +26,7 @@ const ANYBODY: AuthEntity = { type: EntityType.Client, id: 'admin' }
  * A manager that runs the commands of the cluster. Its caps are written as those of monitors: `allow *`, `allow r`,
  * `allow command "pg stat"`.
  */
-export class TestManager {
+export class TestManager implements AsyncDisposable {
   /** `x`, `y`, … */
   readonly name: string
   /** Its global_id. */
@@ -60,7 +60,7 @@ export class TestManager {
     return this.#port.connections
   }
 
-  /** Commands that clients have sent here, and not to the monitors. */
+  /** Number of commands that this manager has received. */
   get commandCount(): number {
     return this.#commandCount
   }
@@ -79,6 +79,10 @@ export class TestManager {
     this.#stopped.abort()
     await this.#port.close()
     this.#elect()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
   }
 
   /** The active manager stays it; otherwise the first that runs takes over. */
@@ -111,7 +115,7 @@ export class TestManager {
       monitors: monitors(),
       caller: callerOf(connection, ticket),
       cmd: decodeFront(mgrCommand, message).cmd,
-      input: Uint8Array.from(message.data),
+      input: Buffer.from(message.data),
       signal,
       handlerTimeout: limits.handlerTimeout,
       maxOutputBytes: limits.maxOutputBytes

@@ -11,7 +11,7 @@ import type { TestMonitorInit } from './options.js'
 import type { Topic } from './state/change-feed.js'
 
 /** One monitor of a cluster. It has a port for msgr2 and one for msgr1. */
-export class TestMonitor {
+export class TestMonitor implements AsyncDisposable {
   readonly name: string
   readonly faults: FaultSet = new FaultSet()
   readonly #init: TestMonitorInit
@@ -69,6 +69,7 @@ export class TestMonitor {
     return this.cluster.state.quorum.has(this.name)
   }
 
+  /** Resolves when the monitor rejoins the quorum; undefined while it is a member. */
   get quorumAwaited(): Promise<void> | undefined {
     return this.#awaited?.promise
   }
@@ -125,7 +126,7 @@ export class TestMonitor {
     await this.listen()
     const { signal } = this.#running
     const { state } = this.cluster
-    state.quorum.start(this.name)
+    state.quorum.markRunning(this.name)
     this.#stopWatching = state.onChange('quorum', () => this.#followQuorum(signal))
     this.#followQuorum(signal)
     void this.#tick(signal)
@@ -139,9 +140,13 @@ export class TestMonitor {
     this.#quorumRegained()
     const connections = this.connections
     for (const connection of connections) connection.drop()
-    if (this.#cluster !== undefined) this.cluster.state.quorum.stop(this.name)
+    if (this.#cluster !== undefined) this.cluster.state.quorum.markStopped(this.name)
     const ports = this.#listening.splice(0)
     await Promise.all([...ports.map(port => port.close()), ...connections.map(({ ended }) => ended)])
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
   }
 
   /** Separates the monitor from the other monitors, but not from its clients. */

@@ -31,7 +31,7 @@ describe('runTestMonitor()', () => {
     expect(said.note).to.include('test monitor')
     expect(await readFile(said.conf, 'utf8')).to.include(`mon_host = ${said.mon_host}`)
     end.abort()
-    await running
+    expect(await rejection(running)).to.equal(end.signal.reason)
     expect(lines).to.have.length(1)
     expect(await readdir(parent)).to.deep.equal([])
     const port = Number(/v2:127\.0\.0\.1:(\d+)/.exec(said.mon_host)![1])
@@ -41,11 +41,12 @@ describe('runTestMonitor()', () => {
   it('leaves what others have put into its directory', async () => {
     const end = new AbortController()
     const dir = join(parent, 'made')
-    await runTestMonitor({
+    const running = runTestMonitor({
       dir,
       signal: end.signal,
       print: () => void writeFile(join(dir, 'theirs'), 'x').then(() => end.abort())
     })
+    expect(await rejection(running)).to.equal(end.signal.reason)
     expect(await readdir(dir)).to.deep.equal(['theirs'])
   })
 
@@ -64,7 +65,7 @@ describe('runTestMonitor()', () => {
     }
     // What is left of one that was killed.
     await writeFile(join(parent, 'ceph.conf'), '# A test monitor of @cephwire/test-monitor: not a real cluster\n')
-    await runTestMonitor({ dir: parent, signal, print })
+    expect(await rejection(runTestMonitor({ dir: parent, signal, print }))).to.equal(signal.reason)
   })
 
   it('SV-15: does not touch the directory of a real cluster', async () => {

@@ -257,7 +257,7 @@ describe('A monitor', () => {
     })
 
     it('for statistics: answers for its own fsid', async () => {
-      cluster.state.usage = { kb: 100n, kbUsed: 40n, kbAvail: 60n, numObjects: 3n }
+      cluster.state.usage = { kb: 100, kbUsed: 40, kbAvail: 60, numObjects: 3 }
       client.send(statfs, { version: 0n, fsid: '11111111-1111-1111-1111-111111111111' })
       client.send(statfs, { version: 0n, fsid: cluster.fsid, dataPool: 9n })
       const reply = await client.request(statfs, { version: 0n, fsid: cluster.fsid }, statfsReply)
@@ -315,7 +315,7 @@ describe('A monitor', () => {
       expect(await ask(PoolOpCode.Create, 0, 'rbd')).to.equal(0)
       expect(await ask(PoolOpCode.Create, 0, '')).to.equal(-22)
       expect(await ask(PoolOpCode.CreateSnap, 1, 's1')).to.equal(0)
-      expect(osdmap.pool('rbd')?.snaps).to.deep.equal(new Map([[1, 's1']]))
+      expect(osdmap.pool('rbd')?.snapshots).to.deep.equal(new Map([[1, 's1']]))
       expect(await ask(PoolOpCode.CreateUnmanagedSnap, 1, '')).to.equal(-22)
       expect(await ask(PoolOpCode.DeleteSnap, 1, 's1')).to.equal(0)
       expect(await ask(PoolOpCode.CreateSnap, 9, 's1')).to.equal(-2)

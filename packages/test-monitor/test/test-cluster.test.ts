@@ -214,9 +214,9 @@ describe('createTestCluster()', () => {
 
   it('refuses options that do not exist, and words that mean nothing', async () => {
     const wrong: readonly (readonly [options: object, message: string])[] = [
-      [{ monitor: 3 }, 'Option monitor: unknown, did you mean monitors?'],
-      [{ auth: 'cephX' }, 'Option auth: expected one of cephx, none'],
-      [{ limits: { maxSocket: 1 } }, 'Option limits.maxSocket: unknown, did you mean maxSockets?']
+      [{ monitor: 3 }, 'createTestMonitor(): option monitor: unknown, did you mean monitors?'],
+      [{ auth: 'cephX' }, 'createTestMonitor(): option auth: expected one of cephx, none'],
+      [{ limits: { maxSocket: 1 } }, 'createTestMonitor(): option limits.maxSocket: unknown, did you mean maxSockets?']
     ]
     for (const [options, message] of wrong) expect(await rejection(createTestMonitor(options))).to.include({ message })
   })
@@ -252,9 +252,12 @@ describe('createTestCluster()', () => {
     expect(servers()).to.equal(before)
   })
 
-  it('refuses options that are none', async () => {
-    for (const options of [{ monitors: 0 }, { monitors: 27 }, { host: 'localhost' }, { port: -1 }, { port: 65_535 }]) {
-      expect(await rejection(createTestCluster(options))).to.have.property('code', 'ERR_CEPH_TEST_MONITOR')
+  it('rejects an invalid option with a TypeError, and one out of range with a RangeError', async () => {
+    for (const options of [{ monitors: 0 }, { monitors: 27 }, { osds: 1.5 }, { port: -1 }, { port: 65_535 }]) {
+      expect(await rejection(createTestCluster(options))).to.be.instanceOf(RangeError)
+    }
+    for (const options of [{ host: 'localhost' }, { msModes: ['legacy' as 'crc'] }, { sampleData: true }]) {
+      expect(await rejection(createTestCluster(options))).to.be.instanceOf(TypeError)
     }
   })
 

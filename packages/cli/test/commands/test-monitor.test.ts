@@ -40,8 +40,26 @@ describe('cephwire test-monitor', () => {
     })
   }
 
+  for (const [options, osds, pools] of [
+    [[], '3 osds', 'rbd\nvms\ndata\n'],
+    [['--empty'], '0 osds', ''],
+    [['--empty', '--osds', '2'], '2 osds', '']
+  ] as const) {
+    it(`starts ${osds} and ${pools === '' ? 'no' : 'three'} pools with [${options.join(' ')}]`, async () => {
+      const stop = new AbortController()
+      const io = fakeIo({ signal: stop.signal })
+      const running = run(['test-monitor', '--dir', path('cluster'), ...options], io)
+      const { conf } = await ready(io)
+      const asked = fakeIo()
+      for (const command of ['osd stat', 'osd pool ls']) await run(['-c', String(conf), ...command.split(' ')], asked)
+      stop.abort()
+      expect(await running).to.equal(0)
+      expect(asked.stdout.text()).to.match(new RegExp(`^${osds}:.*\\n${pools}$`))
+    })
+  }
+
   for (const [args, reason] of [
-    [['--monitors', '0'], '--monitors takes a number from 1 to 255'],
+    [['--monitors', '0'], '--monitors takes a number from 1 to 26'],
     [['--port', 'x'], '--port takes a number from 0 to 65535'],
     [['--listen', '127.0.0.1:x'], '--listen takes PORT, ADDRESS or ADDRESS:PORT, not 127.0.0.1:x'],
     [['--auth', 'gss'], '--auth takes cephx or none'],

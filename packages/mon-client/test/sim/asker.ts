@@ -77,9 +77,7 @@ export class Asker {
           { what: 'statfs', ...asks },
           () => client.statfs(call),
           ({ kb, objects }) =>
-            BigInt(kb) === state.usage.kb && BigInt(objects) === state.usage.numObjects
-              ? undefined
-              : `${kb} KiB, ${objects} objects`
+            kb === state.usage.kb && objects === state.usage.numObjects ? undefined : `${kb} KiB, ${objects} objects`
         )
         break
       case 'getOsdMaps': {

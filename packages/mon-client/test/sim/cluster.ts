@@ -41,7 +41,7 @@ export class SimCluster {
     this.#register('sim read', 'r')
     this.#register('sim write', 'rw')
     this.#register('sim refuse', 'r')
-    cluster.state.usage = { kb: 1000n, kbUsed: 400n, kbAvail: 600n, numObjects: 7n }
+    cluster.state.usage = { kb: 1000, kbUsed: 400, kbAvail: 600, numObjects: 7 }
     this.#countSaid()
   }
 

@@ -1,8 +1,10 @@
 import { formatAuthEntity } from '@cephwire/auth'
 import { BlockList } from 'node:net'
+import { checkOptions } from '@cephwire/internal'
 import { parseGrants, profileGrants } from './grants.js'
 import type { AuthEntity } from '@cephwire/auth'
 import type { ArgConstraint, MonGrant } from './grants.js'
+import type { OptionKinds } from '@cephwire/internal'
 
 /** What a request needs. */
 export interface CapRequest {
@@ -17,6 +19,15 @@ export interface CapRequest {
   /** IP of the peer. */
   readonly host?: string
 }
+
+const requestKinds = {
+  entity: 'object',
+  service: 'string',
+  command: 'string',
+  args: 'object',
+  perm: 'string',
+  host: 'string'
+} as const satisfies OptionKinds<CapRequest>
 
 /** What an entity may do at the monitors: src/mon/MonCap.cc. An invalid text allows nothing. */
 export class MonCap {
@@ -36,6 +47,7 @@ export class MonCap {
   static readonly allowAll: MonCap = new MonCap('allow *')
 
   isCapable(request: CapRequest): boolean {
+    checkOptions(request, requestKinds, 'caps.isCapable')
     let allowed = new Set<string>()
     for (const grant of this.#grants) {
       const perms = allowedBy(grant, request)

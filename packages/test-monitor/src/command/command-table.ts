@@ -1,4 +1,6 @@
-import { Errno, fail } from '../errors.js'
+import { Errno } from '@cephwire/codec'
+import { checkOptions } from '@cephwire/internal'
+import { fail } from '../errors.js'
 import { formatJson } from '../format.js'
 import { describeSignature, parseSignature } from './signature.js'
 import type { AuthEntity } from '@cephwire/auth'
@@ -7,6 +9,7 @@ import type { MonCap } from '../caps/mon-cap.js'
 import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { CommandArgs, Signature } from './signature.js'
+import type { OptionKinds } from '@cephwire/internal'
 
 /** Flags of a command: src/mon/MonCommand.h */
 export const CommandFlag = {
@@ -61,8 +64,8 @@ export interface CommandContext {
   readonly caller: CommandCaller
   readonly prefix: string
   readonly args: CommandArgs
-  /** What `ceph -i` sends along. */
-  readonly input: Uint8Array
+  /** The input buffer, as `ceph -i` sends it. */
+  readonly input: Buffer
   /** `plain`, `json`, `json-pretty` or whatever else the client asks for. */
   readonly format: string
   /** Whether the client asks for JSON. A handler that has a text for people returns it when this is false. */
@@ -104,13 +107,27 @@ export interface CommandInit {
 export const commandsOf =
   (module: string, perm: string) =>
   (signature: string, help: string, handler: CommandHandler, flags: number = CommandFlag.None): CommandInit => ({
-    ...{ signature, help, module, perm, flags, handler }
+    signature,
+    help,
+    module,
+    perm,
+    flags,
+    handler
   })
 
 /** A registered command. */
 export interface Command extends Required<Omit<CommandInit, 'signature'>> {
   readonly signature: Signature
 }
+
+const commandKinds = {
+  signature: 'string',
+  help: 'string',
+  module: 'string',
+  perm: 'string',
+  flags: 'size',
+  handler: 'function'
+} as const satisfies OptionKinds<CommandInit>
 
 const MAX_DESCRIPTIONS = 16
 
@@ -125,7 +142,9 @@ export class CommandTable {
    *
    * @throws TypeError when the signature is not valid
    */
-  register({ signature, help = '', module = 'mon', perm = 'r', flags = 0, handler }: CommandInit): this {
+  register(command: CommandInit): this {
+    checkOptions(command, commandKinds, 'commands.register')
+    const { signature, help = '', module = 'mon', perm = 'r', flags = 0, handler } = command
     const parsed = parseSignature(signature)
     this.#descriptions.clear()
     this.#commands.set(parsed.prefix, { signature: parsed, help, module, perm, flags, handler })

@@ -1,5 +1,5 @@
-import { CodecError, isError, toBytes } from '@cephwire/codec'
-import { CommandError, Errno, fail } from '../errors.js'
+import { CodecError, Errno, isError, toBytes } from '@cephwire/codec'
+import { CommandError, fail } from '../errors.js'
 import { formatJson } from '../format.js'
 import { badField, validateArgs } from './signature.js'
 import type { CommandValue } from './signature.js'
@@ -189,5 +189,5 @@ function renderOutput(output: CommandOutput, format: string): Uint8Array {
   if (output === undefined) return NOTHING
   if (ArrayBuffer.isView(output)) return toBytes(output)
   if (typeof output === 'string') return new TextEncoder().encode(output)
-  return new TextEncoder().encode(formatJson(output, format !== 'json'))
+  return new TextEncoder().encode(formatJson(output, { pretty: format !== 'json' }))
 }

@@ -1,5 +1,5 @@
-import { CephFeature, haveFeature, parseEntityAddr } from '@cephwire/codec'
-import { Errno, fail } from '../errors.js'
+import { CephFeature, Errno, haveFeature, parseEntityAddr } from '@cephwire/codec'
+import { fail } from '../errors.js'
 import type { Features } from '@cephwire/codec'
 import type { CommandError } from '../errors.js'
 import type { JsonValue } from '../format.js'
@@ -170,6 +170,9 @@ function validateOne(arg: ArgDesc, value: CommandValue): CommandValue {
       // Clients before Nautilus send a word.
       if (value === dashed(arg.name)) return true
       if (typeof value !== 'boolean') throw badField(arg.name)
+      return value
+    case 'CephOsdName':
+      if (typeof value !== 'string' && !Number.isInteger(value)) throw badField(arg.name)
       return value
     default:
       if (typeof value !== 'string') throw badField(arg.name)

@@ -1,4 +1,6 @@
+import { checkOptions } from '@cephwire/internal'
 import type { Features, Uuid } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 
 /**
  * Faults of a monitor. Frames are those that the monitor sends over one connection, counted from 1: on msgr2 the banner
@@ -47,6 +49,29 @@ export interface Faults {
   readonly refuseConnections?: boolean | undefined
 }
 
+const faultKinds = {
+  dropAfterFrame: 'size',
+  cutFrame: 'size',
+  corruptFrame: 'size',
+  dropAfterByte: 'size',
+  stallAfterFrame: 'size',
+  stallAtBytes: 'size',
+  seqGap: 'size',
+  repeatSeq: 'boolean',
+  delay: 'number',
+  silentTypes: 'object',
+  silentCommands: 'object',
+  silentKeepalive: 'boolean',
+  tidZero: 'boolean',
+  wrongFsid: 'string',
+  unknownMessages: 'object',
+  requiredFeatures: 'bigint',
+  refuseReclaim: 'boolean',
+  v1OnV2Port: 'boolean',
+  msgr20: 'boolean',
+  refuseConnections: 'boolean'
+} as const satisfies OptionKinds<Faults>
+
 /** Faults of a monitor or of one connection. */
 export class FaultSet {
   #faults: Faults = {}
@@ -55,8 +80,9 @@ export class FaultSet {
     return this.#faults
   }
 
-  /** Adds faults. A fault that is undefined ends. */
+  /** Adds faults. Setting a fault to undefined removes it. */
   set(faults: Faults): void {
+    checkOptions(faults, faultKinds, 'faults.set')
     this.#faults = { ...this.#faults, ...faults }
   }
 

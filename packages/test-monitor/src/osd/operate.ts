@@ -1,5 +1,5 @@
 import { inspect } from 'node:util'
-import { decode, encode } from '@cephwire/codec'
+import { decode, encode, Errno } from '@cephwire/codec'
 import { osdMapObjectToPg, PoolFlag } from '@cephwire/maps'
 import { encodeMessage, osdOpReply } from '@cephwire/messages'
 import {
@@ -15,16 +15,16 @@ import {
   reverseBits,
   SNAP_DIR
 } from '@cephwire/messages/osd-ops'
-import { CommandError, Errno, fail } from '../errors.js'
-import { contentAt } from './objects.js'
+import { CommandError, fail } from '../errors.js'
+import { contentAt } from '../state/object-store.js'
 import { runStep } from './steps.js'
 import { isWatchStep } from './watches.js'
 import type { PgId } from '@cephwire/codec'
 import type { PgPool } from '@cephwire/maps'
 import type { EncodedMessage, MOSDOp } from '@cephwire/messages'
 import type { HObject } from '@cephwire/messages/osd-ops'
-import type { ObjectName, StoredObject } from './objects.js'
-import type { Draft, SnapContext, StepInput, StepOutput } from './steps.js'
+import type { ObjectName, SnapContext, StoredObject } from '../state/object-store.js'
+import type { Draft, StepInput, StepOutput } from './steps.js'
 import type { OsdContext } from './test-osd.js'
 import type { Client } from './watches.js'
 
@@ -57,7 +57,6 @@ const MAX_WRITE_REPLY = 64
 /** osd_max_pgls */
 const MAX_LISTED = 1024
 const ALL_NAMESPACES = '\x01'
-const EOVERFLOW = 75
 
 /** Does an operation, or none of its steps. A write that comes again is not done again: it gets the same answer. */
 export function operate(context: OsdContext, received: Received): Answer {
@@ -70,16 +69,22 @@ export function operate(context: OsdContext, received: Received): Answer {
     answers.set(id, done)
     if (answers.size > MAX_ANSWERS) answers.delete(answers.keys().next().value!)
   }
-  return answer(context, op, done, writes && (op.flags & OsdFlag.ReturnVec) === 0)
+  const reply = answer(context, op, done, writes && (op.flags & OsdFlag.ReturnVec) === 0)
+  if (writes || done.changes) context.state.io.count(op.oloc.pool, 'write', received.data.length)
+  else context.state.io.count(op.oloc.pool, 'read', reply.data.length)
+  return reply
 }
 
 function perform(context: OsdContext, { op, data, client, errno }: Received): Done {
-  const { state, objects, watches, classes } = context
+  const { state, watches, classes } = context
+  const { objects } = state
   const name: ObjectName = { pool: op.oloc.pool, nspace: op.oloc.nspace, key: op.oloc.key, oid: op.oid }
   const object = objects.get(name)
   const content = op.snapid === NO_SNAP || op.snapid === SNAP_DIR ? object.head : contentAt(object, op.snapid)
   const find = (other: ObjectName): StoredObject => objects.get(other)
-  const draft: Draft = { object, snapid: op.snapid, now: op.mtime, classes, find, content }
+  const caller = { name: client.connection.peer.name, addr: client.addr }
+  const classContext = { caller, now: state.now(), snapSeq: object.snapSeq }
+  const draft: Draft = { object, snapid: op.snapid, now: op.mtime, classes, classContext, find, content }
   const key = Object.values(name).join('\0')
   const steps: StepOutput[] = []
   // OSDs refuse what neither reads nor writes.
@@ -108,7 +113,7 @@ function perform(context: OsdContext, { op, data, client, errno }: Received): Do
   }
   if (draft.content !== content && (op.flags & OsdFlag.ReturnVec) !== 0) {
     const isTooLong = steps.some(({ output }) => (output?.length ?? 0) > MAX_WRITE_REPLY)
-    if (isTooLong) return { result: -EOVERFLOW, steps: [], version: object.version, changes: false }
+    if (isTooLong) return { result: -Errno.EOVERFLOW, steps: [], version: object.version, changes: false }
   }
   if (draft.content === content) return { result, steps, version: object.version, changes: false }
   const snaps = snapContextOf(state.osdmap.map.pools.get(name.pool)!, op)
@@ -129,11 +134,11 @@ function snapContextOf({ flags, snaps, snapSeq }: PgPool, { snapSeq: seq, snaps:
 }
 
 /** One page of the objects of a placement group. */
-function listObjects({ state, objects }: OsdContext, { oloc, pgid }: MOSDOp, { step, input }: StepInput): StepOutput {
+function listObjects({ state }: OsdContext, { oloc, pgid }: MOSDOp, { step, input }: StepInput): StepOutput {
   const { map } = state.osdmap
   const { count } = decode(pgNlsUnion, step.union.subarray(0, pgNlsUnion.min))
   const from = decode(hobjectCodec, input)
-  const all = objects.in(oloc.pool).flatMap(({ name }) => {
+  const all = state.objects.in(oloc.pool).flatMap(({ name }) => {
     const { pool, nspace, key, oid } = name
     if (oloc.nspace !== ALL_NAMESPACES && oloc.nspace !== nspace) return []
     const { hash, pg } = osdMapObjectToPg(map, { pool, name: oid, key, namespace: nspace })!

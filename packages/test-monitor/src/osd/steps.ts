@@ -1,7 +1,7 @@
 /*
   What the steps of an operation do            src/osd/PrimaryLogPG.cc, do_osd_ops()
 */
-import { CodecError, compareUtf8, crc32c, decode, decodeByteString, encode, ownBytes } from '@cephwire/codec'
+import { CodecError, compareUtf8, crc32c, decode, decodeByteString, encode, Errno } from '@cephwire/codec'
 import { list, u32 } from '@cephwire/codec/struct'
 import {
   assertVerUnion,
@@ -34,24 +34,13 @@ import {
   writeSameUnion,
   xattrUnion
 } from '@cephwire/messages/osd-ops'
-import { fail, CommandError, Errno } from '../errors.js'
-import { contentAt, emptyContent } from './objects.js'
+import { toBuffer } from '@cephwire/internal'
+import { fail, CommandError } from '../errors.js'
+import { contentAt, emptyContent, MAX_OBJECT_BYTES } from '../state/object-store.js'
 import type { Codec, Utime } from '@cephwire/codec'
 import type { OsdStep } from '@cephwire/messages'
-import type { ObjectContent, ObjectName, StoredObject } from './objects.js'
-
-/** The snapshots that a write keeps apart. */
-export interface SnapContext {
-  readonly seq: bigint
-  /** The newest first. */
-  readonly snaps: readonly bigint[]
-}
-
-/** A method of an object class: what `exec` calls. It changes the object by its return value. */
-export type ClassMethod = (
-  input: Uint8Array,
-  object: ObjectContent | undefined
-) => { readonly output?: Uint8Array; readonly object?: Partial<ObjectContent> }
+import type { ObjectContent, ObjectName, StoredObject } from '../state/object-store.js'
+import type { ClassMethod, ClassMethodContext } from './classes/class-method.js'
 
 /** An operation on one object, which its steps change until they are all done. */
 export interface Draft {
@@ -60,6 +49,7 @@ export interface Draft {
   /** When the client made the change. */
   readonly now: Utime
   readonly classes: ReadonlyMap<string, ClassMethod>
+  readonly classContext: ClassMethodContext
   /** Another object of the cluster. */
   readonly find: (name: ObjectName) => StoredObject
   /** Undefined while the object does not exist. */
@@ -81,8 +71,6 @@ type Step = (draft: Draft, given: StepInput) => StepOutput | undefined
 
 /** As many entries of an omap as OSDs give at once: osd_max_omap_entries_per_request */
 const MAX_ENTRIES = 1024
-/** osd_max_object_size */
-const MAX_OBJECT_BYTES = 128 * 1024 * 1024
 const NO_BYTES = Buffer.alloc(0)
 
 /** The union of a step: what is behind its fields is not looked at. */
@@ -136,13 +124,13 @@ const resized = (data: Buffer, size: number): Buffer =>
   size <= data.length ? data.subarray(0, size) : written(data, size, NO_BYTES)
 
 /** Name and value of an attribute. */
-function xattrOf(given: StepInput): readonly [name: string, value: Uint8Array, args: ReturnType<typeof xattrArgs>] {
+function xattrOf(given: StepInput): readonly [name: string, value: Buffer, args: ReturnType<typeof xattrArgs>] {
   const args = xattrArgs(given)
   const end = args.nameLen + args.valueLen
   // A copy: the input is a view of what was received.
   return [
     decodeByteString(Buffer.from(given.input.subarray(0, args.nameLen))),
-    given.input.slice(args.nameLen, end),
+    Buffer.from(given.input.subarray(args.nameLen, end)),
     args
   ]
 }
@@ -175,14 +163,11 @@ const compareXattr: Step = (draft, given) => {
 }
 
 function check(cmpOp: number, order: number): void {
-  if (compared.get(cmpOp)?.(order) !== true) throw new CommandError(-ECANCELED, 'the comparison is false')
+  if (compared.get(cmpOp)?.(order) !== true) throw fail(Errno.ECANCELED, 'the comparison is false')
 }
 
 /** What a sum begins with. */
 const CRC_SEED = 0xffffffff
-const ECANCELED = 125
-const ENODATA = 61
-const EOVERFLOW = 75
 
 const sorted = (omap: ReadonlyMap<string, Uint8Array>): readonly (readonly [string, Uint8Array])[] =>
   [...omap].sort(([a], [b]) => compareUtf8(a, b))
@@ -241,7 +226,7 @@ const steps: Readonly<Record<number, Step>> = {
     const { ver } = argsOf(assertVerUnion, given)
     if (ver === 0n) throw fail(Errno.EINVAL, 'no version')
     if (ver < object.version) throw fail(Errno.ERANGE, 'the object is newer')
-    if (ver > object.version) throw new CommandError(-EOVERFLOW, 'the object is older')
+    if (ver > object.version) throw fail(Errno.EOVERFLOW, 'the object is older')
     return undefined
   },
   [OsdOpCode.ListSnaps]({ object }) {
@@ -286,7 +271,7 @@ const steps: Readonly<Record<number, Step>> = {
   [OsdOpCode.GetXattr](draft, given) {
     const [name] = xattrOf(given)
     const output = existing(draft).xattrs.get(name)
-    if (output === undefined) throw new CommandError(-ENODATA, `no attribute ${name}`)
+    if (output === undefined) throw fail(Errno.ENODATA, `no attribute ${name}`)
     return { output }
   },
   [OsdOpCode.GetXattrs]: draft => ({ output: encode(valuesByKey, existing(draft).xattrs) }),
@@ -348,10 +333,10 @@ const steps: Readonly<Record<number, Step>> = {
   },
   [OsdOpCode.OmapSetVals](draft, { input }) {
     // Copies: they are views of what was received.
-    const values = Array.from(decode(valuesByKey, input), ([key, value]) => [key, ownBytes(value)] as const)
+    const values = Array.from(decode(valuesByKey, input), ([key, value]) => [key, Buffer.from(value)] as const)
     return change(draft, { omap: new Map([...(draft.content?.omap ?? []), ...values]) })
   },
-  [OsdOpCode.OmapSetHeader]: (draft, { input }) => change(draft, { omapHeader: ownBytes(input) }),
+  [OsdOpCode.OmapSetHeader]: (draft, { input }) => change(draft, { omapHeader: Buffer.from(input) }),
   [OsdOpCode.OmapClear]: draft => change(draft, { omap: new Map(), omapHeader: (existing(draft), NO_BYTES) }),
   [OsdOpCode.OmapRmKeys]: (draft, { input }) =>
     change(draft, { omap: without(existing(draft).omap, decode(keySet, input)) }),
@@ -377,8 +362,10 @@ const steps: Readonly<Record<number, Step>> = {
     const name = `${text(0, classLen)}.${text(classLen, classLen + methodLen)}`
     const method = draft.classes.get(name)
     if (method === undefined) throw fail(Errno.ENOTSUP, `no method ${name}`)
-    const { output = NO_BYTES, object } = method(given.input.subarray(classLen + methodLen), draft.content)
-    if (object !== undefined) change(draft, object)
+    const input = toBuffer(given.input.subarray(classLen + methodLen))
+    const { output = NO_BYTES, object } = method(input, draft.content, draft.classContext)
+    if (object === null) draft.content = undefined
+    else if (object !== undefined) change(draft, { ...object, mtime: draft.now })
     return { output }
   }
 }

@@ -1,38 +1,45 @@
 import { ServiceId } from '@cephwire/auth'
-import { formatEntityAddr } from '@cephwire/codec'
+import { Errno, formatEntityAddr } from '@cephwire/codec'
 import { osdMapPgToOsds, PoolFlag } from '@cephwire/maps'
 import { command, commandReply, decodeFront, encodeMessage, osdMap, osdOp } from '@cephwire/messages'
 import { OSD_OP_MODE_WR, OsdFlag, OsdOpCode } from '@cephwire/messages/osd-ops'
+import { checkOptions } from '@cephwire/internal'
 import { DaemonPort } from '../connection/daemon-port.js'
-import { Errno } from '../errors.js'
 import { osdMapsMessage } from '../services/osd/map-message.js'
 import { operate } from './operate.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { MOSDOp, OsdStep } from '@cephwire/messages'
 import type { Connection, Message } from '@cephwire/messenger'
 import type { DaemonContext } from '../connection/daemon-port.js'
-import type { ObjectStore } from './objects.js'
 import type { Done } from './operate.js'
-import type { ClassMethod } from './steps.js'
+import type { ClassMethod } from './classes/class-method.js'
 import type { Client, Watches } from './watches.js'
+import type { OptionKinds } from '@cephwire/internal'
 
-/** What goes wrong with an OSD. */
+/** Faults of an OSD. */
 export interface OsdFaults {
   /** Closes every connection at once. */
   readonly refuseConnections?: boolean | undefined
   /** Milliseconds before each operation. */
   readonly delay?: number | undefined
-  /** Does nothing with operations, and does not answer them. */
+  /** Neither executes ops nor replies to them. */
   readonly silent?: boolean | undefined
-  /** Does an operation and closes the connection in place of the answer, once in this many. */
+  /** Closes the connection instead of replying to every nth op. The op is executed. */
   readonly dropReplyEvery?: number | undefined
   /** Refuses every operation with this errno of Linux, such as `Errno.EIO`. */
   readonly errno?: number | undefined
 }
 
+const faultKinds = {
+  refuseConnections: 'boolean',
+  delay: 'number',
+  silent: 'boolean',
+  dropReplyEvery: 'size',
+  errno: 'size'
+} as const satisfies OptionKinds<OsdFaults>
+
 /** What all OSDs of a cluster share. */
 export interface OsdContext extends DaemonContext {
-  readonly objects: ObjectStore
   readonly watches: Watches
   /** What became of the last writes, by client and tid: the log of the placement groups. */
   readonly answers: Map<string, Done>
@@ -41,12 +48,11 @@ export interface OsdContext extends DaemonContext {
 }
 
 /** An OSD that keeps its objects in memory. */
-export class TestOsd {
+export class TestOsd implements AsyncDisposable {
   readonly id: number
-  /** Change them while it runs. */
-  faults: OsdFaults = {}
   readonly #context: OsdContext
   readonly #port: DaemonPort
+  #faults: OsdFaults = {}
   #served = 0
   #stopWatching = (): void => undefined
 
@@ -61,6 +67,16 @@ export class TestOsd {
       take: (connection, message) => context.inFlight.run(() => this.#take(connection, message)),
       disconnected: connection => context.watches.disconnected(connection)
     })
+  }
+
+  /** The current faults. Assigning replaces all of them, also while the OSD runs. */
+  get faults(): OsdFaults {
+    return this.#faults
+  }
+
+  set faults(faults: OsdFaults) {
+    checkOptions(faults, faultKinds, 'osd.faults')
+    this.#faults = faults
   }
 
   get running(): boolean {
@@ -92,6 +108,10 @@ export class TestOsd {
     this.#stopWatching()
     await this.#port.close()
     this.#context.state.osdmap.osdDown(this.id)
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
   }
 
   async #take(connection: Connection, message: Message): Promise<void> {
@@ -137,7 +157,7 @@ export class TestOsd {
     const client: Client = { globalId: peer.name.num, addr, connection }
     const { blocklist } = state.osdmap
     const isBlocked = [addr, { ...addr, port: 0, nonce: 0 }].some(shut => blocklist.has(formatEntityAddr(shut)))
-    const errno = isBlocked ? ESHUTDOWN : this.#lacksSpace(op) ? ENOSPC : this.faults.errno
+    const errno = isBlocked ? Errno.ESHUTDOWN : this.#lacksSpace(op) ? Errno.ENOSPC : this.faults.errno
     return operate(this.#context, { op, tid, data, client, errno })
   }
 
@@ -149,9 +169,6 @@ export class TestOsd {
 }
 
 const isWrite = ({ op }: OsdStep): boolean => (op & OSD_OP_MODE_WR) !== 0
-
-const ESHUTDOWN = 108
-const ENOSPC = 28
 
 const { Delete, Truncate, OmapClear, OmapRmKeys, RmXattr, Watch } = OsdOpCode
 const NEED_NO_SPACE = new Set<number>([Delete, Truncate, OmapClear, OmapRmKeys, RmXattr, Watch])

@@ -3,7 +3,7 @@
 
   A watch outlives the connection of its client for a while. Notifications wait for it meanwhile.
 */
-import { decode, encode, EntityType, ownBytes } from '@cephwire/codec'
+import { decode, encode, EntityType, Errno, ownBytes } from '@cephwire/codec'
 import { encodeMessage, watchNotify } from '@cephwire/messages'
 import {
   listWatchersOutput,
@@ -15,7 +15,7 @@ import {
   watchUnion
 } from '@cephwire/messages/osd-ops'
 import { setTimer } from '@cephwire/internal'
-import { CommandError, Errno, fail } from '../errors.js'
+import { CommandError, fail } from '../errors.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { MWatchNotify } from '@cephwire/messages'
 import type { Clock, Connection } from '@cephwire/messenger'

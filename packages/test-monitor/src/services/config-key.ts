@@ -1,6 +1,7 @@
+import { Errno } from '@cephwire/codec'
 import { kvData } from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../command/command-table.js'
-import { Errno, fail } from '../errors.js'
+import { fail } from '../errors.js'
 import { jsonLine } from '../format.js'
 import type { CommandHandler } from '../command/command-table.js'
 import type { CheckSub } from '../connection/mon-session.js'

@@ -11,17 +11,35 @@ import { osdService } from './osd/osd.js'
 import { poolService } from './osd/pools.js'
 import { requestService } from './requests.js'
 import { statusService } from './status.js'
+import { dfService } from './df.js'
+import { osdDfCommand } from './osd/osd-df.js'
+import { pgStatCommand } from './pg-summary.js'
 import type { CommandInit } from '../command/command-table.js'
 import type { SubscriptionKind } from '../connection/mon-session.js'
 import type { MessageHandler, Service } from './service.js'
 
 const services: readonly Service[] = [
-  ...[authService, monitorService, logService, statusService, healthService, fsService, osdService, blocklistService],
-  ...[poolService, configKeyService, configService, mgrService, requestService]
+  authService,
+  monitorService,
+  logService,
+  statusService,
+  dfService,
+  healthService,
+  fsService,
+  osdService,
+  blocklistService,
+  poolService,
+  configKeyService,
+  configService,
+  mgrService,
+  requestService
 ]
 
 /** The commands of every monitor, in the order of `ceph --help`. `get_command_descriptions` belongs to the table. */
 export const builtinCommands: readonly CommandInit[] = services.flatMap(({ commands = [] }) => commands)
+
+/** The commands that the first manager of a cluster adds. */
+export const managerCommands: readonly CommandInit[] = [osdDfCommand, pgStatCommand]
 
 /** What a monitor does with each type of message. */
 export const messageHandlers: ReadonlyMap<number, MessageHandler> = new Map(

@@ -1,8 +1,8 @@
-import { entityAddrToJson, EntityType, formatEntityName, formatUtime } from '@cephwire/codec'
+import { entityAddrToJson, EntityType, Errno, formatEntityName, formatUtime } from '@cephwire/codec'
 import { formatAuthEntity } from '@cephwire/auth'
 import { ClogType, log, logAck } from '@cephwire/messages'
 import { commandsOf } from '../command/command-table.js'
-import { Errno, fail } from '../errors.js'
+import { fail } from '../errors.js'
 import { onMessage } from './service.js'
 import type { LogEntry } from '@cephwire/messages'
 import type { CommandHandler } from '../command/command-table.js'
@@ -100,7 +100,7 @@ const handleLog = onMessage(log, (session, { fsid, entries }, message) => {
   const { state } = session.monitor.cluster
   const last = entries.at(-1)
   if (!session.isCapable('log', 'w') || fsid !== state.fsid || last === undefined) return
-  const unknown = entries.filter(entry => !state.log.knows(entry))
+  const unknown = entries.filter(entry => !state.log.contains(entry))
   if (unknown.length === 0) return
   state.log.append(...unknown)
   session.reply(message, logAck, { fsid, last: last.seq, channel: '' })

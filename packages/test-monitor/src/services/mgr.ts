@@ -5,6 +5,7 @@ import { commandsOf } from '../command/command-table.js'
 import { healthJson } from './health.js'
 import { monStatusJson } from './monitors.js'
 import { EPOCH, mapSubscription, noMap } from './service.js'
+import { managerNames, mgrMetadata, versionCounts } from './daemons.js'
 import type { MgrMap } from '@cephwire/maps'
 import type { CommandHandler } from '../command/command-table.js'
 import type { CheckSub } from '../connection/mon-session.js'
@@ -75,10 +76,10 @@ export const mgrService: Service = {
     read('mgr services', 'where modules serve', ({ cluster: { mgrmap } }) => ({
       output: Object.fromEntries(mgrmap.map.services)
     })),
-    read('mgr versions', 'which versions the managers run', () => ({ output: {} })),
-    read('mgr metadata name=who,type=CephString,req=false', 'hosts and versions of the managers', () => ({
-      output: []
-    }))
+    read('mgr versions', 'which versions the managers run', ({ cluster }) => ({
+      output: versionCounts(cluster, managerNames(cluster).length)
+    })),
+    read('mgr metadata name=who,type=CephString,req=false', 'hosts and versions of the managers', mgrMetadata)
   ],
   subscriptions: [
     mapSubscription('mgrmap', 'mgrmap', 'mon', session => {

@@ -3,15 +3,18 @@ import {
   CephFeature,
   encode,
   entityTypeName,
+  Errno,
   formatEntityAddrvec,
   haveFeature
 } from '@cephwire/codec'
 import { cephReleaseName, formatMonMap, monFeatureNames, monMapCodec, monMapToJson, monsByRank } from '@cephwire/maps'
 import { monGetMap, monGetVersion, monGetVersionReply, monMap } from '@cephwire/messages'
 import { commandsOf } from '../command/command-table.js'
-import { Errno, fail } from '../errors.js'
+import { fail } from '../errors.js'
 import { asJson, jsonLine, words } from '../format.js'
 import { EPOCH, mapSubscription, noMap, onMessage } from './service.js'
+import { HOSTNAME, managerNames, osdsByHost, versionCounts, versionMetadata } from './daemons.js'
+import { countOsds } from './osd/osd.js'
 import type { MonInfo, MonMap } from '@cephwire/maps'
 import type { CommandContext, CommandHandler, CommandMonitor } from '../command/command-table.js'
 import type { MonSession } from '../connection/mon-session.js'
@@ -123,28 +126,16 @@ function featureRelease(features: bigint): string {
   return haveFeature(features, CephFeature.SERVER_JEWEL) ? 'jewel' : 'unknown'
 }
 
-/** Where all monitors of a test are said to run. */
-const HOSTNAME = 'localhost'
-
-/** Parts of `ceph version 16.2.15 (618f44…) pacific (stable)`; empty for a text of another form. */
-export function versionParts(cephVersion: string): Readonly<Record<'version' | 'commit' | 'release', string>> {
-  const [, version = '', commit = '', release = ''] = /^ceph version (\S+) \((\S*)\) (\S+)/.exec(cephVersion) ?? []
-  return { version, commit, release }
-}
-
 /** Names of the metadata that would tell of the machine that the test runs on. */
 const machine = words(`
   arch container_name cpu device_ids device_paths devices distro distro_description distro_version kernel_description
   kernel_version`)
 
-function metadataOf({ cephVersion }: ClusterState, { publicAddrs }: MonInfo): Readonly<Record<string, string>> {
-  const { version, release } = versionParts(cephVersion)
+function metadataOf(cluster: ClusterState, { publicAddrs }: MonInfo): Readonly<Record<string, string>> {
   const known = {
     ...Object.fromEntries(machine.map(name => [name, ''])),
     addrs: formatEntityAddrvec(publicAddrs),
-    ceph_release: release,
-    ceph_version: cephVersion,
-    ceph_version_short: version,
+    ...versionMetadata(cluster),
     compression_algorithms: 'none, snappy, zlib, zstd, lz4',
     hostname: HOSTNAME,
     mem_swap_kb: '0',
@@ -175,22 +166,23 @@ const countMetadata: CommandHandler = ({ cluster, args, format }) => {
   return { output: jsonLine(counts, format) }
 }
 
-/** Which daemons run on which host: all monitors on one. */
+/** Lists the daemons by host. */
 const listNodes: CommandHandler = ({ cluster, args, format }) => {
   const mon = { [HOSTNAME]: cluster.monmap.names }
-  const outputs: Readonly<Record<string, JsonValue>> = { all: { mon, osd: {}, mgr: {} }, mon, osd: {}, mgr: {} }
+  const managers = managerNames(cluster)
+  const all = { mon, osd: osdsByHost(cluster), mgr: managers.length === 0 ? {} : { [HOSTNAME]: managers } }
+  const outputs: Readonly<Record<string, JsonValue>> = { all, ...all }
   const output = outputs[args.string('type', 'all')]
   return output === undefined ? {} : { output: jsonLine(output, format) }
 }
 
-/** How many monitors run which version. */
-const monVersions = ({ cluster }: CommandContext): Readonly<Record<string, number>> => ({
-  [cluster.cephVersion]: cluster.monmap.names.length
-})
-
-const versions: CommandHandler = context => {
-  const mon = monVersions(context)
-  return { output: { mon, mgr: {}, osd: {}, mds: {}, overall: mon } }
+const versions: CommandHandler = ({ cluster }) => {
+  const mons = cluster.monmap.names.length
+  const managers = managerNames(cluster).length
+  const osds = countOsds(cluster.osdmap.map).up
+  const count = (daemons: number): JsonValue => versionCounts(cluster, daemons)
+  const overall = count(mons + managers + osds)
+  return { output: { mon: count(mons), mgr: count(managers), osd: count(osds), mds: {}, overall } }
 }
 
 /** All monitors have one clock. */
@@ -228,8 +220,8 @@ export const monitorService: Service = {
       output: json ? jsonLine({ version: cephVersion }, format) : `${cephVersion}\n`
     })),
     read('versions', 'which versions the daemons run', versions),
-    read('mon versions', 'which versions the monitors run', context => ({
-      output: jsonLine(monVersions(context), context.format)
+    read('mon versions', 'which versions the monitors run', ({ cluster, format }) => ({
+      output: jsonLine(versionCounts(cluster, cluster.monmap.names.length), format)
     })),
     read('node ls name=type,type=CephChoices,strings=all|osd|mon|mds|mgr,req=false', 'the daemons by host', listNodes),
     read('mon metadata name=id,type=CephString,req=false', 'hosts and versions of the monitors', metadata),

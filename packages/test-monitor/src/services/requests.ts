@@ -1,5 +1,5 @@
 import { formatAuthEntity } from '@cephwire/auth'
-import { CephFeature, formatEntityAddrvec, formatEntityName, haveFeature } from '@cephwire/codec'
+import { CephFeature, Errno, formatEntityAddrvec, formatEntityName, haveFeature } from '@cephwire/codec'
 import {
   command,
   commandReply,
@@ -11,7 +11,6 @@ import {
 } from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../command/command-table.js'
 import { runCommand } from '../command/run-command.js'
-import { Errno } from '../errors.js'
 import { monStatusJson } from './monitors.js'
 import { onMessage } from './service.js'
 import type { CommandHandler, CommandInit, CommandTable, SessionInfo } from '../command/command-table.js'
@@ -21,7 +20,7 @@ import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { MessageHandler, Service } from './service.js'
 
-const refusal = (errno: Errno, status: string): CommandAnswer => ({ code: -errno, status, output: new Uint8Array(0) })
+const refusal = (errno: number, status: string): CommandAnswer => ({ code: -errno, status, output: new Uint8Array(0) })
 
 /** Returns the version that a reply carries: the last one committed by the service that has run the command. */
 function serviceVersion(state: ClusterState, cmd: readonly string[]): number {
@@ -76,7 +75,7 @@ function run(
     monitors: monitors(),
     caller: session,
     cmd,
-    input: Uint8Array.from(input),
+    input: Buffer.from(input),
     signal: session.ended,
     handlerTimeout,
     maxOutputBytes

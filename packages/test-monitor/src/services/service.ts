@@ -1,5 +1,6 @@
+import { Errno } from '@cephwire/codec'
 import { decodeFront } from '@cephwire/messages'
-import { Errno, fail } from '../errors.js'
+import { fail } from '../errors.js'
 import type { Message } from '@cephwire/messenger'
 import type { MessageCodec } from '@cephwire/messages'
 import type { CommandInit } from '../command/command-table.js'

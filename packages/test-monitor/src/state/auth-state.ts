@@ -1,6 +1,8 @@
 import { CryptoKey, formatAuthEntity, parseAuthEntity } from '@cephwire/auth'
+import { checkOptions } from '@cephwire/internal'
 import type { AuthEntity, CryptoKeyType, RandomBytes } from '@cephwire/auth'
 import type { Notify, Timekeeper } from './change-feed.js'
+import type { OptionKinds } from '@cephwire/internal'
 
 /** An entity that may log in. */
 export interface AuthEntry {
@@ -15,6 +17,11 @@ export interface AuthChange {
   readonly key?: CryptoKey
   readonly caps?: ReadonlyMap<string, string> | Readonly<Record<string, string>>
 }
+
+const changeKinds = {
+  key: 'object',
+  caps: 'object'
+} as const satisfies OptionKinds<AuthChange>
 
 /** Ceph starts with this global_id, too. */
 const FIRST_GLOBAL_ID = 4100n
@@ -56,7 +63,9 @@ export class AuthState {
    *
    * @throws AuthError when the text is not the name of an entity
    */
-  set(entity: AuthEntity | string, { key, caps }: AuthChange = {}): AuthEntry {
+  set(entity: AuthEntity | string, change: AuthChange = {}): AuthEntry {
+    checkOptions(change, changeKinds, 'auth.set')
+    const { key, caps } = change
     const who = typeof entity === 'string' ? parseAuthEntity(entity) : entity
     const name = formatAuthEntity(who)
     const old = this.#entries.get(name)

@@ -2,6 +2,7 @@ import { CryptoKeyType } from '@cephwire/auth'
 import { fsMapCodec, mgrMapCodec, serviceMapCodec } from '@cephwire/maps'
 import { systemClock } from '@cephwire/messenger'
 import { randomBytes } from 'node:crypto'
+import { checkOptions } from '@cephwire/internal'
 import { AuthState } from './auth-state.js'
 import { ChangeFeed, Timekeeper } from './change-feed.js'
 import { ConfigKeyState, ConfigState } from './config-state.js'
@@ -12,12 +13,17 @@ import { MapState } from './map-state.js'
 import { MonMapState, newMonInfo } from './monmap-state.js'
 import { OSDMapState } from './osdmap-state.js'
 import { QuorumState } from './quorum-state.js'
+import { IoCounters } from './io-counters.js'
+import { ObjectStore } from './object-store.js'
+import { computePgMap, emptyPgMap } from './pgmap.js'
 import type { RandomBytes } from '@cephwire/auth'
 import type { Utime, Uuid } from '@cephwire/codec'
 import type { FSMap, MgrMap, ServiceMap } from '@cephwire/maps'
 import type { Clock } from '@cephwire/messenger'
 import type { ChangeListener, Topic } from './change-feed.js'
 import type { NewMon } from './monmap-state.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { PgMap } from './pgmap.js'
 
 /** Options of the state. Each has a default. */
 export interface ClusterStateInit {
@@ -38,13 +44,33 @@ export interface ClusterStateInit {
 const DEFAULT_CEPH_VERSION =
   'ceph version 16.2.15-cephwire (0000000000000000000000000000000000000000) pacific (test monitor)'
 
-/** What `statfs` and `df` answer, in KiB. A test can set it. */
-interface Usage {
-  readonly kb: bigint
-  readonly kbUsed: bigint
-  readonly kbAvail: bigint
-  readonly numObjects: bigint
+/** The usage that `statfs`, `df` and `status` report. Counterpart of `rados_cluster_stat_t`. */
+export interface ClusterUsage {
+  /** Capacity in KiB. */
+  readonly kb: number
+  readonly kbUsed: number
+  readonly kbAvail: number
+  readonly numObjects: number
 }
+
+const usageKinds = {
+  kb: 'size',
+  kbUsed: 'size',
+  kbAvail: 'size',
+  numObjects: 'size'
+} as const satisfies OptionKinds<ClusterUsage>
+
+const initKinds = {
+  fsid: 'string',
+  mons: 'object',
+  keyType: 'size',
+  clock: 'object',
+  random: 'function',
+  startTime: 'number',
+  cephVersion: 'string'
+} as const satisfies OptionKinds<ClusterStateInit>
+
+const KIB = 1024
 
 /**
  * Everything that the monitors of a cluster agree on. Its parts change only through their methods, which count epochs
@@ -67,11 +93,15 @@ export class ClusterState {
   readonly servicemap: MapState<ServiceMap>
   readonly health: HealthState
   readonly log: LogState
-  /** How full the cluster is. */
-  usage: Usage = { kb: 0n, kbUsed: 0n, kbAvail: 0n, numObjects: 0n }
+  /** @internal */
+  readonly objects: ObjectStore = new ObjectStore()
+  /** @internal */
+  readonly io: IoCounters
   readonly #changes = new ChangeFeed()
+  #fixedUsage: ClusterUsage | undefined
 
   constructor(init: ClusterStateInit = {}) {
+    checkOptions(init, initKinds, 'new ClusterState')
     const { clock = systemClock, random = randomBytes, startTime = Date.now(), keyType = CryptoKeyType.Aes } = init
     const { notify } = this.#changes
     this.random = random
@@ -86,16 +116,44 @@ export class ClusterState {
     this.configKey = new ConfigKeyState(notify)
     this.config = new ConfigState(notify)
     this.osdmap = new OSDMapState(firstOsdMap(this.fsid, now), this.time, notify)
-    this.mgrmap = new MapState('mgrmap', mgrMapCodec, firstMgrMap, notify)
-    this.fsmap = new MapState('fsmap', fsMapCodec, firstFsMap, notify)
-    this.servicemap = new MapState('servicemap', serviceMapCodec, firstServiceMap(now), notify)
+    const mgrMapFields = { ...firstMgrMap, flags: undefined, forceDisabledModules: undefined }
+    this.mgrmap = new MapState('mgrmap', mgrMapCodec, firstMgrMap, mgrMapFields, notify)
+    this.fsmap = new MapState('fsmap', fsMapCodec, firstFsMap, { ...firstFsMap, btime: undefined }, notify)
+    const servicemap = firstServiceMap(now)
+    this.servicemap = new MapState('servicemap', serviceMapCodec, servicemap, servicemap, notify)
     this.health = new HealthState(() => derivedHealth(this), notify)
     this.log = new LogState(this.time, notify)
+    this.io = new IoCounters(clock)
+    this.onChange('osdmap', () => this.objects.retain(this.osdmap.map.pools))
     this.onChange('monmap', () => this.quorum.elect())
     this.#watchHealth()
   }
 
-  /** The cluster's time of day. */
+  /**
+   * The usage of the cluster. It is computed from the objects while a manager is active, and is zero otherwise. A value
+   * that is assigned replaces it, until `undefined` is assigned.
+   */
+  get usage(): ClusterUsage {
+    const { usage, objects: numObjects } = this.pgmap
+    const toKib = (bytes: number): number => Math.floor(bytes / KIB)
+    return { kb: toKib(usage.total), kbUsed: toKib(usage.used), kbAvail: toKib(usage.avail), numObjects }
+  }
+
+  set usage(usage: ClusterUsage | undefined) {
+    checkOptions(usage, usageKinds, 'state.usage')
+    this.#fixedUsage = usage
+  }
+
+  /** @internal The statistics that the active manager reports. */
+  get pgmap(): PgMap {
+    const pgmap = this.mgrmap.map.available ? computePgMap(this.osdmap.map, this.objects, this.io) : emptyPgMap
+    if (this.#fixedUsage === undefined) return pgmap
+    const { kb, kbUsed, kbAvail, numObjects: objects } = this.#fixedUsage
+    const used = kbUsed * KIB
+    return { ...pgmap, objects, usage: { total: kb * KIB, data: used, omap: 0, used, avail: kbAvail * KIB } }
+  }
+
+  /** Returns the cluster's time of day. */
   now(): Utime {
     return this.time.now()
   }

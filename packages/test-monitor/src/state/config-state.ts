@@ -1,7 +1,8 @@
 import { formatAuthEntity } from '@cephwire/auth'
-import { entityTypeName } from '@cephwire/codec'
+import { entityTypeName, toBytes } from '@cephwire/codec'
 import type { AuthEntity } from '@cephwire/auth'
 import type { Notify } from './change-feed.js'
+import type { BytesLike } from '@cephwire/codec'
 
 /** One value of the central configuration. */
 export interface ConfigEntry {
@@ -77,7 +78,7 @@ function sectionsOf(entity: AuthEntity): string[] {
 /** The config-key store: bytes by key. Every change makes a new version. */
 export class ConfigKeyState {
   readonly #notify: Notify
-  readonly #values = new Map<string, Uint8Array>()
+  readonly #values = new Map<string, Buffer>()
   /** The version in which a key was last set or removed. */
   readonly #changedIn = new Map<string, number>()
   #version = 1
@@ -94,7 +95,7 @@ export class ConfigKeyState {
     return this.#values.size
   }
 
-  get(key: string): Uint8Array | undefined {
+  get(key: string): Buffer | undefined {
     return this.#values.get(key)
   }
 
@@ -103,12 +104,12 @@ export class ConfigKeyState {
   }
 
   /** Keys and values in the order of the keys. */
-  entries(prefix = ''): [string, Uint8Array][] {
+  entries(prefix = ''): [string, Buffer][] {
     return [...this.#values].filter(([key]) => key.startsWith(prefix)).sort(([a], [b]) => (a < b ? -1 : 1))
   }
 
-  set(key: string, value: Uint8Array | string): void {
-    this.#values.set(key, typeof value === 'string' ? new TextEncoder().encode(value) : Uint8Array.from(value))
+  set(key: string, value: BytesLike): void {
+    this.#values.set(key, Buffer.from(toBytes(value)))
     this.#changed(key)
   }
 
@@ -120,7 +121,7 @@ export class ConfigKeyState {
   }
 
   /** Keys that changed after a version. The value of a removed key is undefined. */
-  changesSince(version: number, prefix: string): Map<string, Uint8Array | undefined> {
+  changesSince(version: number, prefix: string): Map<string, Buffer | undefined> {
     const keys = [...this.#changedIn].filter(([key, changedIn]) => changedIn > version && key.startsWith(prefix))
     return new Map(keys.map(([key]) => [key, this.#values.get(key)]))
   }

@@ -1,11 +1,13 @@
 import { formatEntityAddrvec } from '@cephwire/codec'
-import { PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
+import { OsdState, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
+import { checkOptions } from '@cephwire/internal'
 import { words } from '../format.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { Notify } from './change-feed.js'
 import type { MonMapState } from './monmap-state.js'
 import type { OSDMapState } from './osdmap-state.js'
 import type { QuorumState } from './quorum-state.js'
+import type { OptionKinds } from '@cephwire/internal'
 
 export type HealthStatus = 'HEALTH_OK' | 'HEALTH_WARN' | 'HEALTH_ERR'
 /** HEALTH_OK is for a message about something that is not wrong. */
@@ -20,6 +22,14 @@ export interface HealthCheck {
   readonly detail: readonly string[]
   readonly muted: boolean
 }
+
+const checkKinds = {
+  severity: ['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'],
+  summary: 'string',
+  count: 'size',
+  detail: 'object',
+  muted: 'boolean'
+} as const satisfies OptionKinds<HealthCheck>
 
 /** The problems of the cluster: those that the monitors find, and those that a test sets. */
 export class HealthState {
@@ -45,6 +55,7 @@ export class HealthState {
   }
 
   set(code: string, check: Partial<HealthCheck> & Pick<HealthCheck, 'summary'>): void {
+    checkOptions(check, checkKinds, 'health.set')
     this.#checks.set(code, { severity: 'HEALTH_WARN', detail: [], muted: false, ...check })
     this.#notify('health')
   }
@@ -69,10 +80,11 @@ const warnFlags = words(`
   pauserd pausewr pauserec noup nodown noout noin nobackfill norebalance norecover noscrub nodeep-scrub notieragent
   nosnaptrim`)
 
-/** The problems that monitors find: monitors that are down, flags of the osdmap, pools without copies. */
+/** The problems that monitors find: monitors and OSDs that are down, flags of the osdmap, pools without copies. */
 export function derivedHealth({ monmap, quorum, osdmap }: HealthSources): ReadonlyMap<string, HealthCheck> {
   const checks: readonly (readonly [string, HealthCheck | undefined])[] = [
     ['MON_DOWN', monDown(monmap, quorum)],
+    ['OSD_DOWN', osdDown(osdmap.map)],
     ['OSDMAP_FLAGS', osdMapFlags(osdmap.flags)],
     ['POOL_NO_REDUNDANCY', poolNoRedundancy(osdmap.map)],
     ['POOL_SCRUB_FLAGS', poolScrubFlags(osdmap.map)]
@@ -93,6 +105,15 @@ function monDown({ map, names }: MonMapState, quorum: QuorumState): HealthCheck 
     return `mon.${name} (rank ${names.indexOf(name)}) addr ${addrs} is down (out of quorum)`
   })
   return warning(`${down.length}/${names.length} mons down, quorum ${quorum.members.join(',')}`, down.length, detail)
+}
+
+/** OSDs that are out do not count. */
+function osdDown({ osdState, osdWeight }: OSDMap): HealthCheck | undefined {
+  const detail = [...osdState].flatMap((state, osd) => {
+    const isDown = (state & (OsdState.EXISTS | OsdState.UP)) === OsdState.EXISTS
+    return isDown && osdWeight.at(osd) !== 0 ? [`osd.${osd} is down`] : []
+  })
+  return detail.length === 0 ? undefined : warning(`${detail.length} osds down`, detail.length, detail)
 }
 
 /** The count is the length of the text, as in Ceph. */

@@ -1,7 +1,9 @@
 import { ClogType } from '@cephwire/messages'
 import { EntityType } from '@cephwire/codec'
+import { checkOptions } from '@cephwire/internal'
 import type { LogEntry } from '@cephwire/messages'
 import type { Notify, Timekeeper } from './change-feed.js'
+import type { OptionKinds } from '@cephwire/internal'
 
 /** An entry of the cluster log and the version of the log that brought it. */
 export interface LoggedEntry {
@@ -14,8 +16,19 @@ export type NewLogEntry = Pick<LogEntry, 'msg'> & Partial<LogEntry>
 
 /** Entries that are kept: mon_log_max of Ceph. */
 const MAX_ENTRIES = 10_000
-/** The newest entries that `knows` compares with: mon_log_max_summary of Ceph. */
+/** The newest entries that `contains` compares with: mon_log_max_summary of Ceph. */
 const REMEMBERED = 50
+
+const entryKinds = {
+  name: 'object',
+  rank: 'object',
+  addrs: 'object',
+  stamp: 'object',
+  seq: 'bigint',
+  prio: 'any',
+  channel: 'string',
+  msg: 'string'
+} as const satisfies OptionKinds<LogEntry>
 
 /** The cluster log. Every call of `append` makes a new version. */
 export class LogState {
@@ -50,7 +63,7 @@ export class LogState {
   }
 
   /** Whether the log has an entry with the same writer, number and time: LogSummary::contains */
-  knows({ rank, seq, stamp }: LogEntry): boolean {
+  contains({ rank, seq, stamp }: LogEntry): boolean {
     return this.#entries
       .slice(-REMEMBERED)
       .some(
@@ -65,6 +78,7 @@ export class LogState {
 
   append(...entries: readonly (NewLogEntry | string)[]): void {
     if (entries.length === 0) return
+    for (const entry of entries) if (typeof entry !== 'string') checkOptions(entry, entryKinds, 'log.append')
     this.#version++
     const version = this.#version
     for (const entry of entries) this.#entries.push({ version, entry: this.#complete(entry) })

@@ -1,5 +1,6 @@
-import { CEPH_FEATURES_ALL, CodecError, decode, encode } from '@cephwire/codec'
-import type { Codec, Features } from '@cephwire/codec'
+import { CEPH_FEATURES_ALL, CodecError, decode, encode, toBytes } from '@cephwire/codec'
+import { checkOptions, toBuffer } from '@cephwire/internal'
+import type { BytesLike, Codec, Features } from '@cephwire/codec'
 import type { Notify, Topic } from './change-feed.js'
 
 /**
@@ -15,18 +16,28 @@ export function readGiven<T>(read: (bytes: Uint8Array) => T, bytes: Uint8Array, 
   }
 }
 
+/** An object with every field of a struct as a key, including the optional fields. */
+export type Fields<T> = Readonly<Record<Exclude<keyof T, 'encoding'>, unknown>>
+
+/** @throws TypeError if `changes` has a key that is not a field of `struct` */
+export function checkFields(changes: object, struct: object, method: string): void {
+  checkOptions(changes, Object.fromEntries(Object.keys(struct).map(field => [field, 'any' as const])), method)
+}
+
 /** A map that keeps only its newest epoch: mgrmap, fsmap, servicemap. */
 export class MapState<T extends { readonly epoch: number } = { readonly epoch: number }> {
   readonly #topic: Topic
   readonly #codec: Codec<T>
   readonly #notify: Notify
+  readonly #fields: Fields<T>
   #map: T
   /** Bytes of a caller's own. */
   #given: Uint8Array | undefined
 
-  constructor(topic: Topic, codec: Codec<T>, first: T, notify: Notify) {
+  constructor(topic: Topic, codec: Codec<T>, first: T, fields: Fields<T>, notify: Notify) {
     this.#topic = topic
     this.#codec = codec
+    this.#fields = fields
     this.#map = first
     this.#notify = notify
   }
@@ -45,17 +56,18 @@ export class MapState<T extends { readonly epoch: number } = { readonly epoch: n
   }
 
   /** The map as a client of the newest release gets it. */
-  get bytes(): Uint8Array {
+  get bytes(): Buffer {
     return this.bytesFor(CEPH_FEATURES_ALL)
   }
 
   /** The map as a peer with these features gets it. */
-  bytesFor(features: Features): Uint8Array {
-    return this.#given ?? encode(this.#codec, this.#map, features)
+  bytesFor(features: Features): Buffer {
+    return toBuffer(this.#given ?? encode(this.#codec, this.#map, features))
   }
 
   /** Replaces some fields, in a new epoch. @returns the epoch */
   update(changed: Partial<T>): number {
+    checkFields(changed, this.#fields, `${this.#topic}.update`)
     return this.#next({ ...this.#map, ...changed, epoch: this.epoch + 1 }, undefined)
   }
 
@@ -65,8 +77,8 @@ export class MapState<T extends { readonly epoch: number } = { readonly epoch: n
   }
 
   /** A map of the caller's own, sent byte for byte. @param epoch the one that is in it; default: the next */
-  set(bytes: Uint8Array, epoch = this.epoch + 1): number {
-    const given = Uint8Array.from(bytes)
+  set(bytes: BytesLike, epoch = this.epoch + 1): number {
+    const given = Uint8Array.from(toBytes(bytes))
     const map = readGiven(bytes => decode(this.#codec, bytes), given, this.#map)
     return this.#next({ ...map, epoch }, given)
   }

@@ -1,12 +1,23 @@
 import { createMonMap, monsByRank } from '@cephwire/maps'
+import { checkOptions } from '@cephwire/internal'
+import { checkFields } from './map-state.js'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { MonInfo, MonMap } from '@cephwire/maps'
 import type { Notify, Timekeeper } from './change-feed.js'
+import type { Fields } from './map-state.js'
 
 /** A monitor that joins the map. */
 export interface NewMon {
   readonly name: string
   readonly addrs: EntityAddrvec
+}
+
+/** Fields that only the monmaps of Tentacle have. */
+const cipherFields = {
+  authEpoch: undefined,
+  authServiceCipher: undefined,
+  authAllowedCiphers: undefined,
+  authPreferredCipher: undefined
 }
 
 /** The monmap. Every change makes a new epoch. */
@@ -54,6 +65,7 @@ export class MonMapState {
   update(
     changed: Partial<Omit<MonMap, 'epoch' | 'lastChanged' | 'mons' | 'ranks'>> & { mons?: readonly MonInfo[] }
   ): void {
+    checkFields(changed, { ...this.#map, ...cipherFields } satisfies Fields<MonMap>, 'monmap.update')
     const { mons, ...rest } = changed
     const map = { ...this.#map }
     delete map.encoding
@@ -74,7 +86,9 @@ export class MonMapState {
     this.update({})
   }
 
-  addMon({ name, addrs }: NewMon): void {
+  addMon(mon: NewMon): void {
+    checkOptions(mon, { name: 'string', addrs: 'object' }, 'monmap.addMon')
+    const { name, addrs } = mon
     this.update({ mons: [...monsByRank(this.#map), newMonInfo(name, addrs)] })
   }
 

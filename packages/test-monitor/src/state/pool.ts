@@ -1,7 +1,9 @@
 import { createPgPool, PoolFlag, poolFlagNames, poolOptNames, PoolType } from '@cephwire/maps'
+import { checkOptions, optionError } from '@cephwire/internal'
 import { words } from '../format.js'
 import type { Utime } from '@cephwire/codec'
 import type { PgPool, PoolOptValue } from '@cephwire/maps'
+import type { OptionKinds } from '@cephwire/internal'
 
 /** A pool of the osdmap with names instead of numbers, for tests and commands. */
 export interface Pool {
@@ -24,8 +26,8 @@ export interface Pool {
   /** Epoch of the last change. */
   readonly lastChange: number
   readonly applications: ReadonlyMap<string, ReadonlyMap<string, string>>
-  /** Names by number. */
-  readonly snaps: ReadonlyMap<number, string>
+  /** Names of the pool snapshots by id. */
+  readonly snapshots: ReadonlyMap<number, string>
 }
 
 /** The fields that a test or a command can choose. */
@@ -44,6 +46,34 @@ const autoscaleModes = ['off', 'warn', 'on']
 /** CEPH_STR_HASH_RJENKINS */
 const RJENKINS = 2
 
+const poolKinds = {
+  pgNum: 'size',
+  pgpNum: 'size',
+  size: 'size',
+  minSize: 'size',
+  crushRule: 'size',
+  type: ['replicated', 'erasure'],
+  autoscaleMode: autoscaleModes,
+  flags: 'object',
+  options: 'object',
+  created: 'object',
+  applications: 'object',
+  snapshots: 'object'
+} as const satisfies OptionKinds<PoolFields>
+
+/** @throws TypeError for an unknown field, flag or pool option */
+export function checkPoolFields(fields: PoolFields, method: string): void {
+  checkOptions(fields, poolKinds, method)
+  const unknown = {
+    flags: [...(fields.flags ?? [])].find(flag => !flagBits.has(flag)),
+    options: [...(fields.options?.keys() ?? [])].find(name => !optKeys.has(name))
+  }
+  for (const [option, name] of Object.entries(unknown)) {
+    if (name === undefined) continue
+    throw optionError(method, { option, message: `pools have no ${name}`, code: 'ERR_INVALID_ARG_VALUE' })
+  }
+}
+
 export function poolOf(id: bigint, name: string, pool: PgPool): Pool {
   const { pgNum, pgpNum, size, minSize, crushRule, createTime: created, lastChange } = pool
   return {
@@ -57,7 +87,7 @@ export function poolOf(id: bigint, name: string, pool: PgPool): Pool {
       })
     ),
     applications: pool.applicationMetadata,
-    snaps: new Map(Array.from(pool.snaps.values(), ({ snapid, name }) => [Number(snapid), name]))
+    snapshots: new Map(Array.from(pool.snaps.values(), ({ snapid, name }) => [Number(snapid), name]))
   }
 }
 
@@ -89,7 +119,7 @@ const optsOf = (options: ReadonlyMap<string, string | number>): PgPool['opts'] =
 
 /** The pool with some fields changed. */
 export function changedPool(base: PgPool, changed: PoolFields, now: Utime): PgPool {
-  const { pgNum, pgpNum, type, autoscaleMode, flags, options, snaps } = changed
+  const { pgNum, pgpNum, type, autoscaleMode, flags, options, snapshots } = changed
   const { size = base.size, minSize = base.minSize, crushRule = base.crushRule } = changed
   return {
     ...base,
@@ -102,7 +132,7 @@ export function changedPool(base: PgPool, changed: PoolFields, now: Utime): PgPo
     ...(autoscaleMode === undefined ? {} : { pgAutoscaleMode: autoscaleModes.indexOf(autoscaleMode) }),
     ...(flags === undefined ? {} : { flags: flagMask(flags) }),
     ...(options === undefined ? {} : { opts: optsOf(options) }),
-    ...(snaps === undefined ? {} : snapsOf(base, snaps, now))
+    ...(snapshots === undefined ? {} : snapsOf(base, snapshots, now))
   }
 }
 

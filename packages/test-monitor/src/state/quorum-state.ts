@@ -59,12 +59,14 @@ export class QuorumState {
     return this.#running.has(name)
   }
 
-  start(name: string): void {
+  /** Records that a monitor runs. `monitor.start()` calls it. */
+  markRunning(name: string): void {
     this.#running.add(name)
     this.elect()
   }
 
-  stop(name: string): void {
+  /** Records that a monitor has stopped. `monitor.stop()` calls it. */
+  markStopped(name: string): void {
     this.#running.delete(name)
     this.elect()
   }
@@ -80,7 +82,7 @@ export class QuorumState {
     this.elect()
   }
 
-  /** Finds the members. Called after every change, also of the monmap. */
+  /** @internal Finds the members. Called after every change, also of the monmap. */
   elect(): void {
     const { names } = this.#monmap
     const present = names.filter(name => this.#running.has(name) && !this.#away.has(name))

@@ -26,7 +26,7 @@ const run = (table: CommandTable, cmd: object, cap = 'allow *'): Promise<Command
       caps: new MonCap(cap)
     },
     cmd: [JSON.stringify(cmd)],
-    input: new Uint8Array(0),
+    input: Buffer.alloc(0),
     signal: new AbortController().signal,
     handlerTimeout: 1000,
     maxOutputBytes: 1000

@@ -50,10 +50,10 @@ describe('Commands', () => {
     })
 
     it('how full the cluster is', async () => {
-      replay.cluster.usage = { kb: 4096n, kbUsed: 1536n, kbAvail: 2560n, numObjects: 3n }
+      replay.cluster.usage = { kb: 4096, kbUsed: 1536, kbAvail: 2560, numObjects: 3 }
       const [, heading, total] = (await replay.text({ prefix: 'df' })).split('\n')
       expect(heading).to.equal('CLASS   SIZE    AVAIL     USED  RAW USED  %RAW USED')
-      expect(total).to.equal('TOTAL  4 MiB  2.5 MiB  1.5 MiB   1.5 MiB       37.5')
+      expect(total).to.equal('TOTAL  4 MiB  2.5 MiB  1.5 MiB   1.5 MiB      37.50')
       expect(await replay.text({ prefix: 'status' })).to.include('usage:   1.5 MiB used, 2.5 MiB / 4 MiB avail')
     })
 

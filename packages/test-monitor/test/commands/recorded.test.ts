@@ -37,7 +37,7 @@ describe('Commands', () => {
       before(() => {
         replay = new Replay(fixture)
         for (const name of bootstrap) addEntity(replay, `client.${name}`, { mon: `allow profile ${name}` })
-        if (family === 'mon-down') replay.cluster.quorum.stop('c')
+        if (family === 'mon-down') replay.cluster.quorum.markStopped('c')
       })
 
       for (const recorded of fixture.replies) {

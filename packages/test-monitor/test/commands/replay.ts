@@ -56,7 +56,7 @@ export class Replay {
       cephVersion,
       mons: Object.entries(mons).map(([name, addrs]) => ({ name, addrs: parseEntityAddrvec(addrs) }))
     })
-    for (const name of Object.keys(mons)) this.cluster.quorum.start(name)
+    for (const name of Object.keys(mons)) this.cluster.quorum.markRunning(name)
     this.cluster.auth.set('mon.', { caps: { mon: 'allow *' } })
     this.cluster.auth.set('client.admin', { caps: { mds: 'allow *', mgr: 'allow *', mon: 'allow *', osd: 'allow *' } })
     for (const command of builtinCommands) this.table.register(command)
@@ -92,7 +92,7 @@ export class Replay {
       monitor: monitors[0]!,
       monitors,
       caller,
-      input,
+      input: Buffer.from(input),
       cmd: [JSON.stringify(cmd)],
       signal: new AbortController().signal,
       handlerTimeout: 1000,

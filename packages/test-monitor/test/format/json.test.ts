@@ -18,7 +18,7 @@ describe('formatJson()', () => {
   })
 
   it('writes as Ceph does with json-pretty: four spaces, and a newline at the end', () => {
-    expect(formatJson({ fsid: 'x', quorum: [0, 1], checks: {} }, true)).to.equal(
+    expect(formatJson({ fsid: 'x', quorum: [0, 1], checks: {} }, { pretty: true })).to.equal(
       '{\n    "fsid": "x",\n    "quorum": [\n        0,\n        1\n    ],\n    "checks": {}\n}\n'
     )
   })

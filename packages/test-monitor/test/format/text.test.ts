@@ -28,7 +28,7 @@ describe('formatBytes()', () => {
     [1n << 40n, '1 TiB'],
     [3n << 29n, '1.5 GiB']
   ] as const) {
-    it(`says ${text}`, () => expect(formatBytes(bytes)).to.equal(text))
+    it(`says ${text}`, () => expect(formatBytes(Number(bytes))).to.equal(text))
   }
 })
 

@@ -58,6 +58,11 @@ export class RealClient {
     return this.#run(['rados', '-c', `${this.#inside}/ceph.conf`, ...args], input)
   }
 
+  /** Runs `rbd`. */
+  rbd(args: readonly string[], input?: Uint8Array): Promise<Said> {
+    return this.#run(['rbd', '-c', `${this.#inside}/ceph.conf`, ...args], input)
+  }
+
   /**
    * Runs `ceph ping`, again when the program itself dies: librados ends about one ping in fifty with a segmentation
    * fault, with a real monitor too.

@@ -57,26 +57,26 @@ describe('ClusterState', () => {
   describe('#quorum', () => {
     it('is there while more than half of the map agrees, led by the lowest rank', () => {
       const { quorum } = new ClusterState({ mons })
-      quorum.start('c')
+      quorum.markRunning('c')
       expect(quorum).to.deep.include({ members: [], leader: undefined })
-      quorum.start('b')
+      quorum.markRunning('b')
       expect(quorum).to.deep.include({ members: ['b', 'c'], leader: 'b', ranks: [1, 2] })
-      quorum.start('a')
+      quorum.markRunning('a')
       const { epoch } = quorum
       quorum.leave('a')
       expect(quorum).to.deep.include({ members: ['b', 'c'], leader: 'b' })
       quorum.join('a')
       expect(quorum.epoch).to.equal(epoch + 4)
       expect(quorum.epoch % 2).to.equal(0)
-      quorum.stop('b')
-      quorum.stop('c')
+      quorum.markStopped('b')
+      quorum.markStopped('c')
       expect(quorum.members).to.deep.equal([])
       expect(quorum.epoch % 2).to.equal(1)
     })
 
     it('is that of the map: removing the dead helps', () => {
       const { quorum, monmap } = new ClusterState({ mons })
-      quorum.start('a')
+      quorum.markRunning('a')
       monmap.removeMon('b')
       expect(quorum.members).to.deep.equal([])
       monmap.removeMon('c')

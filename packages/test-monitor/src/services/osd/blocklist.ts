@@ -1,6 +1,6 @@
-import { CodecError, formatEntityAddr, formatUtime, parseEntityAddr, utimeFromMillis } from '@cephwire/codec'
+import { CodecError, Errno, formatEntityAddr, formatUtime, parseEntityAddr, utimeFromMillis } from '@cephwire/codec'
 import { CommandFlag, commandsOf } from '../../command/command-table.js'
-import { Errno, fail } from '../../errors.js'
+import { fail } from '../../errors.js'
 import { formatJson } from '../../format.js'
 import type { CommandContext, CommandHandler, CommandInit, CommandResult } from '../../command/command-table.js'
 import type { Service } from '../service.js'
@@ -47,7 +47,7 @@ const list: CommandHandler = ({ cluster, json, format }) => {
   return {
     status: `listed ${entries.length} entries`,
     output: json
-      ? formatJson(entries, pretty) + formatJson([], pretty)
+      ? formatJson(entries, { pretty }) + formatJson([], { pretty })
       : entries.map(({ addr, until }) => `${addr} ${until}\n`).join('')
   }
 }

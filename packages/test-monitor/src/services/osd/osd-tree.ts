@@ -3,48 +3,72 @@
 */
 import { decode } from '@cephwire/codec'
 import { crushItemWeights, crushMapCodec, OSD_IN, OsdState } from '@cephwire/maps'
-import { asJson, formatTable, jsonLine, words } from '../../format.js'
+import { formatTable, jsonLine, words } from '../../format.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { CommandContext, CommandResult } from '../../command/command-table.js'
+import type { JsonValue } from '../../format.js'
 
-/** An OSD or a bucket, as JSON and as a row of the table. */
-interface TreeNode {
+/** An OSD or a bucket of the CRUSH hierarchy. */
+export interface TreeNode {
   readonly id: number
-  readonly json: object
-  readonly row: readonly string[]
+  readonly name: string
+  readonly deviceClass: string
+  readonly crushWeight: number
+  /** The cell of the column TYPE NAME, indented by the node's depth. */
+  readonly label: string
+  /** The JSON fields that `osd tree` and `osd df` have in common. */
+  readonly fields: Readonly<Record<string, JsonValue>>
+  readonly children: readonly TreeNode[]
+  /** Undefined for a bucket. */
+  readonly osd?: {
+    readonly exists: boolean
+    readonly status: 'up' | 'down'
+    readonly reweight: number
+    readonly primaryAffinity: number
+  }
 }
 
 const columns = words('ID CLASS WEIGHT TYPE_NAME STATUS REWEIGHT PRI-AFF').map(name => {
   return { heading: name.replace('_', ' '), left: name === 'TYPE_NAME' || 'heading' } as const
 })
 
-const formatWeight = (weight: number): string => (weight === 0 ? '0' : weight.toFixed(5))
+export const formatWeight = (weight: number): string => (weight === 0 ? '0' : weight.toFixed(5))
 
-/** @param states lists only OSDs in one of these states, such as `up` or `out`; without any, all OSDs */
-function treeOf(map: OSDMap, states: readonly string[]): { readonly nodes: TreeNode[]; readonly stray: TreeNode[] } {
+/**
+ * Returns the CRUSH hierarchy in depth-first order, and the OSDs that are not in it.
+ *
+ * @param states lists only OSDs in one of these states, such as `up` or `out`; without any, all OSDs
+ */
+export function treeOf(
+  map: OSDMap,
+  states: readonly string[] = []
+): { readonly nodes: TreeNode[]; readonly stray: TreeNode[] } {
   const crush = decode(crushMapCodec, map.crush)
   const nameOf = (id: number): string => (id < 0 ? (crush.nameMap.get(id) ?? '') : `osd.${id}`)
   const classOf = (id: number): string => crush.className.get(crush.classMap.get(id) ?? -1) ?? ''
   const orderOf = (id: number): string => `${classOf(id)}_${id < 0 ? nameOf(id) : String(id).padStart(8, '0')}`
-  const poolWeights = (depth: number): object => (depth === 0 ? {} : { pool_weights: {} })
+  const poolWeights = (depth: number): JsonValue => (depth === 0 ? undefined : {})
   const indented = (depth: number, name: string): string => '    '.repeat(depth) + name
 
   function osdNode(id: number, crushWeight: number, depth: number): TreeNode[] {
     const [state, name, deviceClass] = [map.osdState.at(id) ?? 0, nameOf(id), classOf(id)]
-    const [reweight, affinity] = [map.osdWeight.at(id) ?? 0, map.osdPrimaryAffinity.at(id) ?? OSD_IN].map(
-      w => w / OSD_IN
-    )
+    const reweight = (map.osdWeight.at(id) ?? 0) / OSD_IN
+    const primaryAffinity = (map.osdPrimaryAffinity.at(id) ?? OSD_IN) / OSD_IN
     const status = (state & OsdState.UP) === 0 ? 'down' : 'up'
     const has = [status, reweight === 0 ? 'out' : 'in', (state & OsdState.DESTROYED) === 0 ? '' : 'destroyed']
     if (states.length > 0 && !states.some(wanted => has.includes(wanted))) return []
-    const exists = (state & OsdState.EXISTS) !== 0
-    const json = {
-      ...{ id, ...(deviceClass === '' ? {} : { device_class: deviceClass }), name, type: 'osd', type_id: 0 },
-      ...{ crush_weight: crushWeight, depth, ...poolWeights(depth), exists: Number(exists) },
-      ...{ status, reweight, primary_affinity: affinity }
+    const fields = {
+      id,
+      device_class: deviceClass === '' ? undefined : deviceClass,
+      name,
+      type: 'osd',
+      type_id: 0,
+      crush_weight: crushWeight,
+      depth,
+      pool_weights: poolWeights(depth)
     }
-    const now = exists ? [status, formatWeight(reweight!), formatWeight(affinity!)] : ['DNE', '0', '']
-    return [{ id, json, row: [String(id), deviceClass, formatWeight(crushWeight), indented(depth, name), ...now] }]
+    const osd = { exists: (state & OsdState.EXISTS) !== 0, status, reweight, primaryAffinity } as const
+    return [{ id, name, deviceClass, crushWeight, label: indented(depth, name), fields, children: [], osd }]
   }
 
   function nodesFrom(id: number, crushWeight: number, depth: number): TreeNode[] {
@@ -55,12 +79,12 @@ function treeOf(map: OSDMap, states: readonly string[]): { readonly nodes: TreeN
       .map((item, i) => ({ item, weight: (weights[i] ?? 0) / OSD_IN }))
       .sort((a, b) => (orderOf(a.item) < orderOf(b.item) ? -1 : 1))
       .map(({ item, weight }) => nodesFrom(item, weight, depth + 1))
-    const children = below.flatMap(([child]) => (child === undefined ? [] : [child.id])).reverse()
+    const children = below.flatMap(([child]) => child ?? [])
     if (states.length > 0 && children.length === 0) return []
     const [name, type] = [nameOf(id), crush.typeMap.get(bucket.type) ?? '']
-    const row = [String(id), '', formatWeight(crushWeight), indented(depth, `${type} ${name}`), '', '', '']
-    const json = { id, name, type, type_id: bucket.type, ...poolWeights(depth), children }
-    return [{ id, json, row }, ...below.flat()]
+    const fields = { id, name, type, type_id: bucket.type, pool_weights: poolWeights(depth) }
+    const label = indented(depth, `${type} ${name}`)
+    return [{ id, name, deviceClass: '', crushWeight, label, fields, children }, ...below.flat()]
   }
 
   const buckets = crush.buckets.filter(bucket => bucket !== undefined)
@@ -76,15 +100,21 @@ function treeOf(map: OSDMap, states: readonly string[]): { readonly nodes: TreeN
   }
 }
 
+function nodeJson({ fields, children, osd }: TreeNode): JsonValue {
+  if (osd === undefined) return { ...fields, children: children.map(({ id }) => id).reverse() }
+  const { exists, status, reweight, primaryAffinity } = osd
+  return { ...fields, exists: Number(exists), status, reweight, primary_affinity: primaryAffinity }
+}
+
+function nodeRow({ id, deviceClass, crushWeight, label, osd }: TreeNode): string[] {
+  const row = [String(id), deviceClass, formatWeight(crushWeight), label]
+  if (osd === undefined) return row
+  if (!osd.exists) return [...row, 'DNE', '0']
+  return [...row, osd.status, formatWeight(osd.reweight), formatWeight(osd.primaryAffinity)]
+}
+
 export function osdTree({ args, json, format }: CommandContext, map: OSDMap): CommandResult {
   const { nodes, stray } = treeOf(map, args.strings('states'))
-  if (!json)
-    return {
-      output: formatTable(
-        columns,
-        [...nodes, ...stray].map(({ row }) => row)
-      )
-    }
-  const jsonOf = (all: readonly TreeNode[]): object[] => all.map(node => node.json)
-  return { output: jsonLine(asJson({ nodes: jsonOf(nodes), stray: jsonOf(stray) }), format) }
+  if (!json) return { output: formatTable(columns, [...nodes, ...stray].map(nodeRow)) }
+  return { output: jsonLine({ nodes: nodes.map(nodeJson), stray: stray.map(nodeJson) }, format) }
 }

@@ -1,13 +1,14 @@
-import { CephFeature, decode, haveFeature } from '@cephwire/codec'
+import { CephFeature, decode, Errno, haveFeature } from '@cephwire/codec'
 import { crushMapCodec, formatOsdMap, OSDMapFlag, osdMapFlagNames, osdMapToJson, OsdState } from '@cephwire/maps'
 import { monGetOSDMap, osdMap } from '@cephwire/messages'
 import { commandsOf } from '../../command/command-table.js'
-import { Errno, fail } from '../../errors.js'
+import { fail } from '../../errors.js'
 import { asJson, formatTimespan, jsonLine } from '../../format.js'
 import { PACIFIC } from '../../state/first-maps.js'
 import { buildMaps, MAX_MAPS } from './map-message.js'
 import { osdTree } from './osd-tree.js'
 import { EPOCH, noMap, onMessage } from '../service.js'
+import { osdMetadata, versionCounts } from '../daemons.js'
 import type { Utime } from '@cephwire/codec'
 import type { OSDMap } from '@cephwire/maps'
 import type { MOSDMap } from '@cephwire/messages'
@@ -166,8 +167,10 @@ export const osdService: Service = {
       const { epoch, maxOsd } = osdmap.map
       return { output: json ? { epoch, max_osd: maxOsd } : `max_osd = ${maxOsd} in epoch ${epoch}\n` }
     }),
-    read('osd metadata name=id,type=CephOsdName,req=false', 'what the OSDs say of themselves', () => ({ output: [] })),
-    read('osd versions', 'which versions the OSDs run', () => ({ output: {} })),
+    read('osd metadata name=id,type=CephOsdName,req=false', 'what the OSDs say of themselves', osdMetadata),
+    read('osd versions', 'which versions the OSDs run', ({ cluster }) => ({
+      output: versionCounts(cluster, countOsds(cluster.osdmap.map).up)
+    })),
     read('osd crush rule ls', 'names of the CRUSH rules', listRules),
     read('osd stat', 'the OSDs in a line', ({ cluster, json }) => ({
       output: json

@@ -1,7 +1,8 @@
 /*
   The variables of a pool: `ceph osd pool get` and `set`       src/mon/OSDMonitor.cc
 */
-import { Errno, fail } from '../../errors.js'
+import { Errno } from '@cephwire/codec'
+import { fail } from '../../errors.js'
 import { words } from '../../format.js'
 import { fractionOptions } from '../../state/pool.js'
 import type { CommandContext, CommandResult } from '../../command/command-table.js'

@@ -1,8 +1,8 @@
-import { Writer } from '@cephwire/codec'
+import { Errno, Writer } from '@cephwire/codec'
 import { formatPgPool, osdMapToJson, PoolFlag } from '@cephwire/maps'
 import { poolOp, PoolOpCode, poolOpReply } from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../../command/command-table.js'
-import { CommandError, Errno, fail } from '../../errors.js'
+import { CommandError, fail } from '../../errors.js'
 import { asJson, jsonLine } from '../../format.js'
 import { PACIFIC } from '../../state/first-maps.js'
 import { checkPgNum, defaultMinSize, getVariable, setVariable, variableChoices } from './pool-variables.js'
@@ -14,6 +14,7 @@ import type { JsonValue } from '../../format.js'
 import type { OSDMapChanges, OSDMapState } from '../../state/osdmap-state.js'
 import type { Pool } from '../../state/pool.js'
 import type { Service } from '../service.js'
+import type { ClusterState } from '../../state/cluster-state.js'
 
 /** @throws CommandError −2 */
 function poolArg({ cluster, args }: CommandContext, arg = 'pool'): Pool {
@@ -191,6 +192,12 @@ function performPoolOp(osdmap: OSDMapState, request: PoolOpRequest, now: PgPool[
   }
   osdmap.change(changes)
   return made === undefined ? DONE : { replyCode: 0, responseData: new Writer().u64(made).finish() }
+}
+
+/** Allocates the id of a self-managed snapshot, as librbd does for an image. */
+export function createSelfManagedSnapshot({ osdmap, time }: ClusterState, pool: bigint): bigint {
+  performPoolOp(osdmap, { op: PoolOpCode.CreateUnmanagedSnap, pool: Number(pool), name: '', snapid: 0n }, time.now())
+  return osdmap.map.pools.get(pool)!.snapSeq
 }
 
 /** Answers `osd pool mksnap` or `rmsnap`: only the words say whether it has done something. */

@@ -1,5 +1,14 @@
-import type { SnapContext } from './steps.js'
 import type { Utime } from '@cephwire/codec'
+
+/** osd_max_object_size */
+export const MAX_OBJECT_BYTES = 128 * 1024 * 1024
+
+/** The snapshots for which a write preserves the old content. */
+export interface SnapContext {
+  readonly seq: bigint
+  /** The newest first. */
+  readonly snaps: readonly bigint[]
+}
 
 /** Where an object is: its name, its namespace, and the locator that it was written with. */
 export interface ObjectName {
@@ -9,13 +18,13 @@ export interface ObjectName {
   readonly oid: string
 }
 
-/** What an object holds. Operations replace it as a whole. */
+/** The content of an object. Snapshots and other objects may share it, so it is replaced and never modified. */
 export interface ObjectContent {
   readonly data: Buffer
   readonly mtime: Utime
-  readonly xattrs: ReadonlyMap<string, Uint8Array>
-  readonly omap: ReadonlyMap<string, Uint8Array>
-  readonly omapHeader: Uint8Array
+  readonly xattrs: ReadonlyMap<string, Buffer>
+  readonly omap: ReadonlyMap<string, Buffer>
+  readonly omapHeader: Buffer
 }
 
 /** An older content, kept for snapshots. */
@@ -43,7 +52,11 @@ export interface StoredObject {
 const NO_BYTES = Buffer.alloc(0)
 
 export const emptyContent = (mtime: Utime): ObjectContent => ({
-  ...{ data: NO_BYTES, mtime, xattrs: new Map(), omap: new Map(), omapHeader: NO_BYTES }
+  data: NO_BYTES,
+  mtime,
+  xattrs: new Map(),
+  omap: new Map(),
+  omapHeader: NO_BYTES
 })
 
 /** The objects of a cluster, in memory. All its OSDs share them. */
@@ -57,7 +70,12 @@ export class ObjectStore {
 
   /** All that exist now, in no order. */
   in(pool: bigint): readonly StoredObject[] {
-    return [...this.#objects.values()].filter(({ name, head }) => name.pool === pool && head !== undefined)
+    return this.withClones(pool).filter(({ head }) => head !== undefined)
+  }
+
+  /** Returns the objects of a pool, including removed objects that snapshots still have. */
+  withClones(pool: bigint): readonly StoredObject[] {
+    return [...this.#objects.values()].filter(({ name }) => name.pool === pool)
   }
 
   /** Takes a new content, and keeps the old one for the snapshots that have come since the last change. */

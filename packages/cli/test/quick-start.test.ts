@@ -1,0 +1,124 @@
+import { copyFileSync, readFileSync } from 'node:fs'
+import { run } from '@cephwire/cli'
+import { programsOf, runProgram } from '@cephwire/tools/examples'
+import { expect } from 'chai'
+import { temporaryDirectory } from './support/files.js'
+import { fakeIo } from './support/io.js'
+import { Assistant } from './support/mcp.js'
+import { until } from './support/until.js'
+import type { FakeIo } from './support/io.js'
+
+const read = (document: string): string => readFileSync(new URL(`../../../${document}`, import.meta.url), 'utf8')
+
+/** Returns the arguments of each `cephwire` line in the shell blocks of a README's quick start. */
+function quickStartOf(document: string): string[] {
+  const [, section = ''] = /^## Quick start\n(.*?)^## /ms.exec(read(document)) ?? []
+  const shell = Array.from(section.matchAll(/^```sh\n(.*?)^```$/gms), ([, block]) => block).join('')
+  return Array.from(shell.matchAll(/^(?:npx )?cephwire (.+?) *(?:#.*)?$/gm), ([, line]) => line!)
+}
+
+const STATUS = /HEALTH_OK[^]*mgr: x\(active[^]*3 osds: 3 up[^]*objects: 72 objects, 170 MiB[^]*96 active\+clean/
+
+/** The output of each line that ends by itself. A line of a README that is missing here fails its test. */
+const outputs: Readonly<Record<string, RegExp>> = {
+  status: STATUS,
+  '-c demo/ceph.conf status': STATUS,
+  doctor: /3 of 3 are up[^]*All is well/,
+  'osd pool create k8s 32': /pool 'k8s' created/,
+  'rados df': /^data +18 MiB +14 [^]*^total_objects +72$/m,
+  'rados -p data ls': /^greeting$/m,
+  'rbd ls -l': /^debian@golden +256 MiB +2 +yes/m,
+  'rbd ls -l vms': /^web +256 MiB +rbd\/debian@golden/m,
+  '-c other.conf -k other.keyring mon dump -f json-pretty': /"name": "a"/
+}
+
+/** The output of each line that runs until ^C. */
+const endlessOutputs: Readonly<Record<string, RegExp>> = {
+  top: /HEALTH_OK[^]*96 active\+clean/,
+  'watch health': /health HEALTH_OK/
+}
+
+for (const document of ['README.md', 'packages/cephwire/README.md']) {
+  describe(`The quick start of ${document}, on the cluster that it starts`, () => {
+    const path = temporaryDirectory()
+    const lines = quickStartOf(document)
+    const startLine = lines.find(line => line.startsWith('test-monitor'))!
+    const env = { CEPH_CONF: path('demo/ceph.conf') }
+    let stopCluster: () => Promise<void>
+
+    /** Splits a line, and moves the files that it names into the temporary directory. */
+    const argsOf = (line: string): string[] =>
+      line.split(' ').map(word => (/^(demo|other\.)/.test(word) ? path(word) : word))
+
+    /** Runs a line until it has printed a match. */
+    async function start(line: string, ready: RegExp): Promise<{ io: FakeIo; stop: () => Promise<void> }> {
+      const interrupt = new AbortController()
+      const io = fakeIo({ env, signal: interrupt.signal })
+      let hasEnded = false
+      const exitCode = run(argsOf(line), io).finally(() => (hasEnded = true))
+      const stop = async (): Promise<void> => {
+        interrupt.abort()
+        expect(await exitCode, io.stderr.text()).to.equal(0)
+      }
+      try {
+        await until(`${ready} from ${line}`, () => hasEnded || ready.test(io.stdout.text()), 20_000)
+        expect(io.stdout.text(), io.stderr.text()).to.match(ready)
+      } catch (error) {
+        interrupt.abort()
+        throw error
+      }
+      return { io, stop }
+    }
+
+    const special: Readonly<Record<string, () => Promise<void>>> = {
+      async serve() {
+        // The default port may be in use.
+        const { io, stop } = await start('serve --port 0', /^http:.*\n/)
+        const url = io.stdout.text().trim()
+        try {
+          expect(await (await fetch(url)).text()).to.include('<html')
+          let metrics = ''
+          while (!metrics.includes('"vms"')) metrics = await (await fetch(`${url}metrics`)).text()
+          expect(metrics).to.match(/^cephwire_up 1$/m)
+        } finally {
+          await stop()
+        }
+      },
+      async mcp() {
+        const assistant = await Assistant.start(['-c', env.CEPH_CONF])
+        const { text } = await assistant.call('ceph', { command: 'osd df' }).finally(() => assistant.close())
+        expect(text).to.match(/^ 2 .* 4 GiB +170 MiB .* 96 +up$/m)
+      }
+    }
+
+    beforeEach(async () => {
+      stopCluster = (await start(startLine, /\n/)).stop
+      copyFileSync(path('demo/ceph.conf'), path('other.conf'))
+      copyFileSync(path('demo/keyring'), path('other.keyring'))
+    })
+    afterEach(() => stopCluster())
+
+    it(`${document} has a quick start with at least eight commands`, () => {
+      expect(lines).to.have.length.of.at.least(8)
+    })
+
+    for (const line of new Set(lines.filter(line => line !== startLine))) {
+      it(`cephwire ${line} shows the demo cluster`, async () => {
+        if (line in special) return special[line]!()
+        if (line in endlessOutputs) return (await start(line, endlessOutputs[line]!)).stop()
+        expect(outputs).to.have.property(line)
+        const io = fakeIo({ env })
+        expect(await run(argsOf(line), io), io.stderr.text()).to.equal(0)
+        expect(io.stdout.text() + io.stderr.text()).to.match(outputs[line]!)
+      }).timeout(30_000)
+    }
+
+    for (const program of programsOf(read(document)).slice(0, 1)) {
+      it(`the first program of ${document} prints the pools of the demo cluster`, async () => {
+        const { code, stdout, stderr } = await runProgram(program, { env }).ended
+        expect([code, stderr]).to.deep.equal([0, ''])
+        expect(stdout).to.match(/\nosdmap \d+\nrbd 3 32\nvms 3 32\ndata 3 32\n$/)
+      }).timeout(60_000)
+    }
+  })
+}

@@ -1,0 +1,142 @@
+/*
+  Methods of object classes                  src/objclass/objclass.h
+*/
+import { compareUtf8, encode, Errno, Reader } from '@cephwire/codec'
+import { record } from '@cephwire/codec/struct'
+import { toBuffer } from '@cephwire/internal'
+import { fail } from '../../errors.js'
+import { emptyContent } from '../../state/object-store.js'
+import type { Codec, EntityAddr, EntityName, Utime } from '@cephwire/codec'
+import type { ObjectContent } from '../../state/object-store.js'
+
+/** The circumstances of a call to a class method. */
+export interface ClassMethodContext {
+  /** The calling client. Counterpart of `cls_get_request_origin()`. */
+  readonly caller: { readonly name: EntityName; readonly addr: EntityAddr }
+  /** The cluster's time of day. */
+  readonly now: Utime
+  /** The sequence number of the snapshot context with which the object was last written. */
+  readonly snapSeq: bigint
+}
+
+/** The reply of a class method, and its changes to the object. */
+export interface ClassMethodResult {
+  readonly output?: Uint8Array
+  /** Fields to replace. The object is created if it does not exist. `null` removes it. */
+  readonly object?: Partial<ObjectContent> | null
+}
+
+/**
+ * A method of an object class, which `exec` calls. `object` is undefined if the object does not exist. A thrown
+ * `CommandError` fails the operation with its errno, and any other error with EIO.
+ */
+export type ClassMethod = (
+  input: Buffer,
+  object: ObjectContent | undefined,
+  context: ClassMethodContext
+) => ClassMethodResult
+
+/** The object that a built-in method works on. Each change replaces `content`, so the stored object stays untouched. */
+export class ClassObject {
+  readonly context: ClassMethodContext
+  /** Undefined while the object does not exist. */
+  content: ObjectContent | undefined
+
+  constructor(content: ObjectContent | undefined, context: ClassMethodContext) {
+    this.content = content
+    this.context = context
+  }
+
+  /** Replaces fields, creating the object if it does not exist. */
+  update(changes: Partial<ObjectContent>): void {
+    this.content = { ...(this.content ?? emptyContent(this.context.now)), ...changes }
+  }
+
+  has(key: string): boolean {
+    return this.content?.omap.has(key) === true
+  }
+
+  /** Returns the decoded value of an omap key, or undefined if the key is missing. */
+  get<T>(key: string, codec: Codec<T>): T | undefined {
+    const bytes = this.content?.omap.get(key)
+    return bytes && codec.decode(new Reader(bytes))
+  }
+
+  /** @throws CommandError ENOENT if the key is missing */
+  require<T>(key: string, codec: Codec<T>): T {
+    if (!this.has(key)) throw fail(Errno.ENOENT, `no key ${key}`)
+    return this.get(key, codec)!
+  }
+
+  set<T>(key: string, codec: Codec<T>, value: NoInfer<T>): void {
+    this.update({ omap: new Map(this.content?.omap).set(key, toBuffer(encode(codec, value))) })
+  }
+
+  delete(key: string): void {
+    const omap = new Map(this.content?.omap)
+    if (omap.delete(key)) this.update({ omap })
+  }
+
+  /** Returns the omap entries with a prefix, in key order and without the prefix. */
+  entries<T>(prefix: string, codec: Codec<T>, page?: Page): [key: string, value: T][] {
+    const keys = [...(this.content?.omap.keys() ?? [])]
+      .filter(key => key.startsWith(prefix) && compareUtf8(key, prefix + (page?.startAfter ?? '')) > 0)
+      .sort(compareUtf8)
+      .slice(0, page === undefined ? undefined : Number(page.maxReturn))
+    return keys.map(key => [key.slice(prefix.length), this.get(key, codec)!])
+  }
+}
+
+/** The input of a method that lists entries. */
+interface Page {
+  readonly startAfter: string
+  readonly maxReturn: bigint
+}
+
+/** A built-in method with decoded input and output. */
+export interface Method<I, O> {
+  readonly run: (object: ClassObject, input: I) => O
+  /** The method on encoded input and output. */
+  readonly call: ClassMethod
+}
+
+/** The input of a method without arguments. */
+export const noInput = record({})
+
+/** Declares a method that reads an existing object. */
+export function reader<I, O>(
+  input: Codec<I>,
+  output: Codec<O>,
+  run: (object: ClassObject, input: I) => NoInfer<O>
+): Method<I, O> {
+  return { run, call: requireObject(withCodecs(input, output, run)) }
+}
+
+/** Declares a method that changes an existing object. */
+export function writer<I>(input: Codec<I>, run: (object: ClassObject, input: I) => void): Method<I, void> {
+  return { run, call: requireObject(withCodecs(input, undefined, run)) }
+}
+
+/** Declares a method that changes an object, creating it if it does not exist. */
+export function creator<I>(input: Codec<I>, run: (object: ClassObject, input: I) => void): Method<I, void> {
+  return { run, call: withCodecs(input, undefined, run) }
+}
+
+function requireObject(method: ClassMethod): ClassMethod {
+  return (input, content, context) => {
+    if (content === undefined) throw fail(Errno.ENOENT, 'no such object')
+    return method(input, content, context)
+  }
+}
+
+/** As in Ceph, input that follows the known fields is ignored. */
+function withCodecs<I, O>(input: Codec<I>, output: Codec<O> | undefined, run: Method<I, O>['run']): ClassMethod {
+  return (bytes, content, context) => {
+    const object = new ClassObject(content, context)
+    const value = run(object, input.decode(new Reader(bytes)))
+    return {
+      ...(output === undefined ? {} : { output: encode(output, value) }),
+      ...(object.content === content ? {} : { object: object.content ?? null })
+    }
+  }
+}

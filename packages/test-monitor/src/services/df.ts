@@ -1,0 +1,185 @@
+/*
+  `ceph df`, MStatfs and MGetPoolStats       src/mon/PGMap.cc, src/mon/MgrStatMonitor.cc
+*/
+import { encode } from '@cephwire/codec'
+import { poolStatCodec } from '@cephwire/maps'
+import { getPoolStats, getPoolStatsReply, statfs, statfsReply } from '@cephwire/messages'
+import { commandsOf } from '../command/command-table.js'
+import { formatBytes, formatCount, formatTable, jsonLine } from '../format.js'
+import { onMessage } from './service.js'
+import type { PoolStat } from '@cephwire/maps'
+import type { Column, JsonValue } from '../format.js'
+import type { ClusterUsage } from '../state/cluster-state.js'
+import type { OsdUsage, PgMap, PoolStats } from '../state/pgmap.js'
+import type { Service } from './service.js'
+
+const toKib = (bytes: number): number => Math.ceil(bytes / 1024)
+const usedRatio = ({ total, used }: OsdUsage): number => (total === 0 ? 0 : Math.fround(used / total))
+
+/** Returns the figures of a pool under the names of `ceph df detail -f json`. */
+function poolDetails({ pool, objects, bytes, allocated, omapBytes, rawUsedRate, availRaw, io }: PoolStats) {
+  const dataUsed = Math.ceil(allocated * rawUsedRate)
+  const omapUsed = omapBytes * pool.size
+  const used = dataUsed + omapUsed
+  return {
+    stored: bytes + omapBytes,
+    stored_data: bytes,
+    stored_omap: omapBytes,
+    objects,
+    kb_used: toKib(used),
+    bytes_used: used,
+    data_bytes_used: dataUsed,
+    omap_bytes_used: omapUsed,
+    percent_used: used === 0 ? 0 : Math.fround(used / (used + availRaw)),
+    max_avail: Math.floor(availRaw / rawUsedRate),
+    quota_objects: Number(pool.quotaMaxObjects),
+    quota_bytes: Number(pool.quotaMaxBytes),
+    dirty: 0,
+    rd: io.reads,
+    rd_bytes: toKib(io.readBytes) * 1024,
+    wr: io.writes,
+    wr_bytes: toKib(io.writeBytes) * 1024,
+    compress_bytes_used: 0,
+    compress_under_bytes: 0,
+    stored_raw: Math.ceil((bytes + omapBytes) * rawUsedRate),
+    avail_raw: availRaw
+  }
+}
+type PoolDetails = ReturnType<typeof poolDetails>
+
+const BRIEF_FIELDS = ['stored', 'objects', 'kb_used', 'bytes_used', 'percent_used', 'max_avail'] as const
+
+function dfJson({ usage, osds, pools }: PgMap, detail: boolean): JsonValue {
+  return {
+    stats: {
+      total_bytes: usage.total,
+      total_avail_bytes: usage.avail,
+      total_used_bytes: usage.used,
+      total_used_raw_bytes: usage.used,
+      total_used_raw_ratio: usedRatio(usage),
+      num_osds: osds.size,
+      num_per_pool_osds: osds.size,
+      num_per_pool_omap_osds: osds.size
+    },
+    stats_by_class: {},
+    pools: pools.map(pool => {
+      const details = poolDetails(pool)
+      const stats = detail ? details : Object.fromEntries(BRIEF_FIELDS.map(field => [field, details[field]]))
+      return { name: pool.name, id: pool.id, stats }
+    })
+  }
+}
+
+const formatPercent = (ratio: number): string => (ratio < 0.0001 ? '0' : (ratio * 100).toFixed(2))
+const formatQuota = (quota: number, format: (value: number) => string): string => (quota === 0 ? 'N/A' : format(quota))
+
+const rawColumns: readonly Column[] = [
+  { heading: 'CLASS', left: true },
+  ...['SIZE', 'AVAIL', 'USED', 'RAW USED', '%RAW USED'].map(heading => ({ heading }))
+]
+
+/** The columns that follow the name, id and PG count of a pool. */
+const poolColumns: readonly (Column & { readonly isDetail?: true; readonly cell: (pool: PoolDetails) => string })[] = [
+  { heading: 'STORED', cell: pool => formatBytes(pool.stored) },
+  { heading: '(DATA)', isDetail: true, cell: pool => formatBytes(pool.stored_data) },
+  { heading: '(OMAP)', isDetail: true, cell: pool => formatBytes(pool.stored_omap) },
+  { heading: 'OBJECTS', cell: pool => formatCount(pool.objects) },
+  { heading: 'USED', cell: pool => formatBytes(pool.bytes_used) },
+  { heading: '(DATA)', isDetail: true, cell: pool => formatBytes(pool.data_bytes_used) },
+  { heading: '(OMAP)', isDetail: true, cell: pool => formatBytes(pool.omap_bytes_used) },
+  { heading: '%USED', cell: pool => formatPercent(pool.percent_used) },
+  { heading: 'MAX AVAIL', cell: pool => formatBytes(pool.max_avail) },
+  { heading: 'QUOTA OBJECTS', isDetail: true, cell: pool => formatQuota(pool.quota_objects, formatCount) },
+  { heading: 'QUOTA BYTES', isDetail: true, cell: pool => formatQuota(pool.quota_bytes, formatBytes) },
+  { heading: 'DIRTY', isDetail: true, cell: () => 'N/A' },
+  { heading: 'USED COMPR', isDetail: true, cell: pool => formatBytes(pool.compress_bytes_used) },
+  { heading: 'UNDER COMPR', isDetail: true, cell: pool => formatBytes(pool.compress_under_bytes) }
+]
+
+function formatDf({ usage, pools }: PgMap, detail: boolean): string {
+  const sizes = [usage.total, usage.avail, usage.used, usage.used].map(formatBytes)
+  const raw = formatTable(rawColumns, [['TOTAL', ...sizes, formatPercent(usedRatio(usage))]])
+  const columns = poolColumns.filter(({ isDetail = false }) => detail || !isDetail)
+  const rows = pools.map(stats => {
+    const details = poolDetails(stats)
+    return [stats.name, String(stats.id), String(stats.pool.pgNum), ...columns.map(({ cell }) => cell(details))]
+  })
+  const table = formatTable([{ heading: 'POOL', left: true }, { heading: 'ID' }, { heading: 'PGS' }, ...columns], rows)
+  return `--- RAW STORAGE ---\n${raw} \n--- POOLS ---\n${table}`
+}
+
+function usageOfPool(pool: PoolStats): ClusterUsage {
+  const { stored, max_avail: maxAvail } = poolDetails(pool)
+  const [kbUsed, kbAvail] = [toKib(stored), Math.floor(maxAvail / 1024)]
+  return { kb: kbUsed + kbAvail, kbUsed, kbAvail, numObjects: pool.objects }
+}
+
+/** MStatfs. Without caps, with another fsid or for a missing pool there is no reply. */
+const handleStatfs = onMessage(statfs, (session, { fsid, dataPool }, message) => {
+  const { state } = session.monitor.cluster
+  if (!session.isCapable('pg', 'r') || fsid !== state.fsid) return
+  if (dataPool !== undefined && !state.osdmap.map.pools.has(dataPool)) return
+  const pool = dataPool === undefined ? undefined : state.pgmap.pools.find(({ id }) => id === dataPool)
+  const { kb, kbUsed, kbAvail, numObjects } = pool === undefined ? state.usage : usageOfPool(pool)
+  session.reply(message, statfsReply, {
+    fsid,
+    version: BigInt(state.osdmap.epoch),
+    kb: BigInt(kb),
+    kbUsed: BigInt(kbUsed),
+    kbAvail: BigInt(kbAvail),
+    numObjects: BigInt(numObjects)
+  })
+})
+
+function poolStatOf(stats: PoolStats, osdCount: number): PoolStat {
+  const { zero } = poolStatCodec
+  const details = poolDetails(stats)
+  const sum = {
+    ...zero.stats.sum,
+    numBytes: BigInt(stats.bytes),
+    numObjects: BigInt(stats.objects),
+    numObjectClones: BigInt(stats.clones),
+    numObjectCopies: BigInt(stats.objects * stats.pool.size),
+    numObjectsDegraded: BigInt(stats.degraded),
+    numOmapBytes: BigInt(stats.omapBytes),
+    numRd: BigInt(stats.io.reads),
+    numRdKb: BigInt(toKib(stats.io.readBytes)),
+    numWr: BigInt(stats.io.writes),
+    numWrKb: BigInt(toKib(stats.io.writeBytes))
+  }
+  const storeStats = {
+    ...zero.storeStats,
+    allocated: BigInt(details.data_bytes_used),
+    dataStored: BigInt(Math.ceil(stats.bytes * stats.rawUsedRate)),
+    omapAllocated: BigInt(details.omap_bytes_used)
+  }
+  return { ...zero, stats: { ...zero.stats, sum }, storeStats, numStoreStats: osdCount }
+}
+
+/** MGetPoolStats. Pools that do not exist, or that no manager has reported, are left out of the reply. */
+const handleGetPoolStats = onMessage(getPoolStats, (session, { fsid, pools: names }, message) => {
+  const { state } = session.monitor.cluster
+  if (!session.isCapable('pg', 'r') || fsid !== state.fsid) return
+  const { pools, osds } = state.pgmap
+  const poolStats = new Map(
+    pools
+      .filter(({ name }) => names.includes(name))
+      .map(pool => [pool.name, encode(poolStatCodec, poolStatOf(pool, osds.size), session.features)])
+  )
+  session.reply(message, getPoolStatsReply, { version: BigInt(state.osdmap.epoch), fsid, poolStats, perPool: true })
+})
+
+/** MgrStatMonitor: the usage of the cluster and of its pools. */
+export const dfService: Service = {
+  commands: [
+    commandsOf('mon', 'r')(
+      'df name=detail,type=CephChoices,strings=detail,req=false',
+      'how full the cluster is',
+      ({ cluster: { pgmap }, args, json, format }) => {
+        const detail = args.has('detail')
+        return { output: json ? jsonLine(dfJson(pgmap, detail), format) : formatDf(pgmap, detail) }
+      }
+    )
+  ],
+  messages: [handleStatfs, handleGetPoolStats]
+}

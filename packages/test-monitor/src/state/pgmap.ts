@@ -1,0 +1,173 @@
+/*
+  The statistics that a manager reports      src/mon/PGMap.cc
+
+  They are computed on request from the osdmap and the object store. All OSDs share that store, so recovery takes no time.
+*/
+import { osdMapObjectToPg, osdMapPgToOsds, OsdState, PgState, PoolType } from '@cephwire/maps'
+import { noIo } from './io-counters.js'
+import type { OSDMap, PgPool } from '@cephwire/maps'
+import type { IoCounters, IoStats } from './io-counters.js'
+import type { ObjectContent, ObjectStore } from './object-store.js'
+
+/** The size that each OSD reports. It is not enforced. */
+const OSD_CAPACITY_BYTES = 4 * 2 ** 30
+/** bluestore_min_alloc_size, and the stripe unit of erasure-coded pools. */
+const BLOCK_BYTES = 4096
+
+/** Usage of one OSD, or of several together, in bytes. */
+export interface OsdUsage {
+  readonly total: number
+  readonly data: number
+  readonly omap: number
+  /** Data and omap. */
+  readonly used: number
+  readonly avail: number
+}
+
+/** Counters of the objects of a PG or a pool. Sizes are in bytes, for one replica. */
+interface ObjectStats {
+  /** Including clones. */
+  objects: number
+  clones: number
+  bytes: number
+  /** `bytes`, with each object rounded up to whole blocks. */
+  allocated: number
+  omapBytes: number
+}
+
+export interface PoolStats extends Readonly<ObjectStats> {
+  readonly id: bigint
+  readonly name: string
+  readonly pool: PgPool
+  /** Raw bytes for each byte that is stored. */
+  readonly rawUsedRate: number
+  /** Replicas that are missing. */
+  readonly degraded: number
+  /** Raw bytes that can be written before an OSD is full. */
+  readonly availRaw: number
+  readonly io: IoStats
+}
+
+export interface PgMap {
+  readonly pools: readonly PoolStats[]
+  readonly pgCount: number
+  /** Number of PGs by state, which is a mask of `PgState`. 0 is `unknown`. */
+  readonly pgsByState: ReadonlyMap<bigint, number>
+  /** The OSDs that are in, by id. `pgs` counts the PGs that have the OSD in their acting set. */
+  readonly osds: ReadonlyMap<number, OsdUsage & { readonly pgs: number }>
+  readonly usage: OsdUsage
+  readonly objects: number
+  /** Client I/O per second. */
+  readonly ioRate: IoStats
+}
+
+export const sumOf = <T>(items: Iterable<T>, valueOf: (item: T) => number): number =>
+  [...items].reduce((sum, item) => sum + valueOf(item), 0)
+
+export function sumUsage(osds: readonly OsdUsage[]): OsdUsage {
+  const sum = (field: keyof OsdUsage): number => sumOf(osds, osd => osd[field])
+  return { total: sum('total'), data: sum('data'), omap: sum('omap'), used: sum('used'), avail: sum('avail') }
+}
+
+/** The statistics of a cluster without an active manager. */
+export const emptyPgMap: PgMap = {
+  pools: [],
+  pgCount: 0,
+  pgsByState: new Map(),
+  osds: new Map(),
+  usage: sumUsage([]),
+  objects: 0,
+  ioRate: noIo
+}
+
+export function computePgMap(map: OSDMap, store: ObjectStore, io: IoCounters): PgMap {
+  const loads = new Map(inOsds(map).map(osd => [osd, { data: 0, omap: 0, pgs: 0 }]))
+  const pgsByState = new Map<bigint, number>()
+  const pools = Array.from(map.pools, ([id, pool]) => {
+    const pgs = statsByPg(map, id, pool, store)
+    const dataChunks = pool.type === PoolType.Erasure ? Math.max(1, pool.stripeWidth / BLOCK_BYTES) : 1
+    let degraded = 0
+    for (const [seed, { objects, allocated, omapBytes }] of pgs.entries()) {
+      const { raw, acting } = loads.size === 0 ? UNMAPPED : osdMapPgToOsds(map, { pool: id, seed })
+      // An OSD that is down keeps its data until it is marked out.
+      for (const load of raw.flatMap(osd => loads.get(osd) ?? [])) {
+        load.data += Math.ceil(allocated / dataChunks)
+        load.omap += omapBytes
+      }
+      const replicas = acting.flatMap(osd => loads.get(osd) ?? [])
+      for (const load of replicas) load.pgs++
+      degraded += objects * Math.max(0, pool.size - replicas.length)
+      const state = pgStateOf(pool, replicas.length, objects)
+      pgsByState.set(state, (pgsByState.get(state) ?? 0) + 1)
+    }
+    const name = map.poolNames.get(id) ?? ''
+    return { id, name, pool, ...sumStats(pgs), rawUsedRate: pool.size / dataChunks, degraded, io: io.totalOf(id) }
+  })
+
+  const osds = new Map(
+    Array.from(loads, ([osd, load]) => {
+      const used = load.data + load.omap
+      return [osd, { ...load, total: OSD_CAPACITY_BYTES, used, avail: Math.max(0, OSD_CAPACITY_BYTES - used) }]
+    })
+  )
+  const availRaw = availableRawBytes([...osds.values()], map.fullRatio)
+  return {
+    pools: pools.map(pool => ({ ...pool, availRaw })),
+    pgCount: sumOf(pools, ({ pool }) => pool.pgNum),
+    pgsByState,
+    osds,
+    usage: sumUsage([...osds.values()]),
+    objects: sumOf(pools, ({ objects }) => objects),
+    ioRate: io.rate
+  }
+}
+
+const UNMAPPED: Readonly<Record<'raw' | 'acting', readonly number[]>> = { raw: [], acting: [] }
+
+const inOsds = ({ osdState, osdWeight }: OSDMap): number[] =>
+  [...osdState].flatMap((state, osd) => ((state & OsdState.EXISTS) !== 0 && osdWeight.at(osd) !== 0 ? [osd] : []))
+
+/** The OSDs have equal weights, so the fullest one limits all. */
+function availableRawBytes(osds: readonly OsdUsage[], fullRatio: number): number {
+  if (osds.length === 0) return 0
+  const usable = Math.min(...osds.map(({ total, used }) => total * fullRatio - used))
+  return Math.floor(Math.max(0, usable) * osds.length)
+}
+
+function pgStateOf({ size, minSize }: PgPool, replicas: number, objects: number): bigint {
+  if (replicas === 0) return 0n
+  if (replicas >= size) return PgState.ACTIVE | PgState.CLEAN
+  const degraded = objects > 0 ? PgState.DEGRADED : 0n
+  return PgState.UNDERSIZED | degraded | (replicas >= minSize ? PgState.ACTIVE : PgState.PEERED)
+}
+
+/** Returns the counters of each PG of a pool, by seed. */
+function statsByPg(map: OSDMap, id: bigint, { pgNum }: PgPool, store: ObjectStore): ObjectStats[] {
+  const pgs = Array.from({ length: pgNum }, () => sumStats([]))
+  for (const { name, head, clones } of store.withClones(id)) {
+    const location = { pool: id, name: name.oid, key: name.key, namespace: name.nspace }
+    const pg = pgs[osdMapObjectToPg(map, location)?.pg.seed ?? 0]!
+    if (head !== undefined) countObject(pg, head)
+    for (const { content } of clones) countObject(pg, content)
+    pg.clones += clones.length
+  }
+  return pgs
+}
+
+function countObject(pg: ObjectStats, { data, omap, omapHeader }: ObjectContent): void {
+  pg.objects++
+  pg.bytes += data.length
+  pg.allocated += Math.ceil(data.length / BLOCK_BYTES) * BLOCK_BYTES
+  pg.omapBytes += omapHeader.length + sumOf(omap, ([key, value]) => key.length + value.length)
+}
+
+function sumStats(pgs: readonly ObjectStats[]): ObjectStats {
+  const sum = (field: keyof ObjectStats): number => sumOf(pgs, pg => pg[field])
+  return {
+    objects: sum('objects'),
+    clones: sum('clones'),
+    bytes: sum('bytes'),
+    allocated: sum('allocated'),
+    omapBytes: sum('omapBytes')
+  }
+}
