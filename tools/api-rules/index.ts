@@ -2,7 +2,7 @@
   Tests that hold every public member of an object to the conventions of docs/api-conventions.md. The table of members must be
   complete, so a new method cannot miss them.
 */
-import { Writable } from 'node:stream'
+import { Readable, Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { expect } from 'chai'
 import { faultsOfResult, isAsync, isIterable, isObject, publicMembers } from './inspect.js'
@@ -69,7 +69,8 @@ const failureOf = (call: () => unknown): Promise<unknown> =>
   )
 
 async function dispose(value: unknown): Promise<void> {
-  if (!isObject(value)) return
+  // Disposing of a stream whose iterator has destroyed it rejects with an AbortError.
+  if (!isObject(value) || value instanceof Readable) return
   const disposable = value as Partial<AsyncDisposable & Disposable>
   await (disposable[Symbol.asyncDispose] ?? disposable[Symbol.dispose])?.call(value)
 }

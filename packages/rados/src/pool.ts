@@ -85,6 +85,11 @@ export class Pool {
     this.#io = io
   }
 
+  /** Namespace of this view; empty for the default namespace. */
+  get namespace(): string {
+    return this.#io.view.namespace ?? ''
+  }
+
   /** Required write alignment in bytes: the stripe width of an erasure-coded pool without overwrites, otherwise 1. */
   get alignment(): number {
     return this.#io.alignment

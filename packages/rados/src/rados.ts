@@ -190,6 +190,18 @@ export class Rados implements AsyncDisposable {
   }
 
   /**
+   * Runs an iteration as one call in flight, as `keepOpen()` does for a promise. The call begins with the first `next()`.
+   * `close()` stops waiting for it once the consumer has not asked for an item for 1 s.
+   */
+  iterate<T>(
+    items: (rados: Rados) => AsyncIterable<T>,
+    options?: Pick<OpOptions, 'signal'>
+  ): AsyncGenerator<T, void, undefined> {
+    checkOptions(options, { signal: 'signal' }, 'rados.iterate')
+    return this.#client.iterate(client => items(new Rados(client)), options?.signal)
+  }
+
+  /**
    * Returns the same view of a pool, with its calls made through this client. Use it in `keepOpen()` for a pool that was opened
    * before.
    *

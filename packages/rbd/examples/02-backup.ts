@@ -29,7 +29,7 @@ async function backUp(image: Image): Promise<void> {
 
 for await (const { name } of rbd.list(pool)) {
   try {
-    await backUp(await rbd.open(pool, name))
+    await backUp(await rbd.open({ pool, name }))
   } catch (error) {
     console.error(`${name}: ${String(error)}`)
     process.exitCode = 1

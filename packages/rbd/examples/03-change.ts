@@ -4,8 +4,8 @@ import { Rbd } from '@cephwire/rbd'
 const rados = await connect()
 const rbd = new Rbd(rados)
 
-const disk = await rbd.create('vms', 'disk', 10 * 2 ** 30)
-const larger = await disk.grow(20 * 2 ** 30)
-const kept = await larger.createSnapshot('monday')
-await kept.at('monday').clone('vms', 'copy')
+const disk = await rbd.create('vms/disk', 10 * 2 ** 30)
+await disk.resize(20 * 2 ** 30)
+await disk.createSnapshot('monday')
+await disk.at('monday').clone('vms/copy')
 await rados.close()

@@ -12,18 +12,18 @@ const rbd = new Rbd(rados)
 async function measure(image: Image): Promise<void> {
   const { name, id } = image
   let used = 0
-  for await (const { length, exists } of image.changes({ wholeObject: true })) if (exists) used += length
+  for await (const { length, exists } of image.diff({ wholeObject: true })) if (exists) used += length
   now[id] = used
   const growth = used - (before[id] ?? used)
   if (growth <= 0) return
-  const meta = await image.meta()
+  const meta = await image.listMetadata({ encoding: 'utf8' })
   const claim = ['namespace', 'name'].flatMap(key => meta.get(`csi.storage.k8s.io/pvc/${key}`) ?? [])
-  console.log(`${claim.map(part => Buffer.from(part).toString()).join('/') || name}: +${growth / 2 ** 20} MiB`)
+  console.log(`${claim.join('/') || name}: +${growth / 2 ** 20} MiB`)
 }
 
 for await (const { name } of rbd.list(pool)) {
   try {
-    await measure(await rbd.open(pool, name))
+    await measure(await rbd.open({ pool, name }))
   } catch (error) {
     console.error(`${name}: ${String(error)}`)
     process.exitCode = 1

@@ -1,32 +1,38 @@
 /*
-  Clones of version 2                        src/librbd/image/CloneRequest.cc
+  Clones of format 2                         src/librbd/image/CloneRequest.cc
 */
 import * as cls from './cls-rbd.js'
-import { checkCreateOptions, createImage } from './create.js'
-import { headerOf, imageError, readHeader, refuseChange } from './header.js'
-import type { Changeable } from './changes.js'
+import { createImage } from './create.js'
+import { imageError, withSubject } from './errors.js'
+import { headerOf, readHeader, refuseChange } from './header.js'
+import { formatSpec } from './spec.js'
 import type { CreateOptions } from './create.js'
-import type { ImagePlace } from './image.js'
+import type { ImageLocation, ImageState } from './image-state.js'
+import type { ParsedImage } from './spec.js'
 
-/** Makes a clone of a snapshot. It gets the parent's features, object size and stripes unless the options have others. */
+/** Creates a clone of a snapshot. Features, object size and striping default to the parent's. */
 export async function cloneImage(
-  { rados, pool, namespace, header: { id } }: Changeable & { readonly namespace: string },
-  snapshot: bigint,
-  child: { readonly pool: string; readonly name: string },
+  { rados, pool, header: { id }, view: { id: snapshot } }: ImageState,
+  child: ParsedImage,
   options: CreateOptions
-): Promise<ImagePlace> {
-  checkCreateOptions(options)
-  const refusal = (errno: string, why: string): Error => imageError(errno, pool, headerOf(id), why)
-  if (snapshot === cls.HEAD) throw refusal('EINVAL', 'Only a snapshot can be cloned: image.at(snapshot).clone()')
+): Promise<ImageLocation> {
+  const oid = headerOf(id)
+  if (snapshot === cls.HEAD) {
+    throw imageError('EINVAL', pool, oid, 'Only a snapshot can be cloned: use image.at(snapshot).clone()')
+  }
   const parent = await readHeader(pool, id, { signal: options.signal, timeout: options.timeout })
   refuseChange(pool, parent)
   const found = parent.snapshots.find(({ id, kind }) => id === snapshot && kind === cls.SnapshotKind.User)
-  if (found === undefined) throw refusal('ENOENT', `There is no snapshot ${snapshot}`)
+  if (found === undefined) throw imageError('ENOENT', pool, oid, 'No such snapshot')
   const { unit, count } = parent.layout
   const { objectSize = parent.layout.objectSize, stripe = { unit, count }, features = [...parent.features] } = options
   if (!parent.features.has('layering') || !features.includes('layering')) {
-    throw refusal('ENOSYS', 'A clone and its parent need the feature layering')
+    throw imageError('ENOSYS', pool, oid, 'A clone and its parent need the feature layering')
   }
-  const origin = { pool, namespace, id, snapshot }
-  return createImage(rados, child.pool, child.name, found.size, { ...options, objectSize, stripe, features }, origin)
+  const origin = { pool, namespace: pool.namespace, id, snapshot }
+  try {
+    return await createImage(rados, child, found.size, { ...options, objectSize, stripe, features }, origin)
+  } catch (error) {
+    throw withSubject(error, formatSpec(child.poolLabel, child.namespace, child.name))
+  }
 }

@@ -5,15 +5,16 @@
   what nobody has is zeros.
 */
 import { toObjects } from '@cephwire/rados/layout'
-import { mapConcurrent } from '@cephwire/internal'
+import { mapConcurrent, optionError } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { objectName } from './header.js'
 import { existingObjects } from './object-map.js'
-import { expectNotRemoved } from './removed.js'
-import type { DataExtent, OpOptions } from '@cephwire/rados'
+import { expectNotRemoved } from './verify-exists.js'
+import type { DataExtent, Encoding, OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { ImageAt } from './header.js'
+import type { ReadOptions } from './image-types.js'
 
 /** Bytes, or a number of zeros. */
 export type Piece = Uint8Array | number
@@ -48,6 +49,21 @@ const BATCH = { bytes: 4 * 1024 * 1024, parts: 128 } as const
 const AHEAD = 6
 /** Reads in one operation. */
 const STEPS = 128
+
+/**
+ * Returns the zero-filled memory that `Image#read()` reads into.
+ *
+ * @param available bytes from the offset to the end of the image
+ * @throws TypeError if `into` is not a buffer
+ */
+export function readTarget({ length = Infinity, into }: ReadOptions<Encoding>, available: number): Buffer {
+  if (into === undefined) return Buffer.alloc(Math.min(length, available))
+  if (!ArrayBuffer.isView(into)) {
+    const message = 'expected a Buffer, TypedArray or DataView'
+    throw optionError('image.read', { option: 'into', message, code: 'ERR_INVALID_ARG_TYPE' })
+  }
+  return Buffer.from(into.buffer, into.byteOffset, Math.min(length, available, into.byteLength)).fill(0)
+}
 
 /** Reads an image, through its parents. It serves one read, or one export. */
 export class ContentReader {
@@ -115,8 +131,8 @@ export class ContentReader {
 
   async #fillFromObject(object: number, parts: readonly WantedOfObject[]): Promise<void> {
     if (this.#mayExist?.(object) === false) return this.#fillFromParent(parts)
-    const { data, header, moment } = this.#image
-    const pool = moment.id === cls.HEAD ? data : data.with({ snapshot: moment.id })
+    const { data, header, view } = this.#image
+    const pool = view.id === cls.HEAD ? data : data.with({ snapshot: view.id })
     let op: SparseReads = pool.readOp(objectName(header, object))
     for (const { offset, into } of parts) op = op.sparseRead({ offset, into })
     const done = await ignoreErrno('ENOENT', op.run(this.#options))
@@ -130,7 +146,7 @@ export class ContentReader {
   }
 
   async #fillFromParent(parts: readonly Wanted[]): Promise<void> {
-    const { overlap } = this.#image.moment
+    const { overlap } = this.#image.view
     const seen = parts.filter(({ at }) => at < overlap)
     if (seen.length === 0) return
     const parent = await (this.#parent ??= this.#openParent())
@@ -145,7 +161,7 @@ export class ContentReader {
 
   /** What was read is right only if nobody has removed it meanwhile. */
   async #confirm(): Promise<void> {
-    const { id } = this.#image.moment
+    const { id } = this.#image.view
     if (this.#hasMissed || id !== cls.HEAD) await expectNotRemoved(this.#image, id, this.#options)
     if (this.#parent !== undefined) await (await this.#parent).#confirm()
   }

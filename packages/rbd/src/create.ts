@@ -5,46 +5,57 @@ import { randomBytes } from 'node:crypto'
 import { encode } from '@cephwire/codec'
 import { string } from '@cephwire/codec/struct'
 import { checkOptions } from '@cephwire/internal'
-import { ignoreErrno } from '@cephwire/rados'
+import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
-import { bitsOf, CHANGEABLE, FEATURES, headerOf, imageError, isErrno, isMissing, opKinds } from './header.js'
+import { imageError, isMissing } from './errors.js'
+import { bitsOf, CHANGEABLE, FEATURES, headerOf, opKinds } from './header.js'
 import { mapOf } from './object-map.js'
+import { invalidArgument, outOfRange, parsePoolRef } from './spec.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
 import type { Feature } from './header.js'
-import type { ImagePlace } from './image.js'
+import type { ImageLocation } from './image-state.js'
+import type { ParsedImage } from './spec.js'
 
-/** How to make an image. */
+/** Options of `Rbd#create()` and `Image#clone()`. */
 export interface CreateOptions extends OpOptions {
-  /** Default: the namespace without a name. */
-  readonly namespace?: string | undefined
-  /** Bytes, a power of two from 4 KiB to 32 MiB. Default: 4 MiB. */
+  /** Object size in bytes, a power of two from 4 KiB to 32 MiB. Default: 4 MiB. */
   readonly objectSize?: number | undefined
-  /** So many bytes go into one object, the next into the next, in so many at a time. Default: one object after the other. */
+  /** Stripe unit in bytes, which must divide the object size, and stripe count. Default: the object size, and 1. */
   readonly stripe?: { readonly unit: number; readonly count: number } | undefined
-  /** The pool for its objects. Default: that of the image. */
-  readonly dataPool?: string | undefined
+  /** Pool for the data objects, which are in the image's namespace. Default: the image's pool. */
+  readonly dataPool?: PoolRef | undefined
   /**
-   * Default: layering, exclusive-lock, object-map and deep-flatten. As with `rbd`, fast-diff comes with object-map, and striping
-   * and data-pool come with their options.
+   * Default: layering, exclusive-lock, object-map and deep-flatten. As with `rbd`, object-map implies fast-diff, and the options
+   * `stripe` and `dataPool` imply striping and data-pool.
    */
   readonly features?: readonly Feature[] | undefined
 }
 
 const createKinds = {
   ...opKinds,
-  namespace: 'string',
-  objectSize: 'number',
-  stripe: { unit: 'number', count: 'number' },
-  dataPool: 'string',
+  objectSize: 'size',
+  stripe: { unit: 'size', count: 'size' },
+  dataPool: 'any',
   features: 'object'
 } as const satisfies OptionKinds<CreateOptions>
 
-/** @throws ConfigError; TypeError */
-export function checkCreateOptions(options: CreateOptions): void {
-  checkOptions(options, createKinds, 'rbd')
-  if (!Array.isArray(options.features ?? [])) throw new TypeError('Option features: expected an array')
+/** @throws TypeError; RangeError */
+export function checkCreateOptions(options: CreateOptions, method: string): void {
+  checkOptions(options, createKinds, method)
+  const { objectSize = OBJECT_SIZE, features = CHOSEN } = options
+  const order = Math.log2(objectSize)
+  if (!Number.isInteger(order) || order < 12 || order > 25) {
+    throw outOfRange(method, `option objectSize: expected a power of two from 4 KiB to 32 MiB, not ${objectSize}`)
+  }
+  if (!Array.isArray(options.features ?? [])) throw invalidArgument(method, 'option features: expected an array')
+  for (const feature of features) {
+    if (!FEATURES.includes(feature)) throw invalidArgument(method, `option features: unknown feature ${feature}`)
+  }
+  if (features.includes('object-map') && !features.includes('exclusive-lock')) {
+    throw invalidArgument(method, 'option features: object-map needs exclusive-lock')
+  }
 }
 
 /** A snapshot of which a clone is made. */
@@ -66,39 +77,41 @@ const OBJECT_SIZE = 2 ** 22
 /** RBD_OPERATION_FEATURE_CLONE_CHILD */
 const CLONE_CHILD = 2n
 
-/** Whether an image may have so many bytes. */
-export const isSize = (bytes: number): boolean => Number.isSafeInteger(bytes) && bytes >= 0
-/** Whether `rbd` can address an image or a snapshot of this name. */
-export const isName = (name: unknown): boolean => typeof name === 'string' && /^[^/@\0]+$/.test(name)
 const isPart = (unit: number, of: number): boolean => Number.isInteger(unit) && unit > 0 && of % unit === 0
 
-/** Makes an image. @param origin what it is a clone of @returns where it is */
+/**
+ * Creates an image.
+ *
+ * @param origin the parent snapshot of a clone
+ */
 export async function createImage(
   rados: Rados,
-  wanted: string,
-  name: string,
+  { pool: wanted, namespace, name }: ParsedImage,
   size: number,
-  { namespace = '', objectSize = OBJECT_SIZE, stripe, dataPool, features = CHOSEN, ...options }: CreateOptions,
+  { objectSize = OBJECT_SIZE, stripe, dataPool, features = CHOSEN, ...options }: CreateOptions,
   origin?: Origin
-): Promise<ImagePlace> {
-  const pool = (await rados.openPool(wanted, options)).with({ namespace })
-  const invalid = (what: string): Error => imageError('EINVAL', pool, isName(name) ? name : '', what)
-  if (!isName(name)) throw invalid('The name of an image has a letter at least, and no / and no @')
-  if (!isSize(size)) throw invalid(`An image cannot have ${size} bytes`)
-  const order = Math.log2(objectSize)
-  if (!Number.isInteger(order) || order < 12 || order > 25) throw invalid(`Objects cannot have ${objectSize} bytes`)
+): Promise<ImageLocation> {
+  const method = origin === undefined ? 'rbd.create' : 'image.clone'
+  const dataRef = dataPool === undefined ? undefined : parsePoolRef(rados, dataPool, namespace, method)
   const { unit, count } = stripe ?? { unit: objectSize, count: 1 }
-  if (!isPart(unit, objectSize) || !Number.isInteger(count) || count < 1)
-    throw invalid(`${count} stripes of ${unit} bytes do not fit objects of ${objectSize} bytes`)
+  if (!isPart(unit, objectSize) || !(count >= 1)) {
+    throw outOfRange(
+      method,
+      `option stripe: ${count} stripes of ${unit} bytes do not fit objects of ${objectSize} bytes`
+    )
+  }
+  const pool = (await rados.openPool(wanted, options)).with({ namespace })
+  const invalid = (what: string): Error => imageError('EINVAL', pool, name, what)
+  const order = Math.log2(objectSize)
   const all = featuresOf(pool, name, features)
   if (unit !== objectSize || count !== 1) all.add('striping')
-  const store = dataPool === undefined ? pool : await rados.openPool(dataPool, options)
+  const store = dataRef === undefined ? pool : await rados.openPool(dataRef.pool, options)
   if (store.alignment > 1) throw invalid(`Pool ${store.name} is erasure-coded, and needs allow_ec_overwrites`)
   if ((await store.listSnapshots(options)).length > 0)
     throw invalid(`Pool ${store.name} has pool snapshots, so images could have none`)
   const data = store.id === pool.id ? undefined : store.id
   if (data !== undefined) all.add('data-pool')
-  if (await hasFormat1(pool, name, options)) throw imageError('EEXIST', pool, name, 'There is such an image')
+  if (await hasFormat1(pool, name, options)) throw imageError('EEXIST', pool, name, 'The image already exists')
 
   const id = `${rados.mon.globalId.toString(16)}${randomBytes(4).toString('hex')}`.slice(-14)
   const header = headerOf(id)
@@ -111,7 +124,7 @@ export async function createImage(
     undo.push(() => cls.perform(pool.writeOp('rbd_directory'), cls.removeImage({ name, id })).run())
     const checks = namespace === '' ? [] : [cls.assertDirectory(READY)]
     await run('rbd_directory', ...checks, cls.addImage({ name, id })).catch((error: unknown) => {
-      throw isMissing(error) ? imageError('ENOENT', pool, '', `There is no namespace ${namespace}`) : error
+      throw isMissing(error) ? imageError('ENOENT', pool, name, `No such namespace: ${namespace}`) : error
     })
     undo.push(() => pool.writeOp(`rbd_id.${name}`).compareExtent(encode(string, id)).remove().run())
     await cls.perform(pool.writeOp(`rbd_id.${name}`).create({ exclusive: true }), cls.setId(id)).run(options)
@@ -134,20 +147,17 @@ export async function createImage(
     return { pool: pool.id, namespace, id, name }
   } catch (error) {
     for (const step of undo.reverse()) await step().catch(() => undefined)
-    if (isErrno(error, 'EEXIST')) throw imageError('EEXIST', pool, name, 'There is such an image')
+    if (isErrno(error, 'EEXIST')) throw imageError('EEXIST', pool, name, 'The image already exists')
     throw error
   }
 }
 
 function featuresOf(pool: Pool, name: string, wanted: readonly Feature[]): Set<Feature> {
   for (const feature of wanted) {
-    if (!FEATURES.includes(feature)) throw imageError('EINVAL', pool, name, `There is no feature ${feature}`)
     if (!CHANGEABLE.includes(feature)) throw imageError('ENOTSUP', pool, name, `The feature ${feature} needs librbd`)
   }
   const all = new Set<Feature>(CHOSEN.filter(feature => wanted.includes(feature)))
-  if (!all.has('object-map')) return all
-  if (!all.has('exclusive-lock')) throw imageError('EINVAL', pool, name, 'The feature object-map needs exclusive-lock')
-  return all.add('fast-diff')
+  return all.has('object-map') ? all.add('fast-diff') : all
 }
 
 /** Whether an image of format 1 has this name. */

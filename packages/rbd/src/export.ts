@@ -7,37 +7,45 @@
 */
 import { encode } from '@cephwire/codec'
 import { blob, string, u64, u8 } from '@cephwire/codec/struct'
+import { checkOptions } from '@cephwire/internal'
 import { SnapshotKind } from './cls-rbd.js'
-import { changesSince } from './compare.js'
+import { diffSince } from './diff.js'
 import { ContentReader } from './content.js'
-import { opKinds } from './header.js'
+import { opKinds, readMetadata } from './header.js'
 import { isZero } from './output.js'
+import { outOfRange } from './spec.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
-import type { Change, ChangeOptions } from './compare.js'
+import type { DiffExtent, DiffOptions } from './diff.js'
 import type { Piece } from './content.js'
 import type { ImageAt, SnapshotState } from './header.js'
 import type { Exported } from './output.js'
 
-/** How an image is exported. */
+/** Options of `Image#export()` and `Image#exportTo()`. */
 export interface ExportOptions extends OpOptions {
-  /** 1 is the content. 2 has the whole image with its snapshots and notes, for `rbd import --export-format 2`. Default: 1. */
+  /** 1 is the raw content. 2 includes the snapshots and the metadata, for `rbd import --export-format 2`. Default: 1. */
   readonly format?: 1 | 2 | undefined
-  /** Is called with the share that is done: from 0 to 1. */
-  readonly progress?: ((done: number) => void) | undefined
+  /** Called with the completed fraction, from 0 to 1. */
+  readonly progress?: ((fraction: number) => void) | undefined
 }
 
-/** Which changes are exported. */
-export type DiffOptions = Omit<ExportOptions, 'format'> & Pick<ChangeOptions, 'from' | 'wholeObject'>
+/** Options of `Image#exportDiff()` and `Image#exportDiffTo()`. */
+export type ExportDiffOptions = Omit<ExportOptions, 'format'> & Pick<DiffOptions, 'from' | 'wholeObject'>
 
 const kinds = { ...opKinds, progress: 'function' } as const
-export const exportKinds = { ...kinds, format: 'number' } as const satisfies OptionKinds<ExportOptions>
-export const diffKinds = {
+const exportKinds = { ...kinds, format: 'number' } as const satisfies OptionKinds<ExportOptions>
+export const exportDiffKinds = {
   ...kinds,
-  from: 'string',
+  from: 'any',
   wholeObject: 'boolean'
-} as const satisfies OptionKinds<DiffOptions>
+} as const satisfies OptionKinds<ExportDiffOptions>
+
+/** @throws TypeError; RangeError */
+export function checkExportOptions(options: ExportOptions, method: string): void {
+  checkOptions(options, exportKinds, method)
+  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
+}
 
 const number = (value: number | bigint): Uint8Array => encode(u64, BigInt(value))
 const text = (value: string): Uint8Array => encode(string, value)
@@ -50,12 +58,19 @@ function record(version: 1 | 2, letter: string, fields: readonly Uint8Array[], m
 
 const endOf = ({ offset, length }: Extent): number => offset + length
 
-/** The bytes of an image. */
-export async function* exportContent(image: ImageAt, { progress, ...options }: ExportOptions): Exported {
-  const { size } = image.moment
-  for await (const parts of new ContentReader(image, options).readAll([{ offset: 0, length: size }], true)) {
+/** Exports an image as `rbd export` does. */
+export const exportImage = (image: ImageAt, { format = 1, ...options }: ExportOptions): Exported =>
+  format === 1 ? exportContent(image, options, { offset: 0, length: image.view.size }) : exportWhole(image, options)
+
+/** Exports the raw bytes of a range. */
+export async function* exportContent(
+  image: ImageAt,
+  { progress, ...options }: Omit<ExportOptions, 'format'>,
+  range: Extent
+): Exported {
+  for await (const parts of new ContentReader(image, options).readAll([range], true)) {
     yield parts.flatMap(({ pieces }) => pieces)
-    progress?.(size === 0 ? 1 : endOf(parts.at(-1)!) / size)
+    progress?.(range.length === 0 ? 1 : (endOf(parts.at(-1)!) - range.offset) / range.length)
   }
 }
 
@@ -63,10 +78,10 @@ export async function* exportContent(image: ImageAt, { progress, ...options }: E
 export async function* exportDiff(
   image: ImageAt,
   from: SnapshotState | undefined,
-  { wholeObject, progress, ...options }: Omit<DiffOptions, 'from'>,
+  { wholeObject, progress, ...options }: Omit<ExportDiffOptions, 'from'>,
   version: 1 | 2 = 1
 ): Exported {
-  const { id, size } = image.moment
+  const { id, size } = image.view
   const to = image.header.snapshots.find(snapshot => snapshot.id === id)
   const head: Piece[] = [Buffer.from(`rbd diff v${version}\n`)]
   if (from !== undefined) head.push(record(version, 'f', [text(from.name)]))
@@ -74,9 +89,9 @@ export async function* exportDiff(
   if (to !== undefined && version === 2) head.push(record(version, 'p', [encode(u8, Number(to.protected))]))
   yield [...head, record(version, 's', [number(size)])]
 
-  const changes = changesSince(image, from?.id ?? 0n, { ...options, wholeObject })
+  const changes = diffSince(image, from?.id ?? 0n, { ...options, wholeObject })
   // A large change comes in parts. Its record begins with the first part that has other bytes than zeros.
-  let begun: Change | undefined
+  let begun: DiffExtent | undefined
   for await (const parts of new ContentReader(image, options).readAll(toRead(changes))) {
     yield parts.flatMap(part => {
       const { change } = part.of
@@ -93,30 +108,27 @@ export async function* exportDiff(
 }
 
 /** Of a change that is known to be zeros, no byte is read. */
-async function* toRead(changes: AsyncIterable<Change>): AsyncGenerator<Extent & { readonly change: Change }> {
+async function* toRead(changes: AsyncIterable<DiffExtent>): AsyncGenerator<Extent & { readonly change: DiffExtent }> {
   for await (const change of changes) yield { offset: change.offset, length: change.exists ? change.length : 0, change }
 }
 
 /** The image with all its snapshots: each as a diff to the one before. */
-export async function* exportWhole(
-  image: ImageAt,
-  meta: (options: OpOptions) => Promise<ReadonlyMap<string, Uint8Array>>,
-  { progress, ...options }: ExportOptions
-): Exported {
-  const { order, featureBits, layout, snapshots, now } = image.header
+async function* exportWhole(image: ImageAt, { progress, ...options }: Omit<ExportOptions, 'format'>): Exported {
+  const { order, featureBits, layout, snapshots, head } = image.header
   const taken = snapshots.filter(({ kind }) => kind === SnapshotKind.User)
-  const moments = [...taken, now]
+  const views = [...taken, head]
+  const metadata = await readMetadata(image.pool, image.header.id, options)
   const numbers = { O: order, T: featureBits, U: layout.unit, C: layout.count }
   yield [
     Buffer.from('rbd image v2\n'),
     ...Object.entries(numbers).map(([letter, value]) => record(2, letter, [number(value)])),
-    ...[...(await meta(options))].map(([key, value]) => record(2, 'M', [text(key), encode(blob, value)])),
+    ...metadata.map(([key, value]) => record(2, 'M', [text(key), encode(blob, value)])),
     Buffer.from('E'),
     Buffer.from('rbd image diffs v2\n'),
-    number(moments.length)
+    number(views.length)
   ]
-  for (const [i, moment] of moments.entries()) {
-    const share = (done: number): void => progress?.((i + done) / moments.length)
-    yield* exportDiff({ ...image, moment }, taken[i - 1], { ...options, progress: share }, 2)
+  for (const [i, view] of views.entries()) {
+    const share = (done: number): void => progress?.((i + done) / views.length)
+    yield* exportDiff({ ...image, view }, taken[i - 1], { ...options, progress: share }, 2)
   }
 }

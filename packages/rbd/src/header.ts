@@ -1,6 +1,6 @@
-import { errnoNumber, utimeToMillis } from '@cephwire/codec'
-import { isErrno, RadosError } from '@cephwire/rados'
+import { utimeToMillis } from '@cephwire/codec'
 import * as cls from './cls-rbd.js'
+import { imageError, isMissing } from './errors.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Layout } from '@cephwire/rados/layout'
@@ -21,6 +21,7 @@ export const FEATURES = [
   'non-primary',
   'dirty-cache'
 ] as const
+/** Name of an image feature, as `rbd` spells it. */
 export type Feature = (typeof FEATURES)[number]
 
 /** RBD_FEATURE_* of these names. */
@@ -39,8 +40,8 @@ const WHY_NOT: Partial<Record<Feature, string>> = {
   'dirty-cache': 'its newest data is in the cache of another host'
 }
 
-/** An image at one time: a snapshot, or now. */
-export interface Moment {
+/** A snapshot of an image, or its HEAD. */
+export interface SnapshotView {
   readonly id: bigint
   readonly size: number
   /** As many bytes of the parent can be seen. */
@@ -48,7 +49,7 @@ export interface Moment {
 }
 
 /** A snapshot as the header has it, also those that no user sees. */
-export interface SnapshotState extends Moment {
+export interface SnapshotState extends SnapshotView {
   readonly name: string
   readonly kind: number
   readonly time: Date
@@ -66,7 +67,7 @@ export interface Header {
   /** -1 for the pool of the image. */
   readonly dataPool: bigint
   readonly parent: ParentSpec | undefined
-  readonly now: Moment
+  readonly head: SnapshotView
   /** The oldest first. */
   readonly snapshots: readonly SnapshotState[]
 }
@@ -77,8 +78,10 @@ export interface ImageAt {
   readonly pool: Pool
   /** Where its objects are. */
   readonly data: Pool
+  /** Subject of error messages. */
+  readonly spec: string
   readonly header: Header
-  readonly moment: Moment
+  readonly view: SnapshotView
   readonly openParent: (options?: OpOptions) => Promise<ImageAt>
 }
 
@@ -86,14 +89,6 @@ export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfie
 
 /** A header that changes at each attempt changes all the time. */
 const ATTEMPTS = 10
-const ENOTSUP = errnoNumber('ENOTSUP')!
-
-export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
-
-export { isErrno }
-
-export const imageError = (errno: string, pool: Pool, oid: string, what: string): RadosError =>
-  new RadosError(errnoNumber(errno)!, { pool: pool.name, oid }, what)
 
 export const headerOf = (id: string): string => `rbd_header.${id}`
 
@@ -130,7 +125,7 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions): P
         ...{ id, prefix, features: names, featureBits: features.all, order: size.order, dataPool, snapshots },
         layout: { objectSize, unit: Number(stripe?.unit ?? objectSize), count: Number(stripe?.count ?? 1) },
         parent: parent.pool < 0n ? undefined : parent,
-        now: { id: cls.HEAD, size: Number(size.size), overlap: Number(overlap ?? 0) }
+        head: { id: cls.HEAD, size: Number(size.size), overlap: Number(overlap ?? 0) }
       }
     } catch (error) {
       // A snapshot has gone meanwhile.
@@ -142,8 +137,16 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions): P
 async function readSnapshot(pool: Pool, oid: string, id: bigint, options?: OpOptions): Promise<SnapshotState> {
   const questions = [cls.getSnapshot(id), cls.getProtection(id), cls.getParentOverlap(id)] as const
   const [{ name, kind, size, time }, protection, overlap] = await cls.ask(pool, oid, questions, options)
-  const moment = { id, size: Number(size), overlap: Number(overlap ?? 0) }
-  return { ...moment, name, kind: kind.kind, time: new Date(utimeToMillis(time)), protected: protection !== 0 }
+  const view = { id, size: Number(size), overlap: Number(overlap ?? 0) }
+  return { ...view, name, kind: kind.kind, time: new Date(utimeToMillis(time)), protected: protection !== 0 }
+}
+
+/** Returns all keys and values of the image metadata. */
+export async function readMetadata(pool: Pool, id: string, options: OpOptions): Promise<[string, Uint8Array][]> {
+  const entries: [string, Uint8Array][] = []
+  for await (const entry of cls.pages(pool, headerOf(id), cls.listMetadata, ([key]) => key, options))
+    entries.push(entry)
+  return entries
 }
 
 const namesOf = (bits: bigint): ReadonlySet<Feature> =>
@@ -151,12 +154,11 @@ const namesOf = (bits: bigint): ReadonlySet<Feature> =>
 
 /** @param needed features without which an image must not be read, as its header says */
 function refuse(pool: Pool, id: string, needed: bigint, features: ReadonlySet<Feature>): void {
-  const place = { pool: pool.name, oid: headerOf(id) }
   const reason = Object.entries(WHY_NOT).find(([feature]) => features.has(feature as Feature))?.[1]
-  if (reason !== undefined) throw new RadosError(ENOTSUP, place, `The image cannot be read: ${reason}`)
+  if (reason !== undefined) throw imageError('ENOTSUP', pool, headerOf(id), `The image cannot be read: ${reason}`)
   const unknown = needed & ~bitsOf(KNOWN)
   if (unknown === 0n) return
-  throw new RadosError(ENOTSUP, place, `The image cannot be read: it has features 0x${unknown.toString(16)}`)
+  throw imageError('ENOTSUP', pool, headerOf(id), `The image cannot be read: it has features 0x${unknown.toString(16)}`)
 }
 
 /** @throws RadosError with ENOTSUP for an image that only librbd can change rightly */
@@ -164,6 +166,10 @@ export function refuseChange(pool: Pool, { id, features, featureBits }: Header):
   const unknown = featureBits & ~bitsOf(CHANGEABLE)
   if (unknown === 0n) return
   const names = [...features].filter(name => !CHANGEABLE.includes(name)).join(', ') || `0x${unknown.toString(16)}`
-  const place = { pool: pool.name, oid: headerOf(id) }
-  throw new RadosError(ENOTSUP, place, `The image cannot be changed, since it has features that need librbd: ${names}`)
+  throw imageError(
+    'ENOTSUP',
+    pool,
+    headerOf(id),
+    `The image cannot be changed, since it has features that need librbd: ${names}`
+  )
 }

@@ -1,364 +1,375 @@
-import { errnoNumber } from '@cephwire/codec'
-import { checkOptions } from '@cephwire/internal'
-import { RadosError } from '@cephwire/rados'
+import { checkOptions, fromBytes } from '@cephwire/internal'
 import { countObjects } from '@cephwire/rados/layout'
-import * as cls from './cls-rbd.js'
-import { createSnapshot, grow, protect } from './changes.js'
+import { runCall, runIteration } from './call.js'
 import { cloneImage } from './clone.js'
-import { changeKinds, changesSince } from './compare.js'
-import { ContentReader } from './content.js'
-import { detailsOf } from './details.js'
-import { diffKinds, exportContent, exportDiff, exportKinds, exportWhole } from './export.js'
-import { headerOf, readHeader } from './header.js'
+import * as cls from './cls-rbd.js'
+import { ContentReader, readTarget } from './content.js'
+import { checkCreateOptions } from './create.js'
+import { checkDiffOptions, diffKinds, diffSince } from './diff.js'
+import { checkExportOptions, exportContent, exportDiff, exportDiffKinds, exportImage } from './export.js'
+import { headerOf, opKinds, readMetadata } from './header.js'
+import { atSnapshot, bindState, findSnapshot, imageAt, openParent, openState, refreshState } from './image-state.js'
+import { encodingKinds, readKinds, readStreamKinds } from './image-types.js'
+import { infoOf } from './info.js'
 import { childrenOf, linkedImage } from './linked-images.js'
-import { streamOf, writeTo } from './output.js'
-import type { ListedWatcher, OpOptions, Pool, Rados } from '@cephwire/rados'
+import { createSnapshot, protectSnapshot, resize, snapshotKinds } from './operations.js'
+import { checkDestination, streamOf, writeTo } from './output.js'
+import { checkName, checkSize, checkSnapshotRef, outOfRange, parseNewImageSpec } from './spec.js'
 import type { Readable } from 'node:stream'
+import type { Decoded, Encoding, ListedWatcher, OpOptions, Rados, SnapshotRef } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
-import type { SnapshotOptions } from './changes.js'
-import type { Change, ChangeOptions } from './compare.js'
+import type { RbdOpTrace } from './call.js'
 import type { CreateOptions } from './create.js'
-import type { Feature, Header, ImageAt, Moment, SnapshotState } from './header.js'
-import type { Destination, Exported } from './output.js'
-import type { ImageDetails } from './details.js'
+import type { DiffExtent, DiffOptions } from './diff.js'
+import type { ExportDiffOptions, ExportOptions } from './export.js'
+import type { Feature } from './header.js'
+import type { ImageState } from './image-state.js'
+import type {
+  ListMetadataOptions,
+  ParentImage,
+  ParentSpec,
+  ReadOptions,
+  ReadStreamOptions,
+  Snapshot
+} from './image-types.js'
+import type { ImageInfo } from './info.js'
 import type { LinkedImage } from './linked-images.js'
-import type { DiffOptions, ExportOptions } from './export.js'
+import type { CreateSnapshotOptions } from './operations.js'
+import type { Destination, Exported } from './output.js'
+import type { NewImageSpec } from './spec.js'
 
-/** A snapshot that a user has taken. */
-export interface Snapshot {
-  readonly id: bigint
-  readonly name: string
-  readonly size: number
-  readonly time: Date
-  /** Protected from being deleted, since it has clones or may get some. */
-  readonly protected: boolean
-}
-
-/** The image that a clone was made of. */
-export interface Parent {
-  readonly pool: bigint
-  readonly namespace: string
-  readonly id: string
-  readonly snapshot: bigint
-  /** As many bytes of it can be seen. */
-  readonly overlap: number
-}
-
-/** Where an image is, and what its header says. */
-interface Source {
-  readonly rados: Rados
-  /** With the namespace. */
-  readonly pool: Pool
-  readonly namespace: string
-  /** Where its objects are. */
-  readonly data: Pool
-  readonly header: Header
-  /** Shared by all views of the image. */
-  readonly cache: { parent?: Image }
-}
-
-/** Where to find an image. */
-export interface ImagePlace {
-  readonly pool: string | bigint
-  readonly namespace: string
-  readonly id: string
-  /** For people. */
-  readonly name: string
-}
-
-export async function openImage(
-  rados: Rados,
-  { pool: wanted, namespace, id, name }: ImagePlace,
-  options?: OpOptions
-): Promise<Image> {
-  const pool = (await rados.openPool(wanted, options)).with({ namespace })
-  const header = await readHeader(pool, id, options)
-  const { dataPool } = header
-  const data = dataPool < 0n ? pool : (await rados.openPool(dataPool, options)).with({ namespace })
-  return new Image({ rados, namespace, pool, data, header, cache: {} }, name, header.now)
-}
-
-/** An image as it is now, or was in a snapshot. What its header says stays as it was when it was opened. */
+/**
+ * A handle of an image, or of one of its snapshots. The properties show the header as last read: they follow the changes made
+ * through this handle, and `refresh()` picks up those of other clients. A handle holds no watch or lock, and needs no closing.
+ *
+ * Methods that read data fail with ENOENT if the image or the snapshot has been removed.
+ */
 export class Image {
-  readonly name: string
-  readonly #source: Source
-  readonly #moment: Moment
+  readonly #client: Rados
+  #state: ImageState
+  #refreshesStarted = 0
+  /** Number of the refresh that `#state` comes from. */
+  #refreshApplied = 0
 
   /** @internal use Rbd#open() */
-  constructor(source: Source, name: string, moment: Moment) {
-    this.#source = source
-    this.name = name
-    this.#moment = moment
+  constructor(client: Rados, state: ImageState) {
+    this.#client = client
+    this.#state = state
+  }
+
+  get name(): string {
+    return this.#state.name
   }
 
   get id(): string {
-    return this.#source.header.id
+    return this.#state.header.id
   }
 
-  /** Bytes. */
+  /** `pool/[namespace/]image[@snapshot]` */
+  get spec(): string {
+    return this.#state.spec
+  }
+
+  /** Size in bytes. */
   get size(): number {
-    return this.#moment.size
+    return this.#state.view.size
   }
 
-  /** Bytes of each object that the image consists of. */
+  /** Size of each data object in bytes. */
   get objectSize(): number {
-    return this.#source.header.layout.objectSize
+    return this.#state.header.layout.objectSize
   }
 
-  /** The most objects that it can consist of. */
+  /** Number of data objects if the image is fully allocated. */
   get objectCount(): number {
-    return countObjects(this.#source.header.layout, this.size)
+    return countObjects(this.#state.header.layout, this.size)
   }
 
-  /** What the names of its objects begin with. */
+  /** Prefix of the names of the data objects: `block_name_prefix`. */
   get objectPrefix(): string {
-    return this.#source.header.prefix
+    return this.#state.header.prefix
   }
 
-  /** So many bytes go into one object, the next into the next, in so many objects at a time. */
+  /** Stripe unit in bytes, and stripe count. */
   get stripe(): { readonly unit: number; readonly count: number } {
-    const { unit, count } = this.#source.header.layout
+    const { unit, count } = this.#state.header.layout
     return { unit, count }
   }
 
   get features(): ReadonlySet<Feature> {
-    return this.#source.header.features
+    return this.#state.header.features
   }
 
-  /** The pool of its objects, if that is not the image's. */
-  get dataPool(): bigint | undefined {
-    const { dataPool } = this.#source.header
+  /** Id of the separate data pool, if the image has one. */
+  get dataPoolId(): bigint | undefined {
+    const { dataPool } = this.#state.header
     return dataPool < 0n ? undefined : dataPool
   }
 
-  /** Undefined for an image that is no clone, or was none in this snapshot. */
-  get parent(): Parent | undefined {
-    const { parent } = this.#source.header
-    const { overlap } = this.#moment
-    if (parent === undefined || overlap === 0) return undefined
-    const { pool, namespace, image: id, snapshot } = parent
-    return { pool, namespace, id, snapshot, overlap }
+  /** Parent of a clone, by ids; undefined for other images. `getParent()` resolves the names. */
+  get parent(): ParentSpec | undefined {
+    const { header, view } = this.#state
+    if (header.parent === undefined || view.overlap === 0) return undefined
+    const { pool, namespace, image, snapshot } = header.parent
+    return { poolId: pool, namespace, id: image, snapshotId: snapshot, overlap: view.overlap }
   }
 
-  /** Those of users, the oldest first. */
+  /** User snapshots as of the last refresh, oldest first. */
   get snapshots(): readonly Snapshot[] {
-    const taken = this.#source.header.snapshots.filter(({ kind }) => kind === cls.SnapshotKind.User)
-    return taken.map(({ id, name, size, time, protected: isProtected }) => {
-      return { id, name, size, time, protected: isProtected }
+    return this.#state.header.snapshots
+      .filter(({ kind }) => kind === cls.SnapshotKind.User)
+      .map(({ id, name, size, time, protected: isProtected }) => ({ id, name, size, time, protected: isProtected }))
+  }
+
+  /**
+   * Returns a read-only handle of a snapshot, without I/O. Counterpart of `rbd_snap_set()`.
+   *
+   * @throws RadosError with ENOENT if the header as last read has no such snapshot
+   */
+  at(snapshot: SnapshotRef): Image {
+    checkSnapshotRef(snapshot, 'image.at')
+    return new Image(this.#client, atSnapshot(this.#state, snapshot))
+  }
+
+  /** Reads the header again, and updates the properties. */
+  async refresh(options: OpOptions = {}): Promise<void> {
+    checkOptions(options, opKinds, 'image.refresh')
+    await this.#call('refresh', state => this.#refresh(state, options))
+  }
+
+  /** Refreshes the handle, and returns the user snapshots, oldest first. Implements `rbd_snap_list()`. */
+  async listSnapshots(options: OpOptions = {}): Promise<readonly Snapshot[]> {
+    checkOptions(options, opKinds, 'image.listSnapshots')
+    return this.#call('listSnapshots', state => this.#refresh(state, options).then(() => this.snapshots))
+  }
+
+  /** Returns the image metadata by key, as `rbd image-meta list` does. Implements `rbd_metadata_list()`. */
+  async listMetadata<E extends Encoding = undefined>(
+    options: ListMetadataOptions<E> = {}
+  ): Promise<ReadonlyMap<string, Decoded<E>>> {
+    checkOptions(options, encodingKinds, 'image.listMetadata')
+    const { encoding, ...op } = options
+    return this.#call('listMetadata', async ({ pool }) => {
+      const entries = await readMetadata(pool, this.id, op)
+      return new Map(entries.map(([key, value]) => [key, fromBytes(value, encoding) as Decoded<E>]))
     })
   }
 
-  /** The image as it was in a snapshot. @throws RadosError with ENOENT */
-  at(snapshot: string | bigint): Image {
-    return new Image(this.#source, this.name, this.#snapshot(snapshot))
+  /** Returns the fields of `rbd info` that are not properties: timestamps, flags, group and mirroring. */
+  async getInfo(options: OpOptions = {}): Promise<ImageInfo> {
+    checkOptions(options, opKinds, 'image.getInfo')
+    return this.#call('getInfo', state => infoOf(state, options))
   }
 
-  #snapshot(snapshot: string | bigint): SnapshotState {
-    const moment = this.#source.header.snapshots.find(({ id, kind, name }) =>
-      typeof snapshot === 'bigint' ? id === snapshot : kind === cls.SnapshotKind.User && name === snapshot
-    )
-    if (moment !== undefined) return moment
-    const place = { pool: this.#source.pool.name, oid: headerOf(this.id) }
-    throw new RadosError(errnoNumber('ENOENT')!, place, `There is no snapshot ${snapshot} of ${this.name}`)
-  }
-
-  /** What users have noted, by key: `rbd image-meta`. */
-  async meta(options?: OpOptions): Promise<ReadonlyMap<string, Uint8Array>> {
-    return this.#source.pool.keepOpen(async pool => {
-      const found = new Map<string, Uint8Array>()
-      const entries = cls.pages(pool, headerOf(this.id), cls.listMetadata, ([key]) => key, options)
-      for await (const [key, value] of entries) found.set(key, value)
-      return found
-    })
-  }
-
-  /** What is known of it besides its content. */
-  async details(options?: OpOptions): Promise<ImageDetails> {
-    const { rados, pool, header } = this.#source
-    const image = { id: this.id, snapshot: this.#moment.id, hasOperations: this.features.has('operations') }
-    const details = await rados.keepOpen(rados => detailsOf(rados, rados.bind(pool), image, options))
-    return { ...details, snapshotCount: header.snapshots.length }
-  }
-
-  /** The image that it was cloned from, with the name of the snapshot. */
-  async linkedParent(options?: OpOptions): Promise<(LinkedImage & { readonly snapshot: string }) | undefined> {
+  /** Returns the parent of a clone with its names, or undefined for other images. Implements `rbd_get_parent()`. */
+  async getParent(options: OpOptions = {}): Promise<ParentImage | undefined> {
+    checkOptions(options, opKinds, 'image.getParent')
     const { parent } = this
-    if (parent === undefined) return undefined
-    const place = { poolId: parent.pool, namespace: parent.namespace, id: parent.id }
-    return this.#keepOpen(async image => {
-      const { header } = (await image.#openParent(options)).#source
-      const snapshot = header.snapshots.find(({ id }) => id === parent.snapshot)!.name
-      return { ...(await linkedImage(image.#source.rados, place, options)), snapshot }
+    return this.#call('getParent', async state => {
+      options.signal?.throwIfAborted()
+      if (parent === undefined) return undefined
+      const { name } = findSnapshot(await openParent(state, options), parent.snapshotId)
+      return { ...(await linkedImage(state.rados, parent, options)), snapshot: name }
     })
   }
 
-  /** The clones that were made of it: of this snapshot, or of all. */
-  children(options?: OpOptions): Promise<readonly LinkedImage[]> {
-    const { rados, pool, header } = this.#source
-    const isNow = this.#moment.id === cls.HEAD
-    const snapshots = header.snapshots.filter(({ id }) => isNow || id === this.#moment.id)
-    const image = { namespace: this.#source.namespace, id: this.id }
-    return rados.keepOpen(rados => childrenOf(rados, { ...image, pool: rados.bind(pool) }, snapshots, options))
+  /** Returns the clones of this snapshot, or of all snapshots of this image. Implements `rbd_list_children3()`. */
+  async listChildren(options: OpOptions = {}): Promise<readonly LinkedImage[]> {
+    checkOptions(options, opKinds, 'image.listChildren')
+    return this.#call('listChildren', ({ rados, pool, header, view }) => {
+      options.signal?.throwIfAborted()
+      const snapshots = header.snapshots.filter(({ id }) => view.id === cls.HEAD || id === view.id)
+      return childrenOf(rados, { pool, namespace: pool.namespace, id: header.id }, snapshots, options)
+    })
   }
 
-  /** Who has the image open. */
-  watchers(options?: OpOptions): Promise<readonly ListedWatcher[]> {
-    return this.#source.pool.listWatchers(headerOf(this.id), options)
-  }
-
-  /** What its header says now. */
-  async refresh(options?: OpOptions): Promise<Image> {
-    const { rados, pool, namespace } = this.#source
-    return rados.keepOpen(rados =>
-      openImage(rados, { pool: pool.id, namespace, id: this.id, name: this.name }, options)
-    )
+  /** Returns the clients that have the image open, as `rbd status` does. Implements `rbd_watchers_list()`. */
+  async listWatchers(options: OpOptions = {}): Promise<readonly ListedWatcher[]> {
+    checkOptions(options, opKinds, 'image.listWatchers')
+    return this.#call('listWatchers', ({ pool }) => pool.listWatchers(headerOf(this.id), options))
   }
 
   /**
-   * Makes the image larger. Who has it open hears of it.
+   * Grows the image, and notifies the clients that have it open. Implements `rbd_resize2()` without `allow_shrink`.
    *
-   * @param size bytes
-   * @returns the image as it is then, as the methods below do
-   * @throws RadosError with EINVAL for a smaller size, EBUSY if somebody keeps the image for himself, ENOTSUP for one that
-   * only librbd can change rightly
+   * @param size in bytes
+   * @throws RadosError with EINVAL for a smaller size; with EROFS for a snapshot; with EBUSY if another client does not release
+   * the exclusive lock; with ENOTSUP for an image that only librbd can modify
    */
-  async grow(size: number, options: OpOptions = {}): Promise<Image> {
-    return this.#keepOpen(async image => {
-      await grow(image.#source, size, options)
-      return image.refresh(options)
-    })
+  async resize(size: number, options: OpOptions = {}): Promise<void> {
+    checkSize(size, 'image.resize')
+    checkOptions(options, opKinds, 'image.resize')
+    await this.#modify('resize', options, state => resize(state, size, options))
   }
 
   /**
-   * Takes a snapshot, after running the quiesce hooks of clients that have the image open. Implements `rbd_snap_create2()`.
+   * Creates a snapshot, after running the quiesce hooks of clients that have the image open. Implements `rbd_snap_create2()`.
    *
-   * @throws as grow(); RadosError with EEXIST, with the errno of a failed hook, or with ETIMEDOUT if a client does not quiesce
+   * @throws RadosError with EEXIST; with the errno of a failed hook; with ETIMEDOUT if a client does not quiesce; with EROFS,
+   * EBUSY or ENOTSUP as `resize()`
    */
-  async createSnapshot(name: string, options: SnapshotOptions = {}): Promise<Image> {
-    return this.#keepOpen(async image => {
-      await createSnapshot(image.#source, name, options)
-      return image.refresh({ signal: options.signal, timeout: options.timeout })
-    })
-  }
-
-  /** Keeps a snapshot from being removed. @throws as grow(); RadosError with ENOENT */
-  async protect(snapshot: string, options: OpOptions = {}): Promise<Image> {
-    return this.#keepOpen(async image => {
-      await protect(image.#source, snapshot, options)
-      return image.refresh(options)
-    })
+  async createSnapshot(name: string, options: CreateSnapshotOptions = {}): Promise<void> {
+    checkName(name, 'image.createSnapshot')
+    checkOptions(options, snapshotKinds, 'image.createSnapshot')
+    await this.#modify('createSnapshot', options, state => createSnapshot(state, name, options))
   }
 
   /**
-   * Makes an image that begins as this snapshot, and has only its own changes. Clients before Mimic cannot read it.
+   * Protects a snapshot from removal. Implements `rbd_snap_protect()`.
    *
-   * @param options features, object size and stripes are the parent's by default
-   * @throws as Rbd#create(); RadosError with EINVAL for an image that is no snapshot, ENOSYS without the feature layering,
-   * ENOTSUP as grow()
+   * @throws RadosError with ENOENT; with EBUSY if it is protected already; with ENOSYS without the feature layering; with EBUSY
+   * or ENOTSUP as `resize()`
    */
-  async clone(pool: string, name: string, options: CreateOptions = {}): Promise<Image> {
-    return this.#keepOpen(async image => {
-      const place = await cloneImage(image.#source, this.#moment.id, { pool, name }, options)
-      return openImage(image.#source.rados, place, { signal: options.signal, timeout: options.timeout })
+  async protectSnapshot(snapshot: SnapshotRef, options: OpOptions = {}): Promise<void> {
+    checkSnapshotRef(snapshot, 'image.protectSnapshot')
+    checkOptions(options, opKinds, 'image.protectSnapshot')
+    await this.#modify('protectSnapshot', options, state => protectSnapshot(state, snapshot, options))
+  }
+
+  /**
+   * Creates a clone of this snapshot, such as `'vms/copy'`, and opens it. Implements `rbd_clone3()` with clone format 2.
+   *
+   * @param options features, object size and striping default to the parent's
+   * @throws RadosError as `Rbd#create()`; with EINVAL if this handle is not a snapshot; with ENOSYS without the feature layering
+   */
+  async clone(child: NewImageSpec, options: CreateOptions = {}): Promise<Image> {
+    const ref = parseNewImageSpec(this.#client, child, 'image.clone')
+    checkCreateOptions(options, 'image.clone')
+    const { signal, timeout } = options
+    return this.#call('clone', async state => {
+      const location = await cloneImage(state, ref, options)
+      return new Image(this.#client, await openState(state.rados, location, { signal, timeout }))
     })
   }
 
   /**
-   * Reads bytes: fewer where the image ends. What was never written is zeros.
-   *
-   * @throws RangeError; RadosError with ENOENT if the image or the snapshot was removed, as all below do
+   * Reads a range, through the parents of a clone. Unallocated ranges read as zeros, and the result is shorter where the image
+   * ends. Implements `rbd_read()`.
    */
-  async read(offset: number, length: number, options?: OpOptions): Promise<Uint8Array> {
-    if (![offset, length].every(number => Number.isSafeInteger(number) && number >= 0)) {
-      throw new RangeError(`There are no ${length} bytes at ${offset}: expected whole numbers of at least 0`)
+  async read<E extends Encoding = undefined>(options: ReadOptions<E> = {}): Promise<Decoded<E>> {
+    checkOptions(options, readKinds, 'image.read')
+    const { offset = 0, encoding, signal, timeout } = options
+    const target = readTarget(options, Math.max(0, this.size - offset))
+    const read = async (state: ImageState): Promise<Decoded<E>> => {
+      signal?.throwIfAborted()
+      await new ContentReader(imageAt(state), { signal, timeout }).read(offset, target)
+      return fromBytes(target, encoding) as Decoded<E>
     }
-    const into = Buffer.alloc(Math.max(0, Math.min(length, this.size - offset)))
-    await this.#keepOpen(image => new ContentReader(image.#present, options).read(offset, into))
-    return into
+    return this.#call('read', read, { offset, length: target.length })
   }
 
-  /** By its id: it may be in the trash, and its snapshot may be one that no user sees. */
-  async #openParent(options?: OpOptions): Promise<Image> {
-    const { rados, header, cache } = this.#source
-    const { pool, namespace, image: id, snapshot } = header.parent!
-    const place = { pool, namespace, id, name: id }
-    cache.parent ??= (await openImage(rados, place, options)).at(snapshot)
-    return cache.parent.#through(rados)
+  /** Returns a stream of the bytes from `start` to `end`, inclusive, as `fs.createReadStream()` does. */
+  createReadStream(options: ReadStreamOptions = {}): Readable {
+    checkOptions(options, readStreamKinds, 'image.createReadStream')
+    const { start = 0, end = Infinity, ...op } = options
+    if (!(Number.isSafeInteger(end) || end === Infinity) || end < start) {
+      throw outOfRange('image.createReadStream', `option end: expected a whole number of at least start (${start})`)
+    }
+    const range = { offset: start, length: Math.max(0, Math.min(end + 1, this.size) - start) }
+    return this.#stream('createReadStream', op, state => exportContent(imageAt(state), op, range), range)
   }
 
-  /** Runs a method of several ops as one call, which `Rados#close()` waits for. */
-  #keepOpen<T>(work: (image: Image) => Promise<T>): Promise<T> {
-    return this.#source.rados.keepOpen(rados => work(this.#through(rados)))
+  /** Iterates over the allocated extents in ascending order, including those of a clone's parents. All other bytes are zeros. */
+  listExtents(options: OpOptions = {}): AsyncGenerator<Extent, void, undefined> {
+    checkOptions(options, opKinds, 'image.listExtents')
+    return this.#iterate('listExtents', options, async function* (state) {
+      for await (const { offset, length, exists } of diffSince(imageAt(state), 0n, options)) {
+        if (exists) yield { offset, length }
+      }
+    })
   }
 
-  #through(rados: Rados): Image {
-    const { pool, data } = this.#source
-    return new Image(
-      { ...this.#source, rados, pool: rados.bind(pool), data: rados.bind(data) },
-      this.name,
-      this.#moment
+  /**
+   * Iterates over the extents that changed since an earlier snapshot, in ascending order. Implements `rbd_diff_iterate2()`.
+   *
+   * @throws RadosError with ENOENT if `from` does not exist; with EINVAL if it is newer than this snapshot
+   */
+  diff(options: DiffOptions = {}): AsyncGenerator<DiffExtent, void, undefined> {
+    checkDiffOptions(options, diffKinds, 'image.diff')
+    const { from, ...rest } = options
+    return this.#iterate('diff', options, state =>
+      diffSince(imageAt(state), from === undefined ? 0n : findSnapshot(state, from).id, rest)
     )
   }
 
-  /** For one call: what opens the parent has that call's signal. */
-  get #present(): ImageAt {
-    let parent: Promise<ImageAt> | undefined
-    const openParent = (options?: OpOptions): Promise<ImageAt> =>
-      (parent ??= this.#openParent(options).then(image => image.#present))
-    return { ...this.#source, moment: this.#moment, openParent }
-  }
-
-  /** The parts that have data. The rest are zeros. */
-  async *extents(options?: OpOptions): AsyncGenerator<Extent, void, undefined> {
-    for await (const { offset, length, exists } of this.changes(options)) if (exists) yield { offset, length }
-  }
-
-  /**
-   * The parts that are not as they were in an earlier snapshot, in their order.
-   *
-   * @throws RadosError with ENOENT for a missing snapshot, with EINVAL for a later one
-   */
-  changes(options: ChangeOptions = {}): AsyncGenerator<Change, void, undefined> {
-    checkOptions(options, changeKinds, 'rbd')
-    const { from, ...how } = options
-    return changesSince(this.#present, from === undefined ? 0n : this.#snapshot(from).id, how)
-  }
-
-  /** The whole content, as `rbd export` writes it. */
+  /** Returns a stream of the image in the format of `rbd export`. */
   export(options: ExportOptions = {}): Readable {
-    return streamOf(this.#export(options))
+    checkExportOptions(options, 'image.export')
+    return this.#stream('export', options, state => exportImage(imageAt(state), options))
   }
 
   /**
-   * The same for a file or a function, which is faster. Zeros take no room in the file. It gets its name when it is whole and on
-   * the disk; after an error there is none.
+   * Exports to a new sparse file or to a function, which saves the copy that `export()` makes. The file gets its name once it is
+   * complete and synced; a failed export leaves no file.
    *
-   * @throws errors of the file system, such as EEXIST
+   * @throws errors of the file system, such as EEXIST, and of the function
    */
   async exportTo(destination: Destination, options: ExportOptions = {}): Promise<void> {
-    await this.#keepOpen(image => writeTo(destination, image.#export(options)))
+    checkDestination(destination, 'image.exportTo')
+    checkExportOptions(options, 'image.exportTo')
+    await this.#call('exportTo', state => writeTo(destination, exportImage(imageAt(state), options), options.signal))
   }
 
-  /** What has changed since a snapshot, or all, as `rbd export-diff` writes it and `rbd import-diff` reads it. */
-  exportDiff(options: DiffOptions = {}): Readable {
-    return streamOf(this.#exportDiff(options))
+  /** Returns a stream of the changes since a snapshot, in the format of `rbd export-diff` and `rbd import-diff`. */
+  exportDiff(options: ExportDiffOptions = {}): Readable {
+    checkDiffOptions(options, exportDiffKinds, 'image.exportDiff')
+    return this.#stream('exportDiff', options, state => diffOf(state, options))
   }
 
-  /** The same for a file or a function, as with {@link Image.exportTo}. */
-  async exportDiffTo(destination: Destination, options: DiffOptions = {}): Promise<void> {
-    await this.#keepOpen(image => writeTo(destination, image.#exportDiff(options)))
+  /** Exports the changes since a snapshot to a new file or to a function, as {@link Image.exportTo} does. */
+  async exportDiffTo(destination: Destination, options: ExportDiffOptions = {}): Promise<void> {
+    checkDestination(destination, 'image.exportDiffTo')
+    checkDiffOptions(options, exportDiffKinds, 'image.exportDiffTo')
+    await this.#call('exportDiffTo', state => writeTo(destination, diffOf(state, options), options.signal))
   }
 
-  #export(options: ExportOptions): Exported {
-    checkOptions(options, exportKinds, 'rbd')
-    const { format = 1, ...how } = options
-    if (![1, 2].includes(format)) throw new RangeError(`There is no format ${format}: expected 1 or 2`)
-    return format === 1 ? exportContent(this.#present, how) : exportWhole(this.#present, op => this.meta(op), how)
+  async #refresh(state: ImageState, { signal, timeout }: OpOptions): Promise<void> {
+    const number = ++this.#refreshesStarted
+    const fresh = await refreshState(state, { signal, timeout })
+    // Concurrent refreshes can finish in any order, and an earlier one may lack a later change.
+    if (number < this.#refreshApplied) return
+    this.#refreshApplied = number
+    this.#state = fresh
   }
 
-  #exportDiff(options: DiffOptions): Exported {
-    checkOptions(options, diffKinds, 'rbd')
-    const { from, ...how } = options
-    return exportDiff(this.#present, from === undefined ? undefined : this.#snapshot(from), how)
+  #modify(operation: string, options: OpOptions, modify: (state: ImageState) => Promise<void>): Promise<void> {
+    return this.#call(operation, async state => {
+      await modify(state)
+      await this.#refresh(state, options)
+    })
+  }
+
+  #call<T>(operation: string, work: (state: ImageState) => Promise<T>, range?: Extent): Promise<T> {
+    const state = this.#state
+    return runCall(this.#client, this.#context(operation, range), rados => work(bindState(state, rados)))
+  }
+
+  #iterate<T>(
+    operation: string,
+    { signal }: OpOptions,
+    items: (state: ImageState) => AsyncIterable<T>,
+    range?: Extent
+  ): AsyncGenerator<T, void, undefined> {
+    const state = this.#state
+    return runIteration(this.#client, this.#context(operation, range), signal, rados => items(bindState(state, rados)))
+  }
+
+  #stream(operation: string, options: OpOptions, batches: (state: ImageState) => Exported, range?: Extent): Readable {
+    return streamOf(this.#iterate(operation, options, batches, range), options.signal)
+  }
+
+  #context(operation: string, range: Extent | undefined): () => RbdOpTrace {
+    const { pool, spec } = this.#state
+    return () => ({
+      client: this.#client,
+      operation,
+      pool: pool.name,
+      namespace: pool.namespace,
+      image: spec,
+      ...range
+    })
   }
 }
+
+const diffOf = (state: ImageState, { from, ...options }: ExportDiffOptions): Exported =>
+  exportDiff(imageAt(state), from === undefined ? undefined : findSnapshot(state, from), options)

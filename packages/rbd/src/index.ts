@@ -1,16 +1,26 @@
-/** Block images in Ceph's pools. */
+/** RBD images: read, export, create, snapshot and clone them without librbd. */
 export { Rbd } from './rbd.js'
-export type { ListedImage, NamespaceOptions, TrashedImage } from './rbd.js'
+export type { ListedImage, ListOptions, TrashedImage } from './rbd.js'
 export { Image } from './image.js'
-export type { SnapshotOptions } from './changes.js'
+export type {
+  ListMetadataOptions,
+  ParentImage,
+  ParentSpec,
+  ReadOptions,
+  ReadStreamOptions,
+  Snapshot
+} from './image-types.js'
+export type { ImageSpec, NewImageSpec } from './spec.js'
+export type { RbdOpTrace } from './call.js'
+export type { CreateSnapshotOptions } from './operations.js'
 export type { QuiesceMode } from './quiesce.js'
 export type { CreateOptions } from './create.js'
-export type { DiffOptions, ExportOptions } from './export.js'
+export type { ExportDiffOptions, ExportOptions } from './export.js'
 export type { Destination } from './output.js'
-export type { Change, ChangeOptions } from './compare.js'
-export type { Parent, Snapshot } from './image.js'
-export type { ImageDetails } from './details.js'
+export type { DiffExtent, DiffOptions } from './diff.js'
+export type { ImageInfo } from './info.js'
 export type { LinkedImage } from './linked-images.js'
 export type { Mirroring } from './mirroring.js'
 export type { Feature } from './header.js'
 export type { Extent } from '@cephwire/rados/layout'
+export { stringifyJson } from '@cephwire/codec'

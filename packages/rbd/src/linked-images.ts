@@ -3,14 +3,14 @@ import * as cls from './cls-rbd.js'
 import { headerOf } from './header.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 
-/** An image that another one was cloned from, or a clone of it. */
+/** The parent or a child of an image: `rbd_linked_image_spec_t`. */
 export interface LinkedImage {
   readonly poolId: bigint
-  /** Empty if the pool has gone. */
+  /** Name of the pool; empty if the pool was deleted. */
   readonly pool: string
   readonly namespace: string
   readonly id: string
-  /** Empty if it cannot be found. */
+  /** Empty if the image is neither in the directory nor in the trash. */
   readonly name: string
   readonly inTrash: boolean
 }

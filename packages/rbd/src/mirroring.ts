@@ -4,16 +4,17 @@
 import { decode, encode, Reader } from '@cephwire/codec'
 import { blob, string, u64, versioned } from '@cephwire/codec/struct'
 import * as cls from './cls-rbd.js'
-import { bitsOf, headerOf, isMissing } from './header.js'
+import { isMissing } from './errors.js'
+import { bitsOf, headerOf } from './header.js'
 import type { OpOptions, Pool } from '@cephwire/rados'
 
-/** How an image is copied between clusters. */
+/** Mirroring state of an image: `rbd_mirror_image_info_t`. */
 export interface Mirroring {
   readonly mode: 'journal' | 'snapshot' | 'unknown'
   readonly state: 'disabling' | 'enabled' | 'disabled' | 'creating' | 'unknown'
-  /** The same in all clusters. */
+  /** Id of the image across all peer clusters. */
   readonly globalId: string
-  /** False for a copy, which only the mirror daemon changes. */
+  /** False for a non-primary image, which only rbd-mirror modifies. */
   readonly primary: boolean
 }
 

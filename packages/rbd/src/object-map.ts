@@ -4,13 +4,15 @@
   Two bits for each object, the first in the highest. Each snapshot has its map, in an object of its own.
 */
 import { u64, versioned } from '@cephwire/codec/struct'
+import { isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
-import { headerOf, imageError, isErrno } from './header.js'
+import { imageError } from './errors.js'
+import { headerOf } from './header.js'
 import type { Codec } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
-import type { ImageAt, Moment } from './header.js'
-import type { ObjectChanges } from './object-changes.js'
+import type { ImageAt, SnapshotView } from './header.js'
+import type { ObjectChanges } from './snap-set-diff.js'
 
 const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
 
@@ -41,20 +43,20 @@ export const mapOf = (id: string, snapshot = cls.HEAD): string =>
 /** Undefined if one of them is missing or invalid. */
 async function loadMaps(
   { pool, header: { id, layout } }: Pick<ImageAt, 'pool' | 'header'>,
-  moments: readonly Moment[],
+  views: readonly SnapshotView[],
   options: OpOptions
 ): Promise<readonly ObjectMap[] | undefined> {
-  const load = async (moment: Moment): Promise<ObjectMap | undefined> => {
+  const load = async (view: SnapshotView): Promise<ObjectMap | undefined> => {
     const question = { method: 'object_map_load', input: new Uint8Array(0), output: objectMap }
-    const [map] = await cls.ask(pool, mapOf(id, moment.id), [question], options)
-    const count = countObjects(layout, moment.size)
+    const [map] = await cls.ask(pool, mapOf(id, view.id), [question], options)
+    const count = countObjects(layout, view.size)
     return map.count < count ? undefined : { ...map, count }
   }
   try {
-    const questions = moments.map(moment => cls.getFlags(moment.id))
+    const questions = views.map(view => cls.getFlags(view.id))
     const flags = await cls.ask(pool, headerOf(id), questions, options)
     if (flags.some(bits => bits !== 0n)) return undefined
-    const maps = await Promise.all(moments.map(load))
+    const maps = await Promise.all(views.map(load))
     return maps.every(map => map !== undefined) ? maps : undefined
   } catch (error) {
     // EINVAL: the checksum of a map is wrong.
@@ -67,14 +69,14 @@ async function loadMaps(
 export async function expectWholeMap(image: Pick<ImageAt, 'pool' | 'header'>, options: OpOptions): Promise<void> {
   const { pool, header } = image
   const [flags] = await cls.ask(pool, headerOf(header.id), [cls.getFlags(cls.HEAD)], options)
-  if (flags !== 0n || (await loadMaps(image, [header.now], options)) !== undefined) return
+  if (flags !== 0n || (await loadMaps(image, [header.head], options)) !== undefined) return
   throw imageError('EINVAL', pool, mapOf(header.id), 'The object map is damaged: rbd object-map rebuild')
 }
 
 /** Which objects may exist. Only the maps of snapshots are believed, as by librbd when it reads. */
 export async function existingObjects(image: ImageAt, options: OpOptions): Promise<(object: number) => boolean> {
-  const hasMap = image.header.features.has('object-map') && image.moment.id !== cls.HEAD
-  const map = hasMap ? (await loadMaps(image, [image.moment], options))?.[0] : undefined
+  const hasMap = image.header.features.has('object-map') && image.view.id !== cls.HEAD
+  const map = hasMap ? (await loadMaps(image, [image.view], options))?.[0] : undefined
   return object => map === undefined || stateOf(map, object) !== ObjectState.None
 }
 
@@ -92,13 +94,13 @@ export async function changesByMaps(
   fastDiff: boolean,
   options: OpOptions
 ): Promise<((object: number) => ObjectChanges | undefined) | undefined> {
-  const { pool, header, moment } = image
+  const { pool, header, view } = image
   if (!header.features.has('fast-diff')) return undefined
   const isFromStart = from === 0n
-  const between = isFromStart ? [] : header.snapshots.filter(({ id }) => id >= from && id < moment.id)
-  const maps = await loadMaps(image, [...between, moment], options)
+  const between = isFromStart ? [] : header.snapshots.filter(({ id }) => id >= from && id < view.id)
+  const maps = await loadMaps(image, [...between, view], options)
   if (maps === undefined) return undefined
-  if (!isFromStart && moment.id === cls.HEAD) {
+  if (!isFromStart && view.id === cls.HEAD) {
     // The map of the present image has forgotten what changed before a snapshot that was taken since the image was opened.
     const [{ snaps }] = await cls.ask(pool, headerOf(header.id), [cls.getSnapContext()], options)
     if (snaps[0] !== header.snapshots.at(-1)?.id) return undefined

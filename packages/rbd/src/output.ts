@@ -6,6 +6,8 @@ import { lstatSync } from 'node:fs'
 import { link, open, rename, rm } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { Readable } from 'node:stream'
+import { onAbort, toBuffer } from '@cephwire/internal'
+import { invalidArgument } from './spec.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { Piece } from './content.js'
 
@@ -13,10 +15,10 @@ import type { Piece } from './content.js'
 export type Exported = AsyncGenerator<readonly Piece[], void, undefined>
 
 /**
- * The path of a new file, or a function that takes one chunk after the other. A chunk is lent until the function's promise
- * settles: copy what you keep or change.
+ * The path of a new file, or a function that receives the chunks in order. The memory of a chunk is reused once the function's
+ * promise has settled: copy a chunk to keep or modify it.
  */
-export type Destination = string | ((chunk: Uint8Array) => Promise<void> | void)
+export type Destination = string | ((chunk: Buffer) => Promise<void> | void)
 
 const ZEROS = Buffer.alloc(1024 * 1024)
 /** So many zeros in a row become a hole in a file. */
@@ -42,24 +44,31 @@ async function* chunksOf(exported: Exported): AsyncGenerator<Uint8Array, void, u
   }
 }
 
-/** A stream of Buffers that belong to its reader. They are small, so that the garbage collector frees them soon. */
-export function streamOf(exported: Exported): Readable {
+/** Returns a stream of Buffers that belong to its reader. They are small, so that the garbage collector frees them soon. */
+export function streamOf(exported: Exported, signal: AbortSignal | undefined): Readable {
   async function* copies(): AsyncGenerator<Buffer, void, undefined> {
     const size = 4 * BLOCK
     for await (const chunk of chunksOf(exported)) {
       for (let at = 0; at < chunk.length; at += size) yield Buffer.from(chunk.subarray(at, at + size))
     }
   }
-  return Readable.from(copies(), { objectMode: false })
+  const stream = Readable.from(copies(), { objectMode: false })
+  // A paused stream has no op in flight that would notice the abort.
+  const unsubscribe = onAbort(signal, () => stream.destroy(signal!.reason as Error))
+  return stream.once('close', unsubscribe)
 }
 
-/** @throws TypeError; errors of the file system, and of the function */
-export async function writeTo(destination: Destination, exported: Exported): Promise<void> {
+/** @throws TypeError */
+export function checkDestination(destination: unknown, method: string): void {
+  if (typeof destination === 'string' || typeof destination === 'function') return
+  throw invalidArgument(method, 'expected a path or a function. For a stream, use pipeline() with export()')
+}
+
+/** @throws errors of the file system, and of the function; the signal's reason */
+export async function writeTo(destination: Destination, exported: Exported, signal?: AbortSignal): Promise<void> {
+  signal?.throwIfAborted()
   if (typeof destination === 'string') return writeFile(destination, exported)
-  if (typeof destination !== 'function') {
-    throw new TypeError('An export goes to a path or to a function. For a stream, use pipeline() with export()')
-  }
-  for await (const chunk of chunksOf(exported)) await destination(chunk)
+  for await (const chunk of chunksOf(exported)) await destination(toBuffer(chunk))
 }
 
 /** The file has another name until it is whole, and on the disk. */

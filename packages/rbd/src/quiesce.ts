@@ -8,13 +8,15 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CodecError, decode, encode, errnoNumber } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
-import { headerOf, imageError } from './header.js'
+import { imageError } from './errors.js'
+import { headerOf } from './header.js'
 import { NOT_SUPPORTED, NotifyOp, quiesceMessage, response } from './watch-notify.js'
 import type { NotifyResult, OpOptions, Pool } from '@cephwire/rados'
-import type { OwnedImage } from './owner.js'
+import type { OwnedImage } from './exclusive-lock.js'
 
 /** Values of Ceph's option rbd_default_snapshot_quiesce_mode. */
 export const quiesceModes = ['required', 'ignore-error', 'skip'] as const
+/** Handling of quiesce hooks: see `CreateSnapshotOptions`. */
 export type QuiesceMode = (typeof quiesceModes)[number]
 
 /** Notifier::NOTIFY_TIMEOUT */

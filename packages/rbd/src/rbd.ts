@@ -1,39 +1,45 @@
-import { decode, errnoNumber, utimeToMillis } from '@cephwire/codec'
+import { decode, utimeToMillis } from '@cephwire/codec'
 import { blob, map, record, string } from '@cephwire/codec/struct'
 import { checkOptions } from '@cephwire/internal'
-import { ignoreErrno, RadosError } from '@cephwire/rados'
+import { ignoreErrno } from '@cephwire/rados'
+import { contextOf, runCall, runIteration } from './call.js'
 import * as cls from './cls-rbd.js'
-import { isMissing, opKinds } from './header.js'
 import { checkCreateOptions, createImage, hasFormat1 } from './create.js'
-import { openImage } from './image.js'
+import { imageError, isMissing } from './errors.js'
+import { opKinds } from './header.js'
+import { Image } from './image.js'
+import { atSnapshot, openState } from './image-state.js'
 import { findName } from './linked-images.js'
-import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+import { checkSize, parseImageSpec, parseNewImageSpec, parsePoolRef } from './spec.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
+import type { RbdOpTrace } from './call.js'
 import type { CreateOptions } from './create.js'
-import type { Image } from './image.js'
+import type { ImageSpec, NewImageSpec, ParsedPool } from './spec.js'
 
-/** An image in a listing. */
+/** An entry of `Rbd#list()`. */
 export interface ListedImage {
   readonly name: string
   /** Empty for an image of format 1, which cannot be opened. */
   readonly id: string
 }
 
-/** An image that was removed, and can be had back for a time. */
+/** An image in the trash. */
 export interface TrashedImage extends ListedImage {
-  /** Who has removed it. */
+  /** Cause of the move to the trash: `rbd_trash_image_source_t`. */
   readonly source: 'user' | 'mirroring' | 'migration' | 'removing' | 'user-parent' | 'unknown'
-  readonly deleted: Date
-  /** It stays at least so long. */
-  readonly until: Date
+  readonly deletionTime: Date
+  /** Time before which the image cannot be removed from the trash without force. */
+  readonly defermentEndTime: Date
 }
 
-export interface NamespaceOptions extends OpOptions {
-  /** Default: the namespace without a name. */
+/** Options of `Rbd#list()` and `Rbd#listTrash()`. */
+export interface ListOptions extends OpOptions {
+  /** Default: the namespace of a `Pool`, otherwise the default namespace. */
   readonly namespace?: string | undefined
 }
 
-const namespaceKinds = { ...opKinds, namespace: 'string' } as const
-const openKinds = { ...namespaceKinds, snapshot: 'string' } as const
+const listKinds = { ...opKinds, namespace: 'string' } as const satisfies OptionKinds<ListOptions>
 
 /** The content of `rbd_directory`, a tmap, names the images of format 1. */
 const oldDirectory = record({ header: blob, images: map(string, blob) })
@@ -41,126 +47,154 @@ const oldDirectory = record({ header: blob, images: map(string, blob) })
 /** TrashImageSource */
 const SOURCES = ['user', 'mirroring', 'migration', 'removing', 'user-parent'] as const
 
-/** The images of a cluster. */
+/**
+ * The RBD images of a cluster. An `Rbd` and its images hold no resources: close the `Rados`, which waits for their calls.
+ *
+ * The option `timeout` applies to each op of a call. An invalid argument or option is a TypeError or a RangeError.
+ */
 export class Rbd {
   readonly #rados: Rados
 
-  /** @param rados stays open, and is closed by its owner */
   constructor(rados: Rados) {
     this.#rados = rados
   }
 
-  async #pool(pool: string, { namespace = '', ...options }: NamespaceOptions): Promise<Pool> {
-    return (await this.#rados.openPool(pool, options)).with({ namespace })
-  }
-
-  /** The namespaces of a pool, without the one that has no name. */
-  async namespaces(pool: string, options: OpOptions = {}): Promise<readonly string[]> {
-    return this.#rados.keepOpen(async rados => {
-      const all: string[] = []
-      const names = entriesOf(
-        await rados.openPool(pool, options),
-        'rbd_namespace',
-        cls.listNamespaces,
-        name => name,
-        options
-      )
-      for await (const name of names) all.push(name)
-      return all
+  /**
+   * Returns the RBD namespaces of a pool, without the default namespace. Implements `rbd_namespace_list()`.
+   *
+   * @throws PoolNotFoundError
+   */
+  async listNamespaces(pool: PoolRef, options: OpOptions = {}): Promise<readonly string[]> {
+    checkOptions(options, opKinds, 'rbd.listNamespaces')
+    const ref = parsePoolRef(this.#rados, pool, '', 'rbd.listNamespaces')
+    return runCall(this.#rados, this.#context('listNamespaces', ref), async rados => {
+      const names: string[] = []
+      const directory = await openPool(rados, ref, options)
+      for await (const name of entriesOf(directory, 'rbd_namespace', cls.listNamespaces, name => name, options)) {
+        names.push(name)
+      }
+      return names
     })
   }
 
-  /** The images of a pool, by name. Those of format 1 come first. */
-  async *list(pool: string, options: NamespaceOptions = {}): AsyncGenerator<ListedImage, void, undefined> {
-    checkOptions(options, namespaceKinds, 'rbd')
-    const op = { signal: options.signal, timeout: options.timeout }
-    const directory = await this.#pool(pool, options)
-    for (const name of await oldNames(directory, op)) yield { name, id: '' }
-    const images = entriesOf(directory, 'rbd_directory', cls.listImages, ([name]) => name, op)
-    for await (const [name, id] of images) yield { name, id }
+  /**
+   * Iterates over the images of a pool, sorted by name. Images of format 1 come first. Implements `rbd_list2()`.
+   *
+   * @throws PoolNotFoundError
+   */
+  list(pool: PoolRef, options: ListOptions = {}): AsyncGenerator<ListedImage, void, undefined> {
+    return this.#list('list', pool, options, async function* (directory, op) {
+      for (const name of await format1Names(directory, op)) yield { name, id: '' }
+      for await (const [name, id] of entriesOf(directory, 'rbd_directory', cls.listImages, ([name]) => name, op)) {
+        yield { name, id }
+      }
+    })
   }
 
-  /** Images that were moved to the trash. */
-  async *trash(pool: string, options: NamespaceOptions = {}): AsyncGenerator<TrashedImage, void, undefined> {
-    checkOptions(options, namespaceKinds, 'rbd')
-    const op = { signal: options.signal, timeout: options.timeout }
-    const images = entriesOf(await this.#pool(pool, options), 'rbd_trash', cls.listTrash, ([id]) => id, op)
-    for await (const [id, { name, source, deleted, until }] of images) {
-      const times = { deleted: new Date(utimeToMillis(deleted)), until: new Date(utimeToMillis(until)) }
-      yield { id, name, source: SOURCES[source] ?? 'unknown', ...times }
+  /**
+   * Iterates over the images in the trash of a pool. Implements `rbd_trash_list()`.
+   *
+   * @throws PoolNotFoundError
+   */
+  listTrash(pool: PoolRef, options: ListOptions = {}): AsyncGenerator<TrashedImage, void, undefined> {
+    return this.#list('listTrash', pool, options, async function* (directory, op) {
+      for await (const [id, entry] of entriesOf(directory, 'rbd_trash', cls.listTrash, ([id]) => id, op)) {
+        yield {
+          id,
+          name: entry.name,
+          source: SOURCES[entry.source] ?? 'unknown',
+          deletionTime: new Date(utimeToMillis(entry.deleted)),
+          defermentEndTime: new Date(utimeToMillis(entry.until))
+        }
+      }
+    })
+  }
+
+  #list<T>(
+    operation: string,
+    pool: PoolRef,
+    options: ListOptions,
+    entries: (directory: Pool, options: OpOptions) => AsyncIterable<T>
+  ): AsyncGenerator<T, void, undefined> {
+    checkOptions(options, listKinds, `rbd.${operation}`)
+    const { namespace, ...op } = options
+    const ref = parsePoolRef(this.#rados, pool, namespace, `rbd.${operation}`)
+    return runIteration(this.#rados, this.#context(operation, ref), op.signal, async function* (rados) {
+      yield* entries(await openPool(rados, ref, op), op)
+    })
+  }
+
+  #context(operation: string, { poolLabel, namespace }: ParsedPool): () => RbdOpTrace {
+    return () => ({ client: this.#rados, operation, pool: poolLabel, namespace })
+  }
+
+  /**
+   * Opens an image or a snapshot, such as `'vms/web@monday'`. Implements `rbd_open()` and `rbd_open_by_id()`, without a watch.
+   *
+   * @throws RadosError with ENOENT for a missing image or snapshot; with ENOTSUP for an image that only librbd can read
+   * @throws PoolNotFoundError
+   */
+  async open(image: ImageSpec, options: OpOptions = {}): Promise<Image> {
+    checkOptions(options, opKinds, 'rbd.open')
+    const ref = parseImageSpec(this.#rados, image, 'rbd.open')
+    const open = async (rados: Rados): Promise<Image> => {
+      const directory = await openPool(rados, ref, options)
+      const id = ref.isId ? ref.name : await idOf(directory, ref.name, options)
+      const name = ref.isId ? ((await findName(directory, id, options))?.name ?? id) : ref.name
+      const state = await openState(rados, { pool: directory.id, namespace: ref.namespace, id, name }, options)
+      return new Image(this.#rados, ref.snapshot === undefined ? state : atSnapshot(state, ref.snapshot))
     }
+    return runCall(this.#rados, () => contextOf(this.#rados, 'open', ref), open)
   }
 
   /**
-   * Opens an image to read it.
+   * Creates an empty image, such as `'vms/web'`, and opens it. Implements `rbd_create4()`.
    *
-   * @param image its name, or the id of one that may be in the trash
-   * @throws RadosError with ENOENT; with ENOTSUP for an image that cannot be read rightly, and why
+   * @param size in bytes
+   * @throws RadosError with EEXIST; with ENOENT for a missing namespace; with EINVAL for a pool that cannot hold image data;
+   * with ENOTSUP for a feature that needs librbd
+   * @throws PoolNotFoundError
    */
-  async open(
-    pool: string,
-    image: string | { readonly id: string },
-    options: NamespaceOptions & { readonly snapshot?: string | undefined } = {}
-  ): Promise<Image> {
-    checkOptions(options, openKinds, 'rbd')
-    const { snapshot, namespace = '', ...op } = options
-    return this.#rados.keepOpen(async rados => {
-      const directory = (await rados.openPool(pool, op)).with({ namespace })
-      const [id, name] =
-        typeof image === 'string'
-          ? [await idOf(directory, image, op), image]
-          : [image.id, (await findName(directory, image.id, op))?.name ?? image.id]
-      const opened = await openImage(rados, { pool, namespace, id, name }, op)
-      return snapshot === undefined ? opened : opened.at(snapshot)
-    })
-  }
-
-  /**
-   * Makes an image.
-   *
-   * @param size bytes
-   * @throws RadosError with EEXIST, ENOENT for a pool or a namespace that does not exist, EINVAL for what cannot be, ENOTSUP
-   * for journaling; ConfigError for a wrong option
-   */
-  async create(pool: string, name: string, size: number, options: CreateOptions = {}): Promise<Image> {
-    checkCreateOptions(options)
-    return this.#rados.keepOpen(async rados => {
-      const place = await createImage(rados, pool, name, size, options)
-      return openImage(rados, place, { signal: options.signal, timeout: options.timeout })
-    })
+  async create(image: NewImageSpec, size: number, options: CreateOptions = {}): Promise<Image> {
+    const ref = parseNewImageSpec(this.#rados, image, 'rbd.create')
+    checkSize(size, 'rbd.create')
+    checkCreateOptions(options, 'rbd.create')
+    const create = async (rados: Rados): Promise<Image> => {
+      const location = await createImage(rados, ref, size, options)
+      const { signal, timeout } = options
+      return new Image(this.#rados, await openState(rados, location, { signal, timeout }))
+    }
+    return runCall(this.#rados, () => contextOf(this.#rados, 'create', ref), create)
   }
 }
+
+const openPool = async (rados: Rados, { pool, namespace }: ParsedPool, options: OpOptions): Promise<Pool> =>
+  (await rados.openPool(pool, options)).with({ namespace })
 
 async function* entriesOf<T>(
   pool: Pool,
   oid: string,
   question: (after: string) => cls.Question<Iterable<T>>,
   keyOf: (entry: T) => string,
-  { signal, timeout }: OpOptions
+  options: OpOptions
 ): AsyncGenerator<T, void, undefined> {
   try {
-    yield* cls.pages(pool, oid, question, keyOf, { signal, timeout })
+    yield* cls.pages(pool, oid, question, keyOf, options)
   } catch (error) {
-    // A pool that never had this object.
+    // The object is created with its first entry.
     if (!isMissing(error)) throw error
   }
 }
 
-async function oldNames(pool: Pool, { signal, timeout }: OpOptions): Promise<Iterable<string>> {
-  const bytes = await ignoreErrno('ENOENT', pool.read('rbd_directory', { signal, timeout }))
+async function format1Names(pool: Pool, options: OpOptions): Promise<Iterable<string>> {
+  const bytes = await ignoreErrno('ENOENT', pool.read('rbd_directory', options))
   return bytes === undefined || bytes.length === 0 ? [] : decode(oldDirectory, bytes).images.keys()
 }
 
 async function idOf(pool: Pool, name: string, options: OpOptions): Promise<string> {
-  try {
-    const [id] = await cls.ask(pool, `rbd_id.${name}`, [cls.getId()], options)
-    return id
-  } catch (error) {
-    if (!isMissing(error)) throw error
-    const place = { pool: pool.name, oid: name }
-    const isOld = await hasFormat1(pool, name, options)
-    if (!isOld) throw new RadosError(errnoNumber('ENOENT')!, place, 'There is no such image', { cause: error })
-    const what = 'The image has format 1, which Ceph has given up: rbd migration prepare'
-    throw new RadosError(errnoNumber('ENOTSUP')!, place, what)
-  }
+  const oid = `rbd_id.${name}`
+  const found = await ignoreErrno('ENOENT', cls.ask(pool, oid, [cls.getId()], options))
+  if (found !== undefined) return found[0]
+  if (!(await hasFormat1(pool, name, options))) throw imageError('ENOENT', pool, oid, 'No such image')
+  throw imageError('ENOTSUP', pool, oid, 'The image has the deprecated format 1: convert it with rbd migration prepare')
 }

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 describe('@cephwire/rbd', () => {
   it('exports these names and no others', () => {
-    expect(Object.keys(rbd).sort()).to.deep.equal(['Image', 'Rbd'])
+    expect(Object.keys(rbd).sort()).to.deep.equal(['Image', 'Rbd', 'stringifyJson'])
   })
 })
 

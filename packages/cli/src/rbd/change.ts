@@ -44,7 +44,7 @@ export async function create(job: Job): Promise<void> {
   const { pool, namespace, image = '' } = target
   const [size, layout] = [sizeOf(flags), layoutOf(flags)]
   await openPool(job)
-  await explained('rbd: create error', rbd.create(pool, image, size, { ...layout, ...op, namespace }))
+  await explained('rbd: create error', rbd.create({ pool, namespace, name: image }, size, { ...layout, ...op }))
 }
 
 /** `resize IMAGE --size SIZE`: only to a larger size */
@@ -54,7 +54,7 @@ export async function resize(job: Job): Promise<void> {
   const exitCode = errnoNumber('EINVAL')!
   if (size === image.size) throw new RadosFailure('rbd: new size is equal to original size ', { exitCode })
   if (size < image.size) throw new RadosFailure('rbd: cephwire does not shrink images', { exitCode })
-  await explained('rbd: resize error', image.grow(size, job.op))
+  await explained('rbd: resize error', image.resize(size, job.op))
 }
 
 /** `snap create IMAGE@SNAP` */
@@ -73,7 +73,7 @@ export async function protectSnapshot(job: Job): Promise<void> {
   if (image.snapshots.some(({ name, protected: isProtected }) => name === snap && isProtected)) {
     throw new RadosFailure('rbd: snap is already protected', { exitCode: errnoNumber('EBUSY')! })
   }
-  await explained('rbd: protecting snap failed', image.protect(snap, job.op))
+  await explained('rbd: protecting snap failed', image.protectSnapshot(snap, job.op))
 }
 
 /** `clone IMAGE@SNAP IMAGE` */
@@ -84,5 +84,5 @@ export async function clone(job: Job): Promise<void> {
   await openPool({ ...job, target: { ...target, pool, namespace } })
   const none = 'rbd: clone error: (2) No such file or directory'
   const snapshot = snapshotOf(await openHead(job), target.snap, none)
-  await explained('rbd: clone error', snapshot.clone(pool, image, { ...layoutOf(flags), ...op, namespace }))
+  await explained('rbd: clone error', snapshot.clone({ pool, namespace, name: image }, { ...layoutOf(flags), ...op }))
 }

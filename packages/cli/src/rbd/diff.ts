@@ -10,7 +10,7 @@ export async function diff(job: Job): Promise<void> {
   const how = { ...op, from: flags.fromSnap, wholeObject: flags.wholeObject, fastDiff: flags.wholeObject }
   const listed = (async () => {
     const found: { readonly offset: number; readonly length: number; readonly exists: string }[] = []
-    for await (const { offset, length, exists } of image.changes(how)) {
+    for await (const { offset, length, exists } of image.diff(how)) {
       found.push({ offset, length, exists: String(exists) })
     }
     return found

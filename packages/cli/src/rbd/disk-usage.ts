@@ -80,7 +80,7 @@ async function usageOf({ target, flags, op }: Job, image: Image): Promise<readon
     const how = { from: moments[i - 1]?.name, wholeObject, fastDiff: wholeObject, includeParent: false }
     const counted = (async () => {
       let used = 0
-      for await (const { length, exists } of moment.changes({ ...op, ...how })) if (exists) used += length
+      for await (const { length, exists } of moment.diff({ ...op, ...how })) if (exists) used += length
       return used
     })()
     const used = await tried('rbd: failed to iterate diffs', counted)

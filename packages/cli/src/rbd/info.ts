@@ -10,18 +10,18 @@ import type { Job } from './job.js'
 export async function info(job: Job): Promise<void> {
   const { rados, target, op } = job
   const image = await openImage(job)
-  const details = await tried('rbd: info', image.details(op))
-  const { dataPool, features, stripe, objectSize } = image
-  const parent = await explained('rbd: info', image.linkedParent(op))
+  const details = await tried('rbd: info', image.getInfo(op))
+  const { dataPoolId, features, stripe, objectSize } = image
+  const parent = await explained('rbd: info', image.getParent(op))
   const snap = image.snapshots.find(({ name }) => name === target.snap)
-  const times = { create: details.created, access: details.accessed, modify: details.modified }
+  const times = { create: details.createTime, access: details.accessTime, modify: details.modifyTime }
   const timestamps = Object.fromEntries(
     Object.entries(times).flatMap(([name, time]) =>
       time.getTime() === 0 ? [] : [[`${name}_timestamp`, formatTime(time)] as const]
     )
   )
   const order = Math.log2(objectSize)
-  const dataPoolName = dataPool === undefined ? undefined : (await rados.openPool(dataPool, op)).name
+  const dataPoolName = dataPoolId === undefined ? undefined : (await rados.openPool(dataPoolId, op)).name
   const group = details.group && `${details.group.pool}/${details.group.name}`
   const isStriped = features.has('striping')
   const journal = features.has('journaling') ? image.id : undefined
@@ -84,9 +84,11 @@ export async function info(job: Job): Promise<void> {
 /** `status IMAGE`: who has it open. */
 export async function status(job: Job): Promise<void> {
   const image = await openHead(job)
-  const watchers = (await tried('rbd: show status failed', image.watchers(job.op))).map(({ addr, client, cookie }) => {
-    return { address: formatEntityAddr(addr), client, cookie }
-  })
+  const watchers = (await tried('rbd: show status failed', image.listWatchers(job.op))).map(
+    ({ addr, client, cookie }) => {
+      return { address: formatEntityAddr(addr), client, cookie }
+    }
+  )
   const lines = watchers.map(
     ({ address, client, cookie }) => `\twatcher=${address} client.${client} cookie=${cookie}\n`
   )
@@ -118,7 +120,7 @@ export async function listSnapshots(job: Job): Promise<void> {
 export async function children(job: Job): Promise<void> {
   const { target, flags, op } = job
   const image = snapshotOf(await openHead(job), target.snap, 'rbd: snapshot does not exist.')
-  const all = await tried('rbd: listing children failed', image.children(op))
+  const all = await tried('rbd: listing children failed', image.listChildren(op))
   const shown = all.filter(({ inTrash }) => flags.all === true || !inTrash)
   const json = shown.map(({ pool, namespace, name, id, inTrash: trash }) => {
     return { pool, pool_namespace: namespace, image: name, ...(flags.all === true ? { id, trash } : {}) }

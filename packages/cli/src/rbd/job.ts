@@ -1,4 +1,4 @@
-import { errnoNumber, errnoText, stringifyJson } from '@cephwire/codec'
+import { Errno, errnoText, stringifyJson } from '@cephwire/codec'
 import { isErrno } from '@cephwire/rados'
 import { RadosFailure, tried } from '../rados/failure.js'
 import { print } from '../rados/job.js'
@@ -21,7 +21,7 @@ export interface Job {
   readonly op: { readonly signal: AbortSignal }
 }
 
-const ENOENT = errnoNumber('ENOENT')!
+const ENOENT = Errno.ENOENT
 
 /** An error with ENOENT in the words of `rbd`. */
 export const missing = (message: string): RadosFailure => new RadosFailure(message, { exitCode: ENOENT })
@@ -49,14 +49,25 @@ export async function openHead(job: Job): Promise<Image> {
   await openPool(job)
   const { imageId: id } = flags
   const what = id === undefined ? `image ${name}` : `image with id ${id}`
-  return explained(`rbd: error opening ${what}`, rbd.open(pool, id === undefined ? name : { id }, { ...op, namespace }))
+  const spec = id === undefined ? { pool, namespace, name } : { pool, namespace, id }
+  return explained(`rbd: error opening ${what}`, rbd.open(spec, op))
 }
+
+/** Returns whether the library has refused an argument, for which librbd returns EINVAL. */
+const isInvalidArgument = (error: unknown): boolean =>
+  ['ERR_INVALID_ARG_VALUE', 'ERR_OUT_OF_RANGE'].includes((error as { readonly code?: string }).code ?? '')
 
 /** Like tried(), but also says why an image is refused, which the number of the error does not tell. */
 export async function explained<T>(what: string, work: Promise<T>): Promise<T> {
   try {
     return await tried(what, work)
   } catch (error) {
+    if (isInvalidArgument(error)) {
+      throw new RadosFailure(`${what}: (${Errno.EINVAL}) ${errnoText(Errno.EINVAL)}`, {
+        cause: error,
+        exitCode: Errno.EINVAL
+      })
+    }
     const { cause } = error as { readonly cause?: { readonly code?: string; readonly message: string } }
     if (cause?.code !== 'ENOTSUP') throw error
     const { message, exitCode } = error as RadosFailure

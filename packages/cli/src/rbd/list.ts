@@ -82,7 +82,7 @@ interface ParentName {
 }
 
 async function parentOf(image: Image, op: Job['op']): Promise<ParentName | undefined> {
-  const parent = await image.linkedParent(op)
+  const parent = await image.getParent(op)
   if (parent === undefined) return undefined
   return { pool: parent.pool, pool_namespace: parent.namespace, image: parent.name, snapshot: parent.snapshot }
 }
@@ -120,7 +120,7 @@ async function withListed<T>(
   const { pool, namespace } = target
   try {
     // Looking at a clone opens its parent, which may be refused, too.
-    const looking = rbd.open(pool, id === '' ? name : { id }, { ...op, namespace }).then(look)
+    const looking = rbd.open(id === '' ? { pool, namespace, name } : { pool, namespace, id }, op).then(look)
     return await explained(`rbd: error opening ${name}`, looking)
   } catch (error) {
     if (!(error instanceof RadosFailure)) throw error
@@ -133,7 +133,7 @@ async function withListed<T>(
 export async function listTrash(job: Job): Promise<void> {
   const { rbd, target, flags, op } = job
   await openPool(job)
-  const listed = all(rbd.trash(target.pool, { ...op, namespace: target.namespace }))
+  const listed = all(rbd.listTrash(target.pool, { ...op, namespace: target.namespace }))
   const trashed = await tried('rbd: trash list', listed)
   const images = trashed.filter(({ source }) => flags.all === true || source === 'user')
   if (flags.long !== true) {
@@ -145,7 +145,7 @@ export async function listTrash(job: Job): Promise<void> {
   }
   const byId = new Map(images.map(image => [image.id, image]))
   const rows = await forEachImage(job, images, async image => {
-    const { id, name, source, deleted, until } = byId.get(image.id)!
+    const { id, name, source, deletionTime: deleted, defermentEndTime: until } = byId.get(image.id)!
     const status = `${until > new Date() ? 'protected until' : 'expired at'} ${formatTime(until)}`
     const texts = { id, name, source: sourceText(source), deleted_at: formatTime(deleted), status }
     return { ...texts, parent: await parentOf(image, job.op) }
@@ -169,7 +169,7 @@ export async function listNamespaces(job: Job): Promise<void> {
   const { rbd, target, op } = job
   if (target.namespace !== '') throw invalid(`invalid pool '${target.pool}/${target.namespace}'`)
   await openPool(job)
-  const listed = await tried('rbd: failed to list namespaces', rbd.namespaces(target.pool, op))
+  const listed = await tried('rbd: failed to list namespaces', rbd.listNamespaces(target.pool, op))
   const names = [...listed].sort()
   await answer(
     job,

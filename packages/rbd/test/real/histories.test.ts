@@ -7,7 +7,7 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/too
 import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import type { Rados } from '@cephwire/rados'
-import type { ChangeOptions, Image } from '@cephwire/rbd'
+import type { DiffOptions, Image } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
@@ -88,11 +88,11 @@ interface Made {
 const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
 
 /** What somebody has who brings an earlier copy up to date with the changes, as `rbd import-diff` does. */
-async function restore(earlier: Uint8Array, image: Image, options: ChangeOptions): Promise<Uint8Array> {
+async function restore(earlier: Uint8Array, image: Image, options: DiffOptions): Promise<Uint8Array> {
   const copy = new Uint8Array(image.size)
   copy.set(earlier.subarray(0, image.size))
-  for await (const { offset, length, exists } of image.changes(options)) {
-    copy.set(exists ? await image.read(offset, length) : new Uint8Array(length), offset)
+  for await (const { offset, length, exists } of image.diff(options)) {
+    copy.set(exists ? await image.read({ offset, length }) : new Uint8Array(length), offset)
   }
   return copy
 }
@@ -128,12 +128,12 @@ for (const release of releasesUnderTest()) {
         const wrong: string[] = []
         let count = 0
         for (const { name, digests, history } of made) {
-          const image = await rbd.open('rbd', name)
+          const image = await rbd.open(`rbd/${name}`)
           const earlier = new Map<string | undefined, Uint8Array>([[undefined, new Uint8Array(0)]])
           const before = wrong.length
           for (const [i, to] of [...image.snapshots.map(({ name }) => name), undefined].entries()) {
             const then = to === undefined ? image : image.at(to)
-            const content = await then.read(0, then.size)
+            const content = await then.read()
             if (digestOf(content) !== digests[i]) wrong.push(`${name} at ${to}`)
             for (const [from, bytes] of earlier) {
               count++
@@ -150,14 +150,14 @@ for (const release of releasesUnderTest()) {
     }
 
     it('lose what a rollback has changed only if the caller asks for fastDiff', async () => {
-      const image = await rbd.open('rbd', 'rolled', { snapshot: 'd' })
-      expect(await image.changes({ from: 'c', fastDiff: true }).next()).to.include({ done: true })
+      const image = await rbd.open('rbd/rolled@d')
+      expect(await image.diff({ from: 'c', fastDiff: true }).next()).to.include({ done: true })
       expect(Buffer.concat(await image.exportDiff({ from: 'c' }).toArray()).includes('old')).to.equal(true)
     })
 
     it('do not become zeros when the pool of their objects is deleted', async () => {
       await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
-      const image = await rbd.create('rbd', 'elsewhere', 2 ** 20, { dataPool: 'data' })
+      const image = await rbd.create('rbd/elsewhere', 2 ** 20, { dataPool: 'data' })
       await cluster.ceph(['osd', 'pool', 'rm', 'data', 'data', '--yes-i-really-really-mean-it'])
       for (const stream of [image.export(), image.exportDiff()]) {
         expect(await stream.toArray().then(() => 'it was read', String)).to.include('There is no such pool')

@@ -159,7 +159,7 @@ for (const release of releasesUnderTest()) {
       look: (spec: string, image: Image, earlier: readonly (string | undefined)[]) => Promise<void>
     ): Promise<void> {
       for (const { pool, namespace, name, snapshots } of made) {
-        const image = await rbd.open(pools[pool], name, { namespace })
+        const image = await rbd.open({ pool: pools[pool], namespace, name })
         expect(image.snapshots.map(({ name }) => name)).to.deep.equal(snapshots)
         const spec = [pools[pool], namespace, name].filter(word => word !== '').join('/')
         for (const [i, snapshot] of snapshots.entries()) {
@@ -205,7 +205,13 @@ for (const release of releasesUnderTest()) {
         const right = await contentOf(spec)
         expectSame(await bytesOf(image.export()), right, spec)
         expectSame(await fileOf(path => image.exportTo(path)), right, `the file of ${spec}`)
-        expectSame(Buffer.from(await image.read(1, image.size)), right.subarray(1), `a read of ${spec}`)
+        expectSame(await image.read({ offset: 1 }), right.subarray(1), `a read of ${spec}`)
+        const [start, end] = [Math.floor(image.size / 3), Math.floor(image.size / 2)]
+        expectSame(
+          await bytesOf(image.createReadStream({ start, end })),
+          right.subarray(start, end + 1),
+          `a range of ${spec}`
+        )
       })
       measured(`${made.length} images, ${count} states`)
     })
@@ -218,7 +224,7 @@ for (const release of releasesUnderTest()) {
           const since = from === undefined ? [] : ['--from-snap', from]
           const listed = JSON.parse((await theirs('diff', spec, ...since, '--format', 'json')).toString()) as Listed[]
           const ours: Listed[] = []
-          for await (const { offset, length, exists } of image.changes({ from })) {
+          for await (const { offset, length, exists } of image.diff({ from })) {
             ours.push({ offset, length, exists: String(exists) })
           }
           // Pacific also lists what was cut off meanwhile.
@@ -250,31 +256,31 @@ for (const release of releasesUnderTest()) {
           const words = ['diff', spec, '--whole-object', ...since, '--format', 'json']
           const listed = JSON.parse((await theirs(...words)).toString()) as Listed[]
           const ours: Listed[] = []
-          for await (const { offset, length, exists } of image.changes({ from, wholeObject: true, fastDiff: true })) {
+          for await (const { offset, length, exists } of image.diff({ from, wholeObject: true, fastDiff: true })) {
             ours.push({ offset, length, exists: String(exists) })
           }
           // Without maps of its objects, rbd also lists parts of them.
           if (image.features.has('fast-diff')) expect(ours, `${spec} since ${from}`).to.deep.equal(listed)
-          for await (const { offset, length } of image.changes({ from })) {
+          for await (const { offset, length } of image.diff({ from })) {
             const isIn = ours.some(part => offset >= part.offset && offset + length <= part.offset + part.length)
             expect(isIn, `${offset} of ${spec} since ${from}`).to.equal(true)
           }
         }
-        const children = await image.children()
+        const children = await image.listChildren()
         expect(
           children.map(({ pool, namespace, name }) => ({ pool, pool_namespace: namespace, image: name })),
           spec
         ).to.deep.equal(JSON.parse((await theirs('children', spec, '--format', 'json')).toString()))
         for (const child of children) {
-          const clone = await rbd.open(child.pool, { id: child.id }, { namespace: child.namespace })
+          const clone = await rbd.open({ pool: child.poolId, namespace: child.namespace, id: child.id })
           expect(clone.name).to.equal(child.name)
-          expect(await clone.linkedParent()).to.include({ id: image.id, name: image.name })
+          expect(await clone.getParent()).to.include({ id: image.id, name: image.name })
         }
       })
     })
 
     it('are imported by rbd with their snapshots from format 2', async () => {
-      const image = await rbd.open('rbd', 'encrypted')
+      const image = await rbd.open('rbd/encrypted')
       const input = await bytesOf(image.export({ format: 2 }))
       const { code, stderr } = await cluster.rbd(['import', '--export-format', '2', '-', 'imported'], { input })
       expect(code, stderr).to.equal(0)
@@ -289,7 +295,7 @@ for (const release of releasesUnderTest()) {
       for (const { name, snapshots } of images) {
         const restored = `rbd/restored-${name}`
         await theirs('create', restored, '--size', '1')
-        const folder = join(directory, `${name}.${(await rbd.open('other', name)).id}`)
+        const folder = join(directory, `${name}.${(await rbd.open(`other/${name}`)).id}`)
         const files = (await readdir(folder)).sort()
         expect(files).to.have.lengthOf(snapshots.length)
         for (const file of files) await restore(await readFile(join(folder, file)), restored)
@@ -328,7 +334,7 @@ for (const release of releasesUnderTest()) {
     })
 
     it('leave no file, and no diff that rbd takes, wherever an export is interrupted', async () => {
-      const image = await rbd.open('rbd', 'large')
+      const image = await rbd.open('rbd/large')
       const before = await readdir(directory)
       for (const share of [0, 0.2, 0.5, 0.6]) {
         for (const method of ['exportTo', 'exportDiffTo'] as const) {
@@ -349,7 +355,7 @@ for (const release of releasesUnderTest()) {
       await fill('later', '1M')
       await theirs('snap', 'create', 'later@one')
       await fill('later', '2M')
-      const image = await rbd.open('rbd', 'later')
+      const image = await rbd.open('rbd/later')
       await theirs('snap', 'create', 'later@two')
       const right = await theirs('export-diff', 'later', '--from-snap', 'one', '-')
       expectSame(await bytesOf(image.exportDiff({ from: 'one' })), right, 'later')
@@ -359,34 +365,38 @@ for (const release of releasesUnderTest()) {
       await theirs('create', 'going', '--size', '4')
       await fill('going', '1M')
       await theirs('snap', 'create', 'going@one')
-      const image = await rbd.open('rbd', 'going')
+      const image = await rbd.open('rbd/going')
       const expectGone = async (reading: Promise<unknown>): Promise<void> =>
-        void expect(await reading.then(() => 'it was read', String)).to.match(/ENOENT: .* was removed after/)
+        void expect(await reading.then(() => 'it was read', String)).to.match(
+          /ENOENT: .* was removed after .* \(rbd\/going(@one)?\)$/
+        )
       await theirs('snap', 'rm', 'going@one')
       await fill('going', '1M')
       await expectGone(bytesOf(image.at('one').export()))
       await expectGone(bytesOf(image.at('one').exportDiff()))
       await expectGone(bytesOf(image.exportDiff({ from: 'one' })))
       await theirs('rm', 'going')
-      await expectGone(image.read(0, 10))
-      await expectGone(image.extents().next())
+      await expectGone(image.read({ length: 10 }))
+      await expectGone(image.listExtents().next())
     })
 
     it('do not lose the extents of a parent that is removed after they were flattened', async () => {
       await theirs('create', 'base', '--size', '4')
       await fill('base', '1M')
       await theirs('snap', 'create', 'base@s')
-      const clone = await (await rbd.open('rbd', 'base')).at('s').clone('rbd', 'flat')
-      const extents = clone.extents()
+      const clone = await (await rbd.open('rbd/base')).at('s').clone('rbd/flat')
+      const extents = clone.listExtents()
       await extents.next()
       for (const line of ['flatten flat', 'snap rm base@s', 'rm base']) await theirs(...line.split(' '))
-      expect(await extents.next().then(() => 'it has ended', String)).to.include('was removed after')
+      expect(await extents.next().then(() => 'it has ended', String))
+        .to.include('was removed after')
+        .and.include('(parent of rbd/flat)')
     })
 
     it('are not exported with a misspelt option', async () => {
-      const image = await rbd.open('rbd', 'encrypted')
+      const image = await rbd.open('rbd/encrypted')
       expect(() => image.exportDiff({ fromSnap: 's0' } as never)).to.throw('fromSnap')
-      expect(() => image.changes({ form: 's0' } as never)).to.throw('did you mean from?')
+      expect(() => image.diff({ form: 's0' } as never)).to.throw('did you mean from?')
       expect(() => image.export({ format: 3 } as never)).to.throw(RangeError)
     })
   })

@@ -1,4 +1,4 @@
-import { objectChanges, wholeObject } from '../src/object-changes.js'
+import { objectChanges, wholeObject } from '../src/snap-set-diff.js'
 import { expect } from 'chai'
 
 const HEAD = 2n ** 64n - 2n

@@ -1,45 +1,53 @@
 import { periodOf, toImage } from '@cephwire/rados/layout'
-import { mapConcurrent } from '@cephwire/internal'
+import { checkOptions, mapConcurrent } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
+import { imageError } from './errors.js'
 import { union, upTo } from './extents.js'
-import { imageError, headerOf, objectName, opKinds } from './header.js'
-import { objectChanges, wholeObject } from './object-changes.js'
+import { headerOf, objectName, opKinds } from './header.js'
+import { objectChanges, wholeObject } from './snap-set-diff.js'
 import { changesByMaps } from './object-map.js'
-import { expectNotRemoved, expectParents } from './removed.js'
+import { checkSnapshotRef } from './spec.js'
+import { expectNotRemoved, expectParents } from './verify-exists.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { OpOptions } from '@cephwire/rados'
+import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { ImageAt } from './header.js'
-import type { ObjectChanges } from './object-changes.js'
+import type { ObjectChanges } from './snap-set-diff.js'
 
-/** A part of an image that may have other bytes than before. */
-export interface Change extends Extent {
-  /** False for bytes that are zeros now. */
+/** An extent that may have changed. */
+export interface DiffExtent extends Extent {
+  /** False if the extent now reads as zeros. */
   readonly exists: boolean
 }
 
-/** How an image is compared with an earlier time. */
-export interface ChangeOptions extends OpOptions {
-  /** The name of a snapshot. Default: the time when the image had no data. */
-  readonly from?: string | undefined
-  /** Whether an object counts with all its bytes when one of them has changed. Default: false. */
+/** Options of `Image#diff()`. */
+export interface DiffOptions extends OpOptions {
+  /** Snapshot to compare with. Default: an empty image. */
+  readonly from?: SnapshotRef | undefined
+  /** Reports whole objects instead of byte ranges. Default: false. */
   readonly wholeObject?: boolean | undefined
   /**
-   * Whether to believe the maps of an image with the feature `fast-diff` when they say that an object has not changed. With
-   * `wholeObject`, no object is asked then. Not for backups: it misses what `rbd snap rollback` has changed. Default: false.
+   * Trusts the object maps of an image with `fast-diff` when they mark an object as clean; with `wholeObject`, no object is
+   * queried. Not for backups: it misses the changes of `rbd snap rollback`. Default: false.
    */
   readonly fastDiff?: boolean | undefined
-  /** Whether data counts that a clone has from its parent. Default: true. */
+  /** Includes the data that a clone inherits from its parent. Default: true. */
   readonly includeParent?: boolean | undefined
 }
 
-export const changeKinds = {
+export const diffKinds = {
   ...opKinds,
-  from: 'string',
+  from: 'any',
   wholeObject: 'boolean',
   fastDiff: 'boolean',
   includeParent: 'boolean'
-} as const satisfies OptionKinds<ChangeOptions>
+} as const satisfies OptionKinds<DiffOptions>
+
+/** @throws TypeError; RangeError */
+export function checkDiffOptions<T extends DiffOptions>(options: T, kinds: OptionKinds<T>, method: string): void {
+  checkOptions(options, kinds, method)
+  if (options.from !== undefined) checkSnapshotRef(options.from, method)
+}
 
 interface Comparison {
   /** 0 for the time when there was no data. */
@@ -54,12 +62,12 @@ interface Comparison {
 const OBJECTS = 64
 
 /** The parts that are not as they were. @param start the snapshot; 0 for the time when there was no data */
-export async function* changesSince(
+export async function* diffSince(
   image: ImageAt,
   start: bigint,
-  { wholeObject = false, fastDiff = false, includeParent = true, ...options }: Omit<ChangeOptions, 'from'>
-): AsyncGenerator<Change, void, undefined> {
-  if (start > image.moment.id) {
+  { wholeObject = false, fastDiff = false, includeParent = true, ...options }: Omit<DiffOptions, 'from'>
+): AsyncGenerator<DiffExtent, void, undefined> {
+  if (start > image.view.id) {
     throw imageError(
       'EINVAL',
       image.pool,
@@ -67,7 +75,7 @@ export async function* changesSince(
       'The snapshot is newer than what it is compared with'
     )
   }
-  if (start === image.moment.id) return
+  if (start === image.view.id) return
   const byMaps = await changesByMaps(image, start, fastDiff, options)
   const comparison = { from: start, wholeObject, includeParent, byMaps }
   const period = periodOf(image.header.layout)
@@ -75,9 +83,9 @@ export async function* changesSince(
     for (let offset = 0; offset < size; offset += period) yield { offset, length: Math.min(period, size - offset) }
   }
   const most = Math.max(1, Math.floor(OBJECTS / image.header.layout.count))
-  const found = mapConcurrent(periods(image.moment.size), extent => changesIn(image, extent, comparison, options), most)
+  const found = mapConcurrent(periods(image.view.size), extent => changesIn(image, extent, comparison, options), most)
   for await (const changes of found) yield* changes
-  await expectNotRemoved(image, image.moment.id, options)
+  await expectNotRemoved(image, image.view.id, options)
   if (start !== 0n) await expectNotRemoved(image, start, options)
   else if (includeParent) await expectParents(image, options)
 }
@@ -93,8 +101,8 @@ async function changesOfObject(
   if (known !== undefined && (isWhole || isSame)) return known
   const clones = await ignoreErrno('ENOENT', image.data.listClones(objectName(image.header, object), options))
   if (clones === undefined) return { data: [], zeros: [] }
-  const changes = objectChanges(clones, from, image.moment.id)
-  return isWhole ? wholeObject(changes, clones, image.moment.id, image.header.layout.objectSize) : changes
+  const changes = objectChanges(clones, from, image.view.id)
+  return isWhole ? wholeObject(changes, clones, image.view.id, image.header.layout.objectSize) : changes
 }
 
 /** @param extent of the objects that are filled at the same time */
@@ -103,7 +111,7 @@ async function changesIn(
   extent: Extent,
   comparison: Comparison,
   options: OpOptions
-): Promise<readonly Change[]> {
+): Promise<readonly DiffExtent[]> {
   const { layout } = image.header
   const first = (extent.offset / periodOf(layout)) * layout.count
   const objects = Array.from({ length: layout.count }, (_, i) => first + i)
@@ -118,7 +126,7 @@ async function changesIn(
     })
   )
   const end = extent.offset + extent.length
-  const seen = upTo(union(...all.map(({ holes }) => holes)), Math.min(end, image.moment.overlap))
+  const seen = upTo(union(...all.map(({ holes }) => holes)), Math.min(end, image.view.overlap))
   const ofParent =
     seen.length === 0 ? [] : await extentsIn(await image.openParent(options), seen, comparison.wholeObject, options)
   const changed = upTo(union(ofParent, ...all.map(({ changed }) => changed)), end)
@@ -140,11 +148,11 @@ async function extentsIn(
   const found: Extent[] = []
   const firsts = new Set<number>()
   for (const { offset, length } of extents) {
-    for (let at = Math.floor(offset / period); at * period < Math.min(offset + length, image.moment.size); at++)
+    for (let at = Math.floor(offset / period); at * period < Math.min(offset + length, image.view.size); at++)
       firsts.add(at)
   }
   for (const at of firsts) {
-    const extent = { offset: at * period, length: Math.min(period, image.moment.size - at * period) }
+    const extent = { offset: at * period, length: Math.min(period, image.view.size - at * period) }
     found.push(...(await changesIn(image, extent, comparison, options)))
   }
   return found.flatMap(({ offset, length }) =>

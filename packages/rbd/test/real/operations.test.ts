@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
+import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encode } from '@cephwire/codec'
 import { record, u64 } from '@cephwire/codec/struct'
@@ -7,6 +8,7 @@ import { connect, Pool, RadosClosedError } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
+import { describeApiRules } from './api-rules.js'
 import { withQuiesceClient } from './support/quiesce-client.js'
 import type { Rados } from '@cephwire/rados'
 import type { CreateOptions } from '@cephwire/rbd'
@@ -30,7 +32,7 @@ for line in sys.stdin:
 const restorers: (() => void)[] = []
 
 /** Lets something happen just before the next call of this method of any pool. */
-function beforeNext(method: 'lock' | 'watchers' | 'writeFull', happen: () => Promise<unknown>): void {
+function beforeNext(method: 'lock' | 'listWatchers' | 'writeFull', happen: () => Promise<unknown>): void {
   const real = Reflect.get(Pool.prototype, method)
   const restore = (): void => void Reflect.set(Pool.prototype, method, real)
   restorers.push(restore)
@@ -72,16 +74,30 @@ for (const release of releasesUnderTest()) {
     })
 
     it('are finished by close() of their client, as are reads through a parent', async () => {
-      const parent = await (await rbd.create('other', 'drained', 2 ** 20)).createSnapshot('s')
-      await parent.at('s').clone('other', 'drained-clone')
+      const parent = await rbd.create('other/drained', 2 ** 20)
+      await parent.createSnapshot('s')
+      await parent.at('s').clone('other/drained-clone')
       const client = await connect({ conf: cluster.conf })
       const its = new Rbd(client)
-      const [image, clone] = await Promise.all([its.open('other', 'drained'), its.open('other', 'drained-clone')])
-      await clone.read(0, 1)
-      const calls = [image.grow(2 ** 21), its.create('other', 'late', 2 ** 22), clone.refresh()] as const
-      const [images, read] = await Promise.all([Promise.all(calls), clone.read(0, 10), client.close()])
-      expect([...images.map(({ size }) => size), read.length]).to.deep.equal([2 ** 21, 2 ** 22, 2 ** 20, 10])
-      expect(await image.grow(2 ** 22).catch((error: unknown) => error)).to.be.instanceOf(RadosClosedError)
+      const [image, clone] = await Promise.all([its.open('other/drained'), its.open('other/drained-clone')])
+      await clone.read({ length: 1 })
+      const streamed = clone.createReadStream()
+      await once(streamed, 'readable')
+      const calls = [its.create('other/late', 2 ** 22), image.resize(2 ** 21), clone.refresh()] as const
+      const [[late], read, all] = await Promise.all([
+        Promise.all(calls),
+        clone.read({ length: 10 }),
+        buffer(streamed),
+        client.close()
+      ])
+      expect([image.size, late.size, clone.size, read.length, all.length]).to.deep.equal([
+        2 ** 21,
+        2 ** 22,
+        2 ** 20,
+        10,
+        2 ** 20
+      ])
+      expect(await image.resize(2 ** 22).catch((error: unknown) => error)).to.be.instanceOf(RadosClosedError)
     })
 
     const theirs = async (...args: string[]): Promise<string> => {
@@ -141,44 +157,41 @@ for (const release of releasesUnderTest()) {
           { ...striped, dataPool: 'other' },
           ['--object-size', '64K', '--stripe-unit', '4K', '--stripe-count', '3', '--data-pool', 'other']
         ],
-        [
-          { features: ['layering'] as const, namespace: 'space' },
-          ['--image-feature', 'layering', '--namespace', 'space']
-        ],
+        [{ features: ['layering'] as const }, ['--image-feature', 'layering', '--namespace', 'space']],
         [
           { features: ['exclusive-lock', 'object-map'], dataPool: 'rbd', stripe: { unit: 2 ** 22, count: 1 } },
           '--image-feature exclusive-lock,object-map --data-pool rbd --stripe-unit 4M --stripe-count 1'.split(' ')
         ]
       ] as const
       for (const [i, [options, flags]] of kinds.entries()) {
-        const space = 'namespace' in options ? 'space/' : ''
-        const image = await rbd.create('rbd', `ours${i}`, 10_000_000, options)
+        const space = (flags as readonly string[]).includes('--namespace') ? 'space/' : ''
+        const image = await rbd.create(`rbd/${space}ours${i}`, 10_000_000, options)
         await theirs('create', `theirs${i}`, '--size', '10000000B', ...flags)
         const [ours, right] = [await info(`rbd/${space}ours${i}`), await info(`rbd/${space}theirs${i}`)]
         expect(ours['id']).to.equal(image.id)
         expect(same(ours)).to.deep.equal(same(right))
         if (image.features.has('object-map')) await expectRightMaps(`rbd/${space}ours${i}`)
       }
-      expect(await rejectionOf(rbd.create('rbd', 'ours0', 1))).to.include({ code: 'EEXIST' })
-      expect(await rejectionOf(rbd.create('rbd', 'x', 1, { namespace: 'none' }))).to.include({ code: 'ENOENT' })
+      expect(await rejectionOf(rbd.create('rbd/ours0', 1))).to.include({ code: 'EEXIST' })
+      expect(await rejectionOf(rbd.create('rbd/none/x', 1))).to.include({ code: 'ENOENT' })
       expect(await theirs('ls')).to.equal('ours0\nours1\nours3\ntheirs0\ntheirs1\ntheirs3\n')
     })
 
     it('wait until a client of librbd has written what it has begun, which goes on afterwards', async () => {
-      await rbd.create('rbd', 'busy', 8 * 2 ** 20)
+      await rbd.create('rbd/busy', 8 * 2 ** 20)
       const { say, end } = await writerOf('busy')
-      let image = await rbd.open('rbd', 'busy')
-      image = await image.createSnapshot('one')
+      const image = await rbd.open('rbd/busy')
+      await image.createSnapshot('one')
       expect(await say(`image.write(b'second' * 1000, 0)`)).to.equal('6000')
-      image = await image.grow(12 * 2 ** 20)
+      await image.resize(12 * 2 ** 20)
       expect(await say('image.size()')).to.equal(String(12 * 2 ** 20))
       expect(await say(`image.write(b'third', 11 << 20)`)).to.equal('5')
-      image = await image.createSnapshot('two')
+      await image.createSnapshot('two')
       expect(await rejectionOf(image.createSnapshot('two'))).to.include({ code: 'EEXIST' })
-      expect(await rejectionOf(image.grow(1))).to.include({ code: 'EINVAL' })
+      expect(await rejectionOf(image.resize(1))).to.include({ code: 'EINVAL' })
       await end()
-      expect(Buffer.from(await image.at('one').read(0, 10)).toString()).to.equal('firstfirst')
-      expect(Buffer.from(await image.at('two').read(0, 10)).toString()).to.equal('secondseco')
+      expect(await image.at('one').read({ length: 10, encoding: 'utf8' })).to.equal('firstfirst')
+      expect(await image.at('two').read({ length: 10, encoding: 'utf8' })).to.equal('secondseco')
       await expectRightMaps('busy', 'busy@one', 'busy@two')
       const changed = JSON.parse(
         await theirs('diff', '--from-snap', 'one', 'busy@two', '--format', 'json')
@@ -187,7 +200,7 @@ for (const release of releasesUnderTest()) {
     })
 
     it('get the lock from a client of librbd that writes without a pause', async () => {
-      const image = await rbd.create('rbd', 'restless', 2 ** 20)
+      const image = await rbd.create('rbd/restless', 2 ** 20)
       const { say, end } = await writerOf('restless')
       const untilTwoSnapshots = 'iter(lambda: len(list(image.list_snaps())) < 2, False)'
       const writing = say(`all(image.write(b'x' * 4096, 0) for _ in ${untilTwoSnapshots})`)
@@ -198,23 +211,44 @@ for (const release of releasesUnderTest()) {
     })
 
     it('are clones that librbd reads, and whose parent it keeps', async () => {
-      let parent = await rbd.open('rbd', 'busy')
-      parent = await parent.protect('one')
+      const parent = await rbd.open('rbd/busy')
+      await parent.protectSnapshot('one')
       expect(parent.snapshots[0]).to.include({ name: 'one', protected: true })
-      const clone = await parent.at('one').clone('other', 'child')
+      const clone = await parent.at('one').clone('other/child')
       expect(clone.parent).to.include({ id: parent.id, overlap: 8 * 2 ** 20 })
       expect(await theirs('children', 'busy@one')).to.equal('other/child\n')
       expect(await theirs('export', 'other/child', '-')).to.equal(await theirs('export', 'busy@one', '-'))
-      expect(await rejectionOf(parent.clone('other', 'x'))).to.include({ code: 'EINVAL' })
+      expect(await rejectionOf(parent.clone('other/x'))).to.include({ code: 'EINVAL' })
+    })
+
+    it('fail with errors that name the image or the snapshot, and no RADOS object', async () => {
+      const image = await rbd.create('other/named', 4096)
+      await image.createSnapshot('s')
+      for (const [call, code, spec] of [
+        [() => rbd.open('other/nothing'), 'ENOENT', 'other/nothing'],
+        [() => rbd.open({ pool: 'other', id: 'abc' }), 'ENOENT', 'other/abc'],
+        [() => rbd.open('other/named@monday'), 'ENOENT', 'other/named@monday'],
+        [() => rbd.create('other/named', 1), 'EEXIST', 'other/named'],
+        [() => image.protectSnapshot('monday'), 'ENOENT', 'other/named@monday'],
+        [() => image.exportDiff({ from: 'monday' }).toArray(), 'ENOENT', 'other/named@monday'],
+        [() => image.at('s').resize(8192), 'EROFS', 'other/named@s'],
+        [() => image.at('s').createSnapshot('t'), 'EROFS', 'other/named@s'],
+        [() => image.at('s').clone('rbd/busy'), 'EEXIST', 'rbd/busy']
+      ] as const) {
+        const error = await rejectionOf(call())
+        expect(error, String(call)).to.include({ code })
+        expect(error.message).to.match(new RegExp(`^${code}: .* \\(${spec}\\)$`))
+        expect(error.stack).to.include(error.message)
+      }
     })
 
     it('of several clients at once all are made', async () => {
-      await rbd.create('rbd', 'shared', 2 ** 20)
+      await rbd.create('rbd/shared', 2 ** 20)
       const others = await Promise.all([1, 2, 3].map(() => connect({ conf: cluster.conf })))
       try {
-        const images = await Promise.all(others.map(other => new Rbd(other).open('rbd', 'shared')))
+        const images = await Promise.all(others.map(other => new Rbd(other).open('rbd/shared')))
         await Promise.all(images.flatMap((image, i) => [image.createSnapshot(`s${i}`), image.createSnapshot(`t${i}`)]))
-        const names = (await rbd.open('rbd', 'shared')).snapshots.map(({ name }) => name)
+        const names = (await rbd.open('rbd/shared')).snapshots.map(({ name }) => name)
         expect(names).to.have.members(['s0', 's1', 's2', 't0', 't1', 't2'])
         await expectRightMaps('shared')
       } finally {
@@ -223,14 +257,15 @@ for (const release of releasesUnderTest()) {
     })
 
     it('go on when the owner of the image has died: it is shut out first', async () => {
-      await rbd.create('rbd', 'orphan', 2 ** 20)
+      await rbd.create('rbd/orphan', 2 ** 20)
       const python = cluster.python(librbd('orphan'))
       await once(python.stdout, 'data')
       python.kill('SIGKILL')
       await once(python, 'exit')
       await asUser('client.heir', 'profile rbd pool=rbd', async rbd => {
-        const image = await rbd.open('rbd', 'orphan')
-        expect((await image.createSnapshot('after')).snapshots).to.have.lengthOf(1)
+        const image = await rbd.open('rbd/orphan')
+        await image.createSnapshot('after')
+        expect(image.snapshots).to.have.lengthOf(1)
       })
       expect(await blocklist()).to.match(/127\.0\.0\.1:0\/\d+/)
     })
@@ -238,12 +273,12 @@ for (const release of releasesUnderTest()) {
     it('leave no half of an image when they are interrupted', async () => {
       for (let millis = 0; millis < 30; millis++) {
         const stop = new AbortController()
-        const making = rbd.create('other', `stopped${millis}`, 2 ** 20, { signal: stop.signal }).catch(() => undefined)
+        const making = rbd.create(`other/stopped${millis}`, 2 ** 20, { signal: stop.signal }).catch(() => undefined)
         await sleep(millis)
         stop.abort(new Error('enough'))
         await making
       }
-      for await (const { name } of rbd.list('other')) await rbd.open('other', name)
+      for await (const { name } of rbd.list('other')) await rbd.open(`other/${name}`)
       await theirs('ls', '-l', 'other')
     })
 
@@ -255,55 +290,59 @@ for (const release of releasesUnderTest()) {
         'snap create base@s',
         'clone base@s heir --rbd-default-clone-format 2'
       )
-      const parent = await rbd.open('rbd', 'base', { snapshot: 's' })
-      const clone = await parent.clone('rbd', 'our-heir', { objectSize: undefined })
+      const parent = await rbd.open('rbd/base@s')
+      const clone = await parent.clone('rbd/our-heir', { objectSize: undefined })
       expect(same(await info('our-heir'))).to.deep.equal(same(await info('heir')))
-      expect(await clone.meta()).to.deep.equal(await (await rbd.open('rbd', 'heir')).meta())
+      expect(await clone.listMetadata()).to.deep.equal(await (await rbd.open('rbd/heir')).listMetadata())
     })
 
     it('need layering for clones and for protection', async () => {
-      const image = await (await rbd.create('rbd', 'flat', 1, { features: [] })).createSnapshot('s')
-      expect(await rejectionOf(image.protect('s'))).to.include({ code: 'ENOSYS' })
-      const cloning = image.at('s').clone('rbd', 'x', { features: ['layering'] })
+      const image = await rbd.create('rbd/flat', 1, { features: [] })
+      await image.createSnapshot('s')
+      expect(await rejectionOf(image.protectSnapshot('s'))).to.include({ code: 'ENOSYS' })
+      const cloning = image.at('s').clone('rbd/x', { features: ['layering'] })
       expect(await rejectionOf(cloning)).to.include({ code: 'ENOSYS' })
     })
 
     it('are refused for wrong options and names', async () => {
       for (const [options, message] of [
-        [{ features: ['layring'] }, 'no feature layring'],
+        [{ features: ['layring'] }, 'unknown feature layring'],
         [{ features: ['exclusive-lock', 'journaling'] }, 'journaling needs librbd'],
         [{ features: ['object-map'] }, 'needs exclusive-lock'],
-        [{ features: 'layering' }, 'Option features'],
-        [{ features: {} }, 'Option features'],
+        [{ features: 'layering' }, 'option features'],
+        [{ features: {} }, 'option features'],
         [{ datapool: 'other' }, 'did you mean dataPool'],
-        [{ objectSize: '4096' }, 'Option objectSize'],
-        [{ namespace: 'none' }, 'no namespace none']
+        [{ objectSize: '4096' }, 'option objectSize']
       ] as const) {
-        expect((await rejectionOf(rbd.create('other', 'x', 1, options as CreateOptions))).message).to.include(message)
+        expect((await rejectionOf(rbd.create('other/x', 1, options as CreateOptions))).message).to.include(message)
       }
-      const image = await rbd.create('other', 'x', 1)
+      expect((await rejectionOf(rbd.create('other/none/x', 1))).message).to.equal(
+        'ENOENT: No such namespace: none (other/none/x)'
+      )
+      const image = await rbd.create('other/x', 1)
       for (const name of ['', 'a@b', 'a/b', undefined as never]) {
-        expect(await rejectionOf(image.createSnapshot(name))).to.include({ code: 'EINVAL' })
-        expect(await rejectionOf(rbd.create('other', name, 1))).to.include({ code: 'EINVAL' })
+        expect(await rejectionOf(image.createSnapshot(name))).to.be.instanceOf(TypeError)
+        expect(await rejectionOf(rbd.create({ pool: 'other', name }, 1))).to.be.instanceOf(TypeError)
       }
-      expect(await rejectionOf(image.grow(2, { shrink: true } as never))).to.include({ option: 'shrink' })
-      expect(await rejectionOf(rbd.open('other', 'x', { snap: 's' } as never))).to.include({ option: 'snap' })
-      expect(await rejectionOf(rbd.list('other', { ns: 's' } as never).next())).to.include({ option: 'ns' })
+      expect((await rejectionOf(image.resize(2, { shrink: true } as never))).message).to.include('option shrink')
+      expect((await rejectionOf(rbd.open('other/x', { snap: 's' } as never))).message).to.include('option snap')
+      expect(() => rbd.list('other', { ns: 's' } as never)).to.throw(TypeError, 'option ns')
     })
 
     it('do not make an empty object map out of one that is lost', async () => {
-      const image = await rbd.create('rbd', 'unmapped', 2 ** 20)
+      const image = await rbd.create('rbd/unmapped', 2 ** 20)
       await (await rados!.openPool('rbd')).remove(`rbd_object_map.${image.id}`)
-      expect((await rejectionOf(image.grow(2 ** 24))).message).to.include('rbd object-map rebuild')
-      const empty = await rbd.create('rbd', 'empty', 0)
-      expect((await empty.grow(2 ** 24)).size).to.equal(2 ** 24)
+      expect((await rejectionOf(image.resize(2 ** 24))).message).to.include('rbd object-map rebuild')
+      const empty = await rbd.create('rbd/empty', 0)
+      await empty.resize(2 ** 24)
+      expect(empty.size).to.equal(2 ** 24)
     })
 
     it('are refused for a data pool without overwrites, or with pool snapshots', async () => {
       // One OSD cannot serve this pool. An empty image does not need that.
       await cluster.ceph(['osd', 'pool', 'create', 'coded', '1', '1', 'erasure'])
       try {
-        const create = (name: string): Promise<unknown> => rbd.create('rbd', name, 1, { dataPool: 'coded' })
+        const create = (name: string): Promise<unknown> => rbd.create(`rbd/${name}`, 1, { dataPool: 'coded' })
         expect((await rejectionOf(create('coded'))).message).to.include('allow_ec_overwrites')
         await cluster.ceph(['osd', 'pool', 'set', 'coded', 'allow_ec_overwrites', 'true'])
         await create('coded')
@@ -319,24 +358,25 @@ for (const release of releasesUnderTest()) {
       const namespace = 'tenant'
       await script('namespace create rbd/tenant')
       await asUser('client.tenant', 'profile rbd pool=rbd namespace=tenant', async rbd => {
-        const image = await rbd.create('rbd', 'disk', 1, { namespace })
-        await image.grow(4096)
+        const image = await rbd.create({ pool: 'rbd', namespace, name: 'disk' }, 1)
+        await image.resize(4096)
         await image.createSnapshot('s')
-        await (await image.protect('s')).at('s').clone('rbd', 'copy', { namespace })
+        await image.protectSnapshot('s')
+        await image.at('s').clone('rbd/tenant/copy')
       })
       await asUser('client.reader', 'profile rbd-read-only pool=rbd', async rbd => {
         expect((await rbd.list('rbd', { namespace }).next()).value).to.include({ name: 'copy' })
-        const image = await rbd.open('rbd', 'copy', { namespace })
-        expect(await image.read(0, 4096)).to.have.lengthOf(4096)
-        await Promise.all([image.details(), image.meta(), image.watchers(), image.exportDiff().toArray()])
-        expect(await rejectionOf(image.grow(8192))).to.include({ code: 'EPERM' })
+        const image = await rbd.open('rbd/tenant/copy')
+        expect(await image.read({ length: 4096 })).to.have.lengthOf(4096)
+        await Promise.all([image.getInfo(), image.listMetadata(), image.listWatchers(), image.exportDiff().toArray()])
+        expect(await rejectionOf(image.resize(8192))).to.include({ code: 'EPERM' })
       })
     })
 
     it('make one image when several clients create the same name', async () => {
       const results = await Promise.allSettled([
         script('create twin -s 1M'),
-        ...[1, 2, 3].map(() => rbd.create('rbd', 'twin', 2 ** 20))
+        ...[1, 2, 3].map(() => rbd.create('rbd/twin', 2 ** 20))
       ])
       const errors = results.flatMap(result => (result.status === 'rejected' ? [String(result.reason)] : []))
       expect(errors).to.have.lengthOf(3)
@@ -345,7 +385,7 @@ for (const release of releasesUnderTest()) {
     })
 
     it('make rbd wait, which then makes its own', async () => {
-      const image = await rbd.create('rbd', 'both', 2 ** 20)
+      const image = await rbd.create('rbd/both', 2 ** 20)
       const pool = await rados!.openPool('rbd')
       let resizing: Promise<void> | undefined
       beforeNext('writeFull', async () => {
@@ -358,8 +398,9 @@ for (const release of releasesUnderTest()) {
       })
       await image.createSnapshot('ours')
       await resizing
-      expect((await image.refresh()).size).to.equal(20 * 2 ** 20)
-      await Promise.all([script('snap create both@theirs'), image.grow(2 ** 25), image.createSnapshot('more')])
+      await image.refresh()
+      expect(image.size).to.equal(20 * 2 ** 20)
+      await Promise.all([script('snap create both@theirs'), image.resize(2 ** 25), image.createSnapshot('more')])
       expect(await info('both')).to.include({ size: 2 ** 25, snapshot_count: 3 })
       await expectRightMaps('both', 'both@ours', 'both@theirs', 'both@more')
     })
@@ -372,7 +413,7 @@ for (const release of releasesUnderTest()) {
         ['frozen', {}],
         ['frozen-unlocked', { features: [] }]
       ] as const) {
-        const image = await rbd.create('rbd', name, 4096, options)
+        const image = await rbd.create(`rbd/${name}`, 4096, options)
         const ours = await withQuiesceClient(cluster, name, {}, () => image.createSnapshot('ours'))
         const real = await withQuiesceClient(cluster, name, {}, () => script(`snap create ${name}@theirs`))
         expect(ours).to.deep.equal(['quiesce', 'unquiesce']).and.deep.equal(real)
@@ -381,7 +422,7 @@ for (const release of releasesUnderTest()) {
     })
 
     it('fail a snapshot with the errno of a quiesce hook, unless the error is ignored or the hook skipped', async () => {
-      const image = await rbd.create('rbd', 'failing', 4096)
+      const image = await rbd.create('rbd/failing', 4096)
       const hooks = await withQuiesceClient(cluster, 'failing', { result: -5 }, async () => {
         await image.createSnapshot('skipped', { quiesce: 'skip' })
         expect(await rejectionOf(image.createSnapshot('skipped'))).to.include({ code: 'EEXIST' })
@@ -390,13 +431,13 @@ for (const release of releasesUnderTest()) {
         await image.createSnapshot('ignored', { quiesce: 'ignore-error' })
       })
       expect(hooks.filter(hook => hook === 'quiesce')).to.have.lengthOf(3)
-      expect((await image.refresh()).snapshots.map(({ name }) => name)).to.deep.equal(['skipped', 'ignored'])
+      expect((await image.listSnapshots()).map(({ name }) => name)).to.deep.equal(['skipped', 'ignored'])
       expect(await contentAt('failing', 'skipped')).to.equal('stale')
-      expect(await rejectionOf(image.createSnapshot('s', { quiesce: 'no' as never }))).to.be.instanceOf(RangeError)
+      expect(await rejectionOf(image.createSnapshot('s', { quiesce: 'no' as never }))).to.be.instanceOf(TypeError)
     })
 
     it('wait for a slow quiesce hook, and keep the client quiesced while taking the lock is slow', async () => {
-      const image = await rbd.create('rbd', 'slow', 4096)
+      const image = await rbd.create('rbd/slow', 4096)
       // The hook outlasts one notification, and the lock the 10 s after which librbd unquiesces by itself.
       beforeNext('lock', () => sleep(10_200))
       const hooks = await withQuiesceClient(cluster, 'slow', { delaySeconds: 5.2 }, () => image.createSnapshot('s'))
@@ -405,7 +446,7 @@ for (const release of releasesUnderTest()) {
     })
 
     it('let rbd take a group snapshot that begins while they own the lock, also after a malformed notification', async () => {
-      const image = await rbd.create('rbd', 'member', 4096)
+      const image = await rbd.create('rbd/member', 4096)
       await script('group create team', 'group image add team member')
       const [pool, header] = [await rados!.openPool('rbd'), `rbd_header.${image.id}`]
       let grouping: Promise<void> | undefined
@@ -425,31 +466,32 @@ for (const release of releasesUnderTest()) {
     })
 
     it('do not shut out an owner that has just closed the image', async () => {
-      const image = await rbd.create('rbd', 'left', 2 ** 20)
+      const image = await rbd.create('rbd/left', 2 ** 20)
       const before = await blocklist()
-      beforeNext('watchers', (await writerOf('left')).end)
-      await image.grow(2 ** 21)
+      beforeNext('listWatchers', (await writerOf('left')).end)
+      await image.resize(2 ** 21)
       expect(await blocklist()).to.equal(before)
     })
 
     it('do not shut out their own client when it could not give the locks back', async () => {
-      const image = await rbd.create('rbd', 'kept', 2 ** 20)
+      const image = await rbd.create('rbd/kept', 2 ** 20)
       const pool = await rados!.openPool('rbd')
       const before = await blocklist()
       await pool.lock(`rbd_header.${image.id}`, 'rbd_lock', { cookie: 'auto 0', tag: 'internal', duration: 0 })
       await pool.lock(`rbd_object_map.${image.id}`, 'rbd_lock', { cookie: '', duration: 0 })
-      expect((await image.createSnapshot('s')).snapshots).to.have.lengthOf(1)
+      await image.createSnapshot('s')
+      expect(image.snapshots).to.have.lengthOf(1)
       expect(await blocklist()).to.equal(before)
     })
 
     it('finish a snapshot that has begun when the signal comes, and keep their watch meanwhile', async () => {
-      const image = await rbd.create('rbd', 'aborted', 2 ** 20)
+      const image = await rbd.create('rbd/aborted', 2 ** 20)
       const stop = new AbortController()
       let watchers = 0
       beforeNext('writeFull', async () => {
         stop.abort(new Error('enough'))
         await image.refresh()
-        watchers = (await image.watchers()).length
+        watchers = (await image.listWatchers()).length
       })
       expect(await rejectionOf(image.createSnapshot('s', { signal: stop.signal }))).to.equal(stop.signal.reason)
       expect(watchers).to.equal(1)
@@ -457,24 +499,27 @@ for (const release of releasesUnderTest()) {
     })
 
     it('keep the content of a snapshot whose map could not be written', async () => {
-      const image = await rbd.create('rbd', 'cut', 2 ** 20)
+      const image = await rbd.create('rbd/cut', 2 ** 20)
       const { say, end } = await writerOf('cut')
       beforeNext('writeFull', () => Promise.reject(new Error('cut off')))
       await rejectionOf(image.createSnapshot('s'))
       await say(`image.write(b'later', 0)`)
       await end()
-      expect(Buffer.from(await (await image.refresh()).at('s').read(0, 5)).toString()).to.equal('first')
+      await image.refresh()
+      expect(await image.at('s').read({ length: 5, encoding: 'utf8' })).to.equal('first')
       expect((await theirs('export', 'cut@s', '-')).slice(0, 5)).to.equal('first')
     })
 
     it('go by the features that the image has once they have its lock', async () => {
-      const image = await rbd.create('rbd', 'turned', 2 ** 20, { features: ['exclusive-lock'] })
+      const image = await rbd.create('rbd/turned', 2 ** 20, { features: ['exclusive-lock'] })
       beforeNext('lock', () => script('feature enable turned object-map', 'object-map rebuild turned'))
-      await image.grow(2 ** 24)
+      await image.resize(2 ** 24)
       await expectRightMaps('turned')
       beforeNext('lock', () => script('feature enable turned journaling'))
-      expect(await rejectionOf(image.grow(2 ** 25))).to.include({ code: 'ENOTSUP' })
+      expect(await rejectionOf(image.resize(2 ** 25))).to.include({ code: 'ENOTSUP' })
     })
+
+    describeApiRules(() => ({ cluster, rados: rados! }))
 
     describe('are refused with the reason, and leave the header as it was,', () => {
       before(() => script('mirror pool enable rbd image', 'mirror pool peer add rbd client.mirror@far'))
@@ -491,16 +536,17 @@ for (const release of releasesUnderTest()) {
         reason: string,
         spoil: (pool: Pool, header: string) => Promise<unknown>
       ): Promise<string> {
-        const image = await (await rbd.create('rbd', name, 2 ** 20)).createSnapshot('s')
+        const image = await rbd.create(`rbd/${name}`, 2 ** 20)
+        await image.createSnapshot('s')
         const [pool, header] = [await rados!.openPool('rbd'), `rbd_header.${image.id}`]
         await spoil(pool, header)
         const { version } = await pool.stat(header)
-        await expectRefusal(image.grow(2 ** 21), reason)
+        await expectRefusal(image.resize(2 ** 21), reason)
         await expectRefusal(image.createSnapshot('t'), reason)
-        await expectRefusal(image.protect('s'), reason)
-        await expectRefusal(image.at('s').clone('rbd', `${name}-clone`), reason)
+        await expectRefusal(image.protectSnapshot('s'), reason)
+        await expectRefusal(image.at('s').clone(`rbd/${name}-clone`), reason)
         expect(await pool.stat(header)).to.include({ version })
-        expect(await rejectionOf(rbd.open('rbd', `${name}-clone`))).to.include({ code: 'ENOENT' })
+        expect(await rejectionOf(rbd.open(`rbd/${name}-clone`))).to.include({ code: 'ENOENT' })
         return image.id
       }
 
@@ -516,16 +562,16 @@ for (const release of releasesUnderTest()) {
           await expectNoChanges(mode, reason, () =>
             script(`mirror image enable ${mode} ${mode}`, `mirror image demote ${mode}`)
           )
-          const image = await rbd.open('rbd', mode)
-          expect((await image.details()).mirroring).to.include({ mode, primary: false })
-          expect(await image.read(0, 5)).to.have.lengthOf(5)
+          const image = await rbd.open(`rbd/${mode}`)
+          expect((await image.getInfo()).mirroring).to.include({ mode, primary: false })
+          expect(await image.read({ length: 5 })).to.have.lengthOf(5)
         })
       }
 
       it('for the source of a migration; neither it nor the target can be opened', async () => {
         const id = await expectNoChanges('moving', 'migrated', () => script('migration prepare moving other/moved'))
-        await expectRefusal(rbd.open('rbd', { id }), 'migrated')
-        await expectRefusal(rbd.open('other', 'moved'), 'migrated')
+        await expectRefusal(rbd.open({ pool: 'rbd', id }), 'migrated')
+        await expectRefusal(rbd.open('other/moved'), 'migrated')
       })
 
       it('for an image with a dirty cache, which cannot be opened', async () => {
@@ -534,13 +580,13 @@ for (const release of releasesUnderTest()) {
         await expectNoChanges('dirty', 'cache', (pool, header) =>
           pool.exec(header, 'rbd', 'set_features', input, { writes: true })
         )
-        await expectRefusal(rbd.open('rbd', 'dirty'), 'cache')
+        await expectRefusal(rbd.open('rbd/dirty'), 'cache')
       })
 
       it('for an image of format 1, which is listed and keeps its name', async () => {
         await script('create old -s 1M --image-format 1')
-        await expectRefusal(rbd.open('rbd', 'old'), 'format 1')
-        expect(await rejectionOf(rbd.create('rbd', 'old', 1))).to.include({ code: 'EEXIST' })
+        await expectRefusal(rbd.open('rbd/old'), 'format 1')
+        expect(await rejectionOf(rbd.create('rbd/old', 1))).to.include({ code: 'EEXIST' })
         expect((await rbd.list('rbd').next()).value).to.deep.equal({ name: 'old', id: '' })
       })
     })

@@ -1,33 +1,30 @@
 /*
-  Changes of images                          src/librbd/operation/
+  Operations that modify an image            src/librbd/operation/
 
   Each is one operation, or an order of operations that may stop anywhere and leaves no image that loses data.
 */
-import { checkOptions } from '@cephwire/internal'
-import { RadosError } from '@cephwire/rados'
+import { isErrno, RadosError } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
-import { isName, isSize } from './create.js'
-import { headerOf, imageError, isErrno, opKinds, readHeader, refuseChange } from './header.js'
+import { imageError } from './errors.js'
+import { headerOf, opKinds, readHeader, refuseChange } from './header.js'
+import { findSnapshot } from './image-state.js'
 import { expectWholeMap, mapOf } from './object-map.js'
-import { asOwner } from './owner.js'
+import { asOwner } from './exclusive-lock.js'
 import { quiesceModes, whileQuiesced } from './quiesce.js'
-import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { Header } from './header.js'
-import type { Owned } from './owner.js'
+import type { Owned } from './exclusive-lock.js'
 import type { QuiesceMode } from './quiesce.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { ImageState } from './image-state.js'
 
 /** RBD_PROTECTION_STATUS_PROTECTED */
 const PROTECTED = 2
 
-/** An image that is to be changed. */
-export interface Changeable {
-  readonly rados: Rados
-  /** With the namespace. */
-  readonly pool: Pool
-  /** Where its objects are. */
-  readonly data: Pool
-  readonly header: Header
+/** Throws EROFS for the handle of a snapshot, as librbd does. */
+function assertHead({ pool, header, view }: ImageState): void {
+  if (view.id !== cls.HEAD) throw imageError('EROFS', pool, headerOf(header.id), 'A snapshot is read-only')
 }
 
 /**
@@ -36,11 +33,10 @@ export interface Changeable {
  * @param how gets options without the signal: a change that has begun is finished
  */
 async function change<T>(
-  { rados, pool, header: { id } }: Changeable,
+  { rados, pool, header: { id } }: ImageState,
   options: OpOptions,
   how: (header: Header, owned: Owned, options: OpOptions) => Promise<T>
 ): Promise<T> {
-  checkOptions(options, opKinds, 'rbd')
   // The owner of a refused image keeps its lock.
   refuseChange(pool, await readHeader(pool, id, options))
   const locked = async (owned: Owned): Promise<T> => {
@@ -54,7 +50,8 @@ async function change<T>(
 }
 
 /** @throws RadosError with EINVAL for less than the image has */
-export function grow(image: Changeable, size: number, options: OpOptions): Promise<void> {
+export function resize(image: ImageState, size: number, options: OpOptions): Promise<void> {
+  assertHead(image)
   const { pool } = image
   return change(image, options, async (header, owned, options) => {
     const { id, features, layout } = header
@@ -64,8 +61,8 @@ export function grow(image: Changeable, size: number, options: OpOptions): Promi
       // Somebody may change it who does not care for locks.
       const { version } = await pool.stat(headerOf(id), options)
       const [now] = await cls.ask(pool, headerOf(id), [cls.getSize(cls.HEAD)], options)
-      if (!isSize(size) || BigInt(size) < now.size) {
-        const why = `An image of ${now.size} bytes does not grow to ${size}`
+      if (BigInt(size) < now.size) {
+        const why = `Shrinking is not supported: the image has ${now.size} bytes, more than ${size}`
         throw imageError('EINVAL', pool, headerOf(id), why)
       }
       if (features.has('object-map')) {
@@ -82,8 +79,8 @@ export function grow(image: Changeable, size: number, options: OpOptions): Promi
   })
 }
 
-/** Options of `Image.createSnapshot()`. */
-export interface SnapshotOptions extends OpOptions {
+/** Options of `Image#createSnapshot()`. */
+export interface CreateSnapshotOptions extends OpOptions {
   /**
    * Handling of the quiesce hooks of clients that have the image open, such as `rbd-nbd --quiesce`. With `required`, a hook that
    * fails or takes more than 50 s fails the snapshot. `ignore-error` takes the snapshot anyway, and `skip` runs no hooks.
@@ -92,17 +89,14 @@ export interface SnapshotOptions extends OpOptions {
   readonly quiesce?: QuiesceMode | undefined
 }
 
-/** @throws RadosError with EEXIST; with EINVAL for a wrong name; as whileQuiesced() */
-export async function createSnapshot(image: Changeable, name: string, given: SnapshotOptions): Promise<void> {
-  checkOptions(given, { ...opKinds, quiesce: 'string' }, 'rbd')
+export const snapshotKinds = { ...opKinds, quiesce: quiesceModes } as const satisfies OptionKinds<CreateSnapshotOptions>
+
+/** @throws RadosError with EEXIST; as whileQuiesced() */
+export async function createSnapshot(image: ImageState, name: string, given: CreateSnapshotOptions): Promise<void> {
+  assertHead(image)
   const { quiesce = 'required', ...options } = given
-  if (!quiesceModes.includes(quiesce)) throw new RangeError(`Option quiesce must be one of ${quiesceModes.join(', ')}`)
   const { rados, pool } = image
   const { id } = image.header
-  if (!isName(name)) {
-    const why = 'The name of a snapshot has a letter at least, and no / and no @'
-    throw imageError('EINVAL', pool, headerOf(id), why)
-  }
   // No file system is frozen for a snapshot that is bound to fail.
   const header = await readHeader(pool, id, options)
   refuseChange(pool, header)
@@ -114,7 +108,7 @@ export async function createSnapshot(image: Changeable, name: string, given: Sna
   )
 }
 
-function takeSnapshot(image: Changeable, name: string, assertQuiesced: () => void, options: OpOptions): Promise<void> {
+function takeSnapshot(image: ImageState, name: string, assertQuiesced: () => void, options: OpOptions): Promise<void> {
   const { pool } = image
   return change(image, options, async ({ id, features }, owned, options) => {
     let snapshot: bigint | undefined
@@ -132,7 +126,7 @@ function takeSnapshot(image: Changeable, name: string, assertQuiesced: () => voi
 
 /** @returns undefined if somebody was faster with a later number */
 async function addSnapshot(
-  { rados, data }: Changeable,
+  { rados, data }: ImageState,
   name: string,
   owned: Owned,
   options: OpOptions
@@ -153,14 +147,17 @@ async function addSnapshot(
 }
 
 /** @throws RadosError with ENOENT; with EBUSY for one that is protected, ENOSYS without the feature layering */
-export function protect(image: Changeable, name: string, options: OpOptions): Promise<void> {
+export function protectSnapshot(image: ImageState, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
   const { pool } = image
-  return change(image, options, async ({ id, features, snapshots }, owned, options) => {
-    if (!features.has('layering'))
+  return change(image, options, async (header, owned, options) => {
+    const { id, features } = header
+    if (!features.has('layering')) {
       throw imageError('ENOSYS', pool, headerOf(id), 'Protection needs the feature layering')
-    const found = snapshots.find(each => each.kind === cls.SnapshotKind.User && each.name === name)
-    if (found === undefined) {
-      throw imageError('ENOENT', pool, headerOf(id), `There is no snapshot ${name}`)
+    }
+    const found = findSnapshot({ ...image, header }, snapshot)
+    const { name, kind } = found
+    if (kind !== cls.SnapshotKind.User) {
+      throw imageError('EINVAL', pool, headerOf(id), `Snapshot ${name} is not a user snapshot`)
     }
     if (found.protected) throw imageError('EBUSY', pool, headerOf(id), `Snapshot ${name} is protected`)
     const status = cls.setProtection({ snapshot: found.id, status: PROTECTED })

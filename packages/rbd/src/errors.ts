@@ -1,0 +1,29 @@
+import { Errno } from '@cephwire/codec'
+import { isErrno, RadosError } from '@cephwire/rados'
+import type { Pool } from '@cephwire/rados'
+
+/** Returns whether the error reports a missing object. A missing pool does not match. */
+export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
+
+/** Creates an error that librbd would report as this errno. */
+export const imageError = (errno: keyof typeof Errno, pool: Pool, oid: string, what: string): RadosError =>
+  new RadosError(Errno[errno], { pool: pool.name, oid }, what)
+
+const named = new WeakSet<RadosError>()
+
+/**
+ * Makes the message of a RadosError name the caller's image instead of one of its objects. The class and the fields stay, and
+ * the innermost subject wins.
+ *
+ * @returns the same error
+ */
+export function withSubject(error: unknown, subject: string): unknown {
+  if (!(error instanceof RadosError) || error.oid === '' || named.has(error)) return error
+  named.add(error)
+  const { message, stack } = error
+  const start = message.lastIndexOf(` (${error.pool}/`)
+  if (start < 0) return error
+  error.message = `${message.slice(0, start)} (${subject})`
+  if (stack !== undefined) error.stack = stack.replace(message, () => error.message)
+  return error
+}

@@ -1,0 +1,124 @@
+/*
+  Pools and images as callers name them      src/tools/rbd/Utils.cc extract_spec()
+*/
+import { checkOptions } from '@cephwire/internal'
+import { Pool } from '@cephwire/rados'
+import type { OptionKinds } from '@cephwire/internal'
+import type { PoolRef, Rados, SnapshotRef } from '@cephwire/rados'
+
+/** `'pool/[namespace/]image'`, or its parts. */
+export type NewImageSpec =
+  | string
+  | {
+      readonly pool: PoolRef
+      /** Default: the namespace of a `Pool`, otherwise the default namespace. */
+      readonly namespace?: string | undefined
+      readonly name: string
+    }
+
+/** `'pool/[namespace/]image[@snapshot]'`, or its parts. An `id` also finds an image in the trash. */
+export type ImageSpec =
+  | string
+  | ({
+      readonly pool: PoolRef
+      /** Default: the namespace of a `Pool`, otherwise the default namespace. */
+      readonly namespace?: string | undefined
+      /** Default: the image's HEAD. */
+      readonly snapshot?: SnapshotRef | undefined
+    } & ({ readonly name: string; readonly id?: undefined } | { readonly id: string; readonly name?: undefined }))
+
+/** A validated pool and namespace. */
+export interface ParsedPool {
+  /** Name or id. */
+  readonly pool: string | bigint
+  /** Name of the pool if it is known, otherwise its id. */
+  readonly poolLabel: string
+  readonly namespace: string
+}
+
+/** A validated image spec. */
+export interface ParsedImage extends ParsedPool {
+  /** The id, if the image is given by id. */
+  readonly name: string
+  readonly isId: boolean
+  readonly snapshot: SnapshotRef | undefined
+}
+
+const newImageKinds = { pool: 'any', namespace: 'string', name: 'string' } as const
+const imageKinds = {
+  ...newImageKinds,
+  id: 'string',
+  snapshot: 'any'
+} as const satisfies OptionKinds<Exclude<ImageSpec, string>>
+
+const SPEC = /^([^/@]+)\/(?:([^/@]+)\/)?([^/@]+)(?:@([^/@]+))?$/
+
+/** Creates the error for an invalid argument, with the code that Node uses. */
+export const invalidArgument = (method: string, message: string): TypeError =>
+  Object.assign(new TypeError(`${method}(): ${message}`), { code: 'ERR_INVALID_ARG_VALUE' })
+
+/** Creates the error for a number that is out of range, with the code that Node uses. */
+export const outOfRange = (method: string, message: string): RangeError =>
+  Object.assign(new RangeError(`${method}(): ${message}`), { code: 'ERR_OUT_OF_RANGE' })
+
+const isId = (value: unknown): boolean => typeof value === 'bigint' || Number.isSafeInteger(value)
+
+/** @throws TypeError, also for a pool of another client */
+export function parsePoolRef(rados: Rados, pool: PoolRef, namespace: string | undefined, method: string): ParsedPool {
+  if (pool instanceof Pool) {
+    return { pool: rados.bind(pool).id, poolLabel: pool.name, namespace: namespace ?? pool.namespace }
+  }
+  if (typeof pool !== 'string' && !isId(pool))
+    throw invalidArgument(method, 'expected a Pool, a pool name or a pool id')
+  return { pool: typeof pool === 'string' ? pool : BigInt(pool), poolLabel: String(pool), namespace: namespace ?? '' }
+}
+
+/** @throws TypeError */
+export function parseImageSpec(rados: Rados, spec: ImageSpec, method: string): ParsedImage {
+  if (typeof spec === 'string') {
+    const [, pool, namespace = '', name, snapshot] = SPEC.exec(spec) ?? []
+    if (pool !== undefined) return { pool, poolLabel: pool, namespace, name: name!, isId: false, snapshot }
+  }
+  if (typeof spec !== 'object' || spec instanceof Pool) {
+    throw invalidArgument(method, "expected an image as 'pool/[namespace/]image[@snapshot]' or { pool, name }")
+  }
+  checkOptions(spec, imageKinds, method)
+  const { id, name, snapshot } = spec
+  if ((id === undefined) === (name === undefined)) throw invalidArgument(method, 'expected either name or id')
+  if (snapshot !== undefined) checkSnapshotRef(snapshot, method)
+  return {
+    ...parsePoolRef(rados, spec.pool, spec.namespace, method),
+    name: name ?? id,
+    isId: id !== undefined,
+    snapshot
+  }
+}
+
+/** @throws TypeError */
+export function parseNewImageSpec(rados: Rados, spec: NewImageSpec, method: string): ParsedImage {
+  const image = parseImageSpec(rados, spec, method)
+  if (image.isId || image.snapshot !== undefined) throw invalidArgument(method, 'a new image takes no id or snapshot')
+  checkName(image.name, method)
+  return image
+}
+
+/** Throws a TypeError unless `rbd` could address an image or a snapshot of this name. */
+export function checkName(name: unknown, method: string): void {
+  if (typeof name === 'string' && /^[^/@\0]+$/.test(name)) return
+  throw invalidArgument(method, 'expected a name that is not empty and contains no / or @')
+}
+
+/** @throws TypeError */
+export function checkSnapshotRef(snapshot: unknown, method: string): void {
+  if (typeof snapshot !== 'string' && !isId(snapshot)) throw invalidArgument(method, 'expected a snapshot name or id')
+}
+
+/** Throws a TypeError or RangeError unless the value is a valid image size. */
+export function checkSize(size: unknown, method: string): void {
+  if (typeof size !== 'number') throw invalidArgument(method, 'expected the size as a number of bytes')
+  if (!Number.isSafeInteger(size) || size < 0) throw outOfRange(method, `an image cannot have ${size} bytes`)
+}
+
+/** Returns `pool/[namespace/]image[@snapshot]`. */
+export const formatSpec = (pool: string, namespace: string, name: string, snapshot?: SnapshotRef): string =>
+  `${pool}/${namespace === '' ? '' : `${namespace}/`}${name}${snapshot === undefined ? '' : `@${snapshot}`}`

@@ -1,0 +1,230 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { subscribe, tracingChannel, unsubscribe } from 'node:diagnostics_channel'
+import { once } from 'node:events'
+import * as api from '@cephwire/rbd'
+import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { expect } from 'chai'
+import type { Rados } from '@cephwire/rados'
+import type { Image, Rbd, RbdOpTrace } from '@cephwire/rbd'
+import type { Cluster } from '@cephwire/tools/ceph'
+
+const SIZE = 2 ** 20
+
+const rejectionOf = (promise: Promise<unknown>): Promise<unknown> =>
+  promise.then(
+    () => expect.fail('The call succeeded'),
+    (error: unknown) => error
+  )
+
+/** Declares the tests of the API conventions. They need the OSD class `rbd`, so they run on a real cluster with a pool `other`. */
+export function describeApiRules(fixture: () => { readonly cluster: Cluster; readonly rados: Rados }): void {
+  describe('the API conventions in @cephwire/rbd', () => {
+    let rados: Rados
+    let rbd: Rbd
+    /** A clone, with the snapshots `007` and `monday`, metadata, and `hello` at offset 10. */
+    let image: Image
+    let count = 0
+    const unique = (): string => `new${count++}`
+    const discard = (): void => undefined
+
+    before(async () => {
+      const { cluster } = fixture()
+      rados = fixture().rados
+      rbd = new api.Rbd(rados)
+      await cluster.rbd(['namespace', 'create', 'other/api'])
+      const parent = await rbd.create('other/api/base', SIZE, { features: ['layering'] })
+      const pool = (await rados.openPool('other')).with({ namespace: 'api' })
+      await pool.write(`${parent.objectPrefix}.${'0'.repeat(16)}`, 'hello', { offset: 10 })
+      await parent.createSnapshot('s')
+      image = await parent.at('s').clone('other/api/web')
+      await image.createSnapshot('007')
+      await image.createSnapshot('monday')
+      await cluster.rbd(['image-meta', 'set', image.spec, 'color', 'blue'])
+    })
+
+    itFollowsTheApiRules({
+      name: 'the module',
+      subject: () => api,
+      members: { stringifyJson: { call: ({ stringifyJson }) => stringifyJson(image.snapshots), options: 'none' } }
+    })
+
+    itFollowsTheApiRules<Rbd>({
+      name: 'Rbd',
+      subject: () => rbd,
+      members: {
+        list: { call: (rbd, options) => rbd.list('other', options), refused: ['ENOENT', rbd => rbd.list('none')] },
+        listTrash: { call: (rbd, options) => rbd.listTrash('other', options) },
+        listNamespaces: { call: (rbd, options) => rbd.listNamespaces('other', options) },
+        open: {
+          call: (rbd, options) => rbd.open(image.spec, options),
+          refused: ['ENOENT', rbd => rbd.open('other/none')]
+        },
+        create: {
+          call: (rbd, options) => rbd.create(`other/api/${unique()}`, SIZE, options),
+          refused: ['EEXIST', rbd => rbd.create(image.spec, SIZE)]
+        }
+      }
+    })
+
+    itFollowsTheApiRules<Image>({
+      name: 'Image',
+      subject: () => image,
+      members: {
+        name: 'property',
+        id: 'property',
+        spec: 'property',
+        size: 'property',
+        objectSize: 'property',
+        objectCount: 'property',
+        objectPrefix: 'property',
+        stripe: 'property',
+        features: 'property',
+        dataPoolId: 'property',
+        parent: 'property',
+        snapshots: 'property',
+        at: { call: image => image.at('monday'), options: 'none', refused: ['ENOENT', image => image.at('none')] },
+        refresh: { call: (image, options) => image.refresh(options) },
+        listSnapshots: { call: (image, options) => image.listSnapshots(options) },
+        listMetadata: { call: (image, options) => image.listMetadata(options), bytes: true },
+        getInfo: { call: (image, options) => image.getInfo(options) },
+        getParent: { call: (image, options) => image.getParent(options) },
+        listChildren: { call: (image, options) => image.listChildren(options) },
+        listWatchers: { call: (image, options) => image.listWatchers(options) },
+        resize: {
+          call: (image, options) => image.resize(SIZE, options),
+          refused: ['EINVAL', image => image.resize(1)]
+        },
+        createSnapshot: {
+          call: (image, options) => image.createSnapshot(unique(), options),
+          refused: ['EEXIST', image => image.createSnapshot('monday')]
+        },
+        protectSnapshot: {
+          call: (image, options) => image.protectSnapshot(image.snapshots[0]!.id, options),
+          refused: ['ENOENT', image => image.protectSnapshot('none')]
+        },
+        clone: {
+          call: (image, options) => image.at('monday').clone(`other/api/${unique()}`, options),
+          refused: ['EEXIST', image => image.at('monday').clone(image.spec)]
+        },
+        read: { call: (image, options) => image.read(options), bytes: true },
+        createReadStream: { call: (image, options) => image.createReadStream(options), bytes: true },
+        listExtents: { call: (image, options) => image.listExtents(options) },
+        diff: {
+          call: (image, options) => image.diff(options),
+          refused: ['ENOENT', image => image.diff({ from: 'none' })]
+        },
+        export: { call: (image, options) => image.export(options), bytes: true },
+        exportDiff: { call: (image, options) => image.exportDiff(options), bytes: true },
+        exportTo: {
+          call: async (image, options) => {
+            const chunks: Buffer[] = []
+            await image.exportTo(chunk => void chunks.push(chunk), options)
+            return chunks
+          },
+          bytes: true
+        },
+        exportDiffTo: { call: (image, options) => image.exportDiffTo(discard, options) }
+      }
+    })
+
+    it('a pool is a Pool with its namespace, a name or an id, and a string is never an id', async () => {
+      const pool = (await rados.openPool('other')).with({ namespace: 'api' })
+      for (const spec of [
+        { pool, name: 'web' },
+        { pool: pool.id, namespace: 'api', name: 'web' },
+        { pool: Number(pool.id), namespace: 'api', id: image.id }
+      ]) {
+        expect(await rbd.open(spec)).to.include({ spec: 'other/api/web', id: image.id })
+      }
+      expect((await rbd.list(pool).next()).value).to.include({ name: 'base' })
+      expect(await rejectionOf(rbd.open(`${pool.id}/api/web`))).to.include({ code: 'ENOENT' })
+    })
+
+    it('a snapshot is a name or an id, and a string is never an id', async () => {
+      const { id } = image.snapshots[1]!
+      for (const snapshot of ['monday', id, Number(id)]) {
+        expect(image.at(snapshot).spec).to.equal('other/api/web@monday')
+        expect(await image.diff({ from: snapshot }).next()).to.include({ done: true })
+      }
+      expect(await rbd.open('other/api/web@007')).to.include({ spec: 'other/api/web@007' })
+      expect(() => image.at(String(id))).to.throw('ENOENT')
+    })
+
+    it('a malformed image spec is a TypeError', async () => {
+      const objects = [
+        { pool: 'other' },
+        { pool: 'other', name: 'a', id: 'b' },
+        { pool: 'other', image: 'a' },
+        { name: 'a' }
+      ]
+      for (const spec of ['web', 'a/b/c/d', 'other/', 'other/web@', undefined, null, 7, ...objects]) {
+        expect(await rejectionOf(rbd.open(spec as never)), JSON.stringify(spec)).to.be.instanceOf(TypeError)
+      }
+      expect(await rejectionOf(rbd.create('other/new@s', SIZE))).to.be.instanceOf(TypeError)
+      expect(await rejectionOf(rbd.create('other/new', -1))).to.be.instanceOf(RangeError)
+    })
+
+    it('read() takes a range, an encoding and a buffer, whose holes it fills with zeros', async () => {
+      expect(await image.read({ offset: 10, length: 5, encoding: 'utf8' })).to.equal('hello')
+      expect(await image.read({ offset: SIZE + 1 })).to.have.lengthOf(0)
+      const into = Buffer.from('xxxxxxxxxx')
+      expect((await image.read({ offset: 13, length: 4, into: into.subarray(2) })).buffer).to.equal(into.buffer)
+      expect(into.toString()).to.equal('xxlo\0\0xxxx')
+      expect(await rejectionOf(image.read({ offset: 1.5 }))).to.be.instanceOf(RangeError)
+      expect(await rejectionOf(image.read({ into: [] as never }))).to.be.instanceOf(TypeError)
+    })
+
+    it('createReadStream() includes `end`, and stops at the end of the image', async () => {
+      const read = async (start: number, end: number): Promise<string> =>
+        Buffer.concat(await image.createReadStream({ start, end }).toArray()).toString()
+      expect([await read(11, 13), await read(SIZE - 1, Infinity), await read(SIZE + 1, SIZE + 9)]).to.deep.equal([
+        'ell',
+        '\0',
+        ''
+      ])
+      expect(() => image.createReadStream({ start: 2, end: 1 })).to.throw(RangeError)
+    })
+
+    it('an abort destroys a paused stream with the reason', async () => {
+      const controller = new AbortController()
+      const stream = image.export({ signal: controller.signal })
+      await once(stream, 'readable')
+      controller.abort(new Error('the reason'))
+      expect(await once(stream, 'error')).to.deep.equal([controller.signal.reason])
+    })
+
+    it('each call is traced once on ceph:rbd:op, and its ops run in its async context', async () => {
+      const calls = tracingChannel<unknown, RbdOpTrace>('ceph:rbd:op')
+      const current = new AsyncLocalStorage<unknown>()
+      const ended: RbdOpTrace[] = []
+      const parents = new Set<unknown>()
+      const onEnd = (context: unknown): void => void ended.push(context as RbdOpTrace)
+      const onOp = (): void => void parents.add(current.getStore())
+      calls.start.bindStore(current)
+      subscribe('tracing:ceph:rbd:op:asyncEnd', onEnd)
+      subscribe('tracing:ceph:rados:op:start', onOp)
+      let error: unknown
+      try {
+        await image.at('monday').read({ offset: 10, length: 5 })
+        await image.createSnapshot('traced')
+        await image.export({ format: 2 }).toArray()
+        for await (const { name } of rbd.list('other', { namespace: 'api' })) if (name === 'base') break
+        error = await rejectionOf(rbd.open('other/none'))
+      } finally {
+        calls.start.unbindStore(current)
+        unsubscribe('tracing:ceph:rbd:op:asyncEnd', onEnd)
+        unsubscribe('tracing:ceph:rados:op:start', onOp)
+      }
+      expect(ended.map(({ operation, image }) => [operation, image])).to.deep.equal([
+        ['read', 'other/api/web@monday'],
+        ['createSnapshot', 'other/api/web'],
+        ['export', 'other/api/web'],
+        ['list', undefined],
+        ['open', 'other/none']
+      ])
+      expect(ended[0]).to.include({ client: rados, pool: 'other', namespace: 'api', offset: 10, length: 5 })
+      expect(ended[4]).to.include({ error })
+      expect([...parents]).to.have.members(ended)
+    })
+  })
+}
