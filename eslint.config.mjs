@@ -169,8 +169,9 @@ export default defineConfig(
     rules: { 'no-restricted-globals': ['error', 'Buffer', 'process', 'setImmediate'] }
   },
   {
-    files: ['packages/codec/src/struct/packed.ts'],
-    rules: { 'no-restricted-imports': codecLibraries(['buffer-layout']) }
+    // A separate entry point, which browsers do not import.
+    files: ['packages/codec/src/packed.ts'],
+    rules: { 'no-restricted-imports': codecLibraries(['buffer-layout']), 'no-restricted-globals': 'off' }
   },
   {
     files: ['packages/codec/src/decode-only.ts'],

@@ -1,6 +1,9 @@
 import { createContext, runInContext } from 'node:vm'
 import { build, stop } from 'esbuild'
 
+/** Returns false for an example whose name marks it as requiring Node: `05-packed.node.ts`. */
+export const runsInBrowser = (name: string): boolean => !name.endsWith('.node.ts')
+
 /** A module with all that it imports, as a script for browsers. */
 export async function bundleForBrowser(module: URL): Promise<string> {
   try {

@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { expect } from 'chai'
-import { printedInBrowser } from './browser.js'
+import { printedInBrowser, runsInBrowser } from './browser.js'
 import { documentsOf, packagesOf, programsOf } from './programs.js'
 
 /** What an example prints: every value that it gives to console.log, in one row, or a check of them. */
@@ -60,7 +60,9 @@ export function describeExamples(
       if (expected === undefined) continue
       const check = typeof expected === 'function' ? expected : equals(expected)
       it(`${name} prints what the document says`, async () => check(await printed(file, env())))
-      if (browser) it(`${name} prints the same in a browser`, async () => check(await printedInBrowser(file)))
+      if (browser && runsInBrowser(name)) {
+        it(`${name} prints the same in a browser`, async () => check(await printedInBrowser(file)))
+      }
     }
   })
 }

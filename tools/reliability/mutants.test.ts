@@ -59,7 +59,7 @@ const checks: readonly Mutant[] = [
   check(
     'the checksum of a preamble',
     'messenger/src/frames/frame.ts',
-    ['view.getUint32(At.crc, true) !== crc32c(0, summed)', 'false'],
+    ['view.getUint32(Offset.crc, true) !== crc32c(0, checksummed)', 'false'],
     hostile('frames', 'FR-04')
   ),
   check(

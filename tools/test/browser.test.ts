@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs'
 import { expect } from 'chai'
-import { bundleForBrowser, printedInBrowser } from '../examples/browser.js'
+import { bundleForBrowser, printedInBrowser, runsInBrowser } from '../examples/browser.js'
 import { Browser, browserInstalled } from '../screens/index.js'
 
 /** Runs a script without promises there. Gives the texts that it prints. */
@@ -30,7 +30,7 @@ describe('in Chromium', () => {
     const folder = new URL(`../../packages/${name}/examples/`, import.meta.url)
     it(`the examples of ${name} print what they print in Node, without a shim`, async () => {
       expect(await evaluate('typeof Buffer + typeof process')).to.equal('undefinedundefined')
-      for (const file of readdirSync(folder)) {
+      for (const file of readdirSync(folder).filter(runsInBrowser)) {
         const module = new URL(file, folder)
         const printed = JSON.parse(await evaluate(expression(await bundleForBrowser(module)))) as unknown
         expect(printed, file).to.deep.equal((await printedInBrowser(module)).map(String))

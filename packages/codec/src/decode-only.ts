@@ -1,21 +1,24 @@
 /*
-  Decode-only views by binary-parser: a second, independent reading of the same bytes for tests, and headers of fixed size
-  for tools. Whatever the bytes are, only an exact slice is read. Not for the path of a frame: binary-parser compiles its
-  parsers with `new Function`, so it stays behind this subpath.
+  Fixed-size structs that are only read, decoded by binary-parser. That library compiles each parser with `new Function`,
+  which some runtimes and security policies forbid. So this file is a separate entry point that a connection never imports.
 */
 import { Parser } from 'binary-parser/dist/binary_parser.js'
-import { CodecError, TrailingBytesError, TruncatedError } from './errors.js'
+import { TrailingBytesError, TruncatedError } from './errors.js'
+import { isIntegerKind, spanOf } from './packed-fields.js'
+import type { IntegerKind, Packed, PackedFields } from './packed-fields.js'
 
-/** Wire type of a field of a view: little-endian unless it says `be`; `bytes:N` is N bytes. */
-export type ViewKind = 'u8' | 'u16' | 'u32' | 'u64' | 's16' | 's32' | 's64' | 'u16be' | 'u32be' | `bytes:${number}`
+export type { Packed, PackedFields, PackedKind } from './packed-fields.js'
 
-/** One field as it stands in the bytes. */
-export interface FieldView {
-  readonly name: string
-  /** Bytes from the start of the slice. */
-  readonly offset: number
-  readonly length: number
-  readonly value: number | bigint | Uint8Array
+/** Decoder of a fixed-size struct. */
+export interface StructParser<F extends PackedFields> {
+  /** Size of the struct in bytes. */
+  readonly span: number
+  /**
+   * Decodes the struct at `offset`, by default 0. Byte arrays are copied.
+   *
+   * @throws TruncatedError if `bytes` ends before the struct does
+   */
+  decodeAt(bytes: Uint8Array, offset?: number): Packed<F>
 }
 
 const methods = {
@@ -28,53 +31,69 @@ const methods = {
   s64: 'int64le',
   u16be: 'uint16be',
   u32be: 'uint32be'
-} as const
+} as const satisfies Record<IntegerKind, keyof Parser>
 
-/** Reads exactly one struct from an exact slice of bytes. */
+const copyBytes = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes)
+
+/**
+ * Declares a decoder for a fixed-size struct. The decoder is compiled on first use, with `new Function`.
+ *
+ * @param fields names and wire types, in wire order, as for `packed()`
+ * @throws TypeError for an unknown wire type, or a name that is not an ASCII letter followed by letters, digits and `_`
+ */
+export function createParser<const F extends PackedFields>(fields: F): StructParser<F> {
+  const parser = new Parser()
+  let span = 0
+  for (const [name, kind] of Object.entries(fields)) {
+    // The name becomes part of the generated code.
+    if (!/^[A-Za-z]\w*$/.test(name)) throw new TypeError(`Invalid field name ${JSON.stringify(name)}`)
+    span += spanOf(kind)
+    if (isIntegerKind(kind)) parser[methods[kind]](name)
+    else parser.buffer(name, { length: spanOf(kind), formatter: copyBytes })
+  }
+  return {
+    span,
+    decodeAt(bytes, offset = 0) {
+      // binary-parser returns a short byte array where the input ends early.
+      if (bytes.length - offset < span) {
+        throw new TruncatedError(`Need ${span} bytes, have ${Math.max(0, bytes.length - offset)}`, { offset })
+      }
+      return parser.parse(offset === 0 ? bytes : bytes.subarray(offset)) as Packed<F>
+    }
+  }
+}
+
+/** A decoded field and its position. */
+export interface FieldView {
+  readonly name: string
+  /** Byte offset from the start of the struct. */
+  readonly offset: number
+  /** Size in bytes. */
+  readonly length: number
+  readonly value: number | bigint | Uint8Array
+}
+
+/** Decodes exactly one struct, and lists its fields in wire order. */
 export type View = (bytes: Uint8Array) => readonly FieldView[]
 
 /**
- * A view of a fixed-size struct with the offset of each field.
+ * Declares a decoder that returns the offset, length and value of each field. Field names may be any strings.
  *
- * @param fields names and wire types, in the order of the wire
- * @returns a function that throws {@link TruncatedError} or {@link TrailingBytesError} when the slice is not exact
+ * @param fields names and wire types, in wire order
+ * @returns a function that throws {@link TruncatedError} or {@link TrailingBytesError} unless its input is one struct
  */
-export function createView(fields: Readonly<Record<string, ViewKind>>): View {
-  const names = Object.keys(fields)
-  // Field names are ours to give, so they are numbered inside: a parser drops a field named `__proto__`.
-  let parser = new Parser().saveOffset('o0')
-  names.forEach((name, i) => {
-    const kind = fields[name]!
-    parser = kind.startsWith('bytes:')
-      ? parser.buffer(`v${i}`, { length: Number(kind.slice('bytes:'.length)), clone: true })
-      : parser[methods[kind as keyof typeof methods]](`v${i}`)
-    parser = parser.saveOffset(`o${i + 1}`)
-  })
-  const span = names.reduce((sum, name) => sum + kindBytes(fields[name]!), 0)
-
+export function createView(fields: PackedFields): View {
+  const entries = Object.entries(fields)
+  const parser = createParser(Object.fromEntries(entries.map(([, kind], i) => [`field${i}`, kind])))
+  const { span } = parser
   return bytes => {
-    if (bytes.length < span) throw new TruncatedError(`Need ${span} bytes, have ${bytes.length}`, { offset: 0 })
     if (bytes.length > span) throw new TrailingBytesError(`${bytes.length - span} bytes left over`, { offset: span })
-    const parsed = parse(parser, bytes)
-    return names.map((name, i) => {
-      const offset = parsed[`o${i}`] as number
-      return { name, offset, length: (parsed[`o${i + 1}`] as number) - offset, value: fieldValue(parsed[`v${i}`]) }
+    const values = parser.decodeAt(bytes)
+    let end = 0
+    return entries.map(([name, kind], i) => {
+      const offset = end
+      end += spanOf(kind)
+      return { name, offset, length: end - offset, value: values[`field${i}`]! }
     })
   }
-}
-
-function kindBytes(kind: ViewKind): number {
-  return Number(/\d+/.exec(kind)![0]) / (kind.startsWith('bytes:') ? 1 : 8)
-}
-
-function parse(parser: Parser, bytes: Uint8Array): Record<string, unknown> {
-  try {
-    return parser.parse(bytes) as Record<string, unknown>
-  } catch (cause) {
-    throw new CodecError('The bytes do not fit the view', { offset: 0, cause })
-  }
-}
-
-function fieldValue(value: unknown): FieldView['value'] {
-  return value instanceof Uint8Array ? Uint8Array.from(value) : (value as number | bigint)
 }

@@ -3,14 +3,21 @@ declare module 'buffer-layout' {
     constructor(span: number, property?: string)
     readonly span: number
     readonly property: string
-    decode(b: object, offset?: number): T
-    encode(value: T, b: object, offset?: number): number
+    decode(buffer: Buffer, offset?: number): T
+    encode(value: T, buffer: Buffer, offset?: number): number
   }
   export class Structure extends Layout<Record<string, unknown>> {
-    readonly fields: readonly Layout<unknown>[]
     offsetOf(property: string): number
   }
   export function struct(fields: readonly Layout<unknown>[]): Structure
+  export function blob(length: number, property: string): Layout<Buffer>
+  export function u8(property: string): Layout<number>
+  export function u16(property: string): Layout<number>
+  export function u32(property: string): Layout<number>
+  export function s16(property: string): Layout<number>
+  export function s32(property: string): Layout<number>
+  export function u16be(property: string): Layout<number>
+  export function u32be(property: string): Layout<number>
 }
 
 // Of Node itself; its types leave it to those of the browser.

@@ -8,11 +8,11 @@ import {
   entityAddrCodec,
   entityAddrvecCodec,
   entityNameCodec,
-  packed,
   pgIdCodec,
   utimeCodec,
   uuidCodec
 } from '@cephwire/codec'
+import { packed } from '@cephwire/codec/packed'
 import {
   blob,
   bool,

@@ -1,12 +1,38 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { TrailingBytesError, TruncatedError, packed } from '@cephwire/codec'
-import { createView } from '@cephwire/codec/decode-only'
+import { TrailingBytesError, TruncatedError } from '@cephwire/codec'
+import { packed } from '@cephwire/codec/packed'
+import { createParser, createView } from '@cephwire/codec/decode-only'
 import { fromHex } from '@cephwire/codec/testing'
-import type { PackedFields, PackedKind } from '@cephwire/codec'
-import type { ViewKind } from '@cephwire/codec/decode-only'
+import type { PackedFields, PackedKind } from '@cephwire/codec/decode-only'
 
 const seed = 20240531
+
+describe('createParser()', () => {
+  const parser = createParser({ tag: 'u8', port: 'u16be', id: 's64', raw: 'bytes:2' })
+  const bytes = fromHex('ff 01 0ce4 feffffffffffffff aabb ff')
+
+  it('decodes a struct at an offset, and copies its byte arrays', () => {
+    const input = Buffer.from(bytes)
+    const value = parser.decodeAt(input, 1)
+    input.fill(0)
+    expect(parser.span).to.equal(13)
+    expect(value).to.deep.equal({ tag: 1, port: 3300, id: -2n, raw: fromHex('aa bb') })
+  })
+
+  it('throws TruncatedError wherever the input ends early, also inside a byte array', () => {
+    for (let end = 0; end <= parser.span; end++) {
+      expect(() => parser.decodeAt(bytes.subarray(0, end), 1), String(end)).to.throw(TruncatedError)
+    }
+  })
+
+  it('rejects a field name that could inject code, and an unknown wire type', () => {
+    for (const name of ['a; process.exit()', '__proto__', 'a.b', '']) {
+      expect(() => createParser({ [name]: 'u8' }), name).to.throw(TypeError, 'Invalid field name')
+    }
+    expect(() => createParser({ a: 'bytes:1; process.exit()' as PackedKind })).to.throw(TypeError, 'Unknown field type')
+  })
+})
 
 describe('createView()', () => {
   const view = createView({ tag: 'u8', length: 'u32', align: 'u16', port: 'u16be', raw: 'bytes:2', id: 'u64' })
@@ -38,12 +64,12 @@ describe('createView()', () => {
   })
 
   it('keeps a field whatever its name', () => {
-    const fields = JSON.parse('{"__proto__": "u8", "constructor": "u8"}') as Record<string, ViewKind>
+    const fields = JSON.parse('{"__proto__": "u8", "constructor": "u8"}') as Record<string, PackedKind>
     expect(createView(fields)(fromHex('01 02')).map(field => field.name)).to.deep.equal(['__proto__', 'constructor'])
   })
 
   it(`reads as packed() does, whatever the struct and the bytes (seed ${seed})`, () => {
-    const kinds: readonly (PackedKind & ViewKind)[] = [
+    const kinds: readonly PackedKind[] = [
       ...(['u8', 'u16', 'u32', 'u64', 's16', 's32', 's64', 'u16be', 'u32be', 'bytes:1', 'bytes:5'] as const)
     ]
     const struct = fc.array(fc.constantFrom(...kinds), { minLength: 1, maxLength: 8 })

@@ -8,7 +8,7 @@ describeExamples(
       { fsid: '01234567-89ab-cdef-0123-456789abcdef', name: 'rbd', bytes: new Map([[7, 4096n]]) }
     ],
     '04-find-what-is-wrong.ts': ['entity_addr_t of unknown type at offset 51 ([1])', 'ERR_CEPH_CODEC', 51, ['[1]']],
-    '05-a-packed-struct-and-its-crc.ts': [
+    '05-a-packed-struct-and-its-crc.node.ts': [
       [
         { name: 'tag', offset: 0, length: 1, value: 17 },
         { name: 'flags', offset: 1, length: 1, value: 0 },

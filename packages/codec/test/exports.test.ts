@@ -1,6 +1,7 @@
 import { expect } from 'chai'
 import * as codec from '@cephwire/codec'
 import * as decodeOnly from '@cephwire/codec/decode-only'
+import * as packed from '@cephwire/codec/packed'
 import * as struct from '@cephwire/codec/struct'
 import * as testing from '@cephwire/codec/testing'
 
@@ -69,7 +70,6 @@ describe('@cephwire/codec', () => {
       'parseIPv6',
       'legacyAddr',
       'msgr2Addr',
-      'packed',
       'parseAuthEntity',
       'parseEntityAddr',
       'parseEntityAddrvec',
@@ -94,7 +94,11 @@ describe('@cephwire/codec', () => {
   })
 
   it('exports these from ./decode-only', () => {
-    expect(Object.keys(decodeOnly)).to.have.members(['createView'])
+    expect(Object.keys(decodeOnly)).to.have.members(['createParser', 'createView'])
+  })
+
+  it('exports these from ./packed', () => {
+    expect(Object.keys(packed)).to.have.members(['packed'])
   })
 
   it('exports these from ./struct', () => {

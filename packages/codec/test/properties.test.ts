@@ -8,10 +8,10 @@ import {
   entityAddrCodec,
   entityAddrvecCodec,
   entityNameCodec,
-  packed,
   utimeCodec,
   uuidCodec
 } from '@cephwire/codec'
+import { packed } from '@cephwire/codec/packed'
 import { createRandom } from '@cephwire/codec/testing'
 import type { Codec } from '@cephwire/codec'
 

@@ -1,5 +1,6 @@
 /* Compiled, never run: what the types promise and what they refuse. */
-import { CodecError, EntityType, Reader, Writer, decode, encode, entityAddrvecCodec, packed } from '@cephwire/codec'
+import { CodecError, EntityType, Reader, Writer, decode, encode, entityAddrvecCodec } from '@cephwire/codec'
+import { packed } from '@cephwire/codec/packed'
 import { createView } from '@cephwire/codec/decode-only'
 import { createRandom } from '@cephwire/codec/testing'
 import type {
@@ -10,11 +11,11 @@ import type {
   EntityAddrvec,
   EntityAddrType,
   Features,
-  Packed,
   ReaderLimits,
   Utime
 } from '@cephwire/codec'
 import type { FieldView } from '@cephwire/codec/decode-only'
+import type { Packed } from '@cephwire/codec/packed'
 
 // The wire type picks the JavaScript type.
 const header = packed({ tid: 'u64', delta: 's64', type: 'u16', tag: 'bytes:4' })

@@ -1,6 +1,7 @@
 import { expect } from 'chai'
 import * as messenger from '@cephwire/messenger'
 import * as frames from '@cephwire/messenger/frames'
+import * as recorded from '@cephwire/messenger/recorded'
 import * as testing from '@cephwire/messenger/testing'
 
 describe('@cephwire/messenger', () => {
@@ -39,7 +40,6 @@ describe('@cephwire/messenger', () => {
       'FrameDecoder',
       'NonceExhaustedError',
       'PREAMBLE_BYTES',
-      'RecordedSession',
       'authBadMethodCodec',
       'authDoneCodec',
       'authMoreCodec',
@@ -63,6 +63,10 @@ describe('@cephwire/messenger', () => {
       'sessionReconnectCodec',
       'sessionResetCodec'
     ])
+  })
+
+  it('exports these from ./recorded', () => {
+    expect(Object.keys(recorded)).to.have.members(['RecordedSession'])
   })
 
   it('exports these from ./testing', () => {

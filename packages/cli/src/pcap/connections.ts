@@ -1,9 +1,10 @@
 import { formatSockaddr, parseEntityAddr } from '@cephwire/codec'
-import { RecordedSession } from '@cephwire/messenger/frames'
+import { RecordedSession } from '@cephwire/messenger/recorded'
 import { FileError } from '../errors.js'
 import { TcpFlag } from './segment.js'
 import { Stream } from './stream.js'
-import type { RecordedEvent, Side } from '@cephwire/messenger/frames'
+import type { Side } from '@cephwire/messenger/frames'
+import type { RecordedEvent } from '@cephwire/messenger/recorded'
 import type { Endpoint, Segment } from './segment.js'
 import type { Piece } from './stream.js'
 

@@ -3,7 +3,7 @@ import { messageTypeName } from '@cephwire/messages'
 import { escapeLine, stringify, cut } from '../terminal/escape.js'
 import { frameText } from './frame-text.js'
 import { messageText } from './message-text.js'
-import type { RecordedFrame } from '@cephwire/messenger/frames'
+import type { RecordedFrame } from '@cephwire/messenger/recorded'
 import type { Heard } from './connections.js'
 
 /** The parts of a line. Those that are undefined are left out. */

@@ -1,46 +1,29 @@
 /*
-  Headers of captures and of the packets in them, read by binary-parser: each from an exact slice.
+  Headers of captures and of the packets in them, read by binary-parser.
 
   pcap      https://www.ietf.org/archive/id/draft-ietf-opsawg-pcap-05.html
   pcapng    https://www.ietf.org/archive/id/draft-ietf-opsawg-pcapng-03.html
   links     https://www.tcpdump.org/linktypes.html
   packets   RFC 791, 8200, 9293
 */
-import { createView } from '@cephwire/codec/decode-only'
-import type { ViewKind } from '@cephwire/codec/decode-only'
+import { createParser } from '@cephwire/codec/decode-only'
+import type { Packed, PackedFields } from '@cephwire/codec/decode-only'
 
-type Fields = Readonly<Record<string, ViewKind>>
-
-/** The fields of a header. */
-type Values<F extends Fields> = { readonly [K in keyof F]: F[K] extends `bytes:${number}` ? Uint8Array : number }
-
-/** A header of fixed size. */
-export interface Header<F extends Fields> {
+/** A fixed-size header. */
+export interface Header<F extends PackedFields> {
   readonly size: number
-  /** @returns undefined if there are too few bytes */
-  read(bytes: Uint8Array, at?: number): Values<F> | undefined
+  /** Decodes the header at offset `at`. Returns undefined if the capture ends before the header does. */
+  read(bytes: Uint8Array, at?: number): Packed<F> | undefined
 }
 
-function header<const F extends Fields>(fields: F): Header<F> {
-  const view = createView(fields)
-  const size = Object.values(fields).reduce((sum, kind) => sum + sizeOf(kind), 0)
-  return {
-    size,
-    read(bytes, at = 0) {
-      if (at + size > bytes.length) return undefined
-      const values: Record<string, unknown> = {}
-      for (const { name, value } of view(bytes.subarray(at, at + size))) values[name] = value
-      return values as Values<F>
-    }
-  }
-}
-
-function sizeOf(kind: ViewKind): number {
-  return kind.startsWith('bytes:') ? Number(kind.slice('bytes:'.length)) : Number(/\d+/.exec(kind)![0]) / 8
+function header<const F extends PackedFields>(fields: F): Header<F> {
+  const parser = createParser(fields)
+  const size = parser.span
+  return { size, read: (bytes, at = 0) => (at + size > bytes.length ? undefined : parser.decodeAt(bytes, at)) }
 }
 
 /** Headers in the byte order of the host that captures. */
-export type Ordered<F extends Fields> = Readonly<Record<'little' | 'big', Header<F>>>
+export type Ordered<F extends PackedFields> = Readonly<Record<'little' | 'big', Header<F>>>
 
 function ordered<const F extends Readonly<Record<string, 'u16' | 'u32'>>>(fields: F): Ordered<F> {
   const big = Object.fromEntries(Object.entries(fields).map(([name, kind]) => [name, `${kind}be`] as const))

@@ -1,7 +1,7 @@
 import { EntityType } from '@cephwire/codec'
 import { expect } from 'chai'
 import { entryOf } from '../../src/pcap/entry.js'
-import type { RecordedFrame } from '@cephwire/messenger/frames'
+import type { RecordedFrame } from '@cephwire/messenger/recorded'
 
 const nothing = new Uint8Array(0)
 

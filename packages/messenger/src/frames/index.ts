@@ -25,6 +25,3 @@ export {
   sessionResetCodec
 } from './control.js'
 export type { AuthDone, AuthRequest, ClientIdent, Hello, ServerIdent } from './control.js'
-export { RecordedSession } from '../recorded/recorded-session.js'
-export type { RecordedSessionInit } from '../recorded/recorded-session.js'
-export type { RecordedEvent, RecordedFrame, RecordedGap } from '../recorded/parser.js'

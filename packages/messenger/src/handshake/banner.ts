@@ -1,12 +1,8 @@
 /*
   The banner of msgr2                        doc/dev/msgr2.rst, src/msg/async/ProtocolV2.cc
-
-    "ceph v2\n"
-    u16 length           of what follows: 16 today
-    u64 supported        CEPH_MSGR2_FEATURE_*
-    u64 required
 */
-import { Reader, Writer } from '@cephwire/codec'
+import { concatBytes } from '@cephwire/codec'
+import { packed } from '@cephwire/codec/packed'
 import { Msgr2Feature } from '../constants.js'
 import { BannerError, FeatureMismatchError, FrameTooLargeError } from '../errors.js'
 import { Untagged } from '../frames/recent-frames.js'
@@ -16,9 +12,17 @@ import type { FrameStream } from '../frames/frame-stream.js'
 import type { Revision } from '../frames/frame.js'
 
 const PREFIX = new TextEncoder().encode('ceph v2\n')
-/** Prefix and length. */
-export const BANNER_HEAD_BYTES = PREFIX.length + 2
-const PAYLOAD_BYTES = 16
+
+const bannerHeadCodec = packed({
+  prefix: 'bytes:8',
+  /** Size of the payload, which a later release may extend. */
+  length: 'u16'
+})
+export const BANNER_HEAD_BYTES = bannerHeadCodec.span
+
+/** Both fields are masks of CEPH_MSGR2_FEATURE_*. */
+export const bannerPayloadCodec = packed({ supported: 'u64', required: 'u64' })
+const PAYLOAD_BYTES = bannerPayloadCodec.span
 
 /** What both sides of msgr2 say first. */
 export interface Banner {
@@ -26,13 +30,9 @@ export interface Banner {
   readonly required: bigint
 }
 
-export function encodeBanner({ supported, required }: Banner): Uint8Array {
-  return new Writer(BANNER_HEAD_BYTES + PAYLOAD_BYTES)
-    .bytes(PREFIX)
-    .u16(PAYLOAD_BYTES)
-    .u64(supported)
-    .u64(required)
-    .finish()
+export function encodeBanner(banner: Banner): Uint8Array {
+  const head = bannerHeadCodec.toBytes({ prefix: PREFIX, length: PAYLOAD_BYTES })
+  return concatBytes([head, bannerPayloadCodec.toBytes(banner)])
 }
 
 /**
@@ -45,7 +45,7 @@ export function checkBannerHead(head: Uint8Array, maxBytes: number, place: Conne
   const differs = PREFIX.findIndex((byte, i) => i < head.length && head[i] !== byte)
   if (differs >= 0) throw new BannerError(`The peer does not speak msgr2${strangerHint(head)}`, place)
   if (head.length < BANNER_HEAD_BYTES) return undefined
-  const length = head[PREFIX.length]! + 256 * head[PREFIX.length + 1]!
+  const { length } = bannerHeadCodec.decodeAt(head)
   if (length > maxBytes) throw new FrameTooLargeError('Banner', length, maxBytes, place)
   if (length < PAYLOAD_BYTES) throw new BannerError(`Banner with a payload of ${length} bytes`, place)
   return length
@@ -53,8 +53,7 @@ export function checkBannerHead(head: Uint8Array, maxBytes: number, place: Conne
 
 /** Ignores what a later version appends. */
 export function decodeBannerPayload(payload: Uint8Array): Banner {
-  const r = new Reader(payload)
-  return { supported: r.u64(), required: r.u64() }
+  return bannerPayloadCodec.decodeAt(payload)
 }
 
 /** Guesses from its first bytes what else is listening on the port. */

@@ -4,19 +4,10 @@
 */
 import { CephFeature, EntityType, haveFeature } from '@cephwire/codec'
 import { BannerError, FrameIntegrityError, UnexpectedFrameError } from '../errors.js'
-import {
-  ADDR_BYTES,
-  BANNER,
-  TagV1,
-  checkAuthorizerLen,
-  msgConnectCodec,
-  msgConnectReplyCodec,
-  protocolVersion,
-  tagV1Name,
-  tailBytes
-} from '../v1/frames.js'
-import { MSG_HEADER_V1_BYTES, bodyBytesV1, decodeHeaderV1, decodeMessageV1 } from '../v1/message.js'
+import { ADDR_BYTES, BANNER, TagV1, checkAuthorizerLen, protocolVersion, tagV1Name, tailBytes } from '../v1/frames.js'
+import { MSG_HEADER_V1_BYTES, bodyBytesV1, decodeMessageV1, verifyHeaderV1 } from '../v1/message.js'
 import { take, takeBody } from './parser.js'
+import { msgConnectParser, msgConnectReplyParser, msgHeaderV1Parser } from './structs.js'
 import type { Message } from '../frames/message.js'
 import type { MsgHeaderV1 } from '../v1/message.js'
 import type { Side } from '../onwire/secure.js'
@@ -41,13 +32,13 @@ const serverTypes: readonly number[] = [EntityType.Mon, EntityType.Mds, EntityTy
 /** One side, from its banner on. */
 export function* parseV1(shared: SharedV1, owner: ParserOwner): Parser {
   const { side } = owner
-  const codec = side === 'client' ? msgConnectCodec : msgConnectReplyCodec
+  const struct = side === 'client' ? msgConnectParser : msgConnectReplyParser
   yield* parseBanner(side === 'client' ? 1 : 2, owner)
   for (let reply = 0; reply !== TagV1.Ready && reply !== TagV1.Seq;) {
-    const part = codec.decodeAt(yield* take(codec.span))
+    const part = struct.decodeAt(yield* take(struct.span))
     checkAuthorizerLen(part, owner.place)
     yield* take(part.authorizerLen)
-    const lengths = [codec.span, part.authorizerLen]
+    const lengths = [struct.span, part.authorizerLen]
     if ('tag' in part) {
       reply = part.tag
       shared.replyFeatures = part.features
@@ -82,7 +73,8 @@ export function* parseMessagesV1(shared: SharedV1, owner: ParserOwner): Parser {
       emit(handshake(tag, tagV1Name(tag), tail === 0 ? [] : [tail]))
       continue
     }
-    const header = decodeHeaderV1(yield* take(MSG_HEADER_V1_BYTES), limits, place)
+    const bytes = yield* take(MSG_HEADER_V1_BYTES)
+    const header = verifyHeaderV1(msgHeaderV1Parser.decodeAt(bytes), bytes, limits, place)
     shared.types[owner.side] = header.srcType
     const peers = [header.srcType, shared.types[owner.side === 'client' ? 'server' : 'client']]
     const msgAuth = haveFeature(shared.connectFeatures & shared.replyFeatures, CephFeature.MSG_AUTH)

@@ -2,11 +2,13 @@ import { decode } from '@cephwire/codec'
 import { ConMode, Msgr2Feature, Tag, tagName } from '../constants.js'
 import { authDoneCodec } from '../frames/control.js'
 import { FrameIntegrityError } from '../errors.js'
-import { checkPreamble } from '../frames/frame.js'
-import { BANNER_HEAD_BYTES, checkBannerHead, decodeBannerPayload } from '../handshake/banner.js'
-import { MESSAGE_HEADER_BYTES, MessageSegment, decodeMessageV2 } from '../frames/message.js'
+import { checkPreamble, preambleCrc } from '../frames/frame.js'
+import { BANNER_HEAD_BYTES, checkBannerHead } from '../handshake/banner.js'
+import { MESSAGE_HEADER_BYTES, MessageSegment, toMessage } from '../frames/message.js'
 import { crcOpen } from '../onwire/crc.js'
 import { take, takeBody } from './parser.js'
+import { bannerPayloadParser, msgHeaderV2Parser, preambleParser } from './structs.js'
+import type { ConnectionPlace } from '../errors.js'
 import type { Frame, Preamble, Revision } from '../frames/frame.js'
 import type { ParserOwner, RecordedBytes, Parser, SideEvent } from './parser.js'
 
@@ -22,7 +24,7 @@ export interface SharedV2 {
 export function* parseV2(shared: SharedV2, owner: ParserOwner): Parser {
   const length = checkBannerHead(yield* take(BANNER_HEAD_BYTES), owner.limits.maxBannerBytes, owner.place)!
   const banner = yield* take(length)
-  shared.supported.push(decodeBannerPayload(banner).supported)
+  shared.supported.push(bannerPayloadParser.decodeAt(banner).supported)
   const lengths = [BANNER_HEAD_BYTES + length]
   owner.emit({ kind: 'frame', protocol: 'msgr2', tag: 0, name: 'BANNER', lengths, segments: [banner], missing: 0 })
   yield* parseFramesV2(shared, owner)
@@ -34,10 +36,10 @@ export function* parseFramesV2(shared: SharedV2, owner: ParserOwner): Parser {
   const strict = { 0: crcOpen(0, place), 1: crcOpen(1, place) }
   const lax = { 0: crcOpen(0, place, { verifyCrc: false }), 1: crcOpen(1, place, { verifyCrc: false }) }
   while (!shared.secure) {
-    const bytes = yield* take(strict[1].preambleBytes)
+    const bytes = yield* take(preambleParser.span)
     // A side sends its first frame after the other's banner, so both are known here.
     const revision = revisionOf(shared)
-    const preamble = strict[revision].openPreamble(bytes)
+    const preamble = parsePreamble(bytes, place)
     checkPreamble(preamble, limits, true, place)
     const body = yield* takeBody(strict[revision].bodyBytes(preamble))
     if (body.missing > 0) {
@@ -56,13 +58,22 @@ export function* parseFramesV2(shared: SharedV2, owner: ParserOwner): Parser {
     }
     if (frame === undefined) continue
     const { tag, segments } = frame
-    const message = tag === Tag.Message ? decodeMessageV2(segments) : undefined
+    const header = segments[MessageSegment.Header]!
+    const message = tag === Tag.Message ? toMessage(msgHeaderV2Parser.decodeAt(header), segments) : undefined
     emit({ ...named(preamble), segments, message, missing: 0, damaged })
     if (tag === Tag.AuthDone && decode(authDoneCodec, segments[0]!).conMode === ConMode.Secure) {
       shared.secure = true
       emit({ kind: 'secure' })
     }
   }
+}
+
+/** @throws FrameIntegrityError if the checksum is wrong */
+function parsePreamble(bytes: Uint8Array, place: ConnectionPlace): Preamble {
+  const { tag, numSegments, length0, length1, length2, length3, flags, crc } = preambleParser.decodeAt(bytes)
+  if (crc !== preambleCrc(bytes)) throw new FrameIntegrityError('preamble', place)
+  // A fifth length keeps an invalid segment count visible to checkPreamble().
+  return { tag, lengths: [length0, length1, length2, length3, 0].slice(0, numSegments), flags }
 }
 
 function revisionOf({ supported }: SharedV2): Revision {
@@ -82,7 +93,6 @@ function named({ tag, lengths }: Preamble): {
 /** What is known about a frame with missing bytes. A message has its header, if that was recorded. */
 function inPart(preamble: Preamble, { bytes, missing }: RecordedBytes): SideEvent {
   const hasHeader = preamble.tag === Tag.Message && bytes.length >= MESSAGE_HEADER_BYTES
-  const header: Uint8Array[] = []
-  if (hasHeader) header[MessageSegment.Header] = bytes.subarray(0, MESSAGE_HEADER_BYTES)
-  return { ...named(preamble), segments: [], missing, message: hasHeader ? decodeMessageV2(header) : undefined }
+  const message = hasHeader ? toMessage(msgHeaderV2Parser.decodeAt(bytes), []) : undefined
+  return { ...named(preamble), segments: [], missing, message }
 }

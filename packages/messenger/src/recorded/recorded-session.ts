@@ -1,12 +1,13 @@
-import { CephError, crc32c } from '@cephwire/codec'
+import { CephError } from '@cephwire/codec'
 import { Tag } from '../constants.js'
-import { MAX_SEGMENTS, PREAMBLE_BYTES } from '../frames/frame.js'
+import { MAX_SEGMENTS, PREAMBLE_BYTES, preambleCrc } from '../frames/frame.js'
 import { ReceiveBuffer } from '../frames/receive-buffer.js'
 import { defaultMessengerLimits } from '../limits.js'
 import { TagV1 } from '../v1/frames.js'
-import { MSG_HEADER_V1_BYTES, msgHeaderV1Codec } from '../v1/message.js'
+import { MSG_HEADER_V1_BYTES, headerCrcV1 } from '../v1/message.js'
 import { parseMessagesV1, parseV1 } from './parse-v1.js'
 import { parseFramesV2, parseV2 } from './parse-v2.js'
+import { msgHeaderV1Parser, preambleParser } from './structs.js'
 import type { MessengerLimits } from '../limits.js'
 import type { SharedV1 } from './parse-v1.js'
 import type { SharedV2 } from './parse-v2.js'
@@ -273,8 +274,6 @@ interface Found {
 const FIND_BYTES = 1 + MSG_HEADER_V1_BYTES
 
 const LAST_TAG = Math.max(...Object.values(Tag))
-const PREAMBLE_CRC_AT = PREAMBLE_BYTES - 4
-const HEADER_CRC_AT = msgHeaderV1Codec.offsetOf('crc')
 
 /**
  * The first place where the checksum of a preamble fits, or on msgr1 that of a message's header. Of other bytes, one place
@@ -283,23 +282,23 @@ const HEADER_CRC_AT = msgHeaderV1Codec.offsetOf('crc')
  * @param protocol the only one to look for, if it is known
  */
 function findFrame(bytes: Uint8Array, protocol?: Found['protocol']): Found | undefined {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   for (let at = 0; at + PREAMBLE_BYTES <= bytes.length; at++) {
-    if (protocol !== 'msgr1' && isPreamble(bytes, view, at)) return { at, protocol: 'msgr2' }
-    if (protocol !== 'msgr2' && isMessageV1(bytes, view, at)) return { at, protocol: 'msgr1' }
+    if (protocol !== 'msgr1' && isPreamble(bytes, at)) return { at, protocol: 'msgr2' }
+    if (protocol !== 'msgr2' && isMessageV1(bytes, at)) return { at, protocol: 'msgr1' }
   }
   return undefined
 }
 
-function isPreamble(bytes: Uint8Array, view: DataView, at: number): boolean {
+function isPreamble(bytes: Uint8Array, at: number): boolean {
   const tag = bytes[at]!
   const numSegments = bytes[at + 1]!
   if (tag === 0 || tag > LAST_TAG || numSegments === 0 || numSegments > MAX_SEGMENTS) return false
-  return view.getUint32(at + PREAMBLE_CRC_AT, true) === crc32c(0, bytes.subarray(at, at + PREAMBLE_CRC_AT))
+  const preamble = bytes.subarray(at, at + PREAMBLE_BYTES)
+  return preambleParser.decodeAt(preamble).crc === preambleCrc(preamble)
 }
 
-function isMessageV1(bytes: Uint8Array, view: DataView, at: number): boolean {
+function isMessageV1(bytes: Uint8Array, at: number): boolean {
   if (bytes[at] !== TagV1.Msg || at + FIND_BYTES > bytes.length) return false
-  const header = at + 1
-  return view.getUint32(header + HEADER_CRC_AT, true) === crc32c(0, bytes.subarray(header, header + HEADER_CRC_AT))
+  const header = bytes.subarray(at + 1, at + FIND_BYTES)
+  return msgHeaderV1Parser.decodeAt(header).crc === headerCrcV1(header)
 }

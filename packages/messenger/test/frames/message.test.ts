@@ -51,6 +51,10 @@ describe('message header', () => {
     )
   })
 
+  it('rejects a header field that is out of range', () => {
+    expect(() => encodeMessageV2({ type: 0x10000, front: pattern(0) }, 1n, 0n)).to.throw(RangeError, '65536')
+  })
+
   it('has defaults for what is left out', () => {
     const [header, ...sections] = encodeMessageV2({ type: 4, front: pattern(2) }, 1n, 0n)
     expect(messageHeader(header!)).to.include({ tid: 0n, priority: 127, version: 1, compatVersion: 1 })

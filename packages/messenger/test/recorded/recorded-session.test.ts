@@ -1,11 +1,13 @@
 import { createRandom } from '@cephwire/codec/testing'
-import { RecordedSession, crcSeal, encodeBanner, encodeMessageV2 } from '@cephwire/messenger/frames'
+import { crcSeal, encodeBanner, encodeMessageV2 } from '@cephwire/messenger/frames'
+import { RecordedSession } from '@cephwire/messenger/recorded'
 import { Tag } from '@cephwire/messenger'
 import { expect } from 'chai'
 import { encodeMessageV1 } from '../../src/v1/message.js'
 import { concat } from '../support/bytes.js'
 import { readTranscript, transcriptNames } from '../support/replay.js'
-import type { RecordedEvent, Side } from '@cephwire/messenger/frames'
+import type { Side } from '@cephwire/messenger/frames'
+import type { RecordedEvent } from '@cephwire/messenger/recorded'
 
 type Piece = readonly [from: Side, bytes: Uint8Array]
 

@@ -1,5 +1,6 @@
 import { expect } from 'chai'
-import { CodecError, TruncatedError, Writer, decode, encode, packed } from '@cephwire/codec'
+import { CodecError, TruncatedError, Writer, decode, encode } from '@cephwire/codec'
+import { packed } from '@cephwire/codec/packed'
 import { fromHex } from '@cephwire/codec/testing'
 
 const everything = packed({
@@ -88,6 +89,32 @@ describe('packed()', () => {
   it('refuses a value without one of its fields, rather than to leave old bytes in place', () => {
     const rest = Object.fromEntries(Object.entries(value).slice(1))
     expect(() => everything.toBytes(rest as typeof value)).to.throw(CodecError, 'undefined is not a u8')
+  })
+
+  it('returns results that later calls do not overwrite', () => {
+    const [encoded, decoded] = [everything.toBytes(value), everything.decodeAt(bytes)]
+    everything.decodeAt(new Uint8Array(everything.span))
+    expect([encoded, decoded]).to.deep.equal([bytes, value])
+  })
+
+  it('decodes a Buffer at an offset, and copies its byte arrays', () => {
+    const input = Buffer.concat([fromHex('00'), bytes])
+    const decoded = everything.decodeAt(input, 1)
+    input.fill(0)
+    expect(decoded).to.deep.equal(value)
+  })
+
+  it('encodeInto() writes only the given fields, and rejects an integer that is out of range', () => {
+    const buffer = Buffer.from(bytes)
+    everything.encodeInto({ d: 5n }, buffer)
+    expect(everything.decodeAt(buffer)).to.deep.equal({ ...value, d: 5n })
+    for (const wrong of [{ b: 0x10000 }, { d: -1n }, { d: 2n ** 64n }, { g: 2n ** 63n }]) {
+      expect(() => everything.encodeInto(wrong, buffer)).to.throw(RangeError)
+    }
+  })
+
+  it('rejects an unknown wire type when the struct is declared', () => {
+    expect(() => packed({ a: 'u48' as 'u8' })).to.throw(TypeError, 'Unknown field type "u48"')
   })
 
   it('writes into a Writer behind what is there', () => {

@@ -1,5 +1,6 @@
-import { crc32c, packed } from '@cephwire/codec'
+import { crc32c } from '@cephwire/codec'
 import { createView } from '@cephwire/codec/decode-only'
+import { packed } from '@cephwire/codec/packed'
 
 const fields = { tag: 'u8', flags: 'u8', tid: 'u64', crc: 'u32' } as const
 const header = packed(fields)

@@ -1,0 +1,182 @@
+/*
+  Fixed-size C structs, __attribute__((packed)), decoded and encoded by buffer-layout. That library requires `Buffer`, so
+  this file is a separate entry point, and no other file of the package imports it.
+*/
+import { Layout, blob, s16, s32, struct, u16, u16be, u32, u32be, u8 } from 'buffer-layout'
+import { toBytes } from './bytes.js'
+import { checkBig, checkInt, checkObject, refuse } from './check.js'
+import { encodingError, TruncatedError } from './errors.js'
+import { isIntegerKind, spanOf } from './packed-fields.js'
+import type { Codec } from './codec.js'
+import type { IntegerKind, Packed, PackedFields, PackedKind } from './packed-fields.js'
+
+export type { Packed, PackedFields, PackedKind } from './packed-fields.js'
+
+/** Codec of a fixed-size struct. */
+export interface PackedCodec<F extends PackedFields> extends Codec<Packed<F>> {
+  /** Declaration of the struct. */
+  readonly fields: F
+  /** Size of the struct in bytes. */
+  readonly span: number
+  /** Returns the byte offset of a field. */
+  offsetOf(field: keyof F & string): number
+  /**
+   * Decodes the struct at `offset`, by default 0. Byte arrays are copied.
+   *
+   * @throws TruncatedError if `bytes` ends before the struct does
+   */
+  decodeAt(bytes: Uint8Array, offset?: number): Packed<F>
+  /**
+   * Encodes a value into new memory.
+   *
+   * @throws CodecError if a field is missing or does not fit its wire type
+   */
+  toBytes(value: Packed<F>): Uint8Array
+  /**
+   * Encodes a value at the start of `buffer`, for hot paths. Unlike `toBytes()`, it does not validate the value: a missing
+   * field leaves its bytes unchanged, and a fraction is truncated.
+   *
+   * @throws RangeError if an integer is out of range, or `buffer` is too short
+   */
+  encodeInto(value: Partial<Packed<F>>, buffer: Buffer): void
+}
+
+/** Converts between a bigint and two u32. Buffer's own 64-bit methods take several times as long. */
+const word = new DataView(new ArrayBuffer(8))
+
+/** An exact 64-bit integer. buffer-layout's `nu64` and `ns64` round to a double. */
+class BigInt64 extends Layout<bigint> {
+  readonly #signed: boolean
+
+  constructor(property: string, { signed }: { readonly signed: boolean }) {
+    super(8, property)
+    this.#signed = signed
+  }
+
+  override decode(buffer: Buffer, offset = 0): bigint {
+    word.setInt32(0, buffer.readInt32LE(offset), true)
+    word.setInt32(4, buffer.readInt32LE(offset + 4), true)
+    return this.#signed ? word.getBigInt64(0, true) : word.getBigUint64(0, true)
+  }
+
+  override encode(value: bigint, buffer: Buffer, offset = 0): number {
+    const wrapped = this.#signed ? BigInt.asIntN(64, value) : BigInt.asUintN(64, value)
+    if (wrapped !== value) throw new RangeError(`The value of "${this.property}" is out of range. Received ${value}`)
+    word.setBigUint64(0, value, true)
+    buffer.writeInt32LE(word.getInt32(0, true), offset)
+    buffer.writeInt32LE(word.getInt32(4, true), offset + 4)
+    return this.span
+  }
+}
+
+const u64 = (name: string): BigInt64 => new BigInt64(name, { signed: false })
+const s64 = (name: string): BigInt64 => new BigInt64(name, { signed: true })
+
+const integerLayouts: Readonly<Record<IntegerKind, (name: string) => Layout<unknown>>> = {
+  u8,
+  u16,
+  u32,
+  u64,
+  s16,
+  s32,
+  s64,
+  u16be,
+  u32be
+}
+
+/** Returns the validator of an integer field. buffer-layout skips `undefined`, and truncates fractions and strings. */
+function integerValidator(kind: IntegerKind): (value: unknown) => void {
+  const bits = 8 * spanOf(kind)
+  const min = kind.startsWith('s') ? -(1n << BigInt(bits - 1)) : 0n
+  const max = min + (1n << BigInt(bits)) - 1n
+  if (bits === 64) return value => checkBig(kind, value, min, max)
+  const [minNumber, maxNumber] = [Number(min), Number(max)]
+  return value => checkInt(kind, value, minNumber, maxNumber)
+}
+
+function bytesValidator(kind: PackedKind): (value: unknown) => void {
+  const span = spanOf(kind)
+  return value => {
+    if (toBytes(value as Uint8Array).length !== span) refuse(kind, value)
+  }
+}
+
+/**
+ * Declares a packed C struct. Requires `Buffer`.
+ *
+ * ```ts
+ * const entityNameCodec = packed({ type: 'u8', num: 's64' })
+ * entityNameCodec.span // 9
+ * ```
+ *
+ * @param fields names and wire types, in wire order
+ * @throws TypeError for an unknown wire type
+ */
+export function packed<const F extends PackedFields>(fields: F): PackedCodec<F> {
+  const entries = Object.entries(fields)
+  const validators = entries.map(([name, kind]) => ({
+    name,
+    validate: isIntegerKind(kind) ? integerValidator(kind) : bytesValidator(kind)
+  }))
+  const layout = struct(
+    entries.map(([name, kind]) => (isIntegerKind(kind) ? integerLayouts[kind](name) : blob(spanOf(kind), name)))
+  )
+  const { span } = layout
+  const byteFields = entries.filter(([, kind]) => !isIntegerKind(kind)).map(([name]) => name)
+  // Copying a small struct through one Buffer is faster than creating a Buffer view for each call.
+  const scratch = Buffer.alloc(span)
+
+  function copyToScratch(bytes: Uint8Array, offset: number): Buffer {
+    scratch.set(bytes.length === span ? bytes : bytes.subarray(offset, offset + span))
+    return scratch
+  }
+
+  function decodeAt(bytes: Uint8Array, offset = 0): Packed<F> {
+    if (bytes.length - offset < span) {
+      throw new TruncatedError(`Need ${span} bytes, have ${Math.max(0, bytes.length - offset)}`, { offset })
+    }
+    const value = Buffer.isBuffer(bytes) ? layout.decode(bytes, offset) : layout.decode(copyToScratch(bytes, offset), 0)
+    for (const name of byteFields) value[name] = new Uint8Array(value[name] as Buffer)
+    return value as Packed<F>
+  }
+
+  function encodeInto(value: Readonly<Record<string, unknown>>, buffer: Buffer): void {
+    layout.encode(byteFields.length === 0 ? value : withBuffers(value, byteFields), buffer, 0)
+  }
+
+  /** Returns `scratch`, which is valid until the next call. */
+  function encodeToScratch(value: Readonly<Record<string, unknown>>): Buffer {
+    checkObject('struct', value)
+    for (const { name, validate } of validators) {
+      try {
+        validate(value[name])
+      } catch (error) {
+        throw encodingError(error, name)
+      }
+    }
+    encodeInto(value, scratch)
+    return scratch
+  }
+
+  return {
+    fields,
+    span,
+    offsetOf: field => layout.offsetOf(field),
+    decodeAt,
+    encodeInto,
+    toBytes: value => new Uint8Array(encodeToScratch(value)),
+    decode: r => decodeAt(r.bytes(span)),
+    encode: (w, value) => void w.bytes(encodeToScratch(value))
+  }
+}
+
+/** Returns a copy of `value` whose byte arrays are Buffers: buffer-layout's `blob` accepts no other type. */
+function withBuffers(value: Readonly<Record<string, unknown>>, names: readonly string[]): Record<string, unknown> {
+  const copy = { ...value }
+  for (const name of names) {
+    if (value[name] === undefined) continue
+    const { buffer, byteOffset, length } = toBytes(value[name] as Uint8Array)
+    copy[name] = Buffer.from(buffer, byteOffset, length)
+  }
+  return copy
+}

@@ -1,0 +1,74 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createTestCluster } from '@cephwire/test-monitor'
+import { runProgram } from '@cephwire/tools/examples'
+import { expect } from 'chai'
+import type { TestCluster } from '@cephwire/test-monitor'
+
+/** Connects, sends one command, and prints which structs buffer-layout handled, each named by its first two fields. */
+const program = `
+import { createRequire } from 'node:module'
+
+const require = createRequire(process.cwd() + '/')
+const isParserLoaded = () => Object.keys(require.cache).some(path => path.includes('binary-parser'))
+const { prototype } = require('buffer-layout').Structure
+let calls = new Set()
+for (const method of ['decode', 'encode']) {
+  const original = prototype[method]
+  prototype[method] = function (...args) {
+    calls.add([method, this.fields[0].property, this.fields[1].property].join(' '))
+    return original.apply(this, args)
+  }
+}
+
+const { connect } = await import('@cephwire/mon-client')
+const mon = await connect()
+const whileConnecting = [...calls]
+calls = new Set()
+await mon.command({ prefix: 'fsid' })
+const forCommand = [...calls]
+await mon.close()
+
+const parserLoadedByClient = isParserLoaded()
+await import('@cephwire/messenger/recorded')
+console.log(JSON.stringify({ whileConnecting, forCommand, parserLoadedByClient, parserLoadedByRecorded: isParserLoaded() }))
+`
+
+const bothWays = (...structs: readonly string[]): string[] =>
+  structs.flatMap(name => [`decode ${name}`, `encode ${name}`])
+
+const BANNER = ['prefix length', 'supported required']
+const MESSAGE_HEADER = 'seq tid'
+
+describe('The codec libraries in a process with a default connection', () => {
+  let cluster: TestCluster | undefined
+  let directory: string
+  let seen: Readonly<Record<string, unknown>>
+
+  before(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'cephwire-libraries-'))
+    cluster = await createTestCluster()
+    const env = { CEPH_CONF: await cluster.writeConf(directory) }
+    const { code, stdout, stderr } = await runProgram(program, { env }).ended
+    expect(code, stderr).to.equal(0)
+    seen = JSON.parse(stdout) as typeof seen
+  })
+
+  after(async () => {
+    await cluster?.destroy()
+    rmSync(directory, { recursive: true, force: true })
+  })
+
+  it('buffer-layout decodes and encodes the banner and the message headers of the handshake', () => {
+    expect(seen['whileConnecting']).to.have.members(bothWays(...BANNER, MESSAGE_HEADER))
+  })
+
+  it('buffer-layout decodes and encodes the message header of a command', () => {
+    expect(seen['forCommand']).to.have.members(bothWays(MESSAGE_HEADER))
+  })
+
+  it('binary-parser is not loaded until the decoder for recordings is imported', () => {
+    expect(seen).to.include({ parserLoadedByClient: false, parserLoadedByRecorded: true })
+  })
+})
