@@ -24,4 +24,4 @@ const bytes = encode(poolInfo, info)
 
 console.log(decode(poolInfo, bytes).pgBytes.get(7))
 console.log(JSON.stringify(poolInfo.json(info)))
-for (const { path, offset, length } of explain(poolInfo, bytes)) console.log(path.join(' '), offset, length)
+for (const { path, offset, length } of explain(poolInfo, bytes).fields) console.log(path.join(' '), offset, length)

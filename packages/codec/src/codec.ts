@@ -1,13 +1,12 @@
-import { encodingError, TrailingBytesError } from './errors.js'
+import { CodecError, encodingError, TrailingBytesError } from './errors.js'
 import { CEPH_FEATURES_ALL } from './features.js'
 import { defaultReaderLimits } from './limits.js'
 import { Reader } from './reader.js'
 import { Writer } from './writer.js'
 import type { Features } from './features.js'
-import type { ReaderLimits } from './limits.js'
-import type { Decode } from './reader.js'
+import type { Decode, DecodeOptions } from './reader.js'
 
-export type { Decode } from './reader.js'
+export type { Decode, DecodeOptions } from './reader.js'
 
 /** Writes one value; `features` of the peer choose between encodings where a struct has several. */
 export type Encode<T> = (w: Writer, value: T, features: Features) => void
@@ -51,16 +50,19 @@ let spare: Writer | undefined
 const SMALL_BYTES = 1024
 
 /**
- * The value in a whole buffer.
+ * Decodes a buffer that holds exactly one value.
  *
- * @throws CodecError when the bytes are not an encoding of it; {@link TrailingBytesError} when bytes are left over
+ * @throws CodecError if the bytes are not a valid encoding; {@link TrailingBytesError} if bytes are left over
  */
 export function decode<T>(
   codec: Pick<Codec<T>, 'decode'>,
   bytes: Uint8Array,
-  limits: Partial<ReaderLimits> = defaultReaderLimits
+  options: DecodeOptions = defaultReaderLimits
 ): T {
-  const r = new Reader(bytes, limits)
+  return decodeAll(codec, new Reader(bytes, options))
+}
+
+function decodeAll<T>(codec: Pick<Codec<T>, 'decode'>, r: Reader): T {
   const value = codec.decode(r)
   if (r.remaining > 0) throw new TrailingBytesError(`${r.remaining} bytes left over`, r.place())
   return value
@@ -76,19 +78,42 @@ export interface ExplainedField {
   readonly value: unknown
 }
 
+/** Result of {@link explain}. */
+export interface Explanation {
+  /** Fields that were decoded completely, in wire order. A struct precedes its fields. */
+  readonly fields: readonly ExplainedField[]
+  /** The error that {@link decode} throws for the same input, or undefined if the input is valid. */
+  readonly error: CodecError | undefined
+  /** Byte offset of `remaining`. */
+  readonly offset: number
+  /** Bytes after the last decoded field, as a view of the input. Empty if the input is valid. */
+  readonly remaining: Uint8Array
+}
+
 /**
- * Where each field of a value stands in its bytes, in the order of the wire; a struct comes before its fields.
- *
- * @throws CodecError when the bytes are not an encoding of it
+ * Returns the offset, length and value of each field of an encoded value. Invalid input does not throw: the result has the
+ * fields up to the fault, the error, and the remaining bytes.
  */
 export function explain(
   codec: Pick<Codec<unknown>, 'decode'>,
   bytes: Uint8Array,
-  limits: Partial<ReaderLimits> = defaultReaderLimits
-): readonly ExplainedField[] {
+  options: DecodeOptions = defaultReaderLimits
+): Explanation {
   const fields: ExplainedField[] = []
-  const r = new Reader(bytes, limits, (path, offset, length, value) => fields.push({ path, offset, length, value }))
-  codec.decode(r)
-  // A struct is reported when it has been read, so after its fields.
-  return fields.sort((a, b) => a.offset - b.offset || a.path.length - b.path.length)
+  const r = new Reader(bytes, options, (path, offset, length, value) => fields.push({ path, offset, length, value }))
+  let error: CodecError | undefined
+  try {
+    decodeAll(codec, r)
+  } catch (thrown) {
+    if (!(thrown instanceof CodecError)) throw thrown
+    error = thrown
+  }
+  // After any other error, the Reader may be in the middle of the faulty field.
+  const isBetweenFields = error === undefined || error instanceof TrailingBytesError
+  const offset = isBetweenFields
+    ? r.offset
+    : fields.reduce((end, field) => Math.max(end, field.offset + field.length), 0)
+  // The Reader reports a struct after its fields.
+  fields.sort((a, b) => a.offset - b.offset || a.path.length - b.path.length)
+  return { fields, error, offset, remaining: bytes.subarray(offset) }
 }

@@ -1,5 +1,5 @@
 export { decode, encode, explain } from './codec.js'
-export type { Codec, Decode, Encode, ExplainedField } from './codec.js'
+export type { Codec, Decode, DecodeOptions, Encode, ExplainedField, Explanation } from './codec.js'
 export { compareBytes, concatBytes, ownBytes, toBytes } from './bytes.js'
 export type { BytesLike } from './bytes.js'
 export { fromHex, toHex } from './hex.js'

@@ -7,8 +7,22 @@ describeExamples(
     '03-a-codec-by-hand.ts': [
       { fsid: '01234567-89ab-cdef-0123-456789abcdef', name: 'rbd', bytes: new Map([[7, 4096n]]) }
     ],
-    '04-find-what-is-wrong.ts': ['entity_addr_t of unknown type at offset 51 ([1])', 'ERR_CEPH_CODEC', 51, ['[1]']],
-    '05-a-packed-struct-and-its-crc.node.ts': [
+    '04-a-codec-as-a-field.ts': [{ ports: [3300, 6789] }],
+    '05-enums-and-unions.ts': [{ originalName: 'mon', originalType: 'user' }],
+    '06-adapt-a-wire-type.ts': ['1970-01-02T00:00:00.000Z', '644', 'aabb', 0],
+    '08-check-a-declaration.ts': [
+      0,
+      6,
+      'name',
+      'mon',
+      13,
+      'size',
+      0,
+      '4 bytes left over in a struct of a known version at offset 17',
+      '01000000'
+    ],
+    '07-find-what-is-wrong.ts': ['entity_addr_t of unknown type at offset 51 ([1])', 'ERR_CEPH_CODEC', 51, ['[1]']],
+    '09-a-packed-struct-and-its-crc.node.ts': [
       [
         { name: 'tag', offset: 0, length: 1, value: 17 },
         { name: 'flags', offset: 1, length: 1, value: 0 },

@@ -110,8 +110,10 @@ describe('@cephwire/codec', () => {
       'byteString',
       'convert',
       'defined',
+      'enumeration',
       'f32',
       'f64',
+      'fromCodec',
       'hashMap',
       'hashSet',
       'like',
@@ -121,6 +123,7 @@ describe('@cephwire/codec', () => {
       'named',
       'nested',
       'onlySince',
+      'openEnumeration',
       'optional',
       'padded',
       'pick',
@@ -143,6 +146,7 @@ describe('@cephwire/codec', () => {
       'u32',
       'u64',
       'u8',
+      'union',
       'unused',
       'versioned'
     ])

@@ -46,9 +46,10 @@ export async function decodeCommand(args: readonly string[], io: Io): Promise<nu
 async function decodeFile(type: Decodable, file: string, mode: Mode, io: Io): Promise<boolean> {
   try {
     const bytes = await readInput(file, io)
+    // The table comes first, so that it shows the fields up to a fault.
+    if (mode === 'explain') await writeData(io.stdout, `${explanation(type, bytes).join('\n')}\n`)
     const decoded = type.decode(bytes)
-    const lines = mode === 'explain' ? explanation(bytes, type.explain(bytes)) : [stringify(decoded.json)]
-    await writeData(io.stdout, lines.map(line => `${line}\n`).join(''))
+    if (mode !== 'explain') await writeData(io.stdout, `${stringify(decoded.json)}\n`)
     if (mode !== 'check') return true
     const difference = firstDifference(decoded)
     const verdict = difference === undefined ? 'the same bytes' : `other bytes from offset ${difference}`

@@ -3,6 +3,7 @@ import { cut, escapeLine, stringify } from '../terminal/escape.js'
 import { plainText } from '../terminal/span.js'
 import { table } from '../terminal/table.js'
 import type { ExplainedField } from '@cephwire/codec'
+import type { Decodable } from './types.js'
 
 /** The most bytes of a field that are printed. */
 const MAX_BYTES = 8
@@ -18,12 +19,11 @@ interface Row {
 }
 
 /**
- * Lines of a table with the offset, bytes, name and value of each field. A struct shows only its length, and its fields
- * below it. Secrets show only their length, too.
- *
- * @param all what explain() says about `bytes`
+ * Returns the lines of a table with the offset, bytes, name and value of each field. A struct shows its length, with its
+ * fields below it. A secret shows only its length. The last row has the bytes that were not decoded, if any.
  */
-export function explanation(bytes: Uint8Array, all: readonly ExplainedField[]): readonly string[] {
+export function explanation(type: Decodable, bytes: Uint8Array): readonly string[] {
+  const { fields: all, offset, remaining } = type.explain(bytes)
   // A field that this version of the struct does not have takes no bytes.
   const fields = all.filter(({ length, path }) => length > 0 || path.length === 1)
   let before: readonly string[] = []
@@ -33,13 +33,17 @@ export function explanation(bytes: Uint8Array, all: readonly ExplainedField[]): 
     let shared = 0
     while (shared < depth && before[shared] === path[shared]) shared++
     before = path
-    // Elements of lists and maps are no fields. They get lines of their own, so that it is clear what belongs together.
+    // Container elements, and structs that a fault cut short, are not in `fields`. They get a row with only their name.
     const elements = path.slice(shared, -1).map((name, j) => ({ name, depth: shared + j }))
     const next = fields[i + 1]?.path ?? []
     const isStruct = next.length > path.length && path.every((name, j) => name === next[j])
     const content = isStruct ? { bytes: `${field.length} bytes` } : contentOf(field, bytes)
     return [...elements, { name: path[depth]!, depth, offset, ...content }]
   })
+  if (remaining.length > 0) {
+    const shown = type.hasSecret === true ? 'hidden' : formatBytes(remaining)
+    rows.push({ name: '(not decoded)', depth: 0, offset, bytes: shown, value: `${remaining.length} bytes` })
+  }
   const columns = [
     { title: 'OFFSET', text: ({ offset }: Row) => String(offset ?? ''), align: 'right' },
     { title: 'BYTES', text: ({ bytes = '' }: Row) => bytes },
@@ -52,12 +56,15 @@ export function explanation(bytes: Uint8Array, all: readonly ExplainedField[]): 
 function contentOf({ path, offset, length, value }: ExplainedField, whole: Uint8Array): Pick<Row, 'bytes' | 'value'> {
   if (value instanceof Uint8Array && path.at(-1)!.endsWith('secret'))
     return { bytes: `${length} bytes`, value: 'hidden' }
-  const shown = Array.from(whole.subarray(offset, offset + Math.min(length, MAX_BYTES)), hex)
-  const bytes = `${shown.join(' ')}${length > MAX_BYTES ? ' …' : ''}`
+  const bytes = formatBytes(whole.subarray(offset, offset + length))
   if (value instanceof Uint8Array) return { bytes, value: `${value.length} bytes` }
   // Fields that nobody uses any more have a symbol for a value.
   if (value === undefined || typeof value === 'symbol') return { bytes }
   return { bytes, value: cut(stringify(toJson(value)), MAX_VALUE) }
+}
+
+function formatBytes(bytes: Uint8Array): string {
+  return `${Array.from(bytes.subarray(0, MAX_BYTES), hex).join(' ')}${bytes.length > MAX_BYTES ? ' …' : ''}`
 }
 
 const hex = (byte: number): string => byte.toString(16).padStart(2, '0')

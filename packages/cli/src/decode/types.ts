@@ -4,7 +4,7 @@ import * as auth from '@cephwire/auth'
 import * as maps from '@cephwire/maps'
 import { decodeFront, logEntryCodec, logTag, messageCodecs } from '@cephwire/messages'
 import { blob, record, u16, u32, u64, u8 } from '@cephwire/codec/struct'
-import type { Codec, ExplainedField, Features, Json } from '@cephwire/codec'
+import type { Codec, Explanation, Features, Json } from '@cephwire/codec'
 import type { EncodedMessage, MessageCodec } from '@cephwire/messages'
 
 /** One decoded object. */
@@ -22,12 +22,10 @@ export interface Decodable {
   readonly name: string
   /** @throws CodecError */
   decode(bytes: Uint8Array): Decoded
-  /**
-   * The fields in the bytes; the first is the whole object.
-   *
-   * @throws CodecError
-   */
-  explain(bytes: Uint8Array): readonly ExplainedField[]
+  /** Returns the fields up to the first fault. If the object decodes, the first field is the whole object. */
+  explain(bytes: Uint8Array): Explanation
+  /** Whether the encoding contains a key, so that bytes which do not decode must not be printed. */
+  readonly hasSecret?: boolean
 }
 
 /** @param print returns plain data; the default prints all fields by their names */
@@ -89,8 +87,9 @@ function messageType(codec: MessageCodec<unknown>): Decodable {
     explain(bytes) {
       const { version, front } = messageIn(bytes)
       const before = front.byteOffset - bytes.byteOffset
-      const fields = explain({ decode: r => r.field(name, r => codec.decode(r, version)) }, front)
-      return fields.map(field => ({ ...field, offset: before + field.offset }))
+      const explained = explain({ decode: r => r.field(name, r => codec.decode(r, version)) }, front)
+      const fields = explained.fields.map(field => ({ ...field, offset: before + field.offset }))
+      return { ...explained, fields, offset: before + explained.offset }
     }
   }
 }
@@ -186,7 +185,17 @@ const types: readonly Decodable[] = [
   }))
 ]
 
+const typesWithSecrets: ReadonlySet<string> = new Set([
+  'CephXAuthorizeReply',
+  'CephXServiceTicket',
+  'CephXServiceTicketInfo',
+  'CryptoKey',
+  'EntityAuth'
+])
+
 /** All types, by Ceph's name. */
 export const decodableTypes: ReadonlyMap<string, Decodable> = new Map(
-  types.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map(type => [type.name, type])
+  types
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .map(type => [type.name, { hasSecret: typesWithSecrets.has(type.name), ...type }])
 )

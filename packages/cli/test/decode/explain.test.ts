@@ -10,7 +10,7 @@ import {
   cryptoKeyCodec,
   entityAuthCodec
 } from '@cephwire/auth'
-import { CodecError, decode, encode, entityAddrvecCodec, parseEntityAddrvec, pgIdCodec } from '@cephwire/codec'
+import { TrailingBytesError, decode, encode, entityAddrvecCodec, parseEntityAddrvec, pgIdCodec } from '@cephwire/codec'
 import { createView } from '@cephwire/codec/decode-only'
 import { fromHex } from '@cephwire/codec/testing'
 import * as maps from '@cephwire/maps'
@@ -21,6 +21,7 @@ import { explanation } from '../../src/decode/explain.js'
 import { decodableTypes } from '../../src/decode/types.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
+import type { Decodable } from '../../src/decode/types.js'
 
 const FSID = '4180c1ff-6a1d-46f0-9360-a2e085628383'
 
@@ -104,6 +105,13 @@ describe('cephwire decode --explain', () => {
       expect(text).to.match(/secret +hidden/)
       expect(text).to.not.match(/a[0-9a-f] ?a[0-9a-f]/)
     })
+
+    it(`never shows a secret of a truncated ${type}`, () => {
+      for (let end = 0; end < bytes.length; end++) {
+        const lines = explanation(decodableTypes.get(type)!, bytes.subarray(0, end))
+        expect(lines.join('\n'), String(end)).to.not.match(/\ba[0-9a-f] ?a[0-9a-f]/)
+      }
+    })
   }
 
   it('knows each type that decode knows', () => {
@@ -137,13 +145,32 @@ describe('cephwire decode --explain', () => {
       pool_stat_t: vector('pool-stat-18.2.7')
     }
     for (const [name, type] of decodableTypes) {
-      const bytes = examples[name] ?? zeros(bytes => type.explain(bytes))
+      const bytes = examples[name] ?? zeros(type)
       expect(bytes, name).to.be.instanceOf(Uint8Array)
-      const fields = type.explain(bytes!)
+      const { fields } = type.explain(bytes!)
       expect(fields[0]).to.deep.include({ path: [name], offset: 0 })
       expect(fields.every(({ offset, length }) => offset + length <= bytes!.length)).to.equal(true)
-      expect(explanation(bytes!, fields)[1]).to.match(new RegExp(` ${name}(?: |$)`))
+      expect(explanation(type, bytes!)[1]).to.match(new RegExp(` ${name}(?: |$)`))
     }
+  })
+
+  it('prints the fields up to a fault and the remaining bytes, then the error, and exits with 1', async () => {
+    const bytes = encode(monCommand, { version: 0n, fsid: FSID, cmd: ['status'] })
+    const io = fakeIo({ stdin: bytes.subarray(0, -2) })
+    expect(await run(['decode', '--explain', 'MMonCommand'], io)).to.equal(1)
+    expect(io.stdout.text().split('\n').slice(-3)).to.deep.equal([
+      `    18  41 80 c1 ff 6a 1d 46 f0 …    fsid         "${FSID}"`,
+      '    34  01 00 00 00 06 00 00 00 …  (not decoded)  12 bytes',
+      ''
+    ])
+    expect(io.stderr.text()).to.equal(
+      '-: no MMonCommand: A string of 6 bytes is declared, have 4 at offset 42 (MMonCommand.cmd[0])\n'
+    )
+  })
+
+  it('shows the bytes that a later release appended to a message, and exits with 0', async () => {
+    const bytes = Uint8Array.of(...encode(monCommand, { version: 0n, fsid: FSID, cmd: [] }), 7, 8)
+    expect(await explained('MMonCommand', bytes)).to.match(/\n +38 {2}07 08 +\(not decoded\) {2}2 bytes\n$/)
   })
 
   it('tells what does not decode, and takes no other flag', async () => {
@@ -156,17 +183,12 @@ describe('cephwire decode --explain', () => {
 })
 
 /** Zeros after a header that suits the type. */
-function zeros(explain: (bytes: Uint8Array) => unknown): Uint8Array | undefined {
+function zeros(type: Decodable): Uint8Array | undefined {
   const heads = [[], [1], [2], [3], ...Array.from({ length: 10 }, (_, v) => [v + 1, 1, 0, 8])]
   return heads
     .map(head => Uint8Array.of(...head, ...new Uint8Array(4096)))
     .find(bytes => {
-      try {
-        explain(bytes)
-        return true
-      } catch (error) {
-        if (error instanceof CodecError) return false
-        throw error
-      }
+      const { error } = type.explain(bytes)
+      return error === undefined || error instanceof TrailingBytesError
     })
 }

@@ -14,7 +14,9 @@ import type { LegacyHeader } from './versioned.js'
 import type { WireType } from './wire-types.js'
 import type { Writer } from '../writer.js'
 
+export * from './from-codec.js'
 export * from './table.js'
+export * from './union.js'
 export * from './wire-types.js'
 
 /**
@@ -64,7 +66,7 @@ const NO_TAIL = new Uint8Array(0)
 const encodings = Array.from({ length: 256 }, (_, structV): StructEncoding => Object.freeze({ structV, tail: NO_TAIL }))
 
 /** What is left of a struct: a copy, since maps outlive the buffer that they came in. */
-export const readTail = (r: Reader): Uint8Array => (r.remaining === 0 ? NO_TAIL : ownBytes(r.rest()))
+export const readTail = (r: Reader): Uint8Array => (r.remaining === 0 ? NO_TAIL : ownBytes(r.tail()))
 
 /** What reads and writes the header and the fields of a versioned struct. */
 class Versioned<F extends Fields> {

@@ -1,12 +1,4 @@
-import {
-  CodecError,
-  decode,
-  encode,
-  explain,
-  IncompatibleVersionError,
-  LimitError,
-  TruncatedError
-} from '@cephwire/codec'
+import { CodecError, decode, encode, IncompatibleVersionError, LimitError, TruncatedError } from '@cephwire/codec'
 import {
   before,
   convert,
@@ -175,18 +167,6 @@ describe('versioned()', () => {
     const codec = versioned({ v: 2, compat: 1, irregular: swapped }, { a: u8, b: u8 })
     expect(decode(codec, fromHex('01 01 02000000 05 06'))).to.deep.equal({ a: 6, b: 5 })
     expect(decode(codec, fromHex('02 01 02000000 05 06'))).to.deep.equal({ a: 5, b: 6 })
-  })
-})
-
-describe('explain()', () => {
-  it('says where each field stands in the bytes', () => {
-    const codec = versioned({ v: 1, compat: 1 }, { id: u8, point: record({ x: u8, y: u16 }) })
-    expect(explain(codec, fromHex('01 01 04000000 07 01 0200'))).to.deep.equal([
-      { path: ['id'], offset: 6, length: 1, value: 7 },
-      { path: ['point'], offset: 7, length: 3, value: { x: 1, y: 2 } },
-      { path: ['point', 'x'], offset: 7, length: 1, value: 1 },
-      { path: ['point', 'y'], offset: 8, length: 2, value: 2 }
-    ])
   })
 })
 

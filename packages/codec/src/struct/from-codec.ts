@@ -1,0 +1,28 @@
+import { toJson } from '../to-json.js'
+import type { Codec } from '../codec.js'
+import type { Json } from '../json.js'
+import type { WireType } from './wire-types.js'
+
+/** Options of {@link fromCodec}. */
+export interface FromCodecOptions<T, J> {
+  /** Value of the field in a struct_v that does not have it. */
+  readonly zero: NoInfer<T>
+  /** Minimum size of an encoded value in bytes, against which the count of a container is checked. Default: 1. */
+  readonly min?: number
+  /** Converts a value to JSON. Default: `toJson()`. */
+  readonly json?: (value: T) => J
+}
+
+/** Turns a hand-written {@link Codec}, or one from `packed()`, into a wire type that can be a field of a table. */
+export function fromCodec<T, J = Json>(
+  codec: Codec<T>,
+  { zero, min = 1, json = toJson as (value: T) => J }: FromCodecOptions<T, J>
+): WireType<T, J> {
+  return {
+    decode: r => codec.decode(r),
+    encode: (w, value, features) => codec.encode(w, value, features),
+    json: value => json(value),
+    min,
+    zero
+  }
+}

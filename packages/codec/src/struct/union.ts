@@ -1,0 +1,126 @@
+/*
+  Enums, and unions that an enum discriminates: a std::variant or boost::variant that is encoded after its type.
+*/
+import { checkObject } from '../check.js'
+import { CodecError, encodingError } from '../errors.js'
+import { rest } from './wire-types.js'
+import type { Bytes, Json, Value, WireType } from './wire-types.js'
+
+/** Names of an enum's members and their numbers on the wire. */
+export type EnumMembers = Readonly<Record<string, number>>
+
+/**
+ * Declares an enum whose values are the names of its members. Decoding any other number throws `CodecError`. The first member
+ * is the value in a struct_v that does not have the field.
+ *
+ * @param type the integer on the wire, such as `u8` or `u32`
+ * @throws TypeError if there are no members, or two have the same number
+ */
+export function enumeration<M extends EnumMembers>(
+  type: WireType<number>,
+  members: M
+): WireType<keyof M & string, keyof M & string> {
+  const open = openEnumeration(type, members)
+  const expected = `expected one of ${Object.entries(members)
+    .map(([name, number]) => `${number} (${name})`)
+    .join(', ')}`
+  return {
+    decode(r) {
+      const value = open.decode(r)
+      return typeof value === 'number' ? r.fail(`Unknown enum value ${value}, ${expected}`) : value
+    },
+    encode(w, value, features) {
+      if (typeof value !== 'string') throw notAMember(members)
+      open.encode(w, value, features)
+    },
+    json: value => value,
+    min: type.min,
+    zero: open.zero as keyof M & string
+  }
+}
+
+/** Declares an enum that a later release may extend. Like {@link enumeration}, but an unknown value stays a number. */
+export function openEnumeration<M extends EnumMembers>(
+  type: WireType<number>,
+  members: M
+): WireType<(keyof M & string) | number, (keyof M & string) | number> {
+  const numbers = new Map(Object.entries(members))
+  const names = new Map(Array.from(numbers, ([name, number]) => [number, name]))
+  const [zero] = numbers.keys()
+  if (zero === undefined) throw new TypeError('An enum needs at least one member')
+  if (names.size < numbers.size) throw new TypeError('The members of an enum need distinct numbers')
+  return {
+    decode(r) {
+      const number = type.decode(r)
+      return names.get(number) ?? number
+    },
+    encode(w, value, features) {
+      const number = typeof value === 'number' ? value : numbers.get(value)
+      if (number === undefined) throw notAMember(members)
+      type.encode(w, number, features)
+    },
+    json: value => value,
+    min: type.min,
+    zero
+  }
+}
+
+const notAMember = (members: object): CodecError =>
+  new CodecError(`Not a member of the enum, expected one of ${Object.keys(members).join(', ')}`)
+
+/** Wire types of a union's variants, one for each name that the tag can have. */
+// The variants have unrelated types, which UnionValue and UnionJson recover.
+// eslint-disable-next-line @typescript-eslint/no-explicit-any
+export type Variants<Tag> = Readonly<Record<Tag & string, WireType<any, any>>>
+
+/** Value of a {@link union}. Checking `type` narrows `value`. */
+export type UnionValue<Tag, V extends Variants<Tag>> =
+  | { [K in Tag & string]: { readonly type: K; readonly value: Value<V[K]> } }[Tag & string]
+  | (number extends Tag ? { readonly type: number; readonly value: Bytes } : never)
+
+/** JSON of a {@link union}. The bytes of an unknown variant are base64. */
+export type UnionJson<Tag, V extends Variants<Tag>> =
+  | { [K in Tag & string]: { readonly type: K; readonly value: Json<V[K]> } }[Tag & string]
+  | (number extends Tag ? { readonly type: number; readonly value: string } : never)
+
+/**
+ * Declares a tagged union: a tag, followed by the variant that the tag selects. Values have the shape `{ type, value }`.
+ *
+ * With an {@link openEnumeration} as the tag, an unknown variant has its number as `type` and all bytes up to the end of the
+ * enclosing struct as `value`. Such a union must be the last field of a struct that has a length.
+ *
+ * @param tag an {@link enumeration} or {@link openEnumeration}
+ * @param variants the wire type for each member of the tag; `record({})` for a variant without content
+ */
+export function union<Tag extends string | number, V extends Variants<Tag>>(
+  tag: WireType<Tag>,
+  variants: V
+): WireType<UnionValue<Tag, V>, UnionJson<Tag, V>> {
+  const byName = new Map<unknown, WireType<unknown>>(Object.entries<WireType<unknown>>(variants))
+  const variantOf = (type: Tag): WireType<unknown> => {
+    const variant = typeof type === 'number' ? (rest as WireType<unknown>) : byName.get(type)
+    if (variant === undefined) throw new CodecError(`The union has no variant for the tag ${type}`)
+    return variant
+  }
+  const untyped: WireType<{ readonly type: Tag; readonly value: unknown }> = {
+    decode(r) {
+      const type = r.field('type', tag.decode)
+      return { type, value: r.field('value', variantOf(type).decode) }
+    },
+    encode(w, tagged, features) {
+      checkObject('union', tagged)
+      let field = 'type'
+      try {
+        tag.encode(w, tagged.type, features)
+        field = 'value'
+        variantOf(tagged.type).encode(w, tagged.value, features)
+      } catch (error) {
+        throw encodingError(error, field)
+      }
+    },
+    json: ({ type, value }) => ({ type, value: variantOf(type).json(value) }),
+    min: tag.min,
+    zero: Object.freeze({ type: tag.zero, value: variantOf(tag.zero).zero })
+  }
+  return untyped as unknown as WireType<UnionValue<Tag, V>, UnionJson<Tag, V>>
+}
