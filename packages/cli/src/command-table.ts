@@ -65,8 +65,9 @@ export const commandTable = {
     summary: 'Serve a live web page and Prometheus metrics',
     usage: ['[FLAGS]'],
     description: [
-      "Serves a live page of the cluster, and /metrics for Prometheus, until ^C. Needs the caps mon 'allow r'.",
-      'The server is read-only and has no login: everyone who can reach its address can see the cluster.'
+      'Serves a live page of the cluster, and /metrics for Prometheus, until ^C.',
+      "Needs the caps mon 'allow r'. The server is read-only and has no login: everyone who can reach its address can " +
+        'see the cluster.'
     ],
     flags: {
       listen: { value: '[ADDRESS:]PORT', help: 'Address to listen on. Default: 127.0.0.1:9284' },
@@ -203,7 +204,7 @@ export const commandTable = {
 
 export const toolSummaries: Readonly<Record<ToolName, string>> = {
   rados: "Read and write objects, like Ceph's rados",
-  rbd: "Inspect, export, create, snapshot and clone block images, like Ceph's rbd"
+  rbd: "Inspect, export and create block images, like Ceph's rbd"
 }
 
 /** Returns the table entry of a command, or undefined for `rados`, `rbd` and commands of the cluster. */

@@ -2,8 +2,7 @@ import { open } from 'node:fs/promises'
 import { encode } from '@cephwire/codec'
 import { FIRST_HOBJECT, NO_SNAP } from '@cephwire/messages/osd-ops'
 import { isErrno } from '@cephwire/rados'
-import { whileWaiting } from '../terminal/progress.js'
-import { formatBytes } from '../terminal/units.js'
+import { whileTransferring } from '../terminal/transfer.js'
 import { SectionType, beginning, dataCodec, entriesCodec, objectBeginCodec, omapHdrCodec, section } from './dump.js'
 import { tried } from './failure.js'
 import { printData } from './job.js'
@@ -35,7 +34,8 @@ export async function exportPool(job: PoolJob): Promise<void> {
     }
   })()
   try {
-    await whileWaiting(() => `exporting ${pool.name}: ${formatBytes(bytes)}`, io, tried('error from export', written))
+    const transfer = { label: `exporting ${pool.name}`, bytes: () => bytes }
+    await whileTransferring(transfer, io, tried('error from export', written))
   } finally {
     await file?.close()
   }

@@ -1,8 +1,8 @@
 import { createReadStream, createWriteStream } from 'node:fs'
 import { once } from 'node:events'
+import { stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
-import { whileWaiting } from '../terminal/progress.js'
-import { formatBytes } from '../terminal/units.js'
+import { whileTransferring } from '../terminal/transfer.js'
 import { tried } from './failure.js'
 import { printData, sizeOf } from './job.js'
 import type { Readable } from 'node:stream'
@@ -47,16 +47,18 @@ async function receive(job: PoolJob, source: Readable): Promise<void> {
       yield chunk
     }
   }
-  const text = (): string => `getting ${oid}: ${formatBytes(bytes)}`
+  const total = async (): Promise<number> =>
+    (await job.objects.stat(oid, job.op)).size - sizeOf('offset', job.flags.offset, 0)
+  const transfer = { label: `getting ${oid}`, bytes: () => bytes, total }
   if (path !== '-') {
     await tried(what, once(source, 'readable', { signal: io.signal }))
     const file = pipeline(source, counted, createWriteStream(path), { signal: io.signal })
-    return whileWaiting(text, io, tried(what, file))
+    return whileTransferring(transfer, io, tried(what, file))
   }
   const copied = (async () => {
     for await (const chunk of counted(source as AsyncIterable<Uint8Array>)) await printData(io, chunk)
   })()
-  await (io.stdout.isTTY === true ? tried(what, copied) : whileWaiting(text, io, tried(what, copied)))
+  await (io.stdout.isTTY === true ? tried(what, copied) : whileTransferring(transfer, io, tried(what, copied)))
 }
 
 /** `put OBJECT FILE [--offset N]`: without an offset the first piece replaces the object, so a small one changes at once. */
@@ -98,7 +100,13 @@ async function send(job: PoolJob, doing: string, take: TakePiece): Promise<void>
       at += next.value.length
     }
   })()
-  await whileWaiting(() => `${doing} ${oid}: ${formatBytes(at)}`, io, sent)
+  await whileTransferring({ label: `${doing} ${oid}`, bytes: () => at, total: () => fileSize(path) }, io, sent)
+}
+
+/** Returns undefined for stdin, pipes and devices. */
+async function fileSize(path: string): Promise<number | undefined> {
+  const stats = path === '-' ? undefined : await stat(path)
+  return stats?.isFile() === true ? stats.size : undefined
 }
 
 /** Puts chunks of any length together to pieces of one size; the last may be shorter. Without any bytes it is empty. */

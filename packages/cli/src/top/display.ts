@@ -42,12 +42,10 @@ export function openLiveScreen({ io, subject, quit, hungUp }: DisplayInit): Disp
   const canvas = new Canvas()
   const views = new Views(subject, () => pace.ask())
   const colour = wantsColour(io.stdout, io.env)
-  let help = false
   const terminal = Terminal.of(io, {
     key(key) {
       if (QUIT.has(key)) return quit()
-      if (key === '?' || key === 'h') help = !help
-      else if (key === REDRAW) canvas.clear()
+      if (key === REDRAW) canvas.clear()
       else if (!views.press(key)) return
       pace.now()
     },
@@ -60,7 +58,7 @@ export function openLiveScreen({ io, subject, quit, hungUp }: DisplayInit): Disp
   if (terminal === undefined) return undefined
   const pace = new Pace(INTERVAL, () => {
     const { size } = terminal
-    const lines = views.render(size, { colour, help })
+    const lines = views.render(size, { colour })
     terminal.write(canvas.draw([...lines, ...new Array<string>(size.rows - lines.length).fill('')]))
   })
   terminal.open()

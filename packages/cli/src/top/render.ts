@@ -14,29 +14,23 @@ interface RenderOptions {
   readonly columns: number
   readonly rows: number
   readonly colour: boolean
-  /** Whether to show the keys on the last line. */
-  readonly help?: boolean
 }
 
 /** Rows from which there is room for blank lines and for a table of the monitors. */
 const ROOMY = 40
 
-/** The keys of the overview. */
-const HELP = keysLine({
-  q: 'quit',
-  w: 'all warnings',
-  p: 'pools',
-  o: 'OSDs',
-  '?': 'this line',
-  '^L': 'draw anew'
-})
+/** Minimum height with a footer. A smaller terminal needs every row for the cluster. */
+const MIN_ROWS_WITH_FOOTER = 8
 
-/** The lines of the screen. */
-export function render(model: ClusterModel, { columns, rows, colour, help = false }: RenderOptions): readonly string[] {
-  const room = help ? rows - 1 : rows
-  const lines = allot(sectionsOf(model, columns, room >= ROOMY), room)
-  if (help) while (lines.length < room) lines.push([])
-  return [...lines, ...(help ? [HELP] : [])]
+const FOOTER = keysLine({ p: 'pools', o: 'OSDs', w: 'all warnings', '^L': 'redraw', q: 'quit' })
+
+/** Returns the lines of the overview. The last row lists the keys. */
+export function render(model: ClusterModel, { columns, rows, colour }: RenderOptions): readonly string[] {
+  const hasFooter = rows >= MIN_ROWS_WITH_FOOTER
+  const bodyRows = hasFooter ? rows - 1 : rows
+  const lines = allot(sectionsOf(model, columns, rows >= ROOMY), bodyRows)
+  if (hasFooter) while (lines.length < bodyRows) lines.push([])
+  return [...lines, ...(hasFooter ? [FOOTER] : [])]
     .slice(-Math.max(0, rows))
     .map(line => paint(clipLine(line, columns), colour))
 }

@@ -72,10 +72,10 @@ export class Views {
     return true
   }
 
-  render({ columns, rows }: Size, { colour, help }: { readonly colour: boolean; readonly help: boolean }): string[] {
+  render({ columns, rows }: Size, { colour }: { readonly colour: boolean }): string[] {
     const { model } = this.#subject.sources()
     const view = this.#open.at(-1)
-    if (view === undefined) return [...render(model, { columns, rows, colour, help })]
+    if (view === undefined) return [...render(model, { columns, rows, colour })]
     view.refresh?.()
     const shown = [headerLine(model, columns), ...view.lines({ columns, rows: Math.max(0, rows - 2) })]
     while (shown.length < rows - 1) shown.push([])

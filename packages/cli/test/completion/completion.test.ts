@@ -58,6 +58,14 @@ describe('--completion without a cluster', () => {
     expect(await offered('osdmap', 'diff', '--format', '')).to.deep.equal(['json', 'plain'])
   })
 
+  it('offers only the flags that a command of rados or rbd accepts', async () => {
+    expect(await offered('rados', 'import', '--'))
+      .to.include('--dry-run')
+      .and.not.include('--striper')
+    expect(await offered('rbd', 'snap', 'create', '--s')).to.deep.equal(['--skip-quiesce', '--snap'])
+    expect(await offered('rados', 'lock', '')).to.deep.equal(['break', 'get', 'info', 'list'])
+  })
+
   it('offers the formats that a command of this program takes', async () => {
     expect(await offered('watch', '-f', '')).to.deep.equal(['json', 'plain'])
     expect(await offered('-n', 'client.a', 'watch', 'health', '--format=')).to.deep.equal([

@@ -81,7 +81,12 @@ describe('cephwire rbd without Ceph', () => {
     const { code, stderr } = await rbd(`export disk ${file('shown')}`, { isTTY: true })
     expect(code).to.equal(0)
     const shown = [33, 66, 99, 100].map(percent => `\rExporting image: ${percent}% complete...`)
-    expect(stderr.text()).to.equal(`${shown.join('')}\rExporting image: 100% complete...done.\n`)
+    // The rate appears only if the export takes a second.
+    const text = stderr
+      .text()
+      .replace(/ [\d.]+ \w*B\/s, \w+ left/g, '')
+      .replace(/ +(?=[\r\n])/g, '')
+    expect(text).to.equal(`${shown.join('')}\rExporting image: 100% complete...done.\n`)
     const silent = await rbd(`export disk ${file('silent')} --no-progress`, { isTTY: true })
     expect(silent.stderr.text()).to.equal('')
   })

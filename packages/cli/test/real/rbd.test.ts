@@ -3,6 +3,7 @@ import { run } from '@cephwire/cli'
 import { Pool } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
+import { isManagerCommand } from '../../src/own-commands.js'
 import { brokenOutput, fakeIo } from '../support/io.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
@@ -164,6 +165,19 @@ for (const release of releasesUnderTest()) {
     /** Contents by their length and sum. */
     const comparable = (stdout: Buffer): string =>
       stdout.length < 100_000 ? stdout.toString() : `${stdout.length} ${createHash('md5').update(stdout).digest('hex')}`
+
+    it('implements each command that rbd lists, or says that it does not', async () => {
+      const help = (await cluster.rbd(['help'])).stdout.toString()
+      const names = Array.from(help.matchAll(/^ {4}([a-z][a-z -]*?)(?= {2}| \(|$)/gm), ([, name]) => name!)
+      expect(names).to.have.length.above(100)
+      for (const name of names) {
+        const words = name.split(' ')
+        if (isManagerCommand(['rbd', ...words])) continue
+        const io = fakeIo()
+        await run(['rbd', ...words, '--help'], io)
+        expect(io.stdout.text() + io.stderr.text(), name).to.match(/^usage: |^rbd: cephwire does not implement /)
+      }
+    })
 
     it('changes images as rbd does, and says the same', async () => {
       const ours: string[] = []

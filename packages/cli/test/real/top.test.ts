@@ -107,7 +107,6 @@ for (const release of releasesUnderTest()) {
         'thirty lines',
         text => text.startsWith('HEALTH') && / {2}\d\d:\d\d:\d\d$/.test(text.slice(0, 100).trimEnd())
       )
-      small.keys('?')
       await until(small, 'the keys', text => text.includes('q quit'))
       small.keys('q')
       large.keys('C-c')

@@ -83,12 +83,8 @@ describe('the live screen of top', () => {
     expect(news).to.include('\x1b[1;1H').and.include('\x1b[3;1H').and.not.include('\x1b[4;1H')
   })
 
-  it('tells the keys for ?, and no longer for another ?', () => {
-    tty.news()
-    tty.press('?')
+  it('shows the keys in the last row from the start, ignores other keys, and redraws at ^L', () => {
     expect(tty.news()).to.include('\x1b[24;1H').and.include('quit')
-    tty.press('?')
-    expect(tty.news()).to.equal('\x1b[24;1H\x1b[K')
     tty.press('x')
     expect(tty.news()).to.equal('')
     tty.press('\x0c')

@@ -36,11 +36,9 @@ describe('the screen of top', () => {
       const model = name === 'nothing' ? EMPTY_MODEL : recorded(name)
       for (const columns of [1, 2, 9, 10, 11, 20, 40, 79, 81, 132, 300]) {
         for (const rows of [1, 2, 3, 5, 8, 12, 23, 39, 40, 41, 100]) {
-          for (const help of [false, true]) {
-            const lines = render(model, { columns, rows, colour: false, help })
-            expect(lines.length).to.be.within(1, rows)
-            expect(Math.max(...lines.map(widthOf))).to.be.at.most(columns)
-          }
+          const lines = render(model, { columns, rows, colour: false })
+          expect(lines.length).to.be.within(1, rows)
+          expect(Math.max(...lines.map(widthOf))).to.be.at.most(columns)
         }
       }
     })
@@ -128,9 +126,9 @@ describe('the screen of top', () => {
     expect(stripped).to.deep.equal(render(model, { ...options, colour: false }))
   })
 
-  it('tells the keys on the last line when that is asked', () => {
-    const lines = render(EMPTY_MODEL, { columns: 80, rows: 24, colour: false, help: true })
+  it('lists the keys in a footer', () => {
+    const lines = render(EMPTY_MODEL, { columns: 80, rows: 24, colour: false })
     expect(lines).to.have.length(24)
-    expect(lines[23]).to.equal(' q quit  w all warnings  p pools  o OSDs  ? this line  ^L draw anew')
+    expect(lines[23]).to.equal(' p pools  o OSDs  w all warnings  ^L redraw  q quit')
   })
 })

@@ -47,7 +47,7 @@ describe('the views of top', () => {
   })
 
   const screen = (rows = 24): string[] =>
-    views.render({ columns: 100, rows }, { colour: false, help: false }).map(line => line.trimEnd())
+    views.render({ columns: 100, rows }, { colour: false }).map(line => line.trimEnd())
   /** Presses keys, and lets answers come. */
   const press = async (...keys: string[]): Promise<boolean> => {
     const results = keys.map(key => {

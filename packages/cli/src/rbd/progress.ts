@@ -1,0 +1,46 @@
+import { formatRate } from '../terminal/transfer.js'
+import type { Job } from './job.js'
+
+interface Progress {
+  /** @param fraction completed part of the export, from 0 to 1 */
+  readonly show: (fraction: number) => void
+  /** Waits for the export and prints the last line. */
+  readonly until: (work: Promise<void>) => Promise<void>
+}
+
+/** Time before the first rate, and between two updates at the same percentage. */
+const RATE_INTERVAL_MS = 1000
+
+/**
+ * Shows the progress of an export on stderr if that is a terminal: the line of `rbd`, followed by rate and time left.
+ *
+ * @param totalBytes bytes of the image that the export covers, including holes
+ */
+export function exportProgress({ flags, io }: Pick<Job, 'flags' | 'io'>, totalBytes: number): Progress {
+  if (flags.noProgress === true || io.stderr.isTTY !== true) return { show: () => undefined, until: work => work }
+  const startedAt = Date.now()
+  let shown = { percent: 0, at: startedAt, length: 0 }
+  // Spaces erase the end of a longer line, also on a dumb terminal.
+  const print = (text: string, end = ''): unknown =>
+    io.stderr.write(`\rExporting image: ${text.padEnd(shown.length)}${end}`, () => undefined)
+  return {
+    show(fraction) {
+      const [percent, at] = [Math.floor(fraction * 100), Date.now()]
+      if (percent <= shown.percent && at - shown.at < RATE_INTERVAL_MS) return
+      const elapsedMs = at - startedAt
+      const rate = elapsedMs < RATE_INTERVAL_MS ? '' : ` ${formatRate(fraction * totalBytes, totalBytes, elapsedMs)}`
+      const text = `${percent}% complete...${rate}`
+      print(text)
+      shown = { percent, at, length: text.length }
+    },
+    async until(work) {
+      try {
+        await work
+      } catch (error) {
+        print(`${shown.percent}% complete...failed.`, '\n')
+        throw error
+      }
+      print('100% complete...done.', '\n')
+    }
+  }
+}

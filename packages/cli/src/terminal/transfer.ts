@@ -1,0 +1,48 @@
+import { whileWaiting } from './progress.js'
+import { formatBytes, formatTimespan } from './units.js'
+import type { Io } from '../io.js'
+import type { ProgressTimes } from './progress.js'
+
+interface Transfer {
+  /** Verb and name, such as `putting report`. */
+  readonly label: string
+  /** Returns the number of bytes transferred so far. */
+  readonly bytes: () => number
+  /** Returns the total number of bytes, if it can be known. Called once, and only if progress is shown. */
+  readonly total?: () => Promise<number | undefined>
+}
+
+/** Maximum length of a label, so that the numbers fit into 80 columns. */
+const MAX_LABEL_LENGTH = 30
+
+/** Like whileWaiting(), but shows bytes, rate and time left: `putting a: 1 GiB of 4 GiB, 100 MiB/s, 31s left`. */
+export function whileTransferring<T>(
+  transfer: Transfer,
+  io: Pick<Io, 'stderr' | 'env'>,
+  work: Promise<T>,
+  times?: ProgressTimes
+): Promise<T> {
+  const { label } = transfer
+  const shortLabel = label.length > MAX_LABEL_LENGTH ? `${label.slice(0, MAX_LABEL_LENGTH - 1)}…` : label
+  let total: number | undefined
+  let lookup: Promise<unknown> | undefined
+  const text = (elapsedMs: number): string => {
+    // A failed lookup only costs the time left. The transfer reports its own errors.
+    lookup ??= transfer.total?.().then(
+      size => (total = size),
+      () => undefined
+    )
+    const bytes = transfer.bytes()
+    const amount = total === undefined ? formatBytes(bytes) : `${formatBytes(bytes)} of ${formatBytes(total)}`
+    return `${shortLabel}: ${amount}, ${formatRate(bytes, total, elapsedMs)}`
+  }
+  return whileWaiting(text, io, work, times)
+}
+
+/** Formats the average rate and, if it can be estimated, the time left: `100 MiB/s, 31s left`. */
+export function formatRate(bytes: number, total: number | undefined, elapsedMs: number): string {
+  const bytesPerSecond = (bytes * 1000) / Math.max(1, elapsedMs)
+  const rate = `${formatBytes(bytesPerSecond)}/s`
+  if (total === undefined || bytes === 0 || bytes > total) return rate
+  return `${rate}, ${formatTimespan(Math.ceil((total - bytes) / bytesPerSecond))} left`
+}

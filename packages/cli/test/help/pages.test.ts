@@ -1,0 +1,222 @@
+import { readFileSync, readdirSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
+import { run } from '@cephwire/cli'
+import { parseDescriptions, prefixOf } from '@cephwire/commands/words'
+import { expect } from 'chai'
+import { flagNames, spellings, takesValue } from '../../src/argparse/flags.js'
+import { commandTable, ownCommand } from '../../src/command-table.js'
+import { commandFlags } from '../../src/help/global-flags.js'
+import { reportTypo } from '../../src/help/typos.js'
+import { isManagerCommand, ownCommandNames } from '../../src/own-commands.js'
+import { radosTable } from '../../src/rados/commands.js'
+import { rbdTable } from '../../src/rbd/commands.js'
+import { fakeIo } from '../support/io.js'
+import type { CommandTable, ToolCommand } from '../../src/argparse/tool-commands.js'
+import type { CommandFlag } from '../../src/help/global-flags.js'
+
+interface Result {
+  readonly exitCode: number
+  readonly stdout: string
+  readonly stderr: string
+}
+
+/** Runs a command line for which any attempt to connect fails at once. */
+async function cephwire(line: string, columns?: number): Promise<Result> {
+  const io = fakeIo({ env: { CEPH_CONF: '/nowhere/ceph.conf' } })
+  Object.assign(io.stdout, { columns })
+  const exitCode = await run(line.split(' '), io)
+  return { exitCode, stdout: io.stdout.text(), stderr: io.stderr.text() }
+}
+
+const widthOf = (text: string): number => Math.max(...text.split('\n').map(line => line.length))
+
+async function page(line: string): Promise<string> {
+  const { exitCode, stdout, stderr } = await cephwire(line)
+  expect({ exitCode, stderr }, line).to.deep.equal({ exitCode: 0, stderr: '' })
+  expect(widthOf(stdout), `width of ${line}`).to.be.at.most(100)
+  expect(stdout, line).to.not.match(/undefined| $/m)
+  return stdout
+}
+
+/** Returns the flags in the left column of a page. */
+const flagsOn = (text: string): readonly string[] =>
+  Array.from(text.matchAll(/^ {2}(?: {4})?(-[\w-]+(?:, -[\w-]+)*)/gm), ([, flags]) => flags!.split(', ')).flat()
+
+const toolTables: readonly CommandTable<ToolCommand>[] = [radosTable, rbdTable]
+
+/** The commands that real clusters of each release describe. */
+function describedCommands(): readonly (readonly string[])[] {
+  const folder = new URL('../../../commands/descriptions/', import.meta.url)
+  return readdirSync(folder)
+    .flatMap(name => parseDescriptions(gunzipSync(readFileSync(new URL(name, folder)))))
+    .map(({ sig }) => prefixOf(sig))
+}
+
+describe('the general help', () => {
+  it('lists every command of this program in at most 40 lines, without connecting', async () => {
+    const text = await page('--help')
+    expect(text.trimEnd().split('\n')).to.have.length.at.most(40)
+    for (const name of ownCommandNames) expect(text).to.match(new RegExp(`^ {2}${name} {2,}[A-Z]`, 'm'))
+    expect(await page('help')).to.equal(text)
+  })
+
+  it('has a page that lists every global flag', async () => {
+    const flags = flagNames.filter(name => name !== 'completion').flatMap(name => spellings[name])
+    expect(flagsOn(await page('help flags'))).to.include.members(flags)
+  })
+
+  it('wraps to a terminal of 80 columns', async () => {
+    for (const line of ['--help', 'help flags', 'rados --help', 'rados bench --help', 'rbd create --help']) {
+      expect(widthOf((await cephwire(line, 80)).stdout), line).to.be.at.most(80)
+    }
+  })
+})
+
+describe('a command of this program', () => {
+  for (const name of Object.keys(commandTable)) {
+    const { flags, globalFlags } = ownCommand(name)!
+
+    it(`${name} has a page that lists exactly the flags that it accepts`, async () => {
+      const text = await page(`${name} --help`)
+      expect(text).to.match(new RegExp(`^usage: cephwire ${name} `))
+      expect(flagsOn(text)).to.have.members([
+        ...Object.keys(flags).flatMap(flag => (flag === 'format' ? ['-f', '--format'] : [`--${flag}`])),
+        ...(globalFlags ?? []).flatMap(flag => spellings[flag])
+      ])
+      for (const line of [`help ${name}`, `-h ${name}`, `-n client.a help ${name}`]) {
+        expect(await page(line), line).to.equal(text)
+      }
+    })
+
+    it(`${name} refuses every other flag of ceph before it connects`, async () => {
+      // With these two flags the line is another command: `status`, or a command for that admin socket.
+      const selectors: readonly CommandFlag[] = ['status', 'adminSocket']
+      const accepted = [...selectors, ...(globalFlags ?? []), ...Object.keys(flags)]
+      for (const flag of (Object.keys(commandFlags) as CommandFlag[]).filter(flag => !accepted.includes(flag))) {
+        const spelling = spellings[flag].find(word => word.startsWith('--'))!
+        const value = takesValue(flag) ? `=${flag === 'format' ? 'json' : '1'}` : ''
+        const { exitCode, stderr } = await cephwire(`${name} ${spelling}${value}`)
+        expect(exitCode, spelling).to.equal(2)
+        expect(stderr, spelling).to.include(`usage: cephwire ${name} `)
+        expect(stderr, spelling).to.include(name === 'completion' ? 'takes one of' : spelling)
+      }
+    })
+  }
+
+  it('accepts a flag in CEPH_ARGS that is meant for other commands', async () => {
+    const io = fakeIo({ env: { CEPH_CONF: '/nowhere/ceph.conf', CEPH_ARGS: '-f json' } })
+    expect(await run(['serve'], io)).to.equal(1)
+    expect(io.stderr.text()).to.match(/^Error initializing cluster client/)
+  })
+
+  it('is not sent to the cluster if it follows a flag that it does not take', async () => {
+    for (const line of ['-f json osdmap diff a b', '-f json rbd ls']) {
+      const { exitCode, stderr } = await cephwire(line)
+      expect(exitCode).to.equal(2)
+      expect(stderr).to.include(`${line.split(' ')[2]!} does not take the flags of ceph`)
+    }
+  })
+})
+
+describe('a typo in the name of a command', () => {
+  for (const name of ownCommandNames) {
+    it(`suggests ${name} without connecting`, async () => {
+      const typo = `${name[0]!}${name[2]!}${name[1]!}${name.slice(3)}`
+      const stderr = `Unknown command "${typo}". Did you mean "${name}"?\n`
+      for (const line of [typo, `-n client.a ${typo}`, `${typo} --help`, `${typo} -p vms ls`]) {
+        expect(await cephwire(line), line).to.deep.equal({ exitCode: 22, stdout: '', stderr })
+      }
+    })
+  }
+
+  it('is never suspected in a command that a real cluster describes', async () => {
+    const firstWords = new Set(describedCommands().map(([first]) => first))
+    expect(firstWords.size).to.be.above(40)
+    for (const word of firstWords) expect(await reportTypo(word, fakeIo()), word).to.equal(undefined)
+  })
+})
+
+for (const { tool, commands, aliases } of toolTables) {
+  const all = Object.entries({ ...tool.valued, ...tool.switches }).filter(([flag]) => !/^(?:help|version)$/.test(flag))
+
+  describe(`a command of ${tool.name}`, () => {
+    it('is listed in the overview', async () => {
+      const text = await page(`${tool.name} --help`)
+      for (const name of Object.keys(commands)) expect(text).to.match(new RegExp(`^ {2}${name} {2,}[A-Z]`, 'm'))
+    })
+
+    it('exists for every flag of the tool', () => {
+      const accepted = new Set(Object.values(commands).flatMap(({ flags }) => flags))
+      expect([...accepted]).to.have.members(all.map(([flag]) => flag))
+    })
+
+    for (const [name, command] of Object.entries(commands)) {
+      it(`${name} has a page that lists exactly the flags that it accepts, and refuses all others`, async () => {
+        const text = await page(`${tool.name} ${name} --help`)
+        expect(text).to.match(new RegExp(`^usage: cephwire ${tool.name} (?:-p POOL )?${name} `))
+        for (const line of [`${tool.name} help ${name}`, `help ${tool.name} ${name}`]) {
+          expect(await page(line), line).to.equal(text)
+        }
+        const accepted = all.filter(([flag]) => command.flags.includes(flag))
+        expect(flagsOn(text)).to.have.members(accepted.flatMap(([, words]) => words))
+        for (const [flag, words] of all.filter(entry => !accepted.includes(entry))) {
+          const spelling = words.find(word => word.startsWith('--'))!
+          const value = Object.hasOwn(tool.valued, flag) ? '=1' : ''
+          const { exitCode, stderr } = await cephwire(`${tool.name} ${name} ${spelling}${value}`)
+          expect(exitCode, spelling).to.equal(1)
+          expect(stderr).to.match(new RegExp(`(?:does not take|unrecognised option|does not implement) .*${spelling}`))
+        }
+      })
+    }
+
+    it('has the same page under its alias', async () => {
+      for (const [alias, name] of Object.entries(aliases)) {
+        expect(await page(`${tool.name} ${alias} -h`)).to.equal(await page(`${tool.name} ${name} -h`))
+      }
+    })
+
+    it('is suggested for a typo', async () => {
+      for (const name of Object.keys(commands).filter(name => name.length > 5)) {
+        const { exitCode, stderr } = await cephwire(`${tool.name} ${name}q`)
+        expect(exitCode, name).to.equal(1)
+        expect(stderr, name).to.include(`Did you mean "${name}"?`)
+      }
+    })
+
+    it('says that it is not implemented if only Ceph has it, whatever its flags are', async () => {
+      for (const name of tool.unimplemented.commands) {
+        const stderr = `${tool.name}: cephwire does not implement "${name}"; use Ceph's ${tool.name} for it\n`
+        for (const rest of ['x', 'x --read-only', '--help']) {
+          expect(await cephwire(`${tool.name} ${name} ${rest}`)).to.deep.equal({ exitCode: 1, stdout: '', stderr })
+        }
+      }
+    })
+
+    it('says that a flag or format is not implemented if only Ceph has it', async () => {
+      const { flags, formats } = tool.unimplemented
+      for (const flag of [...flags, ...formats.map(format => `--format ${format}`)]) {
+        const { exitCode, stderr } = await cephwire(`${tool.name} ls ${flag} x`)
+        expect(exitCode, flag).to.equal(1)
+        expect(stderr).to.include(`cephwire does not implement "${flag}"`)
+      }
+    })
+  })
+}
+
+describe('the first word of two-word commands', () => {
+  it('lists its subcommands, as help and as an error', async () => {
+    expect(await page('rbd snap --help')).to.match(/snap ls .*\n.*snap create .*\n.*snap protect /)
+    expect(await cephwire('rados -p data lock')).to.include({
+      exitCode: 1,
+      stderr: 'rados: lock needs a subcommand: lock list, lock info, lock get, lock break\n'
+    })
+  })
+})
+
+describe('the commands of the manager that start with rbd', () => {
+  it('are all recognized, in every recorded release', () => {
+    const commands = describedCommands().filter(([first]) => first === 'rbd' || first === 'rados')
+    expect(commands.map(words => words.join(' '))).to.include('rbd perf image stats')
+    expect(commands.filter(words => !isManagerCommand(words))).to.deep.equal([])
+  })
+})
