@@ -1,16 +1,20 @@
 /**
  * Connects in other runtimes and in other test runners, with the packages as they are published: without a ceph.conf, and
- * beside that of another cluster. `npm run test:runtimes`; needs npm's registry. Ends with `N passed, N failed`.
+ * beside that of another cluster. `npm run test:runtimes`; needs npm's registry. Arguments select runtimes by name.
+ * Ends with `N passed, N failed`.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startCluster } from '@cephwire/tools/ceph'
+import { buildSync } from 'esbuild'
 import { root } from './workspace.mjs'
 
 const PACKAGES = ['codec', 'internal', 'messenger', 'auth', 'messages', 'maps', 'commands', 'mon-client', 'rados']
-const PROGRAMS = ['jest@30', 'vitest@4', 'bun@1', 'deno@2']
+const PROGRAMS = { Jest: 'jest@30', Vitest: 'vitest@4', Bun: 'bun@1', Deno: 'deno@2', workerd: 'workerd@1' }
+const names = process.argv.slice(2).map(name => name.toLowerCase())
+const isSelected = name => names.length === 0 || names.includes(name.toLowerCase())
 
 /** The same in all of them; `expected` and `options` come from outside. */
 const body = `
@@ -28,7 +32,56 @@ const body = `
   if (fsid !== process.env.FSID) throw new Error('This is cluster ' + fsid)
 `
 const load = `import { connect } from '@cephwire/mon-client'\n`
+const guide = readFileSync(join(root, 'docs/bastion.md'), 'utf8')
+/** Tests of `workerd test`, one for each export. Objects of several MiB take the paths that reuse memory. */
+const worker = `${load}
+import { connect as connectSocket } from 'cloudflare:sockets'
+import { connect as connectRados } from '@cephwire/rados'
+import recipe from './recipe.mjs'
+
+const tests = dialOptions => ({
+  async test() {
+    ${body.replace('JSON.parse(process.env.OPTIONS)', '{ ...JSON.parse(process.env.OPTIONS), ...dialOptions }')}
+    for (const msMode of ['secure', 'crc', 'legacy']) {
+      const rados = await connectRados({ ...options, msMode })
+      const pool = await rados.pool('data')
+      const data = Buffer.alloc(3_000_000, msMode + '!')
+      await pool.writeFull('object', data)
+      if (!data.equals(await pool.read('object'))) throw new Error('The object differs in mode ' + msMode)
+      await rados.close()
+    }
+  }
+})
+export const defaultDial = tests({})
+export const socketsDial = tests({ dial: ({ host, port }) => connectSocket({ hostname: host, port }) })
+export const documented = {
+  async test() {
+    const { monHost, key } = JSON.parse(process.env.OPTIONS)
+    const response = await recipe.fetch(undefined, { MON_HOST: monHost, CEPH_KEY: key })
+    if (!(await response.text()).startsWith('HEALTH_')) throw new Error('The response has no health status')
+  }
+}
+`
+const workerdConfig = `using Workerd = import "/workerd/workerd.capnp";
+const config :Workerd.Config = (services = [
+  (name = "main", worker = (
+    modules = [(name = "worker", esModule = embed "worker.bundle.mjs")],
+    compatibilityDate = "${/compatibility date of ([\d-]+)/.exec(guide)[1]}",
+    compatibilityFlags = ["nodejs_compat"],
+    bindings = [${['OPTIONS', 'FSID', 'WRONG_KEY'].map(name => `(name = "${name}", fromEnvironment = "${name}")`).join(', ')}]
+  )),
+  (name = "internet", network = (allow = ["local"]))
+]);
+`
+const workerdTests = {
+  'with the default dial': 'defaultDial',
+  'over cloudflare:sockets': 'socketsDial',
+  'as in docs/bastion.md': 'documented'
+}
 const files = {
+  'worker.mjs': worker,
+  'recipe.mjs': /^```js\n(.*?)^```$/ms.exec(guide)[1],
+  'workerd.capnp': workerdConfig,
   'program.mjs': `${load}${body}`,
   'jest.test.mjs': `${load}test('connects', async () => {${body}})\n`,
   'vitest.spec.mjs': `${load}import { test } from 'vitest'\ntest('connects', async () => {${body}})\n`,
@@ -59,27 +112,45 @@ function must(command, cwd) {
   if (!ok) throw new Error(`${command.join(' ')}: ${output}`)
 }
 
+const unknown = names.find(name => ![...Object.keys(runtimes), 'workerd'].some(known => known.toLowerCase() === name))
+if (unknown !== undefined) throw new Error(`Unknown runtime: ${unknown}`)
+
 const folder = mkdtempSync(join(tmpdir(), 'cephwire-runtimes-'))
 const tarballs = join(folder, 'tarballs')
 const clusters = []
 const failed = []
 let passed = 0
+
+function report(title, { ok, output }) {
+  console.log(`${ok ? 'ok' : 'FAILED'}: ${title}`)
+  if (ok) passed++
+  else failed.push(output)
+}
+
 try {
   mkdirSync(tarballs)
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
   for (const name of PACKAGES) must(['npm', 'pack', '--pack-destination', tarballs], join(root, 'packages', name))
   const packed = readdirSync(tarballs).map(name => join(tarballs, name))
-  must(['npm', 'install', '--no-audit', '--no-fund', '--foreground-scripts', ...packed, ...PROGRAMS], folder)
-  while (clusters.length < 2) clusters.push(await startCluster({ monitors: 1 }))
+  const programs = Object.keys(PROGRAMS)
+    .filter(isSelected)
+    .map(name => PROGRAMS[name])
+  must(['npm', 'install', '--no-audit', '--no-fund', '--foreground-scripts', ...packed, ...programs], folder)
+  for (const osds of [1, 0]) clusters.push(await startCluster({ monitors: 1, osds }))
   const [{ fsid, monHost, adminKey }, another] = clusters
   const env = { FSID: fsid, WRONG_KEY: another.adminKey, OPTIONS: JSON.stringify({ monHost, key: adminKey }) }
   const situations = { 'without a ceph.conf': {}, "beside another cluster's ceph.conf": { CEPH_CONF: another.conf } }
-  for (const [runtime, command] of Object.entries(runtimes)) {
+  for (const [runtime, command] of Object.entries(runtimes).filter(([name]) => isSelected(name))) {
     for (const [situation, more] of Object.entries(situations)) {
-      const { ok, output } = run(command, folder, { ...env, ...more })
-      console.log(`${ok ? 'ok' : 'FAILED'}: ${runtime} connects ${situation}`)
-      if (ok) passed++
-      else failed.push(output)
+      report(`${runtime} connects ${situation}`, run(command, folder, { ...env, ...more }))
+    }
+  }
+  if (isSelected('workerd')) {
+    await clusters[0].ceph(['osd', 'pool', 'create', 'data', '1'])
+    const bundle = { bundle: true, format: 'esm', platform: 'node', external: ['cloudflare:sockets'] }
+    buildSync({ ...bundle, absWorkingDir: folder, entryPoints: ['worker.mjs'], outfile: 'worker.bundle.mjs' })
+    for (const [title, test] of Object.entries(workerdTests)) {
+      report(`workerd connects ${title}`, run([bin('workerd'), 'test', 'workerd.capnp', `main:${test}`], folder, env))
     }
   }
 } finally {

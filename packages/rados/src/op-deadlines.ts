@@ -52,12 +52,12 @@ export class OpDeadlines<T extends Timed> {
   begun({ deadline }: T): void {
     if (deadline < this.#at) this.#wake(deadline)
     // Whoever waits keeps the process alive.
-    else if (this.#pending.size === 1) this.#timer?.ref()
+    else if (this.#pending.size === 1) timerHandle(this.#timer)?.ref()
   }
 
   /** Something does not wait any more. */
   ended(): void {
-    if (this.#pending.size === 0) this.#timer?.unref()
+    if (this.#pending.size === 0) timerHandle(this.#timer)?.unref()
   }
 
   /** Looks at nothing any more. */
@@ -94,4 +94,9 @@ function putOff(pending: Timed, missed: number, now: number): void {
   const more = Math.min(missed, pending.spare)
   pending.deadline += more
   pending.spare -= more
+}
+
+/** Returns the timer if it has ref() and unref(). In workerd, setTimeout() returns a number. */
+function timerHandle(timer: NodeJS.Timeout | number | undefined): NodeJS.Timeout | undefined {
+  return typeof timer === 'object' ? timer : undefined
 }
