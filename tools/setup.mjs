@@ -26,7 +26,8 @@ function step(title, command, args) {
 }
 
 if (!existsSync(join(root, installed)) || modified(installed) < modified('package-lock.json')) {
-  step('npm ci', 'npm', ['ci'])
+  // No dependency needs its install script, and that of ssh2 would compile optional native code.
+  step('npm ci', 'npm', ['ci', '--ignore-scripts'])
 }
 if (process.argv[2] === 'build') {
   step('build', process.execPath, [join(root, 'node_modules/nx/dist/bin/nx.js'), 'run-many', '-t', 'build'])

@@ -5,7 +5,9 @@ import { documentsOf, installedBy, packagesOf, programsOf } from '../examples/in
 const root = new URL('../../', import.meta.url)
 const read = (document: string): string => readFileSync(new URL(document, root), 'utf8')
 const documents = new Map([
-  ...['README.md', 'docs/recipes.md', 'docs/tracing.md'].map(document => [document, read(document)] as const),
+  ...['README.md', 'docs/recipes.md', 'docs/bastion.md', 'docs/tracing.md'].map(
+    document => [document, read(document)] as const
+  ),
   ...readdirSync(new URL('packages', root)).map(
     name => [name, documentsOf(new URL(`packages/${name}/`, root))] as const
   )

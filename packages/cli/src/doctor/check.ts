@@ -9,6 +9,7 @@ export type CheckName =
   | 'configuration'
   | 'mon-host'
   | 'keyring'
+  | 'proxy'
   | 'monitor'
   | 'connection-mode'
   | 'authentication'

@@ -1,5 +1,5 @@
 import { parseAuthEntity } from '@cephwire/auth'
-import { connectionOptions, proxyOf } from '../client.js'
+import { connectionOptions } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { openSink } from '../files.js'
 import { write } from '../io.js'
@@ -18,6 +18,7 @@ import { examineKeyring } from './keyring.js'
 import { examineFsid, examineMonMap, examineQuorum, examineSession } from './membership.js'
 import { examineMonHost, targetsOf } from './mon-host.js'
 import { probe, viewOf } from './probe.js'
+import { examineProxy } from './proxy.js'
 import { examineAddresses } from './reachability.js'
 import { formatChecks, verdict } from './report.js'
 import type { Credentials, MonClientOptions, ResolvedConfig } from '@cephwire/mon-client'
@@ -76,11 +77,11 @@ const MAX_ADDRESSES = 1024
 
 /** Checks everything between this program and the cluster, in order. A check is skipped if one that it needs has failed. */
 async function examine(line: CommandLine, { env, signal }: Pick<Io, 'env' | 'signal'>): Promise<readonly Check[]> {
-  const dial = (await proxyOf(line.flags, env, () => undefined))?.dial
-  const options = { ...connectionOptions(line, env), ...(dial && { dial }) }
+  const { proxy, checks: proxyChecks, isInvalid } = await examineProxy(line.flags, env)
+  const options = { ...connectionOptions(line, env), ...(proxy && { dial: proxy.dial }) }
   const { checks, config } = await examineConfiguration(options, options.env!)
   const before = [examineNode(process.versions.node), ...checks]
-  if (config === undefined) return before
+  if (config === undefined || isInvalid) return [...before, ...proxyChecks([])]
   const timeout = (options.connectTimeout ?? Math.min(config.connectTimeout, DEFAULT_TIMEOUT)) || DEFAULT_TIMEOUT
   const started = performance.now()
   const left = (part: number): number => Math.max(LEAST, timeout * part - (performance.now() - started))
@@ -95,7 +96,7 @@ async function examine(line: CommandLine, { env, signal }: Pick<Io, 'env' | 'sig
     Promise.all(
       targets
         .slice(0, MAX_ADDRESSES)
-        .map(target => probe(target, { credentials, entity, msMode: config.msMode, dial, timeout, signal }))
+        .map(target => probe(target, { credentials, entity, msMode: config.msMode, proxy, timeout, signal }))
     )
   const targets = targetsOf(monHost.monitors, config.msMode)
   const named = await probeAll(targets, left(PROBES_BY))
@@ -105,6 +106,7 @@ async function examine(line: CommandLine, { env, signal }: Pick<Io, 'env' | 'sig
     ...before,
     ...monHost.checks,
     ...keys.checks,
+    ...proxyChecks(all),
     ...examineAddresses(all, view),
     ...(all.length === 0 ? [] : examineProbes(named, all, view, credentials, config))
   ]

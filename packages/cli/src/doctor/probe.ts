@@ -5,8 +5,9 @@ import { SubscribeFlag, decodeFront, encodeMessage, monMap, monSubscribe, ping }
 import { ConMode, connect } from '@cephwire/messenger'
 import { authenticateLegacy } from '@cephwire/mon-client'
 import { isInQuorum, knownClusterOf, parseMonStatus } from './mon-status.js'
-import type { Dial, Message } from '@cephwire/messenger'
+import type { Message } from '@cephwire/messenger'
 import type { AuthMethod, Credentials, MsMode } from '@cephwire/mon-client'
+import type { Proxy } from '../proxy.js'
 import type { Target } from './mon-host.js'
 import type { KnownCluster, KnownMonitor, MonStatus } from './mon-status.js'
 
@@ -31,6 +32,8 @@ export interface Probe extends Readonly<Facts> {
   /** Whether it ran into the timeout. */
   readonly silent: boolean
   readonly millis: number
+  /** Whether the connection went through a proxy. */
+  readonly isProxied: boolean
 }
 
 interface ProbeInit {
@@ -39,7 +42,7 @@ interface ProbeInit {
   readonly entity: Credentials['entity']
   readonly msMode: MsMode
   /** Undefined without a proxy. */
-  readonly dial: Dial | undefined
+  readonly proxy: Proxy | undefined
   /** Milliseconds. */
   readonly timeout: number
   readonly signal: AbortSignal
@@ -85,7 +88,8 @@ async function probeBy(method: AuthMethod, target: Target, init: ProbeInit): Pro
     clearTimeout(timer)
   }
   const silent = error !== undefined && late.signal.aborted
-  return { ...facts, error, silent, millis: Math.round(performance.now() - started) }
+  const isProxied = init.proxy?.isUsedFor(target.addr) === true
+  return { ...facts, error, silent, isProxied, millis: Math.round(performance.now() - started) }
 }
 
 const conModes: Readonly<Record<MsMode, readonly ConMode[]>> = {
@@ -98,7 +102,7 @@ const conModes: Readonly<Record<MsMode, readonly ConMode[]>> = {
 
 /** Connects, pings the monitor, authenticates and asks for the monmap. */
 async function converse(facts: Facts, init: ProbeInit, signal: AbortSignal): Promise<void> {
-  const { credentials, entity, msMode, dial } = init
+  const { credentials, entity, msMode, proxy } = init
   const key = facts.method === 'none' ? undefined : credentials?.key
   const authenticator = key === undefined ? authNone({ entity }) : cephx({ entity, key })
   const onPhase = (phase: string): void => void (facts.phase = phase)
@@ -109,7 +113,7 @@ async function converse(facts: Facts, init: ProbeInit, signal: AbortSignal): Pro
     preferredModes: facts.method === 'none' ? [ConMode.Crc] : conModes[msMode],
     onPhase,
     signal,
-    ...(dial && { dial })
+    ...(proxy && { dial: proxy.dial })
   })
   facts.protocol = connection.protocol
   facts.conMode = connection.conMode

@@ -1,6 +1,7 @@
 import { AuthMethodRejectedError } from '@cephwire/auth'
 import { errorCode, failed, ok, reason, shellWord, skipped, warning } from './check.js'
 import { monitorAt } from './probe.js'
+import { bastionAdvice, proxyErrorOf, unreachableThroughProxy } from './proxy.js'
 import type { Check, Trouble } from './check.js'
 import type { ClusterView, Probe } from './probe.js'
 
@@ -88,6 +89,7 @@ export function examineAddresses(probes: readonly Probe[], view: ClusterView): r
         subject
       })
     }
+    if (proxyErrorOf(probe) !== undefined) return skipped('monitor', 'The proxy cannot be used', { subject })
     const trouble = { subject, ...troubleOf(probe, name) }
     if (use === 'never') return skipped('monitor', `${trouble.seen}; not used in this mode`, { subject })
     if (guessed && reached.has(monitor) && otherVersionOf(probe) !== undefined) {
@@ -127,6 +129,10 @@ function troubleOf(probe: Probe, name = 'ID'): Trouble {
   const seen = reason(error)
   const listener = `  ss -ltnp 'sport = ${target.addr.port}'`
   const onHost = [`  systemctl status ${shellWord(`ceph-mon@${name}`)}`, listener]
+  const hasNoBanner = phase.startsWith('BANNER') && (silent || errorCode(error) === 'ERR_CEPH_MSGR_FAULT')
+  if (probe.isProxied && (phase === 'CONNECTING' || hasNoBanner)) {
+    return unreachableThroughProxy(probe, seen.replace(/^Cannot connect: /, ''))
+  }
   if (phase === 'CONNECTING') return notConnected(probe, name, onHost)
   const otherVersion = otherVersionOf(probe)
   if (otherVersion !== undefined) return otherVersion
@@ -163,7 +169,7 @@ function troubleOf(probe: Probe, name = 'ID'): Trouble {
       seen: /reached/.test(seen) ? seen : 'the monitor closes the connection when it reads the address',
       meaning:
         'The monitor has another address of its own: this one is a forwarded port, or belongs to another network.',
-      advice: ['Use the address that the cluster lists:', '  ceph mon dump']
+      advice: [...(probe.isProxied ? [] : bastionAdvice), 'Use the address that the cluster lists:', '  ceph mon dump']
     }
   }
   return {
@@ -204,7 +210,7 @@ function notConnected({ error, silent, millis, target }: Probe, name: string, on
       problem: 'timeout',
       seen: `no answer in ${millis} ms`,
       meaning: 'The host is down, has another address now, or a firewall drops packets to this port.',
-      advice: ['Check whether the host is up and the port is open:', ...tries]
+      advice: ['Check whether the host is up and the port is open:', ...tries, ...bastionAdvice]
     }
   }
   if (code === 'ECONNREFUSED') {
@@ -226,7 +232,8 @@ function notConnected({ error, silent, millis, target }: Probe, name: string, on
         'Check whether the host is up:',
         ...tries,
         'If it is, open the ports of the monitor there:',
-        '  firewall-cmd --permanent --add-service=ceph-mon && firewall-cmd --reload'
+        '  firewall-cmd --permanent --add-service=ceph-mon && firewall-cmd --reload',
+        ...bastionAdvice
       ]
     }
   }
@@ -234,6 +241,6 @@ function notConnected({ error, silent, millis, target }: Probe, name: string, on
     problem: 'unreachable',
     seen,
     meaning: 'This host has no route to that address, or may not connect there.',
-    advice: ['Check the route, and the firewall of this host:', `  ip route get ${host}`]
+    advice: ['Check the route, and the firewall of this host:', `  ip route get ${host}`, ...bastionAdvice]
   }
 }

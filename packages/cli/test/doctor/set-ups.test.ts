@@ -186,6 +186,10 @@ describe('cephwire doctor', function () {
       const found = await diagnose(without('-m', `v2:127.0.0.1:${port}`))
       expect(found.troubles).to.deep.equal(['monitor: other-address'])
       expect(troubleOf(found, 'monitor').advice?.at(-1)).to.equal('  ceph mon dump')
+      expect(troubleOf(found, 'monitor').advice).to.include.members([
+        '  ssh -N -D 1080 BASTION',
+        '  cephwire --proxy socks5://127.0.0.1:1080 …'
+      ])
     } finally {
       await close()
     }

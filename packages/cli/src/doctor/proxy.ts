@@ -1,0 +1,77 @@
+import { proxyOf } from '../client.js'
+import { ProxyError, messageOf } from '../errors.js'
+import { failed, ok, warning } from './check.js'
+import type { Environment } from '@cephwire/mon-client'
+import type { Flags } from '../argparse/flags.js'
+import type { Proxy } from '../proxy.js'
+import type { Check, Trouble } from './check.js'
+import type { Probe } from './probe.js'
+
+const SSH_COMMANDS = ['  ssh -N -D 1080 BASTION', '  cephwire --proxy socks5://127.0.0.1:1080 …']
+
+/** Advice for an address that this host cannot reach directly. */
+export const bastionAdvice: readonly string[] = [
+  'If this host is outside the network of the cluster, connect through a host that is inside:',
+  ...SSH_COMMANDS
+]
+
+/** The proxy that the probes use, and its checks. */
+interface ProxyExamination {
+  readonly proxy: Proxy | undefined
+  /** Returns the checks of the proxy, given the probes that have run. There are none without a proxy. */
+  readonly checks: (probes: readonly Probe[]) => readonly Check[]
+  /** Whether the proxy setting is malformed, so that no connection may be attempted. */
+  readonly isInvalid: boolean
+}
+
+/** @throws UsageError for a malformed --proxy */
+export async function examineProxy(flags: Flags, env: Environment): Promise<ProxyExamination> {
+  const warnings: Check[] = []
+  try {
+    const proxy = await proxyOf(flags, env, seen => warnings.push(warning('proxy', { ...ignored, seen })))
+    return { proxy, checks: probes => [...warnings, ...(proxy ? checksOf(proxy, probes) : [])], isInvalid: false }
+  } catch (error) {
+    if (!(error instanceof ProxyError)) throw error
+    return { proxy: undefined, checks: () => [unusable(error)], isInvalid: true }
+  }
+}
+
+const ignored = {
+  problem: 'proxy-ignored',
+  meaning: 'Only SOCKS5 proxies are supported.',
+  advice: bastionAdvice
+}
+
+function checksOf(proxy: Proxy, probes: readonly Probe[]): readonly Check[] {
+  const error = probes.map(proxyErrorOf).find(error => error !== undefined)
+  if (error !== undefined) return [unusable(error)]
+  return probes.some(({ isProxied }) => isProxied) ? [ok('proxy', `Connections go through ${proxy.name}`)] : []
+}
+
+function unusable(error: ProxyError): Check {
+  return failed('proxy', {
+    problem: 'proxy-unusable',
+    seen: messageOf(error),
+    meaning: 'Connections must go through this proxy, so no daemon can be reached.',
+    advice: ['Start the proxy or correct its URL. For a proxy over SSH:', ...SSH_COMMANDS]
+  })
+}
+
+/** Returns the error of a probe that failed because of the proxy itself. */
+export function proxyErrorOf({ error }: Probe): ProxyError | undefined {
+  const cause = (error as { readonly cause?: unknown } | undefined)?.cause
+  return cause instanceof ProxyError ? cause : undefined
+}
+
+/** Describes a monitor that sent no banner through the proxy. `ssh -D` reports success before it connects, and hides the cause. */
+export function unreachableThroughProxy({ target, silent, millis }: Probe, failure: string): Trouble {
+  return {
+    problem: 'proxy-unreachable',
+    seen: silent ? `no answer through the proxy in ${millis} ms` : failure,
+    meaning: 'The proxy cannot reach this address, forwarding is not permitted there, or the monitor is down.',
+    advice: [
+      'Look at the messages of the proxy (for ssh: "open failed"), and try the port from its host:',
+      `  nc -vz ${target.addr.host} ${target.addr.port}`
+    ]
+  }
+}

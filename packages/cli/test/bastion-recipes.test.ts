@@ -1,0 +1,94 @@
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { programsOf, runProgram } from '@cephwire/tools/examples'
+import { expect } from 'chai'
+import { temporaryDirectory } from './support/files.js'
+import { startSocksServer } from './support/socks-server.js'
+import type { TestCluster } from '@cephwire/test-monitor'
+
+const programs = programsOf(readFileSync(new URL('../../../docs/bastion.md', import.meta.url), 'utf8'))
+
+/** An SSH server that accepts any client. Prints its settings for the recipe, then each forwarded port. */
+const SSH_SERVER = `
+import { generateKeyPairSync } from 'node:crypto'
+import { createConnection } from 'node:net'
+import { pipeline } from 'node:stream'
+import ssh2 from 'ssh2'
+
+const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'sec1', format: 'pem' })
+const hostKey = ssh2.utils.parseKey(key).getPublicSSH().toString('base64')
+const server = new ssh2.Server({ hostKeys: [key] }, client => {
+  client.on('authentication', context => context.accept()).on('error', () => {})
+  client.on('tcpip', (accept, _reject, { destIP, destPort }) => {
+    console.log('forwarded', destPort)
+    const channel = accept()
+    pipeline(channel, createConnection(destPort, destIP), channel, () => {})
+  })
+}).listen(0, '127.0.0.1', () => console.log(JSON.stringify({ port: String(server.address().port), key, hostKey })))
+`
+
+describe('the programs of docs/bastion.md', function () {
+  this.timeout(120_000)
+  const file = temporaryDirectory()
+  const [socks, ssh, relay, webSocket] = programs
+  let cluster: TestCluster
+  let conf: string
+
+  before(async () => {
+    cluster = await createTestMonitor()
+    conf = await cluster.writeConf(dirname(file('ceph.conf')))
+  })
+  after(() => cluster.destroy())
+
+  async function expectHealth(program: string, env: Record<string, string>): Promise<void> {
+    const { code, stdout, stderr } = await runProgram(program, { env: { CEPH_CONF: conf, ...env } }).ended
+    expect([code, stderr]).to.deep.equal([0, ''])
+    expect(stdout).to.match(/^HEALTH_\w+\n$/)
+  }
+
+  /** Runs a server while `use` runs, and returns its output. `use` gets the server's first line. */
+  async function withServer(
+    program: string,
+    env: Record<string, string>,
+    use: (line: string) => Promise<void>
+  ): Promise<string> {
+    const { child, ended } = runProgram(program, { env })
+    try {
+      const [line] = (await Promise.race([
+        once(child.stdout!, 'data'),
+        ended.then(({ stderr }) => Promise.reject(new Error(stderr)))
+      ])) as [string]
+      await use(line.trim())
+    } finally {
+      child.kill()
+    }
+    return (await ended).stdout
+  }
+
+  it('are all run by this test', () => {
+    expect(programs).to.have.length(4)
+  })
+
+  it('connect through SOCKS5', async () => {
+    const proxy = await startSocksServer()
+    await expectHealth(socks!, { SOCKS_PORT: String(proxy.port) }).finally(() => proxy.close())
+    expect(proxy.requests).to.not.deep.equal([])
+  })
+
+  it('connect through ssh2', async () => {
+    const output = await withServer(SSH_SERVER, {}, async line => {
+      const { port, key, hostKey } = JSON.parse(line) as Record<'port' | 'key' | 'hostKey', string>
+      const identity = { SSH_USER: 'me', SSH_KEY_FILE: file('key', key), SSH_HOST_KEY: hostKey }
+      await expectHealth(ssh!, { SSH_HOST: '127.0.0.1', SSH_PORT: port, ...identity })
+    })
+    expect(output).to.include('forwarded')
+  })
+
+  it('connect through the WebSocket relay', async () => {
+    await withServer(relay!, { CEPH_HOSTS: '127.0.0.1', PORT: '0' }, url =>
+      expectHealth(webSocket!, { RELAY_URL: url })
+    )
+  })
+})

@@ -1,0 +1,166 @@
+import { dirname } from 'node:path'
+import { run } from '@cephwire/cli'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { expect } from 'chai'
+import { commandLine, connectCluster } from '../src/client.js'
+import { parseFlags } from '../src/argparse/flags.js'
+import { Cluster } from '../src/mcp/cluster.js'
+import { resolveProxy } from '../src/proxy.js'
+import { diagnose, troubleOf } from './support/doctor.js'
+import { temporaryDirectory } from './support/files.js'
+import { fakeIo } from './support/io.js'
+import { startSocksServer } from './support/socks-server.js'
+import type { TestCluster } from '@cephwire/test-monitor'
+import type { SocksServer } from './support/socks-server.js'
+
+const PASSWORD = 'p@ss/w0rd'
+const DEAD_PROXY = 'socks5://127.0.0.1:1'
+
+describe('--proxy and ALL_PROXY', () => {
+  const file = temporaryDirectory()
+  let cluster: TestCluster
+  let conf: string
+  let proxy: SocksServer
+  const servers: SocksServer[] = []
+  const socksServer: typeof startSocksServer = async options => {
+    servers.push(await startSocksServer(options))
+    return servers.at(-1)!
+  }
+
+  before(async () => {
+    cluster = await createTestMonitor({ osds: 1 })
+    cluster.state.osdmap.addPool('data', { pgNum: 1 })
+    conf = await cluster.writeConf(dirname(file('ceph.conf')))
+  })
+  after(() => cluster.destroy())
+  beforeEach(async () => (proxy = await socksServer()))
+  afterEach(() => Promise.all(servers.splice(0).map(server => server.close())))
+
+  async function cephwire(
+    line: string,
+    env: Record<string, string> = {}
+  ): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }> {
+    const io = fakeIo({ env: { CEPH_CONF: conf, ...env }, stdin: Buffer.from('content') })
+    const code = await run(line.split(' '), io)
+    return { code, stdout: io.stdout.text(), stderr: io.stderr.text() }
+  }
+
+  it('carries the connections to monitors and OSDs, wherever the setting is given', async () => {
+    const ways = [
+      [`--proxy ${proxy.url} rados -p data put x -`, {}],
+      [`rados -p data put x - --proxy=${proxy.url.replace('socks5', 'socks5h')}`, { NO_PROXY: '*' }],
+      [`rados -p data put x - --proxy ${proxy.url}`, { ALL_PROXY: DEAD_PROXY }],
+      ['rados -p data put x -', { ALL_PROXY: proxy.url, NO_PROXY: '10.0.0.0/8,example.com' }],
+      ['rados -p data put x -', { all_proxy: proxy.url, ALL_PROXY: DEAD_PROXY }],
+      ['rados -p data put x -', { CEPH_ARGS: `--proxy ${proxy.url}` }]
+    ] as const
+    for (const [line, env] of ways) {
+      expect(await cephwire(line, env), line).to.include({ code: 0, stderr: '' })
+      expect(new Set(proxy.requests.splice(0)).size, line).to.be.at.least(2)
+    }
+  })
+
+  it('fails every command at once if the proxy is down, although the cluster is reachable', async () => {
+    const lines = ['status', 'tell osd.0 version', 'ping mon.a', '-w', 'watch health', 'top', 'serve --port 0']
+    for (const line of [...lines, 'rados lspools', 'rbd ls data']) {
+      for (const ended of [
+        await cephwire(`--proxy ${DEAD_PROXY} ${line}`),
+        await cephwire(line, { ALL_PROXY: DEAD_PROXY })
+      ]) {
+        expect(ended, line).to.include({ code: 1, stdout: '' })
+        expect(ended.stderr, line).to.match(/^Error: Cannot use the proxy socks5:\/\/127.0.0.1:1 .*ECONNREFUSED/)
+      }
+    }
+  })
+
+  it('carries the connection of mcp', async () => {
+    const io = fakeIo()
+    const mcp = new Cluster(await commandLine(parseFlags(['-c', conf, '--proxy', proxy.url, 'mcp'])), io)
+    await mcp.connected(io.signal).finally(() => mcp.close())
+    expect(proxy.requests).to.not.deep.equal([])
+  })
+
+  it('reconnects an established client after a restart of the proxy', async () => {
+    const io = fakeIo()
+    const line = await commandLine(parseFlags(['-c', conf, '--proxy', proxy.url]))
+    const client = await connectCluster(line, io, { signal: io.signal, hunting: { interval: 200 } })
+    try {
+      await proxy.close()
+      await client.command({ prefix: 'fsid' }, { timeout: 300 }).catch(() => undefined)
+      const restarted = await socksServer({ port: proxy.port })
+      await client.command({ prefix: 'fsid' })
+      expect(restarted.requests).to.not.deep.equal([])
+    } finally {
+      await client.destroy()
+    }
+  })
+
+  it('connects directly with --proxy none or a matching NO_PROXY', async () => {
+    const ALL_PROXY = proxy.url
+    expect(await cephwire('--proxy none fsid', { ALL_PROXY })).to.include({ code: 0, stderr: '' })
+    expect(await cephwire('fsid', { ALL_PROXY, no_proxy: 'localhost' })).to.include({ code: 0, stderr: '' })
+    expect(proxy.requests).to.deep.equal([])
+  })
+
+  it('matches NO_PROXY by address and CIDR range', () => {
+    const env = { ALL_PROXY: DEAD_PROXY, NO_PROXY: '.corp, 10.1.0.0/16,192.168.0.7,[fd00::1],fd01::/64,10.2.0.0/99' }
+    const { isUsedFor } = resolveProxy(undefined, env, () => undefined)
+    const direct = ['10.1.2.3', '192.168.0.7', 'fd00::1', 'fd01::9']
+    const hosts = [...direct, '10.2.0.0', '192.168.0.70', 'fd00::2', '127.0.0.1']
+    expect(hosts.filter(host => !isUsedFor({ type: 'msgr2', nonce: 0, host, port: 3300 }))).to.deep.equal(direct)
+  })
+
+  it('warns once and connects directly if ALL_PROXY is an HTTP proxy', async () => {
+    const ALL_PROXY = 'http://user:w0rd@127.0.0.1:1'
+    const { code, stderr } = await cephwire('rados -p data put x -', { ALL_PROXY })
+    expect(code).to.equal(0)
+    expect(stderr).to.match(/^Warning: ALL_PROXY is not a socks5:\/\/ URL; connecting directly[^\n@]*\n$/)
+    expect(await cephwire('fsid', { ALL_PROXY, NO_PROXY: '127.0.0.1' })).to.include({ code: 0, stderr: '' })
+  })
+
+  it('rejects a malformed or unsupported proxy', async () => {
+    for (const url of ['', '127.0.0.1:1080', 'http://h:1', 'socks4://h:1', 'socks5://', 'socks5://u:1/w0rd@h']) {
+      const { code, stderr } = await cephwire(`--proxy=${url} fsid`)
+      expect(code, url).to.equal(2)
+      expect(stderr, url).to.include('argument --proxy: expected socks5://').and.to.not.include('w0rd')
+    }
+    const { code, stderr } = await cephwire('fsid', { ALL_PROXY: 'socks4://h:1' })
+    expect([code, stderr.slice(0, 24)]).to.deep.equal([1, 'Error: Invalid ALL_PROXY'])
+  })
+
+  it('authenticates with the credentials of the URL, and never prints the password', async () => {
+    const { port } = await socksServer({ credentials: `me:${PASSWORD}` })
+    const url = (user: string): string => `socks5://${user}:${encodeURIComponent(PASSWORD)}@127.0.0.1:${port}`
+    expect(await cephwire(`--proxy ${url('me')} fsid`)).to.include({ code: 0, stdout: `${cluster.fsid}\n` })
+    expect((await cephwire(`--proxy ${url('you')} fsid`)).stderr).to.include('authentication failed')
+    const lines = ['--proxy URL --verbose fsid', '--proxy URL doctor', '--proxy URL doctor -f json']
+    for (const line of [...lines, '--prxy URL fsid', 'rados --prxy=URL ls', 'rbd --prxy=URL ls', 'doctor URL']) {
+      for (const user of ['me', 'you']) {
+        const { stdout, stderr } = await cephwire(line.replace('URL', url(user)))
+        expect(stdout + stderr, line).to.not.include('w0rd')
+      }
+    }
+  })
+
+  it('makes doctor probe through the proxy and name it', async () => {
+    const { checks } = await diagnose(['-c', conf, '--proxy', proxy.url])
+    const seen = `Connections go through ${proxy.url} (--proxy)`
+    expect(checks).to.deep.include({ check: 'proxy', result: 'ok', seen })
+    expect(checks.find(({ check }) => check === 'caps')?.result).to.equal('ok')
+    // Both ports of the monitor, then the session.
+    expect(proxy.requests.length).to.be.at.least(3)
+  })
+
+  it('makes doctor blame the proxy, not the monitors, if the proxy is down', async () => {
+    const found = await diagnose(['-c', conf, '--proxy', DEAD_PROXY])
+    expect([found.exitCode, found.troubles]).to.deep.equal([1, ['proxy: proxy-unusable']])
+    expect(troubleOf(found, 'proxy').advice).to.include('  ssh -N -D 1080 BASTION')
+  })
+
+  it('makes doctor report a monitor that the proxy cannot reach', async () => {
+    for (const { url } of [proxy, await socksServer({ repliesEarly: true })]) {
+      const found = await diagnose(['-c', conf, '-m', 'v2:127.0.0.1:1', '--proxy', url])
+      expect(found.troubles).to.deep.equal(['monitor: proxy-unreachable'])
+    }
+  })
+})
