@@ -12,7 +12,6 @@ import type { Group, Work } from './works.js'
 type Figures = Readonly<Partial<Record<Figure, number>>>
 
 const runFile = promisify(execFile)
-const programs = join(import.meta.dirname, '../programs/bench')
 
 /** A whole process is over so soon that one alone says little. */
 const PROCESSES = 5
@@ -25,6 +24,8 @@ export async function makeDirectory(checkout: string): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), 'cephwire-bench-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
   symlinkSync(resolve(checkout, 'node_modules'), join(directory, 'node_modules'))
+  // Each checkout has the programs for its own API.
+  const programs = resolve(checkout, 'tools/programs/bench')
   for (const name of ['client', 'import']) {
     writeFileSync(join(directory, `${name}.mjs`), blankTypes(readFileSync(join(programs, `${name}.mts`), 'utf8')))
   }
@@ -53,8 +54,11 @@ export async function measure(
   }
 
   /** Each program goes first every second time. */
-  async function runBoth({ ours, other }: Work, turn: number): Promise<readonly [ours: Figures, theirs: Figures]> {
-    const runOther = (): Promise<Figures> => (beside === undefined ? run(other) : run(ours, beside))
+  async function runBoth(
+    { ours, other, isOwnBaseline }: Work,
+    turn: number
+  ): Promise<readonly [ours: Figures, theirs: Figures]> {
+    const runOther = (): Promise<Figures> => (beside === undefined || isOwnBaseline ? run(other) : run(ours, beside))
     if (turn % 2 === 0) return [await run(ours), await runOther()]
     const theirs = await runOther()
     return [await run(ours), theirs]
@@ -73,7 +77,8 @@ export async function measure(
           figure,
           figures.map(([ours, theirs]) => [ours[figure]!, theirs[figure]!])
         )
-        const other = beside === undefined ? work.other.replace(/^\.\/(\S+).*/, '$1') : 'other checkout'
+        const other =
+          beside === undefined || work.isOwnBaseline ? work.other.replace(/^\.\/(\S+).*/, '$1') : 'other checkout'
         results.push({ name, figure, other, ...compared })
         console.error(`${name}: ${compared.ratio[0].toFixed(2)}`)
       }

@@ -8,6 +8,8 @@ export interface Work {
   /** Command lines, in the directory that makeDirectory() makes. CEPH_CONF names the cluster. */
   readonly ours: string
   readonly other: string
+  /** Whether `other` is a variant of our program, which stays the baseline when two checkouts are compared. */
+  readonly isOwnBaseline?: true
 }
 
 /** Works that need the same kind of cluster. */
@@ -32,7 +34,8 @@ const objects = (options: string, name: string): Work =>
 const traced = (options: string, name: string): Work => ({
   rows: { [`${name}, traced`]: 'rate', [`${name}, traced, CPU time of each`]: 'cpu' },
   ours: `node client.mjs ${options} --traced`,
-  other: `node client.mjs ${options}`
+  other: `node client.mjs ${options}`,
+  isOwnBaseline: true
 })
 
 export const groups: readonly Group[] = [
