@@ -21,6 +21,7 @@ import {
 } from './full-pool.js'
 import { OpDeadlines } from './op-deadlines.js'
 import { FollowedMap } from './followed-map.js'
+import { nextCookie, nextTid } from './ids.js'
 import { Inflight } from './inflight.js'
 import { Links } from './links.js'
 import { abortReason, mapError, mayHaveExecuted, messageOf, objectKey, outputsOf, placeOf, timeoutError } from './op.js'
@@ -48,12 +49,6 @@ const { EAGAIN, EIO, EMSGSIZE, ESHUTDOWN } = Errno
 /** More than an object may have. */
 const MAX_DATA_BYTES = 256 * 1024 * 1024
 
-/**
- * Of all objecters: an OSD knows what it has done by the tid and the global_id, also when another objecter with the same
- * session comes after this one.
- */
-let lastTid = 0n
-let lastCookie = 0n
 /** Fencing belongs to the address, so it outlasts an objecter. */
 const fenced = new WeakSet<MonClient>()
 
@@ -117,7 +112,7 @@ export class Objecter {
    * @returns stops listening
    */
   listen(take: TakeEvent): { readonly cookie: bigint; readonly stop: () => void } {
-    const cookie = ++lastCookie
+    const cookie = nextCookie()
     this.#listeners.set(cookie, take)
     return { cookie, stop: () => void this.#listeners.delete(cookie) }
   }
@@ -134,7 +129,7 @@ export class Objecter {
       if (bytes > MAX_DATA_BYTES) {
         throw new RadosError(EMSGSIZE, request.place, `${bytes} bytes are more than an OSD takes: write them in parts`)
       }
-      const tid = ++lastTid
+      const tid = nextTid()
       const cancels: (() => void)[] = []
       const op: Op = {
         tid,
@@ -393,7 +388,7 @@ export class Objecter {
     op.session?.remove(op.tid)
     this.#ops.delete(op.tid)
     this.#started.delete(op.tid)
-    const tid = ++lastTid
+    const tid = nextTid()
     const request = { ...op.request, ...changes }
     Object.assign(op, { tid, attempts: 0, session: undefined, target: undefined, request })
     this.#ops.set(tid, op)

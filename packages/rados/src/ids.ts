@@ -1,0 +1,17 @@
+/*
+  Transaction ids of ops, and cookies of watches
+
+  An OSD identifies a write by its global_id and tid, and acknowledges a duplicate without executing it. So no tid may be used
+  twice with one MonClient: not by a later objecter, and not by another installed copy of this package. The counters are
+  therefore shared through the global symbol registry. Keep their key and shape the same in all versions.
+*/
+const COUNTERS = Symbol.for('cephwire.rados.ids')
+
+const shared = globalThis as { [COUNTERS]?: { tid: bigint; cookie: bigint } }
+const last = (shared[COUNTERS] ??= { tid: 0n, cookie: 0n })
+
+/** Returns a tid that is greater than all earlier ones. */
+export const nextTid = (): bigint => ++last.tid
+
+/** Returns a new cookie for a watch or a notify. */
+export const nextCookie = (): bigint => ++last.cookie
