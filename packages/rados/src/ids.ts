@@ -7,7 +7,7 @@
 */
 const COUNTERS = Symbol.for('cephwire.rados.ids')
 
-const shared = globalThis as { [COUNTERS]?: { tid: bigint; cookie: bigint } }
+const shared = globalThis as unknown as Record<symbol, { tid: bigint; cookie: bigint } | undefined>
 const last = (shared[COUNTERS] ??= { tid: 0n, cookie: 0n })
 
 /** Returns a tid that is greater than all earlier ones. */

@@ -51,8 +51,13 @@ export interface LockHost {
   /** Identifies the object in the cluster, including its namespace and locator. */
   readonly key: string
   readonly mon: { readonly globalId: bigint }
-  /** Runs a write op on the object. @param operation name in the trace; undefined for no trace */
-  run(request: readonly Step<unknown>[], options?: OpOptions, operation?: string): Promise<Outcome>
+  /**
+   * Runs a write op on the object.
+   *
+   * @param operation name in the trace; undefined for no trace
+   * @param upkeep whether the op bypasses the throttle and the ops that wait
+   */
+  run(request: readonly Step<unknown>[], options?: OpOptions, operation?: string, upkeep?: boolean): Promise<Outcome>
   /** As `Lifecycle#hold()`. */
   hold(resource: Resource): () => void
 }
@@ -183,7 +188,8 @@ export class ObjectLock implements AsyncDisposable {
   async #renew(): Promise<void> {
     const since = systemClock.now()
     try {
-      await this.#host.run([lockStep(this.#request, MUST_RENEW)], { signal: this.signal, timeout: 0 })
+      // Other calls of the client may fill the throttle for longer than the lock lasts.
+      await this.#host.run([lockStep(this.#request, MUST_RENEW)], { signal: this.signal, timeout: 0 }, undefined, true)
       if (!this.signal.aborted) this.#scheduleRenewal(since)
     } catch (cause) {
       if (this.signal.aborted) return

@@ -458,6 +458,7 @@ const lockHost = (io: IoContext, oid: string): LockHost => ({
   place: io.refOf(oid),
   key: objectKey({ request: { locator: io.locator, oid } }),
   mon: io.client.mon,
-  run: (request, options, operation) => io.run(operation, oid, request, wholeOutcome, options, RETURNS_OUTPUT),
+  run: (request, options, operation, upkeep = false) =>
+    io.run(operation, oid, request, wholeOutcome, options, { ...RETURNS_OUTPUT, upkeep }),
   hold: resource => io.client.lifecycle.hold(resource)
 })

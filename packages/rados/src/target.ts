@@ -25,7 +25,7 @@ export interface Subject {
   readonly copy?: ChooseCopy | undefined
   /** Frees space: done in a full pool, too. */
   readonly frees: boolean
-  /** Keeps a watch alive: nothing that holds writes back holds it back. */
+  /** Keeps a watch or a lock alive: bypasses the throttle, the ops that wait, and the client's check for a full pool. */
   readonly upkeep?: boolean
   /** OsdFlag */
   readonly flags?: number

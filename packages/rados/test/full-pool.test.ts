@@ -44,6 +44,24 @@ describe('In a full pool', () => {
     })
   }
 
+  it('writes that fill the throttle do not keep a lock in another pool from being renewed', async () => {
+    const { rados, pool } = await open({ maxInflightOps: 1 })
+    fixture.cluster.state.osdmap.addPool('locks', { size: 1, pgNum: 1 })
+    await setFull(rados, pool, true)
+    const lock = await (await rados.openPool('locks')).lock('a', 'leader', { duration: 6000 })
+    const waiting = pool.append('a', 'x')
+    const outcome = await new Promise(resolve => {
+      lock.signal.addEventListener('abort', () => resolve(lock.signal.reason))
+      fixture.cluster.objectClasses.set('lock.lock', () => {
+        resolve('renewed')
+        return {}
+      })
+    })
+    await setFull(rados, pool, false)
+    await waiting
+    expect(outcome).to.equal('renewed')
+  })
+
   it('a removal fails a write that was sent before the client knew of the full pool', async () => {
     const { rados, pool } = await open()
     await pool.writeFull('a', 'x')

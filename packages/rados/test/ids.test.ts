@@ -25,7 +25,7 @@ describe('Two installed copies of the package', () => {
     const { mon } = (await open()).rados
     for (const name of ['first', 'second']) {
       const rados = await (await loadCopy(name)).connect({ mon })
-      await (await rados.pool('data')).writeFull('a', name).finally(() => rados.close())
+      await (await rados.openPool('data')).writeFull('a', name).finally(() => rados.close())
       expect(await stored('a')).to.equal(name)
     }
   })
