@@ -15,7 +15,7 @@ export interface TestMonitorLimits {
   readonly maxSockets: number
   /** Open sockets of peers that have not authenticated yet. */
   readonly maxUnauthenticated: number
-  /** From the first byte to READY. */
+  /** From the first byte until the peer has authenticated. */
   readonly handshakeTimeout: number
   /** Silence after which the monitor closes a session. */
   readonly idleTimeout: number

@@ -226,13 +226,15 @@ export class TestMonitor implements AsyncDisposable {
     }
   }
 
-  /** Closes idle connections, sends digests and lets blocked clients in again when their time is over. */
+  /** Closes idle and unauthenticated connections, sends digests and lets blocked clients in again when their time is over. */
   async #tick(signal: AbortSignal): Promise<void> {
     const { limits, digestPeriod, state } = this.cluster
     try {
       for (;;) {
         await state.time.clock.sleep(digestPeriod, { signal })
-        for (const connection of this.connections) if (connection.idle >= limits.idleTimeout) connection.drop()
+        for (const connection of this.connections) {
+          if (connection.idle >= limits.idleTimeout || connection.isAuthenticationOverdue) connection.drop()
+        }
         if (this.state === 'leader') state.osdmap.blocklistExpire()
         if (this.inQuorum) for (const { subs } of this.sessions) subs.check('health')
       }

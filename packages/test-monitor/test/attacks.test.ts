@@ -66,6 +66,23 @@ describe('A monitor under attack', () => {
     expect(monitor.connections).to.have.length(1)
   })
 
+  it('SV-01: closes a msgr1 connection that sends keepalives and does not authenticate', async () => {
+    const clock = createFakeClock()
+    await start({ limits: { handshakeTimeout: 100 }, digestPeriod: 20, clock })
+    const monitor = cluster.monitor('a')
+    const nothing = new Uint8Array(0)
+    const authenticator = { method: AuthMethod.Cephx, start: () => nothing, more: () => nothing, done: () => ({}) }
+    const stranger = await connect({ addr: monitor.v1Addr, authenticator })
+    try {
+      await clock.advance(80)
+      await stranger.keepalive2()
+      await clock.advance(20)
+      await rejection(stranger.keepalive2())
+    } finally {
+      stranger.destroy()
+    }
+  })
+
   it('SV-01: takes no more connections than it has room for, the unauthenticated ones apart', async () => {
     await start({ limits: { maxUnauthenticated: 5, maxSockets: 8 } })
     const mute = await Promise.all(Array.from({ length: 20 }, raw))
@@ -149,6 +166,11 @@ describe('A monitor under attack', () => {
     await Promise.race([ended, new Promise(resolve => setTimeout(resolve, 300))])
     const tags = frameTags(received())
     expect(tags).to.deep.equal([1, 4, 3])
+  })
+
+  it('limits a command to 1 MiB in bytes, not in characters', async () => {
+    await start()
+    expect(await bystander.command({ prefix: 'fsid', padding: 'é'.repeat(2 ** 19) })).to.include({ code: -22 })
   })
 
   it('SV-11: keeps 64 subscriptions of a thousand, and does not even read a hundred thousand', async () => {

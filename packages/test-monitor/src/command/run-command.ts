@@ -140,7 +140,8 @@ const MAX_SHOWN = 200
 function parseCommand(cmd: readonly string[]): ParsedCommand {
   if (cmd.length === 0) throw fail(Errno.EINVAL, 'no command specified')
   const text = cmd.join('')
-  if (text.length > MAX_COMMAND_BYTES) throw fail(Errno.EINVAL, `command is longer than ${MAX_COMMAND_BYTES} bytes`)
+  if (Buffer.byteLength(text) > MAX_COMMAND_BYTES)
+    throw fail(Errno.EINVAL, `command is longer than ${MAX_COMMAND_BYTES} bytes`)
   const values = toValues(text)
   const prefix = values.get('prefix')
   if (prefix === undefined) throw fail(Errno.EINVAL, 'command prefix not found')

@@ -64,6 +64,7 @@ export class MonConnection {
   /** Messages that only a monitor in the quorum can take. */
   readonly #waitlist: Message[] = []
   #session: MonSession | undefined
+  readonly #openedAt: number
   #lastHeard: number
   /** Resolves when the connection has ended; never rejects. */
   readonly ended: Promise<void>
@@ -74,7 +75,7 @@ export class MonConnection {
     this.#transport = init.transport
     this.#auth = init.monitor.cluster.authServer.session()
     this.#output = new FaultyOutput(this.faults)
-    this.#lastHeard = this.#now()
+    this.#openedAt = this.#lastHeard = this.#now()
     this.ended = this.#run(init).catch(() => undefined)
   }
 
@@ -90,6 +91,12 @@ export class MonConnection {
   /** Whether the peer failed to authenticate. */
   get refused(): boolean {
     return !this.authenticated && this.#auth.entity !== undefined
+  }
+
+  /** @internal On msgr1 the handshake ends before authentication, so the messenger's timeout does not cover it. */
+  get isAuthenticationOverdue(): boolean {
+    const { handshakeTimeout } = this.monitor.cluster.limits
+    return this.#session !== undefined && !this.authenticated && this.#now() - this.#openedAt >= handshakeTimeout
   }
 
   /** Frames that were sent, including the banner of msgr2. */
