@@ -92,7 +92,7 @@ export const promises = [
   {
     id: 'A11',
     name: 'renewed tickets',
-    promised: 'Tickets that last for seconds are renewed twenty times on one session, and no command fails',
+    promised: 'Tickets that last for seconds are renewed ten times on one session, and no command fails',
     proofs: [of('mon-client', ['test/real/tickets.test.ts'], 'are renewed')]
   },
   {
