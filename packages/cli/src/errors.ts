@@ -67,7 +67,7 @@ export function kindOf(error: unknown): string {
 
 /** Returns whether the client has refused an argument or option. For a user of the command line that is a ConfigError. */
 export function isInvalidOption(error: unknown): error is Error & ConfigMistake {
-  return (error instanceof TypeError || error instanceof RangeError) && 'option' in error
+  return isError(error) && ['TypeError', 'RangeError'].includes(error.name) && 'option' in error
 }
 
 /** Exit codes are those of `ceph`, which are mostly errno numbers. */

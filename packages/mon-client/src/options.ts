@@ -1,8 +1,8 @@
 import { optionError, wrongOption } from '@cephwire/internal'
 import { CephError, parseUuid, redactKeys } from '@cephwire/codec'
 import { defaultMessengerLimits } from '@cephwire/messenger'
-import { ConfigError, settingError } from './errors.js'
-import type { OptionKind, OptionKinds, WrongOption } from '@cephwire/internal'
+import { settingError } from './errors.js'
+import type { OptionKinds, WrongOption } from '@cephwire/internal'
 import type { Features } from '@cephwire/codec'
 import type { Clock, Dial, MessengerLimits } from '@cephwire/messenger'
 
@@ -176,17 +176,6 @@ export const monClientOptionKinds = {
   clock: 'object',
   random: 'function'
 } as const satisfies OptionKinds<MonClientOptions>
-
-/**
- * Refuses misspelt options, and values of another type: callers without types would not notice that they are ignored.
- *
- * @param exact whether all other names are refused, too
- * @throws ConfigError that names the option, and the one that was meant
- */
-export function checkOptions(options: unknown, kinds: Readonly<Record<string, OptionKind>>, exact = false): void {
-  const wrong = wrongOption(options, kinds, exact)
-  if (wrong !== undefined) throw new ConfigError(`Option ${wrong.option}: ${wrong.message}`, { option: wrong.option })
-}
 
 /** Validates the options of `connect()`. @throws TypeError or RangeError that names the option */
 export function verifyOptions(options: MonClientOptions): void {

@@ -63,8 +63,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       errnoName: plain(({ errnoName }) => errnoName(2)),
       errnoNumber: plain(({ errnoNumber }) => errnoNumber('ENOENT')),
       errnoText: plain(({ errnoText }) => errnoText(2)),
-      stringifyJson: plain(({ stringifyJson }) => stringifyJson(client.monmap)),
-      checkOptions: { exempt: 'it validates the options of other packages' }
+      stringifyJson: plain(({ stringifyJson }) => stringifyJson(client.monmap))
     }
   })
 
@@ -229,7 +228,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
   it('takes a pool by name, by id and as an object, and a snapshot by name or id', async () => {
     await client.pools.create('8')
     const id = (await client.command({ prefix: 'osd dump' })).json().pools.find(pool => pool.pool_name === '8')!.pool!
-    for (const pool of ['8', Number(id), BigInt(id), { id: BigInt(id) }]) {
+    for (const pool of ['8', id, BigInt(id), { id: BigInt(id) }]) {
       expect(await client.getPoolStats([pool, 999])).to.have.all.keys('8')
       expect((await client.statfs({ pool })).kb).to.be.a('number')
       await client.pools.createSnapshot(pool, '99')

@@ -24,7 +24,6 @@ describe('@cephwire/mon-client', () => {
       'MsMode',
       'TargetError',
       'authenticateLegacy',
-      'checkOptions',
       'connect',
       'custom',
       'defaultMonClientOptions',
