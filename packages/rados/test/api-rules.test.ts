@@ -1,0 +1,343 @@
+import { encode } from '@cephwire/codec'
+import { list, string, u8, versioned } from '@cephwire/codec/struct'
+import * as api from '@cephwire/rados'
+import * as layout from '@cephwire/rados/layout'
+import { createTestCluster } from '@cephwire/test-monitor'
+import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { expect } from 'chai'
+import type { Notification, ObjectLock, Pool, Rados, ReadOp, Striper, Watch, WriteOp } from '@cephwire/rados'
+import type { TestCluster } from '@cephwire/test-monitor'
+import type { MemberEntry, MethodEntry } from '@cephwire/tools/api-rules'
+
+const HEAD = { v: 1, compat: 1 } as const
+const NO_LOCKERS = encode(versioned(HEAD, { lockers: list(u8), type: u8, tag: string }), { lockers: [], type: 0, tag: '' })
+const ONE_LOCK = encode(versioned(HEAD, { locks: list(string) }), { locks: ['it'] })
+
+describe('the API conventions in @cephwire/rados', () => {
+  let cluster: TestCluster
+  let rados: Rados
+  let pool: Pool
+  let striper: Striper
+  let names = 0
+  const unique = (): string => `name-${++names}`
+  const cleanups: (() => Promise<unknown>)[] = []
+  const connect = (options: object = {}): Promise<Rados> =>
+    api.connect({ monHost: cluster.monHost, key: cluster.adminKey, ...options })
+
+  /** Creates an object with data, an xattr and an omap, and returns its name. */
+  async function created(oid = unique()): Promise<string> {
+    const op = pool.writeOp(oid).writeFull('data').setXattr('x', 'value')
+    await op.setOmapHeader('header').setOmap([['k', 'value']]).run()
+    return oid
+  }
+
+  before(async () => {
+    cluster = await createTestCluster({ osds: 1 })
+    for (const method of ['lock', 'unlock', 'break_lock']) cluster.objectClasses.set(`lock.${method}`, () => ({}))
+    cluster.objectClasses.set('lock.get_info', () => ({ output: NO_LOCKERS }))
+    cluster.objectClasses.set('lock.list_locks', () => ({ output: ONE_LOCK }))
+    cluster.objectClasses.set('test.echo', input => ({ output: input }))
+    rados = await connect()
+    await rados.mon.command('config set mon mon_allow_pool_delete true')
+    pool = await rados.createPool('data')
+    await created('a')
+    await pool.createSnapshot('monday')
+    striper = new api.Striper(pool)
+    await striper.writeFull('s', 'data')
+    await striper.setXattr('s', 'x', 'value')
+  })
+  afterEach(() => Promise.all(cleanups.splice(0).map(cleanup => cleanup())))
+  after(async () => {
+    await rados.close()
+    await cluster.close()
+  })
+
+  const plain = <Subject>(call: (subject: Subject) => unknown): MethodEntry<Subject> => ({ call, options: 'none' })
+
+  itFollowsTheApiRules<typeof api>({
+    name: '@cephwire/rados',
+    subject: () => api,
+    members: {
+      connect: { call: (_, options) => connect(options) },
+      ignoreErrno: { exempt: 'it does no I/O of its own' },
+      isErrno: plain(() => api.isErrno(undefined, 'ENOENT')),
+      stringifyJson: plain(() => api.stringifyJson(1n))
+    }
+  })
+
+  const stripes = { objectSize: 8, unit: 4, count: 2 }
+  itFollowsTheApiRules<typeof layout>({
+    name: '@cephwire/rados/layout',
+    subject: () => layout,
+    members: {
+      countObjects: plain(() => layout.countObjects(stripes, 9)),
+      periodOf: plain(() => layout.periodOf(stripes)),
+      toImage: plain(() => [...layout.toImage(stripes, 1, { offset: 0, length: 8 })]),
+      toObjects: plain(() => [...layout.toObjects(stripes, { offset: 0, length: 9 })])
+    }
+  })
+
+  /** Runs a call on a client of its own, which the call may end. */
+  async function withOwn(call: (own: Rados) => Promise<void>): Promise<void> {
+    const own = await api.connect({ mon: rados.mon })
+    cleanups.push(() => own.destroy())
+    await call(own)
+  }
+
+  itFollowsTheApiRules<Rados>({
+    name: 'Rados',
+    subject: () => rados,
+    members: {
+      mon: 'property',
+      openPool: { call: (_, options) => rados.openPool('data', options), refused: ['ENOENT', () => rados.openPool('none')] },
+      listPools: { call: (_, options) => rados.listPools(options) },
+      createPool: { call: (_, options) => rados.createPool(unique(), options), refused: ['EEXIST', () => rados.createPool('data')] },
+      deletePool: {
+        call: async (_, options) => rados.deletePool(await rados.createPool(unique()), options),
+        refused: ['ENOENT', () => rados.deletePool('none')]
+      },
+      keepOpen: { exempt: 'it runs a function of the caller, and takes no options' },
+      bind: plain(() => rados.bind(pool)),
+      close: { call: (_, options) => withOwn(own => own.close(options)) },
+      destroy: plain(() => withOwn(own => own.destroy()))
+    }
+  })
+
+  /** The entry of a method that needs the object to exist. */
+  const onObject = <Subject>(
+    existing: () => string | Promise<string>,
+    call: (oid: string, options: object) => unknown,
+    more: Partial<MethodEntry<Subject>> = {}
+  ): MethodEntry<Subject> => ({
+    call: async (_, options) => call(await existing(), options),
+    refused: ['ENOENT', () => call('missing', {})],
+    ...more
+  })
+  const reading = (call: (oid: string, options: object) => unknown): MethodEntry<Pool> =>
+    onObject(() => 'a', call, { bytes: true })
+
+  /** The entry of a write, which a snapshot refuses. */
+  const writing = (call: (target: Pool, oid: string, options: object) => unknown): MethodEntry<Pool> => ({
+    call: async (_, options) => call(pool, await created(), options),
+    refused: ['EROFS', () => call(pool.with({ snapshot: 'monday' }), 'a', {})]
+  })
+
+  /** Test OSDs do not scrub, so the call ends with a refusal. */
+  const scrubErrors = (method: 'listInconsistentObjects' | 'listInconsistentSnapSets'): MethodEntry<Pool> => ({
+    call: (_, options) => api.ignoreErrno<unknown>('ENOTSUP', pool[method](`${pool.id}.0`, options))
+  })
+
+  itFollowsTheApiRules<Pool>({
+    name: 'Pool',
+    subject: () => pool,
+    members: {
+      id: 'property',
+      name: 'property',
+      alignment: 'property',
+      isDeleted: 'property',
+      with: { call: (_, options) => pool.with(options), options: 'checked', refused: ['ENOENT', () => pool.with({ snapshot: 'none' })] },
+      keepOpen: { exempt: 'it runs a function of the caller, and takes no options' },
+      read: reading((oid, options) => pool.read(oid, options)),
+      stat: onObject(created, (oid, options) => pool.stat(oid, options)),
+      write: writing((target, oid, options) => target.write(oid, 'x', options)),
+      writeFull: writing((target, oid, options) => target.writeFull(oid, 'x', options)),
+      append: writing((target, oid, options) => target.append(oid, 'x', options)),
+      truncate: writing((target, oid, options) => target.truncate(oid, 1, options)),
+      remove: onObject(created, (oid, options) => pool.remove(oid, options)),
+      copy: onObject(created, (oid, options) => pool.copy({ oid }, unique(), options)),
+      getXattr: reading((oid, options) => pool.getXattr(oid, 'x', options)),
+      getXattrs: reading((oid, options) => pool.getXattrs(oid, options)),
+      setXattr: writing((target, oid, options) => target.setXattr(oid, 'x', 'x', options)),
+      removeXattr: writing((target, oid, options) => target.removeXattr(oid, 'x', options)),
+      listOmap: reading((oid, options) => pool.listOmap(oid, options)),
+      listOmapKeys: onObject(created, (oid, options) => pool.listOmapKeys(oid, options)),
+      getOmap: reading((oid, options) => pool.getOmap(oid, ['k'], options)),
+      setOmap: writing((target, oid, options) => target.setOmap(oid, [['k', 'x']], options)),
+      removeOmap: writing((target, oid, options) => target.removeOmap(oid, ['k'], options)),
+      clearOmap: writing((target, oid, options) => target.clearOmap(oid, options)),
+      getOmapHeader: reading((oid, options) => pool.getOmapHeader(oid, options)),
+      setOmapHeader: writing((target, oid, options) => target.setOmapHeader(oid, 'x', options)),
+      exec: { call: (_, options) => pool.exec('a', 'test', 'echo', 'x', options), bytes: true },
+      readOp: plain(() => pool.readOp('a')),
+      writeOp: plain(() => pool.writeOp('a')),
+      createReadStream: reading((oid, options) => pool.createReadStream(oid, options)),
+      createWriteStream: writing((target, oid, options) => target.createWriteStream(oid, options)),
+      list: { call: (_, options) => pool.list(options) },
+      watch: onObject(() => 'a', (oid, options) => pool.watch(oid, options), { idle: true }),
+      notify: {
+        async call(_, options) {
+          const watch = await openWatch()
+          void watch.next().then(() => watch.close())
+          return pool.notify('a', 'x', options)
+        },
+        bytes: true,
+        refused: ['ENOENT', () => pool.notify('missing', 'x')]
+      },
+      listWatchers: onObject(created, (oid, options) => pool.listWatchers(oid, options)),
+      lock: writing((target, oid, options) => target.lock(oid, 'it', options)),
+      listLocks: { call: (_, options) => pool.listLocks('a', options) },
+      listLockers: { call: (_, options) => pool.listLockers('a', 'it', options) },
+      breakLock: { call: (_, options) => pool.breakLock('a', 'it', { client: 1n, cookie: '' }, options) },
+      createSnapshot: { call: (_, options) => pool.createSnapshot(unique(), options), refused: ['EEXIST', () => pool.createSnapshot('monday')] },
+      removeSnapshot: onObject(async () => (await pool.createSnapshot(unique())).name, (name, options) => pool.removeSnapshot(name, options)),
+      listSnapshots: { call: (_, options) => pool.listSnapshots(options) },
+      getSnapshot: onObject(() => 'monday', (name, options) => pool.getSnapshot(name, options)),
+      listClones: onObject(created, (oid, options) => pool.listClones(oid, options)),
+      rollback: writing((target, oid, options) => target.rollback(oid, 'monday', options)),
+      listInconsistentObjects: scrubErrors('listInconsistentObjects'),
+      listInconsistentSnapSets: scrubErrors('listInconsistentSnapSets')
+    }
+  })
+
+  type AnyOp = ReadOp<readonly unknown[]> | WriteOp<readonly unknown[]>
+  const step = <Op>(call: MethodEntry<Op>['call']): MethodEntry<Op> => ({ call, options: 'checked' })
+  const commonSteps: Record<string, MemberEntry<AnyOp>> = {
+    assertExists: plain(op => op.assertExists()),
+    assertVersion: plain(op => op.assertVersion(1n)),
+    compareXattr: plain(op => op.compareXattr('x', 'value')),
+    compareOmap: plain(op => op.compareOmap('k', 'value')),
+    compareExtent: step((op, options) => op.compareExtent('data', options)),
+    stat: plain(op => op.stat()),
+    read: step((op, options) => op.read(options)),
+    sparseRead: step((op, options) => op.sparseRead({ length: 4, ...options })),
+    mapExtents: step((op, options) => op.mapExtents({ length: 4, ...options })),
+    checksum: step((op, options) => op.checksum(options)),
+    getXattr: step((op, options) => op.getXattr('x', options)),
+    getXattrs: step((op, options) => op.getXattrs(options)),
+    listOmap: step((op, options) => op.listOmap(options)),
+    listOmapKeys: step((op, options) => op.listOmapKeys(options)),
+    getOmap: step((op, options) => op.getOmap(['k'], options)),
+    getOmapHeader: step((op, options) => op.getOmapHeader(options)),
+    exec: step((op, options) => op.exec('test', 'echo', 'x', options)),
+    mayFail: plain(op => (op as ReadOp).mayFail(optional => optional.stat()))
+  }
+
+  itFollowsTheApiRules<ReadOp>({
+    name: 'ReadOp',
+    subject: () => pool.readOp('a'),
+    members: {
+      ...commonSteps,
+      run: {
+        call(op, options) {
+          const data = op.read().sparseRead({ length: 4 }).sparseRead({ into: new Uint8Array(4) })
+          return data.getXattr('x').getXattrs().listOmap().getOmap(['k']).getOmapHeader().exec('test', 'echo', 'x').run(options)
+        },
+        bytes: true,
+        refused: ['ENODATA', op => op.getXattr('none').run()]
+      }
+    }
+  })
+
+  itFollowsTheApiRules<WriteOp>({
+    name: 'WriteOp',
+    subject: () => pool.writeOp(unique()),
+    members: {
+      ...commonSteps,
+      create: step((op, options) => op.create(options)),
+      write: step((op, options) => op.write('x', options)),
+      writeFull: plain(op => op.writeFull('x')),
+      append: plain(op => op.append('x')),
+      writeSame: step((op, options) => op.writeSame('x', { length: 4, ...options })),
+      zero: step((op, options) => op.zero({ length: 4, ...options })),
+      truncate: plain(op => op.truncate(1)),
+      remove: plain(op => op.remove()),
+      setAllocHint: step((op, options) => op.setAllocHint(options)),
+      setXattr: plain(op => op.setXattr('x', 'x')),
+      removeXattr: plain(op => op.removeXattr('x')),
+      setOmap: plain(op => op.setOmap([])),
+      setOmapHeader: plain(op => op.setOmapHeader('x')),
+      removeOmap: plain(op => op.removeOmap([])),
+      removeOmapRange: plain(op => op.removeOmapRange('a', 'b')),
+      clearOmap: plain(op => op.clearOmap()),
+      run: { call: (op, options) => op.create().run(options), refused: ['ENOENT', op => op.assertExists().create().run()] }
+    }
+  })
+
+  async function striped(): Promise<string> {
+    const name = unique()
+    await striper.setXattr(name, 'x', 'value')
+    return name
+  }
+  const readingStriped = (call: (name: string, options: object) => unknown): MethodEntry<Striper> =>
+    onObject(() => 's', call, { bytes: true })
+
+  itFollowsTheApiRules<Striper>({
+    name: 'Striper',
+    subject: () => striper,
+    members: {
+      read: readingStriped((name, options) => striper.read(name, options)),
+      createReadStream: readingStriped((name, options) => striper.createReadStream(name, options)),
+      stat: onObject(striped, (name, options) => striper.stat(name, options)),
+      write: { call: (_, options) => striper.write(unique(), 'x', options) },
+      writeFull: { call: (_, options) => striper.writeFull(unique(), 'x', options) },
+      append: { call: (_, options) => striper.append(unique(), 'x', options) },
+      truncate: onObject(striped, (name, options) => striper.truncate(name, 1, options)),
+      remove: onObject(striped, (name, options) => striper.remove(name, options)),
+      getXattr: readingStriped((name, options) => striper.getXattr(name, 'x', options)),
+      getXattrs: readingStriped((name, options) => striper.getXattrs(name, options)),
+      setXattr: { call: (_, options) => striper.setXattr(unique(), 'x', 'x', options) },
+      removeXattr: onObject(striped, (name, options) => striper.removeXattr(name, 'x', options)),
+      list: { call: (_, options) => striper.list(options) }
+    }
+  })
+
+  it('new Striper() refuses an unknown option with a TypeError', () => {
+    expect(() => new api.Striper(pool, { objectsize: 1 } as object)).to.throw(TypeError, 'did you mean objectSize?')
+  })
+
+  async function openWatch(): Promise<Watch> {
+    const watch = pool.watch('a')
+    cleanups.push(() => watch.close())
+    await watch.ready()
+    return watch
+  }
+
+  /** Notifies the watch, and returns its next event. */
+  async function notified(watch: Watch): Promise<Notification> {
+    const replied = pool.notify('a', 'x')
+    const event = (await watch.next()).value as Notification
+    cleanups.unshift(() => Promise.all([event.reply(), replied]))
+    return event
+  }
+
+  itFollowsTheApiRules<Watch>({
+    name: 'Watch',
+    subject: openWatch,
+    members: {
+      cookie: 'property',
+      sinceConfirmed: 'property',
+      ready: { exempt: 'it reports the registration that pool.watch() has begun' },
+      next: { call: notified, options: 'none', bytes: true },
+      return: plain(watch => watch.return()),
+      close: { call: (watch, options) => watch.close(options) }
+    }
+  })
+
+  itFollowsTheApiRules<Notification>({
+    name: 'Notification',
+    subject: async () => notified(await openWatch()),
+    cephNames: ['reply'],
+    members: {
+      kind: 'property',
+      id: 'property',
+      payload: 'property',
+      notifier: 'property',
+      reply: { call: (event, options) => event.reply('x', options) }
+    }
+  })
+
+  itFollowsTheApiRules<ObjectLock>({
+    name: 'ObjectLock',
+    async subject() {
+      const lock = await pool.lock('a', 'it')
+      cleanups.push(() => lock.release())
+      return lock
+    },
+    members: {
+      cookie: 'property',
+      signal: 'property',
+      release: { call: (lock, options) => lock.release(options) },
+      abandon: plain(lock => lock.abandon())
+    }
+  })
+})

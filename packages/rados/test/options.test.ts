@@ -1,0 +1,145 @@
+import { buffer } from 'node:stream/consumers'
+import { connect, Striper } from '@cephwire/rados'
+import { expect } from 'chai'
+import { collect } from './support/collect.js'
+import { rejectionOf } from './support/errors.js'
+import { useFixture } from './support/fixture.js'
+import type { Readable } from 'node:stream'
+
+describe('Options of reads', () => {
+  const fixture = useFixture()
+
+  it('read() returns a Buffer for small and large objects, and for `into` a view of it', async () => {
+    const { pool } = await fixture.open()
+    for (const size of [0, 5, 30_001, 300_000]) {
+      await pool.writeFull('a', 'a'.repeat(size))
+      expect((await pool.read('a')).toString()).to.equal('a'.repeat(size))
+    }
+    const into = new DataView(new ArrayBuffer(8), 2, 3)
+    const filled = await pool.read('a', { into })
+    expect([filled.toString(), filled.buffer === into.buffer, filled.byteOffset]).to.deep.equal(['aaa', true, 2])
+  })
+
+  it('`encoding` gives strings for data, xattrs and the omap, also in steps and in a Striper', async () => {
+    const { pool } = await fixture.open()
+    const utf8 = { encoding: 'utf8' } as const
+    await pool.writeOp('a').writeFull('é').setXattr('x', 'é').setOmapHeader('é').setOmap([['x', 'é']]).run()
+    const striper = new Striper(pool)
+    await striper.writeFull('s', 'é')
+    await striper.setXattr('s', 'x', 'é')
+    const { results } = await pool.readOp('a').read(utf8).getXattr('x', utf8).listOmap(utf8).run()
+    const texts: (string | undefined)[] = [
+      await pool.read('a', utf8),
+      await pool.getXattr('a', 'x', utf8),
+      await pool.getOmapHeader('a', utf8),
+      (await pool.getXattrs('a', utf8)).get('x'),
+      (await pool.getOmap('a', ['x'], utf8)).get('x'),
+      (await collect(pool.listOmap('a', utf8)))[0]![1],
+      results[0],
+      results[1],
+      results[2].values.get('x'),
+      await striper.read('s', utf8),
+      await striper.getXattr('s', 'x', utf8),
+      (await striper.getXattrs('s', utf8)).get('x')
+    ]
+    expect([...new Set(texts)]).to.deep.equal(['é'])
+    expect(await pool.read('a', { encoding: 'hex', offset: 1 })).to.equal('a9')
+  })
+
+  it('Striper#read() zeroes the holes of `into`', async () => {
+    const striper = new Striper((await fixture.open()).pool)
+    await striper.writeFull('s', 'ab')
+    await striper.truncate('s', 4)
+    const into = Buffer.from('xxxxx')
+    expect((await striper.read('s', { offset: 1, into })).toString()).to.equal('b\0\0')
+    expect(into.toString()).to.equal('b\0\0xx')
+  })
+
+  for (const kind of ['Pool', 'Striper'] as const) {
+    it(`${kind}#createReadStream() takes start, an inclusive end and an encoding, as fs does`, async () => {
+      const { pool } = await fixture.open()
+      const objects = kind === 'Pool' ? pool : new Striper(pool)
+      const content = '0123456789'
+      await objects.writeFull('a', content)
+      for (const chunkBytes of [1, 3, 10, 64]) {
+        for (const [start, end] of [[0, 0], [2, 7], [3, 9], [4, 100], [1, Infinity], [10, 12]] as const) {
+          const read = await buffer(objects.createReadStream('a', { start, end, chunkBytes }))
+          expect(read.toString(), `${start}-${end} by ${chunkBytes}`).to.equal(content.slice(start, end + 1))
+        }
+      }
+      await objects.writeFull('a', 'éé')
+      const strings: Readable = objects.createReadStream('a', { encoding: 'utf8', chunkBytes: 3 })
+      expect((await collect(strings)).join('')).to.equal('éé')
+      expect(() => objects.createReadStream('a', { start: 2, end: 1 })).to.throw(RangeError, 'end')
+    })
+  }
+
+  it('an abort ends an iterator with its reason, also within a page', async () => {
+    const { pool } = await fixture.open()
+    for (const oid of ['a', 'b']) await pool.setOmap(oid, Object.entries({ k: '', l: '' }))
+    const stop = new AbortController()
+    const { signal } = stop
+    const iterators = [pool.list({ signal }), pool.listOmap('a', { signal }), pool.listOmapKeys('a', { signal })]
+    for (const iterator of iterators) await iterator.next()
+    stop.abort(new Error('enough'))
+    for (const iterator of iterators) expect(await rejectionOf(iterator.next())).to.equal(signal.reason)
+  })
+})
+
+describe('Options of writes and of connect()', () => {
+  const fixture = useFixture()
+
+  it('mtime is recorded, and refused unless it is a valid Date', async () => {
+    const { pool } = await fixture.open()
+    const mtime = new Date(1_600_000_000_000)
+    await pool.writeFull('a', '', { mtime })
+    expect((await pool.stat('a')).mtime).to.deep.equal(mtime)
+    expect(await rejectionOf(pool.append('a', '', { mtime: new Date(NaN) }))).to.be.instanceOf(RangeError)
+    expect(await rejectionOf(pool.append('a', '', { mtime: {} as Date }))).to.be.instanceOf(TypeError)
+  })
+
+  it('connect() refuses in-flight limits that differ from those of the other clients on its MonClient', async () => {
+    const { rados } = await fixture.open({ maxInflightOps: 7 })
+    await fixture.open({ mon: rados.mon, maxInflightOps: 7 })
+    expect(String(await rejectionOf(connect({ mon: rados.mon, maxInflightOps: 8 })))).to.match(/^TypeError.*share 7/)
+  })
+})
+
+describe('Names and ids', () => {
+  const fixture = useFixture()
+
+  it('deletePool() deletes the pool with the given name, not the pool whose id has the same digits', async () => {
+    const { rados, pool } = await fixture.open()
+    await rados.mon.command('config set mon mon_allow_pool_delete true')
+    const digits = await rados.createPool(String(pool.id))
+    const data = { id: pool.id, name: 'data' }
+    expect(await rados.listPools()).to.deep.equal([data, { id: digits.id, name: digits.name }])
+    await rados.deletePool(digits.name)
+    expect([digits.isDeleted, await rados.listPools()]).to.deep.equal([true, [data]])
+  })
+
+  it('copy() takes its source pool as a Pool, by name or by id, and openPool() keeps the view of a Pool', async () => {
+    const { rados, pool } = await fixture.open()
+    const target = await rados.openPool((await rados.createPool('other')).with({ namespace: 'ns' }))
+    await pool.writeFull('a', 'x')
+    for (const [i, ref] of [pool, 'data', pool.id, Number(pool.id)].entries()) {
+      await target.copy({ oid: 'a', pool: ref }, `copy${i}`)
+    }
+    expect((await collect(target.list())).map(({ namespace }) => namespace)).to.deep.equal(Array(4).fill('ns'))
+  })
+
+  it('snapshots are read, rolled back, looked up and removed by name or by id', async () => {
+    const { pool } = await fixture.open()
+    for (const field of ['name', 'id'] as const) {
+      await pool.writeFull('a', 'old')
+      const snapshot = await pool.createSnapshot(`by-${field}`)
+      await pool.writeFull('a', 'new')
+      expect(await pool.getSnapshot(snapshot[field])).to.deep.equal(snapshot)
+      expect(await pool.with({ snapshot: snapshot[field] }).read('a', { encoding: 'utf8' })).to.equal('old')
+      await pool.rollback('a', snapshot[field])
+      expect(await fixture.stored('a')).to.equal('old')
+      await pool.removeSnapshot(snapshot[field])
+      expect(await pool.listSnapshots()).to.deep.equal([])
+    }
+  })
+})

@@ -1,0 +1,68 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { tracingChannel } from 'node:diagnostics_channel'
+import { expect } from 'chai'
+import { collect } from './support/collect.js'
+import { rejectionOf } from './support/errors.js'
+import { useFixture } from './support/fixture.js'
+import type { RadosOpTrace } from '@cephwire/rados'
+
+describe('the tracing channel ceph:rados:op', () => {
+  const fixture = useFixture()
+  const channel = tracingChannel('ceph:rados:op')
+  const caller = new AsyncLocalStorage<string>()
+  const started: RadosOpTrace[] = []
+  const callers: (string | undefined)[] = []
+  const onStart = (trace: unknown): void => {
+    started.push(trace as RadosOpTrace)
+    callers.push(caller.getStore())
+  }
+
+  async function open(): ReturnType<typeof fixture.open> {
+    const opened = await fixture.open()
+    channel.start.subscribe(onStart)
+    return opened
+  }
+  afterEach(() => {
+    channel.start.unsubscribe(onStart)
+    caller.disable()
+    started.length = callers.length = 0
+  })
+
+  it('has the client, the target, the sizes, and the result or the error of each call', async () => {
+    const { rados, pool } = await open()
+    const view = pool.with({ namespace: 'ns' })
+    const written = await view.writeFull('a', 'hello')
+    const read = await rados.keepOpen(inner => inner.bind(view).read('a', { length: 4 }))
+    const error = await rejectionOf(view.stat('missing'))
+    const target = { client: rados, pool: 'data', namespace: 'ns', oid: 'a', bytesSent: 0, bytesReceived: 0 }
+    expect(started).to.have.lengthOf(3)
+    expect(started[0]).to.include({ ...target, operation: 'writeFull', bytesSent: 5, result: written })
+    expect(started[1]).to.include({ ...target, operation: 'read', bytesReceived: 4, result: read })
+    expect(started[2]).to.include({ ...target, operation: 'stat', oid: 'missing', error })
+  })
+
+  it('starts synchronously in the async context of the caller, and once for an op that is resent', async () => {
+    const { pool } = await open()
+    fixture.cluster.osd(0).faults = { dropReplyEvery: 2 }
+    const calls = ['first', 'second'].map(name => caller.run(name, () => pool.append('a', name)))
+    expect(callers).to.deep.equal(['first', 'second'])
+    await Promise.all(calls)
+    expect(started).to.have.lengthOf(2)
+  })
+
+  it('names compound operations, listings, streams, locks, watches and notifications', async () => {
+    const { pool } = await open()
+    await pool.writeOp('a').create().append('x').run()
+    await pool.readOp('a').stat().read().run()
+    await collect(pool.list())
+    await collect(pool.createReadStream('a'))
+    await (await pool.lock('a', 'it')).release()
+    await pool.notify('a', 'x')
+    const watch = pool.watch('a')
+    await watch.ready()
+    await watch.close()
+    expect(started.map(({ operation }) => operation).join(' ')).to.equal(
+      'writeOp readOp list read lock unlock notify watch unwatch'
+    )
+  })
+})
