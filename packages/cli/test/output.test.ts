@@ -21,7 +21,8 @@ const commands: readonly (readonly [line: string, exitCode: number, stdin?: stri
   ['rados -c CONF -p data ls', 0],
   ['rados -c CONF -p data get object -', 1],
   ['rados -c CONF -p data export -', 1],
-  ['rados -c CONF -p data getomapval object key -', 1]
+  ['rados -c CONF -p data getomapval object key -', 1],
+  ['rados -c CONF -p data getxattr object name', 1]
 ]
 
 describe('A command whose stdout fails', () => {
@@ -33,7 +34,7 @@ describe('A command whose stdout fails', () => {
     cluster = await createTestMonitor({ osds: 1 })
     cluster.state.osdmap.addPool('data', { pgNum: 1 })
     conf = await cluster.writeConf(dirname(file('ceph.conf')))
-    for (const line of ['put object -', 'setomapval object key']) {
+    for (const line of ['put object -', 'setomapval object key', 'setxattr object name']) {
       const io = fakeIo({ stdin: Buffer.from('content') })
       expect(await run(['rados', '-c', conf, '-p', 'data', ...line.split(' ')], io)).to.equal(0)
     }

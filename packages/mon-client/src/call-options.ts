@@ -65,7 +65,8 @@ export const connectToOptions = {
   ...waitOptions,
   limits: monClientOptionKinds.limits,
   keepalive: monClientOptionKinds.keepalive,
-  osdmap: 'object'
+  osdmap: 'object',
+  background: 'boolean'
 } as const satisfies OptionKinds<ConnectToOptions>
 export const getConfigOptions = {
   ...waitOptions,

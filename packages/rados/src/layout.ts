@@ -4,63 +4,67 @@
   An image is here whatever is spread over numbered objects: a block image, or a striped object.
 */
 
-/** How the bytes of an image lie in its objects. All in bytes. */
+/** Striping of an image over its objects: `file_layout_t`. */
 export interface Layout {
+  /** Maximum size of an object in bytes. */
   readonly objectSize: number
-  /** So many bytes go into one object, the next into the next. */
-  readonly unit: number
-  /** Objects that are filled at the same time. */
-  readonly count: number
+  /** Bytes that are written to one object before the next object of the set follows. */
+  readonly stripeUnit: number
+  /** Number of objects in an object set. */
+  readonly stripeCount: number
 }
 
+/** A byte range. */
 export interface Extent {
   readonly offset: number
   readonly length: number
 }
 
-/** A part of an object, and where it is in the image. */
+/** A byte range of an object, with its position in the image. */
 export interface ObjectExtent extends Extent {
+  /** Number of the object. */
   readonly object: number
-  readonly at: number
+  /** Offset of the range in the image. */
+  readonly logicalOffset: number
 }
 
-/** Bytes of an image after which the next objects begin. */
-export const periodOf = ({ objectSize, count }: Layout): number => objectSize * count
+/** Returns the bytes of an image that one object set holds. */
+export const periodOf = ({ objectSize, stripeCount }: Layout): number => objectSize * stripeCount
 
-/** Objects that an image of this size can have: src/osdc/Striper.cc, get_num_objects() */
+/** Returns the number of objects that an image of this size can have: src/osdc/Striper.cc, get_num_objects() */
 export function countObjects(layout: Layout, size: number): number {
-  const { unit, count } = layout
+  const { stripeUnit, stripeCount } = layout
   const rest = size % periodOf(layout)
   // The last ones are not reached.
-  const missing = rest === 0 ? 0 : Math.max(0, count - Math.ceil(rest / unit))
-  return Math.ceil(size / periodOf(layout)) * count - missing
+  const missing = rest === 0 ? 0 : Math.max(0, stripeCount - Math.ceil(rest / stripeUnit))
+  return Math.ceil(size / periodOf(layout)) * stripeCount - missing
 }
 
-/** The parts of objects that an extent of an image has, in its order: src/osdc/Striper.cc */
+/** Maps a range of an image to ranges of objects, in order: `Striper::file_to_extents()` */
 export function* toObjects(layout: Layout, { offset, length }: Extent): Generator<ObjectExtent, void, undefined> {
-  const { objectSize, unit, count } = layout
-  const stripes = objectSize / unit
+  const { objectSize, stripeUnit, stripeCount } = layout
+  const stripes = objectSize / stripeUnit
   for (let at = offset; at < offset + length;) {
-    const block = Math.floor(at / unit)
-    const stripe = Math.floor(block / count)
-    const part = Math.min(unit - (at % unit), offset + length - at)
-    const object = Math.floor(stripe / stripes) * count + (block % count)
-    yield { object, offset: (stripe % stripes) * unit + (at % unit), length: part, at }
+    const block = Math.floor(at / stripeUnit)
+    const stripe = Math.floor(block / stripeCount)
+    const part = Math.min(stripeUnit - (at % stripeUnit), offset + length - at)
+    const object = Math.floor(stripe / stripes) * stripeCount + (block % stripeCount)
+    yield { object, offset: (stripe % stripes) * stripeUnit + (at % stripeUnit), length: part, logicalOffset: at }
     at += part
   }
 }
 
-/** Where a part of an object is in the image. */
+/** Maps a range of an object to ranges of the image: `Striper::extent_to_file()` */
 export function* toImage(
-  { objectSize, unit, count }: Layout,
+  { objectSize, stripeUnit, stripeCount }: Layout,
   object: number,
   { offset, length }: Extent
 ): Generator<Extent, void, undefined> {
-  const stripes = objectSize / unit
+  const stripes = objectSize / stripeUnit
   for (let at = offset; at < offset + length;) {
-    const part = Math.min(unit - (at % unit), offset + length - at)
-    const stripe = Math.floor(object / count) * stripes + Math.floor(at / unit)
-    yield { offset: (stripe * count + (object % count)) * unit + (at % unit), length: part }
+    const part = Math.min(stripeUnit - (at % stripeUnit), offset + length - at)
+    const stripe = Math.floor(object / stripeCount) * stripes + Math.floor(at / stripeUnit)
+    yield { offset: (stripe * stripeCount + (object % stripeCount)) * stripeUnit + (at % stripeUnit), length: part }
     at += part
   }
 }

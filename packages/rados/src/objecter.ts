@@ -265,7 +265,7 @@ export class Objecter {
     const session: OsdSession<Op> = new OsdSession<Op>({
       connect: signal => {
         this.#askForMap()
-        return this.#mon.connectTo(`osd.${osd}`, { signal, timeout: 0, osdmap: this.map.newest })
+        return this.#mon.connectTo(`osd.${osd}`, { signal, timeout: 0, osdmap: this.map.newest, background: true })
       },
       placeOf,
       answered: (tid, reply, data) => this.#answered(tid, reply, data),

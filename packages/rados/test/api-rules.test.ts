@@ -10,7 +10,11 @@ import type { TestCluster } from '@cephwire/test-monitor'
 import type { MemberEntry, MethodEntry } from '@cephwire/tools/api-rules'
 
 const HEAD = { v: 1, compat: 1 } as const
-const NO_LOCKERS = encode(versioned(HEAD, { lockers: list(u8), type: u8, tag: string }), { lockers: [], type: 0, tag: '' })
+const NO_LOCKERS = encode(versioned(HEAD, { lockers: list(u8), type: u8, tag: string }), {
+  lockers: [],
+  type: 0,
+  tag: ''
+})
 const ONE_LOCK = encode(versioned(HEAD, { locks: list(string) }), { locks: ['it'] })
 
 describe('the API conventions in @cephwire/rados', () => {
@@ -27,7 +31,10 @@ describe('the API conventions in @cephwire/rados', () => {
   /** Creates an object with data, an xattr and an omap, and returns its name. */
   async function created(oid = unique()): Promise<string> {
     const op = pool.writeOp(oid).writeFull('data').setXattr('x', 'value')
-    await op.setOmapHeader('header').setOmap([['k', 'value']]).run()
+    await op
+      .setOmapHeader('header')
+      .setOmap([['k', 'value']])
+      .run()
     return oid
   }
 
@@ -65,7 +72,7 @@ describe('the API conventions in @cephwire/rados', () => {
     }
   })
 
-  const stripes = { objectSize: 8, unit: 4, count: 2 }
+  const stripes = { objectSize: 8, stripeUnit: 4, stripeCount: 2 }
   itFollowsTheApiRules<typeof layout>({
     name: '@cephwire/rados/layout',
     subject: () => layout,
@@ -89,14 +96,21 @@ describe('the API conventions in @cephwire/rados', () => {
     subject: () => rados,
     members: {
       mon: 'property',
-      openPool: { call: (_, options) => rados.openPool('data', options), refused: ['ENOENT', () => rados.openPool('none')] },
+      openPool: {
+        call: (_, options) => rados.openPool('data', options),
+        refused: ['ENOENT', () => rados.openPool('none')]
+      },
       listPools: { call: (_, options) => rados.listPools(options) },
-      createPool: { call: (_, options) => rados.createPool(unique(), options), refused: ['EEXIST', () => rados.createPool('data')] },
+      createPool: {
+        call: (_, options) => rados.createPool(unique(), options),
+        refused: ['EEXIST', () => rados.createPool('data')]
+      },
       deletePool: {
         call: async (_, options) => rados.deletePool(await rados.createPool(unique()), options),
         refused: ['ENOENT', () => rados.deletePool('none')]
       },
       keepOpen: { exempt: 'it runs a function of the caller, and takes no options' },
+      iterate: { exempt: 'it runs a function of the caller, and takes no options' },
       bind: plain(() => rados.bind(pool)),
       close: { call: (_, options) => withOwn(own => own.close(options)) },
       destroy: plain(() => withOwn(own => own.destroy()))
@@ -133,9 +147,14 @@ describe('the API conventions in @cephwire/rados', () => {
     members: {
       id: 'property',
       name: 'property',
+      namespace: 'property',
       alignment: 'property',
       isDeleted: 'property',
-      with: { call: (_, options) => pool.with(options), options: 'checked', refused: ['ENOENT', () => pool.with({ snapshot: 'none' })] },
+      with: {
+        call: (_, options) => pool.with(options),
+        options: 'checked',
+        refused: ['ENOENT', () => pool.with({ snapshot: 'none' })]
+      },
       keepOpen: { exempt: 'it runs a function of the caller, and takes no options' },
       read: reading((oid, options) => pool.read(oid, options)),
       stat: onObject(created, (oid, options) => pool.stat(oid, options)),
@@ -163,7 +182,11 @@ describe('the API conventions in @cephwire/rados', () => {
       createReadStream: reading((oid, options) => pool.createReadStream(oid, options)),
       createWriteStream: writing((target, oid, options) => target.createWriteStream(oid, options)),
       list: { call: (_, options) => pool.list(options) },
-      watch: onObject(() => 'a', (oid, options) => pool.watch(oid, options), { idle: true }),
+      watch: onObject(
+        () => 'a',
+        (oid, options) => pool.watch(oid, options),
+        { idle: true }
+      ),
       notify: {
         async call(_, options) {
           const watch = await openWatch()
@@ -178,11 +201,20 @@ describe('the API conventions in @cephwire/rados', () => {
       listLocks: { call: (_, options) => pool.listLocks('a', options) },
       listLockers: { call: (_, options) => pool.listLockers('a', 'it', options) },
       breakLock: { call: (_, options) => pool.breakLock('a', 'it', { client: 1n, cookie: '' }, options) },
-      createSnapshot: { call: (_, options) => pool.createSnapshot(unique(), options), refused: ['EEXIST', () => pool.createSnapshot('monday')] },
-      removeSnapshot: onObject(async () => (await pool.createSnapshot(unique())).name, (name, options) => pool.removeSnapshot(name, options)),
+      createSnapshot: {
+        call: (_, options) => pool.createSnapshot(unique(), options),
+        refused: ['EEXIST', () => pool.createSnapshot('monday')]
+      },
+      removeSnapshot: onObject(
+        async () => (await pool.createSnapshot(unique())).name,
+        (name, options) => pool.removeSnapshot(name, options)
+      ),
       listSnapshots: { call: (_, options) => pool.listSnapshots(options) },
-      getSnapshot: onObject(() => 'monday', (name, options) => pool.getSnapshot(name, options)),
-      listClones: onObject(created, (oid, options) => pool.listClones(oid, options)),
+      getSnapshot: onObject(
+        () => 'monday',
+        (name, options) => pool.getSnapshot(name, options)
+      ),
+      listClones: { call: (_, options) => pool.listClones('a', options) },
       rollback: writing((target, oid, options) => target.rollback(oid, 'monday', options)),
       listInconsistentObjects: scrubErrors('listInconsistentObjects'),
       listInconsistentSnapSets: scrubErrors('listInconsistentSnapSets')
@@ -219,8 +251,18 @@ describe('the API conventions in @cephwire/rados', () => {
       ...commonSteps,
       run: {
         call(op, options) {
-          const data = op.read().sparseRead({ length: 4 }).sparseRead({ into: new Uint8Array(4) })
-          return data.getXattr('x').getXattrs().listOmap().getOmap(['k']).getOmapHeader().exec('test', 'echo', 'x').run(options)
+          const data = op
+            .read()
+            .sparseRead({ length: 4 })
+            .sparseRead({ into: new Uint8Array(4) })
+          return data
+            .getXattr('x')
+            .getXattrs()
+            .listOmap()
+            .getOmap(['k'])
+            .getOmapHeader()
+            .exec('test', 'echo', 'x')
+            .run(options)
         },
         bytes: true,
         refused: ['ENODATA', op => op.getXattr('none').run()]
@@ -249,7 +291,10 @@ describe('the API conventions in @cephwire/rados', () => {
       removeOmap: plain(op => op.removeOmap([])),
       removeOmapRange: plain(op => op.removeOmapRange('a', 'b')),
       clearOmap: plain(op => op.clearOmap()),
-      run: { call: (op, options) => op.create().run(options), refused: ['ENOENT', op => op.assertExists().create().run()] }
+      run: {
+        call: (op, options) => op.create().run(options),
+        refused: ['ENOENT', op => op.assertExists().create().run()]
+      }
     }
   })
 

@@ -1,10 +1,11 @@
 import { getEventListeners } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
-import { RadosClosedError, RadosError, RadosTimeoutError, Striper } from '@cephwire/rados'
+import { dialTcp } from '@cephwire/messenger'
+import { connect, RadosClosedError, RadosError, RadosTimeoutError, Striper } from '@cephwire/rados'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
-import { rejectionOf } from './support/errors.js'
+import { abortOf, rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 import type { Pool } from '@cephwire/rados'
 
@@ -204,7 +205,29 @@ describe('Aborting a Rados', () => {
     expectClosed(await rejectionOf(call), true)
   })
 
-  it('ends pool() on a MonClient that stays open', async () => {
+  it('by close() of the MonClient does not wait for the dial of an OSD that never answers', async () => {
+    const { monHost, adminKey: key } = fixture.cluster
+    let onOsdDial: (() => void) | undefined
+    const rados = await connect({
+      monHost,
+      key,
+      dial(addr, options) {
+        if (onOsdDial === undefined) return dialTcp(addr, options)
+        onOsdDial()
+        return abortOf(options.signal).then(reason => Promise.reject(reason as Error))
+      }
+    })
+    const pool = await rados.openPool('data')
+    const dialled = new Promise<void>(resolve => (onOsdDial = resolve))
+    const written = rejectionOf(pool.writeFull('a', ''))
+    await dialled
+    // The signal fails the call if it takes as long as the connect timeout.
+    await rados.mon.close({ signal: AbortSignal.timeout(5000) })
+    expectClosed(await written, false)
+    await rados.close()
+  })
+
+  it('ends openPool() on a MonClient that stays open', async () => {
     const { rados } = await fixture.open({ mon: (await fixture.open()).rados.mon })
     const [error] = await Promise.all([rejectionOf(rados.openPool('data')), rados.destroy()])
     expectClosed(error, false)

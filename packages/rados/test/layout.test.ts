@@ -3,16 +3,16 @@ import { expect } from 'chai'
 
 describe('The layout of an image', () => {
   it('puts one object behind the other without stripes', () => {
-    const layout = { objectSize: 8, unit: 8, count: 1 }
+    const layout = { objectSize: 8, stripeUnit: 8, stripeCount: 1 }
     expect([...toObjects(layout, { offset: 6, length: 12 })]).to.deep.equal([
-      { object: 0, offset: 6, length: 2, at: 6 },
-      { object: 1, offset: 0, length: 8, at: 8 },
-      { object: 2, offset: 0, length: 2, at: 16 }
+      { object: 0, offset: 6, length: 2, logicalOffset: 6 },
+      { object: 1, offset: 0, length: 8, logicalOffset: 8 },
+      { object: 2, offset: 0, length: 2, logicalOffset: 16 }
     ])
   })
 
   it('fills objects in turn with stripes, and finds the way back', () => {
-    const layout = { objectSize: 8, unit: 2, count: 3 }
+    const layout = { objectSize: 8, stripeUnit: 2, stripeCount: 3 }
     const parts = [...toObjects(layout, { offset: 0, length: 60 })]
     expect(parts.slice(0, 4).map(({ object, offset }) => [object, offset])).to.deep.equal([
       [0, 0],
@@ -21,14 +21,14 @@ describe('The layout of an image', () => {
       [0, 2]
     ])
     // The next three objects, when the first three are full.
-    expect(parts[12]).to.deep.equal({ object: 3, offset: 0, length: 2, at: 24 })
+    expect(parts[12]).to.deep.equal({ object: 3, offset: 0, length: 2, logicalOffset: 24 })
     const back = parts.flatMap(part => [...toImage(layout, part.object, part)])
-    expect(back).to.deep.equal(parts.map(({ at, length }) => ({ offset: at, length })))
+    expect(back).to.deep.equal(parts.map(({ logicalOffset, length }) => ({ offset: logicalOffset, length })))
   })
 
   it('has no objects that the last bytes do not reach', () => {
-    const layout = { objectSize: 8, unit: 2, count: 3 }
+    const layout = { objectSize: 8, stripeUnit: 2, stripeCount: 3 }
     expect([0, 1, 2, 3, 5, 24, 25, 28].map(size => countObjects(layout, size))).to.deep.equal([0, 1, 1, 2, 3, 3, 4, 5])
-    expect(countObjects({ objectSize: 8, unit: 8, count: 1 }, 17)).to.equal(3)
+    expect(countObjects({ objectSize: 8, stripeUnit: 8, stripeCount: 1 }, 17)).to.equal(3)
   })
 })

@@ -23,7 +23,13 @@ describe('Options of reads', () => {
   it('`encoding` gives strings for data, xattrs and the omap, also in steps and in a Striper', async () => {
     const { pool } = await fixture.open()
     const utf8 = { encoding: 'utf8' } as const
-    await pool.writeOp('a').writeFull('é').setXattr('x', 'é').setOmapHeader('é').setOmap([['x', 'é']]).run()
+    await pool
+      .writeOp('a')
+      .writeFull('é')
+      .setXattr('x', 'é')
+      .setOmapHeader('é')
+      .setOmap([['x', 'é']])
+      .run()
     const striper = new Striper(pool)
     await striper.writeFull('s', 'é')
     await striper.setXattr('s', 'x', 'é')
@@ -62,7 +68,14 @@ describe('Options of reads', () => {
       const content = '0123456789'
       await objects.writeFull('a', content)
       for (const chunkBytes of [1, 3, 10, 64]) {
-        for (const [start, end] of [[0, 0], [2, 7], [3, 9], [4, 100], [1, Infinity], [10, 12]] as const) {
+        for (const [start, end] of [
+          [0, 0],
+          [2, 7],
+          [3, 9],
+          [4, 100],
+          [1, Infinity],
+          [10, 12]
+        ] as const) {
           const read = await buffer(objects.createReadStream('a', { start, end, chunkBytes }))
           expect(read.toString(), `${start}-${end} by ${chunkBytes}`).to.equal(content.slice(start, end + 1))
         }

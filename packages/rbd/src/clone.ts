@@ -24,7 +24,7 @@ export async function cloneImage(
   refuseChange(pool, parent)
   const found = parent.snapshots.find(({ id, kind }) => id === snapshot && kind === cls.SnapshotKind.User)
   if (found === undefined) throw imageError('ENOENT', pool, oid, 'No such snapshot')
-  const { unit, count } = parent.layout
+  const { stripeUnit: unit, stripeCount: count } = parent.layout
   const { objectSize = parent.layout.objectSize, stripe = { unit, count }, features = [...parent.features] } = options
   if (!parent.features.has('layering') || !features.includes('layering')) {
     throw imageError('ENOSYS', pool, oid, 'A clone and its parent need the feature layering')

@@ -117,7 +117,7 @@ export class ContentReader {
     const byObject = new Map<number, WantedOfObject[]>()
     for (const { at: start, into, stored } of wanted) {
       const extent = { offset: start, length: into.length }
-      for (const { object, offset, length, at } of toObjects(this.#image.header.layout, extent)) {
+      for (const { object, offset, length, logicalOffset: at } of toObjects(this.#image.header.layout, extent)) {
         if (!byObject.has(object)) byObject.set(object, [])
         byObject.get(object)!.push({ offset, at, into: into.subarray(at - start, at - start + length), stored })
       }

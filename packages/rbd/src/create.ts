@@ -134,7 +134,7 @@ export async function createImage(
     if (all.has('striping')) await run(header, cls.setStripe({ unit: BigInt(unit), count: BigInt(count) }))
     if (all.has('object-map')) {
       undo.push(() => pool.remove(mapOf(id)))
-      const objects = BigInt(countObjects({ objectSize, unit, count }, size))
+      const objects = BigInt(countObjects({ objectSize, stripeUnit: unit, stripeCount: count }, size))
       await run(mapOf(id), cls.resizeMap({ objects, state: 0 }))
     }
     if (origin !== undefined) {

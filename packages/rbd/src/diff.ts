@@ -82,7 +82,7 @@ export async function* diffSince(
   const periods = function* (size: number): Generator<Extent> {
     for (let offset = 0; offset < size; offset += period) yield { offset, length: Math.min(period, size - offset) }
   }
-  const most = Math.max(1, Math.floor(OBJECTS / image.header.layout.count))
+  const most = Math.max(1, Math.floor(OBJECTS / image.header.layout.stripeCount))
   const found = mapConcurrent(periods(image.view.size), extent => changesIn(image, extent, comparison, options), most)
   for await (const changes of found) yield* changes
   await expectNotRemoved(image, image.view.id, options)
@@ -113,8 +113,8 @@ async function changesIn(
   options: OpOptions
 ): Promise<readonly DiffExtent[]> {
   const { layout } = image.header
-  const first = (extent.offset / periodOf(layout)) * layout.count
-  const objects = Array.from({ length: layout.count }, (_, i) => first + i)
+  const first = (extent.offset / periodOf(layout)) * layout.stripeCount
+  const objects = Array.from({ length: layout.stripeCount }, (_, i) => first + i)
   const all = await Promise.all(
     objects.map(async object => {
       const { data, zeros } = await changesOfObject(image, object, comparison, options)

@@ -118,7 +118,7 @@ async function* exportWhole(image: ImageAt, { progress, ...options }: Omit<Expor
   const taken = snapshots.filter(({ kind }) => kind === SnapshotKind.User)
   const views = [...taken, head]
   const metadata = await readMetadata(image.pool, image.header.id, options)
-  const numbers = { O: order, T: featureBits, U: layout.unit, C: layout.count }
+  const numbers = { O: order, T: featureBits, U: layout.stripeUnit, C: layout.stripeCount }
   yield [
     Buffer.from('rbd image v2\n'),
     ...Object.entries(numbers).map(([letter, value]) => record(2, letter, [number(value)])),

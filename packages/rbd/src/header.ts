@@ -123,7 +123,7 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions): P
       )
       return {
         ...{ id, prefix, features: names, featureBits: features.all, order: size.order, dataPool, snapshots },
-        layout: { objectSize, unit: Number(stripe?.unit ?? objectSize), count: Number(stripe?.count ?? 1) },
+        layout: { objectSize, stripeUnit: Number(stripe?.unit ?? objectSize), stripeCount: Number(stripe?.count ?? 1) },
         parent: parent.pool < 0n ? undefined : parent,
         head: { id: cls.HEAD, size: Number(size.size), overlap: Number(overlap ?? 0) }
       }

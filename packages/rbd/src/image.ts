@@ -92,7 +92,7 @@ export class Image {
 
   /** Stripe unit in bytes, and stripe count. */
   get stripe(): { readonly unit: number; readonly count: number } {
-    const { unit, count } = this.#state.header.layout
+    const { stripeUnit: unit, stripeCount: count } = this.#state.header.layout
     return { unit, count }
   }
 

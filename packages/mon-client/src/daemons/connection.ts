@@ -96,6 +96,8 @@ export interface ConnectToOptions extends WaitOptions {
   readonly keepalive?: Keepalive2Options
   /** Where OSDs are, for who follows the osdmap. Default: the monitors are asked, which answer only with a quorum. */
   readonly osdmap?: OSDMap | undefined
+  /** Whether `close()` aborts the attempt instead of waiting for it. Default: false. */
+  readonly background?: boolean | undefined
 }
 
 /** How to speak with daemons other than monitors. */

@@ -17,8 +17,8 @@ export const SHARED_TAG = 'Tag'
 
 export const layoutAttributes = {
   objectSize: 'striper.layout.object_size',
-  unit: 'striper.layout.stripe_unit',
-  count: 'striper.layout.stripe_count'
+  stripeUnit: 'striper.layout.stripe_unit',
+  stripeCount: 'striper.layout.stripe_count'
 } as const satisfies Record<keyof Layout, string>
 
 /** Whether an attribute belongs to the format, and not to the user. */
@@ -50,12 +50,12 @@ export const isTooLarge = ({ layout, size }: Header): boolean =>
 
 /** The first field that libradosstriper cannot work with, and what it should be. */
 export function mistakeIn(layout: Layout): readonly [field: keyof Layout, expected: string] | undefined {
-  for (const field of ['objectSize', 'unit', 'count'] as const) {
+  for (const field of ['objectSize', 'stripeUnit', 'stripeCount'] as const) {
     const value = layout[field]
     if (!Number.isInteger(value) || value < 1 || value >= 2 ** 31) return [field, 'a whole number from 1 to 2147483647']
-    if (field !== 'count' && value % MIN_UNIT !== 0) return [field, `a multiple of ${MIN_UNIT}`]
+    if (field !== 'stripeCount' && value % MIN_UNIT !== 0) return [field, `a multiple of ${MIN_UNIT}`]
   }
-  return layout.unit > layout.objectSize ? ['unit', 'at most the size of an object'] : undefined
+  return layout.stripeUnit > layout.objectSize ? ['stripeUnit', 'at most the size of an object'] : undefined
 }
 
 /** @throws StriperFormatError */
@@ -68,14 +68,16 @@ export function parseHeader(attributes: ReadonlyMap<string, Uint8Array>, place: 
     throw new StriperFormatError(place, attribute, 'is not a whole number')
   }
   const objectSize = numberIn(layoutAttributes.objectSize)
-  const unit = numberIn(layoutAttributes.unit)
-  const count = numberIn(layoutAttributes.count)
-  const mistake = mistakeIn({ objectSize, unit, count })
+  const stripeUnit = numberIn(layoutAttributes.stripeUnit)
+  const stripeCount = numberIn(layoutAttributes.stripeCount)
+  const mistake = mistakeIn({ objectSize, stripeUnit, stripeCount })
   if (mistake !== undefined) throw new StriperFormatError(place, layoutAttributes[mistake[0]], `must be ${mistake[1]}`)
   // libradosstriper takes a unit that does not divide the object. With stripes, the rest of the object stays unused.
-  const rest = objectSize % unit
+  const rest = objectSize % stripeUnit
   const layout =
-    count === 1 && rest > 0 ? { objectSize, unit: objectSize, count } : { objectSize: objectSize - rest, unit, count }
+    stripeCount === 1 && rest > 0
+      ? { objectSize, stripeUnit: objectSize, stripeCount }
+      : { objectSize: objectSize - rest, stripeUnit, stripeCount }
   const header = { layout, size: numberIn(SIZE) }
   if (isTooLarge(header)) throw new StriperFormatError(place, SIZE, 'is too large')
   return header

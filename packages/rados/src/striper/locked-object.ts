@@ -95,7 +95,12 @@ export class LockedObject {
     const bytes = into?.subarray(0, length).fill(0) ?? Buffer.alloc(length)
     let missing = 0
     await forEachConcurrent(toObjects(this.#header.layout, { offset, length }), async part => {
-      const options = { offset: part.offset, length: part.length, into: bytes.subarray(part.at - offset), ...this.#op }
+      const options = {
+        offset: part.offset,
+        length: part.length,
+        into: bytes.subarray(part.logicalOffset - offset),
+        ...this.#op
+      }
       const found = await ignoreErrno('ENOENT', this.#pool.read(oidOf(this.#name, part.object), options))
       if (found === undefined) missing++
     })
@@ -122,7 +127,7 @@ export class LockedObject {
     this.#checkSize(size)
     if (size < this.size) {
       const { layout } = this.#header
-      await this.#downTo(Math.floor(size / periodOf(layout)) * layout.count, (oid, object) => {
+      await this.#downTo(Math.floor(size / periodOf(layout)) * layout.stripeCount, (oid, object) => {
         const left = bytesIn(layout, object, size)
         if (left > 0) return this.#pool.truncate(oid, left, this.#op)
         // Pools with erasure codes replace objects, but do not cut them.
@@ -149,7 +154,7 @@ export class LockedObject {
 
   async #put(bytes: Uint8Array, offset: number): Promise<void> {
     await forEachConcurrent(toObjects(this.#header.layout, { offset, length: bytes.length }), part => {
-      const data = bytes.subarray(part.at - offset, part.at - offset + part.length)
+      const data = bytes.subarray(part.logicalOffset - offset, part.logicalOffset - offset + part.length)
       return this.#pool.write(oidOf(this.#name, part.object), data, { offset: part.offset, ...this.#op })
     })
   }
@@ -181,7 +186,7 @@ export class LockedObject {
 
 /** How many of the first `size` bytes are in this object. */
 function bytesIn(layout: Layout, object: number, size: number): number {
-  const { unit, count } = layout
+  const { stripeUnit: unit, stripeCount: count } = layout
   const inPeriod = clamp(size - Math.floor(object / count) * periodOf(layout), periodOf(layout))
   const stripe = unit * count
   return Math.floor(inPeriod / stripe) * unit + clamp((inPeriod % stripe) - (object % count) * unit, unit)

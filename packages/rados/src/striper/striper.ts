@@ -23,7 +23,11 @@ import type { Access } from './locked-object.js'
 /** The default of libradosstriper. */
 const OBJECT_SIZE = 4 * 1024 * 1024
 
-const layoutKinds = { objectSize: 'number', unit: 'number', count: 'number' } as const satisfies OptionKinds<Layout>
+const layoutKinds = {
+  objectSize: 'number',
+  stripeUnit: 'number',
+  stripeCount: 'number'
+} as const satisfies OptionKinds<Layout>
 
 /** Options of `Striper#read()`, as those of `Pool#read()`. The read policy is that of the Pool. */
 export type StripedReadOptions<E extends Encoding = undefined> = Omit<ReadOptions<E>, 'readPolicy' | 'ordered'>
@@ -53,17 +57,17 @@ export class Striper {
 
   /**
    * @param layout for new objects; others keep their own. Default: objects of 4 MiB, filled one after the other
-   * @throws RangeError unless `unit` is a multiple of 64 KiB, and `objectSize` a multiple of `unit`
+   * @throws RangeError unless `stripeUnit` is a multiple of 64 KiB, and `objectSize` a multiple of `stripeUnit`
    */
   constructor(pool: Pool, layout: Partial<Layout> = {}) {
     if (!(pool instanceof Pool)) throw new TypeError('A Striper needs a Pool: await rados.openPool(name)')
     checkOptions(layout, layoutKinds, 'new Striper')
-    const { objectSize = OBJECT_SIZE, unit = objectSize, count = 1 } = layout
+    const { objectSize = OBJECT_SIZE, stripeUnit = objectSize, stripeCount = 1 } = layout
     this.#pool = pool
-    this.#layout = { objectSize, unit, count }
+    this.#layout = { objectSize, stripeUnit, stripeCount }
     const mistake = mistakeIn(this.#layout)
     if (mistake !== undefined) throw new RangeError(`${mistake[0]} must be ${mistake[1]}`)
-    if (objectSize % unit !== 0) throw new RangeError('objectSize must be a multiple of unit')
+    if (objectSize % stripeUnit !== 0) throw new RangeError('objectSize must be a multiple of stripeUnit')
   }
 
   /**
@@ -198,13 +202,13 @@ export class Striper {
 
   /** Makes an empty object, unless there is one. */
   async #create(pool: Pool, name: string, options?: OpOptions): Promise<void> {
-    const { objectSize, unit, count } = this.#layout
+    const { objectSize, stripeUnit, stripeCount } = this.#layout
     const create = pool
       .writeOp(oidOf(name, 0))
       .create({ exclusive: true })
       .setXattr(layoutAttributes.objectSize, String(objectSize))
-      .setXattr(layoutAttributes.unit, String(unit))
-      .setXattr(layoutAttributes.count, String(count))
+      .setXattr(layoutAttributes.stripeUnit, String(stripeUnit))
+      .setXattr(layoutAttributes.stripeCount, String(stripeCount))
       .setXattr(SIZE, '0')
     await ignoreErrno('EEXIST', create.run(options))
   }

@@ -95,7 +95,7 @@ for (const release of releasesUnderTest()) {
       const mine = await two.lock('job', 'worker')
       await new Promise(resolve => lock.signal.addEventListener('abort', resolve, { once: true }))
       expect(lock.signal.reason).to.be.instanceOf(LockLostError)
-      expect(await failure(lock.release())).to.equal('ENOLCK')
+      expect(await failure(lock.release())).to.equal('ERR_CEPH_RADOS_LOCK_LOST')
       await mine.release()
     })
 

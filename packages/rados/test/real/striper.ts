@@ -8,7 +8,7 @@ import type { Pool } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const UNIT = 65_536
-const layout = { objectSize: 2 * UNIT, unit: UNIT, count: 3 }
+const layout = { objectSize: 2 * UNIT, stripeUnit: UNIT, stripeCount: 3 }
 const FIRST = 'a.0000000000000000'
 
 const noise = (length: number): Buffer => createHash('shake128', { outputLength: length }).update(`${length}`).digest()
@@ -84,7 +84,7 @@ export function describeStriper(
 
     it('reads what rados writes with a unit that does not divide the objects', async () => {
       for (const count of [1, 2]) {
-        const odd = new Striper(pool, { objectSize: 3 * UNIT, count })
+        const odd = new Striper(pool, { objectSize: 3 * UNIT, stripeCount: count })
         await odd.setXattr(`a${count}`, 'striper.layout.stripe_unit', `${2 * UNIT}`)
         await rados(`put a${count} - --offset 1`, noise(7 * UNIT))
         expect(digest(await striper.read(`a${count}`, { offset: 1 }))).to.equal(digest(noise(7 * UNIT)))
@@ -133,7 +133,7 @@ export function describeStriper(
       expect(Buffer.from(await striper.read('b')).toString()).to.equal('hgfedcba')
     })
 
-    for (const method of ['lock', 'xattrs', 'remove', 'write'] as const) {
+    for (const method of ['lock', 'getXattrs', 'remove', 'write'] as const) {
       it(`leaves no lock and no lost objects when it is interrupted in pool.${method}()`, async () => {
         await other.writeFull('a', noise(9 * UNIT))
         const stop = new AbortController()
@@ -200,16 +200,16 @@ export function describeStriper(
         ['ENOENT', () => striper.truncate('a', 1)],
         ['TypeError', () => striper.writeFull(undefined as never, 'x')],
         ['TypeError', () => striper.append('a', 5 as never)],
-        ['TypeError', () => striper.write('a', 'x', undefined as never)],
+        ['TypeError', () => striper.write('a', 'x', 5 as never)],
         ['TypeError', () => striper.setXattr('a', 'b', null as never)],
         ['RangeError', () => striper.read('a', { length: -1 })],
         ['did you mean timeout', () => striper.writeFull('a', 'x', { timout: 1 } as never)]
       ] as const
       for (const [says, call] of calls) expect(String(await failure(call()))).to.include(says)
-      for (const wrong of [{ unit: 4096 }, { count: 0 }, { unit: 3 * UNIT }]) {
+      for (const wrong of [{ stripeUnit: 4096 }, { stripeCount: 0 }, { stripeUnit: 3 * UNIT }]) {
         expect(() => new Striper(pool, wrong)).to.throw(RangeError)
       }
-      expect(() => new Striper(pool, { stripeCount: 2 } as never)).to.throw('stripeCount')
+      expect(() => new Striper(pool, { count: 2 } as never)).to.throw(TypeError, 'option count: unknown')
       expect(() => new Striper('data' as never)).to.throw(TypeError)
       expect(await partsOf('')).to.deep.equal([])
     })
