@@ -222,6 +222,7 @@ for (const release of releasesUnderTest()) {
     })
 
     it('fail with errors that name the image or the snapshot, and no RADOS object', async () => {
+      await rbd.create('other/taken', 4096)
       const image = await rbd.create('other/named', 4096)
       await image.createSnapshot('s')
       for (const [call, code, spec] of [
@@ -233,7 +234,7 @@ for (const release of releasesUnderTest()) {
         [() => image.exportDiff({ from: 'monday' }).toArray(), 'ENOENT', 'other/named@monday'],
         [() => image.at('s').resize(8192), 'EROFS', 'other/named@s'],
         [() => image.at('s').createSnapshot('t'), 'EROFS', 'other/named@s'],
-        [() => image.at('s').clone('rbd/busy'), 'EEXIST', 'rbd/busy']
+        [() => image.at('s').clone('other/taken'), 'EEXIST', 'other/taken']
       ] as const) {
         const error = await rejectionOf(call())
         expect(error, String(call)).to.include({ code })
