@@ -23,6 +23,7 @@ const STATUS = /HEALTH_OK[^]*mgr: x\(active[^]*3 osds: 3 up[^]*objects: 72 objec
 const outputs: Readonly<Record<string, RegExp>> = {
   status: STATUS,
   '-c demo/ceph.conf status': STATUS,
+  'top --help': /^usage: cephwire top/im,
   doctor: /3 of 3 are up[^]*All is well/,
   'osd pool create k8s 32': /pool 'k8s' created/,
   'rados df': /^data +18 MiB +14 [^]*^total_objects +72$/m,
@@ -36,6 +37,13 @@ const outputs: Readonly<Record<string, RegExp>> = {
 const endlessOutputs: Readonly<Record<string, RegExp>> = {
   top: /HEALTH_OK[^]*96 active\+clean/,
   'watch health': /health HEALTH_OK/
+}
+
+/** The output of the first program of each README that uses the demo's pools. */
+const programOutputs: Readonly<Record<string, RegExp>> = {
+  'README.md': /\nosdmap \d+\nrbd 3 32\nvms 3 32\ndata 3 32\n$/,
+  'packages/rados/README.md': /^hello world\n11 bytes\n$/,
+  'packages/rbd/README.md': /^db: 67108864 of 536870912 bytes, 1 snapshots\nweb: 83886080 of 268435456 bytes/
 }
 
 for (const document of ['README.md', 'packages/cephwire/README.md']) {
@@ -113,11 +121,11 @@ for (const document of ['README.md', 'packages/cephwire/README.md']) {
       }).timeout(30_000)
     }
 
-    for (const program of programsOf(read(document)).slice(0, 1)) {
-      it(`the first program of ${document} prints the pools of the demo cluster`, async () => {
-        const { code, stdout, stderr } = await runProgram(program, { env }).ended
+    for (const [readme, output] of Object.entries(document === 'README.md' ? programOutputs : {})) {
+      it(`the first program of ${readme} works on the demo cluster`, async () => {
+        const { code, stdout, stderr } = await runProgram(programsOf(read(readme))[0]!, { env }).ended
         expect([code, stderr]).to.deep.equal([0, ''])
-        expect(stdout).to.match(/\nosdmap \d+\nrbd 3 32\nvms 3 32\ndata 3 32\n$/)
+        expect(stdout).to.match(output)
       }).timeout(60_000)
     }
   })
