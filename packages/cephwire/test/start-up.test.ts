@@ -15,6 +15,7 @@ const lazy = [
   /^packages\/mon-client\/src\/(daemons\/(?!target)|watch\/decoded-maps|config\/generated\/)/,
   /^packages\/commands\/src\/(described|line|words\/)/,
   /^packages\/cli\/src\/(argparse\/(?!flags)|terminal\/(?!escape|progress)|(completion|daemonperf|decode|doctor|mcp|pcap|top|watch)\/)/,
+  /^packages\/cli\/src\/(command-table|help\/(?!typos))/,
   /^node_modules\/(?!buffer-layout\/)/
 ]
 

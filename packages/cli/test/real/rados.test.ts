@@ -322,12 +322,13 @@ for (const release of releasesUnderTest()) {
         const path = (name: string): string => join(cluster.dir, `rados-${name}`)
         for (const name of ['name', 'key', 'value']) await writeFile(path(name), `${name}\xff\n`, 'latin1')
         const place = ['-p', pools.own, '-N', 'files']
-        const files = [...place, '--obj-name-file', path('name'), '--omap-key-file', path('key')]
+        const object = [...place, '--obj-name-file', path('name')]
+        const files = [...object, '--omap-key-file', path('key')]
         await own([...files, 'setomapval', '--input-file', path('value')])
         const { stdout } = await theirs([...files, 'getomapval'])
         expect(stdout).to.include('|value..|')
         expect(await own([...files, 'getomapval'])).to.include({ stdout })
-        await own([...files, 'setomapheader', '--input-file', path('value')])
+        await own([...object, 'setomapheader', '--input-file', path('value')])
         expect((await theirs([...files, 'getomapheader'])).stdout).to.include('|value..|')
         await Promise.all([own([...place, 'ls', '-o', path('own')]), theirs([...place, 'ls', '-o', path('theirs')])])
         expect(await readFile(path('own'))).to.deep.equal(await readFile(path('theirs')))
