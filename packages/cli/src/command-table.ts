@@ -176,12 +176,13 @@ export const commandTable = {
     usage: ['[FLAGS]'],
     description: [
       'Runs a cluster in this process until ^C. Writes ceph.conf and a keyring into a directory, and prints one line ' +
-        'of JSON when the cluster is ready.'
+        'of JSON when the cluster is ready.',
+      'The cluster starts with a manager, OSDs, pools and objects unless --empty is given.'
     ],
     flags: {
       monitors: { value: 'N', help: 'Number of monitors. Default: 1' },
       osds: { value: 'N', help: 'Number of OSDs. Default: 3, or none with --empty' },
-      empty: { help: 'Start without the manager, OSDs, pools and objects of the demo' },
+      empty: { help: 'Start with monitors only' },
       dir: { value: 'DIR', help: 'Directory for ceph.conf and the keyring. Default: cephwire-test-monitor' },
       listen: { value: '[ADDRESS:]PORT', help: 'Address to listen on. Default: free ports on 127.0.0.1' },
       port: { value: 'PORT', help: 'Port of the first monitor' },
