@@ -86,6 +86,8 @@ describe('In a full pool', () => {
         return received++ === 0
       }
     }
+    // Checking the faults has read the getter.
+    received = 0
     const dropped = rejectionOf(pool.append('a', 'stale'))
     await pool.remove('a')
     for (const connection of osd.connections) connection.destroy()
