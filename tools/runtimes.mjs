@@ -44,7 +44,7 @@ const tests = dialOptions => ({
     ${body.replace('JSON.parse(process.env.OPTIONS)', '{ ...JSON.parse(process.env.OPTIONS), ...dialOptions }')}
     for (const msMode of ['secure', 'crc', 'legacy']) {
       const rados = await connectRados({ ...options, msMode })
-      const pool = await rados.pool('data')
+      const pool = await rados.openPool('data')
       const data = Buffer.alloc(3_000_000, msMode + '!')
       await pool.writeFull('object', data)
       if (!data.equals(await pool.read('object'))) throw new Error('The object differs in mode ' + msMode)

@@ -26,7 +26,7 @@ export function webStreamTransport(pair: WebStreamPair, remote: EntityAddr): Tra
         else if (ArrayBuffer.isView(bytes)) received.push(bytes)
         else destroy(bytes)
       },
-      (error: Error | undefined) => destroy(error)
+      (error: unknown) => destroy(error as Error | undefined)
     ))
   }
 
@@ -55,7 +55,7 @@ export function webStreamTransport(pair: WebStreamPair, remote: EntityAddr): Tra
         // A copy, because a sink may keep the chunk or transfer its memory.
         writer.write(new Uint8Array(bytes)).then(
           () => done(),
-          (error: Error | undefined) => done(error ?? closedError())
+          (error: unknown) => done((error as Error | undefined) ?? closedError())
         )
       }),
     async end() {
