@@ -16,6 +16,7 @@ import { Assistant } from './support/mcp.js'
 import { aliases, loadOptions, radosOptionKinds } from './support/option-tables.js'
 import type { OptionKind } from '@cephwire/internal'
 import type { TestCluster } from '@cephwire/test-monitor'
+import type { AnyTool } from '../src/argparse/tool-line.js'
 
 /** No run of this many characters of a key may appear in any output. */
 const LEAK_LENGTH = 12
@@ -214,7 +215,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
     it('does not leak from any flag of rados and rbd', async () => {
       const lines = { rados: ['-p', 'rbd', 'stat', 'missing'], rbd: ['info', 'missing'] }
       for (const [name, load] of Object.entries(tools)) {
-        const { valued, switches } = await load()
+        const { valued, switches }: AnyTool = await load()
         const flags = [
           ...Object.values({ ...valued, ...switches }).map(all => all.at(-1)!),
           ...Object.keys(aliases),

@@ -51,10 +51,11 @@ function commandPage({ table, placeholders, flags }: ToolHelp, name: string, com
   const spellings = { ...tool.valued, ...tool.switches }
   const used: readonly string[] = command.args.match(/[A-Z]+/g) ?? []
   const otherNames = Object.keys(aliases).filter(alias => aliases[alias] === name)
+  const overrides: Readonly<Record<string, string | undefined>> = command.flagHelp ?? {}
   const flagRows = command.flags.map(flag => {
     const { value, help } = flags[flag]!
     const shown = tool.choices[flag] ?? value
-    const text = command.flagHelp?.[flag] ?? help
+    const text = overrides[flag] ?? help
     return flagRow(spellings[flag]!, shown === undefined ? { help: text } : { value: shown, help: text })
   })
   return {
