@@ -55,7 +55,8 @@ export function joinRequest(
     checkOptions(options, opKinds, method)
     return waitFor(request(options?.timeout), options?.signal)
   } catch (error) {
-    return Promise.reject(error as Error)
+    const invalid = error as Error
+    return Promise.reject(invalid)
   }
 }
 

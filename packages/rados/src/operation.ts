@@ -81,7 +81,7 @@ export interface OpResult<Results extends Many> extends WriteResult {
 }
 
 /** Adds a step without a result. Not a method, since a protected method would be public at run time. */
-let withStep: <Op extends object>(op: Op, step: Step<undefined>) => Op
+let withStep: <Results extends Many>(op: WriteOp<Results>, step: Step<undefined>) => WriteOp<Results>
 
 /** Immutable list of steps on one object. Each method returns a new operation with one more step. */
 abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends Many> {
@@ -91,7 +91,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   readonly #asked: readonly number[]
 
   static {
-    withStep = (op, step) => (op as unknown as ObjectOp<'write', unknown, []>).#act(step) as typeof op
+    withStep = (op, step) => op.#act(step)
   }
 
   /** @internal use Pool#readOp() or Pool#writeOp() */

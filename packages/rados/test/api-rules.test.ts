@@ -110,7 +110,7 @@ describe('the API conventions in @cephwire/rados', () => {
         refused: ['ENOENT', () => rados.deletePool('none')]
       },
       keepOpen: { exempt: 'it runs a function of the caller, and takes no options' },
-      iterate: { exempt: 'it runs a function of the caller, and takes no options' },
+      iterate: { call: (_, options) => rados.iterate(inner => inner.bind(pool).list(), options) },
       bind: plain(() => rados.bind(pool)),
       close: { call: (_, options) => withOwn(own => own.close(options)) },
       destroy: plain(() => withOwn(own => own.destroy()))

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { tracingChannel } from 'node:diagnostics_channel'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
 import { rejectionOf } from './support/errors.js'
@@ -8,7 +8,7 @@ import type { RadosOpTrace } from '@cephwire/rados'
 
 describe('the tracing channel ceph:rados:op', () => {
   const fixture = useFixture()
-  const channel = tracingChannel('ceph:rados:op')
+  const channel = 'tracing:ceph:rados:op:start'
   const caller = new AsyncLocalStorage<string>()
   const started: RadosOpTrace[] = []
   const callers: (string | undefined)[] = []
@@ -19,11 +19,11 @@ describe('the tracing channel ceph:rados:op', () => {
 
   async function open(): ReturnType<typeof fixture.open> {
     const opened = await fixture.open()
-    channel.start.subscribe(onStart)
+    subscribe(channel, onStart)
     return opened
   }
   afterEach(() => {
-    channel.start.unsubscribe(onStart)
+    unsubscribe(channel, onStart)
     caller.disable()
     started.length = callers.length = 0
   })
