@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { mkdir, rm, rmdir } from 'node:fs/promises'
+import { mkdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { checkOptions, optionError } from '@cephwire/internal'
 import { checkDirectory, CONF_FILES } from './conf.js'
@@ -56,6 +56,7 @@ export async function runTestMonitor(init: RunTestMonitorOptions): Promise<never
   signal.throwIfAborted()
   const cluster = await createTestMonitor(options)
   try {
+    const { monHost } = cluster
     const made = await mkdir(directory, { recursive: true })
     try {
       const conf = await cluster.writeConf(directory)
@@ -72,15 +73,21 @@ export async function runTestMonitor(init: RunTestMonitorOptions): Promise<never
       if (!signal.aborted) await once(signal, 'abort')
       throw signal.reason
     } finally {
-      await removeConf(directory, made)
+      await removeConf(directory, made, monHost)
     }
   } finally {
     await cluster.destroy()
   }
 }
 
-/** @param made the topmost directory that was created for `dir`, if any */
-async function removeConf(dir: string, made: string | undefined): Promise<void> {
+/**
+ * Removes the files, unless another test monitor has replaced them with its own.
+ *
+ * @param made the topmost directory that was created for `dir`, if any
+ */
+async function removeConf(dir: string, made: string | undefined, monHost: string): Promise<void> {
+  const conf = await readFile(join(dir, 'ceph.conf'), 'utf8').catch(() => '')
+  if (conf.includes('mon_host = ') && !conf.includes(`mon_host = ${monHost}\n`)) return
   for (const name of [...CONF_FILES].reverse()) await rm(join(dir, name), { force: true })
   // A directory that has other files stays.
   if (made === undefined) return

@@ -50,6 +50,25 @@ describe('runTestMonitor()', () => {
     expect(await readdir(dir)).to.deep.equal(['theirs'])
   })
 
+  it('leaves the files of a second test monitor that was started in the same directory', async () => {
+    const dir = join(parent, 'shared')
+    const start = async (): Promise<() => Promise<unknown>> => {
+      const end = new AbortController()
+      let ended: Promise<unknown>
+      await new Promise(print => (ended = rejection(runTestMonitor({ dir, signal: end.signal, print }))))
+      return () => {
+        end.abort()
+        return ended
+      }
+    }
+    const [stopFirst, stopSecond] = [await start(), await start()]
+    await stopFirst()
+    const left = await readdir(dir).catch(() => [])
+    await stopSecond()
+    expect(left).to.have.members(['ceph.conf', 'keyring'])
+    expect(await readdir(dir)).to.deep.equal([])
+  })
+
   it('does not touch a ceph.conf or a keyring that it has not written', async () => {
     const signal = AbortSignal.abort()
     const print = (): void => undefined
