@@ -40,8 +40,8 @@ export function resolveProxy(flag: string | undefined, env: Environment, warn: (
   if (flag === undefined && !/^\s*socks/i.test(text)) return ignoredProxy(source, isExempt, warn)
   const server = parseSocksUrl(text)
   if (server === undefined) {
-    // The value is not quoted: it may contain a password.
-    const expected = 'expected socks5://[USER:PASSWORD@]HOST[:PORT]'
+    // The value is not quoted: it may contain a password. USER:PASSWORD@ in the pattern would be redacted like a real one.
+    const expected = 'expected socks5://HOST[:PORT]'
     if (flag !== undefined) throw new UsageError(`argument --proxy: ${expected} or none`)
     throw new ProxyError(`Invalid ${source}: ${expected}. Pass --proxy none to connect directly`)
   }

@@ -122,7 +122,9 @@ describe('--proxy and ALL_PROXY', () => {
     for (const url of ['', '127.0.0.1:1080', 'http://h:1', 'socks4://h:1', 'socks5://', 'socks5://u:1/w0rd@h']) {
       const { code, stderr } = await cephwire(`--proxy=${url} fsid`)
       expect(code, url).to.equal(2)
-      expect(stderr, url).to.include('argument --proxy: expected socks5://').and.to.not.include('w0rd')
+      expect(stderr, url)
+        .to.include('argument --proxy: expected socks5://HOST[:PORT] or none')
+        .and.to.not.include('w0rd')
     }
     const { code, stderr } = await cephwire('fsid', { ALL_PROXY: 'socks4://h:1' })
     expect([code, stderr.slice(0, 24)]).to.deep.equal([1, 'Error: Invalid ALL_PROXY'])
