@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, '../..')
 const APP = `
 import { createServer } from 'node:http'
 import { createHandler } from './dist/index.js'
-const server = createServer(createHandler({})).listen(0, '127.0.0.1', async () => {
+const server = createServer(createHandler({ onChange() {} })).listen(0, '127.0.0.1', async () => {
   console.log(await (await fetch('http://127.0.0.1:' + server.address().port)).text())
   process.exit()
 })`

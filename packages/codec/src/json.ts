@@ -68,7 +68,9 @@ function write(value: unknown, newline: string, indent: string): string {
   const items = isList
     ? json.map(item => inner + write(item, inner, indent))
     : Object.entries(json).flatMap(([name, item]) =>
-        item === undefined ? [] : [inner + scalar(name) + colon + write(item, inner, indent)]
+        item === undefined || typeof item === 'function'
+          ? []
+          : [inner + scalar(name) + colon + write(item, inner, indent)]
       )
   const text = items.length === 0 ? '' : items.join(',') + newline
   return isList ? `[${text}]` : `{${text}}`

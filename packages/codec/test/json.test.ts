@@ -31,6 +31,10 @@ describe('stringifyJson()', () => {
     expect(stringifyJson([Buffer.from('hi'), Uint8Array.of(255)])).to.equal('["aGk=","/w=="]')
   })
 
+  it('leaves out methods, as JSON.stringify does', () => {
+    expect(stringifyJson({ code: 0, text: () => '' })).to.equal('{"code":0}')
+  })
+
   it('writes all digits, and leaves out what is undefined', () => {
     expect(stringifyJson({ a: MAX, b: undefined, c: [null, true, 1.5, {}] })).to.equal(
       '{"a":18446744073709551615,"c":[null,true,1.5,{}]}'

@@ -52,6 +52,20 @@ export function checkOptions(options: unknown, kinds: Kinds, method: string): vo
   if (wrong !== undefined) throw optionError(method, wrong)
 }
 
+/**
+ * Validates an argument that must be an object of this project, by a method that only such an object has. `instanceof` would
+ * refuse an object from a second copy of its package.
+ *
+ * @param expected description for the message, such as `a MonClient`
+ * @throws TypeError
+ */
+export function checkInstance(value: unknown, member: string, expected: string, method: string): void {
+  const object = value as Readonly<Record<string, unknown>> | null | undefined
+  if (typeof object?.[member] === 'function') return
+  const hint = typeof object?.['then'] === 'function' ? ', not a promise: await it' : ''
+  throw Object.assign(new TypeError(`${method}(): expected ${expected}${hint}`), { code: 'ERR_INVALID_ARG_TYPE' })
+}
+
 /** Creates the TypeError or RangeError for an invalid option. */
 export function optionError(method: string, { option, message, code }: WrongOption): TypeError | RangeError {
   const subject = option === 'options' ? 'options' : `option ${option}`
@@ -67,7 +81,10 @@ export function optionError(method: string, { option, message, code }: WrongOpti
  */
 export function wrongOption(options: unknown, kinds: Kinds, exact = false): WrongOption | undefined {
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
-    return { option: 'options', message: `expected an object, not ${nameOf(options)}`, code: 'ERR_INVALID_ARG_TYPE' }
+    // node:fs takes an encoding in place of the options.
+    const isEncoding = typeof options === 'string' && 'encoding' in kinds && isOf('encoding', options)
+    const message = `expected an object, not ${isEncoding ? `an encoding: pass { encoding: '${options}' }` : nameOf(options)}`
+    return { option: 'options', message, code: 'ERR_INVALID_ARG_TYPE' }
   }
   // These have no enumerable keys, or only indexes, and would pass for an empty options object.
   if (isOf('signal', options) || ArrayBuffer.isView(options)) {

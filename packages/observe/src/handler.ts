@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import { isError } from '@cephwire/codec'
-import { checkOptions, optionError } from '@cephwire/internal'
+import { checkInstance, checkOptions, optionError } from '@cephwire/internal'
 import { formatMetrics } from './metrics.js'
 import { staleReason } from './model.js'
 import { loadPage } from './page.js'
@@ -55,9 +55,10 @@ const METRICS = 'text/plain; version=0.0.4; charset=utf-8'
  * Returns a read-only request listener that serves a live page at `/`, Prometheus metrics at `/metrics`, the model as JSON at
  * `/state`, a liveness probe at `/healthz` and a readiness probe at `/readyz`.
  *
- * @throws TypeError for an invalid option
+ * @throws TypeError for an invalid observation or option
  */
 export function createHandler(observation: Observation, options: HandlerOptions = {}): Handler {
+  checkInstance(observation, 'onChange', 'an Observation, from observe()', 'createHandler')
   checkHandlerOptions(options)
   const { base = '', hosts = [], onError = warn } = options
   // Node's server does not catch: an exception from a request listener would end the process.

@@ -1,5 +1,5 @@
 import { formatAuthEntity } from '@cephwire/auth'
-import { checkOptions, onAbort } from '@cephwire/internal'
+import { checkInstance, checkOptions, onAbort } from '@cephwire/internal'
 import { logTag } from '@cephwire/messages'
 import { Known, logKey } from './known.js'
 import { STALE_AFTER_MS } from './model.js'
@@ -49,10 +49,11 @@ export interface Observation extends AsyncDisposable {
  * Starts to follow a cluster: subscribes to its maps, health and log, and polls the usage. The observation continues without a
  * manager and across monitor failovers. It needs the caps `mon 'allow r'`. Close it before the client.
  *
- * @throws TypeError for an invalid option
+ * @throws TypeError for an invalid client or option
  * @throws the signal's reason if the signal is already aborted
  */
 export function observe(client: MonClient, options: ObserveOptions = {}): Observation {
+  checkInstance(client, 'watchState', 'a MonClient, such as rados.mon', 'observe')
   checkOptions(options, optionKinds, 'observe')
   const { signal, now = Date.now } = options
   signal?.throwIfAborted()

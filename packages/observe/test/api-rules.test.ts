@@ -83,6 +83,12 @@ describe('the API conventions in @cephwire/observe', () => {
     await observation.ended
   })
 
+  it('observe() and createHandler() refuse another object as their first argument', () => {
+    expect(() => api.observe({ mon: client } as never)).to.throw(TypeError, 'expected a MonClient')
+    expect(() => api.observe(Promise.resolve(client) as never)).to.throw(TypeError, 'not a promise: await it')
+    expect(() => api.createHandler(client as never)).to.throw(TypeError, 'expected an Observation')
+  })
+
   it('createHandler() refuses a base or hosts that would match no request', () => {
     for (const options of [{ base: 'ceph' }, { base: '/ceph/' }, { hosts: 'ceph' }, { hosts: [1] }, { hosts: {} }]) {
       expect(() => api.createHandler(observation, options as never)).to.throw(TypeError, Object.keys(options)[0])

@@ -168,9 +168,11 @@ export class Pool {
   /**
    * Copies an object with its xattrs and omap to the object `to` of this pool. The OSDs transfer the data among themselves.
    *
+   * @param from name of an object of this pool, or an object of another pool
    * @throws RadosError with ENOENT if the source does not exist, with EINVAL if it is the target; PoolNotFoundError
    */
-  async copy(from: CopySource, to: string, options?: WriteOpOptions): Promise<WriteResult> {
+  async copy(from: string | CopySource, to: string, options?: WriteOpOptions): Promise<WriteResult> {
+    if (typeof from === 'string') from = { oid: from }
     checkOptions(from, sourceKinds, 'pool.copy')
     checkOptions(options, kinds.writeOpKinds, 'pool.copy')
     const { oid, pool = this } = from

@@ -6,6 +6,34 @@ import { rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 import type { Readable } from 'node:stream'
 
+describe('Arguments that a user of node:fs may guess', () => {
+  const fixture = useFixture()
+
+  it('copy() takes the name of the source', async () => {
+    const { pool } = await fixture.open()
+    await pool.writeFull('a', 'text')
+    await pool.copy('a', 'b')
+    expect(await pool.read('b', { encoding: 'utf8' })).to.equal('text')
+  })
+
+  it('a missing or misshapen argument is a TypeError that says what to pass', async () => {
+    const { pool } = await fixture.open()
+    await pool.setOmap('a', [['k', 'v']])
+    const calls: readonly (readonly [() => Promise<unknown>, string])[] = [
+      [() => pool.read('a', 'utf8' as never), "pass { encoding: 'utf8' }"],
+      [() => pool.getOmap('a', undefined as never), 'listOmap()'],
+      [() => pool.removeOmap('a', undefined as never), 'clearOmap()'],
+      [() => pool.setOmap('a', { k: 'v' } as never), 'Object.entries()'],
+      [() => pool.setOmap('a', ['key', 'value'] as never), '[key, value] pairs'],
+      [() => pool.truncate('a', undefined as never), 'The size must be a number']
+    ]
+    for (const [call, text] of calls) {
+      const error = await call().catch((error: unknown) => error)
+      expect(error, text).to.be.instanceOf(TypeError).with.property('message').that.includes(text)
+    }
+  })
+})
+
 describe('Options of reads', () => {
   const fixture = useFixture()
 

@@ -50,13 +50,20 @@ const AHEAD = 6
 /** Reads in one operation. */
 const STEPS = 128
 
+/** Maximum size of a read without `length`, as for `fs.readFile()`. */
+const MAX_WHOLE_READ_BYTES = 2 ** 31
+
 /**
  * Returns the zero-filled memory that `Image#read()` reads into.
  *
  * @param available bytes from the offset to the end of the image
- * @throws TypeError if `into` is not a buffer
+ * @throws TypeError if `into` is not a buffer; RangeError for more than 2 GiB without `length`
  */
 export function readTarget({ length = Infinity, into }: ReadOptions<Encoding>, available: number): Buffer {
+  if (into === undefined && length === Infinity && available > MAX_WHOLE_READ_BYTES) {
+    const message = `required to read more than 2 GiB (${available} bytes): give a range, or use createReadStream()`
+    throw optionError('image.read', { option: 'length', message, code: 'ERR_OUT_OF_RANGE' })
+  }
   if (into === undefined) return Buffer.alloc(Math.min(length, available))
   if (!ArrayBuffer.isView(into)) {
     const message = 'expected a Buffer, TypedArray or DataView'

@@ -42,14 +42,14 @@ export interface ListMetadataOptions<E extends Encoding = undefined> extends OpO
 export interface ReadOptions<E extends Encoding = undefined> extends OpOptions, EncodingOptions<E> {
   /** Position of the first byte. Default: 0. */
   readonly offset?: number | undefined
-  /** Maximum number of bytes. Default: up to the end of the image. */
+  /** Maximum number of bytes. Default: up to the end of the image, which must then be at most 2 GiB away. */
   readonly length?: number | undefined
   /** Buffer to read into, which also limits the length. The result is a view of it. */
   readonly into?: ArrayBufferView | undefined
 }
 
 /** Options of `Image#createReadStream()`. */
-export interface ReadStreamOptions extends OpOptions {
+export interface ReadStreamOptions extends OpOptions, EncodingOptions<Encoding> {
   /** Position of the first byte. Default: 0. */
   readonly start?: number | undefined
   /** Position of the last byte, inclusive. Default: the end of the image. */
@@ -66,7 +66,7 @@ export const readKinds = {
 } as const satisfies OptionKinds<ReadOptions>
 
 export const readStreamKinds = {
-  ...opKinds,
+  ...encodingKinds,
   start: 'size',
   end: 'any'
 } as const satisfies OptionKinds<ReadStreamOptions>

@@ -38,6 +38,23 @@ import type { CreateSnapshotOptions } from './operations.js'
 import type { Destination, Exported } from './output.js'
 import type { NewImageSpec } from './spec.js'
 
+/** The properties of an `Image`, as `toJSON()` returns them. */
+export type ImageProperties = Pick<
+  Image,
+  | 'spec'
+  | 'name'
+  | 'id'
+  | 'size'
+  | 'objectSize'
+  | 'objectCount'
+  | 'objectPrefix'
+  | 'stripe'
+  | 'features'
+  | 'dataPoolId'
+  | 'parent'
+  | 'snapshots'
+>
+
 /**
  * A handle of an image, or of one of its snapshots. The properties show the header as last read: they follow the changes made
  * through this handle, and `refresh()` picks up those of other clients. A handle holds no watch or lock, and needs no closing.
@@ -50,6 +67,15 @@ export class Image {
   #refreshesStarted = 0
   /** Number of the refresh that `#state` comes from. */
   #refreshApplied = 0
+
+  static {
+    // console.log() does not show getters.
+    Object.defineProperty(this.prototype, Symbol.for('nodejs.util.inspect.custom'), {
+      value(this: Image) {
+        return this.toJSON()
+      }
+    })
+  }
 
   /** @internal use Rbd#open() */
   constructor(client: Rados, state: ImageState) {
@@ -119,6 +145,26 @@ export class Image {
     return this.#state.header.snapshots
       .filter(({ kind }) => kind === cls.SnapshotKind.User)
       .map(({ id, name, size, time, protected: isProtected }) => ({ id, name, size, time, protected: isProtected }))
+  }
+
+  /** Returns the properties as a plain object, for `stringifyJson()`. */
+  toJSON(): ImageProperties {
+    const { spec, name, id, size, objectSize, objectCount, objectPrefix, stripe, features } = this
+    const { dataPoolId, parent, snapshots } = this
+    return {
+      spec,
+      name,
+      id,
+      size,
+      objectSize,
+      objectCount,
+      objectPrefix,
+      stripe,
+      features,
+      dataPoolId,
+      parent,
+      snapshots
+    }
   }
 
   /**
@@ -261,12 +307,13 @@ export class Image {
   /** Returns a stream of the bytes from `start` to `end`, inclusive, as `fs.createReadStream()` does. */
   createReadStream(options: ReadStreamOptions = {}): Readable {
     checkOptions(options, readStreamKinds, 'image.createReadStream')
-    const { start = 0, end = Infinity, ...op } = options
+    const { start = 0, end = Infinity, encoding, ...op } = options
     if (!(Number.isSafeInteger(end) || end === Infinity) || end < start) {
       throw outOfRange('image.createReadStream', `option end: expected a whole number of at least start (${start})`)
     }
     const range = { offset: start, length: Math.max(0, Math.min(end + 1, this.size) - start) }
-    return this.#stream('createReadStream', op, state => exportContent(imageAt(state), op, range), range)
+    const stream = this.#stream('createReadStream', op, state => exportContent(imageAt(state), op, range), range)
+    return encoding ? stream.setEncoding(encoding) : stream
   }
 
   /** Iterates over the allocated extents in ascending order, including those of a clone's parents. All other bytes are zeros. */

@@ -2,6 +2,7 @@
 export { Rbd } from './rbd.js'
 export type { ListedImage, ListOptions, TrashedImage } from './rbd.js'
 export { Image } from './image.js'
+export type { ImageProperties } from './image.js'
 export type {
   ListMetadataOptions,
   ParentImage,

@@ -1,6 +1,6 @@
 import { decode, utimeToMillis } from '@cephwire/codec'
 import { blob, map, record, string } from '@cephwire/codec/struct'
-import { checkOptions } from '@cephwire/internal'
+import { checkInstance, checkOptions } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { contextOf, runCall, runIteration } from './call.js'
 import * as cls from './cls-rbd.js'
@@ -55,7 +55,9 @@ const SOURCES = ['user', 'mirroring', 'migration', 'removing', 'user-parent'] as
 export class Rbd {
   readonly #rados: Rados
 
+  /** @throws TypeError unless `rados` is a client of `@cephwire/rados` */
   constructor(rados: Rados) {
+    checkInstance(rados, 'openPool', 'a Rados, from connect() of @cephwire/rados', 'new Rbd')
     this.#rados = rados
   }
 

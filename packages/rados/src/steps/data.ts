@@ -149,7 +149,10 @@ function put(op: number, data: BytesLike, offset: number): Step<undefined> {
   return act(op, extent(offset, bytes.length), bytes)
 }
 
-export const truncate = (size: number): Step<undefined> => act(OsdOpCode.Truncate, extent(size, 0))
+export function truncate(size: number): Step<undefined> {
+  whole(size, 'The size')
+  return act(OsdOpCode.Truncate, extent(size, 0))
+}
 
 /** OSDs of Pacific abort when they are to zero nothing, one after the other. None minds writing nothing. */
 export const zero = (offset: number, length: number): Step<undefined> =>

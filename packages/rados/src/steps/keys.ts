@@ -161,9 +161,20 @@ export const getOmapHeader = <E extends Encoding>(options: WithEncoding<E>): Ste
 export const setOmapHeader = (header: BytesLike): Step<undefined> =>
   act(OsdOpCode.OmapSetHeader, NOTHING, toBytes(header, 'The header'))
 
+const NOT_ENTRIES = 'The entries must be a Map or a list of [key, value] pairs, such as Object.entries() returns'
+
+/** Returns whether a value is an iterable object. A string is iterable too, but over its characters. */
+const isCollection = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && Symbol.iterator in value
+
 export function setOmap(entries: OmapEntries): Step<undefined> {
   const values = new Map<string, Uint8Array>()
-  for (const [key, value] of entries) values.set(key, toBytes(value, 'The value'))
+  if (!isCollection(entries)) throw new TypeError(NOT_ENTRIES)
+  for (const entry of entries) {
+    if (!isCollection(entry)) throw new TypeError(NOT_ENTRIES)
+    const [key, value] = entry
+    values.set(key, toBytes(value, 'The value'))
+  }
   return act(OsdOpCode.OmapSetVals, NOTHING, encode(valuesByKey, values))
 }
 
@@ -175,8 +186,10 @@ export const removeOmapRange = (from: string, to: string): Step<undefined> =>
   act(OsdOpCode.OmapRmKeyRange, NOTHING, encode(omapRmKeyRangeInput, { from, to }))
 
 function encodeKeys(keys: Iterable<string>): Uint8Array {
-  // It can be iterated over, too: over other keys, each of one character.
-  if (typeof keys === 'string') throw new TypeError('The keys must be a list of strings, not a string')
+  if (!isCollection(keys)) {
+    const hint = typeof keys === 'string' ? ', not a string' : '. listOmap() and clearOmap() apply to all keys'
+    throw new TypeError(`The keys must be a list of strings${hint}`)
+  }
   return encode(keySet, new Set(keys))
 }
 

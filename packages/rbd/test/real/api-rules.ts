@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { subscribe, tracingChannel, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
+import { inspect } from 'node:util'
 import * as api from '@cephwire/rbd'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
@@ -82,6 +83,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         dataPoolId: 'property',
         parent: 'property',
         snapshots: 'property',
+        toJSON: { call: image => image.toJSON(), options: 'none' },
         at: { call: image => image.at('monday'), options: 'none', refused: ['ENOENT', image => image.at('none')] },
         refresh: { call: (image, options) => image.refresh(options) },
         listSnapshots: { call: (image, options) => image.listSnapshots(options) },
@@ -172,6 +174,27 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(into.toString()).to.equal('xxlo\0\0xxxx')
       expect(await rejectionOf(image.read({ offset: 1.5 }))).to.be.instanceOf(RangeError)
       expect(await rejectionOf(image.read({ into: [] as never }))).to.be.instanceOf(TypeError)
+    })
+
+    it('createReadStream() takes an encoding', async () => {
+      const chunks = await image.createReadStream({ end: 3, encoding: 'hex' }).toArray()
+      expect(chunks.join('')).to.equal(await image.read({ length: 4, encoding: 'hex' }))
+    })
+
+    it('read() without a length refuses more than 2 GiB', async () => {
+      const large = await rbd.create('other/api/large', 2 ** 31 + 1)
+      const error = await large.read().catch((error: unknown) => error)
+      expect(error).to.be.instanceOf(RangeError).with.property('message').that.includes('createReadStream()')
+    })
+
+    it('stringifyJson() and console.log() show the properties of an image', () => {
+      expect(JSON.parse(api.stringifyJson(image))).to.include({ spec: image.spec, size: image.size })
+      expect(inspect(image)).to.include(`spec: '${image.spec}'`)
+    })
+
+    it('new Rbd() refuses anything but a Rados', () => {
+      expect(() => new api.Rbd(Promise.resolve() as never)).to.throw(TypeError, 'not a promise: await it')
+      expect(() => new api.Rbd({} as never)).to.throw(TypeError, 'expected a Rados')
     })
 
     it('createReadStream() includes `end`, and stops at the end of the image', async () => {
