@@ -20,7 +20,7 @@ describe('Arguments that a user of node:fs may guess', () => {
     const { pool } = await fixture.open()
     await pool.setOmap('a', [['k', 'v']])
     const calls: readonly (readonly [() => Promise<unknown>, string])[] = [
-      [() => pool.read('a', 'utf8' as never), "pass { encoding: 'utf8' }"],
+      [() => pool.read('a', 'utf8'), "pass { encoding: 'utf8' }"],
       [() => pool.getOmap('a', undefined as never), 'listOmap()'],
       [() => pool.removeOmap('a', undefined as never), 'clearOmap()'],
       [() => pool.setOmap('a', { k: 'v' } as never), 'Object.entries()'],

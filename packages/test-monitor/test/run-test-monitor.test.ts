@@ -55,7 +55,9 @@ describe('runTestMonitor()', () => {
     const start = async (): Promise<() => Promise<unknown>> => {
       const end = new AbortController()
       let ended: Promise<unknown>
-      await new Promise(print => (ended = rejection(runTestMonitor({ dir, signal: end.signal, print }))))
+      await new Promise(print => {
+        ended = rejection(runTestMonitor({ dir, signal: end.signal, print }))
+      })
       return () => {
         end.abort()
         return ended
