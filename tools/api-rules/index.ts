@@ -56,7 +56,7 @@ async function settle(call: () => unknown, idle = false): Promise<unknown[]> {
   if (!isIterable(result)) return [result]
   const iterator = result[Symbol.asyncIterator]()
   try {
-    return idle ? [result] : [result, (await iterator.next()).value]
+    return idle ? [result] : [result, (await iterator.next()).value as unknown]
   } finally {
     await iterator.return?.()
   }
@@ -72,7 +72,8 @@ async function dispose(value: unknown): Promise<void> {
   // Disposing of a stream whose iterator has destroyed it rejects with an AbortError.
   if (!isObject(value) || value instanceof Readable) return
   const disposable = value as Partial<AsyncDisposable & Disposable>
-  await (disposable[Symbol.asyncDispose] ?? disposable[Symbol.dispose])?.call(value)
+  if (Symbol.asyncDispose in value) await disposable[Symbol.asyncDispose]?.()
+  else disposable[Symbol.dispose]?.()
 }
 
 function expectDisposable(value: unknown): void {

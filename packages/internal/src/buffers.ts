@@ -4,7 +4,7 @@ export function toBuffer(bytes: Uint8Array): Buffer {
 }
 
 /** Returns a result as the `encoding` option asks: a string if there is one, otherwise a Buffer that shares the memory. */
-export function fromBytes(bytes: Uint8Array, encoding?: undefined | null): Buffer
+export function fromBytes(bytes: Uint8Array, encoding?: null): Buffer
 export function fromBytes(bytes: Uint8Array, encoding: BufferEncoding): string
 export function fromBytes(bytes: Uint8Array, encoding?: BufferEncoding | null): Buffer | string
 export function fromBytes(bytes: Uint8Array, encoding?: BufferEncoding | null): Buffer | string {

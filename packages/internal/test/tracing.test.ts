@@ -1,4 +1,4 @@
-import { channel } from 'node:diagnostics_channel'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { createTracer } from '@cephwire/internal'
 import { expect } from 'chai'
 import { failure } from './failure.js'
@@ -19,9 +19,9 @@ describe('createTracer()', () => {
   it('publishes results and errors to a subscriber of a single event', async () => {
     const seen: unknown[] = []
     const listener = (context: unknown): void => void seen.push(context)
-    const asyncEnd = channel('tracing:ceph:test:asyncEnd')
+    const asyncEnd = 'tracing:ceph:test:asyncEnd'
     const error = new Error('refused')
-    asyncEnd.subscribe(listener)
+    subscribe(asyncEnd, listener)
     try {
       expect(
         await trace(
@@ -38,7 +38,7 @@ describe('createTracer()', () => {
         )
       ).to.equal(error)
     } finally {
-      asyncEnd.unsubscribe(listener)
+      unsubscribe(asyncEnd, listener)
     }
     expect(seen).to.deep.equal([
       { oid: 'a', result: 1 },
