@@ -12,6 +12,18 @@ import type { IntegerKind, Packed, PackedFields, PackedKind } from './packed-fie
 
 export type { Packed, PackedFields, PackedKind } from './packed-fields.js'
 
+/** Reads and writes one integer field of a struct that begins at the start of `buffer`. */
+export interface Accessor<T> {
+  /** @throws RangeError if `buffer` is too short */
+  get(buffer: Buffer): T
+  /**
+   * Checks the range of the value but not its type: a fraction is truncated.
+   *
+   * @throws RangeError if the value is out of range, or `buffer` is too short
+   */
+  set(buffer: Buffer, value: T): void
+}
+
 /** Codec of a fixed-size struct. */
 export interface PackedCodec<F extends PackedFields> extends Codec<Packed<F>> {
   /** Declaration of the struct. */
@@ -32,13 +44,10 @@ export interface PackedCodec<F extends PackedFields> extends Codec<Packed<F>> {
    * @throws CodecError if a field is missing or does not fit its wire type
    */
   toBytes(value: Packed<F>): Uint8Array
-  /**
-   * Encodes a value at the start of `buffer`, for hot paths. Unlike `toBytes()`, it does not validate the value: a missing
-   * field leaves its bytes unchanged, and a fraction is truncated.
-   *
-   * @throws RangeError if an integer is out of range, or `buffer` is too short
-   */
-  encodeInto(value: Partial<Packed<F>>, buffer: Buffer): void
+  /** An accessor for each integer field, for hot paths: several times as fast as decoding or encoding the whole struct. */
+  readonly accessors: {
+    readonly [Name in keyof F as F[Name] extends IntegerKind ? Name : never]: Accessor<Packed<F>[Name]>
+  }
 }
 
 /** Converts between a bigint and two u32. Buffer's own 64-bit methods take several times as long. */
@@ -118,9 +127,10 @@ export function packed<const F extends PackedFields>(fields: F): PackedCodec<F> 
     name,
     validate: isIntegerKind(kind) ? integerValidator(kind) : bytesValidator(kind)
   }))
-  const layout = struct(
-    entries.map(([name, kind]) => (isIntegerKind(kind) ? integerLayouts[kind](name) : blob(spanOf(kind), name)))
+  const layouts = entries.map(([name, kind]) =>
+    isIntegerKind(kind) ? integerLayouts[kind](name) : blob(spanOf(kind), name)
   )
+  const layout = struct(layouts)
   const { span } = layout
   const byteFields = entries.filter(([, kind]) => !isIntegerKind(kind)).map(([name]) => name)
   // Copying a small struct through one Buffer is faster than creating a Buffer view for each call.
@@ -140,10 +150,6 @@ export function packed<const F extends PackedFields>(fields: F): PackedCodec<F> 
     return value as Packed<F>
   }
 
-  function encodeInto(value: Readonly<Record<string, unknown>>, buffer: Buffer): void {
-    layout.encode(byteFields.length === 0 ? value : withBuffers(value, byteFields), buffer, 0)
-  }
-
   /** Returns `scratch`, which is valid until the next call. */
   function encodeToScratch(value: Readonly<Record<string, unknown>>): Buffer {
     checkObject('struct', value)
@@ -154,7 +160,7 @@ export function packed<const F extends PackedFields>(fields: F): PackedCodec<F> 
         throw encodingError(error, name)
       }
     }
-    encodeInto(value, scratch)
+    layout.encode(byteFields.length === 0 ? value : withBuffers(value, byteFields), scratch, 0)
     return scratch
   }
 
@@ -163,12 +169,21 @@ export function packed<const F extends PackedFields>(fields: F): PackedCodec<F> 
     span,
     offsetOf: field => layout.offsetOf(field),
     decodeAt,
-    encodeInto,
+    accessors: Object.fromEntries(
+      layouts
+        .filter(({ property }) => !byteFields.includes(property))
+        .map(field => [field.property, accessorOf(field, layout.offsetOf(field.property))])
+    ) as PackedCodec<F>['accessors'],
     toBytes: value => new Uint8Array(encodeToScratch(value)),
     decode: r => decodeAt(r.bytes(span)),
     encode: (w, value) => void w.bytes(encodeToScratch(value))
   }
 }
+
+const accessorOf = <T>(field: Layout<T>, offset: number): Accessor<T> => ({
+  get: buffer => field.decode(buffer, offset),
+  set: (buffer, value) => void field.encode(value, buffer, offset)
+})
 
 /** Returns a copy of `value` whose byte arrays are Buffers: buffer-layout's `blob` accepts no other type. */
 function withBuffers(value: Readonly<Record<string, unknown>>, names: readonly string[]): Record<string, unknown> {

@@ -17,6 +17,9 @@ const ANY_KEY = new RegExp(
   'g'
 )
 
+/** Length of the shortest match, a key's header. Most names of commands and options are shorter, and skip the search. */
+const MIN_KEY_LENGTH = 16
+
 /** Returns whether a text contains a cephx key in base64, whole or truncated. */
 export function containsKey(text: string): boolean {
   return text.search(ANY_KEY) >= 0
@@ -24,5 +27,5 @@ export function containsKey(text: string): boolean {
 
 /** Replaces each cephx key in a text with `(a key, hidden)`. Call it before the text is truncated or wrapped. */
 export function redactKeys(text: string): string {
-  return text.replace(ANY_KEY, '(a key, hidden)')
+  return text.length < MIN_KEY_LENGTH ? text : text.replace(ANY_KEY, '(a key, hidden)')
 }

@@ -104,13 +104,16 @@ describe('packed()', () => {
     expect(decoded).to.deep.equal(value)
   })
 
-  it('encodeInto() writes only the given fields, and rejects an integer that is out of range', () => {
+  it('an accessor reads and writes only its own field, and rejects an integer that is out of range', () => {
     const buffer = Buffer.from(bytes)
-    everything.encodeInto({ d: 5n }, buffer)
+    const { b, d, g } = everything.accessors
+    expect([b.get(buffer), d.get(buffer), g.get(buffer)]).to.deep.equal([value.b, value.d, value.g])
+    d.set(buffer, 5n)
     expect(everything.decodeAt(buffer)).to.deep.equal({ ...value, d: 5n })
-    for (const wrong of [{ b: 0x10000 }, { d: -1n }, { d: 2n ** 64n }, { g: 2n ** 63n }]) {
-      expect(() => everything.encodeInto(wrong, buffer)).to.throw(RangeError)
-    }
+    expect(() => b.set(buffer, 0x10000)).to.throw(RangeError)
+    expect(() => d.set(buffer, -1n)).to.throw(RangeError)
+    expect(() => d.set(buffer, 2n ** 64n)).to.throw(RangeError)
+    expect(() => g.set(buffer, 2n ** 63n)).to.throw(RangeError)
   })
 
   it('rejects an unknown wire type when the struct is declared', () => {

@@ -6,28 +6,35 @@ import { runProgram } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-/** Connects, sends one command, and prints which structs buffer-layout handled, each named by its first two fields. */
+/** Connects, sends one command, and prints which structs buffer-layout handled, each named by its first two fields, and which single fields. */
 const program = `
 import { createRequire } from 'node:module'
 
 const require = createRequire(process.cwd() + '/')
 const isParserLoaded = () => Object.keys(require.cache).some(path => path.includes('binary-parser'))
-const { prototype } = require('buffer-layout').Structure
-let calls = new Set()
+const { Structure, UInt } = require('buffer-layout')
+const { prototype } = Structure
+const calls = new Set()
+const fields = new Set()
 for (const method of ['decode', 'encode']) {
   const original = prototype[method]
   prototype[method] = function (...args) {
     calls.add([method, this.fields[0].property, this.fields[1].property].join(' '))
     return original.apply(this, args)
   }
+  const ofField = UInt.prototype[method]
+  UInt.prototype[method] = function (...args) {
+    fields.add(method + ' ' + this.property)
+    return ofField.apply(this, args)
+  }
 }
 
 const { connect } = await import('@cephwire/mon-client')
 const mon = await connect()
 const whileConnecting = [...calls]
-calls = new Set()
+fields.clear()
 await mon.command({ prefix: 'fsid' })
-const forCommand = [...calls]
+const forCommand = [...fields]
 await mon.close()
 
 const parserLoadedByClient = isParserLoaded()
@@ -39,7 +46,7 @@ const bothWays = (...structs: readonly string[]): string[] =>
   structs.flatMap(name => [`decode ${name}`, `encode ${name}`])
 
 const BANNER = ['prefix length', 'supported required']
-const MESSAGE_HEADER = 'seq tid'
+const MESSAGE_HEADER = ['type', 'priority', 'version', 'compatVersion']
 
 describe('The codec libraries in a process with a default connection', () => {
   let cluster: TestCluster | undefined
@@ -60,12 +67,12 @@ describe('The codec libraries in a process with a default connection', () => {
     rmSync(directory, { recursive: true, force: true })
   })
 
-  it('buffer-layout decodes and encodes the banner and the message headers of the handshake', () => {
-    expect(seen['whileConnecting']).to.have.members(bothWays(...BANNER, MESSAGE_HEADER))
+  it('buffer-layout decodes and encodes the banner', () => {
+    expect(seen['whileConnecting']).to.have.members(bothWays(...BANNER))
   })
 
   it('buffer-layout decodes and encodes the message header of a command', () => {
-    expect(seen['forCommand']).to.have.members(bothWays(MESSAGE_HEADER))
+    expect(seen['forCommand']).to.have.members(bothWays(...MESSAGE_HEADER))
   })
 
   it('binary-parser is not loaded until the decoder for recordings is imported', () => {
