@@ -208,6 +208,57 @@ describe('a dial', () => {
     expect(error.message).to.include('The stream must deliver bytes. Received type string')
   })
 
+  it('that is not a function fails with a TypeError', async () => {
+    const error = await failure(dialling('socks5://user:secret@host' as unknown as Dial))
+    expect(error).to.be.instanceOf(TypeError)
+    expect(error.message).to.equal('The dial option must be a function. Received type string')
+  })
+
+  it("that returns a stream with a 'readable' listener fails with a TypeError", async () => {
+    const stream = new PassThrough().on('readable', () => undefined)
+    const error = await failure(dialling(() => stream))
+    expect(error).to.be.instanceOf(TypeError)
+    expect(error.message).to.include("Remove its 'readable' listener")
+    expect(stream.destroyed).to.equal(true)
+  })
+
+  it('that is called from a timer handles an error that its stream emits in the next tick', async () => {
+    const cause = new Error('No route')
+    const dial = (): Duplex => new PassThrough().destroy(cause)
+    const error = await failure(new Promise(resolve => setTimeout(() => resolve(dialling(dial)), 0)))
+    expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ cause })
+  })
+
+  it('that returns a corked stream connects', async () => {
+    const [near, far] = duplexPair()
+    near.cork()
+    near.cork()
+    for (const connection of await Promise.all([dialling(() => near), accepting(far)])) connection.destroy()
+  })
+
+  const reusing: Readonly<Record<string, (stream: Duplex) => DialResult>> = {
+    'a Duplex': stream => stream,
+    'a Duplex that imitates setNoDelay()': stream => Object.assign(stream, { setNoDelay: () => stream }),
+    'web streams': stream => ({
+      readable: new ReadableStream({ start: source => void stream.on('data', chunk => source.enqueue(chunk)) }),
+      writable: new WritableStream({ write: chunk => void stream.write(chunk) })
+    })
+  }
+  for (const [kind, wrap] of Object.entries(reusing)) {
+    it(`that returns ${kind} keeps received messages intact when the memory of their chunks is reused`, async () => {
+      const [near, far] = duplexPair()
+      const chunks: Buffer[] = []
+      const dial = (): DialResult => wrap(near.on('data', (chunk: Buffer) => chunks.push(chunk)))
+      const [client, server] = await Promise.all([dialling(dial), accepting(far)])
+      server.send({ type: 2, front: pattern(100) })
+      const { front } = await nextMessage(client)
+      for (const chunk of chunks) chunk.fill(0)
+      client.destroy()
+      server.destroy()
+      expect(Buffer.compare(front, pattern(100))).to.equal(0)
+    })
+  }
+
   it('that throws synchronously fails like one that rejects', async () => {
     const cause = new Error('Not connected')
     const error = await failure(

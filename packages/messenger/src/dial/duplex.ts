@@ -1,4 +1,4 @@
-import { StreamState, chunkBytes, closedError } from './stream-state.js'
+import { StreamState, copyChunk, closedError } from './stream-state.js'
 import type { Duplex } from 'node:stream'
 import type { EntityAddr } from '@cephwire/codec'
 import type { SocketReads } from '../frames/receive-buffer.js'
@@ -8,13 +8,20 @@ import type { Transport } from '../transport.js'
 type MaybeSocket = Duplex & { readonly setNoDelay?: () => unknown }
 
 /**
+ * Whether a stream is a TCP or TLS socket. A socket is done with a buffer when it calls back, and never reuses the memory of
+ * a received chunk. Other streams may keep, transfer or reuse memory, even if they imitate `setNoDelay()`.
+ */
+const isSocket = (stream: MaybeSocket): boolean => stream.setNoDelay !== undefined && 'bytesRead' in stream
+
+/**
  * Returns a Transport over a socket or any other Duplex of bytes, and takes ownership of the stream. Disables Nagle's
  * algorithm on sockets. `accept()` needs this function; a dial can return the Duplex itself.
  */
 export function socketTransport(socket: Duplex, remote: EntityAddr): Transport {
   const adapter = new DuplexAdapter(socket)
+  const copiesReads = !isSocket(socket)
   socket.on('data', (chunk: unknown) => {
-    const bytes = chunk instanceof Uint8Array ? chunk : chunkBytes(chunk)
+    const bytes = !copiesReads && chunk instanceof Uint8Array ? chunk : copyChunk(chunk)
     if (ArrayBuffer.isView(bytes)) adapter.push(bytes)
     else adapter.destroy(bytes)
   })
@@ -26,7 +33,6 @@ export class DuplexAdapter {
   readonly #stream: MaybeSocket
   readonly #reads: Pick<SocketReads, 'room'>
   readonly #state = new StreamState()
-  /** A socket is done with a buffer when it calls back. Other streams may keep the buffer, or transfer its memory. */
   readonly #copiesWrites: boolean
   #hasPeerEnded: boolean
   /** Resolves `end()`. */
@@ -35,9 +41,10 @@ export class DuplexAdapter {
   constructor(stream: MaybeSocket, reads: Pick<SocketReads, 'room'> = { room: undefined }) {
     this.#stream = stream
     this.#reads = reads
-    this.#copiesWrites = stream.setNoDelay === undefined
+    this.#copiesWrites = !isSocket(stream)
     this.#hasPeerEnded = stream.readableEnded
     stream.setNoDelay?.()
+    for (let corks = stream.writableCorked; corks > 0; corks--) stream.uncork()
     stream.on('error', error => this.#close(error))
     stream.on('close', () => this.#close())
     stream.on('finish', () => this.#checkEnded())

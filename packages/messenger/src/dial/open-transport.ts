@@ -28,7 +28,16 @@ export function openTransport(dial: Dial, addr: EntityAddr, place: Place, signal
   }
   let transport: Transport | undefined
   async function open(): Promise<Transport> {
-    const result = await new Promise(resolve => resolve(dial(addr, { signal }))).catch(fault)
+    if (typeof dial !== 'function')
+      throw new TypeError(`The dial option must be a function. Received ${describeType(dial)}`)
+    let result: unknown
+    try {
+      result = dial(addr, { signal })
+      // A stream is adopted synchronously: it may emit 'data' or 'error' in the next tick, before any promise job runs.
+      if (hasMethods(result, ['then'])) result = await result
+    } catch (cause) {
+      fault(cause)
+    }
     const dialled = adapt(result, addr)
     transport = dialled.transport
     // A dial that ignores its signal may deliver a stream after the attempt was abandoned.
@@ -59,9 +68,18 @@ function adapt(result: unknown, addr: EntityAddr): Dialled {
     throw new TypeError(`The dial function must return ${expected}. Received ${describeType(result)}`)
   }
   const transport = socketTransport(result, addr)
-  if (result.readableEncoding == null) return { transport, opened: connectionOf(result) }
+  const requirement = unmetRequirement(result)
+  if (requirement === undefined) return { transport, opened: connectionOf(result) }
   transport.destroy()
-  throw new TypeError('The dial function must return a stream of bytes. Do not call setEncoding() on it')
+  throw new TypeError(`The dial function must return ${requirement}`)
+}
+
+/** Returns the requirement that a Duplex violates, if any. */
+function unmetRequirement(stream: Duplex): string | undefined {
+  if (stream.readableEncoding != null) return 'a stream of bytes. Do not call setEncoding() on it'
+  // Such a listener keeps the stream from flowing, so the handshake would time out.
+  if (stream.listenerCount('readable') > 0) return "a stream without other readers. Remove its 'readable' listener"
+  return undefined
 }
 
 /** Waits for a socket that is still connecting, so that a refused connection is reported as a failed dial. */
@@ -86,5 +104,5 @@ function isWebStreamPair(value: unknown): value is WebStreamPair {
 }
 
 function isDuplex(value: unknown): value is Duplex {
-  return hasMethods(value, ['on', 'once', 'pause', 'resume', 'isPaused', 'write', 'end', 'destroy'])
+  return hasMethods(value, ['on', 'once', 'listenerCount', 'pause', 'resume', 'isPaused', 'write', 'end', 'destroy'])
 }

@@ -42,10 +42,14 @@ export class StreamState {
 
 export const closedError = (): Error => new Error('The socket is closed')
 
-/** Returns a Uint8Array view of a chunk, or a TypeError if the chunk is not binary. */
-export function chunkBytes(chunk: unknown): Uint8Array | TypeError {
-  if (ArrayBuffer.isView(chunk)) return new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength)
-  if (Object.prototype.toString.call(chunk) === '[object ArrayBuffer]') return new Uint8Array(chunk as ArrayBuffer)
+/**
+ * Returns a copy of a received chunk, or a TypeError if the chunk is not binary. Messages are views of chunks, so a source that
+ * reuses its memory would otherwise change them after their checksums were verified.
+ */
+export function copyChunk(chunk: unknown): Uint8Array | TypeError {
+  if (ArrayBuffer.isView(chunk)) return new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength).slice()
+  if (Object.prototype.toString.call(chunk) === '[object ArrayBuffer]')
+    return new Uint8Array(chunk as ArrayBuffer).slice()
   return new TypeError(`The stream must deliver bytes. Received ${describeType(chunk)}`)
 }
 

@@ -1,4 +1,4 @@
-import { StreamState, chunkBytes, closedError } from './stream-state.js'
+import { StreamState, copyChunk, closedError } from './stream-state.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { Transport, WebStreamPair } from '../transport.js'
 
@@ -21,7 +21,7 @@ export function webStreamTransport(pair: WebStreamPair, remote: EntityAddr): Tra
       ({ done, value }) => {
         reading = undefined
         hasPeerEnded = done
-        const bytes = done ? undefined : chunkBytes(value)
+        const bytes = done ? undefined : copyChunk(value)
         if (bytes === undefined) received.end()
         else if (ArrayBuffer.isView(bytes)) received.push(bytes)
         else destroy(bytes)
