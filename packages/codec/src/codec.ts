@@ -1,3 +1,4 @@
+import { toBytes } from './bytes.js'
 import { CodecError, encodingError, TrailingBytesError } from './errors.js'
 import { CEPH_FEATURES_ALL } from './features.js'
 import { defaultReaderLimits } from './limits.js'
@@ -53,13 +54,36 @@ const SMALL_BYTES = 1024
  * Decodes a buffer that holds exactly one value.
  *
  * @throws CodecError if the bytes are not a valid encoding; {@link TrailingBytesError} if bytes are left over
+ * @throws TypeError if `bytes` is not binary, or an option is unknown
  */
 export function decode<T>(
   codec: Pick<Codec<T>, 'decode'>,
-  bytes: Uint8Array,
+  bytes: ArrayBufferView | ArrayBuffer,
   options: DecodeOptions = defaultReaderLimits
 ): T {
-  return decodeAll(codec, new Reader(bytes, options))
+  if (options !== defaultReaderLimits) checkDecodeOptions(options)
+  return decodeAll(codec, new Reader(inputBytes(bytes), options))
+}
+
+/** Returns a Uint8Array view of the input. Strings are rejected: they are more likely hex or base64 than UTF-8. */
+function inputBytes(input: ArrayBufferView | ArrayBuffer): Uint8Array {
+  if (input instanceof Uint8Array) return input
+  if (ArrayBuffer.isView(input) || Object.prototype.toString.call(input) === '[object ArrayBuffer]')
+    return toBytes(input)
+  throw new TypeError('The second argument must be a Uint8Array or an ArrayBuffer. Convert hex digits with fromHex()')
+}
+
+/** Rejects unknown options: a misspelled `strict` would silently skip the check that the caller relies on. */
+function checkDecodeOptions(options: unknown): void {
+  if (typeof options !== 'object' || options === null) {
+    throw new TypeError('The options must be an object, such as { strict: true }')
+  }
+  for (const key in options) {
+    if (key === 'strict' || key in defaultReaderLimits) continue
+    throw new TypeError(
+      `Unknown option "${key}", expected one of strict, ${Object.keys(defaultReaderLimits).join(', ')}`
+    )
+  }
 }
 
 function decodeAll<T>(codec: Pick<Codec<T>, 'decode'>, r: Reader): T {
@@ -96,11 +120,13 @@ export interface Explanation {
  */
 export function explain(
   codec: Pick<Codec<unknown>, 'decode'>,
-  bytes: Uint8Array,
+  bytes: ArrayBufferView | ArrayBuffer,
   options: DecodeOptions = defaultReaderLimits
 ): Explanation {
   const fields: ExplainedField[] = []
-  const r = new Reader(bytes, options, (path, offset, length, value) => fields.push({ path, offset, length, value }))
+  checkDecodeOptions(options)
+  const input = inputBytes(bytes)
+  const r = new Reader(input, options, (path, offset, length, value) => fields.push({ path, offset, length, value }))
   let error: CodecError | undefined
   try {
     decodeAll(codec, r)
@@ -115,5 +141,5 @@ export function explain(
     : fields.reduce((end, field) => Math.max(end, field.offset + field.length), 0)
   // The Reader reports a struct after its fields.
   fields.sort((a, b) => a.offset - b.offset || a.path.length - b.path.length)
-  return { fields, error, offset, remaining: bytes.subarray(offset) }
+  return { fields, error, offset, remaining: input.subarray(offset) }
 }

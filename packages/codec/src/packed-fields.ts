@@ -15,7 +15,8 @@ export type Packed<F extends PackedFields> = {
 
 export type IntegerKind = Exclude<PackedKind, `bytes:${number}`>
 
-export const isIntegerKind = (kind: PackedKind): kind is IntegerKind => !kind.startsWith('bytes:')
+export const isIntegerKind = (kind: PackedKind): kind is IntegerKind =>
+  typeof kind !== 'string' || !kind.startsWith('bytes:')
 
 /**
  * Returns the size of a field in bytes.
@@ -25,5 +26,6 @@ export const isIntegerKind = (kind: PackedKind): kind is IntegerKind => !kind.st
 export function spanOf(kind: PackedKind): number {
   if (/^bytes:\d+$/.test(kind)) return Number(kind.slice('bytes:'.length))
   if (/^(u8|[us](16|32|64)|u(16|32)be)$/.test(kind)) return Number.parseInt(kind.slice(1)) / 8
+  if (typeof kind !== 'string') throw new TypeError("The field types of a packed struct are strings, such as 'u32'")
   throw new TypeError(`Unknown field type ${JSON.stringify(kind)}`)
 }

@@ -156,7 +156,6 @@ describe('@cephwire/codec', () => {
     expect(Object.keys(testing)).to.have.members([
       'acceptedTruncations',
       'checkRoundTrip',
-      'countPromises',
       'createRandom',
       'everySplit',
       'everyTruncation',

@@ -4,6 +4,7 @@
 */
 import { ownBytes } from '../bytes.js'
 import { checkObject } from '../check.js'
+import { checkHead } from './check-declaration.js'
 import { Table } from './table.js'
 import { writeVersionedLegacy } from './versioned.js'
 import type { Decode } from '../codec.js'
@@ -75,7 +76,12 @@ class Versioned<F extends Fields> {
   readonly #legacy: LegacyHeader
 
   constructor(head: StructHead<never>, fields: F) {
+    checkHead(head)
     this.#table = new Table(fields, head.irregular)
+    for (const key in fields) {
+      const since = fields[key]!.rule?.since ?? 0
+      if (since > head.v) throw new RangeError(`The field "${key}" exists since version ${since}, but v is ${head.v}`)
+    }
     this.#head = head
     this.#legacy = { compatV: head.compatV ?? 0, lenV: head.lenV ?? 0, wide: head.wide ?? false }
   }

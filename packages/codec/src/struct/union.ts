@@ -3,6 +3,7 @@
 */
 import { checkObject } from '../check.js'
 import { CodecError, encodingError } from '../errors.js'
+import { checkWireType } from './check-declaration.js'
 import { rest } from './wire-types.js'
 import type { Bytes, Json, Value, WireType } from './wire-types.js'
 
@@ -44,7 +45,12 @@ export function openEnumeration<M extends EnumMembers>(
   type: WireType<number>,
   members: M
 ): WireType<(keyof M & string) | number, (keyof M & string) | number> {
+  checkWireType('The first argument of an enum', type)
+  if (typeof type.zero !== 'number') throw new TypeError('The integer of an enum must have at most 32 bits')
   const numbers = new Map(Object.entries(members))
+  if ([...numbers.values()].some(number => !Number.isInteger(number))) {
+    throw new TypeError('The members of an enum must map names to integers, such as { user: 0, group: 1 }')
+  }
   const names = new Map(Array.from(numbers, ([name, number]) => [number, name]))
   const [zero] = numbers.keys()
   if (zero === undefined) throw new TypeError('An enum needs at least one member')
@@ -97,6 +103,9 @@ export function union<Tag extends string | number, V extends Variants<Tag>>(
   variants: V
 ): WireType<UnionValue<Tag, V>, UnionJson<Tag, V>> {
   const byName = new Map<unknown, WireType<unknown>>(Object.entries<WireType<unknown>>(variants))
+  checkWireType('The tag of a union', tag)
+  if (typeof tag.zero !== 'string') throw new TypeError('The tag of a union must be an enumeration()')
+  for (const [name, variant] of byName) checkWireType(`The variant "${String(name)}"`, variant)
   const variantOf = (type: Tag): WireType<unknown> => {
     const variant = typeof type === 'number' ? (rest as WireType<unknown>) : byName.get(type)
     if (variant === undefined) throw new CodecError(`The union has no variant for the tag ${type}`)

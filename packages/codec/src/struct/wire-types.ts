@@ -8,6 +8,7 @@ import { toBase64 } from '../bytes.js'
 import { checkObject } from '../check.js'
 import { dumped, dumpInt, dumpUnsigned, printable } from '../json.js'
 import { compareUtf8 } from '../std-order.js'
+import { checkWireType } from './check-declaration.js'
 import type { Codec, Decode } from '../codec.js'
 import type { JsonInteger } from '../json.js'
 import type { MostElements } from '../limits.js'
@@ -174,6 +175,7 @@ export type { MostElements }
 
 /** std::vector, std::list, std::deque. */
 export function list<T, J>(item: WireType<T, J>, limit?: MostElements): WireType<readonly T[], readonly J[]> {
+  checkWireType('The element of a list', item)
   const none: readonly T[] = Object.freeze([])
   return {
     decode: r => (r.none() ? none : r.list(item.decode, item.min, limit)),
@@ -189,6 +191,7 @@ export function set<T extends string | number | bigint, J>(
   item: WireType<T, J>,
   limit?: MostElements
 ): WireType<ReadonlySet<T>, readonly J[]> {
+  checkWireType('The element of a set', item)
   const inOrder = (items: ReadonlySet<T>): readonly T[] => {
     checkObject('set', items, 'has')
     return [...items].sort(item.compare)
@@ -209,6 +212,8 @@ export function map<K extends string | number | bigint, V, J>(
   value: WireType<V, J>,
   limit?: MostElements
 ): WireType<ReadonlyMap<K, V>, Readonly<Record<string, J>>> {
+  checkWireType('The key of a map', key)
+  checkWireType('The value of a map', value)
   const min = key.min + value.min
   const order = key.compare!
   const inOrder = (entries: ReadonlyMap<K, V>): ReadonlyMap<K, V> => {
@@ -260,6 +265,7 @@ export function hashMap<K extends string | number | bigint, V, J>(
 
 /** std::optional: u8, then the value when there is one. */
 export function optional<T, J>(type: WireType<T, J>): WireType<T | undefined, J | undefined> {
+  checkWireType('The argument of optional()', type)
   return {
     decode: r => r.optional(type.decode),
     encode: (w, value, features) => void w.optional(value, (w, value) => type.encode(w, value, features)),

@@ -1,4 +1,3 @@
-export { countPromises } from './count-promises.js'
 export { parseJson } from './parse-json.js'
 export { laterRelease } from './later-release.js'
 export { everySplit, everyTruncation } from './every-split.js'

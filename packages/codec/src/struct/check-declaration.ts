@@ -1,0 +1,41 @@
+/*
+  Validation of declarations. Without a compiler, a mistake in one would surface only when bytes are decoded, or not at all.
+*/
+
+/**
+ * Validates an argument that must be a wire type.
+ *
+ * @param name the argument or field, for the error
+ * @throws TypeError
+ */
+export function checkWireType(name: string, type: unknown): void {
+  const { decode, json } = (type ?? {}) as { readonly decode?: unknown; readonly json?: unknown }
+  if (typeof decode !== 'function') throw new TypeError(`${name} must be a wire type, such as u32 or list(string)`)
+  if (typeof json !== 'function') throw new TypeError(`${name} is a Codec, not a wire type. Wrap it in fromCodec()`)
+}
+
+/**
+ * Validates the fields of a table.
+ *
+ * @throws TypeError
+ */
+export function checkFields(fields: Readonly<Record<string, unknown>>): void {
+  for (const key in fields) {
+    // JavaScript enumerates integer keys first, which would change the wire order.
+    if (/^\d+$/.test(key)) throw new TypeError(`The field name "${key}" must not be an integer`)
+    checkWireType(`The field "${key}"`, fields[key])
+  }
+}
+
+/**
+ * Validates the header of a versioned struct.
+ *
+ * @throws TypeError if `v` or `compat` is missing; RangeError if `compat` is greater than `v`
+ */
+export function checkHead(head: unknown): void {
+  const { v, compat } = (head ?? {}) as { readonly v?: unknown; readonly compat?: unknown }
+  if (typeof v !== 'number' || (typeof compat !== 'number' && typeof compat !== 'function')) {
+    throw new TypeError('The first argument must be { v, compat }, as in ENCODE_START(v, compat, bl)')
+  }
+  if (typeof compat === 'number' && compat > v) throw new RangeError(`compat ${compat} is greater than v ${v}`)
+}

@@ -1,0 +1,78 @@
+import { decode, explain, fromHex } from '@cephwire/codec'
+import { packed } from '@cephwire/codec/packed'
+import {
+  blob,
+  enumeration,
+  list,
+  map,
+  optional,
+  record,
+  set,
+  since,
+  u32,
+  u64,
+  union,
+  versioned
+} from '@cephwire/codec/struct'
+import { bundleForBrowser } from '@cephwire/tools/examples'
+import { expect } from 'chai'
+
+/** Passes a value as a caller without a compiler would. */
+const untyped = (value: unknown): never => value as never
+
+describe('a mistake in a declaration', () => {
+  const head = { v: 1, compat: 1 }
+  const mistakes: readonly (readonly [declare: () => unknown, message: string])[] = [
+    [() => record({ a: untyped('u32') }), 'The field "a" must be a wire type'],
+    [() => record({ a: untyped(undefined) }), 'The field "a" must be a wire type'],
+    [
+      () => record({ a: untyped(packed({ b: 'u8' })) }),
+      'The field "a" is a Codec, not a wire type. Wrap it in fromCodec()'
+    ],
+    [() => record({ b: u32, 1: u32 }), 'The field name "1" must not be an integer'],
+    [() => list(untyped(undefined)), 'The element of a list must be a wire type'],
+    [() => set(untyped('u8')), 'The element of a set must be a wire type'],
+    [() => map(u32, untyped(undefined)), 'The value of a map must be a wire type'],
+    [() => optional(untyped(list)), 'The argument of optional() must be a wire type'],
+    [() => since(untyped(u32), untyped(2)), 'The type of the field must be a wire type'],
+    [() => versioned(untyped({ v: 1 }), {}), 'The first argument must be { v, compat }'],
+    [() => versioned({ v: 1, compat: 2 }, {}), 'compat 2 is greater than v 1'],
+    [() => versioned(head, { a: since(2, u32) }), 'The field "a" exists since version 2, but v is 1'],
+    [() => enumeration(untyped(u64), { a: 0 }), 'The integer of an enum must have at most 32 bits'],
+    [() => enumeration(u32, untyped(['a'])), 'The members of an enum must map names to integers'],
+    [() => union(u32, {}), 'The tag of a union must be an enumeration()'],
+    [() => union(enumeration(u32, { a: 0 }), { a: untyped({}) }), 'The variant "a" must be a wire type'],
+    [() => packed({ a: untyped(u32) }), 'The field types of a packed struct are strings']
+  ]
+
+  it('throws when the type is declared, and names the mistake', () => {
+    for (const [declare, message] of mistakes) expect(declare).to.throw(message)
+  })
+})
+
+describe('the arguments of decode() and explain()', () => {
+  const bytes = fromHex('02000000 aabb')
+
+  it('may be an ArrayBuffer or any view of one', () => {
+    const { buffer } = Uint8Array.from(bytes)
+    for (const input of [buffer, new DataView(buffer), new Uint16Array(buffer)]) {
+      expect(decode(blob, input)).to.deep.equal(fromHex('aabb'))
+      expect(explain(u32, input).remaining).to.deep.equal(fromHex('aabb'))
+    }
+  })
+
+  it('are a TypeError if the input is not binary, or an option is unknown', () => {
+    for (const run of [decode, explain]) {
+      expect(() => run(blob, untyped('02000000aabb'))).to.throw(TypeError, 'fromHex()')
+      expect(() => run(blob, bytes, untyped(true))).to.throw(TypeError, '{ strict: true }')
+      expect(() => run(blob, bytes, untyped({ stict: true }))).to.throw(TypeError, 'Unknown option "stict"')
+    }
+  })
+})
+
+describe('the entry point ./testing', () => {
+  it('can be bundled for a browser', async () => {
+    const script = await bundleForBrowser(new URL('../src/testing/index.ts', import.meta.url))
+    expect(script).to.include('hexDump')
+  })
+})
