@@ -38,6 +38,27 @@ describe('The osdmap of a test monitor', () => {
     await cluster.destroy()
   })
 
+  it('rejects pool settings that it would not apply, and stays unchanged', async () => {
+    await text('osd pool create', { pool: 'ec', pool_type: 'erasure' })
+    const { epoch } = cluster.state.osdmap
+    for (const args of [
+      { size: 50 },
+      { pg_num: 8, pgp_num: 16 },
+      { pool_type: 'replicated', erasure_code_profile: 'missing' },
+      { pool_type: 'erasure', erasure_code_profile: 'missing' },
+      { pool_type: 'erasure', rule: 'missing' }
+    ]) {
+      await text('osd pool create', { pool: 'x', ...args })
+      expect(cluster.state.osdmap.epoch, JSON.stringify(args)).to.equal(epoch)
+    }
+    for (const name of ['size', 'compression_mode', 'compression_algorithm']) {
+      await text('osd pool set', { pool: 'ec', var: name, val: '2' })
+      expect(cluster.state.osdmap.epoch, name).to.equal(epoch)
+    }
+    await text('osd pool set', { pool: 'ec', var: 'compression_mode', val: 'force' })
+    expect(cluster.state.osdmap.epoch).to.equal(epoch + 1)
+  })
+
   it('is one: a pool that a command makes is in the map that clients get, in every dump and in the status', async () => {
     client.subscribe({ osdmap: 0 })
     const before = await follow(client, undefined)

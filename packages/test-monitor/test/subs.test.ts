@@ -271,6 +271,8 @@ describe('A monitor', () => {
       for (let epoch = 1; epoch < 9; epoch++) cluster.bump('osdmap')
       client.send(monGetOSDMap, { version: 0n, fullFirst: 2, fullLast: 3, incFirst: 4, incLast: 99 })
       expect(epochsOf(await client.next(osdMap))).to.deep.equal({ full: [2, 3], incremental: [4, 5, 6, 7, 8, 9] })
+      client.send(monGetOSDMap, { version: 0n, fullFirst: 0, fullLast: 0, incFirst: 1, incLast: 1 })
+      expect(epochsOf(await client.next(osdMap))).to.deep.equal({ full: [], incremental: [1] })
     })
 
     it('for the configuration of somebody: answers what holds for them', async () => {

@@ -1,5 +1,14 @@
-import { CephFeature, decode, Errno, haveFeature } from '@cephwire/codec'
-import { crushMapCodec, formatOsdMap, OSDMapFlag, osdMapFlagNames, osdMapToJson, OsdState } from '@cephwire/maps'
+import { CephFeature, decode, encode, Errno, haveFeature } from '@cephwire/codec'
+import {
+  createOsdMapIncremental,
+  crushMapCodec,
+  formatOsdMap,
+  OSDMapFlag,
+  osdMapFlagNames,
+  osdMapIncrementalCodec,
+  osdMapToJson,
+  OsdState
+} from '@cephwire/maps'
 import { monGetOSDMap, osdMap } from '@cephwire/messages'
 import { commandsOf } from '../../command/command-table.js'
 import { fail } from '../../errors.js'
@@ -149,7 +158,13 @@ const handleGetOSDMap = onMessage(monGetOSDMap, (session, { fullFirst, fullLast,
     return buildMaps(state, session.features, from, to, full)
   }
   const answer = build(incFirst, incLast, false)
-  session.send(osdMap, { ...answer, maps: new Map([...answer.maps, ...build(fullFirst, fullLast, true).maps]) })
+  // The peer waits for an incremental of every epoch. As in Ceph, that of an epoch without a predecessor holds the full map.
+  const incrementalMaps = new Map(answer.incrementalMaps)
+  for (const [epoch, fullmap] of answer.maps) {
+    const incremental = createOsdMapIncremental({ fsid: state.fsid, epoch, fullmap })
+    incrementalMaps.set(epoch, encode(osdMapIncrementalCodec, incremental, session.features))
+  }
+  session.send(osdMap, { ...answer, incrementalMaps, maps: build(fullFirst, fullLast, true).maps })
 })
 
 const read = commandsOf('osd', 'r')

@@ -24,6 +24,10 @@ const allOptions = [...options, ...autoscaleOptions]
 const wordOptions = words(
   'compression_mode compression_algorithm csum_type fingerprint_algorithm dedup_chunk_algorithm'
 )
+const compressionChoices: Readonly<Record<string, readonly string[]>> = {
+  compression_mode: words('none passive aggressive force'),
+  compression_algorithm: words('none snappy zlib zstd lz4')
+}
 const erasureVariables = ['erasure_code_profile', 'allow_ec_overwrites']
 
 /** Checksums by number, from 1 on: src/common/Checksummer.h */
@@ -153,9 +157,15 @@ function sizeChange(pool: Pool, size: number, sure: boolean): PoolFields {
   if (pool.flags.has('nosizechange')) {
     throw fail(Errno.EPERM, 'pool size change is disabled; you must unset nosizechange flag for the pool first')
   }
-  if (size < 1 || size > MAX_SIZE) throw fail(Errno.EINVAL, `pool size must be between 1 and ${MAX_SIZE}`)
+  if (pool.type === 'erasure') throw fail(Errno.ENOTSUP, 'can not change the size of an erasure-coded pool')
+  checkSize(size)
   if (size === 1 && !sure) throw fail(Errno.EPERM, 'configuring pool size as 1 is disabled by default.')
   return { size, minSize: defaultMinSize(size) }
+}
+
+export function checkSize(size: number): number {
+  if (size >= 1 && size <= MAX_SIZE) return size
+  throw fail(Errno.EINVAL, `pool size must be between 1 and ${MAX_SIZE}`)
 }
 
 /** osd_pool_default_min_size 0: more than half of the copies. */
@@ -199,6 +209,9 @@ function optionValue(name: string, text: string): string | number {
   if (name === 'csum_type' && text !== 'unset') {
     if (csumTypes.includes(text)) return csumTypes.indexOf(text) + 1
     throw fail(Errno.EINVAL, `unrecognized csum_type '${text}'`)
+  }
+  if (text !== 'unset' && compressionChoices[name]?.includes(text) === false) {
+    throw fail(Errno.EINVAL, `unrecognized ${name.replace('_mode', ' mode')} '${text}'`)
   }
   if (wordOptions.includes(name)) return text
   if (!fractionOptions.has(name)) return toInteger(text)

@@ -5,7 +5,7 @@ import { CommandFlag, commandsOf } from '../../command/command-table.js'
 import { CommandError, fail } from '../../errors.js'
 import { asJson, jsonLine } from '../../format.js'
 import { PACIFIC } from '../../state/first-maps.js'
-import { checkPgNum, defaultMinSize, getVariable, setVariable, variableChoices } from './pool-variables.js'
+import { checkPgNum, checkSize, defaultMinSize, getVariable, setVariable, variableChoices } from './pool-variables.js'
 import { onMessage } from '../service.js'
 import type { MPoolOp } from '@cephwire/messages'
 import type { PgPool } from '@cephwire/maps'
@@ -35,11 +35,21 @@ function create({ cluster, args }: CommandContext): CommandResult {
   const pgNum = checkPgNum(args.number('pg_num', 0) || 32, 'pg_num')
   const pgpNum = checkPgNum(args.number('pgp_num', 0) || pgNum, 'pgp_num')
   const isErasure = args.string('pool_type', 'replicated') === 'erasure'
-  const rule = args.string('rule', '')
-  if (!isErasure && rule !== '' && rule !== 'replicated_rule') {
+  if (pgpNum > pgNum) {
+    const limit = `lower or equal than 'pg_num', which in this case is ${pgNum}`
+    throw fail(Errno.ERANGE, `'pgp_num' must be greater than 0 and ${limit}`)
+  }
+  const profile = args.string('erasure_code_profile', '')
+  if (isErasure && profile !== '' && profile !== 'default') {
+    const reason = "there is no 'plugin' entry in the erasure_code_profile {}"
+    throw fail(Errno.EINVAL, `cannot determine the erasure code plugin because ${reason}`)
+  }
+  // A replicated pool has no profile, so the word in that position names its rule.
+  const rule = args.string('rule', '') || (isErasure ? '' : profile)
+  if (rule !== '' && rule !== (isErasure ? 'erasure-code' : 'replicated_rule')) {
     throw fail(Errno.ENOENT, `specified rule ${rule} doesn't exist`)
   }
-  const size = isErasure ? ERASURE_SIZE : args.number('size', 0) || 3
+  const size = isErasure ? ERASURE_SIZE : checkSize(args.number('size', 0) || 3)
   cluster.osdmap.addPool(name, {
     ...{ pgNum, pgpNum, size, minSize: isErasure ? ERASURE_MIN_SIZE : defaultMinSize(size) },
     type: isErasure ? 'erasure' : 'replicated',
