@@ -1,5 +1,6 @@
-import { errnoNumber, redactKeys } from '@cephwire/codec'
+import { errnoNumber } from '@cephwire/codec'
 import { OutputError } from './errors.js'
+import { redactSecrets } from './redact.js'
 import { escapeText } from './terminal/escape.js'
 
 /** What a command needs of stdin. */
@@ -41,11 +42,6 @@ export function withSignal(io: Io, signal: AbortSignal): Io {
     env: io.env,
     signal: AbortSignal.any([io.signal, signal])
   }
-}
-
-/** Hides cephx keys and the credentials in SOCKS URLs. */
-function redactSecrets(text: string): string {
-  return redactKeys(text).replace(/(socks\w{0,2}:\/\/)\S{1,1024}@/gi, '$1***@')
 }
 
 /** Returns an Io that hides secrets on stderr. Messages quote arguments, and an argument may be a misplaced secret. */

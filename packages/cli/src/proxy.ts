@@ -23,6 +23,8 @@ export interface Proxy {
 }
 
 const DEFAULT_SOCKS_PORT = 1080
+/** RFC 1929 has one byte for the length of the user name and of the password. */
+const MAX_CREDENTIAL_BYTES = 255
 
 /**
  * Returns the proxy that --proxy names, or else that of `all_proxy` or `ALL_PROXY`. `NO_PROXY` applies to the variables only.
@@ -77,12 +79,14 @@ function parseSocksUrl(text: string): SocksServer | undefined {
     if (!/^socks(5h?)?:$/.test(protocol) || hostname === '' || port === '0') return undefined
     // An unescaped `/`, `?` or `#` in a password would turn the credentials into host and port.
     if (!['', '/'].includes(pathname + search + hash)) return undefined
+    const credentials = { userId: decodeURIComponent(username), password: decodeURIComponent(password) }
+    // `socks` would throw from a socket event, which ends the process.
+    if (Object.values(credentials).some(text => Buffer.byteLength(text) > MAX_CREDENTIAL_BYTES)) return undefined
     return {
       type: 5,
       host: withoutBrackets(hostname),
       port: port === '' ? DEFAULT_SOCKS_PORT : Number(port),
-      userId: decodeURIComponent(username),
-      password: decodeURIComponent(password)
+      ...credentials
     }
   } catch {
     return undefined
@@ -103,15 +107,16 @@ function hostAndPort({ host, port }: { readonly host: string; readonly port: num
 function parseNoProxy(list: string): (addr: EntityAddr) => boolean {
   const entries = list.toLowerCase().split(/[\s,]+/)
   if (entries.includes('*')) return () => true
-  const exempt = new BlockList()
+  // One list per family: in a shared list, an IPv6 range such as ::/0 would also match IPv4 addresses.
+  const exempt = { ipv4: new BlockList(), ipv6: new BlockList() }
   for (const entry of entries.flatMap(entry => (entry === 'localhost' ? ['127.0.0.0/8', '::1'] : entry))) {
     const [, address = '', prefix] = /^([^/]*)(?:\/(\d+))?$/.exec(entry) ?? []
     const host = withoutBrackets(address)
     const maxPrefix = isIP(host) === 6 ? 128 : 32
     const length = prefix === undefined ? maxPrefix : Number(prefix)
-    if (isIP(host) !== 0 && length <= maxPrefix) exempt.addSubnet(host, length, familyOf(host))
+    if (isIP(host) !== 0 && length <= maxPrefix) exempt[familyOf(host)].addSubnet(host, length, familyOf(host))
   }
-  return ({ host }) => exempt.check(host, familyOf(host))
+  return ({ host }) => exempt[familyOf(host)].check(host, familyOf(host))
 }
 
 /** System error codes for the replies of RFC 1928, by their names in `socks`. */
@@ -150,7 +155,8 @@ function tunnelError(message: string, hasAnswered: boolean, name: string, addr: 
   if (/authentication/i.test(message)) return unusable('authentication failed; check USER:PASSWORD in the URL')
   if (/socks version/.test(message)) return unusable('it is not a SOCKS5 server')
   if (!hasAnswered) return unusable(`${message}; check that it is running`)
-  const reply = /rejected connection - (\w+)/.exec(message)?.[1] ?? message
+  // For a reply code that `socks` does not know, the name is "undefined".
+  const reply = /rejected connection - (\w+)/.exec(message)?.[1]?.replace('undefined', 'unknown reply code') ?? message
   const code = REPLY_CODES[reply]
   return Object.assign(new Error(`the proxy cannot reach ${hostAndPort(addr)}: ${code ?? reply}`), { code })
 }

@@ -52,9 +52,9 @@ async function dispatch(argv: readonly string[], io: Io): Promise<number> {
     return ExitCode.Ok
   }
   if (flags.help) return (await import('./commands/help.js')).printHelp(flags, io)
-  if (flags.adminSocket !== undefined) return (await socketCommands.daemon())(flags, io)
   const runOwn = (name: string, command: () => Promise<number>): Promise<number> =>
     runOwnCommand(name, { argv, flags }, io, command)
+  if (flags.adminSocket !== undefined) return runOwn('daemon', async () => (await socketCommands.daemon())(flags, io))
   const daemon = named(socketCommands, flags.rest[0])
   if (daemon !== undefined) return runOwn(flags.rest[0]!, async () => (await daemon())(flags, io))
   const line = await (await import('./client.js')).commandLine(flags)

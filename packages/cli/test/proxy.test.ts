@@ -118,6 +118,36 @@ describe('--proxy and ALL_PROXY', () => {
     expect(await cephwire('fsid', { ALL_PROXY, NO_PROXY: '127.0.0.1' })).to.include({ code: 0, stderr: '' })
   })
 
+  it('keeps the proxy of the command line if CEPH_ARGS has --proxy none', async () => {
+    const { stderr } = await cephwire(`--proxy ${DEAD_PROXY} fsid`, { CEPH_ARGS: '--proxy none' })
+    expect(stderr).to.include('Cannot use the proxy')
+  })
+
+  it('does not exempt IPv4 addresses for an IPv6 range in NO_PROXY', async () => {
+    const { stderr } = await cephwire('fsid', { ALL_PROXY: DEAD_PROXY, NO_PROXY: '::/0' })
+    expect(stderr).to.include('Cannot use the proxy')
+  })
+
+  it('rejects credentials that are too long for SOCKS5', async () => {
+    const { port } = await socksServer({ credentials: `me:${PASSWORD}` })
+    expect(await cephwire(`--proxy socks5://me:${'x'.repeat(256)}@127.0.0.1:${port} fsid`)).to.include({ code: 2 })
+  })
+
+  it('hides the password of a misplaced URL in the report of doctor', async () => {
+    const { stdout } = await cephwire('-c socks5://me:w0rd@host doctor')
+    expect(stdout).to.include('socks5://***@host').and.to.not.include('w0rd')
+  })
+
+  it('refuses --proxy and other flags without effect in a line of stdin', async () => {
+    const io = fakeIo({
+      env: { CEPH_CONF: conf },
+      stdin: Buffer.from(`fsid --proxy ${DEAD_PROXY}\nfsid -n client.x\n`)
+    })
+    await run([], io)
+    expect(io.stdout.text()).to.equal('')
+    expect(io.stderr.text()).to.match(/--proxy cannot be used in interactive mode\n.*-n cannot be used/)
+  })
+
   it('rejects a malformed or unsupported proxy', async () => {
     for (const url of ['', '127.0.0.1:1080', 'http://h:1', 'socks4://h:1', 'socks5://', 'socks5://u:1/w0rd@h']) {
       const { code, stderr } = await cephwire(`--proxy=${url} fsid`)

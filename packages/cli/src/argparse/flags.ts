@@ -255,11 +255,14 @@ function looksLikeFlag(word: string): boolean {
 
 /**
  * Adds the words of CEPH_ARGS. As for `ceph` they come last, so they win. They stay before `injectargs` and `--`, after which
- * `--ms-mode secure` or `--id` would be an argument of the command, and have no effect on the connection.
+ * `--ms-mode secure` or `--id` would be an argument of the command, and have no effect on the connection. `--proxy`
+ * is the exception: it is not a flag of `ceph`, and the environment must not take a command off the proxy that it names.
  */
 export function withCephArgs(argv: readonly string[], cephArgs = ''): readonly string[] {
   const words = cephArgs.split(/\s+/).filter(word => word !== '')
   const more = words.filter((word, i) => !word.includes('--admin-socket') && words[i - 1] !== '--admin-socket')
   const end = argv.findIndex(word => word === 'injectargs' || word === '--')
-  return argv.toSpliced(end < 0 ? argv.length : end, 0, ...more)
+  const at = end < 0 ? argv.length : end
+  const proxy = more.length === 0 ? undefined : takeFlags(argv).given.findLast(({ name }) => name === 'proxy')
+  return argv.toSpliced(at, 0, ...more, ...(proxy === undefined ? [] : [`--proxy=${proxy.value}`]))
 }

@@ -67,7 +67,7 @@ export function parseOwnFlags<Command extends keyof Table>(
  */
 export function checkGlobalFlags(name: string, argv: readonly string[], format: Format | undefined): void {
   const { globalFlags = [], formats } = ownCommand(name)!
-  const accepted: readonly FlagName[] = globalFlags
+  const accepted: readonly FlagName[] = [...globalFlags, 'adminSocket'] // --admin-daemon selects `daemon`.
   const refused = givenFlags(argv).find(flag => Object.hasOwn(commandFlags, flag) && !accepted.includes(flag))
   if (refused !== undefined) {
     throw new UsageError(`${name} does not take ${spellings[refused].find(flag => flag.startsWith('--'))!}`)

@@ -63,10 +63,16 @@ export async function reportUsageError(name: string | undefined, message: string
 
 /** Lists the commands of the cluster that start with the words, or those of the daemon after `tell`. */
 async function listCommands(line: CommandLine, io: Io): Promise<number> {
-  const { words } = line
+  const { words, flags } = line
   await printPage(commandListPage, io)
   const list = { shown: false }
-  const exitCode = await withClient(line, io, async client => {
+  // The time limit also applies to the reply. An option on the command line comes later, and wins.
+  const limit = {
+    option: 'rados_mon_op_timeout',
+    value: String(flags.connectTimeout ?? TIMEOUT),
+    source: 'command line'
+  }
+  const exitCode = await withClient({ ...line, overrides: [limit, ...line.overrides] }, io, async client => {
     const toDaemon = words[0] === 'tell' && words.length > 1
     // All daemons of a type have the same commands.
     const [endpoint = daemon(client, words[1]!)] = toDaemon

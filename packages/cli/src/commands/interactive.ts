@@ -1,8 +1,8 @@
 import { shellWords } from '@cephwire/commands/words'
-import { isJson, parseFlags } from '../argparse/flags.js'
+import { givenFlags, isJson, parseFlags, spellings } from '../argparse/flags.js'
 import { withClient } from '../client.js'
 import { completeLine } from '../completion/completion.js'
-import { ExitCode, OutputError, failureOf } from '../errors.js'
+import { ExitCode, OutputError, UsageError, failureOf } from '../errors.js'
 import { inputOf } from '../files.js'
 import { tell, withSignal, write, writeData } from '../io.js'
 import { forTerminal } from '../terminal/escape.js'
@@ -10,6 +10,7 @@ import { TerminalLines, linesOf } from '../terminal/lines.js'
 import { daemon, monitors, tellStatus, withKnownCommands } from './endpoint.js'
 import { runWords } from './run-words.js'
 import { tryTarget } from './target.js'
+import type { Flags } from '../argparse/flags.js'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
@@ -23,7 +24,7 @@ export async function interactive(line: CommandLine, io: Io): Promise<number> {
   return withClient(line, io, async client => {
     const cluster = withKnownCommands(monitors(client))
     const run = async (text: string, io: Io): Promise<void> => {
-      const own = parseFlags(shellWords(text))
+      const own = parseLineFlags(shellWords(text))
       const words = own.status ? ['status', ...own.rest] : own.rest
       const target = await tryTarget(words, io)
       if (target === undefined) return
@@ -57,6 +58,13 @@ export async function interactive(line: CommandLine, io: Io): Promise<number> {
     if (isJson(line.flags.format)) await write(io.stdout, '\n')
     return ExitCode.Ok
   })
+}
+
+/** Parses the flags of one line. @throws UsageError for a flag that would have no effect, such as `-n` or `--proxy` */
+function parseLineFlags(words: readonly string[]): Flags {
+  const refused = givenFlags(words).find(flag => flag !== 'format' && flag !== 'status')
+  if (refused === undefined) return parseFlags(words)
+  throw new UsageError(`${spellings[refused].join('/')} cannot be used in interactive mode`)
 }
 
 /** Asks for lines until the user leaves. ^C ends a command that is running, not the prompt. */

@@ -17,7 +17,7 @@ import { BenchReport, short } from './bench-report.js'
 import { RadosFailure, tried } from './failure.js'
 import { formatOf, formatted } from './format.js'
 import { isAllNamespaces, numberOf, print, sizeOf } from './job.js'
-import { removeAll } from './pools.js'
+import { DEFAULT_CONCURRENT_IOS, removeAll } from './pools.js'
 import { blockSize } from './transfer.js'
 import type { Value } from '@cephwire/codec/struct'
 import type { ListedObject, Pool, WriteOp } from '@cephwire/rados'
@@ -35,7 +35,6 @@ const notesCodec = record({
 type Notes = Value<typeof notesCodec>
 
 const NOTES = 'benchmark_last_metadata'
-const CONCURRENT = 16
 const OMAP_ENTRIES = 1024
 
 const PREFIX = 'benchmark_data'
@@ -60,7 +59,7 @@ export async function bench(job: PoolJob): Promise<void> {
   const { words, flags } = job
   const [time = '', mode = ''] = words
   const seconds = time === 'max' ? 2 ** 31 - 1 : numberOf('seconds', time)
-  const concurrent = sizeOf('concurrent-ios', flags.concurrentIos, CONCURRENT)
+  const concurrent = sizeOf('concurrent-ios', flags.concurrentIos, DEFAULT_CONCURRENT_IOS)
   if (concurrent === 0) throw new RadosFailure('error during benchmark: (22) Invalid argument')
   const run = { job, concurrent, seconds, notesName: flags.runName ?? NOTES }
   if (mode !== 'write' && mode !== 'seq' && mode !== 'rand') {
@@ -261,7 +260,7 @@ async function removeObjects(
   job: PoolJob,
   objects: Iterable<ListedObject> | AsyncIterable<ListedObject>
 ): Promise<void> {
-  const removed = await removeAll(job.pool, objects)
+  const removed = await removeAll(job.pool, objects, job.flags)
   await sayWhen(job, `Removed ${removed} object${removed === 1 ? '' : 's'}\n`)
 }
 

@@ -73,7 +73,7 @@ const pools: Commands = {
     details: 'This covers all namespaces and cannot be undone.',
     flagHelp: unusedPool,
     scope: 'cluster',
-    flags: ['pool', 'meansIt'],
+    flags: ['pool', 'meansIt', 'concurrentIos'],
     run: purge
   },
   export: {
@@ -327,7 +327,7 @@ const diagnostics: Commands = {
   cleanup: {
     args: '',
     summary: 'Remove the objects that bench has left',
-    flags: [...pool, 'namespace', 'objectLocator', 'all', 'default', 'runName', 'prefix'],
+    flags: [...pool, 'namespace', 'objectLocator', 'all', 'default', 'runName', 'prefix', 'concurrentIos'],
     run: cleanUp
   }
 }

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { encodeByteString } from '@cephwire/codec'
 import { RadosFailure, tried } from './failure.js'
 import { formatOf, formattedList } from './format.js'
-import { isAllNamespaces, print, printIfRead } from './job.js'
+import { isAllNamespaces, print, printIfRead, sizeOf } from './job.js'
 import type { ListedObject, Pool, Rados } from '@cephwire/rados'
 import type { Io } from '../io.js'
 import type { Job, PoolJob } from './job.js'
@@ -85,14 +85,20 @@ export async function purge({ rados, words: [name = ''], flags, io }: Job): Prom
     )
   }
   const pool = (await openPool(rados, name, 'pool', io)).with({ full: 'try' })
-  const removed = await removeAll(pool, pool.list({ allNamespaces: true, signal: io.signal }))
+  const removed = await removeAll(pool, pool.list({ allNamespaces: true, signal: io.signal }), flags)
   await print(io, `Removed ${removed} object${removed === 1 ? '' : 's'}\nsuccessfully purged pool ${name}\n`)
 }
+
+/** Default of `--concurrent-ios`. */
+export const DEFAULT_CONCURRENT_IOS = 16
 
 type Objects = AsyncIterable<ListedObject> | Iterable<ListedObject>
 
 /** Removes objects, each with its namespace and locator. Those that are gone already count as well. */
-export const removeAll = (pool: Pool, objects: Objects): Promise<number> =>
-  forEachConcurrent(objects, ({ oid, namespace, locator }) =>
+export function removeAll(pool: Pool, objects: Objects, flags: Job['flags']): Promise<number> {
+  const concurrency = sizeOf('concurrent-ios', flags.concurrentIos, DEFAULT_CONCURRENT_IOS)
+  if (concurrency === 0) throw new RadosFailure("Invalid value for concurrent-ios: '0'")
+  const remove = ({ oid, namespace, locator }: ListedObject): Promise<unknown> =>
     tried(`error removing ${pool.name}>${oid}`, ignoreErrno('ENOENT', pool.with({ namespace, locator }).remove(oid)))
-  )
+  return forEachConcurrent(objects, remove, concurrency)
+}

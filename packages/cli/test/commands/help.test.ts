@@ -53,6 +53,23 @@ describe('help and completion with a cluster', () => {
   const offered = async (...words: string[]): Promise<readonly string[]> =>
     (await said('--completion', ...where, ...words)).stdout.split('\n').slice(0, -1)
 
+  it('applies the time limit to a monitor that accepts the session and does not reply', async () => {
+    const silent = await createTestCluster()
+    try {
+      for (const monitor of silent.monitors) monitor.faults.set({ silentCommands: ['get_command_descriptions'] })
+      const flags = ['--no-config-file', '-m', silent.monHost, '-k', file('silent', silent.keyring)]
+      const { stderr } = await said(...flags, '--connect-timeout', '2', 'help', 'commands')
+      expect(stderr).to.include('within 2000 ms')
+    } finally {
+      await silent.destroy()
+    }
+  })
+
+  it('refuses a float that overflows, which JSON cannot hold', async () => {
+    const { stderr } = await said(...where, 'osd', 'blocklist', 'add', '1.2.3.4', '1e999')
+    expect(stderr).to.include("1e999 doesn't represent a float")
+  })
+
   it('lists all commands of the cluster for "help commands"', async () => {
     const { exitCode, stdout, stderr } = await said(...where, 'help', 'commands')
     expect({ exitCode, stderr }).to.deep.equal({ exitCode: 0, stderr: '' })

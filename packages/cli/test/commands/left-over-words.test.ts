@@ -26,3 +26,11 @@ describe('A word that a command has no use for', () => {
     })
   }
 })
+
+describe('--admin-daemon', () => {
+  it('refuses -o, which it would ignore', async () => {
+    const io = fakeIo()
+    expect(await run(['--admin-daemon', '/nowhere', '-o', 'file', 'version'], io)).to.equal(2)
+    expect(io.stderr.text()).to.include('does not take --out-file')
+  })
+})

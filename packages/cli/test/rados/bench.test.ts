@@ -112,7 +112,7 @@ describe('cephwire rados bench', () => {
       await rados(`-N ${namespace} bench 60 write -b 100 --max-objects 2 --no-cleanup`)
       if (namespace === 'one') await rados('-N one rm benchmark_last_metadata')
     }
-    expect(await rados('cleanup --all')).to.match(/linear search\nRemoved 2 objects\nRemoved 2 objects\n= 0$/)
+    expect(await rados('cleanup --all -t 2')).to.match(/linear search\nRemoved 2 objects\nRemoved 2 objects\n= 0$/)
     expect(await rados('ls --all')).to.equal('= 0')
   })
 

@@ -198,7 +198,7 @@ describe('cephwire rados', () => {
     const refused = await rados('purge data')
     expect(refused.code).to.equal(1)
     expect(refused.stderr.text()).to.include('--yes-i-really-really-mean-it')
-    expect(await printed('purge data --yes-i-really-really-mean-it')).to.match(/successfully purged pool data\n$/)
+    expect(await printed('purge data -t 2 --yes-i-really-really-mean-it')).to.match(/successfully purged pool data\n$/)
     expect(await printed('ls --all')).to.equal('')
   })
 

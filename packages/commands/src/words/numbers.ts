@@ -39,8 +39,9 @@ export function cephFloat({ range = '' }: ArgTypeParameters): ArgType {
   return {
     text: `<float${rangeText(bounds)}>`,
     parse(word) {
-      if (!float.test(word.trim())) throw new ArgumentError(`${word} doesn't represent a float`)
       const value = Number(word.replaceAll('_', ''))
+      if (!float.test(word.trim()) || !Number.isFinite(value))
+        throw new ArgumentError(`${word} doesn't represent a float`)
       checkRange(value, bounds)
       return value
     }
