@@ -2,10 +2,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseAuthEntity } from '@cephwire/auth'
+import { encodeMessage, monGetMap } from '@cephwire/messages'
 import * as api from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
-import { rejection } from './test-client.js'
+import { rejection, TestClient } from './test-client.js'
 import type { ClusterState, TestCluster } from '@cephwire/test-monitor'
 import type { MemberEntry, MethodEntry } from '@cephwire/tools/api-rules'
 
@@ -123,6 +124,47 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     }
   })
 
+  /** Connects a client, which ends with the cluster, and returns the monitor's side of its connection. */
+  async function accepted(): Promise<api.MonConnection> {
+    await TestClient.connect(cluster)
+    return cluster.monitor('a').connections[0]!
+  }
+
+  itFollowsTheApiRules<api.MonConnection>({
+    name: 'connection',
+    subject: accepted,
+    members: {
+      ...properties('monitor faults ended session authenticated refused framesSent idle'),
+      ...internal('isAuthenticationOverdue'),
+      drop: plain(it => it.drop()),
+      send: plain(it => it.send(encodeMessage(monGetMap, {})))
+    }
+  })
+
+  itFollowsTheApiRules<api.MonSession>({
+    name: 'session',
+    subject: async () => (await accepted()).session!,
+    members: {
+      ...properties('monitor connection auth faults features hostname ended authenticated entity globalId name addrs'),
+      ...properties('conMode protocol caps subs osdEpoch configSent'),
+      ...internal('end commandStarted commandEnded roomForCommands'),
+      isCapable: plain(it => it.isCapable('mon', 'r')),
+      send: plain(it => it.send(monGetMap, {})),
+      reply: plain(it => it.reply({ tid: 1n } as Parameters<typeof it.reply>[0], monGetMap, {}))
+    }
+  })
+
+  itFollowsTheApiRules<api.MonSession['subs']>({
+    name: 'session.subs',
+    subject: async () => (await accepted()).session!.subs,
+    members: {
+      names: 'property',
+      has: plain(it => it.has('monmap')),
+      want: plain(it => it.want('monmap', 0n, true)),
+      check: plain(it => it.check())
+    }
+  })
+
   itFollowsTheApiRules<api.TestOsd>({
     name: 'osd',
     subject: () => cluster.osd(0),
@@ -189,6 +231,18 @@ describe('the API conventions in @cephwire/test-monitor', () => {
       onChange: plain(it => it.onChange(() => undefined))
     }
   })
+
+  ofState('time', { clock: 'property', millis: plain(it => it.millis()), now: plain(it => it.now()) })
+
+  for (const part of ['fsmap', 'servicemap'] as const) {
+    ofState(part, {
+      ...properties('map epoch firstCommitted bytes'),
+      bytesFor: bytes(it => it.bytesFor(0n)),
+      update: checked((it, options) => it.update(options)),
+      bump: plain(it => it.bump()),
+      set: plain(it => it.set(it.bytes))
+    })
+  }
 
   ofState('osdmap', {
     ...properties('map epoch firstCommitted created modified maxPoolId pools blocklist flags'),

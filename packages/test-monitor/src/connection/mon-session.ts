@@ -166,24 +166,29 @@ export class MonSession implements SessionInfo {
     return this.#ended.signal
   }
 
+  /** @internal */
   end(): void {
     this.#ended.abort()
     this.#roomMade?.()
   }
 
-  /** @param inputBytes size of the input that the command keeps in memory */
+  /**
+   * @internal
+   * @param inputBytes size of the input that the command keeps in memory
+   */
   commandStarted(inputBytes: number): void {
     this.#commandsInFlight++
     this.#inputInFlight += inputBytes
   }
 
+  /** @internal */
   commandEnded(inputBytes: number): void {
     this.#commandsInFlight--
     this.#inputInFlight -= inputBytes
     this.#roomMade?.()
   }
 
-  /** Resolves when another command may be read. */
+  /** @internal Resolves when another command may be read. */
   async roomForCommands(): Promise<void> {
     const { maxCommandsInFlight, maxInputInFlight } = this.monitor.cluster.limits
     const full = (): boolean => this.#commandsInFlight >= maxCommandsInFlight || this.#inputInFlight >= maxInputInFlight
