@@ -34,7 +34,7 @@ export interface ExportOptions extends OpOptions {
 export type ExportDiffOptions = Omit<ExportOptions, 'format'> & Pick<DiffOptions, 'from' | 'wholeObject'>
 
 const kinds = { ...opKinds, progress: 'function' } as const
-const exportKinds = { ...kinds, format: 'number' } as const satisfies OptionKinds<ExportOptions>
+export const exportKinds = { ...kinds, format: 'number' } as const satisfies OptionKinds<ExportOptions>
 export const exportDiffKinds = {
   ...kinds,
   from: 'any',
@@ -42,8 +42,12 @@ export const exportDiffKinds = {
 } as const satisfies OptionKinds<ExportDiffOptions>
 
 /** @throws TypeError; RangeError */
-export function checkExportOptions(options: ExportOptions, method: string): void {
-  checkOptions(options, exportKinds, method)
+export function checkExportOptions(
+  options: ExportOptions,
+  optionKinds: OptionKinds<ExportOptions>,
+  method: string
+): void {
+  checkOptions(options, optionKinds, method)
   if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
 }
 

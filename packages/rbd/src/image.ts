@@ -6,15 +6,15 @@ import * as cls from './cls-rbd.js'
 import { ContentReader, readTarget } from './content.js'
 import { checkCreateOptions } from './create.js'
 import { checkDiffOptions, diffKinds, diffSince } from './diff.js'
-import { checkExportOptions, exportContent, exportDiff, exportDiffKinds, exportImage } from './export.js'
+import { checkExportOptions, exportContent, exportDiff, exportDiffKinds, exportImage, exportKinds } from './export.js'
 import { headerOf, opKinds, readMetadata } from './header.js'
 import { atSnapshot, bindState, findSnapshot, imageAt, openParent, openState, refreshState } from './image-state.js'
 import { encodingKinds, readKinds, readStreamKinds } from './image-types.js'
 import { infoOf } from './info.js'
 import { childrenOf, linkedImage } from './linked-images.js'
 import { createSnapshot, protectSnapshot, resize, snapshotKinds } from './operations.js'
-import { checkDestination, streamOf, writeTo } from './output.js'
-import { checkName, checkSize, checkSnapshotRef, outOfRange, parseNewImageSpec } from './spec.js'
+import { checkDestination, destinationKinds, streamOf, writeTo } from './output.js'
+import { checkName, checkSize, checkSnapshotRef, invalidArgument, outOfRange, parseNewImageSpec } from './spec.js'
 import type { Readable } from 'node:stream'
 import type { Decoded, Encoding, ListedWatcher, OpOptions, Rados, SnapshotRef } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
@@ -35,7 +35,7 @@ import type {
 import type { ImageInfo } from './info.js'
 import type { LinkedImage } from './linked-images.js'
 import type { CreateSnapshotOptions } from './operations.js'
-import type { Destination, Exported } from './output.js'
+import type { Destination, DestinationOptions, Exported } from './output.js'
 import type { NewImageSpec } from './spec.js'
 
 /** The properties of an `Image`, as `toJSON()` returns them. */
@@ -308,6 +308,7 @@ export class Image {
   createReadStream(options: ReadStreamOptions = {}): Readable {
     checkOptions(options, readStreamKinds, 'image.createReadStream')
     const { start = 0, end = Infinity, encoding, ...op } = options
+    if (typeof end !== 'number') throw invalidArgument('image.createReadStream', 'option end: expected a number')
     if (!(Number.isSafeInteger(end) || end === Infinity) || end < start) {
       throw outOfRange('image.createReadStream', `option end: expected a whole number of at least start (${start})`)
     }
@@ -341,20 +342,23 @@ export class Image {
 
   /** Returns a stream of the image in the format of `rbd export`. */
   export(options: ExportOptions = {}): Readable {
-    checkExportOptions(options, 'image.export')
+    checkExportOptions(options, exportKinds, 'image.export')
     return this.#stream('export', options, state => exportImage(imageAt(state), options))
   }
 
   /**
-   * Exports to a new sparse file or to a function, which saves the copy that `export()` makes. The file gets its name once it is
+   * Exports to a new sparse file or to a function. The file gets its name once it is
    * complete and synced; a failed export leaves no file.
    *
    * @throws errors of the file system, such as EEXIST, and of the function
    */
-  async exportTo(destination: Destination, options: ExportOptions = {}): Promise<void> {
+  async exportTo(destination: Destination, options: ExportOptions & DestinationOptions = {}): Promise<void> {
     checkDestination(destination, 'image.exportTo')
-    checkExportOptions(options, 'image.exportTo')
-    await this.#call('exportTo', state => writeTo(destination, exportImage(imageAt(state), options), options.signal))
+    checkExportOptions(options, { ...exportKinds, ...destinationKinds }, 'image.exportTo')
+    const { reuseChunks, ...rest } = options
+    await this.#call('exportTo', state =>
+      writeTo(destination, exportImage(imageAt(state), rest), { signal: rest.signal, reuseChunks })
+    )
   }
 
   /** Returns a stream of the changes since a snapshot, in the format of `rbd export-diff` and `rbd import-diff`. */
@@ -364,10 +368,13 @@ export class Image {
   }
 
   /** Exports the changes since a snapshot to a new file or to a function, as {@link Image.exportTo} does. */
-  async exportDiffTo(destination: Destination, options: ExportDiffOptions = {}): Promise<void> {
+  async exportDiffTo(destination: Destination, options: ExportDiffOptions & DestinationOptions = {}): Promise<void> {
     checkDestination(destination, 'image.exportDiffTo')
-    checkDiffOptions(options, exportDiffKinds, 'image.exportDiffTo')
-    await this.#call('exportDiffTo', state => writeTo(destination, diffOf(state, options), options.signal))
+    checkDiffOptions(options, { ...exportDiffKinds, ...destinationKinds }, 'image.exportDiffTo')
+    const { reuseChunks, ...rest } = options
+    await this.#call('exportDiffTo', state =>
+      writeTo(destination, diffOf(state, rest), { signal: rest.signal, reuseChunks })
+    )
   }
 
   async #refresh(state: ImageState, { signal, timeout }: OpOptions): Promise<void> {

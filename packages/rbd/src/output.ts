@@ -9,16 +9,26 @@ import { Readable } from 'node:stream'
 import { onAbort, toBuffer } from '@cephwire/internal'
 import { invalidArgument } from './spec.js'
 import type { FileHandle } from 'node:fs/promises'
+import type { OptionKinds } from '@cephwire/internal'
+import type { OpOptions } from '@cephwire/rados'
 import type { Piece } from './content.js'
 
 /** An export in batches. The bytes of one are written over when the next is asked for. */
 export type Exported = AsyncGenerator<readonly Piece[], void, undefined>
 
-/**
- * The path of a new file, or a function that receives the chunks in order. The memory of a chunk is reused once the function's
- * promise has settled: copy a chunk to keep or modify it.
- */
+/** The path of a new file, or a function that receives the chunks in order. The next chunk waits for the function's promise. */
 export type Destination = string | ((chunk: Buffer) => Promise<void> | void)
+
+/** Option of `Image#exportTo()` and `Image#exportDiffTo()`. */
+export interface DestinationOptions {
+  /**
+   * Whether a function receives views of reused memory, which saves a copy. It must then not modify a chunk, nor use it after its
+   * promise has settled. `stream.write(chunk)` does that unless its callback is awaited. Default: false.
+   */
+  readonly reuseChunks?: boolean | undefined
+}
+
+export const destinationKinds = { reuseChunks: 'boolean' } as const satisfies OptionKinds<DestinationOptions>
 
 const ZEROS = Buffer.alloc(1024 * 1024)
 /** So many zeros in a row become a hole in a file. */
@@ -44,15 +54,17 @@ async function* chunksOf(exported: Exported): AsyncGenerator<Uint8Array, void, u
   }
 }
 
-/** Returns a stream of Buffers that belong to its reader. They are small, so that the garbage collector frees them soon. */
-export function streamOf(exported: Exported, signal: AbortSignal | undefined): Readable {
-  async function* copies(): AsyncGenerator<Buffer, void, undefined> {
-    const size = 4 * BLOCK
-    for await (const chunk of chunksOf(exported)) {
-      for (let at = 0; at < chunk.length; at += size) yield Buffer.from(chunk.subarray(at, at + size))
-    }
+/** Yields Buffers that belong to the consumer. They are small, so that the garbage collector frees them soon. */
+async function* copiesOf(exported: Exported): AsyncGenerator<Buffer, void, undefined> {
+  const size = 4 * BLOCK
+  for await (const chunk of chunksOf(exported)) {
+    for (let at = 0; at < chunk.length; at += size) yield Buffer.from(chunk.subarray(at, at + size))
   }
-  const stream = Readable.from(copies(), { objectMode: false })
+}
+
+/** Returns a stream of Buffers that belong to its reader. */
+export function streamOf(exported: Exported, signal: AbortSignal | undefined): Readable {
+  const stream = Readable.from(copiesOf(exported), { objectMode: false })
   // A paused stream has no op in flight that would notice the abort.
   const unsubscribe = onAbort(signal, () => stream.destroy(signal!.reason as Error))
   return stream.once('close', unsubscribe)
@@ -65,10 +77,14 @@ export function checkDestination(destination: unknown, method: string): void {
 }
 
 /** @throws errors of the file system, and of the function; the signal's reason */
-export async function writeTo(destination: Destination, exported: Exported, signal?: AbortSignal): Promise<void> {
+export async function writeTo(
+  destination: Destination,
+  exported: Exported,
+  { signal, reuseChunks = false }: OpOptions & DestinationOptions
+): Promise<void> {
   signal?.throwIfAborted()
   if (typeof destination === 'string') return writeFile(destination, exported)
-  for await (const chunk of chunksOf(exported)) await destination(toBuffer(chunk))
+  for await (const chunk of (reuseChunks ? chunksOf : copiesOf)(exported)) await destination(toBuffer(chunk))
 }
 
 /** The file has another name until it is whole, and on the disk. */

@@ -2,7 +2,7 @@ import { tried } from '../rados/failure.js'
 import { printData } from '../rados/job.js'
 import { openImage } from './job.js'
 import { exportProgress } from './progress.js'
-import type { Destination, ExportOptions } from '@cephwire/rbd'
+import type { Destination, DestinationOptions, ExportOptions } from '@cephwire/rbd'
 import type { Job } from './job.js'
 
 /** `export IMAGE[@SNAP] FILE` */
@@ -28,11 +28,15 @@ async function save(
   job: Job,
   totalBytes: number,
   what: string,
-  write: (to: Destination, options: ExportOptions) => Promise<void>
+  write: (to: Destination, options: ExportOptions & DestinationOptions) => Promise<void>
 ): Promise<void> {
   const { io, op, target } = job
   const print = (chunk: Uint8Array): Promise<void> => printData(io, chunk)
   const progress = exportProgress(job, totalBytes)
-  const writing = write(target.path === '-' ? print : target.path, { ...op, progress: progress.show })
+  const writing = write(target.path === '-' ? print : target.path, {
+    ...op,
+    progress: progress.show,
+    reuseChunks: true
+  })
   await progress.until(tried(what, writing))
 }

@@ -208,6 +208,27 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(() => image.createReadStream({ start: 2, end: 1 })).to.throw(RangeError)
     })
 
+    it('exportTo() gives a function chunks that it may keep and modify, unless reuseChunks is set', async () => {
+      const large = await rbd.create('other/api/large', 40 * SIZE, { features: ['layering'] })
+      const pool = (await rados.openPool('other')).with({ namespace: 'api' })
+      for (let object = 0; object < 10; object++) {
+        await pool.write(`${large.objectPrefix}.${String(object).padStart(16, '0')}`, `object ${object}`)
+      }
+      const expected = await large.read()
+      await large.exportTo(chunk => void chunk.fill(1))
+      const kept: Buffer[] = []
+      await large.exportTo(chunk => void kept.push(chunk))
+      expect(Buffer.concat(kept).equals(expected)).to.equal(true)
+      const copied: Buffer[] = []
+      await large.exportTo(chunk => void copied.push(Buffer.from(chunk)), { reuseChunks: true })
+      expect(Buffer.concat(copied).equals(expected)).to.equal(true)
+    })
+
+    it('a client or an `end` of another type is a TypeError', () => {
+      expect(() => new api.Rbd(Promise.resolve(rados) as never)).to.throw(TypeError, 'expected a Rados')
+      expect(() => image.createReadStream({ end: '3' as never })).to.throw(TypeError)
+    })
+
     it('an abort destroys a paused stream with the reason', async () => {
       const controller = new AbortController()
       const stream = image.export({ signal: controller.signal })
