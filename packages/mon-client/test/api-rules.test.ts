@@ -67,6 +67,30 @@ describe('the API conventions in @cephwire/mon-client', () => {
     }
   })
 
+  itFollowsTheApiRules<api.CephConf>({
+    name: 'CephConf',
+    subject: () => api.parseCephConf('[global]\nfsid = x\n', 'ceph.conf'),
+    members: {
+      file: 'property',
+      sections: 'property',
+      section: { call: conf => conf.section('global'), options: 'none' },
+      get: { call: conf => conf.get('global', 'fsid'), options: 'none' },
+      lookup: { call: conf => conf.lookup(['global'], 'fsid'), options: 'none' }
+    }
+  })
+
+  itFollowsTheApiRules<api.CommandReply>({
+    name: 'CommandReply',
+    subject: () => client.command({ prefix: 'status', format: 'json' }),
+    members: {
+      code: 'property',
+      status: 'property',
+      output: 'property',
+      text: { call: reply => reply.text(), options: 'none' },
+      json: { call: reply => reply.json(), options: 'none' }
+    }
+  })
+
   it('authenticateLegacy() refuses an unknown option with a TypeError', async () => {
     const fake = new FakeConnection()
     const options = { maxEarly: 1, monmapEpoch: 0, onphase: () => undefined }
@@ -239,6 +263,10 @@ describe('the API conventions in @cephwire/mon-client', () => {
       await client.pools.removeSnapshot(pool, snapshot!.id)
       expect(await client.pools.listSnapshots(pool)).to.deep.equal([])
     }
+  })
+
+  it('onMessage() refuses a handler that is not a function', () => {
+    expect(() => client.onMessage(null as never)).to.throw(TypeError)
   })
 
   it('takes the input of a command as a string, a view or an ArrayBuffer', async () => {

@@ -1,6 +1,6 @@
 import { checkOptions } from '@cephwire/internal'
 import { OsdOpFlag } from '@cephwire/messages/osd-ops'
-import { encodingKinds, offsetKinds, rangeKinds } from './pool-options.js'
+import { encodingKinds, offsetKinds, rangeKinds, refuseOptions } from './pool-options.js'
 import * as steps from './steps.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
@@ -14,7 +14,22 @@ import type {
   WriteOpOptions,
   WriteResult
 } from './pool-options.js'
-import type { Decoded, Encoding, Step } from './steps.js'
+import type {
+  AllocHint,
+  Comparison,
+  DataExtent,
+  Decoded,
+  Encoding,
+  Extent,
+  ObjectStat,
+  OmapEntries,
+  OmapKeyPage,
+  OmapKeyPageOptions,
+  OmapPage,
+  OmapPageOptions,
+  Step,
+  ValueMap
+} from './steps.js'
 
 /** Validates the options and runs the steps. @param hasOutput whether a step has a result */
 type Run<Options> = <T>(
@@ -45,17 +60,17 @@ export interface ChecksumOptions extends RangeOptions {
 const readKinds = { ...rangeKinds, ...encodingKinds } as const
 const sparseReadKinds = { ...rangeKinds, into: 'object' } as const satisfies OptionKinds<SparseReadOptions>
 const checksumKinds = { ...rangeKinds, chunkBytes: 'size' } as const satisfies OptionKinds<ChecksumOptions>
-const keyPageKinds = { after: 'string', limit: 'size' } as const satisfies OptionKinds<steps.OmapKeyPageOptions>
+const keyPageKinds = { after: 'string', limit: 'size' } as const satisfies OptionKinds<OmapKeyPageOptions>
 const pageKinds = {
   ...keyPageKinds,
   prefix: 'string',
   ...encodingKinds
-} as const satisfies OptionKinds<steps.OmapPageOptions>
+} as const satisfies OptionKinds<OmapPageOptions>
 const allocHintKinds = {
   objectSize: 'size',
   writeSize: 'size',
   flags: 'size'
-} as const satisfies OptionKinds<steps.AllocHint>
+} as const satisfies OptionKinds<AllocHint>
 
 /** @throws TypeError; RangeError */
 function extentOf(options: Partial<ExtentOptions> | undefined, method: string): [offset: number, length: number] {
@@ -136,7 +151,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
    * @param value a bigint compares the xattr as a decimal number
    * @param comparison `>` holds if the xattr is greater than `value`
    */
-  compareXattr(name: string, value: BytesLike | bigint, comparison: steps.Comparison = '='): Kinds<Results>[Kind] {
+  compareXattr(name: string, value: BytesLike | bigint, comparison: Comparison = '='): Kinds<Results>[Kind] {
     return this.#act(steps.compareXattr(name, value, comparison))
   }
 
@@ -152,7 +167,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   }
 
   /** Adds the size and the modification time to the results. */
-  stat(): Kinds<[...Results, steps.ObjectStat]>[Kind] {
+  stat(): Kinds<[...Results, ObjectStat]>[Kind] {
     return this.#ask(steps.stat())
   }
 
@@ -165,7 +180,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   }
 
   /** Adds the allocated extents of a range, with their data, to the results. */
-  sparseRead(options: SparseReadOptions): Kinds<[...Results, readonly steps.DataExtent[]]>[Kind] {
+  sparseRead(options: SparseReadOptions): Kinds<[...Results, readonly DataExtent[]]>[Kind] {
     checkOptions(options, sparseReadKinds, 'op.sparseRead')
     const { offset = 0, length, into } = options
     if (into !== undefined) return this.#ask(steps.sparseReadInto(steps.bufferOf(into).subarray(0, length), offset))
@@ -174,15 +189,17 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   }
 
   /** Adds the allocated extents of a range to the results. The rest of the range consists of holes. */
-  mapExtents(options: ExtentOptions): Kinds<[...Results, readonly steps.Extent[]]>[Kind] {
+  mapExtents(options: ExtentOptions): Kinds<[...Results, readonly Extent[]]>[Kind] {
     return this.#ask(steps.mapExtents(...extentOf(options, 'op.mapExtents')))
   }
 
   /** Adds the CRC-32C of each chunk to the results. As everywhere in Ceph, the seed is -1 and the result is not inverted. */
   checksum(options: ChecksumOptions = {}): Kinds<[...Results, readonly number[]]>[Kind] {
     checkOptions(options, checksumKinds, 'op.checksum')
-    const { offset = 0, length = 0, chunkBytes = 0 } = options
-    return this.#ask(steps.checksum(offset, length, chunkBytes))
+    const { offset = 0, length, chunkBytes = 0 } = options
+    return this.#ask<readonly number[]>(
+      length === 0 ? steps.emptyRange(offset) : steps.checksum(offset, length ?? 0, chunkBytes)
+    )
   }
 
   /** Adds the value of an xattr to the results, or fails with ENODATA. */
@@ -195,23 +212,19 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   }
 
   /** Adds all xattrs to the results. */
-  getXattrs<E extends Encoding = undefined>(
-    options?: EncodingOptions<E>
-  ): Kinds<[...Results, steps.ValueMap<E>]>[Kind] {
+  getXattrs<E extends Encoding = undefined>(options?: EncodingOptions<E>): Kinds<[...Results, ValueMap<E>]>[Kind] {
     checkOptions(options, encodingKinds, 'op.getXattrs')
     return this.#ask(steps.getXattrs(options))
   }
 
   /** Adds one page of the omap to the results, in the byte order of its keys. */
-  listOmap<E extends Encoding = undefined>(
-    options: steps.OmapPageOptions<E> = {}
-  ): Kinds<[...Results, steps.OmapPage<E>]>[Kind] {
+  listOmap<E extends Encoding = undefined>(options: OmapPageOptions<E> = {}): Kinds<[...Results, OmapPage<E>]>[Kind] {
     checkOptions(options, pageKinds, 'op.listOmap')
     return this.#ask(steps.listOmap(options))
   }
 
   /** Adds one page of omap keys to the results. */
-  listOmapKeys(options: steps.OmapKeyPageOptions = {}): Kinds<[...Results, steps.OmapKeyPage]>[Kind] {
+  listOmapKeys(options: OmapKeyPageOptions = {}): Kinds<[...Results, OmapKeyPage]>[Kind] {
     checkOptions(options, keyPageKinds, 'op.listOmapKeys')
     return this.#ask(steps.listOmapKeys(options))
   }
@@ -220,7 +233,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   getOmap<E extends Encoding = undefined>(
     keys: Iterable<string>,
     options?: EncodingOptions<E>
-  ): Kinds<[...Results, steps.ValueMap<E>]>[Kind] {
+  ): Kinds<[...Results, ValueMap<E>]>[Kind] {
     checkOptions(options, encodingKinds, 'op.getOmap')
     return this.#ask(steps.getOmap(keys, options))
   }
@@ -307,11 +320,13 @@ export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteO
 
   /** Replaces the data. */
   writeFull(data: BytesLike): WriteOp<Results> {
+    refuseOptions(arguments.length, 'op.writeFull', 'use write() for an offset')
     return withStep(this, steps.writeFull(data))
   }
 
   /** Appends to the data. */
   append(data: BytesLike): WriteOp<Results> {
+    refuseOptions(arguments.length, 'op.append', 'use write() for an offset')
     return withStep(this, steps.append(data))
   }
 
@@ -336,7 +351,7 @@ export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteO
   }
 
   /** Tells the OSDs how the object will be used. */
-  setAllocHint(hint: steps.AllocHint): WriteOp<Results> {
+  setAllocHint(hint: AllocHint): WriteOp<Results> {
     checkOptions(hint, allocHintKinds, 'op.setAllocHint')
     return withStep(this, steps.setAllocHint(hint))
   }
@@ -352,7 +367,7 @@ export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteO
   }
 
   /** Adds or replaces omap entries. */
-  setOmap(entries: steps.OmapEntries): WriteOp<Results> {
+  setOmap(entries: OmapEntries): WriteOp<Results> {
     return withStep(this, steps.setOmap(entries))
   }
 

@@ -137,3 +137,8 @@ export const viewKinds = {
   full: ['try', 'force'],
   readPolicy: readPolicies
 } as const satisfies OptionKinds<PoolView>
+
+/** Throws a TypeError if a method with one parameter was given a second argument, which it would ignore. */
+export function refuseOptions(argumentCount: number, method: string, hint: string): void {
+  if (argumentCount > 1) throw new TypeError(`${method}() takes no options: ${hint}`)
+}

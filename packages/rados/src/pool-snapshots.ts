@@ -1,7 +1,9 @@
 import { Errno, utimeToMillis } from '@cephwire/codec'
+import { PoolFlag } from '@cephwire/maps'
 import { PoolDeletedError, RadosError } from './errors.js'
 import type { PgPool } from '@cephwire/maps'
 import type { ObjectRef } from './errors.js'
+import type { SnapContext } from './op.js'
 
 /** A snapshot of a whole pool. */
 export interface PoolSnapshot {
@@ -46,6 +48,23 @@ export function findSnapshot(pool: SnapshotHost, snapshot: SnapshotRef): PoolSna
 export function snapshotId(pool: SnapshotHost, snapshot: SnapshotRef): bigint {
   const wanted = nameOrId(snapshot)
   return typeof wanted === 'string' ? findSnapshot(pool, wanted).id : wanted
+}
+
+/**
+ * Resolves the target of a rollback. An OSD removes an object that is rolled back to a snapshot which no longer exists, and reports
+ * success. So an id is looked up too, unless it may be that of a self-managed snapshot, which no osdmap lists.
+ */
+export function rollbackId(
+  pool: SnapshotHost & { readonly view: { readonly snapContext?: SnapContext | undefined } },
+  snapshot: SnapshotRef
+): bigint {
+  const wanted = nameOrId(snapshot)
+  const flags = pool.pgPool?.flags ?? 0n
+  // The osdmap may be older than the pool's first self-managed snapshot.
+  const isSelfManaged =
+    (flags & PoolFlag.POOL_SNAPS) === 0n &&
+    ((flags & PoolFlag.SELFMANAGED_SNAPS) !== 0n || pool.view.snapContext !== undefined)
+  return isSelfManaged && typeof wanted === 'bigint' && wanted > 0n ? wanted : findSnapshot(pool, wanted).id
 }
 
 /** @throws TypeError; RangeError */

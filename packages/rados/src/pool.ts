@@ -12,7 +12,7 @@ import { omapEntries, omapKeys } from './omap.js'
 import { objectKey } from './op.js'
 import { ReadOp, WriteOp } from './operation.js'
 import * as kinds from './pool-options.js'
-import { findSnapshot, knownSnapshots, nameOrId, snapshotId } from './pool-snapshots.js'
+import { findSnapshot, knownSnapshots, nameOrId, rollbackId, snapshotId } from './pool-snapshots.js'
 import { findPool } from './pools.js'
 import * as steps from './steps.js'
 import { createReadStream, createWriteStream } from './streams.js'
@@ -38,7 +38,19 @@ import type {
   WriteResult
 } from './pool-options.js'
 import type { PoolSnapshot, SnapshotRef } from './pool-snapshots.js'
-import type { Decoded, Encoding, Inconsistencies } from './steps.js'
+import type {
+  Decoded,
+  Encoding,
+  Inconsistencies,
+  InconsistentObject,
+  InconsistentSnapSet,
+  ListedObject,
+  ListedWatcher,
+  ObjectStat,
+  OmapEntries,
+  SnapSet,
+  ValueMap
+} from './steps.js'
 import type { ReadStreamOptions, WriteStreamOptions } from './streams.js'
 import type { ObjectLine } from './watch.js'
 import type { Readable, Writable } from 'node:stream'
@@ -55,9 +67,9 @@ export interface CopySource {
 
 const sourceKinds = { oid: 'string', pool: 'any' } as const satisfies OptionKinds<CopySource>
 
-const statResult = ({ version, outputs }: Outcome): steps.ObjectStat & WriteResult => ({
+const statResult = ({ version, outputs }: Outcome): ObjectStat & WriteResult => ({
   version,
-  ...(outputs[0] as steps.ObjectStat)
+  ...(outputs[0] as ObjectStat)
 })
 
 /** Returns the I/O context of a Pool, for the other modules of this package. */
@@ -83,6 +95,11 @@ export class Pool {
     this.id = io.id
     this.name = io.name
     this.#io = io
+  }
+
+  /** Id of the cluster that has the pool. Pool ids are unique only within a cluster. */
+  get fsid(): string {
+    return this.#io.client.mon.fsid
   }
 
   /** Namespace of this view; empty for the default namespace. */
@@ -130,7 +147,7 @@ export class Pool {
   }
 
   /** Returns size, modification time and version of an object, or rejects with ENOENT. Implements `rados_stat2()`. */
-  async stat(oid: string, options?: ReadOpOptions): Promise<steps.ObjectStat & WriteResult> {
+  async stat(oid: string, options?: ReadOpOptions): Promise<ObjectStat & WriteResult> {
     checkOptions(options, kinds.readOpKinds, 'pool.stat')
     return this.#io.run('stat', oid, [steps.stat()], statResult, options)
   }
@@ -169,7 +186,8 @@ export class Pool {
    * Copies an object with its xattrs and omap to the object `to` of this pool. The OSDs transfer the data among themselves.
    *
    * @param from name of an object of this pool, or an object of another pool
-   * @throws RadosError with ENOENT if the source does not exist, with EINVAL if it is the target; PoolNotFoundError
+   * @throws RadosError with ENOENT if the source does not exist, with EINVAL if it is the target; PoolNotFoundError;
+   * TypeError for a Pool of another cluster
    */
   async copy(from: string | CopySource, to: string, options?: WriteOpOptions): Promise<WriteResult> {
     if (typeof from === 'string') from = { oid: from }
@@ -177,6 +195,8 @@ export class Pool {
     checkOptions(options, kinds.writeOpKinds, 'pool.copy')
     const { oid, pool = this } = from
     checkName(oid, 'source object')
+    if (pool instanceof Pool && pool.fsid !== this.fsid)
+      throw new TypeError('The source pool belongs to another cluster')
     const source = pool instanceof Pool ? pool.#io : findPool(this.#io.client, pool)
     const step = steps.copyFrom(oid, source.locator, source.view.snapshot ?? NO_SNAP)
     return this.#io.change('copy', to, step, options).catch((error: unknown) => {
@@ -196,7 +216,7 @@ export class Pool {
   }
 
   /** Returns all xattrs by name. Implements `rados_getxattrs()`. */
-  async getXattrs<E extends Encoding = undefined>(oid: string, options?: GetOptions<E>): Promise<steps.ValueMap<E>> {
+  async getXattrs<E extends Encoding = undefined>(oid: string, options?: GetOptions<E>): Promise<ValueMap<E>> {
     checkOptions(options, kinds.getKinds, 'pool.getXattrs')
     return this.#io.get('getXattrs', oid, steps.getXattrs(options), options)
   }
@@ -233,13 +253,13 @@ export class Pool {
     oid: string,
     keys: Iterable<string>,
     options?: GetOptions<E>
-  ): Promise<steps.ValueMap<E>> {
+  ): Promise<ValueMap<E>> {
     checkOptions(options, kinds.getKinds, 'pool.getOmap')
     return this.#io.get('getOmap', oid, steps.getOmap(keys, options), options)
   }
 
   /** Adds or replaces omap entries, creating the object if it does not exist. */
-  async setOmap(oid: string, entries: steps.OmapEntries, options?: WriteOpOptions): Promise<WriteResult> {
+  async setOmap(oid: string, entries: OmapEntries, options?: WriteOpOptions): Promise<WriteResult> {
     checkOptions(options, kinds.writeOpKinds, 'pool.setOmap')
     return this.#io.change('setOmap', oid, steps.setOmap(entries), options)
   }
@@ -287,6 +307,7 @@ export class Pool {
 
   /** Returns a builder of several reads of one object, which are executed atomically. Implements `rados_create_read_op()`. */
   readOp(oid: string): ReadOp {
+    kinds.refuseOptions(arguments.length, 'pool.readOp', 'pass them to run()')
     return new ReadOp((request, resultOf, options) => {
       checkOptions(options, kinds.readOpKinds, 'readOp.run')
       return this.#io.run('readOp', oid, request, resultOf, options)
@@ -295,6 +316,7 @@ export class Pool {
 
   /** Returns a builder of several changes of one object, which are executed atomically. Implements `rados_create_write_op()`. */
   writeOp(oid: string): WriteOp {
+    kinds.refuseOptions(arguments.length, 'pool.writeOp', 'pass them to run()')
     return new WriteOp((request, resultOf, options, hasOutput) => {
       checkOptions(options, kinds.writeOpKinds, 'writeOp.run')
       const overrides = { writes: true, flags: hasOutput ? OsdFlag.ReturnVec : 0 }
@@ -316,7 +338,7 @@ export class Pool {
    * Iterates over the objects of the namespace, in hash order. An object may be listed twice while PGs split. `timeout` applies to
    * each page. Implements `rados_nobjects_list_next()`.
    */
-  list(options: ListOptions = {}): AsyncGenerator<steps.ListedObject, void, undefined> {
+  list(options: ListOptions = {}): AsyncGenerator<ListedObject, void, undefined> {
     checkOptions(options, listKinds, 'pool.list')
     return this.#io.iterate(options, listPool(this.id, options))
   }
@@ -343,7 +365,7 @@ export class Pool {
   }
 
   /** Returns the watchers of an object. */
-  async listWatchers(oid: string, options?: OpOptions): Promise<readonly steps.ListedWatcher[]> {
+  async listWatchers(oid: string, options?: OpOptions): Promise<readonly ListedWatcher[]> {
     checkOptions(options, kinds.opKinds, 'pool.listWatchers')
     return this.#io.get('listWatchers', oid, steps.listWatchers(), options)
   }
@@ -420,15 +442,19 @@ export class Pool {
   }
 
   /** Returns the clones that preserve an object for snapshots, as `rados listsnaps` does. */
-  async listClones(oid: string, options?: OpOptions): Promise<steps.SnapSet> {
+  async listClones(oid: string, options?: OpOptions): Promise<SnapSet> {
     checkOptions(options, kinds.opKinds, 'pool.listClones')
     return this.#io.get('listClones', oid, steps.listSnaps(), options, { snapid: SNAP_DIR })
   }
 
-  /** Rolls an object back to a snapshot. A name is resolved as in `with()`. Implements `rados_ioctx_snap_rollback()`. */
+  /**
+   * Rolls an object back to a snapshot, and removes it if the snapshot lacks it. Implements `rados_ioctx_snap_rollback()`.
+   *
+   * @throws RadosError with ENOENT for a pool snapshot that the client's current osdmap lacks
+   */
   async rollback(oid: string, snapshot: SnapshotRef, options?: WriteOpOptions): Promise<WriteResult> {
     checkOptions(options, kinds.writeOpKinds, 'pool.rollback')
-    return this.#io.change('rollback', oid, steps.rollback(snapshotId(this.#io, snapshot)), options)
+    return this.#io.change('rollback', oid, steps.rollback(rollbackId(this.#io, snapshot)), options)
   }
 
   /**
@@ -437,13 +463,13 @@ export class Pool {
    * @param pg id of a PG of this pool, such as `2.1f`. The command `pg ls inconsistent` lists the candidates
    * @throws RadosError with ENOENT if the PG was not scrubbed in its current interval, with EAGAIN if the interval changes
    */
-  async listInconsistentObjects(pg: string, options?: OpOptions): Promise<Inconsistencies<steps.InconsistentObject>> {
+  async listInconsistentObjects(pg: string, options?: OpOptions): Promise<Inconsistencies<InconsistentObject>> {
     checkOptions(options, kinds.opKinds, 'pool.listInconsistentObjects')
     return listInconsistencies(this.#io, 'listInconsistentObjects', pg, steps.listInconsistentObjects, options)
   }
 
   /** Like `listInconsistentObjects()`, for objects with inconsistent snapshots: `rados list-inconsistent-snapset`. */
-  async listInconsistentSnapSets(pg: string, options?: OpOptions): Promise<Inconsistencies<steps.InconsistentSnapSet>> {
+  async listInconsistentSnapSets(pg: string, options?: OpOptions): Promise<Inconsistencies<InconsistentSnapSet>> {
     checkOptions(options, kinds.opKinds, 'pool.listInconsistentSnapSets')
     return listInconsistencies(this.#io, 'listInconsistentSnapSets', pg, steps.listInconsistentSnapSets, options)
   }

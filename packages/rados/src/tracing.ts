@@ -1,7 +1,7 @@
 import { createTracer } from '@cephwire/internal'
 import type { Tracer } from '@cephwire/internal'
 
-/** Context of the tracing channel `ceph:rados:op`. It never contains data, xattrs or omap keys. */
+/** Context of the tracing channel `ceph:rados:op`. Only `result` contains data, xattrs or omap keys. */
 export interface RadosOpTrace {
   /** The `Rados` that `connect()` has returned. */
   readonly client: object

@@ -150,6 +150,7 @@ describe('the API conventions in @cephwire/rados', () => {
       namespace: 'property',
       alignment: 'property',
       isDeleted: 'property',
+      fsid: 'property',
       with: {
         call: (_, options) => pool.with(options),
         options: 'checked',

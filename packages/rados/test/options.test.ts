@@ -1,5 +1,6 @@
 import { buffer } from 'node:stream/consumers'
 import { connect, Striper } from '@cephwire/rados'
+import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { collect } from './support/collect.js'
 import { rejectionOf } from './support/errors.js'
@@ -169,6 +170,41 @@ describe('Names and ids', () => {
     expect((await collect(target.list())).map(({ namespace }) => namespace)).to.deep.equal(Array(4).fill('ns'))
   })
 
+  it('rollback() refuses the id of a removed or unknown snapshot, and keeps the object', async () => {
+    const { pool } = await fixture.open()
+    await pool.writeFull('a', 'old')
+    expect(await rejectionOf(pool.rollback('a', 0))).to.include({ code: 'ENOENT' })
+    const { id } = await pool.createSnapshot('monday')
+    await pool.writeFull('a', 'new')
+    await pool.removeSnapshot(id)
+    for (const unknown of [id, 2024])
+      expect(await rejectionOf(pool.rollback('a', unknown))).to.include({ code: 'ENOENT' })
+    expect(await fixture.stored('a')).to.equal('new')
+  })
+
+  it('a Pool of another cluster is refused, and not taken for the local pool with the same id', async () => {
+    const { rados, pool } = await fixture.open()
+    await rados.mon.command('config set mon mon_allow_pool_delete true')
+    await pool.writeFull('a', 'local')
+    const cluster = await createTestMonitor({ osds: 1 })
+    cluster.state.osdmap.addPool('data')
+    const other = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
+    const foreign = await other.openPool(pool.id).finally(() => other.close().then(() => cluster.close()))
+    for (const call of [
+      () => pool.copy({ oid: 'a', pool: foreign }, 'b'),
+      () => rados.mon.pools.delete(foreign),
+      () => rados.mon.pools.createSnapshot(foreign, 'monday'),
+      () => rados.mon.pools.listSnapshots(foreign),
+      () => rados.mon.pools.createSelfManagedSnapshot(foreign),
+      () => rados.mon.statfs({ pool: foreign }),
+      () => rados.mon.getPoolStats([foreign])
+    ]) {
+      expect(String(await rejectionOf(call()))).to.match(/^TypeError.*another cluster/)
+    }
+    await pool.copy({ oid: 'a', pool: (await fixture.open()).pool }, 'b')
+    expect(await rados.mon.pools.listSnapshots(pool)).to.deep.equal([])
+  })
+
   it('snapshots are read, rolled back, looked up and removed by name or by id', async () => {
     const { pool } = await fixture.open()
     for (const field of ['name', 'id'] as const) {
@@ -182,5 +218,40 @@ describe('Names and ids', () => {
       await pool.removeSnapshot(snapshot[field])
       expect(await pool.listSnapshots()).to.deep.equal([])
     }
+  })
+})
+
+describe('Arguments of callers without types', () => {
+  const fixture = useFixture()
+
+  it('a missing xattr value, or malformed omap entries or keys, is a TypeError and changes nothing', async () => {
+    const { pool } = await fixture.open()
+    await pool.setXattr('a', 'x', 'kept')
+    const calls = [
+      pool.setXattr('a', 'x', undefined as never),
+      ...[['key', 'value'], '', { key: 'value' }, [[1, 'value']]].map(entries => pool.setOmap('a', entries as never)),
+      ...[undefined, null, [1]].flatMap(keys => [pool.removeOmap('a', keys as never), pool.getOmap('a', keys as never)])
+    ]
+    for (const error of await Promise.all(calls.map(call => rejectionOf(call))))
+      expect(error).to.be.instanceOf(TypeError)
+    expect(() => pool.writeOp('a').compareXattr('x', undefined as never)).to.throw(TypeError)
+    expect(await pool.getXattr('a', 'x', { encoding: 'utf8' })).to.equal('kept')
+    expect(await collect(pool.listOmapKeys('a'))).to.deep.equal([])
+  })
+
+  it('a builder refuses options that it would ignore', async () => {
+    const { pool } = await fixture.open()
+    const op = pool.writeOp('a')
+    for (const method of [pool.readOp.bind(pool), pool.writeOp.bind(pool), op.writeFull.bind(op), op.append.bind(op)]) {
+      expect(() => void Reflect.apply(method, undefined, ['a', { offset: 1 }])).to.throw(TypeError, 'takes no options')
+    }
+  })
+
+  it('a range of length 0 is empty, and not the whole object', async () => {
+    const { pool } = await fixture.open()
+    await pool.writeFull('a', 'data')
+    const empty = { length: 0 }
+    const { results } = await pool.readOp('a').sparseRead(empty).mapExtents(empty).checksum(empty).run()
+    expect(results).to.deep.equal([[], [], []])
   })
 })

@@ -26,7 +26,7 @@ export interface PoolOpResult {
 }
 
 /** A pool: a string is always its name, even `'8'`; a number or a bigint is its id; an object is a Pool of @cephwire/rados. */
-export type PoolRef = string | number | bigint | { readonly id: number | bigint }
+export type PoolRef = string | number | bigint | { readonly id: number | bigint; readonly fsid?: string }
 
 /** A snapshot of a whole pool. */
 export interface PoolSnapshot {
@@ -42,13 +42,16 @@ const MAX_POOL_ID = 0xffff_ffff
 /**
  * Returns the name or the id of a pool.
  *
- * @throws TypeError for a value that is not a PoolRef; RangeError for an id that no pool can have
+ * @throws TypeError for a value that is not a PoolRef, or a Pool of another cluster; RangeError for an id that no pool can have
  */
-export function nameOrId(pool: PoolRef): string | number {
+export function nameOrId(core: Core, pool: PoolRef): string | number {
   if (typeof pool === 'string') return pool
   const given = (pool as { readonly id?: unknown } | null | undefined)?.id ?? pool
   if (typeof given !== 'bigint' && !Number.isInteger(given)) {
     throw invalidArgument('pool', 'The pool must be a name (string) or an id (integer or bigint)')
+  }
+  if (typeof pool === 'object' && pool.fsid !== undefined && pool.fsid !== core.monmaps.monmap.fsid) {
+    throw invalidArgument('pool', 'The pool belongs to another cluster')
   }
   const id = Number(given)
   if (id < 0 || id > MAX_POOL_ID)
@@ -103,7 +106,7 @@ export function changeSnap(
   snapshot: string | number | bigint,
   options: RequestOptions
 ): Promise<PoolOpResult> {
-  const poolRef = nameOrId(ref)
+  const poolRef = nameOrId(core, ref)
   const isId = change === 'rmsnap' && (typeof snapshot === 'bigint' || Number.isInteger(snapshot))
   if (!isId) checkString(snapshot, 'snapshot name')
   const { done, errno, why } = snapChanges[change]
@@ -119,7 +122,7 @@ export function changeSnap(
 }
 
 export function listSnaps(core: Core, ref: PoolRef, options: RequestOptions): Promise<readonly PoolSnapshot[]> {
-  const poolRef = nameOrId(ref)
+  const poolRef = nameOrId(core, ref)
   return inSteps(core, 'pool lssnap', options, async steps => {
     const { pool_snaps: snaps } = await steps.pool(poolRef)
     return snaps.map(({ snapid, name, stamp }) => ({ id: BigInt(snapid), name, time: new Date(stamp) }))

@@ -68,14 +68,14 @@ export function createPoolOps(core: Core): PoolOps {
     options: RequestOptions,
     request: RequestFor<T>
   ): Promise<T> => {
-    const ref = nameOrId(pool)
+    const ref = nameOrId(core, pool)
     return inSteps(core, what, options, async steps =>
       steps.run(request(monmaps.monmap.fsid, (await steps.pool(ref)).pool_id))
     )
   }
   /** Sends the request at once if the pool is given by its id. */
   const withId = <T>(what: string, pool: PoolRef, options: RequestOptions, request: RequestFor<T>): Promise<T> => {
-    const ref = nameOrId(pool)
+    const ref = nameOrId(core, pool)
     if (typeof ref === 'string') return withListedId(what, ref, options, request)
     return requests.run({ ...options, ...request(monmaps.monmap.fsid, ref) })
   }

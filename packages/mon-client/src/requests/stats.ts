@@ -64,7 +64,7 @@ function decodeClusterStats(reply: Message): ClusterStats {
 /** Returns the usage of the cluster or of a pool. MStatfs takes an id, so a name is looked up first. */
 export function clusterStats(core: Core, { pool, ...options }: StatfsOptions): Promise<ClusterStats> {
   const { fsid } = core.monmaps.monmap
-  const ref = pool === undefined ? undefined : nameOrId(pool)
+  const ref = pool === undefined ? undefined : nameOrId(core, pool)
   if (typeof ref !== 'string') return core.requests.run({ ...options, ...statfsRequest(fsid, ref) })
   return inSteps(core, `statfs of pool ${ref}`, options, async steps =>
     steps.run(statfsRequest(fsid, (await steps.pool(ref)).pool_id))
@@ -127,7 +127,7 @@ export function poolStats(
   options: RequestOptions
 ): Promise<ReadonlyMap<string, PoolStats>> {
   if (!Array.isArray(pools)) throw invalidArgument('pools', 'The pools must be an array of names or ids')
-  const refs = pools.map(nameOrId)
+  const refs = pools.map((pool: PoolRef) => nameOrId(core, pool))
   if (refs.every(ref => typeof ref === 'string')) return statsByName(core, refs, options)
   return inSteps(core, 'statistics of pools', options, async steps => {
     const listed = await steps.pools()

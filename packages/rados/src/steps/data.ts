@@ -82,13 +82,19 @@ export interface DataExtent {
 const extentsOf = (extents: ReadonlyMap<bigint, bigint>): readonly Extent[] =>
   Array.from(extents, ([offset, length]) => ({ offset: Number(offset), length: Number(length) }))
 
+/** Returns no items for a range of length 0, which an OSD would take for the whole object. */
+export const emptyRange = (offset: number): Step<readonly never[]> =>
+  ask(OsdOpCode.Read, extent(offset, 1), NOTHING, () => [])
+
 /** Where an object has data. The rest are zeros that take no space. */
 export const mapExtents = (offset: number, length: number): Step<readonly Extent[]> =>
-  ask(OsdOpCode.MapExt, extent(offset, length), NOTHING, output => extentsOf(decode(mapExtOutput, output)))
+  length === 0
+    ? emptyRange(offset)
+    : ask(OsdOpCode.MapExt, extent(offset, length), NOTHING, output => extentsOf(decode(mapExtOutput, output)))
 
 /** The data of a part, without its holes. */
 export const sparseRead = (offset: number, length: number): Step<readonly DataExtent[]> =>
-  ask(OsdOpCode.SparseRead, extent(offset, length), NOTHING, dataExtentsOf)
+  length === 0 ? emptyRange(offset) : ask(OsdOpCode.SparseRead, extent(offset, length), NOTHING, dataExtentsOf)
 
 /** The same for the part that fits into the caller's buffer: each extent is copied to its place there. */
 export function sparseReadInto(into: Buffer, start: number): Step<readonly DataExtent[]> {

@@ -24,11 +24,7 @@ import type { Decoded, Encoding, Step, WithEncoding } from './step.js'
 const NO_COMPARISON = { cmpOp: 0, cmpMode: 0 }
 
 /** The union and the input of a step on an attribute. */
-function xattr(
-  name: string,
-  value: BytesLike = NOTHING,
-  how = NO_COMPARISON
-): readonly [union: Uint8Array, input: Uint8Array] {
+function xattr(name: string, value: BytesLike, how = NO_COMPARISON): readonly [union: Uint8Array, input: Uint8Array] {
   if (typeof name !== 'string') throw new TypeError(`The xattr name must be a string, not ${typeof name}`)
   const [key, bytes] = [encodeByteString(name), toBytes(value, 'The value')]
   const union = encode(xattrUnion, { nameLen: key.length, valueLen: bytes.length, ...how })
@@ -52,7 +48,7 @@ export function decodeValues<E extends Encoding = undefined>(
 }
 
 export const getXattr = <E extends Encoding>(name: string, options: WithEncoding<E>): Step<Decoded<E>> =>
-  ask(OsdOpCode.GetXattr, ...xattr(name), decoderOf(options))
+  ask(OsdOpCode.GetXattr, ...xattr(name, NOTHING), decoderOf(options))
 
 export const getXattrs = <E extends Encoding>(options: WithEncoding<E>): Step<ValueMap<E>> =>
   ask(OsdOpCode.GetXattrs, NOTHING, NOTHING, output => decodeValues(decode(valuesByKey, output), options))
@@ -60,7 +56,7 @@ export const getXattrs = <E extends Encoding>(options: WithEncoding<E>): Step<Va
 export const setXattr = (name: string, value: BytesLike): Step<undefined> =>
   act(OsdOpCode.SetXattr, ...xattr(name, value))
 
-export const removeXattr = (name: string): Step<undefined> => act(OsdOpCode.RmXattr, ...xattr(name))
+export const removeXattr = (name: string): Step<undefined> => act(OsdOpCode.RmXattr, ...xattr(name, NOTHING))
 
 /** Operator of a guard. The stored value is on the left: `>` holds if it is greater than the given value. */
 export type Comparison = '=' | '!=' | '>' | '>=' | '<' | '<='
@@ -99,7 +95,7 @@ export function compareXattr(name: string, value: BytesLike | bigint, how: Compa
 /** Ends the operation with ECANCELED unless an entry of the omap is so to the value; one that does not exist is empty. */
 export function compareOmap(key: string, value: BytesLike, how: keyof typeof omapOperators): Step<undefined> {
   const comparison = { value: toBytes(value, 'The value'), cmpOp: operatorOf(omapOperators, how) }
-  return act(OsdOpCode.OmapCmp, NOTHING, encode(omapCmpInput, new Map([[key, comparison]])))
+  return act(OsdOpCode.OmapCmp, NOTHING, encode(omapCmpInput, new Map([[checkedKey(key), comparison]])))
 }
 
 /** Maximum number of entries in a reply: osd_max_omap_entries_per_request */
@@ -173,7 +169,7 @@ export function setOmap(entries: OmapEntries): Step<undefined> {
   for (const entry of entries) {
     if (!isCollection(entry)) throw new TypeError(NOT_ENTRIES)
     const [key, value] = entry
-    values.set(key, toBytes(value, 'The value'))
+    values.set(checkedKey(key), toBytes(value, 'The value'))
   }
   return act(OsdOpCode.OmapSetVals, NOTHING, encode(valuesByKey, values))
 }
@@ -183,14 +179,20 @@ export const removeOmap = (keys: Iterable<string>): Step<undefined> =>
 
 /** @param to is not removed itself */
 export const removeOmapRange = (from: string, to: string): Step<undefined> =>
-  act(OsdOpCode.OmapRmKeyRange, NOTHING, encode(omapRmKeyRangeInput, { from, to }))
+  act(OsdOpCode.OmapRmKeyRange, NOTHING, encode(omapRmKeyRangeInput, { from: checkedKey(from), to: checkedKey(to) }))
 
 function encodeKeys(keys: Iterable<string>): Uint8Array {
   if (!isCollection(keys)) {
     const hint = typeof keys === 'string' ? ', not a string' : '. listOmap() and clearOmap() apply to all keys'
     throw new TypeError(`The keys must be a list of strings${hint}`)
   }
-  return encode(keySet, new Set(keys))
+  return encode(keySet, new Set(Array.from(keys, checkedKey)))
+}
+
+/** @throws TypeError */
+function checkedKey(key: unknown): string {
+  if (typeof key === 'string') return key
+  throw new TypeError(`An omap key must be a string, not ${typeof key}`)
 }
 
 export const clearOmap = (): Step<undefined> => act(OsdOpCode.OmapClear)
