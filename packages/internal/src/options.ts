@@ -86,9 +86,8 @@ export function wrongOption(options: unknown, kinds: Kinds, exact = false): Wron
     const message = `expected an object, not ${isEncoding ? `an encoding: pass { encoding: '${options}' }` : nameOf(options)}`
     return { option: 'options', message, code: 'ERR_INVALID_ARG_TYPE' }
   }
-  // These have no enumerable keys, or only indexes, and would pass for an empty options object.
-  if (isOf('signal', options) || ArrayBuffer.isView(options)) {
-    const given = ArrayBuffer.isView(options) ? 'bytes' : 'an AbortSignal: pass { signal }'
+  const given = Object.getPrototypeOf(options) === Object.prototype ? undefined : mistakenForOptions(options)
+  if (given !== undefined) {
     return { option: 'options', message: `expected an options object, not ${given}`, code: 'ERR_INVALID_ARG_TYPE' }
   }
   for (const option in options) {
@@ -100,6 +99,14 @@ export function wrongOption(options: unknown, kinds: Kinds, exact = false): Wron
     if (wrong !== undefined) return wrong
   }
   return undefined
+}
+
+/** Describes an object that has no enumerable keys, or only indexes, and would pass for an empty options object. */
+function mistakenForOptions(value: object): string | undefined {
+  if (isOf('signal', value)) return 'an AbortSignal: pass { signal }'
+  const type = Object.prototype.toString.call(value).slice('[object '.length, -1)
+  if (ArrayBuffer.isView(value) || type.endsWith('ArrayBuffer')) return 'bytes'
+  return ['Promise', 'Map', 'Set', 'Date', 'URLSearchParams'].includes(type) ? `a ${type}` : undefined
 }
 
 function unknownOption(option: string, known: readonly string[], exact: boolean): WrongOption | undefined {

@@ -99,6 +99,10 @@ describe('checkOptions()', () => {
     [100, TypeError, 'ERR_INVALID_ARG_TYPE', 'options: expected an object, not 100'],
     [[], TypeError, 'ERR_INVALID_ARG_TYPE', 'not an array'],
     [Buffer.alloc(0), TypeError, 'ERR_INVALID_ARG_TYPE', 'not bytes'],
+    [new ArrayBuffer(1), TypeError, 'ERR_INVALID_ARG_TYPE', 'options object, not bytes'],
+    [new Map([['length', 1]]), TypeError, 'ERR_INVALID_ARG_TYPE', 'not a Map'],
+    [Promise.resolve({}), TypeError, 'ERR_INVALID_ARG_TYPE', 'not a Promise'],
+    [new Date(), TypeError, 'ERR_INVALID_ARG_TYPE', 'not a Date'],
     [new AbortController().signal, TypeError, 'ERR_INVALID_ARG_TYPE', 'pass { signal }']
   ] as const
   for (const [options, type, code, message] of invalid) {
