@@ -209,7 +209,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
     })
 
     it('exportTo() gives a function chunks that it may keep and modify, unless reuseChunks is set', async () => {
-      const large = await rbd.create('other/api/large', 40 * SIZE, { features: ['layering'] })
+      const large = await rbd.create(`other/api/${unique()}`, 40 * SIZE, { features: ['layering'] })
       const pool = (await rados.openPool('other')).with({ namespace: 'api' })
       for (let object = 0; object < 10; object++) {
         await pool.write(`${large.objectPrefix}.${String(object).padStart(16, '0')}`, `object ${object}`)
