@@ -195,7 +195,9 @@ for (const release of releasesUnderTest()) {
       const refused = [watch.log(), watch.fsmap(), watch.health(), watch.kv('app/')]
       const errors = refused.map(watched => rejection((watched as AsyncIterator<unknown>).next()))
       expect((await watch.monmap().next()).done).to.equal(false)
-      const missing = (await Promise.all(errors)).map(({ message }) => /^EACCES: .* caps "(.*)"$/.exec(message)?.[1])
+      const missing = (await Promise.all(errors)).map(
+        ({ message }) => /^EACCES: .* caps "(.*)" \(Permission denied\)$/.exec(message)?.[1]
+      )
       expect(missing).to.deep.equal(['mon r', 'mds r', 'mon r', 'config-key r'])
       await cluster.waitForQuorum()
     })

@@ -16,6 +16,7 @@ export class Witness {
   readonly changes: (readonly [key: string, value: string | undefined])[] = []
   /** Lines of the log, in the order in which they came. */
   readonly lines: string[] = []
+  #hasLastKey = false
 
   /** @param prefix of keys; sets its own lines of the log apart from others' */
   constructor(client: MonClient, prefix: string) {
@@ -42,7 +43,8 @@ export class Witness {
     for await (const { version, data } of updates) {
       this.versions.push(version)
       for (const [key, value] of data) {
-        this.changes.push([key, value === undefined ? undefined : Buffer.from(value).toString()])
+        if (key === this.#lastKey) this.#hasLastKey = true
+        else this.changes.push([key, value === undefined ? undefined : Buffer.from(value).toString()])
       }
     }
   }
@@ -68,11 +70,17 @@ export class Witness {
     return `end of ${this.#prefix}`
   }
 
+  /** Marks the end for the watcher of keys, whose session is its own and may lag behind that of the log. */
+  get #lastKey(): string {
+    return `${this.#prefix}end`
+  }
+
   /** Waits for what has been committed up to now, and ends. */
   async end(): Promise<void> {
     await this.#client.command({ prefix: 'log', logtext: [this.#last] })
+    await this.#client.command({ prefix: 'config-key set', key: this.#lastKey, val: 'end' })
     const { newest } = await this.#client.getVersion('osdmap')
-    await this.until(() => this.lines.includes(this.#last) && this.epochs.at(-1)! >= Number(newest))
+    await this.until(() => this.#hasLastKey && this.lines.includes(this.#last) && this.epochs.at(-1)! >= Number(newest))
     this.#ending.abort()
     await this.#reading
   }
@@ -93,7 +101,7 @@ export class Witness {
   async expectEveryKey(): Promise<void> {
     expect(this.versions).to.deep.equal([...new Set(this.versions)].sort((a, b) => (a < b ? -1 : 1)))
     const dump = await this.#client.command({ prefix: 'config-key dump', key: this.#prefix, format: 'json' })
-    expect(Object.fromEntries(this.changes)).to.deep.equal(dump.json())
+    expect({ ...Object.fromEntries(this.changes), [this.#lastKey]: 'end' }).to.deep.equal(dump.json())
   }
 
   /** Each line between begin() and end() once, in order, as the monitors have them. */
