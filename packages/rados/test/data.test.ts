@@ -3,6 +3,7 @@ import { pipeline } from 'node:stream/promises'
 import { connect } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
+import { sparseRead } from '../src/steps/data.js'
 import type { Notification, Pool, Rados } from '@cephwire/rados'
 import type { TestCluster } from '@cephwire/test-monitor'
 
@@ -147,5 +148,12 @@ describe('Data', () => {
     await pool.write('o', 'x')
     expect(await pool.write('o', 'y', 1 as never).catch((error: unknown) => error)).to.be.instanceOf(TypeError)
     expect(await pool.read('o', { encoding: 'utf8' })).to.equal('xbc')
+  })
+})
+
+describe('The reply to a sparse read', () => {
+  it('may omit the data if it has no extents, as from an erasure-coded pool of Pacific', () => {
+    expect(sparseRead(4096, 512).read(Uint8Array.of(0, 0, 0, 0), 0)).to.deep.equal([])
+    expect(() => sparseRead(4096, 512).read(Uint8Array.of(1, 0, 0, 0), 0)).to.throw()
   })
 })

@@ -111,6 +111,8 @@ export function sparseReadInto(into: Buffer, start: number): Step<readonly DataE
 }
 
 function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {
+  // Past the end of an object in an erasure-coded pool, Pacific sends an empty extent map and omits the data.
+  if (output.length === 4 && decode(mapExtOutput, output).size === 0) return []
   const { extents, data: bytes } = decode(sparseReadOutput, output)
   const data = toBuffer(bytes)
   let at = 0
