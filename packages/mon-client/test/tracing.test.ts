@@ -67,7 +67,7 @@ describe('the tracing channel ceph:mon:command', () => {
       'mon: config-key set',
       'mon: fsid',
       'mon: coffee',
-      'mgr: coffee brew',
+      'mgr: coffee',
       'mon.a: version'
     ])
     expect(names(ended)).to.deep.equal([
@@ -77,6 +77,14 @@ describe('the tracing channel ceph:mon:command', () => {
       'mgr: coffee brew',
       'mon.a: version'
     ])
+  })
+
+  it('leaves out the arguments of a line that is passed to tell() or mgrCommand()', async () => {
+    await rejection(client.tell('mon.a', 'config set a SECRET'))
+    await rejection(client.mgrCommand('coffee brew SECRET'))
+    for (const traces of [started, ended]) {
+      expect(traces.map(({ operation }) => operation)).to.deep.equal(['config set', 'coffee'])
+    }
   })
 
   it('ends with the error of a command that is refused or invalid', async () => {

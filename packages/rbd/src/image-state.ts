@@ -1,6 +1,7 @@
 /*
   An open image: its pools, its header as last read, and the snapshot or HEAD that it shows.
 */
+import { PoolNotFoundError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { imageError, withSubject } from './errors.js'
 import { headerOf, readHeader } from './header.js'
@@ -38,8 +39,18 @@ export async function openState(rados: Rados, location: ImageLocation, options?:
   const { namespace, id, name } = location
   const pool = (await rados.openPool(location.pool, options)).with({ namespace })
   const header = await readHeader(pool, id, options)
-  const data = header.dataPool < 0n ? pool : (await rados.openPool(header.dataPool, options)).with({ namespace })
+  const data = header.dataPool < 0n ? pool : await openDataPool(rados, pool, header, options)
   return { rados, pool, data, name, spec: formatSpec(pool.name, namespace, name), header, view: header.head, cache: {} }
+}
+
+/** @throws RadosError with ENODEV if it was deleted. librbd opens such an image, and fails its reads and writes with ENODEV. */
+async function openDataPool(rados: Rados, pool: Pool, { id, dataPool }: Header, options?: OpOptions): Promise<Pool> {
+  try {
+    return (await rados.openPool(dataPool, options)).with({ namespace: pool.namespace })
+  } catch (error) {
+    if (!(error instanceof PoolNotFoundError)) throw error
+    throw imageError('ENODEV', pool, headerOf(id), `The image's data pool (id ${dataPool}) has been deleted`)
+  }
 }
 
 /** Reads the header again. @throws RadosError with ENOENT if the image or the state's snapshot was removed */

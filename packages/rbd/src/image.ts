@@ -177,7 +177,11 @@ export class Image {
     return new Image(this.#client, atSnapshot(this.#state, snapshot))
   }
 
-  /** Reads the header again, and updates the properties. */
+  /**
+   * Reads the header again, and updates the properties.
+   *
+   * @throws RadosError with ENOENT if the image or the snapshot has been removed; with ENODEV if the data pool has been deleted
+   */
   async refresh(options: OpOptions = {}): Promise<void> {
     checkOptions(options, opKinds, 'image.refresh')
     await this.#call('refresh', state => this.#refresh(state, options))

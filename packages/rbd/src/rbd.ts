@@ -133,7 +133,8 @@ export class Rbd {
   /**
    * Opens an image or a snapshot, such as `'vms/web@monday'`. Implements `rbd_open()` and `rbd_open_by_id()`, without a watch.
    *
-   * @throws RadosError with ENOENT for a missing image or snapshot; with ENOTSUP for an image that only librbd can read
+   * @throws RadosError with ENOENT for a missing image or snapshot; with ENOTSUP for an image that only librbd can read;
+   * with ENODEV if its data pool has been deleted
    * @throws PoolNotFoundError
    */
   async open(image: ImageSpec, options: OpOptions = {}): Promise<Image> {

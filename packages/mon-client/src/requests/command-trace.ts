@@ -8,8 +8,8 @@ export interface CommandTrace {
   /** The MonClient. */
   readonly client: object
   /**
-   * Prefix of the command without its arguments, such as `osd pool create`. For a line that only the cluster's descriptions
-   * can parse, it is the first word at `start` and the whole prefix at `asyncEnd`.
+   * Prefix of the command without its arguments, such as `osd pool create`. For text that does not start with a built-in
+   * prefix, it is the first word at `start`, and the whole prefix at `asyncEnd` if the cluster has recognized the command.
    */
   operation: string
   /** `mon`, `mgr` or the target of `tell()`. It changes to `mgr` when `command()` finds that the manager has the command. */
@@ -43,19 +43,24 @@ export function traceCommand(
     () =>
       (context = {
         client,
-        operation: operationOf(command, target),
+        operation: redactKeys(commandPrefix(command)),
         target: redactKeys(target ?? 'mon'),
         bytesSent: sizeOf(input)
       }),
-    () => (context === undefined ? run(undefined) : runTraced(context, run))
+    () => (context === undefined ? run(undefined) : runTraced(context, run, target === undefined ? undefined : command))
   )
 }
 
+/** @param sentAsIs the command, if it is sent without being parsed */
 async function runTraced(
   context: CommandTrace,
-  run: (context: CommandTrace) => Promise<CommandReply>
+  run: (context: CommandTrace) => Promise<CommandReply>,
+  sentAsIs: unknown
 ): Promise<CommandReply> {
   const reply = await run(context)
+  // Text may contain arguments by mistake. A daemon accepts it only if all of it is the prefix.
+  if (typeof sentAsIs === 'string' && !sentAsIs.trimStart().startsWith('{'))
+    context.operation = redactKeys(sentAsIs.trim())
   context.bytesReceived = reply.output.length
   return reply
 }
@@ -65,10 +70,4 @@ function sizeOf(input: CommandOptions['input']): number {
   return typeof input === 'string'
     ? Buffer.byteLength(input)
     : ((input as { byteLength?: number } | null | undefined)?.byteLength ?? 0)
-}
-
-/** Returns the prefix of a command. Text is a line with arguments only for `command()`, which has no fixed target. */
-function operationOf(command: unknown, target: string | undefined): string {
-  const isPrefix = target !== undefined && typeof command === 'string' && !command.trimStart().startsWith('{')
-  return redactKeys(isPrefix ? command.trim() : commandPrefix(command))
 }
