@@ -204,9 +204,9 @@ describe('a release', function () {
     })
 
     it('does what the README says first, as printed', async () => {
-      // Tests of these packages with real OSDs do the same: here are none.
+      // @cephwire/internal has no users, and so no example.
       const readmes = libraries
-        .filter(({ name }) => !['@cephwire/rados', '@cephwire/rbd'].includes(name))
+        .filter(({ name }) => name !== '@cephwire/internal')
         .map(library => [join(library.directory, 'README.md'), library] as const)
       const client = libraries.find(({ name }) => name === '@cephwire/mon-client')!
       for (const [readme, library] of [...readmes, [join(copy, 'README.md'), client] as const]) {
