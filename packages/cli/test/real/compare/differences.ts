@@ -26,7 +26,7 @@ export const differences = {
   keyfile: { says: 'A keyfile that cannot be read is an error. `ceph` looks for a keyring then.' },
   fsid: { says: 'Monitors of another cluster than `fsid` names are refused.' },
   lines: {
-    says: '`-f`, `-s` and `--format` in a line of the prompt or of stdin count for that line; `ceph` ignores them.'
+    says: '`-f`, `-s` and `--format` in a line of the prompt or of stdin count for that line, and other flags such as `-n` and `-o` are errors there; `ceph` ignores them all.'
   },
   traceback: { says: 'Wrong words together with `-o` are reported as usual; `ceph` ends with a traceback.' }
 } as const satisfies Readonly<Record<string, Difference>>
