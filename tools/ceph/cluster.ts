@@ -214,6 +214,26 @@ class RealCluster implements Cluster {
     await until(`quorum of ${names.join(', ')}`, quorate, { timeout, log })
   }
 
+  /**
+   * Runs `work` while the named monitors form the quorum, and runs it again if they held an election meanwhile. On a
+   * busy machine a late lease starts an election at any time, and an electing monitor closes its client sessions.
+   */
+  async betweenElections<T>(names: readonly string[], work: () => Promise<T>): Promise<T> {
+    const members = this.monitors.filter(monitor => names.includes(monitor.name))
+    const states = async (): Promise<string> => {
+      const statuses = await Promise.all(members.map(monitor => monitor.status()))
+      return statuses.map(({ state, election_epoch: epoch }) => `${state} ${epoch}`).join()
+    }
+    for (let attempt = 0; attempt < 10; attempt++) {
+      const before = await states()
+      await this.waitForQuorum(names)
+      if (before !== (await states())) continue
+      const result = await work()
+      if (before === (await states())) return result
+    }
+    throw new Error(`The monitors ${names.join(', ')} held an election during each of 10 attempts`)
+  }
+
   async stop(): Promise<void> {
     await Promise.all([...this.daemons.values()].map(daemon => daemon.end()))
     await Promise.all(this.monitors.map(monitor => monitor.kill('SIGTERM')))
