@@ -4,6 +4,7 @@ import { defineConfig, globalIgnores } from 'eslint/config'
 import * as jsonc from 'jsonc-eslint-parser'
 import mocha from 'eslint-plugin-mocha'
 import tseslint from 'typescript-eslint'
+import { noImportCycle } from './tools/no-import-cycle.mjs'
 
 /** A package may import itself and the layers named here, and nothing else of ours. */
 const layers = {
@@ -115,6 +116,11 @@ export default defineConfig(
   ]),
   { files: ['**/*.{ts,mts,mjs,cjs,js}'], extends: [js.configs.recommended] },
   {
+    files: ['**/*.{ts,mts,mjs}'],
+    plugins: { cephwire: { rules: { 'no-import-cycle': noImportCycle } } },
+    rules: { 'cephwire/no-import-cycle': 'error' }
+  },
+  {
     files: ['**/*.{mjs,cjs,js}'],
     languageOptions: {
       globals: {
@@ -136,10 +142,10 @@ export default defineConfig(
     }
   },
   {
-    files: ['packages/cephwire/bin/*.cjs'],
+    files: ['**/*.cjs'],
     languageOptions: {
       sourceType: 'commonjs',
-      globals: { require: 'readonly', __dirname: 'readonly', __filename: 'readonly' }
+      globals: { require: 'readonly', module: 'readonly', __dirname: 'readonly', __filename: 'readonly' }
     }
   },
   {

@@ -25,6 +25,9 @@ describe('module boundaries', function () {
       writeFileSync(join(copy, file), `export * as planted from '${imported}'\n`)
       return file
     })
+    writeFileSync(join(copy, 'packages/commands/src/a.ts'), "export type { B as A } from './b.js'\n")
+    writeFileSync(join(copy, 'packages/commands/src/b.ts'), "export type B = import('./a.js').A[]\n")
+    files.push('packages/commands/src/a.ts')
     const { output } = await run(copy, process.execPath, 'node_modules/eslint/bin/eslint.js', '--format=json', ...files)
     linted = JSON.parse(output) as readonly Linted[]
   })
@@ -33,11 +36,15 @@ describe('module boundaries', function () {
     rmSync(copy, { recursive: true, force: true })
   })
 
-  const errorsIn = (name: keyof typeof planted): readonly string[] =>
+  const errorsIn = (name: keyof typeof planted | 'commands'): readonly string[] =>
     linted.find(({ filePath }) => filePath.includes(`/${name}/`))!.messages.map(({ message }) => message)
 
   it('let a package import one below it', () => {
     expect(errorsIn('messages')).to.deep.equal([])
+  })
+
+  it('fail the lint on an import cycle, even if only types are imported', () => {
+    expect(errorsIn('commands')).to.deep.equal(['Import cycle: a.ts → b.ts → a.ts'])
   })
 
   it('fail the lint when an import points up or sideways', () => {
