@@ -17,6 +17,8 @@ export interface Registry {
   versions(name: string): readonly string[]
   /** The newest version of a package, packed. */
   tarball(name: string): Uint8Array
+  /** Returns the text of an .npmrc for this registry, with `cache` as npm's cache directory. */
+  npmrc(cache: string): string
   close(): Promise<void>
 }
 
@@ -53,8 +55,10 @@ export async function startRegistry(): Promise<Registry> {
   const server = createServer((request, response) => void answer(request, response))
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
+  const host = `127.0.0.1:${(server.address() as AddressInfo).port}`
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    url: `http://${host}/`,
+    npmrc: cache => `registry=http://${host}/\n//${host}/:_authToken=any\ncache=${cache}\n`,
     versions: name => Object.keys(packuments.get(name)?.versions ?? {}),
     tarball: name => tarballs.get(`${name}-${packuments.get(name)!['dist-tags']['latest']!}.tgz`)!,
     async close() {

@@ -108,12 +108,9 @@ describe('a release', function () {
     const config = JSON.parse(readFileSync(path, 'utf8')) as NxJson
     delete config.release.version.preVersionCommand
     writeFileSync(path, JSON.stringify(config))
-    const { host } = new URL(registry.url)
-    const npmrc = [`registry=${registry.url}`, `//${host}/:_authToken=any`, `cache=${join(copy, '.nx/cache/npm')}`]
-    writeFileSync(join(copy, '.npmrc'), npmrc.join('\n'))
+    writeFileSync(join(copy, '.npmrc'), registry.npmrc(join(copy, '.nx/cache/npm')))
     await git('init', '--quiet', '--initial-branch=main')
     await commitAll()
-    for (const [name, [version]] of Object.entries(versions())) await git('tag', `${name}@${version}`)
   })
 
   after(async () => {
@@ -121,7 +118,19 @@ describe('a release', function () {
     rmSync(copy, { recursive: true, force: true })
   })
 
-  it('of a patch of codec publishes codec alone', async () => {
+  it('the first release, made as CONTRIBUTING.md describes, tags and publishes every package', async () => {
+    const guide = readFileSync(join(copy, 'CONTRIBUTING.md'), 'utf8')
+    const [build, ...commands] = /^### The first release$.*?^```sh\n(.*?)\n```/ms.exec(guide)![1]!.split('\n')
+    // before() has built the packages.
+    expect(build).to.equal('npm run build')
+    for (const command of commands) await succeed(copy, 'sh', '-c', command)
+    expect(published()).to.deep.equal(versions())
+    const tags = Object.entries(versions()).map(([name, [version]]) => `${name}@${version}`)
+    expect((await git('tag')).trim().split('\n')).to.have.members(tags)
+  })
+
+  it('a patch release of codec publishes only codec', async () => {
+    const before = published()
     const changed = await version({ '@cephwire/codec': 'patch' })
     expect(changed).to.have.members([
       '.nx/version-plans/plan.md',
@@ -130,12 +139,14 @@ describe('a release', function () {
       'packages/codec/package.json'
     ])
     await runNx('release', 'publish', '--projects=@cephwire/codec')
-    const { '@cephwire/codec': patched } = versions()
-    expect(published()).to.deep.equal({ ...byName(() => []), '@cephwire/codec': patched })
+    const codec = [...before['@cephwire/codec']!, ...versions()['@cephwire/codec']!]
+    expect(published()).to.deep.equal({ ...before, '@cephwire/codec': codec })
+    const changelog = readFileSync(join(copy, 'packages/codec/CHANGELOG.md'), 'utf8')
+    expect(changelog).to.match(/^## 0\.1\.1 .*Reads more\..*^## 0\.1\.0\n\nInitial release\.$/ms)
   })
 
-  it('that breaks codec moves the ranges of those that depend on it', async () => {
-    const before = versions()
+  it('a breaking release of codec updates the version ranges of its dependents', async () => {
+    const before = published()
     await version({ ...byName(() => 'patch'), '@cephwire/codec': 'major' })
     const after = versions()
     for (const { name, directory } of packages) {
@@ -145,8 +156,7 @@ describe('a release', function () {
     }
     // As nx does, but in one process.
     await succeed(copy, 'npm', 'publish', ...packages.map(({ directory }) => `--workspace=${directory}`))
-    const codec = [...before['@cephwire/codec']!, ...after['@cephwire/codec']!]
-    expect(published()).to.deep.equal({ ...after, '@cephwire/codec': codec })
+    expect(published()).to.deep.equal(byName(({ name }) => [...before[name]!, ...after[name]!]))
   })
 
   describe('with each package installed alone in an empty folder', () => {

@@ -1,0 +1,87 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    name: Tests without Ceph, Node ${{ matrix.node }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        node: [20, 22, 24]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ${{ matrix.node }}
+          cache: npm
+      - run: npm test
+
+  ceph:
+    name: Lint, types and tests with Ceph
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    # Debian 12 has Ceph Pacific. Reef and Tentacle run in chroots, which mount /proc and /dev.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run
+
+  runtimes:
+    name: Jest, Vitest, Bun, Deno and workerd
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    container:
+      image: node:20-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v5
+      - run: tools/ceph/install.sh pacific
+      - run: npm run test:runtimes
+
+  pack:
+    name: Pack the packages
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm run demo:packed -- "$RUNNER_TEMP/packed"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packed
+          path: ${{ runner.temp }}/packed
+
+  demo:
+    name: Demo from the packed packages, ${{ matrix.os }}
+    needs: pack
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 10
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          name: packed
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - run: npm install --offline
+      - run: npm start
