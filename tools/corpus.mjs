@@ -10,7 +10,7 @@ import { root } from './workspace.mjs'
 const repository = 'https://github.com/ceph/ceph-object-corpus'
 const commit = 'ba321101f05288ea09e835c2aef195d9385bd491'
 const copy = join(root, '.corpus')
-const places = [join(root, '../shared/corpus'), '/usr/share/ceph-object-corpus', copy]
+const places = ['/usr/share/ceph-object-corpus', copy]
 
 /** The paths, of all in the repository, that docs/compatibility.md is about. */
 function select(paths) {

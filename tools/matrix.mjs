@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { forbiddenSkips, formatSkips, sumResults } from './results.mjs'
-import { emptyResults, node, root } from './workspace.mjs'
+import { emptyResults, mocha, node, root } from './workspace.mjs'
 
 const all = ['pacific', 'reef', 'tentacle']
 /** Where a package has such tests. */
@@ -30,7 +30,6 @@ const short = {
 }
 const { values, positionals } = parseArgs({ options: { short: { type: 'boolean' } }, allowPositionals: true })
 const releases = positionals.length > 0 ? positionals : all
-const mocha = join(root, 'node_modules/mocha/bin/mocha.js')
 const rows = []
 const skips = []
 const broken = []
@@ -45,7 +44,7 @@ for (const release of releases) {
     // One release at a time, so that each count belongs to one.
     const env = { CEPHWIRE_RELEASES: release, CEPHWIRE_REQUIRE_CEPH: release, CEPHWIRE_TEST_RESULTS: directory }
     if (values.short) env.CEPHWIRE_INCREMENTS = '5'
-    const code = await node([mocha, '--config', '../../tools/mocha.json', ...files], { cwd, env })
+    const code = await node([mocha, ...files], { cwd, env })
     const { passed, failed, skipped, notes } = sumResults(directory, [`@cephwire/${name}`])
     const forbidden = forbiddenSkips(skipped, { ...process.env, CEPHWIRE_REQUIRE_CEPH: release })
     // Nothing at all is a failure too: a file that was renamed, say.

@@ -1,6 +1,7 @@
 import { appendFileSync, mkdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import mocha from 'mocha'
+import { formatSkips } from './results.mjs'
 
 const { Base } = mocha.reporters
 const colour = Base.color
@@ -14,7 +15,6 @@ export default class Reporter extends Base {
   #skipped = []
   #slow = []
   #failed = new Set()
-  #name = JSON.parse(readFileSync('package.json', 'utf8')).name
 
   constructor(runner, options) {
     super(runner, options)
@@ -43,7 +43,10 @@ export default class Reporter extends Base {
 
   #end() {
     for (const test of this.#slow) Base.consoleLog(colour('slow', `slow: ${test}`))
-    for (const { title, reason } of this.#skipped) Base.consoleLog(colour('pending', `skipped: ${title}: ${reason}`))
+    // The script that collects the results prints one line for all packages.
+    if (this.#skipped.length > 0 && !process.env.CEPHWIRE_TEST_RESULTS) {
+      Base.consoleLog(colour('pending', formatSkips(this.#skipped)))
+    }
     this.epilogue()
   }
 
@@ -53,9 +56,10 @@ export default class Reporter extends Base {
     const { passes, failures } = this.stats
     const failed = code !== 0 && failures === 0 ? 1 : failures
     const broken = this.failures.map(test => `${test.fullTitle()}: ${String(test.err?.message).split('\n')[0]}`)
-    const counts = { name: this.#name, passed: passes, failed, broken, skipped: this.#skipped }
+    const { name } = JSON.parse(readFileSync('package.json', 'utf8'))
+    const counts = { name, passed: passes, failed, broken, skipped: this.#skipped }
     mkdirSync(directory, { recursive: true })
-    const file = `${this.#name.replaceAll('/', '+')}.jsonl`
+    const file = `${name.replaceAll('/', '+')}.jsonl`
     appendFileSync(join(directory, file), `${JSON.stringify(counts)}\n`)
   }
 }
@@ -68,7 +72,7 @@ function describeSkip(test) {
   const bodiless = !test.fn && !parents.some(suite => suite.pending)
   const reason =
     parents.find(suite => suite.skipReason)?.skipReason ??
-    (bodiless ? 'it has no body, or is marked with it.skip' : 'it says so itself')
+    (bodiless ? 'it has no body, or is marked with it.skip' : 'skipped by the test')
   const ceph = parents.find(suite => suite.cephRelease)?.cephRelease
   return { title: test.fullTitle(), reason, ceph }
 }

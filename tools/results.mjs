@@ -44,14 +44,29 @@ export function forbiddenSkips(skipped, { CEPHWIRE_FORBID_SKIPS: all = '', CEPHW
   return skipped.filter(({ ceph }) => ceph && releases.includes(ceph))
 }
 
-/** Skips in one line, those with the same reason together. */
+/** Formats the skipped tests as one line, grouped by what is missing, with the command that installs it. */
 export function formatSkips(skipped) {
-  const byReason = new Map()
-  for (const { title, reason } of skipped) byReason.set(reason, [...(byReason.get(reason) ?? []), title])
-  const reasons = [...byReason].map(([reason, titles]) => {
-    const shown =
-      titles.length > 3 ? `${titles.slice(0, 3).join(', ')} and ${titles.length - 3} more` : titles.join(', ')
-    return `${reason} (${shown})`
+  const groups = new Map()
+  for (const skip of skipped) {
+    const key = remedyFor(skip) ?? skip.reason
+    groups.set(key, [...(groups.get(key) ?? []), skip])
+  }
+  const parts = [...groups].map(([key, skips]) => {
+    if (remedyFor(skips[0]) !== undefined) return `${skips.length} need ${key}`
+    const titles = skips.slice(0, 3).map(({ title }) => title)
+    return `${key} (${titles.join(', ')}${skips.length > 3 ? ` and ${skips.length - 3} more` : ''})`
   })
-  return `${skipped.length} skipped: ${reasons.join('; ')}`
+  return `${skipped.length} skipped: ${parts.join('; ')}`
+}
+
+/** Returns what a skipped test needs and how to get it, or undefined if the test is skipped for another reason. */
+function remedyFor({ title, ceph }) {
+  const program = /\(skipped: (?:neither )?(\S+) .*installed\)/.exec(title)?.[1]
+  const release = program?.startsWith('ceph') ? 'pacific' : ceph
+  if (program !== undefined && !program.startsWith('ceph')) return `${program} (apt install ${program})`
+  if (release !== undefined) return `Ceph ${release} (on Debian: sudo tools/ceph/install.sh ${release})`
+  if (/corpus/i.test(title) && !allowed.has(title) && !process.env.CEPH_OBJECT_CORPUS) {
+    return 'ceph-object-corpus (export CEPH_OBJECT_CORPUS=$(node tools/corpus.mjs))'
+  }
+  return undefined
 }

@@ -79,6 +79,7 @@ export const mochaHooks = {
     for (const suite of root.suites) suite.afterAll('leaves nothing behind', check)
     root.afterAll('leaves nothing behind', check)
     // What was left open would keep the process for ever after it was reported. Mocha has set the exit code by then.
+    if (process.env.MOCHA_WORKER_ID !== undefined) return
     root.afterAll('ends', () => void setTimeout(patience, undefined, { ref: false }).then(() => process.exit()))
   },
 

@@ -6,14 +6,33 @@ import { join } from 'node:path'
 /** The repository's root directory. */
 export const root = join(import.meta.dirname, '..')
 
-/** The workspace's packages that have tests: directory relative to the root, name, and script. */
-export function testedPackages() {
+/** Returns the manifest of each workspace package, with its `directory` relative to the root. */
+export function workspacePackages() {
   const directories = [...readdirSync(join(root, 'packages')).map(name => `packages/${name}`), 'tools']
-  return directories.flatMap(directory => {
-    const { name, scripts } = JSON.parse(readFileSync(join(root, directory, 'package.json'), 'utf8'))
-    return scripts?.test === undefined ? [] : [{ directory, name, script: scripts.test }]
-  })
+  return directories.map(directory => ({
+    ...JSON.parse(readFileSync(join(root, directory, 'package.json'), 'utf8')),
+    directory
+  }))
 }
+
+/**
+ * Returns the packages with the given names (`codec` or `@cephwire/codec`), or all packages if `names` is empty.
+ * Exits with an error message if a name is unknown.
+ */
+export function selectPackages(names) {
+  const packages = workspacePackages()
+  const selected = names.map(wanted => {
+    const found = packages.find(({ name }) => name === wanted || name === `@cephwire/${wanted}`)
+    if (found !== undefined) return found
+    console.error(`Unknown package ${wanted}. Packages: ${packages.map(({ name }) => name).join(', ')}`)
+    console.error('To run one test file: npx mocha FILE')
+    return process.exit(2)
+  })
+  return names.length === 0 ? packages : [...new Set(selected)]
+}
+
+/** Mocha arguments that exclude the tests which start real Ceph daemons. */
+export const WITHOUT_REAL_CEPH = ['--ignore', '**/real/**', '--ignore', '**/*real.test.ts']
 
 /** An empty directory for the results of a run. */
 export function emptyResults(name) {
@@ -37,3 +56,6 @@ export async function node(args, options = {}) {
 
 /** The path of nx's own program: no npx, which would look for a newer one. */
 export const nx = join(root, 'node_modules/nx/dist/bin/nx.js')
+
+/** Path of the mocha executable. */
+export const mocha = join(root, 'node_modules/mocha/bin/mocha.js')

@@ -33,7 +33,6 @@ export function describeWithCeph(title: string, needs: CephNeeds, define: (this:
       })
     })
   } else {
-    console.log(`skipped: ${title}: ${reason}`)
     // An empty body would leave nothing to count.
     const suite = describe.skip(title, define)
     if (suite && suite.total() === 0) suite.addTest(it(`needs ${missing} (${release})`))

@@ -43,7 +43,7 @@ export function runMutant(
   const [path, words, name = file.split('/')[0]!] = tests
   const change = { url: pathToFileURL(join(root, 'packages', file)).href, from: code, to: instead }
   const how = ['--reporter', 'json', '--bail', '--timeout', PATIENCE, '--grep', words]
-  const args = [mocha, '--config', '../../tools/mocha.json', ...how, path]
+  const args = [mocha, ...how, path]
   const { stdout } = spawnSync(process.execPath, args, {
     cwd: join(root, 'packages', name),
     encoding: 'utf8',

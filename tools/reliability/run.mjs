@@ -9,11 +9,10 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { promises } from './promises.mjs'
 import { forbiddenSkips, sumResults } from '../results.mjs'
-import { emptyResults, node, root } from '../workspace.mjs'
+import { emptyResults, mocha, node, root } from '../workspace.mjs'
 
 const PAGE = join(root, 'docs/reliability.md')
 const MARK = /(?<=<!-- npm run reliability -- --write: begin -->\n).*(?=<!-- end -->)/s
-const mocha = join(root, 'node_modules/mocha/bin/mocha.js')
 
 const { values, positionals } = parseArgs({ options: { write: { type: 'boolean' } }, allowPositionals: true })
 const unknown = positionals.filter(wanted => !promises.some(({ id }) => id === wanted))
@@ -34,8 +33,8 @@ async function prove({ id, proofs, env }) {
   const problems = []
   let tests = 0
   for (const [i, { package: name, files, words }] of proofs.entries()) {
-    const [cwd, config] = name === 'tools' ? [name, 'mocha-tools.json'] : [`packages/${name}`, '../../tools/mocha.json']
-    const args = [mocha, '--config', config, ...(words === undefined ? [] : ['--grep', words]), ...files]
+    const cwd = name === 'tools' ? name : `packages/${name}`
+    const args = [mocha, ...(words === undefined ? [] : ['--grep', words]), ...files]
     const results = join(directory, String(i))
     const variables = { ...env, CEPHWIRE_TEST_RESULTS: results, CEPHWIRE_MEASURED: figures }
     const code = await node(args, { cwd: join(root, cwd), env: variables })

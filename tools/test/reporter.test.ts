@@ -74,8 +74,8 @@ describe('a run of tests', function () {
       { title: 'a suite of ideas', reason: 'it has no test' },
       { title: relative(tools, join(directory, 'b.test.ts')), reason: 'it has no test' },
       { title: 'a suite is an idea', reason: 'it has no body, or is marked with it.skip' },
-      { title: 'a suite gives up', reason: 'it says so itself' },
-      { title: 'a suite of another day waits', reason: 'it says so itself' }
+      { title: 'a suite gives up', reason: 'skipped by the test' },
+      { title: 'a suite of another day waits', reason: 'skipped by the test' }
     ])
   })
 })

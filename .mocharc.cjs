@@ -1,0 +1,20 @@
+// Mocha finds this file from any directory of the repository. Without a file argument it runs ./test.
+const { join } = require('node:path')
+
+module.exports = {
+  extension: ['test.ts'],
+  recursive: true,
+  require: [join(__dirname, 'tools/test-hooks.mjs')],
+  reporter: join(__dirname, 'tools/reporter.mjs'),
+  'node-option': ['conditions=@cephwire/source', 'import=@cephwire/tools/typescript'],
+  slow: 2000,
+  timeout: 180_000,
+  'forbid-only': Boolean(process.env.CI),
+  // Node cannot reload ES modules. Parallel mode starts new processes for each run, so they load the changed files.
+  ...(process.argv.some(argument => argument === '--watch' || argument === '-w') && {
+    parallel: true,
+    jobs: 2,
+    reporter: 'dot',
+    'watch-files': ['packages/*/src', 'packages/*/test', 'tools'].map(path => join(__dirname, path, '**/*.ts'))
+  })
+}
