@@ -2,14 +2,14 @@
   A process-wide pool of large receive buffers. Reusing them spares the garbage collector most of its work in bulk reads.
 */
 
-/** Smaller buffers are cheaper to allocate than to pool. */
+/** Minimum size of a pooled buffer. Smaller buffers are cheaper to allocate than to pool. */
 const MIN_POOLED_BYTES = 64 * 1024
-/** Capacity of the pool. */
+/** Capacity of the buffer pool in bytes. */
 const MAX_POOLED_BYTES = 8 * 1024 * 1024
 
-/** Memory that holds a single message, and may therefore return to the pool. */
+/** Buffers that hold a single message, and may therefore return to the pool. */
 const releasable = new WeakSet<ArrayBufferLike>()
-/** Free buffers, the oldest first. */
+/** Free buffers, oldest first. */
 const free: ArrayBufferLike[] = []
 
 /** Returns `length` bytes of uninitialized memory, from the pool if possible. Zeroing would cost as much as a copy. */

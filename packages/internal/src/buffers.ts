@@ -3,7 +3,10 @@ export function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
-/** Returns a result as the `encoding` option asks: a string if there is one, otherwise a Buffer that shares the memory. */
+/**
+ * Converts bytes according to an `encoding` option: to a string if it is set, otherwise to a Buffer that shares their
+ * memory.
+ */
 export function fromBytes(bytes: Uint8Array, encoding?: null): Buffer
 export function fromBytes(bytes: Uint8Array, encoding: BufferEncoding): string
 export function fromBytes(bytes: Uint8Array, encoding?: BufferEncoding | null): Buffer | string

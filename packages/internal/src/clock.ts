@@ -2,46 +2,44 @@
   Timers and cancellation. All waiting goes through a Clock, so that tests can inject one.
 */
 
-/** Time, injected so that tests need not wait. */
+/** Source of time and timers. Tests inject a fake clock so that they need not wait. */
 export interface Clock {
-  /** Milliseconds of a clock that never goes back. Its zero has no meaning. */
+  /** Returns monotonic time in milliseconds, from an arbitrary origin. */
   now(): number
   /**
    * Resolves after `millis` milliseconds.
-   *
-   * @throws the signal's reason when it is aborted first
+   * @throws the signal's reason if the signal is aborted first
    */
   sleep(millis: number, options?: { readonly signal?: AbortSignal }): Promise<void>
   /**
-   * Calls back after `millis` milliseconds, which costs less than `sleep`. A clock may do without it.
-   *
+   * Calls `callback` after `millis` milliseconds. Optional; cheaper than `sleep()`.
    * @returns a function that cancels the timer
    */
   setTimer?(millis: number, callback: () => void): () => void
 }
 
-/** setTimeout fires at once for anything longer. */
-const MAX_TIMEOUT = 0x7fffffff
+/** Maximum delay of setTimeout(). A longer delay fires immediately. */
+const MAX_TIMEOUT_MS = 0x7fffffff
 
 export interface SystemClockOptions {
-  /** Whether its timers keep the process alive. Default true. */
+  /** Whether pending timers keep the process alive. Default: true. */
   readonly ref?: boolean
 }
 
 /** The process's monotonic clock. Its timers keep the process alive. */
 export const systemClock: Clock = createSystemClock()
 
-/** A clock like {@link systemClock}, with other options. */
+/** Creates a clock like {@link systemClock}, optionally with unref'd timers. */
 export function createSystemClock({ ref = true }: SystemClockOptions = {}): Clock {
   const setTimer = (millis: number, callback: () => void): (() => void) => {
-    const timer = setTimeout(callback, Math.min(Math.max(millis, 0), MAX_TIMEOUT))
+    const timer = setTimeout(callback, Math.min(Math.max(millis, 0), MAX_TIMEOUT_MS))
     // eslint-disable-next-line @typescript-eslint/no-unnecessary-condition -- timers are numbers in workerd
     if (!ref) timer.unref?.()
     return () => clearTimeout(timer)
   }
   return {
     now: () => {
-      // performance.now() loads a module of Node that takes as long as the configuration and the keyring.
+      // Not performance.now(): loading its Node module takes as long as reading ceph.conf and the keyring.
       const [seconds, nanos] = process.hrtime()
       return seconds * 1000 + nanos / 1e6
     },
@@ -50,55 +48,58 @@ export function createSystemClock({ ref = true }: SystemClockOptions = {}): Cloc
   }
 }
 
-/** The reason of an abort that nobody sees. Without one, Node makes a DOMException, which is slow. */
-const DONE = new Error('Done')
+/** Shared abort reason of cancelled timers. Without a reason, Node creates a DOMException, which is slow. */
+const CANCELLED = new Error('Done')
 
-/** Calls back after a time, by any clock. @returns a function that cancels the timer */
+/**
+ * Calls `callback` after `millis` milliseconds, using `sleep()` if the clock has no `setTimer()`.
+ * @returns a function that cancels the timer
+ */
 export function setTimer(clock: Clock, millis: number, callback: () => void): () => void {
   if (clock.setTimer !== undefined) return clock.setTimer(millis, callback)
   const cancel = new AbortController()
   clock.sleep(millis, { signal: cancel.signal }).then(callback, () => undefined)
-  return () => cancel.abort(DONE)
+  return () => cancel.abort(CANCELLED)
 }
 
-/** Those who wait for a signal. However many they are, it has one listener: Node warns about more than ten. */
-interface Waiting {
+/** The abort callbacks of a signal. They share one event listener, because Node warns about more than ten. */
+interface AbortCallbacks {
   readonly callbacks: Set<() => void>
   readonly listener: () => void
 }
 
 /**
- * Where a signal has them. In a WeakMap they would survive each minor garbage collection, and with them all that they know:
- * a whole client.
+ * Property under which a signal stores its abort callbacks. In a WeakMap, the callbacks and all they reference (a whole
+ * client) would survive every minor garbage collection.
  */
-const waiting = Symbol('waiting')
+const abortCallbacks = Symbol('waiting')
 
-interface Awaited extends AbortSignal {
-  [waiting]?: Waiting | undefined
+interface TrackedSignal extends AbortSignal {
+  [abortCallbacks]?: AbortCallbacks | undefined
 }
 
 /**
- * Calls back when a signal is aborted. Like a listener, it is not called if that has happened before.
- *
- * @returns stops waiting
+ * Registers a callback for the abort of a signal. As with an event listener, the callback is not called if the signal
+ * is already aborted.
+ * @returns a function that unsubscribes
  */
-export function onAbort(signal: Awaited | undefined, callback: () => void): () => void {
+export function onAbort(signal: TrackedSignal | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => undefined
-  const { callbacks, listener } = (signal[waiting] ??= listen(signal))
-  // The same callback may wait several times.
+  const { callbacks, listener } = (signal[abortCallbacks] ??= listen(signal))
+  // The wrapper allows the same callback to be registered several times.
   const entry = (): void => callback()
   callbacks.add(entry)
   return () => {
     if (!callbacks.delete(entry) || callbacks.size > 0) return
     signal.removeEventListener('abort', listener)
-    signal[waiting] = undefined
+    signal[abortCallbacks] = undefined
   }
 }
 
-function listen(signal: Awaited): Waiting {
+function listen(signal: TrackedSignal): AbortCallbacks {
   const callbacks = new Set<() => void>()
   const listener = (): void => {
-    signal[waiting] = undefined
+    signal[abortCallbacks] = undefined
     for (const callback of callbacks) callback()
   }
   signal.addEventListener('abort', listener, { once: true })
@@ -106,9 +107,8 @@ function listen(signal: Awaited): Waiting {
 }
 
 /**
- * A promise that rejects with the signal's reason as soon as it is aborted.
- *
- * @param start starts what is waited for, unless the signal is aborted already; returns what to do if it is given up
+ * Creates a promise that rejects with the signal's reason as soon as the signal is aborted.
+ * @param start starts the operation and returns a function that cancels it; not called if the signal is already aborted
  */
 export function abortable<T>(
   signal: AbortSignal | undefined,
@@ -120,61 +120,60 @@ export function abortable<T>(
       return
     }
     signal.throwIfAborted()
-    const stopWaiting = onAbort(signal, () => {
-      giveUp()
+    const unsubscribe = onAbort(signal, () => {
+      cancel()
       reject(signal.reason as Error)
     })
-    const giveUp = start(
+    const cancel = start(
       value => {
-        stopWaiting()
+        unsubscribe()
         resolve(value)
       },
       error => {
-        stopWaiting()
+        unsubscribe()
         reject(error)
       }
     )
   })
 }
 
-/** What ends {@link withDeadline} early. */
+/** Timeout and abort signals of {@link withDeadline}. */
 interface DeadlineInit {
   readonly clock: Clock
-  /** Milliseconds. Default: no limit. */
+  /** Timeout in milliseconds. Default: none. */
   readonly timeout?: number | undefined
-  /** Makes the error for the end of the time; undefined: begins the time anew. */
-  readonly late: () => Error | undefined
-  /** Each of them ends it too, with its reason. */
+  /** Called when the timeout expires. Returns the error to abort with, or undefined to restart the timer. */
+  readonly onTimeout: () => Error | undefined
+  /** The caller's signals. An abort of any of them aborts the operation with the same reason. */
   readonly signals?: readonly (AbortSignal | undefined)[]
 }
 
 /**
- * Runs something with a signal that is aborted when the time is over, or by one of the caller's signals.
- *
- * @throws the reason once the signal is aborted: it says more than the error that it causes in `run`
+ * Runs an operation with a signal that is aborted when the timeout expires or one of the caller's signals is aborted.
+ * @throws the abort reason, which is more informative than the error that the abort causes in `run`
  */
 export async function withDeadline<T>(
-  { clock, timeout, late, signals = [] }: DeadlineInit,
+  { clock, timeout, onTimeout, signals = [] }: DeadlineInit,
   run: (signal: AbortSignal) => Promise<T>
 ): Promise<T> {
   for (const signal of signals) signal?.throwIfAborted()
-  const giveUp = new AbortController()
-  const stopWaiting = signals.map(signal => onAbort(signal, () => giveUp.abort(signal?.reason)))
-  let stopTime: (() => void) | undefined
-  const begin = (timeout: number): void => {
-    stopTime = setTimer(clock, timeout, () => {
-      const error = late()
-      if (error === undefined) begin(timeout)
-      else giveUp.abort(error)
+  const controller = new AbortController()
+  const unsubscribe = signals.map(signal => onAbort(signal, () => controller.abort(signal?.reason)))
+  let cancelTimer: (() => void) | undefined
+  const startTimer = (timeout: number): void => {
+    cancelTimer = setTimer(clock, timeout, () => {
+      const error = onTimeout()
+      if (error === undefined) startTimer(timeout)
+      else controller.abort(error)
     })
   }
-  if (timeout !== undefined) begin(timeout)
+  if (timeout !== undefined) startTimer(timeout)
   try {
-    return await run(giveUp.signal)
+    return await run(controller.signal)
   } catch (error) {
-    throw giveUp.signal.aborted ? giveUp.signal.reason : error
+    throw controller.signal.aborted ? controller.signal.reason : error
   } finally {
-    stopTime?.()
-    for (const stop of stopWaiting) stop()
+    cancelTimer?.()
+    for (const stop of unsubscribe) stop()
   }
 }

@@ -1,6 +1,6 @@
 type Items<T> = AsyncIterable<T> | Iterable<T>
 
-/** Enough to keep a few OSDs busy. */
+/** Default number of tasks in flight, enough to keep a few OSDs busy. */
 const DEFAULT_CONCURRENCY = 16
 
 /**

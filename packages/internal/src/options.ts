@@ -1,25 +1,26 @@
 /*
-  Validation of options objects, for callers without types. An ignored option makes a program do what it was not told to.
+  Runtime validation of options objects, for JavaScript callers. A silently ignored option would change what a program
+  does.
 */
 import { redactKeys } from '@cephwire/codec'
 
 /** Values that an option accepts. An array lists the allowed strings; an object describes nested options. */
 export type OptionKind =
   | 'string'
-  /** Finite and not negative. */
+  /** A finite, non-negative number. */
   | 'number'
   | 'boolean'
   | 'bigint'
-  /** A safe integer or a bigint, not negative. */
+  /** A non-negative safe integer or bigint. */
   | 'integer'
-  /** A safe integer of type number, not negative: a size, an offset or a count. */
+  /** A non-negative safe integer of type number: a size, an offset or a count. */
   | 'size'
   | 'function'
   | 'object'
   | 'signal'
   /** One of Buffer's encodings, or null for bytes. */
   | 'encoding'
-  /** Validated where it is used. */
+  /** Any value. The code that uses the option validates it. */
   | 'any'
   | readonly string[]
   | { readonly [option: string]: OptionKind }
@@ -29,13 +30,13 @@ export type OptionKinds<T> = { readonly [Name in keyof Required<T>]: OptionKind 
 
 type Kinds = Readonly<Record<string, OptionKind>>
 
-/** An invalid option. */
+/** Description of an unknown or invalid option. */
 export interface WrongOption {
   /** Path of the option, such as `hunting.interval`. */
   readonly option: string
-  /** The fault, and what is expected. */
+  /** Error text: what is wrong and what is expected. */
   readonly message: string
-  /** The `code` of Node's own error for this fault. */
+  /** The `code` that Node's own APIs use for this kind of error. */
   readonly code: 'ERR_INVALID_ARG_TYPE' | 'ERR_INVALID_ARG_VALUE' | 'ERR_OUT_OF_RANGE'
 }
 
@@ -48,16 +49,15 @@ export interface WrongOption {
  */
 export function checkOptions(options: unknown, kinds: Kinds, method: string): void {
   if (options === undefined) return
-  const wrong = wrongOption(options, kinds, true)
+  const wrong = wrongOption(options, kinds)
   if (wrong !== undefined) throw optionError(method, wrong)
 }
 
 /**
- * Validates an argument that must be an object of this project, by a method that only such an object has. `instanceof` would
- * refuse an object from a second copy of its package.
- *
+ * Validates that an argument is a Cephwire object by checking for one of its methods (duck typing). `instanceof` would
+ * reject an object from a second copy of its package.
  * @param expected description for the message, such as `a MonClient`
- * @throws TypeError
+ * @throws TypeError if `value` has no method named `member`
  */
 export function checkInstance(value: unknown, member: string, expected: string, method: string): void {
   const object = value as Readonly<Record<string, unknown>> | null | undefined
@@ -69,21 +69,17 @@ export function checkInstance(value: unknown, member: string, expected: string, 
 /** Creates the TypeError or RangeError for an invalid option. */
 export function optionError(method: string, { option, message, code }: WrongOption): TypeError | RangeError {
   const subject = option === 'options' ? 'options' : `option ${option}`
-  // The name of an unknown option is the caller's text, and may be a key in the wrong place.
+  // The name of an unknown option is user input, and could be a misplaced secret key.
   const text = redactKeys(`${method}(): ${subject}: ${message}`)
   return Object.assign(code === 'ERR_OUT_OF_RANGE' ? new RangeError(text) : new TypeError(text), { code })
 }
 
-/**
- * Returns the first option that is unknown or has an invalid value, or undefined if all are valid.
- *
- * @param exact whether an unknown name is a fault even if it resembles no known name
- */
-export function wrongOption(options: unknown, kinds: Kinds, exact = false): WrongOption | undefined {
+/** Returns the first option that is unknown or has an invalid value, or undefined if all are valid. */
+export function wrongOption(options: unknown, kinds: Kinds): WrongOption | undefined {
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
     // node:fs takes an encoding in place of the options.
-    const isEncoding = typeof options === 'string' && 'encoding' in kinds && isOf('encoding', options)
-    const message = `expected an object, not ${isEncoding ? `an encoding: pass { encoding: '${options}' }` : nameOf(options)}`
+    const isEncoding = typeof options === 'string' && 'encoding' in kinds && matchesKind('encoding', options)
+    const message = `expected an object, not ${isEncoding ? `an encoding: pass { encoding: '${options}' }` : describeValue(options)}`
     return { option: 'options', message, code: 'ERR_INVALID_ARG_TYPE' }
   }
   const given = Object.getPrototypeOf(options) === Object.prototype ? undefined : mistakenForOptions(options)
@@ -94,40 +90,42 @@ export function wrongOption(options: unknown, kinds: Kinds, exact = false): Wron
     const value = (options as Record<string, unknown>)[option]
     if (value === undefined) continue
     const wrong = Object.hasOwn(kinds, option)
-      ? wrongValue(option, value, kinds[option]!, exact)
-      : unknownOption(option, Object.keys(kinds), exact)
+      ? wrongValue(option, value, kinds[option]!)
+      : unknownOption(option, Object.keys(kinds))
     if (wrong !== undefined) return wrong
   }
   return undefined
 }
 
-/** Describes an object that has no enumerable keys, or only indexes, and would pass for an empty options object. */
+/**
+ * Names the type of an object that was passed by mistake and would validate as empty options, such as a Promise or a
+ * Map.
+ */
 function mistakenForOptions(value: object): string | undefined {
-  if (isOf('signal', value)) return 'an AbortSignal: pass { signal }'
+  if (matchesKind('signal', value)) return 'an AbortSignal: pass { signal }'
   const type = Object.prototype.toString.call(value).slice('[object '.length, -1)
   if (ArrayBuffer.isView(value) || type.endsWith('ArrayBuffer')) return 'bytes'
   return ['Promise', 'Map', 'Set', 'Date', 'URLSearchParams'].includes(type) ? `a ${type}` : undefined
 }
 
-function unknownOption(option: string, known: readonly string[], exact: boolean): WrongOption | undefined {
+function unknownOption(option: string, known: readonly string[]): WrongOption {
   const near = nearName(option, known)
-  if (near === undefined && !exact) return undefined
   const hint = near === undefined ? `expected one of ${known.join(', ')}` : `did you mean ${near}?`
   return { option, message: `unknown, ${hint}`, code: 'ERR_INVALID_ARG_VALUE' }
 }
 
-function wrongValue(option: string, value: unknown, kind: OptionKind, exact: boolean): WrongOption | undefined {
+function wrongValue(option: string, value: unknown, kind: OptionKind): WrongOption | undefined {
   if (typeof kind === 'string') {
-    if (isOf(kind, value)) return undefined
+    if (matchesKind(kind, value)) return undefined
     const isNumeric = typeof value === 'number' ? NUMERIC.has(kind) : typeof value === 'bigint' && kind === 'integer'
     const code = isNumeric ? 'ERR_OUT_OF_RANGE' : 'ERR_INVALID_ARG_TYPE'
-    return { option, message: `expected ${expected[kind]}, not ${nameOf(value)}`, code }
+    return { option, message: `expected ${expected[kind]}, not ${describeValue(value)}`, code }
   }
   if (isEnumeration(kind)) {
     if (kind.includes(value as string)) return undefined
     return { option, message: `expected one of ${kind.join(', ')}`, code: 'ERR_INVALID_ARG_VALUE' }
   }
-  const nested = wrongOption(value, kind, exact)
+  const nested = wrongOption(value, kind)
   if (nested === undefined) return undefined
   return { ...nested, option: nested.option === 'options' ? option : `${option}.${nested.option}` }
 }
@@ -152,19 +150,19 @@ const expected = {
   any: 'anything'
 } as const
 
-function isOf(kind: PlainKind, value: unknown): boolean {
+function matchesKind(kind: PlainKind, value: unknown): boolean {
   if (kind === 'any') return true
   if (kind === 'number') return Number.isFinite(value) && (value as number) >= 0
   if (kind === 'integer') return (typeof value === 'bigint' || Number.isSafeInteger(value)) && (value as bigint) >= 0n
   if (kind === 'size') return Number.isSafeInteger(value) && (value as number) >= 0
   if (kind === 'encoding') return value === null || (typeof value === 'string' && Buffer.isEncoding(value))
-  // A signal of another realm or of a library is no instance of our AbortSignal.
+  // A signal from another realm or from a polyfill is not an instance of the global AbortSignal.
   if (kind === 'signal') return typeof (value as Partial<AbortSignal> | null)?.throwIfAborted === 'function'
   return typeof value === kind && value !== null
 }
 
 /** Describes a value for a message. Strings are not quoted, since they could be secrets. */
-function nameOf(value: unknown): string {
+function describeValue(value: unknown): string {
   if (value === null || typeof value === 'number' || typeof value === 'bigint')
     return `${value}${typeof value === 'bigint' ? 'n' : ''}`
   return Array.isArray(value) ? 'an array' : `a value of type ${typeof value}`
@@ -172,9 +170,9 @@ function nameOf(value: unknown): string {
 
 /** Returns the known name that differs from `name` only in case, in `_` and `-`, or by one typo. */
 export function nearName(name: string, known: readonly string[]): string | undefined {
-  const plain = (text: string): string => text.replaceAll(/[\s_-]/g, '').toLowerCase()
-  const given = plain(name)
-  return known.find(one => plain(one) === given) ?? known.find(one => isTypo(given, plain(one)))
+  const normalize = (text: string): string => text.replaceAll(/[\s_-]/g, '').toLowerCase()
+  const given = normalize(name)
+  return known.find(each => normalize(each) === given) ?? known.find(each => isTypo(given, normalize(each)))
 }
 
 /** Returns whether two strings differ by at most one insertion, deletion, substitution or transposition. */

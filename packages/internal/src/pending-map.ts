@@ -23,7 +23,9 @@ export class PendingMap<K, V> implements Iterable<readonly [K, V]> {
     return this.#map.has(key)
   }
 
-  /** Must not be called while iterating: the iterator would continue on the replaced Map. */
+  /**
+   * Adds or replaces an entry. Must not be called during iteration: the iterator would continue on the replaced Map.
+   */
   set(key: K, value: V): void {
     if (this.#deleted >= REPLACE_AFTER_DELETIONS && this.#deleted >= this.#map.size) {
       this.#map = new Map(this.#map)
@@ -32,7 +34,7 @@ export class PendingMap<K, V> implements Iterable<readonly [K, V]> {
     this.#map.set(key, value)
   }
 
-  /** @returns whether there was such an entry */
+  /** Removes an entry and returns whether it existed. */
   delete(key: K): boolean {
     if (!this.#map.delete(key)) return false
     this.#deleted++

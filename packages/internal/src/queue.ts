@@ -1,20 +1,23 @@
-/** Values in order for one reader, who waits when there are none. The writer never waits: it can look at `length`. */
+/**
+ * An unbounded async FIFO with a single consumer. `push()` never blocks; a producer can apply backpressure based on
+ * `length`.
+ */
 export class Queue<T> implements AsyncIterableIterator<T> {
-  readonly #taken: ((value: T) => void) | undefined
+  readonly #onDequeue: ((value: T) => void) | undefined
   readonly #values: T[] = []
   #reader:
     | { readonly resolve: (result: IteratorResult<T, undefined>) => void; readonly reject: (error: Error) => void }
     | undefined
   #ended = false
-  /** For the next one who asks. After it comes the end. */
+  /** Error passed to `end()`. It rejects one call of `next()`; later calls report the end of the queue. */
   #error: Error | undefined
 
-  /** @param taken called with each value that the reader gets */
-  constructor(taken?: (value: T) => void) {
-    this.#taken = taken
+  /** @param onDequeue called with each value as the consumer receives it */
+  constructor(onDequeue?: (value: T) => void) {
+    this.#onDequeue = onDequeue
   }
 
-  /** Values that wait for the reader. */
+  /** Number of buffered values. */
   get length(): number {
     return this.#values.length
   }
@@ -23,22 +26,22 @@ export class Queue<T> implements AsyncIterableIterator<T> {
     return this.#ended
   }
 
-  /** Does nothing after the end. */
+  /** Appends a value. Does nothing after `end()`. */
   push(value: T): void {
     if (this.#ended) return
     this.#values.push(value)
-    this.#answer()
+    this.#settleReader()
   }
 
-  /** Nothing more will come. The reader still gets what is queued, then the error or the end. */
+  /** Closes the queue. The consumer still receives the buffered values, and then `error`, if given. */
   end(error?: Error): void {
     if (this.#ended) return
     this.#ended = true
     this.#error = error
-    this.#answer()
+    this.#settleReader()
   }
 
-  /** Drops what is queued. */
+  /** Discards the buffered values. */
   clear(): void {
     this.#values.length = 0
   }
@@ -47,7 +50,7 @@ export class Queue<T> implements AsyncIterableIterator<T> {
     if (this.#reader !== undefined) return Promise.reject(new TypeError('Only one reader may wait'))
     return new Promise((resolve, reject) => {
       this.#reader = { resolve, reject }
-      this.#answer()
+      this.#settleReader()
     })
   }
 
@@ -55,14 +58,14 @@ export class Queue<T> implements AsyncIterableIterator<T> {
     return this
   }
 
-  /** Gives the reader what there is. */
-  #answer(): void {
+  /** Settles the pending `next()` call, if a value is buffered or the queue has ended. */
+  #settleReader(): void {
     const reader = this.#reader
     if (reader === undefined || (this.#values.length === 0 && !this.#ended)) return
     this.#reader = undefined
     if (this.#values.length > 0) {
       const value = this.#values.shift()!
-      this.#taken?.(value)
+      this.#onDequeue?.(value)
       reader.resolve({ value, done: false })
     } else if (this.#error === undefined) reader.resolve({ value: undefined, done: true })
     else {

@@ -1,17 +1,23 @@
 import { CephError } from '@cephwire/codec'
 
-/** `ERR_CEPH_ILLEGAL_TRANSITION`: a state machine was asked for a transition that its table lacks. Indicates a bug in Cephwire. */
+/**
+ * `ERR_CEPH_ILLEGAL_TRANSITION`: a state machine attempted a transition that is not in its table. Indicates a bug in
+ * Cephwire.
+ */
 export class IllegalTransitionError extends CephError {
   override readonly code = 'ERR_CEPH_ILLEGAL_TRANSITION'
 }
 
-/** Which states may follow which. */
+/** Transition table: the allowed successors of each state. */
 export type Transitions<S extends string> = Readonly<Record<S, readonly S[]>>
 
-/** A lifecycle: a state that changes only as its table allows. */
+/** A finite state machine that enforces its transition table. */
 export interface StateMachine<S extends string> {
   readonly state: S
-  /** @throws IllegalTransitionError when the table does not have this move */
+  /**
+   * Transitions to the state `to`.
+   * @throws IllegalTransitionError if the table does not allow the transition
+   */
   move(to: S): void
 }
 
@@ -19,7 +25,10 @@ export function createStateMachine<S extends string>(table: Transitions<S>, init
   return new TableMachine(table, initial)
 }
 
-/** A class, as all objects with getters that are made often: see docs/performance.md. */
+/**
+ * Implementation of StateMachine. A class, because object literals with getters are slow to create: see
+ * docs/performance.md.
+ */
 class TableMachine<S extends string> implements StateMachine<S> {
   readonly #table: Transitions<S>
   #state: S

@@ -1,41 +1,42 @@
 import { abortable } from './clock.js'
 import type { Clock } from './clock.js'
 
-/** A clock that stands still until it is moved. */
+/** A clock for tests whose time changes only through `advance()`. */
 export interface FakeClock extends Clock {
-  /** Moves on by `millis`. Wakes sleepers in the order of their time, and lets each one act before the next. */
+  /**
+   * Advances time by `millis` milliseconds. Fires due timers in order, and lets the continuations of each run before
+   * the next.
+   */
   advance(millis: number): Promise<void>
-  /** How many sleep. */
+  /** Number of pending `sleep()` calls. */
   readonly sleepers: number
 }
 
 /**
- * A clock for simulations: time stands still while anything can run, then jumps to the next sleeper.
+ * A clock for simulations. Time stands still while any task is runnable, then jumps to the next timer.
  *
- * It notices promises and those who sleep on it. It does not wait for real sockets, files or timers.
+ * It tracks only promises and its own timers; it does not wait for real sockets, files or timers.
  */
 export interface VirtualClock extends FakeClock {
   /**
-   * Lets time pass until a promise settles.
-   *
-   * @param limit milliseconds that may pass. Default: any time
-   * @returns what it resolves to
-   * @throws what it rejects with; an Error when it would wait for ever or beyond the limit
+   * Advances time until `promise` settles, and settles with the same result.
+   * @param limit maximum virtual time in milliseconds. Default: unlimited
+   * @throws Error if the promise is still pending when no timers are left or `limit` is reached
    */
   run<T>(promise: Promise<T>, limit?: number): Promise<T>
 }
 
-/** @param start milliseconds that `now()` says at first */
+/** Creates a manually advanced clock whose `now()` starts at `start` milliseconds. */
 export function createFakeClock(start = 0): FakeClock {
   return createClock(start, async () => {
-    // Several layers of promises, and what sockets have to say.
+    // Several event loop turns, for promise chains and socket I/O.
     for (let i = 0; i < 4; i++) await new Promise(resolve => setImmediate(resolve))
   })
 }
 
-/** @param start milliseconds that `now()` says at first */
+/** Creates a simulation clock whose `now()` starts at `start` milliseconds. */
 export function createVirtualClock(start = 0): VirtualClock {
-  // Comes after all promises and all ticks, whatever those start.
+  // setImmediate() runs after the microtask and nextTick queues have drained.
   return createClock(start, () => new Promise(resolve => setImmediate(resolve)))
 }
 
@@ -44,12 +45,12 @@ interface Sleeper {
   readonly wake: () => void
 }
 
-/** @param settle lets everything run that can */
+/** Creates the clock behind both factories. `settle` resolves once all runnable tasks have run. */
 function createClock(now: number, settle: () => Promise<void>): VirtualClock {
-  /** The next one first. Those of one time are in the order in which they came. */
+  /** Pending timers by due time; FIFO among equal times. */
   const sleepers: Sleeper[] = []
 
-  /** @returns false if nobody wakes up to then */
+  /** Fires the next timer that is due by `end`. Returns false if there is none. */
   const wakeNext = (end: number): boolean => {
     const next = sleepers[0]
     if (next === undefined || next.until > end) return false
@@ -77,7 +78,7 @@ function createClock(now: number, settle: () => Promise<void>): VirtualClock {
       promise.then(note, note)
       for (await settle(); !outcome.settled; await settle()) {
         if (wakeNext(end)) continue
-        const why = sleepers.length === 0 ? 'nobody sleeps any more' : `${limit} ms have passed`
+        const why = sleepers.length === 0 ? 'no timers are pending' : `${limit} ms have passed`
         throw new Error(`The promise does not settle: ${why}`)
       }
       return promise

@@ -2,7 +2,7 @@ import { fromBytes, toBuffer } from '@cephwire/internal'
 import { expect } from 'chai'
 
 describe('toBuffer()', () => {
-  it('returns a Buffer that shares the memory of a view', () => {
+  it('toBuffer() returns a Buffer that shares the memory of a Uint8Array view', () => {
     const bytes = Uint8Array.of(1, 2, 3, 4)
     const buffer = toBuffer(bytes.subarray(1, 3))
     bytes[1] = 9
@@ -11,7 +11,7 @@ describe('toBuffer()', () => {
 })
 
 describe('fromBytes()', () => {
-  it('returns a string with an encoding and a Buffer without one', () => {
+  it('fromBytes() returns a string with an encoding and a Buffer without one', () => {
     const bytes = Uint8Array.of(0x68, 0x69)
     expect(fromBytes(bytes, 'utf8')).to.equal('hi')
     expect([fromBytes(bytes), fromBytes(bytes, null)].every(result => Buffer.isBuffer(result))).to.equal(true)

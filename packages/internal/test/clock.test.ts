@@ -5,7 +5,7 @@ import { createFakeClock } from '@cephwire/internal/testing'
 import { failure } from './failure.js'
 
 describe('systemClock', () => {
-  it('never goes back', () => {
+  it('now() is monotonic', () => {
     let last = systemClock.now()
     for (let i = 0; i < 1000; i++) {
       const now = systemClock.now()
@@ -14,15 +14,15 @@ describe('systemClock', () => {
     }
   })
 
-  it('sleeps for as long as it is told', async () => {
+  it('sleep() resolves after the given delay', async () => {
     const start = systemClock.now()
     await systemClock.sleep(5)
     expect(systemClock.now() - start).to.be.greaterThan(3)
   })
 
-  it('takes times in the past for now', () => systemClock.sleep(-5))
+  it('sleep() treats a negative delay as zero', () => systemClock.sleep(-5))
 
-  it('does not fire at once for more than setTimeout can', async () => {
+  it('sleep() does not resolve early when the delay exceeds the maximum of setTimeout()', async () => {
     const abort = new AbortController()
     let woke = false
     const sleeping = systemClock.sleep(2 ** 40, { signal: abort.signal }).then(() => (woke = true))
@@ -32,7 +32,7 @@ describe('systemClock', () => {
     await failure(sleeping)
   })
 
-  it('wakes with the reason of its signal, before and while it sleeps', async () => {
+  it('sleep() rejects with the abort reason, whether the signal is aborted before or during the call', async () => {
     const abort = new AbortController()
     const sleeping = failure(systemClock.sleep(10_000, { signal: abort.signal }))
     const reason = new Error('up')
@@ -41,7 +41,7 @@ describe('systemClock', () => {
     expect(await failure(systemClock.sleep(10_000, { signal: abort.signal }))).to.equal(reason)
   })
 
-  it('keeps the process alive while somebody sleeps, unless it is told not to', async () => {
+  it('a pending sleep() keeps the process alive unless the clock has ref: false', async () => {
     const timers = (): number => process.getActiveResourcesInfo().filter(name => name === 'Timeout').length
     const abort = new AbortController()
     const before = timers()
@@ -61,10 +61,10 @@ describe('setTimer()', () => {
   const fake = createFakeClock()
 
   for (const [name, clock] of Object.entries({
-    'the clock of the system': systemClock,
-    'a clock that only sleeps': fake
+    'the system clock': systemClock,
+    'a clock that implements only sleep()': fake
   })) {
-    it(`calls back with ${name}, unless it is cancelled`, async () => {
+    it(`setTimer() fires unless it is cancelled, with ${name}`, async () => {
       const calls: string[] = []
       setTimer(clock, 1, () => void calls.push('cancelled'))()
       await new Promise<void>(resolve => {
@@ -87,7 +87,7 @@ describe('onAbort()', () => {
 
   const wait = (name: string): (() => void) => onAbort(controller.signal, () => calls.push(name))
 
-  it('calls back everybody who waits, in order, once', () => {
+  it('onAbort() calls each callback once, in registration order', () => {
     for (const name of ['a', 'b', 'c']) wait(name)
     controller.abort()
     controller.abort()
@@ -95,7 +95,7 @@ describe('onAbort()', () => {
     expect(listeners(controller.signal)).to.equal(0)
   })
 
-  it('has one listener for all, and none when nobody waits', () => {
+  it('onAbort() shares one event listener among callbacks and removes it with the last', () => {
     const stop = Array.from({ length: 20 }, () => wait('x'))
     expect(listeners(controller.signal)).to.equal(1)
     for (const each of stop.slice(1)) each()
@@ -111,7 +111,7 @@ describe('onAbort()', () => {
     expect(calls).to.deep.equal([])
   })
 
-  it('does not call back whom another callback has stopped, nor after the abort', () => {
+  it('onAbort() skips a callback that is unsubscribed during the abort or registered after it', () => {
     onAbort(controller.signal, () => stopSecond())
     const stopSecond = wait('second')
     controller.abort()
@@ -120,7 +120,7 @@ describe('onAbort()', () => {
     expect(listeners(controller.signal)).to.equal(0)
   })
 
-  it('does nothing without a signal', () => {
+  it('onAbort() does nothing without a signal', () => {
     onAbort(undefined, () => calls.push('never'))()
     expect(calls).to.deep.equal([])
   })
@@ -129,9 +129,9 @@ describe('onAbort()', () => {
 describe('abortable()', () => {
   const reason = new Error('enough')
 
-  it('settles as it is told, and then forgets its signal', async () => {
+  it('abortable() settles with the operation and removes its abort listener', async () => {
     const { signal } = new AbortController()
-    const never = (): void => expect.fail('nobody gave up')
+    const never = (): void => expect.fail('unexpected cancellation')
     const start = <T>(settle: (resolve: (value: T) => void, reject: (error: Error) => void) => void): Promise<T> =>
       abortable(signal, (resolve, reject) => {
         setImmediate(() => settle(resolve, reject))
@@ -142,50 +142,52 @@ describe('abortable()', () => {
     expect(listeners(signal)).to.equal(0)
   })
 
-  it('gives up with the reason of its signal', async () => {
+  it('abortable() cancels the operation and rejects with the abort reason', async () => {
     const controller = new AbortController()
-    let givenUp = 0
-    const waiting = failure(abortable(controller.signal, () => () => (givenUp += 1)))
+    let cancellations = 0
+    const waiting = failure(abortable(controller.signal, () => () => (cancellations += 1)))
     controller.abort(reason)
     expect(await waiting).to.equal(reason)
-    expect(givenUp).to.equal(1)
+    expect(cancellations).to.equal(1)
   })
 
-  it('does not start if its signal is aborted', async () => {
+  it('abortable() does not start the operation if the signal is already aborted', async () => {
     const start = (): never => expect.fail('it started')
     expect(await failure(abortable(AbortSignal.abort(reason), start))).to.equal(reason)
   })
 })
 
 describe('withDeadline()', () => {
-  const late = (): Error => new Error('late')
+  const onTimeout = (): Error => new Error('timed out')
   const untilAborted = (signal: AbortSignal): Promise<never> => abortable(signal, () => () => undefined)
 
-  it('returns the result, and leaves no timer and no listener', async () => {
+  it('withDeadline() returns the result and leaves no timer or listener behind', async () => {
     const clock = createFakeClock()
     const { signal } = new AbortController()
-    expect(await withDeadline({ clock, timeout: 100, late, signals: [signal] }, () => Promise.resolve(7))).to.equal(7)
+    expect(
+      await withDeadline({ clock, timeout: 100, onTimeout, signals: [signal] }, () => Promise.resolve(7))
+    ).to.equal(7)
     await clock.advance(0)
     expect([clock.sleepers, listeners(signal)]).to.deep.equal([0, 0])
   })
 
-  it('aborts with the error for the end of the time', async () => {
+  it('withDeadline() rejects with the error from onTimeout() when the timeout expires', async () => {
     const clock = createFakeClock()
-    const waiting = failure(withDeadline({ clock, timeout: 100, late }, untilAborted))
+    const waiting = failure(withDeadline({ clock, timeout: 100, onTimeout }, untilAborted))
     await clock.advance(99)
     expect(clock.sleepers).to.equal(1)
     await clock.advance(1)
-    expect(await waiting).to.have.property('message', 'late')
+    expect(await waiting).to.have.property('message', 'timed out')
   })
 
-  it('aborts with the reason of any signal, whatever that causes', async () => {
+  it('withDeadline() rejects with the abort reason of any signal, not the error that the abort causes', async () => {
     const clock = createFakeClock()
     for (const i of [0, 1]) {
       const controllers = [new AbortController(), new AbortController()]
       const signals = [undefined, ...controllers.map(({ signal }) => signal)]
       const run = (signal: AbortSignal): Promise<never> =>
         untilAborted(signal).catch(() => Promise.reject(new Error('read ECONNRESET')))
-      const waiting = failure(withDeadline({ clock, late, signals }, run))
+      const waiting = failure(withDeadline({ clock, onTimeout, signals }, run))
       const reason = new Error(`enough ${i}`)
       controllers[i]!.abort(reason)
       expect(await waiting).to.equal(reason)
@@ -193,10 +195,10 @@ describe('withDeadline()', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('does not run for a signal that is aborted', async () => {
+  it('withDeadline() does not start the operation if a signal is already aborted', async () => {
     const reason = new Error('enough')
     const run = (): never => expect.fail('it ran')
     const signals = [AbortSignal.abort(reason)]
-    expect(await failure(withDeadline({ clock: createFakeClock(), late, signals }, run))).to.equal(reason)
+    expect(await failure(withDeadline({ clock: createFakeClock(), onTimeout, signals }, run))).to.equal(reason)
   })
 })

@@ -6,19 +6,19 @@ import { failure } from './failure.js'
 const numbers = (length: number): number[] => Array.from({ length }, (_, i) => i)
 
 describe('forEachConcurrent()', () => {
-  it('works on each item, on sixteen at a time, and counts them', async () => {
+  it('forEachConcurrent() runs 16 tasks at a time by default and returns the number of items', async () => {
     const done: number[] = []
-    let [running, most] = [0, 0]
+    let [running, peak] = [0, 0]
     const count = await forEachConcurrent(numbers(50), async item => {
-      most = Math.max(most, ++running)
+      peak = Math.max(peak, ++running)
       await turn()
       running--
       done.push(item)
     })
-    expect({ count, most, done }).to.deep.equal({ count: 50, most: 16, done: numbers(50) })
+    expect({ count, peak, done }).to.deep.equal({ count: 50, peak: 16, done: numbers(50) })
   })
 
-  it('begins no more after an error, also when the items come slower than they are done', async () => {
+  it('forEachConcurrent() starts no task after an error, even when the iterable is slower than the tasks', async () => {
     async function* slowly(): AsyncGenerator<number> {
       for (const item of numbers(50)) yield await turn(item)
     }
@@ -31,7 +31,7 @@ describe('forEachConcurrent()', () => {
     expect(begun).to.deep.equal([0, 1, 2])
   })
 
-  it('waits for what has begun before it throws the first error', async () => {
+  it('forEachConcurrent() waits for the tasks in flight before it throws the first error', async () => {
     const ended: number[] = []
     const ending = forEachConcurrent(numbers(3), async item => {
       for (let i = 0; i <= item; i++) await turn()
@@ -42,7 +42,7 @@ describe('forEachConcurrent()', () => {
     expect(ended).to.deep.equal([0, 1, 2])
   })
 
-  it('waits in the same way when the items fail', async () => {
+  it('forEachConcurrent() waits for the tasks in flight when the iterable throws', async () => {
     const error = new Error('no more')
     function* breaking(): Generator<number> {
       yield 0
@@ -55,7 +55,7 @@ describe('forEachConcurrent()', () => {
 })
 
 describe('mapConcurrent()', () => {
-  it('gives the results in the order of the items, however they end', async () => {
+  it('mapConcurrent() yields results in input order, regardless of completion order', async () => {
     const lastFirst = async (item: number): Promise<number> => {
       for (let i = item; i < 5; i++) await turn()
       return item
@@ -65,14 +65,14 @@ describe('mapConcurrent()', () => {
     expect(results).to.deep.equal(numbers(5))
   })
 
-  it('begins no more while nobody takes a result', async () => {
+  it('mapConcurrent() applies backpressure: no task starts while results are unread', async () => {
     const begun: number[] = []
     await mapConcurrent(numbers(50), item => Promise.resolve(begun.push(item)), 4).next()
     await turn()
     expect(begun).to.deep.equal(numbers(4))
   })
 
-  it('throws an error in the place of its result', async () => {
+  it('mapConcurrent() throws the error of a task in place of its result', async () => {
     const error = new Error('the second')
     const results = mapConcurrent(numbers(3), item => (item === 1 ? Promise.reject(error) : turn(item)))
     expect(await results.next()).to.include({ value: 0 })

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { checkOptions, nearName, wrongOption } from '@cephwire/internal'
 import { expect } from 'chai'
 
@@ -13,7 +14,7 @@ const kinds = {
 } as const
 
 describe('wrongOption()', () => {
-  it('takes options of the right types, and those that are undefined', () => {
+  it('wrongOption() accepts options that are valid or undefined', () => {
     const signal = { throwIfAborted: () => undefined }
     const options = {
       monHost: 'a',
@@ -29,9 +30,9 @@ describe('wrongOption()', () => {
     expect(wrongOption({ monHost: undefined, hunting: undefined, other: undefined }, kinds)).to.equal(undefined)
   })
 
-  it('lets names pass that look like none of these, unless they have to be exact', () => {
-    expect(wrongOption({ client: 1, constructor: 1 }, kinds)).to.equal(undefined)
-    expect(wrongOption({ client: 1, TimeOut: 1 }, kinds)).to.include({ option: 'TimeOut' })
+  it('wrongOption() reports the first unknown option, whether or not it resembles a known name', () => {
+    expect(wrongOption({ client: 1, TimeOut: 1 }, kinds)).to.include({ option: 'client' })
+    expect(wrongOption({ TimeOut: 1, client: 1 }, kinds)).to.include({ option: 'TimeOut' })
   })
 
   const wrong: readonly (readonly [options: unknown, option: string, message: string])[] = [
@@ -55,8 +56,8 @@ describe('wrongOption()', () => {
     [null, 'options', 'expected an object, not null']
   ]
   for (const [options, option, message] of wrong) {
-    it(`refuses ${JSON.stringify(options)}: ${option} is ${message}`, () => {
-      const found = wrongOption(options, kinds, true)
+    it(`wrongOption() reports ${option} as invalid in ${inspect(options, { depth: 1, breakLength: Infinity })}`, () => {
+      const found = wrongOption(options, kinds)
       expect(found).to.include({ option })
       expect(found!.message).to.include(message)
     })
@@ -67,12 +68,12 @@ describe('nearName()', () => {
   const known = ['conf', 'monHost', 'connectTimeout', 'key', 'keyring']
 
   for (const name of ['monhost', 'mon_host', 'mon-host', 'MONHOST', 'monHosts', 'mnHost', 'monHots', 'monHist']) {
-    it(`finds monHost for ${name}`, () => {
+    it(`nearName() suggests monHost for the misspelling ${name}`, () => {
       expect(nearName(name, known)).to.equal('monHost')
     })
   }
 
-  it('finds none for another word, or for several mistakes', () => {
+  it('nearName() suggests nothing for an unrelated word or several typos', () => {
     for (const name of ['host', 'mnHots', 'x', '']) expect(nearName(name, known)).to.equal(undefined)
   })
 })
@@ -81,7 +82,7 @@ describe('checkOptions()', () => {
   const readKinds = { length: 'size', encoding: 'encoding', signal: 'signal' } as const
   const check = (options: unknown) => () => checkOptions(options, readKinds, 'pool.read')
 
-  it('accepts omitted options and valid values', () => {
+  it('checkOptions() accepts omitted options and valid values', () => {
     for (const options of [undefined, {}, { length: 0, encoding: 'utf8' }, { encoding: null }]) {
       expect(check(options)).not.to.throw()
     }
@@ -106,12 +107,12 @@ describe('checkOptions()', () => {
     [new AbortController().signal, TypeError, 'ERR_INVALID_ARG_TYPE', 'pass { signal }']
   ] as const
   for (const [options, type, code, message] of invalid) {
-    it(`throws a ${type.name} that says "${message}"`, () => {
+    it(`checkOptions() throws a ${type.name} for invalid options, with "${message}" in the message`, () => {
       expect(check(options)).to.throw(type, message).with.property('code', code)
     })
   }
 
-  it('redacts a key that is given as the name of an option', () => {
+  it('checkOptions() redacts a secret key that is passed as an option name', () => {
     const key = 'AQAAAAAAAAAAABAAMDEyMzQ1Njc4OWFiY2RlZg=='
     expect(check({ [key]: true }))
       .to.throw(TypeError)

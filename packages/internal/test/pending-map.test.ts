@@ -8,7 +8,7 @@ setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as (options: { readonly type: 'minor' }) => void
 
 describe('PendingMap', () => {
-  it('is a Map, whatever comes and goes', () => {
+  it('PendingMap behaves like a Map under random insertions and deletions', () => {
     const random = createRandom(1)
     const outstanding = new PendingMap<number, string>()
     const expected = new Map<number, string>()
@@ -28,7 +28,7 @@ describe('PendingMap', () => {
     }
   })
 
-  it('lets go of what was taken out, before any major garbage collection', () => {
+  it('PendingMap releases deleted values without a major garbage collection', () => {
     const outstanding = new PendingMap<number, object>()
     const turn = (from: number, count: number): void => {
       for (let key = from; key < from + count; key++) {
@@ -37,11 +37,11 @@ describe('PendingMap', () => {
       }
       for (let i = 0; i < 3; i++) collect({ type: 'minor' })
     }
-    // Its table has survived from here on.
+    // Warm-up: promotes the hash table to the old generation.
     turn(0, 1000)
     const before = process.memoryUsage().heapUsed
     turn(1000, 10_000)
-    // All entries together have 8 MB.
+    // Retaining all entries would take 8 MB.
     expect(process.memoryUsage().heapUsed - before).to.be.lessThan(2_000_000)
   })
 })

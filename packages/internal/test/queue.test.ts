@@ -10,7 +10,7 @@ const message = (seq: number): Message => ({ seq: BigInt(seq) })
 const END = { value: undefined, done: true }
 
 describe('Queue', () => {
-  it('hands messages out in order, whoever comes first', async () => {
+  it('Queue delivers values in order, whether push() or next() is called first', async () => {
     const queue = new Queue<Message>()
     queue.push(message(1))
     const taken = [queue.next(), queue.next()]
@@ -21,7 +21,7 @@ describe('Queue', () => {
     expect((await queue.next()).value).to.include({ seq: 3n })
   })
 
-  it('says how many wait, and hands each to who counts them', async () => {
+  it('Queue reports its length and calls onDequeue only for consumed values', async () => {
     const taken: bigint[] = []
     const queue = new Queue<Message>(({ seq }) => taken.push(seq))
     queue.push(message(1))
@@ -34,7 +34,7 @@ describe('Queue', () => {
     expect(taken).to.deep.equal([1n])
   })
 
-  it('ends behind what it holds, and takes nothing more', async () => {
+  it('Queue delivers buffered values after end() and ignores later pushes', async () => {
     const queue = new Queue<Message>()
     queue.push(message(1))
     queue.end(undefined)
@@ -44,7 +44,7 @@ describe('Queue', () => {
     expect(await queue.next()).to.deep.equal(END)
   })
 
-  it('hands its error out once, to who waits', async () => {
+  it('Queue.end(error) rejects a pending next() once, then reports done', async () => {
     const queue = new Queue<Message>()
     const waiting = failure(queue.next())
     const error = new Error('over')
@@ -54,7 +54,7 @@ describe('Queue', () => {
     expect(await queue.next()).to.deep.equal(END)
   })
 
-  it('hands its error out once, to who comes', async () => {
+  it('Queue.end(error) rejects a later next() once, then reports done', async () => {
     const queue = new Queue<Message>()
     const error = new Error('over')
     queue.end(error)
@@ -62,7 +62,7 @@ describe('Queue', () => {
     expect(await queue.next()).to.deep.equal(END)
   })
 
-  it('refuses a second taker', async () => {
+  it('Queue rejects a second concurrent next() with a TypeError', async () => {
     const queue = new Queue<Message>()
     const waiting = queue.next()
     expect(await failure(queue.next())).to.be.instanceOf(TypeError)
@@ -70,7 +70,7 @@ describe('Queue', () => {
     await waiting
   })
 
-  it('keeps order over many', async () => {
+  it('Queue preserves the order of 5000 values', async () => {
     const queue = new Queue<Message>()
     for (let seq = 1; seq <= 5000; seq++) queue.push(message(seq))
     for (let seq = 1; seq <= 5000; seq++) expect((await queue.next()).value).to.include({ seq: BigInt(seq) })

@@ -5,14 +5,14 @@ const doors = { open: ['shut'], shut: ['open', 'locked'], locked: ['shut'] } as 
 type Door = keyof typeof doors
 
 describe('createStateMachine()', () => {
-  it('moves along its table', () => {
+  it('a state machine follows the transitions in its table', () => {
     const door = createStateMachine<Door>(doors, 'open')
     door.move('shut')
     door.move('locked')
     expect(door.state).to.equal('locked')
   })
 
-  it('refuses every move that the table does not have, and stays', () => {
+  it('a state machine throws IllegalTransitionError for any other transition and keeps its state', () => {
     const states = Object.keys(doors) as Door[]
     for (const from of states) {
       for (const to of states) {

@@ -3,14 +3,14 @@ import { createFakeClock, createVirtualClock } from '@cephwire/internal/testing'
 import { failure } from './failure.js'
 
 describe('createFakeClock()', () => {
-  it('stands still until it is moved', async () => {
+  it('a fake clock changes its time only through advance()', async () => {
     const clock = createFakeClock(100)
     expect(clock.now()).to.equal(100)
     await clock.advance(5)
     expect(clock.now()).to.equal(105)
   })
 
-  it('wakes sleepers in the order of their time, each at its own', async () => {
+  it('a fake clock fires timers in order, each at its due time', async () => {
     const clock = createFakeClock()
     const woken: [string, number][] = []
     const sleep = (name: string, millis: number): Promise<number> =>
@@ -28,7 +28,7 @@ describe('createFakeClock()', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('lets a sleeper sleep again on the way', async () => {
+  it('a fake clock fires timers that are set during advance()', async () => {
     const clock = createFakeClock()
     const woken: number[] = []
     const naps = (async () => {
@@ -42,7 +42,7 @@ describe('createFakeClock()', () => {
     expect(woken).to.deep.equal([10, 20, 30])
   })
 
-  it('wakes with the reason of a signal', async () => {
+  it('sleep() on a fake clock rejects with the abort reason', async () => {
     const clock = createFakeClock()
     const abort = new AbortController()
     const sleeping = failure(clock.sleep(10, { signal: abort.signal }))
@@ -54,13 +54,13 @@ describe('createFakeClock()', () => {
   })
 })
 
-/** Promises one behind the other, each of which begins the next. */
+/** Awaits a chain of `layers` microtasks. */
 const deep = async (layers: number): Promise<void> => {
   for (let i = 0; i < layers; i++) await Promise.resolve()
 }
 
 describe('createVirtualClock()', () => {
-  it('jumps from sleeper to sleeper until a promise settles', async () => {
+  it('a virtual clock jumps from timer to timer until the promise settles', async () => {
     const clock = createVirtualClock(100)
     const naps = async (): Promise<number[]> => {
       const woken: number[] = []
@@ -74,7 +74,7 @@ describe('createVirtualClock()', () => {
     expect(clock.now()).to.equal(3_600_105.25)
   })
 
-  it('wakes the sleepers of one time in the order in which they lay down, others by time', async () => {
+  it('a virtual clock fires timers by due time, and FIFO among equal times', async () => {
     const clock = createVirtualClock()
     const woken: string[] = []
     const sleep = (name: string, millis: number): Promise<unknown> => clock.sleep(millis).then(() => woken.push(name))
@@ -83,7 +83,7 @@ describe('createVirtualClock()', () => {
     expect(woken).to.deep.equal(['0 5', '10 1', '10 3', '10 7', '20 2', '20 6', '30 0', '30 4'])
   })
 
-  it('does not wake the next one while anything runs', async () => {
+  it('a virtual clock does not fire the next timer while microtasks are pending', async () => {
     const clock = createVirtualClock()
     const seen: number[] = []
     const slow = clock.sleep(1).then(async () => {
@@ -95,18 +95,18 @@ describe('createVirtualClock()', () => {
     expect(seen).to.deep.equal([1, 1.5])
   })
 
-  it('hands on what the promise rejects with', async () => {
+  it('VirtualClock.run() propagates the rejection of the promise', async () => {
     const clock = createVirtualClock()
     const error = new Error('no')
     expect(await failure(clock.run(clock.sleep(1).then(() => Promise.reject(error))))).to.equal(error)
   })
 
-  it('says when a promise cannot settle', async () => {
+  it('VirtualClock.run() rejects when no timers are left or the time limit is reached', async () => {
     const clock = createVirtualClock()
     const never = new Promise(() => undefined)
     expect(await failure(clock.run(never))).to.have.property(
       'message',
-      'The promise does not settle: nobody sleeps any more'
+      'The promise does not settle: no timers are pending'
     )
     const tick = async (signal: AbortSignal): Promise<void> => {
       for (;;) await clock.sleep(10, { signal })
@@ -123,7 +123,7 @@ describe('createVirtualClock()', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('is moved by hand as well', async () => {
+  it('a virtual clock can also be advanced manually', async () => {
     const clock = createVirtualClock()
     const woken: number[] = []
     const sleeping = [10, 20, 30].map(millis => clock.sleep(millis).then(() => void woken.push(clock.now())))
@@ -136,7 +136,7 @@ describe('createVirtualClock()', () => {
     await clock.run(Promise.all(sleeping))
   })
 
-  it('forgets a sleeper whose signal is aborted', async () => {
+  it('a virtual clock removes a timer whose signal is aborted', async () => {
     const clock = createVirtualClock()
     const abort = new AbortController()
     const reason = new Error('up')

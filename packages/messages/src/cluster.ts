@@ -1,6 +1,6 @@
 /*
-  What a cluster knows besides its maps: configuration, keys, log, usage; and changes to pools.
-  Each message is in src/messages/ of Ceph, in the header of its name.
+  Messages for centralized configuration, the config-key store, the cluster log, usage statistics and pool operations.
+  Ceph defines each message in src/messages/, in the header of the same name.
 */
 import { authEntityCodec, uuidCodec } from '@cephwire/codec'
 import {
@@ -29,35 +29,35 @@ import { paxosVersion } from './paxos.js'
 import type { Message } from './message.js'
 import type { Bytes, Irregular, WireType } from '@cephwire/codec/struct'
 
-/** The options that the monitors' configuration database has for the receiver. */
+/** MConfig: the options in the monitors' configuration database that apply to the receiver. */
 export const config = message('MConfig', {
-  /** Values by option. */
+  /** Option values by option name. */
   config: map(string, text)
 })
 export type MConfig = Message<typeof config>
 
-/** Asks for the options that apply to an entity; they come as MConfig. */
+/** MGetConfig: requests the configuration options that apply to an entity. The reply is MConfig. */
 export const getConfig = message('MGetConfig', {
   name: authEntityCodec,
-  /** The entity's, for options by host; may be ''. */
+  /** Host name of the entity, matched against `host:` masks; may be empty. */
   host: string,
-  /** An OSD's, for options by device class; may be ''. */
+  /** Device class of an OSD, matched against `class:` masks; may be empty. */
   deviceClass: string
 })
 export type MGetConfig = Message<typeof getConfig>
 
-/** Entries of the config-key store: what a subscription to `kv:PREFIX` brings. */
+/** MKVData: entries of the config-key store, sent to subscribers of `kv:PREFIX`. */
 export const kvData = message('MKVData', {
   version: u64,
   prefix: string,
-  /** Whether `data` is what changed; otherwise it is everything under the prefix. */
+  /** Whether `data` holds only changes rather than all entries under the prefix. */
   incremental: bool,
-  /** Values by key; undefined: the key is gone. Decoded: views of the front. */
+  /** Values by key; undefined for a deleted key. Decoded values are views of the front buffer. */
   data: map(string, optional(blob))
 })
 export type MKVData = Message<typeof kvData>
 
-/** Lines of the cluster log: from a daemon to the monitors, or from a monitor to subscribers of `log-*`. */
+/** MLog: cluster log entries, sent by a daemon to the monitors or by a monitor to subscribers of `log-*`. */
 export const log = message('MLog', {
   version: paxosVersion,
   fsid: uuidCodec,
@@ -65,54 +65,57 @@ export const log = message('MLog', {
 })
 export type MLog = Message<typeof log>
 
-/** Says which entries of an MLog are kept. */
+/** MLogAck: acknowledges the entries of an MLog that the monitors have committed. */
 export const logAck = message('MLogAck', {
   fsid: uuidCodec,
-  /** The seq of the last entry that is kept. */
+  /** Sequence number of the last committed log entry. */
   last: u64,
   channel: trailing(string)
 })
 export type MLogAck = Message<typeof logAck>
 
-/** Asks how full the cluster or a pool is. Monitors never answer for another fsid than their own. */
+/** MStatfs: requests the space usage of the cluster or of a pool. Monitors ignore a request with a foreign fsid. */
 export const statfs = message(
   'MStatfs',
   {
     version: paxosVersion,
     fsid: uuidCodec,
-    /** Number of a pool; undefined: the whole cluster. */
+    /** Pool ID, or undefined for the whole cluster. */
     dataPool: since(2, optional(s64))
   },
   { head: 2 }
 )
 export type MStatfs = Message<typeof statfs>
 
-/** Answers MStatfs: src/include/ceph_fs.h, ceph_mon_statfs_reply */
+/** MStatfsReply: the reply to MStatfs (`ceph_mon_statfs_reply` in src/include/ceph_fs.h). */
 export const statfsReply = message('MStatfsReply', {
   fsid: uuidCodec,
   version: u64,
-  /** Size in KiB. */
+  /** Total capacity in KiB. */
   kb: u64,
-  /** Used, in KiB. */
+  /** Used space in KiB. */
   kbUsed: u64,
-  /** Free, in KiB. */
+  /** Available space in KiB. */
   kbAvail: u64,
   numObjects: u64
 })
 export type MStatfsReply = Message<typeof statfsReply>
 
-/** Asks for the statistics of some pools. */
+/** MGetPoolStats: requests the statistics of the named pools. */
 export const getPoolStats = message('MGetPoolStats', {
   version: paxosVersion,
   fsid: uuidCodec,
-  /** Names. */
+  /** Pool names. */
   pools: list(string)
 })
 export type MGetPoolStats = Message<typeof getPoolStats>
 
 const HEADER_BYTES = 6
 
-/** A pool_stat_t as it is, header and all; before struct_v 5 it did not say how long it is. */
+/**
+ * An opaque `pool_stat_t`, including its version header. Encodings before struct_v 5 have no length field and are
+ * rejected.
+ */
 const poolStat: WireType<Bytes, string> = {
   ...blob,
   decode(r) {
@@ -130,22 +133,22 @@ const poolStat: WireType<Bytes, string> = {
   min: HEADER_BYTES
 }
 
-/** Answers MGetPoolStats. */
+/** MGetPoolStatsReply: the reply to MGetPoolStats. */
 export const getPoolStatsReply = message(
   'MGetPoolStatsReply',
   {
     version: paxosVersion,
     fsid: uuidCodec,
-    /** A pool_stat_t by the name of the pool. */
+    /** Encoded `pool_stat_t` by pool name. */
     poolStats: map(string, poolStat),
-    /** Whether the OSDs count the usage of each pool. */
+    /** Whether the OSDs report per-pool usage. */
     perPool: since(2, bool)
   },
   { head: 2 }
 )
 export type MGetPoolStatsReply = Message<typeof getPoolStatsReply>
 
-/** What is done to a pool: src/include/ceph_fs.h, POOL_OP_* */
+/** Operation codes of MPoolOp (`POOL_OP_*` in src/include/ceph_fs.h). */
 export const PoolOpCode = {
   Create: 0x01,
   Delete: 0x02,
@@ -157,7 +160,7 @@ export const PoolOpCode = {
 } as const
 export type PoolOpCode = (typeof PoolOpCode)[keyof typeof PoolOpCode]
 
-/** Version 1 has the name in front of the operation. */
+/** Layout of MPoolOp version 1, in which `name` precedes `op`. */
 const nameFirst: Irregular = version =>
   version >= 2
     ? undefined
@@ -172,36 +175,36 @@ const nameFirst: Irregular = version =>
         name: { decode: (_r, message) => message['name'], encode: () => undefined }
       }
 
-/** Creates or deletes a pool or a snapshot of one. */
+/** MPoolOp: creates or deletes a pool or a snapshot. */
 export const poolOp = message(
   'MPoolOp',
   {
     version: paxosVersion,
     fsid: uuidCodec,
-    /** Number of the pool; 0 for one that is to be created. */
+    /** Pool ID; 0 when creating a pool. */
     pool: u32,
-    /** A {@link PoolOpCode}. */
+    /** Operation to perform: a {@link PoolOpCode}. */
     op: u32,
-    /** Of a snapshot that is to be deleted. old_auid is in front of it. */
+    /** ID of the snapshot to delete. The obsolete `old_auid` precedes it on the wire. */
     snapid: padded([0, 0, 0, 0, 0, 0, 0, 0], u64),
-    /** Of the pool or the snapshot that is to be created. */
+    /** Name of the pool or snapshot to create. */
     name: string,
-    /** For a new pool; -1: the default. */
+    /** CRUSH rule ID of a new pool; -1 selects the default rule. */
     crushRule: since(3, before(4, u8, padded([0], s16)), -1)
   },
   { head: 4, compat: 2, irregular: nameFirst }
 )
 export type MPoolOp = Message<typeof poolOp>
 
-/** Answers MPoolOp. */
+/** MPoolOpReply: the reply to MPoolOp. */
 export const poolOpReply = message('MPoolOpReply', {
   version: paxosVersion,
   fsid: uuidCodec,
-  /** 0 or a negative errno of Linux; Ceph declares it unsigned and reads it as signed. */
+  /** 0 or a negative Linux errno. Ceph declares the field unsigned but interprets it as signed. */
   replyCode: named('replyCode', s32),
-  /** Of the osdmap with the change. */
+  /** Epoch of the osdmap that contains the change. */
   epoch: u32,
-  /** Such as the number of a new snapshot. Decoded: a view of the front. */
+  /** Operation-specific result, such as the ID of a new snapshot. Decoded as a view of the front buffer. */
   responseData: optional(blob)
 })
 export type MPoolOpReply = Message<typeof poolOpReply>

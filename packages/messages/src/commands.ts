@@ -1,6 +1,6 @@
 /*
   Commands to monitors, managers and other daemons.
-  Each message is in src/messages/ of Ceph, in the header of its name.
+  Ceph defines each message in src/messages/, in the header of the same name.
 */
 import { uuidCodec } from '@cephwire/codec'
 import { list, s32, string, text } from '@cephwire/codec/struct'
@@ -8,56 +8,56 @@ import { message } from './message.js'
 import { paxosVersion } from './paxos.js'
 import type { Message } from './message.js'
 
-/** A command to the monitors. Input goes into the data section. */
+/** MMonCommand: a command to the monitors. The data section carries its input. */
 export const monCommand = message('MMonCommand', {
   version: paxosVersion,
-  /** The cluster that is meant; monitors of another one refuse the command. */
+  /** fsid of the target cluster. Monitors of another cluster reject the command. */
   fsid: uuidCodec,
-  /** One string with a JSON object. */
+  /** The command: a single string that contains a JSON object. */
   cmd: list(string)
 })
 export type MMonCommand = Message<typeof monCommand>
 
-/** Answers MMonCommand. The output is in the data section. */
+/** MMonCommandAck: the reply to MMonCommand. The data section carries the command's output. */
 export const monCommandAck = message('MMonCommandAck', {
   version: paxosVersion,
-  /** Negative: an errno of Linux. Some commands answer with a positive number. */
+  /** Return code: a negative Linux errno on failure. Some commands return a positive number. */
   r: s32,
-  /** Status for people. */
+  /** Human-readable status text. */
   rs: text,
-  /** The command again. */
+  /** Echo of the request's command. */
   cmd: list(text)
 })
 export type MMonCommandAck = Message<typeof monCommandAck>
 
 const daemonCommand = {
   fsid: uuidCodec,
-  /** One string with a JSON object. */
+  /** The command: a single string that contains a JSON object. */
   cmd: list(string)
 }
 
 const daemonCommandReply = {
-  /** Negative: an errno of Linux. Some commands answer with a positive number. */
+  /** Return code: a negative Linux errno on failure. Some commands return a positive number. */
   r: s32,
-  /** Status for people. */
+  /** Human-readable status text. */
   rs: text
 }
 
-/** A command to one daemon: `ceph tell`. Input goes into the data section. */
+/** MCommand: a command to a single daemon, as sent by `ceph tell`. The data section carries its input. */
 export const command = message('MCommand', daemonCommand)
 export type MCommand = Message<typeof command>
 
-/** Answers MCommand. The output is in the data section. */
+/** MCommandReply: the reply to MCommand. The data section carries the command's output. */
 export const commandReply = message('MCommandReply', daemonCommandReply)
 export type MCommandReply = Message<typeof commandReply>
 
 /**
- * A command that the active manager serves for the cluster. Monitors pass such commands on. Managers do not look at the
- * fsid: NIL_UUID will do.
+ * MMgrCommand: a cluster command served by the active manager. Monitors forward such commands to it. Managers ignore
+ * the fsid, so NIL_UUID is sufficient.
  */
 export const mgrCommand = message('MMgrCommand', daemonCommand)
 export type MMgrCommand = Message<typeof mgrCommand>
 
-/** Answers MMgrCommand. The output is in the data section. */
+/** MMgrCommandReply: the reply to MMgrCommand. The data section carries the command's output. */
 export const mgrCommandReply = message('MMgrCommandReply', daemonCommandReply)
 export type MMgrCommandReply = Message<typeof mgrCommandReply>

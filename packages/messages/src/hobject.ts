@@ -1,23 +1,23 @@
 /*
-  hobject_t: objects in the order of their placement group     src/common/hobject.h
+  hobject_t: the identity of an object and its sort order within a PG     src/common/hobject.h
 */
 import { compareUtf8 } from '@cephwire/codec'
 import { bool, byteString, s64, u32, u64, versioned } from '@cephwire/codec/struct'
 import type { Value } from '@cephwire/codec/struct'
 
-/** CEPH_NOSNAP: the object as it is now. */
+/** CEPH_NOSNAP: the snapshot ID that denotes the head of an object. */
 export const NO_SNAP = 2n ** 64n - 2n
 
-/** The place of an object. */
+/** Codec for `hobject_t`: the identity of an object (pool, namespace, name, snapshot) and its placement hash. */
 export const hobjectCodec = versioned(
   { v: 4, compat: 3 },
   {
-    /** Is hashed in place of the name; '' for none. */
+    /** Locator key, hashed instead of the object name; empty if there is none. */
     key: byteString,
     oid: byteString,
     snap: u64,
     hash: u32,
-    /** Behind all objects. */
+    /** Whether this is the maximum `hobject_t`, which sorts after all objects. */
     max: bool,
     nspace: byteString,
     pool: s64
@@ -25,20 +25,28 @@ export const hobjectCodec = versioned(
 )
 export type HObject = Value<typeof hobjectCodec>
 
-/** In front of all objects. */
+/** The minimum `hobject_t`, which sorts before all objects. */
 export const FIRST_HOBJECT: HObject = Object.freeze({
-  ...{ key: '', oid: '', snap: 0n, hash: 0, max: false, nspace: '' },
+  key: '',
+  oid: '',
+  snap: 0n,
+  hash: 0,
+  max: false,
+  nspace: '',
   pool: -(2n ** 63n)
 })
 
-/** The same 32 bits, the lowest first. */
+/** Reverses the bit order of a 32-bit hash. */
 export function reverseBits(hash: number): number {
-  let left = 0
-  for (let bit = 0; bit < 32; bit++) left = (left << 1) | ((hash >>> bit) & 1)
-  return left >>> 0
+  let reversed = 0
+  for (let bit = 0; bit < 32; bit++) reversed = (reversed << 1) | ((hash >>> bit) & 1)
+  return reversed >>> 0
 }
 
-/** The order, in which the bits of the hash count from the lowest on. */
+/**
+ * Compares two objects in Ceph's bitwise sort order: by pool, bit-reversed hash, namespace, locator key, name and
+ * snapshot.
+ */
 export function compareHObjects(a: HObject, b: HObject): number {
   if (a.max !== b.max) return a.max ? 1 : -1
   if (a.max) return 0

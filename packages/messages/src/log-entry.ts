@@ -3,7 +3,7 @@ import { before, convert, string, text, u16, u64, versioned } from '@cephwire/co
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 import type { Irregular, Value } from '@cephwire/codec/struct'
 
-/** Levels of the cluster log: src/common/ostream_temp.h, clog_type */
+/** Severity levels of the cluster log (`clog_type` in src/common/ostream_temp.h). */
 export const ClogType = { Debug: 0, Info: 1, Sec: 2, Warn: 3, Error: 4 } as const
 export type ClogType = (typeof ClogType)[keyof typeof ClogType]
 
@@ -15,7 +15,7 @@ const tags: Readonly<Record<number, string>> = {
   [ClogType.Error]: '[ERR]'
 }
 
-/** A level as the log prints it: `[WRN]` */
+/** Returns the tag that the cluster log prints for a severity level, such as `[WRN]`. */
 export function logTag(prio: number): string {
   return tags[prio] ?? '[???]'
 }
@@ -26,7 +26,7 @@ const singleAddr = convert(
   (addrs): EntityAddr => addrs[0] ?? entityAddrCodec.zero
 )
 
-/** Before struct_v 5 the name was at the end, since struct_v 4; the channel came with struct_v 3. */
+/** Layout of LogEntry before struct_v 5: version 3 added the channel, and version 4 appended the name after it. */
 const nameAtTheEnd: Irregular = structV =>
   structV >= 5
     ? undefined
@@ -42,22 +42,22 @@ const nameAtTheEnd: Irregular = structV =>
         }
       }
 
-/** One line of the cluster log: src/common/LogEntry.cc */
+/** Codec for a cluster log entry (`LogEntry` in src/common/LogEntry.cc). */
 export const logEntryCodec = versioned(
   { v: 5, compat: 5, compatV: 2, lenV: 2, irregular: nameAtTheEnd },
   {
-    /** Who logs, by key; unknown before struct_v 4. */
+    /** Auth entity of the sender, such as `client.admin`. Absent before struct_v 4. */
     name: authEntityCodec,
-    /** Who logs, by rank or global_id. */
+    /** Entity name of the sender: its type, and its rank or global_id. */
     rank: entityNameCodec,
     addrs: before(5, singleAddr, entityAddrvecCodec),
     stamp: utimeCodec,
-    /** Counts the sender's entries. */
+    /** Per-sender sequence number. */
     seq: u64,
-    /** A {@link ClogType}; other numbers are kept as they come. */
+    /** Severity: a {@link ClogType}. Unknown values are preserved. */
     prio: u16,
     msg: text,
-    /** `cluster` or `audit`. */
+    /** Log channel: `cluster` or `audit`. */
     channel: string
   }
 )

@@ -1,6 +1,6 @@
 /*
-  The maps that monitors push. Each is a bufferlist here; @cephwire/maps reads what is inside.
-  Each message is in src/messages/ of Ceph, in the header of its name.
+  Messages that carry cluster maps. The maps stay opaque bufferlists here; @cephwire/maps decodes them.
+  Ceph defines each message in src/messages/, in the header of the same name.
 */
 import { uuidCodec } from '@cephwire/codec'
 import { blob, list, map, onlySince, record, rest, s64, since, string, u32, u64, unused } from '@cephwire/codec/struct'
@@ -10,7 +10,10 @@ import type { Message } from './message.js'
 
 const HEADER_BYTES = 6
 
-/** A map that is the last field, without a length in front. What a later release appends to the message is no part of it. */
+/**
+ * An encoded map that is the last field of its message and has no length prefix. Its version header delimits it from
+ * any fields that a later release appends.
+ */
 const lastMap: typeof rest = {
   ...rest,
   decode(r) {
@@ -22,88 +25,88 @@ const lastMap: typeof rest = {
   }
 }
 
-/** Osdmaps: some epochs in full, some as the difference to the one before. */
+/** MOSDMap: a range of osdmap epochs, as full maps, incrementals or both. */
 export const osdMap = message(
   'MOSDMap',
   {
     fsid: uuidCodec,
-    /** OSDMap::Incremental by the epoch that it leads to. Decoded: views of the front. */
+    /** Encoded `OSDMap::Incremental` by the epoch that it produces. Decoded as views of the front buffer. */
     incrementalMaps: map(u32, blob),
-    /** OSDMap by epoch. Decoded: views of the front. */
+    /** Encoded full `OSDMap` by epoch. Decoded as views of the front buffer. */
     maps: map(u32, blob),
-    /** Epochs before it may be forgotten. Formerly oldest_map. */
+    /** Epoch below which osdmaps may be trimmed. Formerly `oldest_map`. */
     clusterOsdmapTrimLowerBound: since(2, u32),
-    /** The newest epoch that the sender has. */
+    /** The sender's latest osdmap epoch. */
     newestMap: since(2, u32),
-    /** Intervals of snapshots, by pool: always empty since Octopus. */
+    /** Removed snapshot intervals by pool. Always empty since Octopus. */
     gapRemovedSnaps: onlySince(4, unused(map(s64, list(record({ start: u64, length: u64 })))))
   },
   { head: 4, compat: 3 }
 )
 export type MOSDMap = Message<typeof osdMap>
 
-/** Asks for osdmaps of the past, which come as MOSDMap without the tid of the question. */
+/** MMonGetOSDMap: requests past osdmap epochs. The reply is an MOSDMap that does not carry the request's tid. */
 export const monGetOSDMap = message('MMonGetOSDMap', {
   version: paxosVersion,
-  /** Epoch of the first full map; 0 with `fullLast` 0: none. */
+  /** First epoch of the requested full maps. Set this and `fullLast` to 0 to request none. */
   fullFirst: u32,
   fullLast: u32,
-  /** Epoch of the first incremental map; 0 with `incLast` 0: none. */
+  /** First epoch of the requested incrementals. Set this and `incLast` to 0 to request none. */
   incFirst: u32,
   incLast: u32
 })
 export type MMonGetOSDMap = Message<typeof monGetOSDMap>
 
-/** The fsmap: every file system of the cluster with its MDS daemons. */
+/** MFSMap: carries the fsmap, which lists every CephFS file system and its MDS daemons. */
 export const fsMap = message('MFSMap', {
   epoch: u32,
-  /** A FSMap. Decoded: a view of the front. */
+  /** Encoded FSMap. Decoded as a view of the front buffer. */
   fsmap: lastMap
 })
 export type MFSMap = Message<typeof fsMap>
 
-/** The names and numbers of the file systems, and no more. */
+/** MFSMapUser: carries the reduced fsmap for clients, with only the names and IDs of the file systems. */
 export const fsMapUser = message('MFSMapUser', {
   epoch: u32,
-  /** A FSMapUser. Decoded: a view of the front. */
+  /** Encoded FSMapUser. Decoded as a view of the front buffer. */
   fsmap: lastMap
 })
 export type MFSMapUser = Message<typeof fsMapUser>
 
-/** The mdsmap of one file system. */
+/** MMDSMap: carries the mdsmap of one file system. */
 export const mdsMap = message(
   'MMDSMap',
   {
     fsid: uuidCodec,
     epoch: u32,
-    /** An MDSMap. Decoded: a view of the front. */
+    /** Encoded MDSMap. Decoded as a view of the front buffer. */
     encoded: blob,
-    /** Always empty. */
+    /** File system name. Ceph always leaves it empty. */
     mapFsName: since(2, string)
   },
   { head: 2 }
 )
 export type MMDSMap = Message<typeof mdsMap>
 
-/** The mgrmap: which manager is active, which modules run. */
+/** MMgrMap: carries the mgrmap, which names the active manager and the enabled modules. */
 export const mgrMap = message('MMgrMap', {
-  /** A MgrMap. Decoded: a view of the front. */
+  /** Encoded MgrMap. Decoded as a view of the front buffer. */
   map: lastMap
 })
 export type MMgrMap = Message<typeof mgrMap>
 
-/** What a manager needs to know of monitors and health; subscribers to `mgrdigest` get it every few seconds. */
+/** MMgrDigest: monitor status and cluster health for managers, sent to subscribers of `mgrdigest` every few seconds. */
 export const mgrDigest = message('MMgrDigest', {
-  /** JSON. Decoded: a view of the front. */
+  /** Monitor status as JSON. Decoded as a view of the front buffer. */
   monStatusJson: blob,
-  /** JSON. Decoded: a view of the front. */
+  /** Cluster health as JSON. Decoded as a view of the front buffer. */
   healthJson: blob
 })
 export type MMgrDigest = Message<typeof mgrDigest>
 
-/** The servicemap: gateways and other daemons that registered themselves. */
+/** MServiceMap: carries the servicemap, which lists gateways and other registered service daemons. */
 export const serviceMap = message('MServiceMap', {
-  /** A ServiceMap. Decoded: a view of the front. */
+  /** Encoded ServiceMap. Decoded as a view of the front buffer. */
   serviceMap: lastMap
 })
 export type MServiceMap = Message<typeof serviceMap>

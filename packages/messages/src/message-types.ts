@@ -1,4 +1,4 @@
-/** Message types that clients, monitors and managers exchange: src/include/ceph_fs.h and src/msg/Message.h, *MSG_* */
+/** Message type numbers (`CEPH_MSG_*` in src/include/ceph_fs.h and `MSG_*` in src/msg/Message.h). */
 export const MessageType = {
   Shutdown: 1,
   Ping: 2,
@@ -87,7 +87,7 @@ const names: ReadonlyMap<number, string> = new Map(
   Object.entries(MessageType).map(([name, type]) => [type, `M${name}`])
 )
 
-/** Ceph's class for a type, such as `MMonCommand`; `message(N)` for a type without a name here. */
+/** Returns Ceph's class name for a message type, such as `MMonCommand`, or `message(N)` for an unknown type. */
 export function messageTypeName(type: number): string {
   return names.get(type) ?? `message(${type})`
 }

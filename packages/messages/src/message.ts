@@ -5,32 +5,37 @@ import type { Encode, Features, ReaderLimits } from '@cephwire/codec'
 import type { Fields, FieldsValue, Irregular } from '@cephwire/codec/struct'
 
 /**
- * Both directions of one message's front section.
+ * Encoder and decoder for the front section of one message type.
  *
- * A MESSAGE frame has a header and three sections: front, middle and data. Between clients and monitors the middle is
- * always empty. The data section is a bufferlist of its own; the messages that use it say so.
+ * A MESSAGE frame has a header and three sections: front, middle and data. The middle is always empty between clients
+ * and monitors. The data section is a separate bufferlist, documented with each message that uses it.
  */
 export interface MessageCodec<T, Name extends string = string> {
   /** Type number in the message header: a {@link MessageType}. */
   readonly type: number
-  /** Ceph's class, such as `MMonCommand`. */
+  /** Ceph's class name, such as `MMonCommand`. */
   readonly name: Name
-  /** header.version that `encode` writes and the newest that `decode` knows: HEAD_VERSION. */
+  /** HEAD_VERSION: the `header.version` that `encode` writes, and the latest that `decode` supports. */
   readonly headVersion: number
-  /** header.compat_version, the oldest decoder that may read the message: COMPAT_VERSION. */
+  /**
+   * COMPAT_VERSION: the `header.compat_version` to send, which is the oldest decoder version that can read the message.
+   */
   readonly compatVersion: number
   readonly encode: Encode<T>
-  /** @param version header.version of the message: older ones have fewer fields. Default: `headVersion` */
+  /**
+   * Decodes a front section.
+   * @param version `header.version` of the message; older versions have fewer fields. Default: `headVersion`
+   */
   readonly decode: (r: Reader, version?: number) => T
 }
 
-/** The values of a codec: `type MPing = Message<typeof ping>`. */
+/** The value type of a message codec, as in `type MPing = Message<typeof ping>`. */
 export type Message<C extends { readonly decode: (...args: never) => unknown }> = ReturnType<C['decode']>
 
-/** Ceph's class for a message type. */
+/** Ceph's class name for a message type. */
 type MessageName = `M${keyof typeof MessageType}`
 
-/** The versions of a message; both are 1 unless said. */
+/** HEAD_VERSION and COMPAT_VERSION of a message. Both default to 1. */
 interface MessageVersions {
   readonly head?: number
   readonly compat?: number
@@ -38,9 +43,8 @@ interface MessageVersions {
 }
 
 /**
- * Declares a message: its fields in the order of the wire.
- *
- * @param name Ceph's class; its number is in {@link MessageType}
+ * Creates a message codec from a table of fields in wire order.
+ * @param name Ceph's class name; determines the type number through {@link MessageType}
  */
 export function message<Name extends MessageName, F extends Fields>(
   name: Name,
@@ -58,22 +62,21 @@ export function message<Name extends MessageName, F extends Fields>(
   }
 }
 
-/** What a message header and the front section say. */
+/** An encoded front section with the header fields that are needed to decode it. */
 export interface EncodedMessage {
-  /** header.type */
+  /** Message type number (`header.type`). */
   readonly type: number
-  /** header.version */
+  /** Version of the message layout (`header.version`). */
   readonly version: number
-  /** header.compat_version; 0 where the sender does not know. */
+  /** Oldest compatible decoder version (`header.compat_version`); 0 if the sender did not set it. */
   readonly compatVersion: number
   readonly front: Uint8Array
 }
 
 /**
- * The header's numbers and the front section of a message.
- *
- * @param features of the peer; default: everything the codec package knows
- * @throws CodecError when a value does not fit its wire type
+ * Encodes a message and returns its front section with the header's type and versions.
+ * @param features the peer's feature bits. Default: all features that `@cephwire/codec` supports
+ * @throws CodecError if a value does not fit its wire type
  */
 export function encodeMessage<T>(codec: MessageCodec<T>, value: T, features?: Features): EncodedMessage {
   const { type, headVersion: version, compatVersion } = codec
@@ -81,11 +84,10 @@ export function encodeMessage<T>(codec: MessageCodec<T>, value: T, features?: Fe
 }
 
 /**
- * The message in a front section. Bytes after the last known field are skipped, as Ceph does: fields have been appended
- * without a new version.
- *
- * @throws IncompatibleVersionError when header.compat_version is newer than the codec
- * @throws CodecError when the front is not this message
+ * Decodes a front section with the given codec. Skips bytes after the last known field, as Ceph does, because releases
+ * have appended fields without incrementing the version.
+ * @throws IncompatibleVersionError if `header.compat_version` is newer than the codec
+ * @throws CodecError if the front is malformed
  */
 export function decodeFront<T>(
   codec: MessageCodec<T>,
@@ -95,7 +97,7 @@ export function decodeFront<T>(
   const r = new Reader(front, limits)
   return r.field(codec.name, r => {
     if (compatVersion > codec.headVersion) {
-      throw new IncompatibleVersionError(version, compatVersion, codec.headVersion, r.place())
+      throw new IncompatibleVersionError(version, compatVersion, codec.headVersion, r.errorContext())
     }
     return codec.decode(r, version)
   })

@@ -1,11 +1,14 @@
 /*
-  Who has changed an object, and when            src/osd/osd_types.h
+  Request IDs and object versions                src/osd/osd_types.h
 */
 import { entityNameCodec } from '@cephwire/codec'
 import { record, s32, u32, u64, versioned } from '@cephwire/codec/struct'
 
-/** osd_reqid_t: who asks, if it is not the sender. */
+/**
+ * Codec for `osd_reqid_t`, the unique ID of an OSD request. In an MOSDOp it is set only if the sender is not the
+ * originator.
+ */
 export const osdReqidCodec = versioned({ v: 2, compat: 2 }, { name: entityNameCodec, tid: u64, inc: s32 })
 
-/** eversion_t: a number of a change, and the map in which it was made. */
+/** Codec for `eversion_t`: the version number of a write and the osdmap epoch in which it was made. */
 export const eversionCodec = record({ version: u64, epoch: u32 })

@@ -1,8 +1,8 @@
 /*
-  The steps of an operation on an object     src/include/rados.h
+  The steps of an OSD operation              src/include/rados.h
 
-  A code is made of a mode (0x1000 reads, 0x2000 writes), a kind (0x200 data, 0x300 attributes, 0x400 a class, 0x500 a
-  placement group) and a number. Below the codes stands what is in the union of a step, then inputs and outputs.
+  An opcode combines a mode (0x1000 read, 0x2000 write), a type (0x200 data, 0x300 xattr, 0x400 object class, 0x500 PG) and
+  a number. This file lists the opcodes, then the members of the ceph_osd_op union, then the input and output payloads.
 */
 import { entityAddrCodec, entityNameCodec, utimeCodec } from '@cephwire/codec'
 import { blob, bool, byteString, list, map, record, s32, set, u32, u64, u8, versioned } from '@cephwire/codec/struct'
@@ -13,7 +13,7 @@ import type { Value } from '@cephwire/codec/struct'
 export * from './hobject.js'
 export * from './scrub.js'
 
-/** CEPH_OSD_OP_* */
+/** OSD opcodes (`CEPH_OSD_OP_*`). */
 export const OsdOpCode = {
   Read: 0x1201,
   Stat: 0x1202,
@@ -58,61 +58,64 @@ export const OsdOpCode = {
   ScrubLs: 0x1507
 } as const
 
-/** CEPH_OSD_OP_MODE_WR: in the code of every step that changes something. */
+/** CEPH_OSD_OP_MODE_WR: the bit that is set in the opcode of every write. */
 export const OSD_OP_MODE_WR = 0x2000
 
-/** CEPH_OSD_OP_FLAG_*, of one step. */
+/** Per-step flags (`CEPH_OSD_OP_FLAG_*`). */
 export const OsdOpFlag = {
-  /** With Create: the object must not exist. */
+  /** Exclusive create: fails if the object exists. */
   Excl: 1,
-  /** The steps behind it are done even if this one fails. */
+  /** Continues with the following steps even if this step fails. */
   FailOk: 2
 } as const
 
-/** CEPH_OSD_FLAG_*, of an operation. */
+/** Per-operation flags of an MOSDOp (`CEPH_OSD_FLAG_*`). */
 export const OsdFlag = {
   OnDisk: 0x4,
   Retry: 0x8,
   Read: 0x10,
   Write: 0x20,
-  /** A read that any OSD with a copy may answer. One that cannot says EAGAIN. */
+  /** Allows any replica to serve the read. A replica that cannot serve it returns EAGAIN. */
   BalanceReads: 0x100,
   PgOp: 0x400,
-  /** As BalanceReads, for the nearest copy. */
+  /** Like BalanceReads, but the client sends the read to the nearest replica. */
   LocalizeReads: 0x2000,
-  /** A read waits for the writes in front of it. */
+  /** Orders a read after the writes that precede it. */
   RwOrdered: 0x4000,
   IgnoreCache: 0x8000,
   IgnoreOverlay: 0x20000,
   Redirected: 0x200000,
   KnownRedir: 0x400000,
-  /** The OSD refuses what takes space in a full pool, and does not let it wait. */
+  /** Attempts the operation on a full pool; the OSD fails it instead of blocking if it would consume space. */
   FullTry: 0x800000,
   FullForce: 0x1000000,
-  /** Writes return outputs, too. */
+  /** Returns per-step output for writes too. */
   ReturnVec: 0x4000000,
-  /** To an OSD that is not the primary, for the part of an erasure-coded object that it has; since Umbrella. */
+  /** Reads a shard of an erasure-coded object directly from a non-primary OSD. Since Umbrella. */
   EcDirectRead: 0x10000000,
-  /** An OSD that cannot answer now says EAGAIN, and does not let the operation wait; since Umbrella. */
+  /** Makes the OSD return EAGAIN instead of queueing an operation that it cannot serve yet. Since Umbrella. */
   FailOnEagain: 0x20000000,
   ForceOsd: 0x40000000
 } as const
 
-/** CEPH_SNAPDIR: all that is kept of an object. */
+/** CEPH_SNAPDIR: the snapshot ID that addresses an object together with all its clones. */
 export const SNAP_DIR = 2n ** 64n - 1n
 
-/** In the union of what reads or writes data. */
+/** Member of the `ceph_osd_op` union for steps that read or write an extent. */
 export const extentUnion = record({ offset: u64, length: u64 })
 
-/** Of WriteSame: the input is written again and again until the length is full. */
+/** Member of the `ceph_osd_op` union for WriteSame, which repeats its input until `length` bytes are written. */
 export const writeSameUnion = record({ offset: u64, length: u64, dataLength: u64 })
 
-/** CEPH_OSD_CHECKSUM_OP_TYPE_* */
+/** Algorithms of the Checksum step (`CEPH_OSD_CHECKSUM_OP_TYPE_*`). */
 export const ChecksumType = { XxHash32: 0, XxHash64: 1, Crc32c: 2 } as const
-/** Of Checksum: the input is the value to begin with, of the size of one sum. A chunk of 0 bytes is the whole extent. */
+/**
+ * Member of the `ceph_osd_op` union for Checksum. The input payload is the seed, as wide as one checksum. A `chunkSize`
+ * of 0 covers the whole extent.
+ */
 export const checksumUnion = record({ offset: u64, length: u64, chunkSize: u32, type: u8 })
 
-/** CEPH_OSD_ALLOC_HINT_FLAG_* */
+/** Flags of the SetAllocHint step (`CEPH_OSD_ALLOC_HINT_FLAG_*`). */
 export const AllocHintFlag = {
   SequentialWrite: 1,
   RandomWrite: 2,
@@ -128,75 +131,78 @@ export const AllocHintFlag = {
 } as const
 export const allocHintUnion = record({ expectedObjectSize: u64, expectedWriteSize: u64, flags: u32 })
 
-/** A comparison that is false ends with this, and the number of bytes before the first that differs: MAX_ERRNO. */
+/** MAX_ERRNO. A failed CmpExt returns `-(MAX_ERRNO + offset)`, where `offset` is that of the first mismatching byte. */
 export const FIRST_MISMATCH = 4095
 
-/** CEPH_OSD_CMPXATTR_OP_* and CEPH_OSD_CMPXATTR_MODE_* */
+/** Operators and modes of the CmpXattr step (`CEPH_OSD_CMPXATTR_OP_*` and `CEPH_OSD_CMPXATTR_MODE_*`). */
 export const CmpXattrOp = { Eq: 1, Ne: 2, Gt: 3, Gte: 4, Lt: 5, Lte: 6 } as const
 export const CmpXattrMode = { String: 1, U64: 2 } as const
 
-/** Of attributes: the input is the name, then the value. */
+/** Member of the `ceph_osd_op` union for xattr steps. The input payload is the name followed by the value. */
 export const xattrUnion = record({ nameLen: u32, valueLen: u32, cmpOp: u8, cmpMode: u8 })
 
-/** Of Call: the input is the class, the method, then what the method gets. */
+/**
+ * Member of the `ceph_osd_op` union for object class calls. The input payload is the class name, the method name and
+ * the method's input.
+ */
 export const callUnion = record({ classLen: u8, methodLen: u8, argc: u8, indataLen: u32 })
 
 export const assertVerUnion = record({ unused: u64, ver: u64 })
 export const rollbackUnion = record({ snapid: u64 })
 
 export const copyFromUnion = record({
-  /** Which state of the other object. */
+  /** Snapshot ID of the source object. */
   snapid: u64,
-  /** Its version; 0 for any. */
+  /** Required version of the source object; 0 accepts any version. */
   srcVersion: u64,
   flags: u8,
   srcFadviseFlags: u32
 })
-/** The object that is copied. */
+/** Input payload of CopyFrom: the name and locator of the source object. */
 export const copyFromInput = record({ oid: byteString, locator: objectLocatorCodec })
 
 export const pgNlsUnion = record({ count: u64, startEpoch: u32 })
 
-/** CEPH_OSD_WATCH_OP_* */
+/** Sub-operations of the Watch step (`CEPH_OSD_WATCH_OP_*`). */
 export const OsdWatchOp = { Unwatch: 0, LegacyWatch: 1, Watch: 3, Reconnect: 5, Ping: 7 } as const
 
-/** Of Watch, and of Notify, which has the cookie alone. */
+/** Member of the `ceph_osd_op` union for Watch and Notify. Notify uses only the cookie. */
 export const watchUnion = record({
   cookie: u64,
   ver: u64,
-  /** {@link OsdWatchOp} */
+  /** Watch sub-operation: an {@link OsdWatchOp}. */
   op: u8,
-  /** Counts how often the watch has been made known again. */
+  /** Registration generation, incremented each time the watch reconnects. */
   gen: u32,
-  /** Seconds without a ping after which the OSD forgets the watch; 0 for the OSD's own. */
+  /** Seconds without a ping after which the OSD drops the watch; 0 selects the OSD's default. */
   timeout: u32
 })
 
 export const notifyInput = record({
   protocol: u32,
-  /** Seconds for the watchers to reply. */
+  /** Seconds that the watchers have to acknowledge the notification. */
   timeout: u32,
   payload: blob
 })
 export const notifyAckInput = record({ notifyId: u64, cookie: u64, reply: blob })
 
-/** What notifying gives in the end, in the data section of MWatchNotify. */
+/** Result of a completed notify, carried in the data section of MWatchNotify. */
 export const notifyResult = record({
   replies: list(record({ gid: u64, cookie: u64, reply: blob })),
-  /** Who has not replied in time. */
+  /** Watchers that did not acknowledge before the timeout. */
   missed: list(record({ gid: u64, cookie: u64 }))
 })
 
 export const statOutput = record({ size: u64, mtime: utimeCodec })
 
-/** Where an object has data. */
+/** Output payload of MapExt: the allocated extents of an object, as length by offset. */
 export const mapExtOutput = map(u64, u64)
 export const sparseReadOutput = record({ extents: mapExtOutput, data: blob })
 
-/** Entries of an omap, or attributes, by name. */
+/** Omap entries or xattrs, as values by key. */
 export const valuesByKey = map(byteString, blob)
 export const keySet = set(byteString)
-/** What entries are compared with; of the operators, OSDs know Eq, Gt and Lt here. */
+/** Input payload of OmapCmp: the operand and operator for each key. OSDs support only Eq, Gt and Lt here. */
 export const omapCmpInput = map(byteString, record({ value: blob, cmpOp: s32 }))
 export const omapRmKeyRangeInput = record({ from: byteString, to: byteString })
 export const omapGetKeysInput = record({ startAfter: byteString, maxReturn: u64 })
@@ -204,13 +210,13 @@ export const omapGetKeysOutput = record({ keys: list(byteString), more: bool })
 export const omapGetValsInput = record({ startAfter: byteString, maxReturn: u64, filterPrefix: byteString })
 export const omapGetValsOutput = record({ values: valuesByKey, more: bool })
 
-/** pg_nls_response_t */
+/** Output payload of PgNls: a page of a PG's object listing (`pg_nls_response_t`). */
 export const pgNlsOutput = versioned(
   { v: 1, compat: 1 },
   { handle: hobjectCodec, entries: list(record({ nspace: byteString, oid: byteString, locator: byteString })) }
 )
 
-/** obj_list_watch_response_t */
+/** Output payload of ListWatchers (`obj_list_watch_response_t`). */
 export const listWatchersOutput = versioned(
   { v: 1, compat: 1 },
   {
@@ -220,7 +226,7 @@ export const listWatchersOutput = versioned(
   }
 )
 
-/** obj_list_snap_response_t */
+/** Output payload of ListSnaps: the clones of an object (`obj_list_snap_response_t`). */
 export const listSnapsOutput = versioned(
   { v: 2, compat: 1 },
   {
@@ -228,10 +234,10 @@ export const listSnapsOutput = versioned(
       versioned(
         { v: 1, compat: 1 },
         {
-          /** The newest of its snapshots, or NO_SNAP for the object as it is now. */
+          /** ID of the clone: its most recent snapshot, or NO_SNAP for the head. */
           cloneid: u64,
           snaps: list(u64),
-          /** What it has in common with the next newer one. */
+          /** Extents that the clone shares with the next newer clone or the head. */
           overlap: list(record({ offset: u64, length: u64 })),
           size: u64
         }

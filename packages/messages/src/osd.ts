@@ -1,9 +1,9 @@
 /*
-  What clients and OSDs say to each other.
-  Each message is in src/messages/ of Ceph, in the header of its name.
+  Messages between clients and OSDs.
+  Ceph defines each message in src/messages/, in the header of the same name.
 
-  An operation on an object is a list of steps: `ops`. Their inputs are in the data section, one behind the other, and so
-  are the outputs of the answer.
+  An operation on an object is a list of steps (`ops`). Their input payloads are concatenated in the data section of the
+  request, and their output payloads in that of the reply.
 */
 import { pgIdCodec, utimeCodec } from '@cephwire/codec'
 import {
@@ -33,12 +33,12 @@ import { eversionCodec, osdReqidCodec } from './op-ids.js'
 import type { Message } from './message.js'
 import type { Bytes, Irregular, Value, WireType } from '@cephwire/codec/struct'
 
-/** spg_t: a placement group, and its shard in an erasure coded pool. */
+/** `spg_t`: a PG ID and, in an erasure-coded pool, the shard. */
 const shardedPg = versioned(
   { v: 1, compat: 1 },
   {
     pgid: pgIdCodec,
-    /** -1 in replicated pools. */
+    /** Shard index; -1 in replicated pools. */
     shard: s8
   }
 )
@@ -47,16 +47,19 @@ export type ShardedPg = Value<typeof shardedPg>
 const locatorFields = {
   pool: s64,
   preferred: unused(like(s32, { zero: -1 })),
-  /** Is hashed in place of the name; '' for none. */
+  /** Locator key, hashed instead of the object name; empty if there is none. */
   key: byteString,
   nspace: since(5, byteString),
-  /** The seed of a placement group for operations on that; -1 otherwise. */
+  /** Explicit placement hash (the PG seed) for PG operations; otherwise -1. */
   hash: since(6, s64, -1n)
 }
 const locator = versioned({ v: 6, compat: 3 }, locatorFields)
 const hashLocator = versioned({ v: 6, compat: 6 }, locatorFields)
 
-/** object_locator_t: what is hashed for the place of an object. Who does not know `hash` must not read one that has it. */
+/**
+ * Codec for `object_locator_t`, which determines the placement of an object. A locator with an explicit `hash` is
+ * encoded with struct_compat 6, so that older decoders reject it.
+ */
 export const objectLocatorCodec: typeof locator = {
   ...locator,
   encode: (w, value, features) => (value.hash === -1n ? locator : hashLocator).encode(w, value, features)
@@ -65,7 +68,7 @@ export type ObjectLocator = Value<typeof locator>
 
 const UNION_BYTES = 28
 
-/** Different for each operation: src/include/rados.h, ceph_osd_op. What is shorter is filled with zeros. */
+/** The opcode-specific union of `ceph_osd_op` (src/include/rados.h), as raw bytes. Shorter members are zero-padded. */
 const union: WireType<Bytes, string> = {
   ...blob,
   decode: r => r.bytes(UNION_BYTES),
@@ -75,19 +78,19 @@ const union: WireType<Bytes, string> = {
 
 /** ceph_osd_op: one step of an operation. */
 const osdStep = record({
-  /** CEPH_OSD_OP_* */
+  /** Opcode (`CEPH_OSD_OP_*`). */
   op: u16,
-  /** CEPH_OSD_OP_FLAG_* */
+  /** Per-step flags (`CEPH_OSD_OP_FLAG_*`). */
   flags: u32,
   union,
-  /** Bytes of its input in the data section, or of its output in an answer. */
+  /** Length in bytes of the step's payload in the data section: its input in a request, its output in a reply. */
   payloadLen: u32
 })
 export type OsdStep = Value<typeof osdStep>
 
-const stepList = list(osdStep, { most: 0xffff, what: 'steps of an operation' })
+const stepList = list(osdStep, { max: 0xffff, noun: 'steps of an operation' })
 
-/** The same with a short count. */
+/** A list of steps with a 16-bit count, as used in MOSDOp. */
 const shortStepList: typeof stepList = {
   ...stepList,
   decode: r => Array.from({ length: r.u16() }, () => osdStep.decode(r)),
@@ -98,32 +101,35 @@ const shortStepList: typeof stepList = {
   min: 2
 }
 
-/** blkin_trace_info */
+/** `blkin_trace_info`: the Zipkin trace context of a request. */
 const trace = record({ traceId: u64, spanId: u64, parentSpanId: u64 })
 
-/** Older layouts have other fields. Nobody has sent them since Luminous. */
+/**
+ * Returns a layout override that rejects message versions below `oldest`. Their layouts differ, and Ceph has not sent
+ * them since Luminous.
+ */
 const notBefore =
   (oldest: number, first: string): Irregular =>
   version => {
     if (version >= oldest) return undefined
-    const why = `Version ${version} is older than ${oldest}, the oldest that is known`
+    const why = `Version ${version} is older than ${oldest}, the oldest supported version`
     return { [first]: { decode: r => r.fail(why), encode: () => undefined } }
   }
 
 /**
- * An operation on an object, all or none of whose steps are done.
+ * MOSDOp: an atomic operation on one object, made of one or more steps.
  *
- * An OSD fails an assertion if the `inc` of the reqid is not `client_inc`. So both are always 0 here.
+ * An OSD fails an assertion if the reqid's `inc` differs from `client_inc`, so this codec always writes 0 for both.
  */
 export const osdOp = message(
   'MOSDOp',
   {
     pgid: shardedPg,
-    /** The whole hash of the object. */
+    /** Full 32-bit placement hash of the object. */
     hash: u32,
-    /** Of the map by which the OSD was chosen. */
+    /** Epoch of the osdmap that the client used to select the OSD. */
     osdmapEpoch: u32,
-    /** CEPH_OSD_FLAG_* */
+    /** Operation flags (`CEPH_OSD_FLAG_*`). */
     flags: u32,
     reqid: unused(osdReqidCodec),
     trace: unused(trace),
@@ -133,13 +139,13 @@ export const osdOp = message(
     oloc: objectLocatorCodec,
     oid: byteString,
     ops: shortStepList,
-    /** The snapshot that is read; CEPH_NOSNAP for the object as it is now. */
+    /** ID of the snapshot to read; CEPH_NOSNAP for the head. */
     snapid: u64,
-    /** The newest snapshot that a write has to keep apart from what it changes. */
+    /** Sequence number of a write's snapshot context: the most recent snapshot whose data must be preserved. */
     snapSeq: u64,
-    /** Those that exist, the newest first. */
+    /** Snapshot IDs of a write's snapshot context, newest first. */
     snaps: list(u64),
-    /** 0 for the first. */
+    /** Number of times the operation has been resent; 0 on the first attempt. */
     retryAttempt: s32,
     features: u64
   },
@@ -151,7 +157,7 @@ const redirect = versioned(
   { v: 1, compat: 1 },
   {
     redirectLocator: objectLocatorCodec,
-    /** '': the same name. */
+    /** Name of the redirect target; empty if the name is unchanged. */
     redirectObject: padded([], byteString, [0, 0, 0, 0])
   }
 )
@@ -159,26 +165,26 @@ const redirect = versioned(
 const replyFields = {
   oid: byteString,
   pgid: pgIdCodec,
-  /** Of the request; CEPH_OSD_FLAG_ONDISK for a write that is safe. */
+  /** Flags of the request, with CEPH_OSD_FLAG_ONDISK once a write is durable. */
   flags: s64,
-  /** 0 or a count; negative: an errno of Linux. */
+  /** Return code: 0 or a count on success, a negative Linux errno on failure. */
   result: s32,
   badReplayVersion: eversionCodec,
   osdmapEpoch: u32,
   ops: stepList,
-  /** Of the attempt that is answered. */
+  /** `retryAttempt` of the request that this reply belongs to. */
   retryAttempt: s32,
-  /** Results of the steps: as many as there are. */
+  /** Return code of each step. The list has no count on the wire; its length is that of `ops`. */
   rvals: { ...list(s32), min: 0 },
   replayVersion: eversionCodec,
-  /** What users call the version of the object. */
+  /** User-visible version of the object. */
   userVersion: u64,
-  /** Where the object is to be looked for instead. */
+  /** Redirect target, if the client must resend the operation to another object or pool. */
   redirect: optional(redirect),
   trace: unused(trace)
 }
 
-/** Answers MOSDOp. */
+/** MOSDOpReply: the reply to MOSDOp. */
 export const osdOpReply = message('MOSDOpReply', replyFields, {
   head: 8,
   compat: 2,
@@ -194,39 +200,38 @@ export const osdOpReply = message('MOSDOpReply', replyFields, {
 })
 export type MOSDOpReply = Message<typeof osdOpReply>
 
-/** Asks not to send operations on a range of objects, or allows it again. The client answers the first. */
+/** MOSDBackoff: blocks or unblocks a client's operations on a range of objects. The client acknowledges a block. */
 export const osdBackoff = message('MOSDBackoff', {
   pgid: shardedPg,
   mapEpoch: u32,
-  /** 1: block; 2: the client has understood; 3: unblock */
+  /** Backoff operation: 1 block, 2 acknowledge block, 3 unblock. */
   op: u8,
   id: u64,
   begin: hobjectCodec,
-  /** Not included, unless it is `begin`. */
+  /** End of the object range: exclusive, unless it equals `begin`. */
   end: hobjectCodec
 })
 export type MOSDBackoff = Message<typeof osdBackoff>
 
 /**
- * An event for somebody who watches an object, or for who notifies. For the latter the data section has what the watchers
- * replied.
+ * MWatchNotify: an event for a watcher or a notifier. For a notifier, the data section carries the watchers' replies.
  */
 export const watchNotify = message(
   'MWatchNotify',
   {
     version: like(u8, { zero: 1 }),
-    /** 1: a notification; 2: all watchers have replied, or their time is over; 3: the watch is over */
+    /** Event type: 1 notify, 2 notify complete (all watchers replied or timed out), 3 watch disconnected. */
     opcode: u8,
-    /** The client's number for the watch or the notification. */
+    /** Client-assigned ID of the watch or notify. */
     cookie: u64,
     ver: u64,
-    /** The OSD's number for the notification. */
+    /** OSD-assigned ID of the notification. */
     notifyId: u64,
-    /** What was notified. */
+    /** Payload of the notification. */
     bl: blob,
-    /** Negative: an errno of Linux. */
+    /** 0 or a negative Linux errno. */
     returnCode: since(2, s32),
-    /** global_id of who notifies. */
+    /** global_id of the notifier. */
     notifierGid: since(3, u64)
   },
   { head: 3 }

@@ -1,6 +1,6 @@
 /*
-  What a scrub has found, of ScrubLs             src/common/scrub_types.cc
-  and what an OSD keeps with each object         src/osd/osd_types.cc
+  Scrub results, as returned by ScrubLs          src/common/scrub_types.cc
+  Per-object metadata that an OSD stores         src/osd/osd_types.cc
 */
 import { entityAddrCodec, entityNameCodec, utimeCodec } from '@cephwire/codec'
 import {
@@ -27,13 +27,13 @@ import { objectLocatorCodec } from './osd.js'
 import type { HObject } from './hobject.js'
 import type { Value, WireType } from '@cephwire/codec/struct'
 
-/** scrub_ls_arg_t */
+/** Input payload of ScrubLs (`scrub_ls_arg_t`). */
 export const scrubLsInput = versioned(
   { v: 1, compat: 1 },
   {
-    /** The epoch of an earlier answer, since which the placement group must be the same; 0 for any. */
+    /** PG interval from an earlier reply, which must still be current; 0 accepts any interval. */
     interval: u32,
-    /** 1 for snapshots, 0 for objects. */
+    /** 1 to list inconsistent snapsets, 0 to list inconsistent objects. */
     getSnapsets: u32,
     name: byteString,
     nspace: byteString,
@@ -42,7 +42,7 @@ export const scrubLsInput = versioned(
   }
 )
 
-/** scrub_ls_result_t */
+/** Output payload of ScrubLs (`scrub_ls_result_t`). */
 export const scrubLsOutput = versioned({ v: 1, compat: 1 }, { interval: u32, vals: list(blob) })
 
 const objectIdCodec = versioned(
@@ -50,13 +50,13 @@ const objectIdCodec = versioned(
   { name: byteString, nspace: byteString, locator: byteString, snap: u64 }
 )
 
-/** shard_info_t */
+/** Codec for `shard_info_t`: the scrub result of one replica or shard. */
 const shardInfoCodec = versioned(
   { v: 3, compat: 3 },
   {
     errors: u64,
     primary: bool,
-    /** A shard that is missing ends here. */
+    /** Attributes, size and digests of the shard. Not encoded for a missing shard. */
     found: trailing(
       record({
         attrs: map(byteString, blob),
@@ -71,19 +71,19 @@ const shardInfoCodec = versioned(
   }
 )
 
-/** Each copy of an object, or each part of it in a pool with erasure codes. */
+/** The OSD and scrub result of one replica of an object, or of one shard in an erasure-coded pool. */
 const shardCodec = record({
   id: versioned({ v: 1, compat: 1 }, { osd: s32, shard: s8 }),
   info: shardInfoCodec
 })
 
-/** inconsistent_obj_t */
+/** Codec for `inconsistent_obj_t`: an object in which scrub found errors. */
 export const inconsistentObjCodec = versioned(
   { v: 2, compat: 2 },
   { errors: u64, object: objectIdCodec, version: u64, shards: list(shardCodec), unionErrors: u64 }
 )
 
-/** inconsistent_snapset_t */
+/** Codec for `inconsistent_snapset_t`: a snapset in which scrub found errors. */
 export const inconsistentSnapsetCodec = versioned(
   { v: 2, compat: 1 },
   {
@@ -91,7 +91,7 @@ export const inconsistentSnapsetCodec = versioned(
     object: objectIdCodec,
     clones: list(u64),
     missing: list(u64),
-    /** A SnapSet, or nothing. */
+    /** Encoded SnapSet; may be empty. */
     snapset: since(2, blob)
   }
 )
@@ -102,19 +102,25 @@ const watchInfoCodec = versioned(
 )
 
 const legacySnaps = list(u64)
-/** What old releases had there, for the object as it is now or for what a snapshot keeps. */
+/**
+ * Returns the wire type of the legacy field of `object_info_t`: a request ID for a head object, a snapshot list for a
+ * clone.
+ */
 const legacyOf = (soid: unknown): WireType<unknown> =>
   ((soid as HObject).snap === NO_SNAP ? osdReqidCodec : legacySnaps) as WireType<unknown>
 
-/** object_manifest_t, without where the data is. */
+/** Codec for `object_manifest_t`. Decodes only the type and skips the redirect target or chunk map. */
 const manifestCodec = versioned({ v: 1, compat: 1 }, { type: u8 })
-/** object_info_t::FLAG_MANIFEST */
+/** `object_info_t::FLAG_MANIFEST`: set if the object info contains a manifest. */
 const HAS_MANIFEST = 1 << 7
 
-/** object_info_t: the attribute `_` of each object. */
+/** Codec for `object_info_t`, which an OSD stores in the `_` xattr of each object. */
 export const objectInfoCodec = versioned(
   {
-    ...{ v: 18, compat: 8, compatV: 8, lenV: 8 },
+    v: 18,
+    compat: 8,
+    compatV: 8,
+    lenV: 8,
     oldest: 13,
     irregular: () => ({
       legacy: {
@@ -154,13 +160,13 @@ export const objectInfoCodec = versioned(
     expectedWriteSize: since(16, u64),
     allocHintFlags: since(16, u32),
     manifest: { ...manifestCodec, min: 0 },
-    /** Of a pool with erasure codes: the shards that did not take part in the last change. */
+    /** In an erasure-coded pool, the versions of the shards that did not take part in the last write. */
     shardVersions: onlySince(18, map(s8, eversionCodec))
   }
 )
 export type ObjectInfo = Value<typeof objectInfoCodec>
 
-/** SnapSet: the attribute `snapset` of each object. */
+/** Codec for `SnapSet`, which an OSD stores in the `snapset` xattr of each object. */
 export const snapSetCodec = versioned(
   { v: 3, compat: 2, compatV: 2, lenV: 2 },
   {
@@ -174,5 +180,7 @@ export const snapSetCodec = versioned(
   }
 )
 
-/** ECUtil::HashInfo: the attribute `hinfo_key` of each part in a pool with erasure codes. */
+/**
+ * Codec for `ECUtil::HashInfo`, which an OSD stores in the `hinfo_key` xattr of each shard in an erasure-coded pool.
+ */
 export const hashInfoCodec = versioned({ v: 1, compat: 1 }, { totalChunkSize: u64, cumulativeShardHashes: list(u32) })

@@ -1,6 +1,6 @@
 /*
-  What a session with a monitor is made of: authentication, the monmap, subscriptions, versions of maps.
-  Each message is in src/messages/ of Ceph, in the header of its name.
+  Messages of a monitor session: authentication, the monmap, subscriptions and map versions.
+  Ceph defines each message in src/messages/, in the header of the same name.
 */
 import { uuidCodec } from '@cephwire/codec'
 import {
@@ -25,107 +25,113 @@ import { paxosVersion } from './paxos.js'
 import type { Message } from './message.js'
 import type { Value, WireType } from '@cephwire/codec/struct'
 
-/** One step of authentication on msgr1; on msgr2, the renewal of tickets. */
+/** MAuth: one round of authentication on msgr1, or a ticket renewal on msgr2. */
 export const auth = message('MAuth', {
   version: paxosVersion,
-  /** CEPH_AUTH_*; 0 in the first message on msgr1, whose payload says what the client supports. */
+  /**
+   * Auth protocol (`CEPH_AUTH_*`). 0 in the first msgr1 message, whose payload lists the protocols that the client
+   * supports.
+   */
   protocol: u32,
   authPayload: blob,
-  /** Epoch of the sender's monmap, 0 for none; a monitor with a newer one sends it. */
+  /** Epoch of the sender's monmap, or 0 if it has none. A monitor with a newer monmap sends that map. */
   monmapEpoch: trailing(u32)
 })
 export type MAuth = Message<typeof auth>
 
-/** Answers MAuth. */
+/** MAuthReply: the reply to MAuth. */
 export const authReply = message('MAuthReply', {
-  /** CEPH_AUTH_* */
+  /** Auth protocol (`CEPH_AUTH_*`). */
   protocol: u32,
-  /** 0, or a negative errno of Linux. */
+  /** 0 or a negative Linux errno. */
   result: s32,
-  /** 0 where it says nothing. */
+  /** global_id assigned to the client; 0 if the reply does not carry one. */
   globalId: u64,
   resultBl: blob,
   resultMsg: text
 })
 export type MAuthReply = Message<typeof authReply>
 
-/** Asks for the monmap, which comes as MMonMap. */
+/** MMonGetMap: requests the monmap. The reply is MMonMap. */
 export const monGetMap = message('MMonGetMap', {})
 export type MMonGetMap = Readonly<Record<string, never>>
 
-/** The monmap. */
+/** MMonMap: carries the monmap. */
 export const monMap = message('MMonMap', {
-  /** A MonMap, encoded for the features of the receiver. Decoded: a view of the front. */
+  /** MonMap, encoded for the receiver's features. Decoded as a view of the front buffer. */
   monmapBl: named('monmapbl', blob)
 })
 export type MMonMap = Message<typeof monMap>
 
-/** Flags of a subscription: src/include/ceph_fs.h, CEPH_SUBSCRIBE_* */
+/** Subscription flags (`CEPH_SUBSCRIBE_*` in src/include/ceph_fs.h). */
 export const SubscribeFlag = { Onetime: 1 } as const
 export type SubscribeFlag = (typeof SubscribeFlag)[keyof typeof SubscribeFlag]
 
-/** src/include/ceph_fs.h, ceph_mon_subscribe_item */
+/** One subscription in an MMonSubscribe (`ceph_mon_subscribe_item` in src/include/ceph_fs.h). */
 const monSubscribeItem = record({
-  /** The first version wanted: the newest that the client has plus one; 0 for the newest in full. */
+  /** First version to send: the client's latest version plus one, or 0 for the latest full map. */
   start: u64,
-  /** A mask of {@link SubscribeFlag}. */
+  /** Bit mask of {@link SubscribeFlag} values. */
   flags: u8
 })
 export type MonSubscribeItem = Value<typeof monSubscribeItem>
 
-/** ceph_mon_subscribe_item_old says what the client has instead of what it wants. */
+/** `ceph_mon_subscribe_item_old`, which carries the client's latest version instead of the first version to send. */
 const monSubscribeItemOld: WireType<MonSubscribeItem> = convert(
   record({ unused: u64, have: u64, onetime: bool }),
   ({ have, onetime }) => ({ start: have === 0n ? 0n : have + 1n, flags: onetime ? SubscribeFlag.Onetime : 0 }),
   ({ start, flags }) => ({ unused: 0n, have: start === 0n ? 0n : start - 1n, onetime: flags !== 0 })
 )
 
-/** Asks to be sent maps and other things as they change. */
+/** MMonSubscribe: subscribes to updates of maps, configuration or logs. */
 export const monSubscribe = message(
   'MMonSubscribe',
   {
-    /** By name: `monmap`, `osdmap`, `config`, … */
+    /** Subscriptions by name, such as `monmap`, `osdmap` or `config`. */
     what: before(2, map(string, monSubscribeItemOld), map(string, monSubscribeItem)),
-    /** The sender's, for sections of the configuration by host. */
+    /** Host name of the sender, used to select host-specific configuration. */
     hostname: since(3, string)
   },
   { head: 3 }
 )
 export type MMonSubscribe = Message<typeof monSubscribe>
 
-/** Answers MMonSubscribe to clients without the feature MON_STATEFUL_SUB; others get none. */
+/** MMonSubscribeAck: the reply to MMonSubscribe, sent only to clients without the MON_STATEFUL_SUB feature. */
 export const monSubscribeAck = message('MMonSubscribeAck', {
-  /** Seconds after which to subscribe again. */
+  /** Seconds after which the client must renew its subscriptions. */
   interval: u32,
   fsid: uuidCodec
 })
 export type MMonSubscribeAck = Message<typeof monSubscribeAck>
 
-/** Asks which versions of a map there are. */
+/** MMonGetVersion: requests the latest and oldest available versions of a map. */
 export const monGetVersion = message('MMonGetVersion', {
-  /** Comes back in the reply. */
+  /** Request ID, echoed in the reply. */
   handle: u64,
-  /** `monmap`, `osdmap`, `mdsmap` or `fsmap`; monitors never answer other names. */
+  /** Map name: `monmap`, `osdmap`, `mdsmap` or `fsmap`. Monitors never reply to other names. */
   what: string
 })
 export type MMonGetVersion = Message<typeof monGetVersion>
 
-/** Answers MMonGetVersion. */
+/** MMonGetVersionReply: the reply to MMonGetVersion. */
 export const monGetVersionReply = message(
   'MMonGetVersionReply',
   {
-    /** Of the question. */
+    /** The `handle` of the request. */
     handle: u64,
-    /** The newest. */
+    /** Latest version of the map. */
     version: u64,
-    /** The oldest that is kept. */
+    /** Oldest version of the map that has not been trimmed. */
     oldestVersion: since(2, u64)
   },
   { head: 2, compat: 2 }
 )
 export type MMonGetVersionReply = Message<typeof monGetVersionReply>
 
-/** The question has no text at all, not even an empty one: Monitor::handle_ping in src/mon/Monitor.cc */
+/**
+ * Payload of MPing. A request has an empty front, without even a string length: see Monitor::handle_ping in
+ * src/mon/Monitor.cc.
+ */
 const pingText: WireType<string, string> = {
   ...trailing(text),
   encode(w, value) {
@@ -133,9 +139,9 @@ const pingText: WireType<string, string> = {
   }
 }
 
-/** Asks a monitor how it is. Monitors answer without a session, and outside the quorum too. */
+/** MPing: requests a monitor's status. Monitors reply without a session, even when out of quorum. */
 export const ping = message('MPing', {
-  /** '' in the question; in the answer JSON with health and mon_status. */
+  /** Empty in a request; JSON with `health` and `mon_status` in a reply. */
   text: pingText
 })
 export type MPing = Message<typeof ping>

@@ -7,14 +7,14 @@ import { expect } from 'chai'
 import { unwrap } from './support/unwrap.js'
 import type { EncodedMessage, MessageCodec } from '@cephwire/messages'
 
-/** Layouts that today's is not a continuation of. */
+/** Returns whether an old layout of a message is not a prefix of the current layout. */
 const rewritten = (name: string, version: number): boolean =>
   name === 'MLog' ||
   (name === 'MMonSubscribe' && version < 2) ||
   (name === 'MPoolOp' && version < 4) ||
   (name === 'MMgrReport' && version < 2)
 
-/** Whether a front is whole at this length: a tail that may be missing. */
+/** Per message, the truncated lengths that are still valid because the last field is optional. */
 const optionalTail: Readonly<Record<string, (length: number, full: number) => boolean>> = {
   MAuth: (length, full) => length === full - 4,
   MLogAck: length => length === 24
@@ -31,11 +31,11 @@ function releases(root: string): string[] {
   return readdirSync(root, { withFileTypes: true }).flatMap(entry => (entry.isDirectory() ? [entry.name] : []))
 }
 
-/** Up to this length a front is cut everywhere, behind it at every 31st byte. */
+/** A front is truncated at every byte up to this length, and at every 31st byte beyond it. */
 const EVERY_CUT_BYTES = 300
 const STRIDE = 31
 
-function isRefused(codec: MessageCodec<unknown>, message: EncodedMessage): boolean {
+function isRejected(codec: MessageCodec<unknown>, message: EncodedMessage): boolean {
   try {
     decodeFront(codec, message)
     return false
@@ -56,15 +56,15 @@ function checkObject(codec: MessageCodec<unknown>, bytes: Uint8Array): void {
   for (const cut of everyTruncation(message.front)) {
     if (optionalTail[codec.name]?.(cut.length, message.front.length) === true) continue
     if (cut.length > EVERY_CUT_BYTES && cut.length % STRIDE !== 0) continue
-    if (!isRefused(codec, { ...message, front: cut }))
-      expect.fail(`Took ${cut.length} of ${message.front.length} bytes`)
+    if (!isRejected(codec, { ...message, front: cut }))
+      expect.fail(`Accepted ${cut.length} of ${message.front.length} bytes`)
   }
 }
 
 describe('ceph-object-corpus', () => {
   if (corpus === undefined) {
-    it('is skipped: set CEPH_OBJECT_CORPUS to a folder with RELEASE/TYPE/HASH', function () {
-      console.log('      CEPH_OBJECT_CORPUS is not set: nothing was compared with what Ceph itself encoded')
+    it('the ceph-object-corpus tests are skipped unless CEPH_OBJECT_CORPUS names a directory of RELEASE/TYPE/HASH', function () {
+      console.log("      CEPH_OBJECT_CORPUS is not set: skipped the comparison with Ceph's own encodings")
       this.skip()
     })
     return
@@ -74,12 +74,12 @@ describe('ceph-object-corpus', () => {
   )
   const some = found.filter(({ files }) => files.length > 0)
 
-  it('has messages', () => {
+  it('the corpus contains messages of supported types', () => {
     expect(some).to.not.have.lengthOf(0)
   })
 
   for (const { release, codec, files } of some) {
-    it(`${codec.name} of ${release}: ${files.length} objects decode and encode again`, () => {
+    it(`${codec.name} round-trips ${files.length} corpus objects from Ceph ${release}`, () => {
       for (const file of files)
         checkObject(codec as unknown as MessageCodec<unknown>, new Uint8Array(readFileSync(file)))
     })

@@ -3,7 +3,7 @@ import * as osdOps from '@cephwire/messages/osd-ops'
 import { expect } from 'chai'
 
 describe('@cephwire/messages', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/messages exports exactly the expected names', () => {
     expect(Object.keys(messages).sort()).to.deep.equal([
       'ClogType',
       'MessageType',
@@ -63,7 +63,7 @@ describe('@cephwire/messages', () => {
     ])
   })
 
-  it('exports from ./osd-ops what is inside of MOSDOp', () => {
+  it('@cephwire/messages/osd-ops exports exactly the expected names', () => {
     expect(Object.keys(osdOps).sort()).to.deep.equal([
       'AllocHintFlag',
       'ChecksumType',

@@ -7,7 +7,7 @@ describe('compareHObjects()', () => {
     return { ...FIRST_HOBJECT, pool: 1n, oid, hash, ...more }
   }
 
-  it('orders by the bits of the hash from the lowest on, then by names', () => {
+  it('compareHObjects() sorts by bit-reversed hash, then by namespace and name', () => {
     const sorted = [
       FIRST_HOBJECT,
       object('z', 0),

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import { samples } from './samples/index.js'
 import type { MessageCodec } from '@cephwire/messages'
 
-/** Without what decoding keeps of the bytes. */
+/** Returns a deep copy of a decoded value without its `encoding` metadata. */
 function plain(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value
   if (value instanceof Map) return new Map(Array.from(value, ([key, item]) => [plain(key), plain(item)]))
@@ -14,14 +14,14 @@ function plain(value: unknown): unknown {
   return Object.fromEntries(fields.map(([name, field]) => [name, plain(field)]))
 }
 
-/** Clients write it, and know a newer version than they write. */
+/** Messages that clients only encode, and whose decoder supports a newer version than the encoder writes. */
 const written = ['MOSDOp']
-/** Messages with a map as their last field; the samples have none. */
+/** Messages whose last field is an encoded map. Their samples contain no valid map. */
 const mapLast = ['MFSMap', 'MFSMapUser', 'MMgrMap', 'MServiceMap']
 
-describe('Messages of a release that does not exist yet', () => {
+describe('Messages from a future Ceph release', () => {
   for (const name of mapLast) {
-    it(`give the map at their end, and not what is behind it: ${name}`, () => {
+    it(`${name} decodes its trailing map without the fields that a future release appends`, () => {
       const codec = messageCodecs.find(codec => codec.name === name)!
       const [epoch, map] = [name.startsWith('MFS') ? [4, 0, 0, 0] : [], [9, 1, 2, 0, 0, 0, 0xaa, 0xbb]]
       const front = Uint8Array.of(...epoch, ...map, 0xfe, 0xed)
@@ -32,7 +32,7 @@ describe('Messages of a release that does not exist yet', () => {
 
   for (const { codec, value, front } of samples) {
     if ([...written, ...mapLast].includes(codec.name)) continue
-    it(`are read as far as they are known: ${codec.name}`, () => {
+    it(`${codec.name} decodes the known fields of a future version and skips the rest`, () => {
       const { headVersion: version, compatVersion } = codec
       const read = (front: Uint8Array): unknown => decodeFront(codec, { version, compatVersion, front })
       const later = Uint8Array.from([...laterRelease(fromHex(front), read), 0xfe, 0xed])

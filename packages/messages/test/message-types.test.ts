@@ -2,19 +2,19 @@ import { MessageType, messageTypeName } from '@cephwire/messages'
 import { expect } from 'chai'
 
 describe('MessageType', () => {
-  it('has each number once', () => {
+  it('MessageType has no duplicate numbers', () => {
     const numbers = Object.values(MessageType)
     expect(new Set(numbers).size).to.equal(numbers.length)
   })
 })
 
 describe('messageTypeName()', () => {
-  it('gives the name of the class in Ceph', () => {
+  it("messageTypeName() returns Ceph's class name", () => {
     expect(messageTypeName(MessageType.MonCommandAck)).to.equal('MMonCommandAck')
     expect(messageTypeName(0x704)).to.equal('MMgrMap')
   })
 
-  it('gives the number of a type without a name', () => {
+  it('messageTypeName() returns message(N) for an unknown type', () => {
     expect(messageTypeName(999)).to.equal('message(999)')
   })
 })

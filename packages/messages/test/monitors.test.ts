@@ -24,16 +24,16 @@ function read(release: string): Line[] {
 }
 
 for (const release of ['16.2.15', '18.2.7', '20.2.4']) {
-  describe(`fronts from a monitor of Ceph ${release}`, () => {
+  describe(`Messages captured from a Ceph ${release} monitor`, () => {
     const lines = read(release)
     for (const [i, line] of lines.entries()) {
-      it(`${line.codec.name} (${i + 1}) decodes and encodes to the same bytes`, () => {
+      it(`a captured ${line.codec.name} (vector ${i + 1}) re-encodes to the same bytes`, () => {
         const value = decodeFront(line.codec, line)
         expect(toHex(encode(line.codec, value))).to.equal(toHex(line.front))
       })
     }
 
-    it('have the versions that the codecs write', () => {
+    it('captured messages have the same header versions as the codecs', () => {
       for (const { codec, version, compatVersion } of lines) {
         expect({ version, compatVersion }, codec.name).to.deep.equal({
           version: codec.headVersion,
@@ -42,7 +42,7 @@ for (const release of ['16.2.15', '18.2.7', '20.2.4']) {
       }
     })
 
-    it('say what was asked', () => {
+    it('captured replies decode to the expected values', () => {
       const values = (name: string): unknown[] =>
         lines.filter(({ codec }) => codec.name === name).map(line => decodeFront(line.codec, line))
       expect(values('MMonGetVersionReply')).to.have.nested.property('[0].handle', 7n)

@@ -7,7 +7,7 @@ import { paxosVersion } from '../src/paxos.js'
 import { PAXOS_HEX } from './support/sample.js'
 
 describe('message()', () => {
-  it('makes all that a message needs of one declaration: the one in CONTRIBUTING.md', () => {
+  it('message() builds a complete codec from the declaration shown in CONTRIBUTING.md', () => {
     const codec = message('MMonGetPurgedSnaps', { version: paxosVersion, start: u32, last: u32 })
     const value = { version: 5n, start: 1, last: 2 }
     const bytes = toHex(fromHex(`${PAXOS_HEX}\n01000000 02000000`))

@@ -4,12 +4,12 @@ import { decodeFront } from '@cephwire/messages'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'
 
-/** Random inputs for each message. */
+/** Number of fuzzed inputs per message type. */
 const ROUNDS = Number(process.env['CEPHWIRE_MUTATIONS'] ?? 300)
 
-describe('decoders of hostile bytes', () => {
+describe('Message decoders on malformed input', () => {
   for (const [i, { codec, front: hex }] of samples.entries()) {
-    it(`${codec.name} throws nothing but CodecError`, () => {
+    it(`decoding a fuzzed ${codec.name} throws only CodecError`, () => {
       const random = createRandom(0xcef0 + i)
       const front = fromHex(hex)
       for (let round = 0; round < ROUNDS; round++) {
@@ -23,7 +23,7 @@ describe('decoders of hostile bytes', () => {
       }
     })
 
-    it(`${codec.name} believes no count of 2³² − 1`, () => {
+    it(`decoding ${codec.name} with a length field of 0xffffffff throws only CodecError`, () => {
       const front = fromHex(hex)
       for (let at = 0; at + 4 <= front.length; at++) {
         const bytes = front.slice()

@@ -4,8 +4,8 @@ import { decodeFront, encodeMessage, messageCodecs } from '@cephwire/messages'
 import { expect } from 'chai'
 import { samples } from './samples/index.js'
 
-/** Lengths at which a front is whole without its optional tail; Infinity: an opaque struct up to the end. */
-const wholeAt: Readonly<Record<string, (length: number, full: number) => boolean>> = {
+/** Per message, the truncated lengths that are still valid because the last field is optional or opaque. */
+const optionalTail: Readonly<Record<string, (length: number, full: number) => boolean>> = {
   MAuth: (length, full) => length === full - 4,
   MLogAck: length => length === 24,
   MPing: length => length === 0,
@@ -16,7 +16,7 @@ const wholeAt: Readonly<Record<string, (length: number, full: number) => boolean
 }
 
 describe('samples', () => {
-  it('hold every message that the package knows', () => {
+  it('every supported message type has a sample', () => {
     expect(samples.map(({ codec }) => codec.name).sort()).to.deep.equal(messageCodecs.map(({ name }) => name).sort())
   })
 
@@ -24,20 +24,20 @@ describe('samples', () => {
     const front = fromHex(hex)
 
     describe(codec.name, () => {
-      it('encodes to the bytes of its layout', () => {
+      it(`${codec.name} encodes to the hand-written test vector`, () => {
         const message = encodeMessage(codec, value)
         expect(toHex(message.front)).to.equal(toHex(front))
         expect(message).to.include({ type: codec.type, version: codec.headVersion, compatVersion: codec.compatVersion })
       })
 
-      it('decodes from them', () => {
+      it(`${codec.name} decodes from the hand-written test vector`, () => {
         const header = { version: codec.headVersion, compatVersion: codec.compatVersion }
         expect(decodeFront(codec, { ...header, front })).to.deep.equal(value)
       })
 
-      it('refuses every truncation with a CodecError', () => {
+      it(`${codec.name} rejects every truncated front with a CodecError`, () => {
         for (const cut of everyTruncation(front)) {
-          if (wholeAt[codec.name]?.(cut.length, front.length) === true) continue
+          if (optionalTail[codec.name]?.(cut.length, front.length) === true) continue
           const decodeCut = (): unknown =>
             decodeFront(codec, { version: codec.headVersion, compatVersion: 0, front: cut })
           expect(decodeCut, `${cut.length} bytes`).to.throw(CodecError)

@@ -5,5 +5,5 @@ import { miscSamples } from './misc.js'
 import { monSamples } from './mon.js'
 import { osdSamples } from './osd.js'
 
-/** Every message that the package knows, once. */
+/** One sample of each supported message type. */
 export const samples = [...monSamples, ...authSamples, ...mapSamples, ...mgrSamples, ...miscSamples, ...osdSamples]

@@ -69,7 +69,7 @@ export const osdSamples = [
      01000000 feffffff                                # retry_attempt, rvals
      0800000000000000 07000000 0600000000000000       # replay_version, user_version
      01 0101 2b000000                                 # redirect
-     0606 1c000000 0300000000000000 ffffffff          #   redirect_locator, which only those read who know its hash
+     0606 1c000000 0300000000000000 ffffffff          #   redirect_locator, with compat 6 for its explicit hash
      00000000 00000000 0500000000000000
      01000000 62 00000000                             #   redirect_object, no instructions
      ${'00'.repeat(24)}                               # trace`

@@ -18,7 +18,7 @@
 import { crc32c, Reader } from '@cephwire/codec'
 import type { EncodedMessage } from '@cephwire/messages'
 
-/** The header's numbers and the front; checks the front's CRC where the object has one. */
+/** Extracts the header fields and the front section from a corpus object, and verifies the front's CRC. */
 export function unwrap(bytes: Uint8Array): EncodedMessage {
   const r = new Reader(bytes)
   r.skip(16)
@@ -33,7 +33,7 @@ export function unwrap(bytes: Uint8Array): EncodedMessage {
   const front = r.blob()
   r.blob()
   r.blob()
-  if (r.remaining !== 0) r.fail('Bytes behind the data')
-  if (crc32c(0, front) !== frontCrc) r.fail('The CRC of the front is another')
+  if (r.remaining !== 0) r.fail('Trailing bytes after the data section')
+  if (crc32c(0, front) !== frontCrc) r.fail('Front CRC mismatch')
   return { type, version, compatVersion, front }
 }

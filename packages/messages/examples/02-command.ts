@@ -2,7 +2,7 @@ import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire
 
 const fsid = '00112233-4455-6677-8899-aabbccddeeff'
 const cmd = [JSON.stringify({ prefix: 'mon stat' })]
-// Input of the command, if any, goes into the data section of the frame, which is not part of the front.
+// The command's input, if any, goes in the data section of the frame, not in the front.
 const { front } = encodeMessage(monCommand, { version: 0n, fsid, cmd })
 console.log(`${front.length} bytes`)
 
