@@ -8,7 +8,7 @@ const poolInfo = versioned(
     fsid: uuidCodec,
     name: string,
     pgBytes: since(2, map(u32, u64)),
-    // A std::map whose keys are structs has the same bytes as a list of pairs. No Map could find such a key.
+    // A std::map with struct keys is encoded like a list of pairs. A Map would compare such keys by identity.
     pgTemp: since(2, list(record({ pg: pgIdCodec, osds: list(s32) })))
   }
 )

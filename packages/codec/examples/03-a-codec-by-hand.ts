@@ -2,7 +2,7 @@ import { decode, encode, uuidCodec } from '@cephwire/codec'
 import type { Codec } from '@cephwire/codec'
 
 /*
-  pool_info                                  a struct as Ceph writes them
+  pool_info                                  a versioned struct
     u8 struct_v 2, u8 struct_compat 1, u32 length
     uuid   fsid
     string name

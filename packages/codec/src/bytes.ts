@@ -1,31 +1,34 @@
-/** Bytes, or text that stands for its UTF-8: what `fs.writeFile` takes. */
+/** Binary data, or a string that is encoded as UTF-8, as accepted by `fs.writeFile()`. */
 export type BytesLike = string | ArrayBufferView | ArrayBuffer
 
 const utf8 = new TextEncoder()
 
 /**
- * The bytes of what a caller gives as data. They are not copied, unless it is text.
+ * Converts data to a Uint8Array. Strings are encoded as UTF-8; binary data is not copied.
  *
- * @param what names the value in the error
- * @throws TypeError for anything else: callers in JavaScript have no compiler to tell them
+ * @param label Name of the value in the error message.
+ * @throws TypeError if `value` is not a string, an ArrayBuffer or a view of an ArrayBuffer.
  */
-export function toBytes(value: BytesLike, what = 'The data'): Uint8Array {
+export function toBytes(value: BytesLike, label = 'The data'): Uint8Array {
   if (typeof value === 'string') return utf8.encode(value)
   if (!ArrayBuffer.isView(value)) {
     if (Object.prototype.toString.call(value) === '[object ArrayBuffer]') return new Uint8Array(value)
     throw new TypeError(
-      `${what} must be a string or a Uint8Array, not ${(value as unknown) === null ? 'null' : typeof value}`
+      `${label} must be a string or a Uint8Array, not ${(value as unknown) === null ? 'null' : typeof value}`
     )
   }
-  // Each realm has its own Uint8Array, and tests under Jest run in another one than Buffer's.
+  // Each realm has its own Uint8Array, and Jest runs tests in a different realm than Buffer's.
   const isBytes = value instanceof Uint8Array || Object.prototype.toString.call(value) === '[object Uint8Array]'
   return isBytes ? (value as Uint8Array) : new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
 }
 
-/** A copy in memory of its own, to be kept. `slice()` of a Buffer is a view, and small Buffers keep 8 KiB each. */
-export const ownBytes = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes)
+/**
+ * Copies bytes into a new ArrayBuffer, for long-term storage. `Buffer#slice()` only returns a view, and a small Buffer
+ * retains 8 KiB of Node's buffer pool.
+ */
+export const copyBytes = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes)
 
-/** All pieces, one after the other, in memory of their own: Buffer.concat() takes what other Buffers can read. */
+/** Concatenates byte arrays into a new ArrayBuffer. Unlike `Buffer.concat()`, never uses Node's shared buffer pool. */
 export function concatBytes(pieces: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0))
   let at = 0
@@ -36,7 +39,7 @@ export function concatBytes(pieces: readonly Uint8Array[]): Uint8Array {
   return bytes
 }
 
-/** The order of std::string, and of memcmp(): the first byte that differs decides. */
+/** Compares two byte arrays lexicographically, like std::string and memcmp(). */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length)
   for (let i = 0; i < length; i++) if (a[i] !== b[i]) return a[i]! - b[i]!
@@ -45,6 +48,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 
 const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
 
+/** Encodes bytes as padded base64. */
 export function toBase64(bytes: Uint8Array): string {
   let text = ''
   for (let i = 0; i < bytes.length; i += 3) {

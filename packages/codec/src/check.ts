@@ -1,38 +1,43 @@
 /*
-  What a value must be to be encoded. Callers in JavaScript have no compiler to tell them.
+  Runtime validation of values before they are encoded. JavaScript callers have no compile-time type checks.
 */
 import { CodecError } from './errors.js'
 
-/** What an error says of a value. Text and objects may be long, or secret. */
-function shown(value: unknown): string {
+/** Describes a value for an error message. Strings and objects are not quoted, since they may be long or secret. */
+function describeValue(value: unknown): string {
   if (typeof value === 'bigint') return `${value}n`
   if (typeof value === 'object' && value !== null) return 'An object'
   return ['string', 'function', 'symbol'].includes(typeof value) ? `A ${typeof value}` : String(value)
 }
 
-export function refuse(type: string, value: unknown): never {
-  throw new CodecError(`${shown(value)} is not a ${type}`)
+/** Throws a CodecError that reports `value` as invalid for the wire type. */
+export function throwInvalid(type: string, value: unknown): never {
+  throw new CodecError(`${describeValue(value)} is not a ${type}`)
 }
 
-/** @throws CodecError for what is no integer of this type */
+/**
+ * Asserts that a value is an integer between `min` and `max`, inclusive.
+ *
+ * @throws CodecError otherwise.
+ */
 export function checkInt(type: string, value: unknown, min: number, max: number): asserts value is number {
-  const fits = typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
-  if (!fits) refuse(type, value)
+  const isValid = typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
+  if (!isValid) throwInvalid(type, value)
 }
 
-/** The same for 64 bits. */
+/** Asserts that a value is a bigint between `min` and `max`, inclusive. */
 export function checkBig(type: string, value: unknown, min: bigint, max: bigint): asserts value is bigint {
-  const fits = typeof value === 'bigint' && value >= min && value <= max
-  if (!fits) refuse(typeof value === 'number' ? `${type}, which takes a bigint` : type, value)
+  const isValid = typeof value === 'bigint' && value >= min && value <= max
+  if (!isValid) throwInvalid(typeof value === 'number' ? `${type}: expected a bigint` : type, value)
 }
 
-/** The same for types of which JavaScript has each value. */
+/** Asserts that a value has the given primitive type. */
 export function checkType(type: 'boolean' | 'number' | 'string', value: unknown, name: string = type): void {
-  if (typeof value !== type) refuse(name, value)
+  if (typeof value !== type) throwInvalid(name, value)
 }
 
-/** The same for objects: what a caller may take for a map has no `get`, for example. */
+/** Asserts that a value is an object and, if `method` is given, has that method: `get` for a Map, for example. */
 export function checkObject(type: string, value: unknown, method?: PropertyKey): void {
-  const fits = typeof value === 'object' && value !== null && (method === undefined || method in value)
-  if (!fits) refuse(type, value)
+  const isValid = typeof value === 'object' && value !== null && (method === undefined || method in value)
+  if (!isValid) throwInvalid(type, value)
 }

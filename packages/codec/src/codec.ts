@@ -9,46 +9,46 @@ import type { Decode, DecodeOptions } from './reader.js'
 
 export type { Decode, DecodeOptions } from './reader.js'
 
-/** Writes one value; `features` of the peer choose between encodings where a struct has several. */
+/** Encoder of one value. If a struct has several encodings, the peer's `features` select among them. */
 export type Encode<T> = (w: Writer, value: T, features: Features) => void
 
-/** Both directions of one type. */
+/** Encoder and decoder of one type. */
 export interface Codec<T> {
   readonly encode: Encode<T>
   readonly decode: Decode<T>
 }
 
 /**
- * The bytes of one value, in an ArrayBuffer of their own.
+ * Encodes a value into a new ArrayBuffer.
  *
- * @param features what the reader of the bytes supports; default: everything this package knows
- * @throws CodecError when the value does not fit its wire type; its `path` names the field
+ * @param features Feature bits of the peer that will decode the bytes. Default: `CEPH_FEATURES_ALL`.
+ * @throws CodecError if the value does not fit its wire type. The error's `path` names the field.
  */
 export function encode<T>(
   codec: Pick<Codec<T>, 'encode'>,
   value: T,
   features: Features = CEPH_FEATURES_ALL
 ): Uint8Array {
-  // A codec may encode something else on the way.
-  const w = spare ?? new Writer()
-  spare = undefined
+  // Take the cached Writer out of its slot: a codec may call encode() recursively.
+  const w = cachedWriter ?? new Writer()
+  cachedWriter = undefined
   try {
     codec.encode(w, value, features)
   } catch (error) {
     throw encodingError(error)
   }
   const bytes = w.finish().slice()
-  if (bytes.length <= SMALL_BYTES) {
+  if (bytes.length <= MAX_CACHED_WRITER_BYTES) {
     w.clear()
-    spare = w
+    cachedWriter = w
   }
   return bytes
 }
 
-/** Encodes small values, one after the other. */
-let spare: Writer | undefined
-/** A Writer that had more is not kept. */
-const SMALL_BYTES = 1024
+/** Writer that is reused between `encode()` calls, to avoid an allocation for each small value. */
+let cachedWriter: Writer | undefined
+/** Maximum output size in bytes after which a Writer is still reused. */
+const MAX_CACHED_WRITER_BYTES = 1024
 
 /**
  * Decodes a buffer that holds exactly one value.
@@ -88,15 +88,15 @@ function checkDecodeOptions(options: unknown): void {
 
 function decodeAll<T>(codec: Pick<Codec<T>, 'decode'>, r: Reader): T {
   const value = codec.decode(r)
-  if (r.remaining > 0) throw new TrailingBytesError(`${r.remaining} bytes left over`, r.place())
+  if (r.remaining > 0) throw new TrailingBytesError(`${r.remaining} bytes left over`, r.errorContext())
   return value
 }
 
-/** One field or element as it stands in the bytes. */
+/** Position and value of one decoded field or container element. */
 export interface ExplainedField {
-  /** Names of the fields and keys of the elements around it, outermost first. */
+  /** Field names and element keys that lead to this field, outermost first. */
   readonly path: readonly string[]
-  /** Bytes from the start of the buffer. */
+  /** Byte offset from the start of the buffer. */
   readonly offset: number
   readonly length: number
   readonly value: unknown
@@ -115,8 +115,8 @@ export interface Explanation {
 }
 
 /**
- * Returns the offset, length and value of each field of an encoded value. Invalid input does not throw: the result has the
- * fields up to the fault, the error, and the remaining bytes.
+ * Returns the offset, length and value of each field of an encoded value. Invalid input does not throw: the result
+ * contains the fields decoded so far, the error, and the remaining bytes.
  */
 export function explain(
   codec: Pick<Codec<unknown>, 'decode'>,

@@ -1,18 +1,24 @@
 /*
-  CRC-32C (Castagnoli, reflected polynomial 0x82f63b78) as Ceph has it: ceph_crc32c(seed, bytes) is the raw register,
-  neither inverted before nor after (src/common/sctp_crc32.c). Chaining: crc32c(crc32c(s, a), b) = crc32c(s, ab).
+  CRC-32C (Castagnoli, reflected polynomial 0x82f63b78) as Ceph computes it: ceph_crc32c(seed, bytes) is the raw register,
+  with no initial or final inversion (src/common/sctp_crc32.c). Chaining: crc32c(crc32c(s, a), b) = crc32c(s, ab).
 */
 import { toBytes } from './bytes.js'
 import { compileCrc32c } from './crc32c-wasm.js'
 import type { BytesLike } from './bytes.js'
 
 const POLYNOMIAL = 0x82f63b78
-/** From here on the copy into WebAssembly costs less than it saves. */
-const WASM_FROM_BYTES = 96
-/** As many bytes go by before WebAssembly is compiled: a program that asks one question is done sooner without. */
-const WASM_AFTER_BYTES = 16384
+/** Minimum input size in bytes at which WebAssembly is faster, despite the copy into its memory. */
+const MIN_WASM_BYTES = 96
+/**
+ * Number of bytes to checksum in JavaScript before compiling WebAssembly. A program that sends a single request is
+ * faster without the compilation.
+ */
+const WASM_WARMUP_BYTES = 16384
 
-/** tables[k * 256 + b]: the register after byte b and k zero bytes. Eight of them serve here, all in WebAssembly. */
+/**
+ * CRC lookup tables: entry `k * 256 + b` is the register after byte b and k zero bytes. JavaScript uses 8 tables,
+ * WebAssembly all 16.
+ */
 let tables: Uint32Array | undefined
 
 function buildTables(): Uint32Array {
@@ -31,7 +37,7 @@ function buildTables(): Uint32Array {
   return t
 }
 
-/** The same as {@link crc32c} in JavaScript alone, for comparison: slicing by eight. */
+/** Computes {@link crc32c} in plain JavaScript (slicing-by-8), without WebAssembly. */
 export function crc32cPortable(seed: number, bytes: Uint8Array): number {
   const t = (tables ??= buildTables())
   const length = bytes.length
@@ -53,32 +59,32 @@ export function crc32cPortable(seed: number, bytes: Uint8Array): number {
   return crc >>> 0
 }
 
-/** WebAssembly is tried on so many bytes before it is believed: they take each of its ways. */
+/** Size in bytes of the self-test input for the WebAssembly CRC, large enough to cover every code path. */
 const SAMPLE_BYTES = 7000
 
 function loadWasm(): typeof crc32cPortable {
   tables ??= buildTables()
   const compiled = compileCrc32c(tables)
-  // Any bytes will do.
+  // The content of the sample is irrelevant.
   const sample = new Uint8Array(tables.buffer, 0, SAMPLE_BYTES)
   return compiled?.(7, sample) === crc32cPortable(7, sample) ? compiled : crc32cPortable
 }
 
 let wasm: typeof crc32cPortable | undefined
-/** Of inputs for which it would have been of use. */
+/** Total size in bytes of the inputs so far that were large enough for WebAssembly. */
 let bytesBeforeWasm = 0
 
 /**
- * CRC-32C of `bytes` continued from `seed`, as a u32.
+ * Computes the CRC-32C of `data`, continuing from `seed`, and returns it as a u32. Implements `ceph_crc32c()`.
  *
- * Ceph seeds with 0xffffffff for the segments of a frame and for maps, with 0 for a msgr2 preamble and for msgr1.
+ * Ceph uses the seed 0xffffffff for frame segments and maps, and 0 for the msgr2 preamble and for msgr1.
  */
 export function crc32c(seed: number, data: BytesLike): number {
   const bytes = toBytes(data)
-  if (bytes.length < WASM_FROM_BYTES) return crc32cPortable(seed, bytes)
+  if (bytes.length < MIN_WASM_BYTES) return crc32cPortable(seed, bytes)
   if (wasm !== undefined) return wasm(seed, bytes)
   bytesBeforeWasm += bytes.length
-  if (bytesBeforeWasm < WASM_AFTER_BYTES) return crc32cPortable(seed, bytes)
+  if (bytesBeforeWasm < WASM_WARMUP_BYTES) return crc32cPortable(seed, bytes)
   wasm = loadWasm()
   return wasm(seed, bytes)
 }

@@ -1,8 +1,9 @@
 /*
-  Fixed-size structs that are only read, decoded by binary-parser. That library compiles each parser with `new Function`,
-  which some runtimes and security policies forbid. So this file is a separate entry point that a connection never imports.
+  Decode-only fixed-size structs, backed by binary-parser. That library compiles each parser with `new Function`, which some
+  runtimes and security policies forbid, so this file is a separate entry point that the messenger never imports.
 */
 import { Parser } from 'binary-parser/dist/binary_parser.js'
+import { copyBytes } from './bytes.js'
 import { TrailingBytesError, TruncatedError } from './errors.js'
 import { isIntegerKind, spanOf } from './packed-fields.js'
 import type { IntegerKind, Packed, PackedFields } from './packed-fields.js'
@@ -26,14 +27,17 @@ const methods = {
   u16: 'uint16le',
   u32: 'uint32le',
   u64: 'uint64le',
+  s8: 'int8',
   s16: 'int16le',
   s32: 'int32le',
   s64: 'int64le',
   u16be: 'uint16be',
-  u32be: 'uint32be'
+  u32be: 'uint32be',
+  u64be: 'uint64be',
+  s16be: 'int16be',
+  s32be: 'int32be',
+  s64be: 'int64be'
 } as const satisfies Record<IntegerKind, keyof Parser>
-
-const copyBytes = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes)
 
 /**
  * Declares a decoder for a fixed-size struct. The decoder is compiled on first use, with `new Function`.
@@ -73,7 +77,7 @@ export interface FieldView {
   readonly value: number | bigint | Uint8Array
 }
 
-/** Decodes exactly one struct, and lists its fields in wire order. */
+/** Decoder of exactly one fixed-size struct, which returns the struct's fields in wire order. */
 export type View = (bytes: Uint8Array) => readonly FieldView[]
 
 /**

@@ -1,11 +1,11 @@
 /*
-  errno of Linux                             include/uapi/asm-generic/errno-base.h, errno.h
+  Linux errno values                         include/uapi/asm-generic/errno-base.h, errno.h
 
-  The wire carries these numbers whatever the host is (errorcode32_t), so the table of the host, os.constants.errno, is
-  of no use. 41 and 58 are not used. Linux has two names for 11, 35 and 95: the table has the one that `ceph` prints.
+  Ceph sends Linux's numbers on every platform (errorcode32_t), so the host's table, os.constants.errno, does not apply.
+  41 and 58 are unassigned. Linux has two names each for 11, 35 and 95; the table has the name that `ceph` prints.
 */
 
-/** Position: the number. Name, as `ceph` prints it, then what strerror(3) of glibc says. */
+/** Name, as `ceph` prints it, and glibc's strerror(3) message of each errno, indexed by number. */
 const table = [
   undefined,
   ['EPERM', 'Operation not permitted'],
@@ -143,15 +143,15 @@ const table = [
   ['EHWPOISON', 'Memory page has hardware error']
 ] as const
 
-/** Other names for a number that has one already. */
+/** Alternative errno names that share a number with a canonical name. */
 const aliases = { EWOULDBLOCK: 11, EDEADLK: 35, EOPNOTSUPP: 95 } as const
 
 type CanonicalName = NonNullable<(typeof table)[number]>[0]
 
-/** Name of an errno of Linux, or `errno(N)` for a number that has none. */
+/** Name of a Linux errno, or `errno(N)` for an unassigned number. */
 export type ErrnoName = CanonicalName | `errno(${number})`
 
-/** Positive errno values of Linux by name: `Errno.ENOENT` is 2. */
+/** Positive Linux errno values by name: `Errno.ENOENT` is 2. */
 export const Errno = /* @__PURE__ */ errnosByName()
 
 function errnosByName(): Readonly<Record<CanonicalName | keyof typeof aliases, number>> {
@@ -159,17 +159,19 @@ function errnosByName(): Readonly<Record<CanonicalName | keyof typeof aliases, n
   return { ...(Object.fromEntries(entries) as Record<CanonicalName, number>), ...aliases }
 }
 
-/** `errnoName(-13)` and `errnoName(13)` are `'EACCES'`; `errno(N)` for a number that Linux does not name. */
+/**
+ * Returns the name of a Linux errno, ignoring its sign: `'EACCES'` for 13 and -13, `errno(N)` for an unassigned number.
+ */
 export function errnoName(errno: number): ErrnoName {
   return table[Math.abs(errno)]?.[0] ?? `errno(${Math.abs(errno)})`
 }
 
-/** What strerror(3) of Linux says: `Permission denied` for 13 and -13. */
+/** Returns the strerror(3) message of a Linux errno, ignoring its sign: `Permission denied` for 13 and -13. */
 export function errnoText(errno: number): string {
   return table[Math.abs(errno)]?.[1] ?? `Unknown error ${Math.abs(errno)}`
 }
 
-/** The positive number of `EACCES`; undefined for a name that Linux does not have. */
+/** Returns the positive Linux errno for a name such as `EACCES`, or undefined if the name is unknown. */
 export function errnoNumber(name: string): number | undefined {
   return Object.hasOwn(Errno, name) ? Errno[name as keyof typeof Errno] : undefined
 }

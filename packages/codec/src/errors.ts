@@ -1,36 +1,36 @@
 import { redactKeys } from './redact.js'
 import type { ErrnoName } from './errno.js'
 
-/** The errno's name where the cluster returned an errno, as in Node's system errors; otherwise `ERR_CEPH_…`. */
+/** Error code: an errno name if the cluster returned an errno, as in Node's system errors; otherwise `ERR_CEPH_…`. */
 export type CephErrorCode = ErrnoName | `ERR_CEPH_${string}`
 
-/** Facts shared by every error of these packages. */
+/** Constructor options common to all Cephwire errors. */
 export interface CephErrorOptions {
-  /** What led to this error. */
+  /** The underlying error. */
   readonly cause?: unknown
 }
 
 /**
- * The root of all errors that these packages throw.
+ * Base class of all Cephwire errors.
  *
- * Branch on `code`, or on the class; test with {@link CephError.isCephError} where two copies of this package may be
- * installed side by side, since `instanceof` fails across copies.
+ * Branch on `code` or on the class. Use {@link CephError.isCephError} if two copies of this package may be installed,
+ * since `instanceof` fails across copies.
  */
 export abstract class CephError extends Error {
   /** Stable identifier of the error, such as `ENOENT` or `ERR_CEPH_CODEC_TRUNCATED`. */
   abstract readonly code: CephErrorCode
-  /** Marks errors of this family across copies of the package. */
+  /** Brand that identifies Cephwire errors across installed copies of the package. */
   readonly cephError = true as const
 
   constructor(message: string, options: CephErrorOptions = {}) {
-    // Messages quote the caller's input, which may be a key in the wrong place.
+    // Messages quote the caller's input, which may contain a key that was passed as the wrong argument.
     super(redactKeys(message), options.cause === undefined ? undefined : { cause: options.cause })
     this.name = new.target.name
   }
 
   /**
-   * Hides fields that are undefined from Node, which prints the fields of an error that nobody has caught. Constructors
-   * call it after they have set their fields.
+   * Makes undefined fields non-enumerable, so that Node omits them when it prints an uncaught error. Subclass
+   * constructors call this method after setting their fields.
    */
   protected hideUnset(): void {
     for (const [name, value] of Object.entries(this)) {
@@ -38,31 +38,31 @@ export abstract class CephError extends Error {
     }
   }
 
-  /** Whether `value` is an error of this family, from whichever copy of the package. */
+  /** Returns whether `value` is a Cephwire error, from any installed copy of the package. */
   static isCephError(value: unknown): value is CephError {
     return isError(value) && (value as { cephError?: unknown }).cephError === true
   }
 }
 
 /**
- * Whether a value is an error, from whichever realm. `instanceof Error` is false for the errors of Node where a program has
- * globals of its own, as under Jest.
+ * Returns whether a value is an error, from any realm. `instanceof Error` is false for Node's own errors in a program
+ * that runs with separate globals, as under Jest.
  */
 export function isError(value: unknown): value is Error {
   return typeof (value as { message?: unknown } | null | undefined)?.message === 'string'
 }
 
-/** Where in the input a decoder stood. */
-export interface CodecErrorPlace {
-  /** Bytes from the start of the buffer that the outermost Reader was given. */
+/** Location and cause of an encoding or decoding error. */
+export interface CodecErrorContext {
+  /** Byte offset from the start of the outermost Reader's buffer. */
   readonly offset?: number
-  /** Names of the fields and indexes of the elements around the place, outermost first. */
+  /** Field names and element indexes that lead to the failing field, outermost first. */
   readonly path?: readonly string[]
-  /** What led to this error. */
+  /** The underlying error. */
   readonly cause?: unknown
 }
 
-function placeText({
+function formatContext({
   offset,
   path
 }: {
@@ -70,67 +70,68 @@ function placeText({
   readonly path?: readonly string[]
 }): string {
   const at = offset === undefined ? '' : ` at offset ${offset}`
-  return path === undefined || path.length === 0 ? at : `${at} (${pathText(path)})`
+  return path === undefined || path.length === 0 ? at : `${at} (${formatPath(path)})`
 }
 
-/** `['mons', '[2]', 'addrs']` → `mons[2].addrs` */
-function pathText(path: readonly string[]): string {
+/** Formats a field path: `['mons', '[2]', 'addrs']` becomes `mons[2].addrs`. */
+function formatPath(path: readonly string[]): string {
   return path.reduce((text, part) => (text === '' || part.startsWith('[') ? text + part : `${text}.${part}`), '')
 }
 
-/** Bytes that are not an encoding of what was asked for, or a value that has no encoding. */
+/** Error for bytes that are not a valid encoding of the expected type, or for a value that cannot be encoded. */
 export class CodecError extends CephError {
   override readonly code: `ERR_CEPH_${string}` = 'ERR_CEPH_CODEC'
-  /** Bytes from the start of the buffer; undefined for errors of encoding. */
+  /** Byte offset of the error from the start of the buffer; undefined for encoding errors. */
   readonly offset: number | undefined
-  /** Fields and elements around the place, outermost first. */
+  /** Field names and element indexes that lead to the failing field, outermost first. */
   readonly path: readonly string[]
 
-  constructor(message: string, place: CodecErrorPlace = {}) {
-    super(message + placeText(place), place)
-    this.offset = place.offset
-    this.path = place.path ?? []
+  constructor(message: string, context: CodecErrorContext = {}) {
+    super(message + formatContext(context), context)
+    this.offset = context.offset
+    this.path = context.path ?? []
     this.hideUnset()
   }
 }
 
 /**
- * What an encoder has thrown, as a {@link CodecError}: engines throw a TypeError at values of a wrong type.
+ * Converts an error thrown by an encoder to a {@link CodecError}. This includes the TypeErrors that the JavaScript
+ * engine throws for values of the wrong type.
  *
- * @param part the field or element that was encoded, which comes in front of the path
+ * @param part Name of the field or element being encoded, which is prepended to the error's path.
  */
 export function encodingError(error: unknown, part?: string): unknown {
-  const around = part === undefined ? [] : [part]
-  if (isError(error) && error.name === 'TypeError') return new CodecError(error.message, { path: around, cause: error })
+  const prefix = part === undefined ? [] : [part]
+  if (isError(error) && error.name === 'TypeError') return new CodecError(error.message, { path: prefix, cause: error })
   if (!(error instanceof CodecError) || part === undefined) return error
-  const message = error.message.slice(0, error.message.length - placeText(error).length)
-  return new CodecError(message, { path: [...around, ...error.path], cause: error.cause })
+  const message = error.message.slice(0, error.message.length - formatContext(error).length)
+  return new CodecError(message, { path: [...prefix, ...error.path], cause: error.cause })
 }
 
-/** The input ended, or a declared length or count asks for more than the input holds. */
+/** Error for input that ends early, or declares a length or count that exceeds the remaining bytes. */
 export class TruncatedError extends CodecError {
   override readonly code = 'ERR_CEPH_CODEC_TRUNCATED'
 }
 
-/** Bytes were left over behind the value. */
+/** Error for bytes left over after the decoded value. */
 export class TrailingBytesError extends CodecError {
   override readonly code = 'ERR_CEPH_CODEC_TRAILING_BYTES'
 }
 
-/** The encoder says that a decoder of our version may not read this struct (struct_compat). */
+/** Error for a struct whose struct_compat is newer than the version that the decoder supports. */
 export class IncompatibleVersionError extends CodecError {
   override readonly code = 'ERR_CEPH_CODEC_INCOMPATIBLE_VERSION'
   /** struct_v of the input. */
   readonly structV: number
-  /** struct_compat of the input: the oldest decoder that may read it. */
+  /** struct_compat of the input: the oldest decoder version that can read the struct. */
   readonly structCompat: number
-  /** The newest struct_v that this decoder knows. */
+  /** Newest struct_v that the decoder supports. */
   readonly supported: number
 
-  constructor(structV: number, structCompat: number, supported: number, place: CodecErrorPlace = {}) {
+  constructor(structV: number, structCompat: number, supported: number, context: CodecErrorContext = {}) {
     super(
-      `Encoding too new: struct_v ${structV} needs a decoder of version ${structCompat}, this one knows ${supported}`,
-      place
+      `Encoding too new: struct_v ${structV} needs a decoder of version ${structCompat}, this decoder supports ${supported}`,
+      context
     )
     this.structV = structV
     this.structCompat = structCompat
@@ -138,7 +139,7 @@ export class IncompatibleVersionError extends CodecError {
   }
 }
 
-/** A count, length or nesting beyond what this side is willing to take (docs/limits.md). */
+/** Error for a count, length or nesting depth that exceeds a limit (see docs/limits.md). */
 export class LimitError extends CodecError {
   override readonly code = 'ERR_CEPH_CODEC_LIMIT'
 }

@@ -1,9 +1,9 @@
 /*
   Feature bits of a peer                     src/include/ceph_features.h
 
-  A u64. Bits are used again once no release needs their first meaning: a bit of incarnation 2 counts only together
-  with CEPH_FEATURE_INCARNATION_2 (bit 57), one of incarnation 3 only together with bits 57 and 28. Several features
-  may share a bit. So a feature is a mask, and a peer has it when all bits of the mask are set.
+  Features are a u64. A bit is reused once no release needs its old meaning: a bit of incarnation 2 counts only together
+  with CEPH_FEATURE_INCARNATION_2 (bit 57), and a bit of incarnation 3 only together with bits 57 and 28. Several features
+  may share a bit. A feature is therefore a mask, and a peer supports the feature if all bits of the mask are set.
 */
 
 /** A u64 of feature bits. */
@@ -13,7 +13,7 @@ const bit = (n: number): bigint => 1n << BigInt(n)
 const inc2 = (n: number): bigint => bit(n) | bit(57)
 const inc3 = (n: number): bigint => bit(n) | bit(57) | bit(28)
 
-/** Every feature in use today, as the mask of its bit and its incarnation: CEPH_FEATUREMASK_… */
+/** Masks of all current Ceph features, including their incarnation bits (CEPH_FEATUREMASK_*). */
 export const CephFeature = {
   UID: bit(0),
   NOSRCADDR: bit(1),
@@ -87,26 +87,26 @@ export const CephFeature = {
   CEPHX_V2: bit(61)
 } as const satisfies Record<string, Features>
 
-/** Name of a feature. */
+/** Name of a Ceph feature, such as `MSG_ADDR2`. */
 export type CephFeatureName = keyof typeof CephFeature
 
-/** For daemons alone, or of a release whose encodings are not known here. */
-const unclaimed: readonly string[] = ['OS_PERF_STAT_NS', 'NVMEOFHA', 'NVMEOFHAMAP', 'SERVER_VAMPIRE']
+/** Features that are not advertised: daemon-only features, and releases whose encodings are not implemented. */
+const unadvertised: readonly string[] = ['OS_PERF_STAT_NS', 'NVMEOFHA', 'NVMEOFHAMAP', 'SERVER_VAMPIRE']
 
-/** CEPH_FEATURES_ALL: what a peer advertises that reads and does all that is asked of a client. */
+/** Feature bits of a fully capable client, which Cephwire advertises. Counterpart of Ceph's CEPH_FEATURES_ALL. */
 export const CEPH_FEATURES_ALL: Features = Object.entries(CephFeature)
-  .filter(([name]) => !unclaimed.includes(name))
+  .filter(([name]) => !unadvertised.includes(name))
   .reduce((all, [, mask]) => all | mask, 0n)
 
-/** Whether a peer has a feature, incarnation included: HAVE_FEATURE. */
+/** Returns whether `features` includes a feature mask, with its incarnation bits. Implements HAVE_FEATURE. */
 export function haveFeature(features: Features, mask: Features): boolean {
   return (features & mask) === mask
 }
 
 /**
- * Names of the features in a mask, for messages to people; bits without a name are written as `bit N`.
+ * Returns the names of the features in a mask, for diagnostics. Unnamed bits are listed as `bit N`.
  *
- * Where features share a bit, all of their names are given.
+ * If several features share a bit, all of their names are returned.
  */
 export function featureNames(features: Features): string[] {
   const names = Object.entries(CephFeature)
@@ -121,8 +121,8 @@ export function featureNames(features: Features): string[] {
 }
 
 /**
- * What a peer's u64 means: bit 63 set stands for "everything up to bit 32", since one release sent ~0.
- * ceph_sanitize_features.
+ * Normalizes a peer's feature bits. One Ceph release sent ~0, so a set bit 63 stands for bits 0 to 32. Implements
+ * `ceph_sanitize_features()`.
  */
 export function sanitizeFeatures(features: Features): Features {
   return (features & bit(63)) === 0n ? features : 0x1_ffff_ffffn

@@ -1,17 +1,18 @@
 import { CodecError } from './errors.js'
 
 /**
- * Bytes from hex digits; white space is free, `#` starts a comment up to the end of its line.
+ * Parses hex digits into bytes. Whitespace is ignored, and `#` starts a comment that runs to the end of the line.
  *
- * @throws CodecError at anything else
+ * @throws CodecError on any other character, or an odd number of digits.
  */
 export function fromHex(text: string): Uint8Array {
   const digits = text.replace(/#.*$/gm, '').replace(/\s+/g, '')
-  if (!/^(?:[0-9a-fA-F]{2})*$/.test(digits)) throw new CodecError('Not hex: pairs of digits and # comments only')
+  if (!/^(?:[0-9a-fA-F]{2})*$/.test(digits))
+    throw new CodecError('Invalid hex: expected pairs of digits and # comments')
   return Uint8Array.from(digits.match(/../g) ?? [], pair => Number.parseInt(pair, 16))
 }
 
-/** Two digits a byte. */
+/** Formats bytes as lowercase hex, two digits per byte. */
 export function toHex(bytes: Uint8Array): string {
   return Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('')
 }

@@ -1,6 +1,6 @@
 export { decode, encode, explain } from './codec.js'
 export type { Codec, Decode, DecodeOptions, Encode, ExplainedField, Explanation } from './codec.js'
-export { compareBytes, concatBytes, ownBytes, toBytes } from './bytes.js'
+export { compareBytes, concatBytes, copyBytes, toBytes } from './bytes.js'
 export type { BytesLike } from './bytes.js'
 export { fromHex, toHex } from './hex.js'
 export { Reader } from './reader.js'
@@ -22,7 +22,7 @@ export {
   TruncatedError
 } from './errors.js'
 export { containsKey, redactKeys } from './redact.js'
-export type { CephErrorCode, CephErrorOptions, CodecErrorPlace } from './errors.js'
+export type { CephErrorCode, CephErrorOptions, CodecErrorContext } from './errors.js'
 export { EntityType, entityTypeName, parseEntityType } from './types/entity-type.js'
 export { authEntityCodec, formatAuthEntity, parseAuthEntity } from './types/auth-entity.js'
 export type { AuthEntity } from './types/auth-entity.js'

@@ -1,21 +1,21 @@
 import { toBase64 } from './bytes.js'
 import type { Codec } from './codec.js'
 
-/** A value of JSON; a bigint is an integer of any size. */
+/** A JSON value. A bigint represents an integer of any size. */
 export type Json = null | boolean | number | bigint | string | readonly Json[] | JsonObject
 
-/** What is undefined is left out. */
+/** A JSON object. Undefined properties are omitted from the output. */
 export interface JsonObject {
   readonly [name: string]: Json | undefined
 }
 
-/** An integer of 64 bits in JSON: a number, or a bigint where a number would lose digits. */
+/** A 64-bit integer in JSON: a number if it is a safe integer, otherwise a bigint. */
 export type JsonInteger = number | bigint
 
-/** What Formatter::dump_int prints. */
+/** Converts a bigint to the signed 64-bit integer that Ceph's `Formatter::dump_int` prints. */
 export const dumpInt = (value: bigint): JsonInteger => exact(BigInt.asIntN(64, value))
 
-/** What Formatter::dump_unsigned prints. */
+/** Converts a bigint to the unsigned 64-bit integer that Ceph's `Formatter::dump_unsigned` prints. */
 export const dumpUnsigned = (value: bigint): JsonInteger => exact(BigInt.asUintN(64, value))
 
 function exact(value: bigint): JsonInteger {
@@ -25,7 +25,7 @@ function exact(value: bigint): JsonInteger {
 
 export const isIterable = (value: object): value is Iterable<unknown> => Symbol.iterator in value
 
-/** A Map, or what can be read like one. */
+/** Returns whether an object is a Map or implements ReadonlyMap. */
 export const isMap = (value: object): value is ReadonlyMap<unknown, unknown> =>
   isIterable(value) && 'get' in value && 'entries' in value
 
@@ -33,8 +33,9 @@ const textOfScalar = (key: unknown): string | undefined =>
   typeof key === 'object' && key !== null ? undefined : String(key)
 
 /**
- * A map as an object. Where keys have no text, or two have the same, it is a list of entries, so that none is lost: what
- * Ceph's encode_json() makes of each map, in src/common/ceph_json.h.
+ * Converts a Map to a JSON object. If a key has no string form, or two keys have the same string form, returns an array
+ * of `{ key, val }` instead, so that no entry is lost. Ceph's `encode_json()` (src/common/ceph_json.h) uses that array
+ * form for all maps.
  */
 export function mapToJson(
   map: ReadonlyMap<unknown, unknown>,
@@ -49,17 +50,17 @@ export function mapToJson(
 }
 
 /**
- * Serializes a value like `JSON.stringify()`, except that a bigint keeps all digits, a Map becomes an object, a Set an array, and
- * a Buffer or Uint8Array a base64 string.
+ * Serializes a value like `JSON.stringify()`, except that a bigint keeps all digits, a Map becomes an object, a Set an
+ * array, and a Buffer or Uint8Array a base64 string.
  *
- * @param indent spaces for each level; 0: all on one line
+ * @param indent Spaces per indentation level. Default: 0, which prints a single line.
  */
 export function stringifyJson(value: unknown, indent = 0): string {
   return write(value, indent > 0 ? '\n' : '', ' '.repeat(indent))
 }
 
 function write(value: unknown, newline: string, indent: string): string {
-  const json = ownJson(value)
+  const json = serializable(value)
   if (typeof json === 'bigint') return json.toString()
   if (typeof json !== 'object' || json === null) return scalar(json)
   const inner = newline + indent
@@ -76,13 +77,16 @@ function write(value: unknown, newline: string, indent: string): string {
   return isList ? `[${text}]` : `{${text}}`
 }
 
-/** JSON has null for what it has no word for. */
+/** Serializes a primitive. Types that JSON cannot represent become `null`. */
 function scalar(value: unknown): string {
   return ['string', 'number', 'boolean'].includes(typeof value) ? JSON.stringify(value) : 'null'
 }
 
-/** What is printed in place of a value. Without a key, `toJSON` of {@link printable} values gives all digits. */
-function ownJson(value: unknown): unknown {
+/**
+ * Returns the value to serialize in place of `value`. Calls `toJSON()` without a key, so that {@link printable} values
+ * keep their bigints.
+ */
+function serializable(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (value instanceof Uint8Array) return toBase64(value)
   if ('toJSON' in value && typeof value.toJSON === 'function') return (value.toJSON as () => unknown)()
@@ -91,12 +95,13 @@ function ownJson(value: unknown): unknown {
 }
 
 /**
- * Makes a function that gives values a `toJSON`, which does not count as one of their fields.
+ * Returns a function that adds a non-enumerable `toJSON()` method to objects.
  *
- * JSON.stringify has no word for a bigint. It gets a number where that says all digits, and text beyond 2⁵³.
- * {@link stringifyJson} gets the bigint. A copy by its fields, such as `{ ...value }`, has no `toJSON`.
+ * `JSON.stringify()` cannot serialize a bigint, so it receives a number for safe integers and a string beyond 2⁵³.
+ * {@link stringifyJson} receives the bigint. A shallow copy, such as `{ ...value }`, loses the method.
  *
- * @param toJson what to print; it must not ask the value's own `toJSON`, as `toJson()` of this package does of what is no Map
+ * @param toJson Returns the JSON form of a value. It must not call the value's own `toJSON()`, which this package's
+ *   `toJson()` does for objects other than Maps.
  */
 export function printable<T extends object>(toJson: (value: T) => unknown): <V extends T>(value: V) => V {
   const toJSON = {
@@ -109,22 +114,28 @@ export function printable<T extends object>(toJson: (value: T) => unknown): <V e
   return value => Object.defineProperty(value, 'toJSON', toJSON)
 }
 
-/** The same codec, whose values are {@link printable}. */
+/** Wraps a codec so that decoded values have a `toJSON()` method. See {@link printable}. */
 export function withJson<T extends object>(toJson: (value: NoInfer<T>) => unknown, codec: Codec<T>): Codec<T> {
-  const made = printable(toJson)
-  return { encode: codec.encode, decode: r => made(codec.decode(r)) }
+  const addToJson = printable(toJson)
+  return { encode: codec.encode, decode: r => addToJson(codec.decode(r)) }
 }
 
-/** Lets JSON.stringify print an object of JSON that may have a bigint in it: see {@link printable}. */
+/**
+ * Adds a `toJSON()` method to a JSON object that may contain bigints, so that `JSON.stringify()` accepts it. See {@link
+ * printable}.
+ */
 export const dumped: <T extends object>(json: T) => T = printable(json => json)
 
-/** What `toJSON(key)` gives to JSON.stringify, which names a key, and to {@link stringifyJson}, which does not. */
+/**
+ * Prepares the return value of a `toJSON(key)` method. Converts bigints for `JSON.stringify()`, which passes a key, and
+ * keeps them for {@link stringifyJson}, which passes no key.
+ */
 export function forStringify(json: unknown, key: string | undefined): unknown {
   return key === undefined ? json : withoutBigints(json)
 }
 
 function withoutBigints(value: unknown): unknown {
-  const json = ownJson(value)
+  const json = serializable(value)
   if (typeof json === 'bigint') {
     const integer = exact(json)
     return typeof integer === 'bigint' ? integer.toString() : integer
@@ -134,5 +145,5 @@ function withoutBigints(value: unknown): unknown {
   return Object.fromEntries(Object.entries(json).map(([name, value]) => [name, withoutBigints(value)]))
 }
 
-/** Ceph's name of a field: `pgNumTarget` → `pg_num_target`. */
+/** Converts a camelCase field name to Ceph's snake_case: `pgNumTarget` becomes `pg_num_target`. */
 export const snakeCase = (name: string): string => name.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`)

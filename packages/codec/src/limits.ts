@@ -1,23 +1,26 @@
-/** How much a {@link Reader} is willing to take, whatever the input declares. docs/limits.md lists them all. */
+/** Upper bounds that a {@link Reader} enforces, regardless of the sizes that the input declares. See docs/limits.md. */
 export interface ReaderLimits {
-  /** Elements of one list, map or set. */
+  /** Maximum number of elements in a list, map or set. Default: 16,777,216. */
   readonly maxCount: number
-  /** Bytes of one string. */
+  /** Maximum length of a string in bytes. Default: 16 MiB. */
   readonly maxStringBytes: number
-  /** Bytes of one bufferlist. */
+  /** Maximum length of a bufferlist in bytes. Default: 256 MiB. */
   readonly maxBlobBytes: number
-  /** Structs inside structs. */
+  /** Maximum nesting depth of structs. Default: 64. */
   readonly maxDepth: number
 }
 
-/** How many elements one container may have (docs/limits.md). */
-export interface MostElements {
-  readonly most: number
-  /** What they are, for errors: `applications`. */
-  readonly what: string
+/** Limit on the number of elements in one container. See docs/limits.md. */
+export interface CountLimit {
+  readonly max: number
+  /** Plural noun for the elements in error messages, such as `applications`. */
+  readonly noun: string
 }
 
-/** Counts and lengths are bounded by the input in any case; these bounds are for inputs that are large themselves. */
+/**
+ * Default Reader limits. Counts and lengths are always bounded by the input size; these limits apply to very large
+ * inputs.
+ */
 export const defaultReaderLimits: ReaderLimits = Object.freeze({
   maxCount: 16_777_216,
   maxStringBytes: 16_777_216,
@@ -25,7 +28,7 @@ export const defaultReaderLimits: ReaderLimits = Object.freeze({
   maxDepth: 64
 })
 
-/** The given limits, with the defaults for those left out. */
+/** Returns the given limits, with defaults for those that are omitted. */
 export function fillReaderLimits(limits: Partial<ReaderLimits>): ReaderLimits {
   if (limits === defaultReaderLimits) return defaultReaderLimits
   return {

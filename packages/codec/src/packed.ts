@@ -2,9 +2,9 @@
   Fixed-size C structs, __attribute__((packed)), decoded and encoded by buffer-layout. That library requires `Buffer`, so
   this file is a separate entry point, and no other file of the package imports it.
 */
-import { Layout, blob, s16, s32, struct, u16, u16be, u32, u32be, u8 } from 'buffer-layout'
+import { Layout, blob, s16, s16be, s32, s32be, s8, struct, u16, u16be, u32, u32be, u8 } from 'buffer-layout'
 import { toBytes } from './bytes.js'
-import { checkBig, checkInt, checkObject, refuse } from './check.js'
+import { checkBig, checkInt, checkObject, throwInvalid } from './check.js'
 import { encodingError, TruncatedError } from './errors.js'
 import { isIntegerKind, spanOf } from './packed-fields.js'
 import type { Codec } from './codec.js'
@@ -12,12 +12,16 @@ import type { IntegerKind, Packed, PackedFields, PackedKind } from './packed-fie
 
 export type { Packed, PackedFields, PackedKind } from './packed-fields.js'
 
-/** Reads and writes one integer field of a struct that begins at the start of `buffer`. */
+/** Getter and setter for one integer field of a packed struct at the start of a Buffer. */
 export interface Accessor<T> {
-  /** @throws RangeError if `buffer` is too short */
+  /**
+   * Reads the field from `buffer`.
+   *
+   * @throws RangeError if `buffer` is too short
+   */
   get(buffer: Buffer): T
   /**
-   * Checks the range of the value but not its type: a fraction is truncated.
+   * Writes the field to `buffer`. Checks the range of the value but not its type: a fraction is truncated.
    *
    * @throws RangeError if the value is out of range, or `buffer` is too short
    */
@@ -39,7 +43,7 @@ export interface PackedCodec<F extends PackedFields> extends Codec<Packed<F>> {
    */
   decodeAt(bytes: Uint8Array, offset?: number): Packed<F>
   /**
-   * Encodes a value into new memory.
+   * Encodes a value into a new Uint8Array.
    *
    * @throws CodecError if a field is missing or does not fit its wire type
    */
@@ -50,10 +54,10 @@ export interface PackedCodec<F extends PackedFields> extends Codec<Packed<F>> {
   }
 }
 
-/** Converts between a bigint and two u32. Buffer's own 64-bit methods take several times as long. */
+/** Scratch space for converting between a bigint and two u32. Buffer's own 64-bit methods are several times slower. */
 const word = new DataView(new ArrayBuffer(8))
 
-/** An exact 64-bit integer. buffer-layout's `nu64` and `ns64` round to a double. */
+/** Layout of an exact little-endian 64-bit integer. buffer-layout's `nu64` and `ns64` round to a double. */
 class BigInt64 extends Layout<bigint> {
   readonly #signed: boolean
 
@@ -78,19 +82,41 @@ class BigInt64 extends Layout<bigint> {
   }
 }
 
-const u64 = (name: string): BigInt64 => new BigInt64(name, { signed: false })
-const s64 = (name: string): BigInt64 => new BigInt64(name, { signed: true })
+/** Layout of an exact big-endian 64-bit integer. */
+class BigInt64BE extends Layout<bigint> {
+  readonly #signed: boolean
+
+  constructor(property: string, { signed }: { readonly signed: boolean }) {
+    super(8, property)
+    this.#signed = signed
+  }
+
+  override decode(buffer: Buffer, offset = 0): bigint {
+    return this.#signed ? buffer.readBigInt64BE(offset) : buffer.readBigUInt64BE(offset)
+  }
+
+  override encode(value: bigint, buffer: Buffer, offset = 0): number {
+    if (this.#signed) buffer.writeBigInt64BE(value, offset)
+    else buffer.writeBigUInt64BE(value, offset)
+    return this.span
+  }
+}
 
 const integerLayouts: Readonly<Record<IntegerKind, (name: string) => Layout<unknown>>> = {
   u8,
   u16,
   u32,
-  u64,
+  u64: name => new BigInt64(name, { signed: false }),
+  s8,
   s16,
   s32,
-  s64,
+  s64: name => new BigInt64(name, { signed: true }),
   u16be,
-  u32be
+  u32be,
+  u64be: name => new BigInt64BE(name, { signed: false }),
+  s16be,
+  s32be,
+  s64be: name => new BigInt64BE(name, { signed: true })
 }
 
 /** Returns the validator of an integer field. buffer-layout skips `undefined`, and truncates fractions and strings. */
@@ -106,7 +132,7 @@ function integerValidator(kind: IntegerKind): (value: unknown) => void {
 function bytesValidator(kind: PackedKind): (value: unknown) => void {
   const span = spanOf(kind)
   return value => {
-    if (toBytes(value as Uint8Array).length !== span) refuse(kind, value)
+    if (toBytes(value as Uint8Array).length !== span) throwInvalid(kind, value)
   }
 }
 
@@ -150,7 +176,7 @@ export function packed<const F extends PackedFields>(fields: F): PackedCodec<F> 
     return value as Packed<F>
   }
 
-  /** Returns `scratch`, which is valid until the next call. */
+  /** Validates and encodes a value into a scratch Buffer, which is only valid until the next call. */
   function encodeToScratch(value: Readonly<Record<string, unknown>>): Buffer {
     checkObject('struct', value)
     for (const { name, validate } of validators) {

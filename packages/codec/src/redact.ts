@@ -5,11 +5,11 @@
   The patterns need no more than the header, so they also match a key that was truncated.
 */
 const ENCODED_KEY = /A(?:Q[A-D][A-Za-z\d+/]{10}[BRhx]|g[A-D][A-Za-z\d+/]{10}[CSiy])AA/
-/** A text with the type, length and padding of a key, in case its header is damaged. */
+/** Pattern for base64 with the type, length and padding of a cephx key, which matches keys whose header is damaged. */
 const DAMAGED_KEY = /A[Qg][A-D][A-Za-z\d+/]{35,56}(?==)/
-/** A key that is base64-encoded once more, as in a Kubernetes secret. */
+/** Pattern for a cephx key that is base64-encoded twice, as in a Kubernetes secret. */
 const TWICE_ENCODED_KEY = /Q(?:VF|Wd)[B-E][A-Za-z\d+/]{48}/
-/** A base64-encoded keyring: `[client.` and enough text to hold a key. */
+/** Pattern for a base64-encoded keyring: `[client.` followed by enough text to hold a key. */
 const ENCODED_KEYRING = /W2NsaWVudC[4-7][A-Za-z\d+/]{20}/
 
 const ANY_KEY = new RegExp(
@@ -17,7 +17,9 @@ const ANY_KEY = new RegExp(
   'g'
 )
 
-/** Length of the shortest match, a key's header. Most names of commands and options are shorter, and skip the search. */
+/**
+ * Length of the shortest match, a key's header. Most command and option names are shorter, and skip the regex search.
+ */
 const MIN_KEY_LENGTH = 16
 
 /** Returns whether a text contains a cephx key in base64, whole or truncated. */

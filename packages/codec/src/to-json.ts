@@ -9,8 +9,8 @@ import type { EntityAddr } from './types/entity-addr.js'
 import type { Utime } from './types/utime.js'
 
 /**
- * A decoded value in JSON with Ceph's names: fields in snake_case, times and entities as text, bytes in hexadecimal.
- * What has a toJSON of its own, as keys have that must not be shown, says itself what is printed.
+ * Converts a decoded value to JSON in Ceph's style: snake_case field names, times and entity names as strings, bytes as
+ * hex. An object's own `toJSON()` takes precedence, which lets cephx keys hide their secret.
  */
 export function toJson(value: unknown): Json {
   switch (typeof value) {
@@ -34,22 +34,24 @@ function objectToJson(value: object): Json {
   return isAddr(value) ? { ...entityAddrToJson(value) } : (textOf(value) ?? fieldsToJson(value))
 }
 
-/** Whether an object is an address. */
+/** Returns whether an object has the shape of an EntityAddr. */
 function isAddr(value: object): value is EntityAddr {
   return ['type', 'nonce', 'host', 'port'].every(name => Object.hasOwn(value, name))
 }
 
-/** Not numbers in a typed array. */
+/** Returns whether an object is a DataView or a typed array of single bytes. */
 const isBytes = (value: object): value is ArrayBufferView =>
   ArrayBuffer.isView(value) && (value instanceof DataView || (value as Uint8Array).BYTES_PER_ELEMENT === 1)
 
-/** The text of a key, if Ceph prints it as text. */
+/** Returns the string form of a map key, or undefined if Ceph does not print the key as a string. */
 function keyText(key: unknown): string | undefined {
   if (typeof key !== 'object' || key === null) return String(key)
   return isAddr(key) ? formatEntityAddr(key) : textOf(key)
 }
 
-/** The fields of a struct by Ceph's names. How the struct was encoded is no part of what it says. */
+/**
+ * Converts the fields of a struct to JSON with snake_case names. Omits undefined fields and the `encoding` metadata.
+ */
 export function fieldsToJson(struct: object): JsonObject {
   const isShown = ([name, value]: readonly [string, unknown]): boolean =>
     value !== undefined && !(name === 'encoding' && typeof value === 'object' && value !== null && 'structV' in value)
@@ -57,7 +59,7 @@ export function fieldsToJson(struct: object): JsonObject {
   return Object.fromEntries(shown.map(([name, value]) => [snakeCase(name), toJson(value)]))
 }
 
-/** Of values that Ceph prints as text: utime_t, EntityName, entity_name_t. */
+/** Returns the string form of a utime_t, EntityName or entity_name_t, or undefined for any other object. */
 function textOf(value: object): string | undefined {
   const [first, second, ...more] = Object.entries(value) as [string, unknown][]
   if (first === undefined || second === undefined || more.length > 0 || typeof first[1] !== 'number') return undefined

@@ -14,13 +14,16 @@ declare module 'buffer-layout' {
   export function u8(property: string): Layout<number>
   export function u16(property: string): Layout<number>
   export function u32(property: string): Layout<number>
+  export function s8(property: string): Layout<number>
   export function s16(property: string): Layout<number>
   export function s32(property: string): Layout<number>
   export function u16be(property: string): Layout<number>
   export function u32be(property: string): Layout<number>
+  export function s16be(property: string): Layout<number>
+  export function s32be(property: string): Layout<number>
 }
 
-// Of Node itself; its types leave it to those of the browser.
+// Node provides WebAssembly, but @types/node leaves its declaration to the DOM library.
 declare namespace WebAssembly {
   interface Instance {
     readonly exports: Readonly<Record<string, unknown>>

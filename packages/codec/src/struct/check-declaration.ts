@@ -1,12 +1,12 @@
 /*
-  Validation of declarations. Without a compiler, a mistake in one would surface only when bytes are decoded, or not at all.
+  Validation of struct declarations. In plain JavaScript, a mistake would otherwise surface only during decoding, or never.
 */
 
 /**
  * Validates an argument that must be a wire type.
  *
- * @param name the argument or field, for the error
- * @throws TypeError
+ * @param name Name of the argument or field in the error message.
+ * @throws TypeError if `type` is not a wire type.
  */
 export function checkWireType(name: string, type: unknown): void {
   const { decode, json } = (type ?? {}) as { readonly decode?: unknown; readonly json?: unknown }
@@ -15,9 +15,9 @@ export function checkWireType(name: string, type: unknown): void {
 }
 
 /**
- * Validates the fields of a table.
+ * Validates the fields of a wire table.
  *
- * @throws TypeError
+ * @throws TypeError if a field name is an integer, or a field is not a wire type.
  */
 export function checkFields(fields: Readonly<Record<string, unknown>>): void {
   for (const key in fields) {

@@ -5,7 +5,7 @@ import type { WireType } from './wire-types.js'
 
 /** Options of {@link fromCodec}. */
 export interface FromCodecOptions<T, J> {
-  /** Value of the field in a struct_v that does not have it. */
+  /** Default value of the field for struct versions that lack it. */
   readonly zero: NoInfer<T>
   /** Minimum size of an encoded value in bytes, against which the count of a container is checked. Default: 1. */
   readonly min?: number

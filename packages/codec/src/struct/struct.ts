@@ -1,8 +1,8 @@
 /*
-  Versioned structs: a header (versioned.ts), then the fields of a table (table.ts), of types from wire-types.ts. This is
-  the entry point for all of them.
+  Versioned structs: a header (versioned.ts), then the fields of a wire table (table.ts), whose types come from
+  wire-types.ts. This file is the entry point `@cephwire/codec/struct`.
 */
-import { ownBytes } from '../bytes.js'
+import { copyBytes } from '../bytes.js'
 import { checkObject } from '../check.js'
 import { checkHead } from './check-declaration.js'
 import { Table } from './table.js'
@@ -21,41 +21,41 @@ export * from './union.js'
 export * from './wire-types.js'
 
 /**
- * How a decoded struct was written, kept so that it is written again byte for byte.
+ * Original version and unknown trailing bytes of a decoded struct, kept so that the struct re-encodes byte for byte.
  *
- * Leave it out of values that are made here, and of copies with fields that `structV` does not have.
+ * Omit it from newly constructed values, and from copies that set fields which `structV` lacks.
  */
 export interface StructEncoding {
   readonly structV: number
-  /** What a newer encoder appended and this package does not know. */
+  /** Unknown trailing bytes that a newer encoder appended. */
   readonly tail: Uint8Array
 }
 
-/** Which struct_v a peer gets. */
+/** The struct_v to encode for a particular peer. */
 export interface VersionFor {
-  /** For a value that was made here. */
+  /** Version for a newly constructed value. */
   readonly structV: number
-  /** A decoded value keeps its struct_v if it is between these two. */
+  /** Lowest struct_v that a decoded value may keep when it is re-encoded. `newest` is the highest. */
   readonly oldest?: number
   readonly newest?: number
 }
 
-/** What stands in front of a versioned struct. */
+/** Version parameters of a versioned struct, as in ENCODE_START(v, compat, bl). */
 export interface StructHead<T> extends Partial<LegacyHeader> {
-  /** The newest struct_v that the table knows. */
+  /** Newest struct_v that the wire table supports. */
   readonly v: number
-  /** struct_compat: the oldest decoder that may read it. */
+  /** struct_compat: the oldest decoder version that can read the struct. */
   readonly compat: number | ((structV: number) => number)
-  /** The oldest struct_v that can be read. Default 1. */
+  /** Oldest struct_v that can be decoded. Default: 1. */
   readonly oldest?: number
-  /** The release that wrote `oldest` first, for the error: `Jewel`. */
+  /** Name of the Ceph release that introduced version `oldest`, such as `Jewel`, for error messages. */
   readonly oldestRelease?: string
-  /** Where the peer's features or the value decide on the version. */
+  /** Selects the struct_v to encode from the peer's features or from the value. */
   readonly vFor?: (features: Features, value: T) => VersionFor
   readonly irregular?: Irregular
 }
 
-/** A struct with a header, whose values remember how they were written. */
+/** Wire type of a versioned struct whose decoded values keep their original {@link StructEncoding}. */
 export type StructType<F extends Fields> = WireType<
   FieldsValue<F> & { readonly encoding?: StructEncoding | undefined },
   FieldsJson<F>
@@ -63,13 +63,16 @@ export type StructType<F extends Fields> = WireType<
 
 const NO_TAIL = new Uint8Array(0)
 
-/** By struct_v, of structs to which nothing was appended: a map may have tens of thousands of them. */
+/**
+ * Shared StructEncoding objects for structs without trailing bytes, indexed by struct_v. A map may hold tens of
+ * thousands of structs.
+ */
 const encodings = Array.from({ length: 256 }, (_, structV): StructEncoding => Object.freeze({ structV, tail: NO_TAIL }))
 
-/** What is left of a struct: a copy, since maps outlive the buffer that they came in. */
-export const readTail = (r: Reader): Uint8Array => (r.remaining === 0 ? NO_TAIL : ownBytes(r.tail()))
+/** Reads the unknown trailing bytes of a struct. Returns a copy, since cluster maps outlive their receive buffer. */
+export const readTail = (r: Reader): Uint8Array => (r.remaining === 0 ? NO_TAIL : copyBytes(r.tail()))
 
-/** What reads and writes the header and the fields of a versioned struct. */
+/** Encoder and decoder for the header and fields of a versioned struct. */
 class Versioned<F extends Fields> {
   readonly #table: Table<F>
   readonly #head: StructHead<never>
@@ -90,61 +93,62 @@ class Versioned<F extends Fields> {
     return this.#table
   }
 
-  /** With what a newer encoder appended. */
+  /** Returns the StructEncoding of the struct just decoded, including any bytes that a newer encoder appended. */
   encoding(r: Reader, structV: number): StructEncoding {
-    const isWhole = structV < this.#legacy.lenV || r.remaining === 0
-    return isWhole ? encodings[structV]! : { structV, tail: readTail(r) }
+    const hasNoTail = structV < this.#legacy.lenV || r.remaining === 0
+    return hasNoTail ? encodings[structV]! : { structV, tail: readTail(r) }
   }
 
-  /** Header and fields. */
+  /** Minimum encoded size of the header and fields in bytes. */
   get min(): number {
     const { lenV } = this.#legacy
     return (lenV === 0 ? 6 : 1) + this.#table.min
   }
 
   /**
-   * Makes the decoder, once for all values.
+   * Creates the struct's decoder, once per declaration.
    *
-   * @param end takes the value, with the Reader behind the fields that the table knows
+   * @param finish Receives the decoded value, with the Reader positioned after the last known field.
    */
-  decoder<T>(end: (value: FieldsValue<F>, structV: number, r: Reader) => T): Decode<T> {
+  decoder<T>(finish: (value: FieldsValue<F>, structV: number, r: Reader) => T): Decode<T> {
     const { v, oldest = 1, oldestRelease } = this.#head
     const [table, legacy] = [this.#table, this.#legacy]
     const decode = (r: Reader, structV: number): T => {
       if (structV < oldest) {
-        const when = oldestRelease === undefined ? '' : `: it is from before ${oldestRelease}`
-        r.fail(`struct_v ${structV} is older than ${oldest}, the oldest that is known${when}`)
+        const release = oldestRelease === undefined ? '' : ` (${oldestRelease})`
+        r.fail(`struct_v ${structV} is older than the oldest supported version, ${oldest}${release}`)
       }
-      return end(table.decode(r, structV), structV, r)
+      return finish(table.decode(r, structV), structV, r)
     }
     return r => r.versionedLegacy(v, legacy, decode)
   }
 
-  encode(w: Writer, value: FieldsValue<F>, features: Features, kept: StructEncoding | undefined): void {
+  encode(w: Writer, value: FieldsValue<F>, features: Features, original: StructEncoding | undefined): void {
     const { v, compat, vFor } = this.#head
-    const { structV: made, oldest = 0, newest = 0xff } = vFor?.(features, value as never) ?? { structV: v }
-    const asBefore = kept !== undefined && kept.structV >= oldest && kept.structV <= newest ? kept : undefined
-    const structV = asBefore?.structV ?? made
+    const { structV: defaultV, oldest = 0, newest = 0xff } = vFor?.(features, value as never) ?? { structV: v }
+    const preserved =
+      original !== undefined && original.structV >= oldest && original.structV <= newest ? original : undefined
+    const structV = preserved?.structV ?? defaultV
     const structCompat = typeof compat === 'number' ? compat : compat(structV)
     writeVersionedLegacy(w, { structV, structCompat }, this.#legacy, w => {
       this.#table.encode(w, value, features, structV)
-      if (asBefore !== undefined) w.bytes(asBefore.tail)
+      if (preserved !== undefined) w.bytes(preserved.tail)
     })
   }
 }
 
 /**
- * A struct between ENCODE_START and ENCODE_FINISH whose values remember how they were written, so that they are written
- * again byte for byte, with what a newer encoder appended.
+ * Declares a versioned struct (ENCODE_START … ENCODE_FINISH) that re-encodes byte for byte: each decoded value keeps
+ * its struct_v, and any bytes that a newer encoder appended, in `encoding`.
  */
 export function struct<F extends Fields>(head: StructHead<FieldsValue<F>>, fields: F): StructType<F> {
   const versioned = new Versioned(head, fields)
   const { table, min } = versioned
   return {
     decode: versioned.decoder((value, structV, r) => {
-      const whole = value as FieldsValue<F> & { encoding?: StructEncoding }
-      whole.encoding = versioned.encoding(r, structV)
-      return whole
+      const result = value as FieldsValue<F> & { encoding?: StructEncoding }
+      result.encoding = versioned.encoding(r, structV)
+      return result
     }),
     encode(w, value, features) {
       checkObject('struct', value)
@@ -158,7 +162,10 @@ export function struct<F extends Fields>(head: StructHead<FieldsValue<F>>, field
   }
 }
 
-/** The same for what is sent and forgotten: what a newer encoder appended is skipped, as Ceph does. */
+/**
+ * Declares a versioned struct (ENCODE_START … ENCODE_FINISH) that does not keep its original encoding. As in Ceph,
+ * fields that a newer encoder appended are skipped.
+ */
 export function versioned<F extends Fields>(
   head: StructHead<FieldsValue<F>>,
   fields: F

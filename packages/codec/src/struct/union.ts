@@ -74,9 +74,8 @@ export function openEnumeration<M extends EnumMembers>(
 const notAMember = (members: object): CodecError =>
   new CodecError(`Not a member of the enum, expected one of ${Object.keys(members).join(', ')}`)
 
-/** Wire types of a union's variants, one for each name that the tag can have. */
-// The variants have unrelated types, which UnionValue and UnionJson recover.
-// eslint-disable-next-line @typescript-eslint/no-explicit-any
+/** Wire types of a union's variants, keyed by the names of the tag's members. */
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- variants have unrelated types; UnionValue recovers them
 export type Variants<Tag> = Readonly<Record<Tag & string, WireType<any, any>>>
 
 /** Value of a {@link union}. Checking `type` narrows `value`. */

@@ -14,48 +14,48 @@
     … to the end of the enclosing struct where there is no length
 
   DECODE_START_LEGACY_COMPAT_LEN_16
-    the same; but struct_v was a u16 before compatv, so its high byte is skipped
+    as above, but struct_v was a u16 before compatv, so its high byte is skipped
 */
 import { IncompatibleVersionError } from '../errors.js'
-import type { CodecErrorPlace } from '../errors.js'
+import type { CodecErrorContext } from '../errors.js'
 import type { Writer } from '../writer.js'
 
-/** Since which struct_v the parts of the header are there. */
+/** Versions in which a legacy struct's header gained its fields, as in DECODE_START_LEGACY_COMPAT_LEN. */
 export interface LegacyHeader {
-  /** First struct_v with a struct_compat. */
+  /** First struct_v whose header includes struct_compat. */
   readonly compatV: number
-  /** First struct_v with a length. */
+  /** First struct_v whose header includes the length. */
   readonly lenV: number
   /** Whether struct_v was two bytes before `compatV`. */
   readonly wide?: boolean
 }
 
-/** The bytes that a header is read from. */
+/** The Reader methods needed to decode a struct header. */
 interface HeaderSource {
   u8(): number
   skip(length: number): void
-  place(): CodecErrorPlace
+  errorContext(): CodecErrorContext
 }
 
-/** ENCODE_START has been the same since the parts of the header are all there. */
+/** Header layout of a plain ENCODE_START, in which every version includes struct_compat and the length. */
 export const CURRENT_HEADER: LegacyHeader = { compatV: 0, lenV: 0 }
 
 /**
- * Reads a header up to its length.
+ * Reads a struct header up to, but not including, its length.
  *
- * @param supported the newest struct_v that the caller knows
- * @returns struct_v: from `lenV` on, the length follows
+ * @param supported Newest struct_v that the caller supports.
+ * @returns The struct_v. If it is at least `lenV`, the length follows.
  */
 export function readStructV(r: HeaderSource, supported: number, { compatV, wide = false }: LegacyHeader): number {
   const structV = r.u8()
   if (structV >= compatV) {
     const structCompat = r.u8()
-    if (structCompat > supported) throw new IncompatibleVersionError(structV, structCompat, supported, r.place())
+    if (structCompat > supported) throw new IncompatibleVersionError(structV, structCompat, supported, r.errorContext())
   } else if (wide) r.skip(1)
   return structV
 }
 
-/** Writes a header as a decoder of that time reads it, and what `encode` writes behind it. */
+/** Writes a struct header in the layout of the given struct_v, followed by the output of `encode`. */
 export function writeVersionedLegacy(
   w: Writer,
   { structV, structCompat }: { readonly structV: number; readonly structCompat: number },

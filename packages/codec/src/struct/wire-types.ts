@@ -1,8 +1,8 @@
 /*
-  The vocabulary of wire tables: what one field can be. struct.ts puts fields together.
+  Field types of wire tables. struct.ts combines fields into structs.
 
-  Each type knows all that is ever asked of a field: how it is read, written and printed, how small it can be, and what
-  it means where an old struct_v does not have it.
+  Each wire type provides a decoder, an encoder, a JSON conversion, a minimum encoded size, and a default value for struct
+  versions that lack the field.
 */
 import { toBase64 } from '../bytes.js'
 import { checkObject } from '../check.js'
@@ -11,29 +11,29 @@ import { compareUtf8 } from '../std-order.js'
 import { checkWireType } from './check-declaration.js'
 import type { Codec, Decode } from '../codec.js'
 import type { JsonInteger } from '../json.js'
-import type { MostElements } from '../limits.js'
+import type { CountLimit } from '../limits.js'
 import type { Reader } from '../reader.js'
 import type { Writer } from '../writer.js'
 
-/** A type on the wire: a {@link Codec} that can also stand in a table. */
+/** A {@link Codec} with the metadata needed to serve as a field of a wire table. */
 export interface WireType<T, J = unknown> extends Codec<T> {
-  /** The value as Ceph dumps it in JSON. No digit of a 64-bit integer is lost: see {@link JsonInteger}. */
+  /** Converts a value to JSON as Ceph dumps it. 64-bit integers keep full precision: see {@link JsonInteger}. */
   readonly json: (value: T) => J
-  /** The fewest bytes that a value takes. A declared count is checked against it before memory is set aside. */
+  /** Minimum encoded size in bytes. A container's declared count is checked against this size before allocating. */
   readonly min: number
-  /** What a field of this type means in a struct_v that does not have it. */
+  /** Default value of a field of this type, for struct versions that lack the field. */
   readonly zero: T
-  /** The order of std::map and std::set. Only types that can be their keys have one. */
+  /** Comparator that sorts like std::map and std::set. Present only on types that can be keys. */
   readonly compare?: ((a: T, b: T) => number) | undefined
 }
 
 /** The TypeScript type of a wire type's values. */
 export type Value<W extends { readonly zero: unknown }> = W['zero']
 
-/** The type of a wire type's JSON. */
+/** The TypeScript type of a wire type's JSON form. */
 export type Json<W extends { readonly json: (value: never) => unknown }> = ReturnType<W['json']>
 
-const same = <T>(value: T): T => value
+const identity = <T>(value: T): T => value
 const ascending = <T extends number | bigint>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0)
 
 const int = (
@@ -43,7 +43,7 @@ const int = (
 ): WireType<number, number> => ({
   decode,
   encode: (w, value) => void encode(w, value),
-  json: same,
+  json: identity,
   min,
   zero: 0,
   compare: ascending
@@ -113,28 +113,28 @@ export const s64: WireType<bigint, JsonInteger> = bigint(
   dumpInt
 )
 
-/** A u8 that is 0 or not 0. */
+/** Wire type of a boolean: a u8 in which any nonzero value is true. */
 export const bool: WireType<boolean, boolean> = {
   decode: r => r.bool(),
   encode: (w, value) => void w.bool(value),
-  json: same,
+  json: identity,
   min: 1,
   zero: false
 }
 
-/** A std::string that names something: bytes that are not UTF-8 are refused. */
+/** Wire type of a std::string that must be valid UTF-8, such as a name. Invalid UTF-8 throws a `CodecError`. */
 export const string: WireType<string, string> = {
   decode: r => r.string(),
   encode: (w, value) => void w.string(value),
-  json: same,
+  json: identity,
   min: 4,
   zero: '',
   compare: compareUtf8
 }
 
 /**
- * A std::string that names something and may have any bytes. What is not UTF-8 becomes U+DC80 to U+DCFF, and the same
- * bytes again when it is encoded.
+ * Wire type of a std::string that may contain arbitrary bytes. Bytes that are not valid UTF-8 map to U+DC80 to U+DCFF,
+ * and round-trip unchanged.
  */
 export const byteString: WireType<string, string> = {
   ...string,
@@ -142,18 +142,18 @@ export const byteString: WireType<string, string> = {
   encode: (w, value) => void w.byteString(value)
 }
 
-/** A std::string for people: bytes that are not UTF-8 are replaced. */
+/** Wire type of a std::string for display. Invalid UTF-8 is replaced with U+FFFD. */
 export const text: WireType<string, string> = { ...string, decode: r => r.text() }
 
 /**
- * A Uint8Array. Types that are inferred from tables name it: TypeScript would spell it with a type argument, which
- * versions before 5.7 do not know.
+ * Alias of Uint8Array for inferred types. TypeScript would otherwise emit Uint8Array with a type argument, which
+ * versions before 5.7 reject.
  */
 export interface Bytes extends Uint8Array {}
 
 const NO_BYTES = new Uint8Array(0)
 
-/** A bufferlist. Decoded: a view of the input. */
+/** Wire type of a bufferlist. Decodes to a view of the input. */
 export const blob: WireType<Bytes, string> = {
   decode: r => r.blob(),
   encode: (w, value) => void w.blob(value),
@@ -162,7 +162,7 @@ export const blob: WireType<Bytes, string> = {
   zero: NO_BYTES
 }
 
-/** Everything up to the end of the enclosing struct or message. Decoded: a view of the input. */
+/** Wire type of all remaining bytes in the enclosing struct or message. Decodes to a view of the input. */
 export const rest: WireType<Bytes, string> = {
   decode: r => r.rest(),
   encode: (w, value) => void w.bytes(value),
@@ -171,72 +171,72 @@ export const rest: WireType<Bytes, string> = {
   zero: NO_BYTES
 }
 
-export type { MostElements }
+export type { CountLimit }
 
-/** std::vector, std::list, std::deque. */
-export function list<T, J>(item: WireType<T, J>, limit?: MostElements): WireType<readonly T[], readonly J[]> {
+/** Declares a std::vector, std::list or std::deque. */
+export function list<T, J>(item: WireType<T, J>, limit?: CountLimit): WireType<readonly T[], readonly J[]> {
   checkWireType('The element of a list', item)
-  const none: readonly T[] = Object.freeze([])
+  const empty: readonly T[] = Object.freeze([])
   return {
-    decode: r => (r.none() ? none : r.list(item.decode, item.min, limit)),
+    decode: r => (r.skipIfEmpty() ? empty : r.list(item.decode, item.min, limit)),
     encode: (w, items, features) => void w.list(items, (w, value) => item.encode(w, value, features)),
     json: items => items.map(item.json),
     min: 4,
-    zero: none
+    zero: empty
   }
 }
 
-/** std::set, written in its order. */
+/** Declares a std::set. Elements are encoded in sorted order. */
 export function set<T extends string | number | bigint, J>(
   item: WireType<T, J>,
-  limit?: MostElements
+  limit?: CountLimit
 ): WireType<ReadonlySet<T>, readonly J[]> {
   checkWireType('The element of a set', item)
-  const inOrder = (items: ReadonlySet<T>): readonly T[] => {
+  const sorted = (items: ReadonlySet<T>): readonly T[] => {
     checkObject('set', items, 'has')
     return [...items].sort(item.compare)
   }
-  const none: ReadonlySet<T> = new Set()
+  const empty: ReadonlySet<T> = new Set()
   return {
-    decode: r => (r.none() ? none : r.set(item.decode, item.min, limit)),
-    encode: (w, items, features) => void w.list(inOrder(items), (w, value) => item.encode(w, value, features)),
-    json: items => inOrder(items).map(item.json),
+    decode: r => (r.skipIfEmpty() ? empty : r.set(item.decode, item.min, limit)),
+    encode: (w, items, features) => void w.list(sorted(items), (w, value) => item.encode(w, value, features)),
+    json: items => sorted(items).map(item.json),
     min: 4,
-    zero: none
+    zero: empty
   }
 }
 
-/** std::map, written in its order. In JSON it is an object, which is how Ceph dumps most of them. */
+/** Declares a std::map. Entries are encoded in key order. The JSON form is an object, as in most of Ceph's dumps. */
 export function map<K extends string | number | bigint, V, J>(
   key: WireType<K>,
   value: WireType<V, J>,
-  limit?: MostElements
+  limit?: CountLimit
 ): WireType<ReadonlyMap<K, V>, Readonly<Record<string, J>>> {
   checkWireType('The key of a map', key)
   checkWireType('The value of a map', value)
   const min = key.min + value.min
   const order = key.compare!
-  const inOrder = (entries: ReadonlyMap<K, V>): ReadonlyMap<K, V> => {
+  const sorted = (entries: ReadonlyMap<K, V>): ReadonlyMap<K, V> => {
     checkObject('map', entries, 'get')
     return new Map([...entries].sort(([a], [b]) => order(a, b)))
   }
-  const none: ReadonlyMap<K, V> = new Map()
+  const empty: ReadonlyMap<K, V> = new Map()
   return {
-    decode: r => (r.none() ? none : r.map(key.decode, value.decode, min, limit)),
+    decode: r => (r.skipIfEmpty() ? empty : r.map(key.decode, value.decode, min, limit)),
     encode(w, entries, features) {
       w.map(
-        inOrder(entries),
+        sorted(entries),
         (w, k) => key.encode(w, k, features),
         (w, v) => value.encode(w, v, features)
       )
     },
-    json: entries => Object.fromEntries(Array.from(inOrder(entries), ([k, v]) => [String(k), value.json(v)])),
+    json: entries => Object.fromEntries(Array.from(sorted(entries), ([k, v]) => [String(k), value.json(v)])),
     min: 4,
-    zero: none
+    zero: empty
   }
 }
 
-/** std::unordered_set, written in the order that it has. */
+/** Declares a std::unordered_set. Elements are encoded in insertion order. */
 export function hashSet<T extends string | number | bigint, J>(item: WireType<T, J>): ReturnType<typeof set<T, J>> {
   return {
     ...set(item),
@@ -245,7 +245,7 @@ export function hashSet<T extends string | number | bigint, J>(item: WireType<T,
   }
 }
 
-/** std::unordered_map, written in the order that it has. */
+/** Declares a std::unordered_map. Entries are encoded in insertion order. */
 export function hashMap<K extends string | number | bigint, V, J>(
   key: WireType<K>,
   value: WireType<V, J>
@@ -263,7 +263,7 @@ export function hashMap<K extends string | number | bigint, V, J>(
   }
 }
 
-/** std::optional: u8, then the value when there is one. */
+/** Declares a std::optional: a u8 presence flag, then the value if present. */
 export function optional<T, J>(type: WireType<T, J>): WireType<T | undefined, J | undefined> {
   checkWireType('The argument of optional()', type)
   return {
@@ -275,7 +275,7 @@ export function optional<T, J>(type: WireType<T, J>): WireType<T | undefined, J 
   }
 }
 
-/** A struct inside a bufferlist. */
+/** Declares a value that is wrapped in a bufferlist. */
 export function nested<T, J>(type: WireType<T, J>): WireType<T, J> {
   return {
     ...type,
@@ -285,13 +285,13 @@ export function nested<T, J>(type: WireType<T, J>): WireType<T, J> {
   }
 }
 
-/** The last field of a message that old senders leave out: no bytes left means the type's `zero`. */
+/** Declares a final field that older senders omit. Decodes to the type's `zero` if no bytes remain. */
 export function trailing<T, J>(type: WireType<T, J>): WireType<T, J> {
   return { ...type, decode: r => (r.remaining === 0 ? type.zero : type.decode(r)), min: 0 }
 }
 
 /**
- * A field between others that nobody uses any more: those are written as they are given here, and skipped when read.
+ * Surrounds a field with obsolete bytes, which are encoded as given in `front` and `back`, and skipped when decoding.
  */
 export function padded<T, J>(
   front: readonly number[],
@@ -315,16 +315,16 @@ export function padded<T, J>(
   }
 }
 
-/** What may be different about a type in one place. */
-export interface Face<T, J> {
+/** Overrides of a wire type's JSON form, default value and validation, for {@link like}. */
+export interface TypeOverrides<T, J> {
   readonly json?: (value: T) => J
   readonly zero?: T
-  /** Refuses a value that was read, by throwing with `r.fail()`. */
+  /** Validates a decoded value. Call `r.fail()` to reject the value. */
   readonly check?: (value: T, r: Reader) => void
 }
 
-/** The same type with another face: printed otherwise, checked, or meaning something else where it is missing. */
-export function like<T, J, K = J>(type: WireType<T, J>, { json, zero, check }: Face<T, K>): WireType<T, K> {
+/** Returns a wire type with the same encoding but a different JSON form, default value or validation. */
+export function like<T, J, K = J>(type: WireType<T, J>, { json, zero, check }: TypeOverrides<T, K>): WireType<T, K> {
   const decode = (r: Reader): T => {
     const value = type.decode(r)
     check?.(value, r)
@@ -338,7 +338,10 @@ export function like<T, J, K = J>(type: WireType<T, J>, { json, zero, check }: F
   }
 }
 
-/** The same bytes as another type, with values of another kind: `convert(u32, BigInt, Number)`. */
+/**
+ * Returns a wire type with the same encoding whose values are converted to another type: `convert(u32, BigInt,
+ * Number)`.
+ */
 export function convert<A, B, J>(type: WireType<A, J>, read: (value: A) => B, write: (value: B) => A): WireType<B, J> {
   return {
     decode: r => read(type.decode(r)),
@@ -350,26 +353,30 @@ export function convert<A, B, J>(type: WireType<A, J>, read: (value: A) => B, wr
 }
 
 /**
- * The same type, whose values and their JSON have a `toJSON`, so that JSON.stringify prints them: see {@link printable}.
+ * Wraps a wire type so that its values and their JSON have a `toJSON()` method for `JSON.stringify()`. See {@link
+ * printable}.
  */
 export function printed<T extends object, J extends object>(type: WireType<T, J>): WireType<T, J> {
   const json = (value: T): J => dumped(type.json(value))
-  const made = printable(json)
-  return { ...type, decode: r => made(type.decode(r)), json }
+  const addToJson = printable(json)
+  return { ...type, decode: r => addToJson(type.decode(r)), json }
 }
 
-/** Fields of an object in JSON in the order in which Ceph prints them; those that the object does not have are left out. */
+/**
+ * Returns the named properties of a JSON object in the given order, to match Ceph's output. Missing properties are
+ * skipped.
+ */
 export function pick<J extends object, K extends keyof J>(json: J, ...names: readonly K[]): Pick<J, K> {
   const pairs = names.flatMap(name => (name in json ? [[name, json[name]] as const] : []))
   return Object.fromEntries(pairs) as Pick<J, K>
 }
 
-/** The same object without the fields that are undefined. */
+/** Variant of `T` in which properties that may be undefined are optional instead. */
 export type Defined<T> = {
   readonly [K in keyof T as undefined extends T[K] ? never : K]: T[K]
 } & { readonly [K in keyof T as undefined extends T[K] ? K : never]?: Exclude<T[K], undefined> }
 
-/** Leaves out of an object in JSON what is undefined. */
+/** Returns a copy of a JSON object without its undefined properties. */
 export function defined<T extends object>(json: T): Defined<T> {
   return Object.fromEntries(Object.entries(json).filter(([, value]) => value !== undefined)) as Defined<T>
 }

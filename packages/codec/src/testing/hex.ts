@@ -1,6 +1,6 @@
 export { fromHex, toHex } from '../hex.js'
 
-/** Sixteen bytes a line, with offset and ASCII, as `hexdump -C`. */
+/** Formats bytes like `hexdump -C`: 16 bytes per line, with offset and ASCII columns. */
 export function hexDump(bytes: Uint8Array): string {
   const lines: string[] = []
   for (let at = 0; at < bytes.length; at += 16) {

@@ -2,20 +2,20 @@ import { concatBytes } from '../bytes.js'
 import { Reader } from '../reader.js'
 import type { LegacyHeader } from '../struct/versioned.js'
 
-/** Bytes behind a length, which may contain structs. */
+/** A length-prefixed byte range, which may contain structs. */
 interface Span {
   readonly lengthAt: number
   readonly end: number
-  /** Of a struct that grows. */
+  /** Byte offset of struct_v, if the range is a struct that will be extended. */
   readonly versionAt?: number
 }
 
-/** What no decoder of today can know, and no whole number of any type. */
+/** Unknown bytes to append to each struct. The length, 5, is not a multiple of any multi-byte integer size. */
 const APPENDED = Uint8Array.of(0xfe, 0xed, 0xfa, 0xce, 0xff)
 
 type Methods = Record<'versionedLegacy' | 'nested' | 'blob', (this: Reader, ...args: unknown[]) => unknown>
 
-/** Every length that a decoder comes to in these bytes. */
+/** Runs a decoder and returns every length-prefixed range that it visits. */
 function spansOf(bytes: Uint8Array, read: (bytes: Uint8Array) => unknown): Span[] {
   const spans = new Map<number, Span>()
   const view = new DataView(bytes.buffer)
@@ -32,7 +32,7 @@ function spansOf(bytes: Uint8Array, read: (bytes: Uint8Array) => unknown): Span[
     const { compatV, lenV } = header as LegacyHeader
     const { buffer, byteOffset } = this.bytes(0)
     const structV = this.remaining > 0 && buffer === bytes.buffer ? view.getUint8(byteOffset) : 0
-    // An older struct would get the fields in between as well, and these nobody can make up.
+    // Only the newest version is extended: an older struct would also need the fields of the versions in between.
     const grows = structV >= (supported as number)
     if (structV >= Math.max(compatV, lenV)) add(this, 2, grows ? byteOffset : undefined)
     return versionedLegacy.call(this, supported, header, decode)
@@ -51,7 +51,7 @@ function spansOf(bytes: Uint8Array, read: (bytes: Uint8Array) => unknown): Span[
   return [...spans.values()]
 }
 
-/** Reads all parts of a value, also those that are decoded when they are asked for. */
+/** Traverses a value recursively, forcing lazily decoded parts to be decoded. */
 function visit(value: unknown): void {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return
   const parts = Symbol.iterator in value ? (value as Iterable<unknown>) : Object.values(value)
@@ -59,9 +59,11 @@ function visit(value: unknown): void {
 }
 
 /**
- * Bytes as a later release would write them: each struct that may grow has a newer struct_v and unknown bytes at its end.
+ * Rewrites an encoding as a future Ceph release might produce it, for forward-compatibility tests: each struct gets a
+ * higher struct_v and unknown trailing bytes.
  *
- * @param read decodes the bytes: what it comes to grows, if the struct has the newest version that the decoder knows
+ * @param read Decodes the bytes. Each struct that it visits is extended, provided the struct has the newest supported
+ *   version.
  */
 export function laterRelease(given: Uint8Array, read: (bytes: Uint8Array) => unknown): Uint8Array {
   const bytes = Uint8Array.from(given)

@@ -1,7 +1,7 @@
-/** Stands in front of the digits while they are text. */
+/** Prefix that marks a large integer while it is quoted as a string during parsing. */
 const MARK = '\0'
 
-/** JSON.parse that keeps all digits: an integer that a number cannot say is a bigint. */
+/** Parses JSON like `JSON.parse()`, but returns a bigint for each integer outside the safe range. */
 export function parseJson(text: string): unknown {
   const marked = text.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, token =>
     /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? JSON.stringify(MARK + token) : token

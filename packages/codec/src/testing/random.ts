@@ -1,15 +1,15 @@
-/** Repeatable randomness for tests. */
+/** Seeded pseudorandom number generator for tests. */
 export interface Random {
-  /** Print it with a failure: it replays the run. */
+  /** Seed of the generator. Print it on failure to reproduce the run. */
   readonly seed: number
-  /** At least 0, below 1. */
+  /** Returns a number in the range [0, 1). */
   next(): number
-  /** A whole number, at least 0, below `bound`. */
+  /** Returns an integer in the range [0, bound). */
   below(bound: number): number
   bytes(length: number): Uint8Array
 }
 
-/** A generator of the mulberry32 kind: the same seed gives the same numbers. */
+/** Creates a deterministic mulberry32 pseudorandom number generator from a seed. */
 export function createRandom(seed: number): Random {
   let state = seed >>> 0
   const next = (): number => {

@@ -6,10 +6,10 @@ import type { Codec } from '../codec.js'
 import type { Features } from '../features.js'
 
 /**
- * Decodes `bytes`, encodes the value again and compares.
+ * Decodes `bytes`, re-encodes the value, and checks that the bytes are identical.
  *
- * @returns the value
- * @throws CodecError when the bytes come out differently
+ * @returns The decoded value.
+ * @throws CodecError if the bytes differ.
  */
 export function checkRoundTrip<T>(codec: Codec<T>, bytes: Uint8Array, features?: Features): T {
   const value = decode(codec, bytes)
@@ -19,10 +19,10 @@ export function checkRoundTrip<T>(codec: Codec<T>, bytes: Uint8Array, features?:
 }
 
 /**
- * Decodes every proper prefix of `bytes` and counts what was accepted.
+ * Decodes every proper prefix of `bytes`, and returns the lengths of the prefixes that decode without error. A struct
+ * may be valid without its optional trailing fields.
  *
- * @returns lengths of the prefixes that decoded: a struct may be complete without its optional tail
- * @throws whatever a decoder throws that is not a CodecError
+ * @throws Any error from the decoder that is not a CodecError.
  */
 export function acceptedTruncations<T>(codec: Pick<Codec<T>, 'decode'>, bytes: Uint8Array): number[] {
   const accepted: number[] = []

@@ -27,24 +27,28 @@ import type { WireType } from '../struct/wire-types.js'
 import type { Reader } from '../reader.js'
 import type { Sockaddr } from './sockaddr.js'
 
-/** TYPE_* of entity_addr_t; the position is the number on the wire. */
+/** Names of entity_addr_t's TYPE_* constants, indexed by wire value. */
 const types = ['none', 'legacy', 'msgr2', 'any', 'cidr'] as const
 
-/** Which protocol is spoken there: `legacy` is msgr1, `any` is either, `cidr` a range of the blocklist. */
+/** Protocol of an address: `legacy` is msgr1, `any` is either protocol, and `cidr` is a blocklist range. */
 export type EntityAddrType = (typeof types)[number]
 
-/** Where a daemon listens or a client is. */
+/** Network address of a daemon or client (`entity_addr_t`). */
 export interface EntityAddr extends Sockaddr {
   readonly type: EntityAddrType
-  /** Tells apart the instances behind one IP and port; 0 for monitors. Not an encryption nonce. */
+  /**
+   * Number that distinguishes process instances with the same IP address and port; 0 for monitors. Not a cryptographic
+   * nonce.
+   */
   readonly nonce: number
 }
 
-/** entity_addr_t(): no address. */
+/** The blank address, equal to a default-constructed `entity_addr_t`. */
 export const BLANK_ADDR: EntityAddr = Object.freeze({ type: 'none', nonce: 0, host: '', port: 0 })
 
 const SOCKADDR_STORAGE_BYTES = 128
 
+/** Codec for `entity_addr_t`. Encodes the legacy form for a peer without the MSG_ADDR2 feature. */
 export const entityAddrCodec: WireType<EntityAddr, EntityAddrJson> = {
   encode(w, addr, features) {
     const family = sockaddrFamily(addr.host)
@@ -55,7 +59,7 @@ export const entityAddrCodec: WireType<EntityAddr, EntityAddrJson> = {
       w.zeros(SOCKADDR_STORAGE_BYTES - 2 - (w.length - start))
       return
     }
-    // Before Nautilus there was no "any": msg_types.h maps it to legacy, for the blocklist.
+    // Releases before Nautilus have no type "any". msg_types.h maps it to legacy, for the blocklist.
     const type = addr.type === 'any' && !haveFeature(features, CephFeature.SERVER_NAUTILUS) ? 'legacy' : addr.type
     w.u8(1).versioned(1, 1, w => {
       w.u32(types.indexOf(type)).u32(addr.nonce)
@@ -78,7 +82,7 @@ export const entityAddrCodec: WireType<EntityAddr, EntityAddrJson> = {
 const readU32: Decode<number> = r => r.u32()
 const readU16: Decode<number> = r => r.u16()
 
-/** Both forms of an addrvec of one address share these with entity_addr_t. */
+/** Decodes a legacy `entity_addr_t` whose marker byte was already read. Also used for single-address addrvecs. */
 export function decodeLegacyAfterMarker(r: Reader): EntityAddr {
   r.skip(3)
   const nonce = r.field('nonce', readU32)
@@ -112,20 +116,22 @@ const prefixes: Readonly<Record<EntityAddrType, string>> = {
   cidr: 'cidr:'
 }
 
-/** IP and port alone: `10.0.0.1:3300`, `[fd00::1]:3300`. */
+/** Formats an IP address and port: `10.0.0.1:3300`, `[fd00::1]:3300`. */
 export function formatSockaddr({ host, port }: Sockaddr): string {
   if (host === '') return '(unrecognized address family 0)'
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
-/** As Ceph prints it: `v2:10.0.0.1:3300/0`, `10.0.0.1:0/12345` for `any`, `-` for none. */
+/**
+ * Formats an address as Ceph prints it: `v2:10.0.0.1:3300/0`, `10.0.0.1:0/12345` for type `any`, `-` for type `none`.
+ */
 export function formatEntityAddr(addr: EntityAddr): string {
   return addr.type === 'none' ? '-' : `${prefixes[addr.type]}${formatSockaddr(addr)}/${addr.nonce}`
 }
 
 /** An address as Ceph dumps it in JSON. */
 export interface EntityAddrJson {
-  /** `none`, `v1`, `v2`, `any` or `cidr`. */
+  /** Address type: `none`, `v1`, `v2`, `any` or `cidr`. */
   readonly type: string
   /** Host and port: `10.0.0.1:3300`. */
   readonly addr: string
@@ -134,7 +140,7 @@ export interface EntityAddrJson {
 
 const jsonTypes = { none: 'none', legacy: 'v1', msgr2: 'v2', any: 'any', cidr: 'cidr' } as const
 
-/** entity_addr_t::dump: src/msg/msg_types.cc */
+/** Converts an address to JSON. Implements `entity_addr_t::dump` (src/msg/msg_types.cc). */
 export function entityAddrToJson(addr: EntityAddr): EntityAddrJson {
   return { type: jsonTypes[addr.type], addr: formatSockaddr(addr), nonce: addr.nonce }
 }
@@ -143,11 +149,11 @@ const ADDR_PATTERN =
   /^(v1:|v2:|any:)?(?:\[([0-9a-fA-F:.]+)\]|([0-9.]+)|([0-9a-fA-F:.]+))(?::(\d{1,6}))?(?:\/(\d{1,10}))?$/
 
 /**
- * Reads an address as Ceph writes it; port and nonce may be left out.
+ * Parses an address in Ceph's text format. The port and nonce are optional.
  *
- * @param text such as `v2:10.0.0.1:3300/0`, `[v6]:port`, `-`; an IPv6 address with a port needs its brackets
- * @param defaultType of a text without `v1:`, `v2:` or `any:`
- * @throws CodecError when it is no address: names of hosts are not looked up here
+ * @param text For example `v2:10.0.0.1:3300/0`, `[v6]:port` or `-`. An IPv6 address with a port requires brackets.
+ * @param defaultType Type of an address without a `v1:`, `v2:` or `any:` prefix. Default: `any`.
+ * @throws CodecError if the text is not an address. Host names are not resolved.
  */
 export function parseEntityAddr(text: string, defaultType: EntityAddrType = 'any'): EntityAddr {
   if (text === '-') return BLANK_ADDR
@@ -156,7 +162,7 @@ export function parseEntityAddr(text: string, defaultType: EntityAddrType = 'any
   const port = Number(match?.[5] ?? 0)
   const nonce = Number(match?.[6] ?? 0)
   if (match === null || !isIP(host) || port > 0xffff || nonce > 0xffffffff) {
-    throw new CodecError(`Not an address: ${JSON.stringify(text)} (expected such as v2:10.0.0.1:3300/0)`)
+    throw new CodecError(`Not an address: ${JSON.stringify(text)} (expected a form such as v2:10.0.0.1:3300/0)`)
   }
   const type = ({ 'v1:': 'legacy', 'v2:': 'msgr2', 'any:': 'any' } as const)[match[1] ?? ''] ?? defaultType
   return { type, nonce, host: canonicalHost(host), port }
@@ -170,7 +176,7 @@ function isIP(host: string): boolean {
   }
 }
 
-/** Whether two addresses are the same in type, IP, port and nonce. */
+/** Returns whether two addresses have the same type, IP address, port and nonce. */
 export function sameEntityAddr(a: EntityAddr, b: EntityAddr): boolean {
   return a.type === b.type && a.nonce === b.nonce && a.port === b.port && a.host === b.host
 }

@@ -4,7 +4,7 @@
     u32 count
     … entity_addr_t
 
-  For a peer without MSG_ADDR2: the legacy address alone, in its legacy form (marker 0). A decoder also takes a single
+  A peer without MSG_ADDR2 receives only the legacy address, in legacy form (marker 0). The decoder also accepts a single
   versioned address (marker 1).
 */
 import { LimitError } from '../errors.js'
@@ -22,12 +22,13 @@ import { isIPv6 } from './ip.js'
 import type { WireType } from '../struct/wire-types.js'
 import type { EntityAddr, EntityAddrJson } from './entity-addr.js'
 
-/** All addresses of one daemon, in its order of preference. */
+/** Addresses of one daemon, in order of preference (`entity_addrvec_t`). */
 export type EntityAddrvec = readonly EntityAddr[]
 
-/** More addresses than any daemon has; a longer vector is refused. */
+/** Maximum number of addresses in a decoded addrvec, well above what any daemon uses. */
 const MAX_ADDRS = 64
 
+/** Codec for `entity_addrvec_t`. Encodes only the legacy address for a peer without the MSG_ADDR2 feature. */
 export const entityAddrvecCodec: WireType<EntityAddrvec, EntityAddrvecJson> = {
   encode(w, addrs, features) {
     if (haveFeature(features, CephFeature.MSG_ADDR2)) {
@@ -46,7 +47,7 @@ export const entityAddrvecCodec: WireType<EntityAddrvec, EntityAddrvecJson> = {
       case 2: {
         const addrs = r.list(entityAddrCodec.decode, entityAddrCodec.min)
         if (addrs.length <= MAX_ADDRS) return addrs
-        throw new LimitError(`${addrs.length} addresses are over the limit of ${MAX_ADDRS}`, r.place())
+        throw new LimitError(`${addrs.length} addresses are over the limit of ${MAX_ADDRS}`, r.errorContext())
       }
       default:
         return r.fail(`entity_addrvec_t with marker ${marker}, expected 0, 1 or 2`)
@@ -57,27 +58,30 @@ export const entityAddrvecCodec: WireType<EntityAddrvec, EntityAddrvecJson> = {
   zero: []
 }
 
-/** Addresses as Ceph dumps them in JSON. */
+/** An addrvec as Ceph dumps it in JSON. */
 export interface EntityAddrvecJson {
   readonly addrvec: readonly EntityAddrJson[]
 }
 
-/** entity_addrvec_t::dump: src/msg/msg_types.cc */
+/** Converts an addrvec to JSON. Implements `entity_addrvec_t::dump` (src/msg/msg_types.cc). */
 export function entityAddrvecToJson(addrs: EntityAddrvec): EntityAddrvecJson {
   return { addrvec: addrs.map(entityAddrToJson) }
 }
 
-/** The address where msgr1 is spoken. */
+/** Returns the first msgr1 address of an addrvec, or undefined. */
 export function legacyAddr(addrs: EntityAddrvec): EntityAddr | undefined {
   return addrs.find(addr => addr.type === 'legacy')
 }
 
-/** The address where msgr2 is spoken. */
+/** Returns the first msgr2 address of an addrvec, or undefined. */
 export function msgr2Addr(addrs: EntityAddrvec): EntityAddr | undefined {
   return addrs.find(addr => addr.type === 'msgr2')
 }
 
-/** As Ceph prints it, one address as it is, several as `[v2:…,v1:…]`; none is `-`, where Ceph prints nothing. */
+/**
+ * Formats an addrvec as Ceph prints it: a single address bare, several as `[v2:…,v1:…]`. An empty addrvec is `-`,
+ * whereas Ceph prints nothing.
+ */
 export function formatEntityAddrvec(addrs: EntityAddrvec): string {
   if (addrs.length === 0) return '-'
   const text = addrs.map(formatEntityAddr).join(',')
@@ -85,16 +89,17 @@ export function formatEntityAddrvec(addrs: EntityAddrvec): string {
 }
 
 /**
- * Reads what Ceph prints: `[v2:…,v1:…]`, or one address without brackets; `-` is an empty vector.
+ * Parses an addrvec in Ceph's text format: `[v2:…,v1:…]`, a single address without brackets, or `-` for an empty
+ * addrvec.
  *
- * An address without `v1:` or `v2:` is one of msgr2, as Ceph has it.
+ * As in Ceph, an address without a `v1:` or `v2:` prefix is msgr2.
  *
- * @throws CodecError when an element is no address
+ * @throws CodecError if an element is not an address.
  */
 export function parseEntityAddrvec(text: string): EntityAddrvec {
   if (text === '-' || text === '') return []
   const inner = /^\[(.*)\]$/.exec(text)?.[1]
-  // `[fd00::1]` is one address: the brackets are its own.
+  // In `[fd00::1]`, the brackets belong to the IPv6 address.
   const parts = inner === undefined || isIPv6(inner) ? [text] : inner.split(',')
   return parts.map(part => parseEntityAddr(part, 'msgr2'))
 }

@@ -1,4 +1,4 @@
-/** What kind of daemon or client: src/include/msgr.h, CEPH_ENTITY_TYPE_* */
+/** Types of daemons and clients: CEPH_ENTITY_TYPE_* in src/include/msgr.h. */
 export const EntityType = { Mon: 0x01, Mds: 0x02, Osd: 0x04, Client: 0x08, Mgr: 0x10, Auth: 0x20 } as const
 export type EntityType = (typeof EntityType)[keyof typeof EntityType]
 
@@ -6,12 +6,12 @@ const names: ReadonlyMap<number, string> = new Map(
   Object.entries(EntityType).map(([name, type]) => [type, name.toLowerCase()])
 )
 
-/** `mon`, `osd`, … as ceph_entity_type_name has it; `unknown(N)` for what Ceph has no name for. */
+/** Returns the name of an entity type, such as `mon`, or `unknown(N)`. Counterpart of `ceph_entity_type_name()`. */
 export function entityTypeName(type: number): string {
   return names.get(type) ?? `unknown(${type})`
 }
 
-/** The type for a name such as `osd`; undefined for a word that is none. */
+/** Returns the entity type for a name such as `osd`, or undefined if the name is unknown. */
 export function parseEntityType(name: string): EntityType | undefined {
   return Object.entries(EntityType).find(([key]) => key.toLowerCase() === name)?.[1]
 }

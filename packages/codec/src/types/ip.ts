@@ -1,22 +1,22 @@
 /*
-  IP addresses in text, as inet_pton() and inet_ntop() have them. This package also runs in browsers, so it does not use
-  node:net.
+  Parsing and formatting of IP addresses, compatible with inet_pton() and inet_ntop(). This package also runs in browsers, so
+  it does not use node:net.
 */
 
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?=\d)|$)){4}$/
 const WORD = /^[\da-f]{1,4}$/i
 
-/** Whether this is an IPv4 address, such as `10.0.0.1`. */
+/** Returns whether a string is an IPv4 address, such as `10.0.0.1`. */
 export function isIPv4(text: string): boolean {
   return IPV4.test(text)
 }
 
-/** Whether this is an IPv6 address, such as `fd00::1`, without brackets and without a zone. */
+/** Returns whether a string is an IPv6 address, such as `fd00::1`, without brackets or a zone. */
 export function isIPv6(text: string): boolean {
   return text.includes(':') && parseIPv6(text) !== undefined
 }
 
-/** @returns the 16 bytes, or undefined if this is not an IPv6 address */
+/** Parses an IPv6 address into its 16 bytes. Returns undefined if the text is not an IPv6 address. */
 export function parseIPv6(text: string): Uint8Array | undefined {
   const end = text.slice(text.lastIndexOf(':') + 1)
   if (end.includes('.')) {
@@ -32,7 +32,7 @@ export function parseIPv6(text: string): Uint8Array | undefined {
   return Uint8Array.from(words.map(word => Number.parseInt(word, 16)).flatMap(word => [word >> 8, word & 0xff]))
 }
 
-/** As inet_ntop prints it. */
+/** Formats 16 bytes as an IPv6 address, like inet_ntop(). */
 export function formatIPv6(bytes: Uint8Array): string {
   const words = Array.from({ length: 8 }, (_, i) => bytes[2 * i]! * 256 + bytes[2 * i + 1]!)
   const { start, length } = longestZeros(words)

@@ -1,7 +1,7 @@
 /*
-  IP addresses and ports inside a sockaddr, as Linux lays them out: the wire has Linux's numbers whatever the host is.
+  IP addresses and ports in a sockaddr. The wire format uses Linux's layout and family numbers on every platform.
 
-  sockaddr_in  behind the family             sockaddr_in6 behind the family
+  sockaddr_in, after the family              sockaddr_in6, after the family
     u16be port                                 u16be port
     4 bytes address                            u32   flowinfo
     8 zero bytes                               16 bytes address
@@ -16,18 +16,22 @@ import type { Writer } from '../writer.js'
 export const AF_INET = 2
 export const AF_INET6 = 10
 
-/** An endpoint; `host` is '' where there is no address. */
+/** IP address and port of a socket. */
 export interface Sockaddr {
-  /** IPv4 or IPv6 in text, without brackets; '' for none. */
+  /** IPv4 or IPv6 address without brackets, or '' for a blank address. */
   readonly host: string
   readonly port: number
-  /** sin6_flowinfo, when not 0. */
+  /** IPv6 flow information (sin6_flowinfo). Omitted if 0. */
   readonly flowinfo?: number
-  /** sin6_scope_id, when not 0. */
+  /** IPv6 scope id (sin6_scope_id). Omitted if 0. */
   readonly scopeId?: number
 }
 
-/** Address family on the wire; 0 where there is no address. @throws CodecError when the host is a name */
+/**
+ * Returns the Linux address family of an IP address, or 0 for a blank address.
+ *
+ * @throws CodecError if `host` is not an IP address.
+ */
 export function sockaddrFamily(host: string): number {
   if (host === '') return 0
   if (isIPv4(host)) return AF_INET
@@ -35,17 +39,20 @@ export function sockaddrFamily(host: string): number {
   throw new CodecError(`Not an IP address: ${JSON.stringify(host)}`)
 }
 
-/** An IP address as it is decoded, whichever way it was written: `FD00:0::1` is `fd00::1`. */
+/** Returns the canonical form of an IP address, as the decoder produces it: `FD00:0::1` becomes `fd00::1`. */
 export function canonicalHost(host: string): string {
   return host.includes(':') ? formatIPv6(parseIPv6(host)!) : host
 }
 
-/** Bytes that a sockaddr takes, its family included; Ceph reserves the size of the largest for an address of none. */
+/**
+ * Returns the size of a sockaddr in bytes, including the family. Ceph uses the size of sockaddr_in6 for a blank
+ * address.
+ */
 export function sockaddrBytes(family: number): number {
   return family === AF_INET ? 16 : 28
 }
 
-/** Writes what stands behind the family, which is that of the address. */
+/** Writes the part of a sockaddr that follows the family field. `family` must match the address. */
 export function encodeSockaddr(w: Writer, family: number, addr: Sockaddr): void {
   if (family === AF_INET) {
     writeBe16(w, addr.port)
@@ -58,13 +65,16 @@ export function encodeSockaddr(w: Writer, family: number, addr: Sockaddr): void 
   } else w.zeros(sockaddrBytes(0) - 2)
 }
 
-/** What an address has besides the sockaddr; it comes first, so that a value is made in one go. */
-interface AddrFront<T> {
+/**
+ * Fields of an entity address that precede the sockaddr. They are passed to the decoder so that it allocates a single
+ * object.
+ */
+interface AddrPrefix<T> {
   readonly type: T
   readonly nonce: number
 }
 
-/** The IPv4 address that was read last: all addresses of a daemon have the same. */
+/** Cache of the most recently decoded IPv4 address. A daemon's addresses normally share one IP address. */
 const last = { bits: 0, host: '0.0.0.0' }
 
 const readHost4: Decode<string> = r => {
@@ -78,8 +88,8 @@ const readHost4: Decode<string> = r => {
 const readHost6: Decode<string> = r => formatIPv6(r.bytes(16))
 const readU32: Decode<number> = r => r.u32()
 
-/** Reads what stands behind the family; of a family that is not IP, nothing is read. */
-export function decodeSockaddr<T>(r: Reader, family: number, { type, nonce }: AddrFront<T>): AddrFront<T> & Sockaddr {
+/** Reads the part of a sockaddr that follows the family field. Reads nothing for a non-IP family. */
+export function decodeSockaddr<T>(r: Reader, family: number, { type, nonce }: AddrPrefix<T>): AddrPrefix<T> & Sockaddr {
   if (family === AF_INET) {
     const port = r.field('port', readBe16)
     return { type, nonce, host: r.field('host', readHost4), port }
@@ -99,7 +109,7 @@ function writeBe16(w: Writer, port: number): void {
   w.u8(port >> 8).u8(port & 0xff)
 }
 
-/** What the wire has in network byte order: a port, the family of the legacy form. */
+/** Reads a u16 in network byte order, such as a port or the family of a legacy address. */
 export function readBe16(r: Reader): number {
   return r.u8() * 256 + r.u8()
 }

@@ -6,16 +6,17 @@
 import type { Decode } from '../codec.js'
 import type { WireType } from '../struct/wire-types.js'
 
-/** A point in time since 1970 or a duration. */
+/** A timestamp relative to the Unix epoch, or a duration (`utime_t`). */
 export interface Utime {
-  /** Seconds. */
+  /** Whole seconds. */
   readonly sec: number
-  /** Nanoseconds; a well-formed time has fewer than 10⁹. */
+  /** Nanoseconds within the second; below 10⁹ in a well-formed value. */
   readonly nsec: number
 }
 
 const readU32: Decode<number> = r => r.u32()
 
+/** Codec for `utime_t`. */
 export const utimeCodec: WireType<Utime, string> = {
   encode: (w, time) => void w.u32(time.sec).u32(time.nsec),
   decode: r => ({ sec: r.field('sec', readU32), nsec: r.field('nsec', readU32) }),
@@ -24,25 +25,25 @@ export const utimeCodec: WireType<Utime, string> = {
   zero: Object.freeze({ sec: 0, nsec: 0 })
 }
 
-/** Milliseconds, with fractions. */
+/** Converts a Utime to milliseconds, including the fractional part. */
 export function utimeToMillis({ sec, nsec }: Utime): number {
   return sec * 1000 + nsec / 1e6
 }
 
-/** Milliseconds of the latest time that there is, in 2106. */
-const LATEST = 0xffffffff * 1000
+/** Largest timestamp that a utime_t can hold (in the year 2106), in milliseconds. */
+const MAX_TIME_MS = 0xffffffff * 1000
 
-/** A time before 1970 becomes 1970, and one after 2106 becomes 2106: a clock may be wrong by a century. */
+/** Converts milliseconds to a Utime, clamping to the years 1970 to 2106, since a system clock may be far off. */
 export function utimeFromMillis(time: number): Utime {
-  const millis = Math.min(Math.max(time, 0), LATEST)
+  const millis = Math.min(Math.max(time, 0), MAX_TIME_MS)
   const sec = Math.floor(millis / 1000)
   return { sec, nsec: Math.min(999_999_999, Math.round((millis - sec * 1000) * 1e6)) }
 }
 
 /**
- * As Ceph prints a time in dumps, in UTC: `2024-05-31T10:11:12.345678+0000`.
+ * Formats a time in UTC as Ceph's dumps do: `2024-05-31T10:11:12.345678+0000`.
  *
- * Times of less than ten years are durations to Ceph: `12.345678`.
+ * As in Ceph, a value below ten years is formatted as a duration in seconds: `12.345678`.
  */
 export function formatUtime({ sec, nsec }: Utime): string {
   const micros = String(Math.floor(nsec / 1000)).padStart(6, '0')

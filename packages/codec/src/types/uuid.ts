@@ -8,38 +8,42 @@ import { CodecError } from '../errors.js'
 import { decodeUtf8, textView } from '../text.js'
 import type { WireType } from '../struct/wire-types.js'
 
-/** A UUID, such as a cluster's fsid, as its text: 36 characters, lower case. */
+/** A UUID, such as a cluster's fsid, as a lowercase string of 36 characters. */
 export type Uuid = string
 
-/** All zeros: an fsid that is not known. */
+/** The all-zero UUID, which stands for an unknown fsid. */
 export const NIL_UUID: Uuid = '00000000-0000-0000-0000-000000000000'
 
 const PATTERN = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/
 
 const DIGITS = toBytes('0123456789abcdef')
-/** Filled anew for each UUID, since a large osdmap has tens of thousands: text put together of pieces takes far longer. */
+/**
+ * Reusable buffer for formatting a UUID. A large osdmap holds tens of thousands of UUIDs, and string concatenation is
+ * far slower.
+ */
 const scratch = textView(toBytes('-'.repeat(36)))
-/** Where the digits of each byte stand in it. */
-const PLACES: readonly number[] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34]
+/** Offset of each byte's two hex digits in a formatted UUID. */
+const DIGIT_OFFSETS: readonly number[] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34]
 
-/** The one written last: messages of a client all have the fsid of its cluster. */
-let written = { uuid: NIL_UUID, bytes: new Uint8Array(16) }
+/** Cache of the most recently encoded UUID. All of a client's messages carry the same fsid. */
+let lastEncoded = { uuid: NIL_UUID, bytes: new Uint8Array(16) }
 
+/** Codec for `uuid_d`. */
 export const uuidCodec: WireType<Uuid, string> = {
   encode(w, uuid) {
-    if (uuid !== written.uuid) {
+    if (uuid !== lastEncoded.uuid) {
       checkType('string', uuid, 'UUID')
       const pairs = parseUuid(uuid).replaceAll('-', '').match(/../g)!
-      written = { uuid, bytes: Uint8Array.from(pairs, pair => Number.parseInt(pair, 16)) }
+      lastEncoded = { uuid, bytes: Uint8Array.from(pairs, pair => Number.parseInt(pair, 16)) }
     }
-    w.bytes(written.bytes)
+    w.bytes(lastEncoded.bytes)
   },
   decode(r) {
     const bytes = r.bytes(16)
     for (let i = 0; i < 16; i++) {
-      const place = PLACES[i]!
-      scratch[place] = DIGITS[bytes[i]! >> 4]!
-      scratch[place + 1] = DIGITS[bytes[i]! & 15]!
+      const offset = DIGIT_OFFSETS[i]!
+      scratch[offset] = DIGITS[bytes[i]! >> 4]!
+      scratch[offset + 1] = DIGITS[bytes[i]! & 15]!
     }
     return decodeUtf8(scratch, 0, scratch.length)
   },
@@ -49,7 +53,11 @@ export const uuidCodec: WireType<Uuid, string> = {
   compare: (a, b) => (a < b ? -1 : a > b ? 1 : 0)
 }
 
-/** The UUID in lower case. @throws CodecError when the text is none */
+/**
+ * Validates a UUID and returns it in lowercase.
+ *
+ * @throws CodecError if the text is not a UUID.
+ */
 export function parseUuid(text: string): Uuid {
   const uuid = text.toLowerCase()
   if (!PATTERN.test(uuid)) throw new CodecError(`Not a UUID: ${JSON.stringify(text)}`)

@@ -7,7 +7,7 @@ import {
   hashSet,
   like,
   list,
-  madeOf,
+  derivedFrom,
   map,
   named,
   nested,
@@ -138,7 +138,7 @@ describe('struct()', () => {
   })
 
   it('makes what an old struct_v lacks of the fields in front of it', () => {
-    const codec = struct({ v: 2, compat: 1 }, { a: u8, b: u8, sum: since(2, u8, madeOf(sumOf)) })
+    const codec = struct({ v: 2, compat: 1 }, { a: u8, b: u8, sum: since(2, u8, derivedFrom(sumOf)) })
     expect(decode(codec, fromHex('01 01 02000000 0304'))).to.deep.include({ a: 3, b: 4, sum: 7 })
     expect(decode(codec, fromHex('02 01 03000000 030409'))).to.deep.include({ sum: 9 })
   })
@@ -223,20 +223,20 @@ describe('wire types', () => {
   })
 
   it('refuse more elements than are allowed', () => {
-    const codec = list(u8, { most: 1, what: 'hit sets' })
+    const codec = list(u8, { max: 1, noun: 'hit sets' })
     expect(() => decode(codec, fromHex('02000000 0102'))).to.throw(LimitError, '2 hit sets are over the limit of 1')
   })
 
   it('refuse too many elements before they read one', () => {
     const unread = like(u8, { check: () => expect.fail('An element was read') })
-    const limit = { most: 1, what: 'things' }
+    const limit = { max: 1, noun: 'things' }
     for (const codec of [list(unread, limit), set(unread, limit), map(unread, unread, limit)]) {
       expect(() => decode<unknown>(codec, fromHex('02000000 01020304'))).to.throw(LimitError, '2 things')
     }
   })
 
   it('say of what there are two where a name comes twice', () => {
-    const codec = map(string, u8, { most: 9, what: 'classes' })
+    const codec = map(string, u8, { max: 9, noun: 'classes' })
     expect(() => decode(codec, fromHex('02000000 01000000 61 01 01000000 61 02'))).to.throw('Two classes named "a"')
   })
 
