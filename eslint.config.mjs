@@ -6,7 +6,7 @@ import mocha from 'eslint-plugin-mocha'
 import tseslint from 'typescript-eslint'
 import { noImportCycle } from './tools/no-import-cycle.mjs'
 
-/** A package may import itself and the layers named here, and nothing else of ours. */
+/** Workspace packages that each layer may import, besides itself. */
 const layers = {
   codec: [],
   internal: ['codec'],
@@ -54,7 +54,7 @@ const layers = {
   ]
 }
 
-/** What a package's tests may use besides: the tests are leaves, nothing depends on them. */
+/** Additional layers that tests may import. No package depends on tests, so this creates no cycle. */
 const testLayers = ['tools', 'test-monitor']
 
 const boundaries = extra => [
@@ -72,7 +72,7 @@ const boundaries = extra => [
   }
 ]
 
-/** The two declarative codec libraries have one door each (docs/adr/0002-three-codec-tools.md). */
+/** Restricts each declarative codec library to one importing file (docs/adr/0002-three-codec-tools.md). */
 const codecLibraries = (allowed = []) => [
   'error',
   {
@@ -97,7 +97,7 @@ const noRandom = [
   }
 ]
 
-/** The errors of Node and the values of callers may be of another realm, as they are under Jest. */
+/** Node's errors and the caller's values may come from another realm, as they do under Jest. */
 const noForeignInstance = {
   selector:
     "BinaryExpression[operator='instanceof'][right.name=/^(Error|(Type|Range|Syntax)Error|DOMException|AbortSignal)$/]",
@@ -158,10 +158,10 @@ export default defineConfig(
       '@typescript-eslint/no-non-null-assertion': 'off',
       '@typescript-eslint/explicit-module-boundary-types': 'error',
       '@typescript-eslint/consistent-type-imports': ['error', { fixStyle: 'separate-type-imports' }],
-      // `interface PoolStat extends Value<typeof poolStat> {}` gives the value of a wire table a name in all types.
+      // `interface PoolStat extends Value<typeof poolStat> {}` gives the decoded type a name in hover text and errors.
       '@typescript-eslint/no-empty-object-type': ['error', { allowInterfaces: 'with-single-extends' }],
       '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
-      // A caller says what JSON holds: `json<T>()`.
+      // The caller declares the shape of the JSON: `json<T>()`.
       '@typescript-eslint/no-unnecessary-type-parameters': 'off',
       'no-restricted-imports': codecLibraries(),
       'no-restricted-syntax': noRandom,
@@ -210,7 +210,7 @@ export default defineConfig(
         'error',
         {
           ignoredFiles: ['{projectRoot}/test/**/*', '{projectRoot}/eslint.config.*'],
-          // The last two are built into the file that is published.
+          // The last two are bundled into the published file.
           ignoredDependencies: ['@cephwire/tools', 'buffer-layout', 'binary-parser']
         }
       ]

@@ -15,7 +15,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { freePorts } from './ceph/ports.ts'
-import { endWithUs } from './ceph/process.ts'
+import { killOnExit } from './ceph/process.ts'
 import { root } from './workspace.mjs'
 
 const SSHD = '/usr/sbin/sshd'
@@ -57,7 +57,7 @@ async function must(command, env) {
 /** Starts a server process, and resolves when its stderr matches `ready`. */
 function start([program, ...args], ready) {
   const child = spawn(program, args, { env: baseEnv, stdio: ['ignore', 'ignore', 'pipe'] })
-  endWithUs(child)
+  killOnExit(child)
   cleanups.push(() => child.kill())
   return new Promise((resolve, reject) => {
     let log = ''
@@ -154,7 +154,7 @@ function testsOf(cluster, inside) {
     },
     'cephwire doctor reports a port that the bastion cannot reach': async () => {
       const { stdout } = await run([...isolated, '--proxy', PROXY, '-m', 'v2:127.0.0.1:1', 'doctor'], env)
-      assert.match(stdout, /first monitor \(proxy-unreachable\)/)
+      assert.match(stdout, /Start with monitor \(proxy-unreachable\)/)
     }
   }
 }

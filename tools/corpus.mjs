@@ -1,6 +1,6 @@
 /**
- * Prints where ceph-object-corpus is: what `CEPH_OBJECT_CORPUS` names, one of the usual places, or `.corpus`, which is
- * fetched when there is none: the releases and types of docs/compatibility.md, the first twelve objects of each.
+ * Prints the path of ceph-object-corpus: `CEPH_OBJECT_CORPUS`, /usr/share/ceph-object-corpus or `.corpus`. If there is
+ * none, fetches the first twelve objects of each release and type in docs/compatibility.md into `.corpus`.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
@@ -12,7 +12,7 @@ const commit = 'ba321101f05288ea09e835c2aef195d9385bd491'
 const copy = join(root, '.corpus')
 const places = ['/usr/share/ceph-object-corpus', copy]
 
-/** The paths, of all in the repository, that docs/compatibility.md is about. */
+/** Selects the corpus paths that docs/compatibility.md covers. */
 function select(paths) {
   const page = readFileSync(join(root, 'docs/compatibility.md'), 'utf8')
   const releases = new Set(
@@ -21,7 +21,7 @@ function select(paths) {
       .split('|')
       .map(name => name.trim())
   )
-  const unknown = /^In this corpus, and not known.*$/m.exec(page)[0]
+  const unknown = /^In this corpus, but not supported.*$/m.exec(page)[0]
   const types = new Set(
     [...page.matchAll(/^\| `([^`]+)`/gm), ...unknown.matchAll(/`([^`]+)`/g)].map(([, type]) => type)
   )

@@ -1,4 +1,4 @@
-// The tour that `npm run demo` makes, with the packages as they were built.
+// `npm run demo`: runs the tour with the built packages.
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 

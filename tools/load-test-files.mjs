@@ -2,8 +2,8 @@ import { createRequire } from 'node:module'
 import { pathToFileURL } from 'node:url'
 
 /**
- * Mocha requires a test file first, and imports it when that fails. Node cannot require TypeScript, so the error that
- * mocha reports is the one of the wrong attempt. Here a file is imported at once: mocha waits for what `require` gives it.
+ * Makes mocha import TypeScript test files directly. By default it tries `require()` first, which fails, and then
+ * reports that failure instead of the file's real error. Mocha awaits the promise that `require()` returns here.
  */
 createRequire(import.meta.url).extensions['.ts'] = (module, file) => {
   module.exports = import(pathToFileURL(file).href).catch(error => {
@@ -11,8 +11,10 @@ createRequire(import.meta.url).extensions['.ts'] = (module, file) => {
   })
 }
 
-/** An error that says which file it is from: not all of them know. */
+/** Adds the file name to an error whose stack lacks it. */
 function named(error, file) {
   if (error instanceof Error && error.stack?.includes(file)) return error
-  return new Error(`${file} does not load: ${error instanceof Error ? error.message : String(error)}`, { cause: error })
+  return new Error(`${file} failed to load: ${error instanceof Error ? error.message : String(error)}`, {
+    cause: error
+  })
 }

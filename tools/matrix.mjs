@@ -1,6 +1,6 @@
 /**
- * Runs the tests with Ceph itself for each release, installing what is missing. `npm run test:matrix -- reef` takes only
- * the releases named, `--short` a few telling tests of each. Ends with a table and `N passed, N failed`.
+ * Runs the tests with real Ceph on each release, and installs missing releases. `npm run test:matrix -- reef` selects
+ * releases; `--short` runs a representative subset. Ends with a table and `N passed, N failed`.
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { forbiddenSkips, formatSkips, sumResults } from './results.mjs'
 import { emptyResults, mocha, node, root } from './workspace.mjs'
 
 const all = ['pacific', 'reef', 'tentacle']
-/** Where a package has such tests. */
+/** Patterns of the test files that start real daemons. */
 const everything = ['test/real/**/*.test.ts', 'test/*/*real.test.ts']
 const whole = {
   maps: everything,
@@ -20,7 +20,7 @@ const whole = {
   cli: everything,
   'test-monitor': everything
 }
-/** A session in each mode, commands, what is watched, the maps of the release, and its own clients. */
+/** Subset: sessions in each mode, commands, subscriptions, the release's maps, and Ceph's own clients. */
 const short = {
   maps: ['test/fsmap/real.test.ts', 'test/osdmap/real.test.ts', 'test/real/mgrmap.test.ts'],
   'mon-client': ['releases', 'sessions', 'pushes'].map(name => `test/real/${name}.test.ts`),
@@ -47,7 +47,7 @@ for (const release of releases) {
     const code = await node([mocha, ...files], { cwd, env })
     const { passed, failed, skipped, notes } = sumResults(directory, [`@cephwire/${name}`])
     const forbidden = forbiddenSkips(skipped, { ...process.env, CEPHWIRE_REQUIRE_CEPH: release })
-    // Nothing at all is a failure too: a file that was renamed, say.
+    // A run without tests is a failure, for example after a file was renamed.
     const failures = Math.max(failed + forbidden.length, code === 0 && passed > 0 ? 0 : 1)
     skips.push(...skipped)
     broken.push(...notes)

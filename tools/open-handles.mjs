@@ -2,9 +2,9 @@ import { ChildProcess } from 'node:child_process'
 import { Socket as DatagramSocket } from 'node:dgram'
 import { Server, Socket } from 'node:net'
 
-/** The sockets, servers and child processes that keep this process alive, as objects. */
+/** Returns the sockets, servers and child processes that keep this process alive. */
 export function openHandles() {
-  // Undocumented and old; process.getActiveResourcesInfo() tells kinds but not which, so it cannot name a culprit.
+  // Undocumented, but process.getActiveResourcesInfo() reports only the types of handles and cannot identify a leak.
   const handles = process._getActiveHandles()
   // A child's pipes go with the child.
   const pipes = new Set(handles.flatMap(handle => (handle instanceof ChildProcess ? handle.stdio : [])))
@@ -18,12 +18,12 @@ export function openHandles() {
   )
 }
 
-/** How many timers keep this process alive. */
+/** Returns the number of timers that keep this process alive. */
 export function openTimers() {
   return process.getActiveResourcesInfo().filter(kind => kind === 'Timeout').length
 }
 
-/** A handle in a few words: what it is and where it leads. */
+/** Describes a handle by its type and its peer or command. */
 export function describeHandle(handle) {
   if (handle instanceof ChildProcess) return `child process ${handle.pid} (${handle.spawnargs.join(' ')})`
   if (handle instanceof Server) return `server listening on ${formatAddress(handle.address())}`

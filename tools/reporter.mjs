@@ -7,9 +7,9 @@ const { Base } = mocha.reporters
 const colour = Base.color
 
 /**
- * A line for each suite, failures in full, skipped tests with their reason, slow ones with their time. A suite or a file
- * without a test counts as skipped: mocha says nothing of those. The counts
- * go to `$CEPHWIRE_TEST_RESULTS/<package>.jsonl`, a line for each run, where tools/test.mjs adds them up.
+ * Mocha reporter that prints one line per suite, failures in full, and slow and skipped tests. A suite or file without
+ * tests counts as skipped, which mocha would not report. Each run appends its counts to
+ * `$CEPHWIRE_TEST_RESULTS/<package>.jsonl`, for tools/test.mjs to add up.
  */
 export default class Reporter extends Base {
   #skipped = []
@@ -28,7 +28,7 @@ export default class Reporter extends Base {
       for (let suite = runnable.parent; suite; suite = suite.parent) this.#failed.add(suite)
     })
     runner.once('end', () => this.#end())
-    // The last word belongs to the exit code: an error after the last test fails the run too.
+    // The exit code decides: an error after the last test also fails the run.
     process.once('exit', code => this.#save(code))
   }
 
@@ -64,11 +64,11 @@ export default class Reporter extends Base {
   }
 }
 
-/** The reason comes from the suite (describeWithCeph sets it) or is what the title says. */
+/** Describes a skipped test. describeWithCeph() stores the reason on the suite. */
 function describeSkip(test) {
   const parents = []
   for (let suite = test.parent; suite; suite = suite.parent) parents.push(suite)
-  // Mocha takes the function of a test whose suite is skipped.
+  // Mocha removes the function of every test in a skipped suite.
   const bodiless = !test.fn && !parents.some(suite => suite.pending)
   const reason =
     parents.find(suite => suite.skipReason)?.skipReason ??
@@ -77,7 +77,7 @@ function describeSkip(test) {
   return { title: test.fullTitle(), reason, ceph }
 }
 
-/** Suites and files without a single test. */
+/** Returns the suites and files that contain no test, as skips. */
 function describeEmpty(root, files) {
   const suitesOf = suite => [suite, ...suite.suites.flatMap(suitesOf)]
   const suites = suitesOf(root).filter(suite => !suite.root && suite.total() === 0)

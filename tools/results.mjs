@@ -25,7 +25,7 @@ export function sumResults(directory, packages) {
   return sum
 }
 
-/** What is never there, by title, and why that is well. */
+/** Suites that are always empty, by title, with the reason why that is acceptable. */
 const allowed = new Map([
   ['ceph-object-corpus: CompatSet', 'the selection has none by itself; those inside of its FSMaps are compared'],
   [
@@ -35,8 +35,8 @@ const allowed = new Map([
 ])
 
 /**
- * The skipped tests that count as failed: all others with `CEPHWIRE_FORBID_SKIPS`, else those of the releases that
- * `CEPHWIRE_REQUIRE_CEPH` names.
+ * Returns the skipped tests that count as failures: all but the allowed ones if `CEPHWIRE_FORBID_SKIPS` is set,
+ * otherwise those of the releases in `CEPHWIRE_REQUIRE_CEPH`.
  */
 export function forbiddenSkips(skipped, { CEPHWIRE_FORBID_SKIPS: all = '', CEPHWIRE_REQUIRE_CEPH: ceph = '' }) {
   if (all !== '') return skipped.filter(({ title }) => !allowed.has(title))

@@ -1,7 +1,7 @@
 /**
- * Connects in other runtimes and in other test runners, with the packages as they are published: without a ceph.conf, and
- * beside that of another cluster. `npm run test:runtimes`; needs npm's registry. Arguments select runtimes by name.
- * Ends with `N passed, N failed`.
+ * `npm run test:runtimes`: connects from other runtimes and test runners with the packed packages, both without a
+ * ceph.conf and with the ceph.conf of another cluster. Needs the npm registry. Arguments select runtimes by name. Ends
+ * with `N passed, N failed`.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -16,7 +16,7 @@ const PROGRAMS = { Jest: 'jest@30', Vitest: 'vitest@4', Bun: 'bun@1', Deno: 'den
 const names = process.argv.slice(2).map(name => name.toLowerCase())
 const isSelected = name => names.length === 0 || names.includes(name.toLowerCase())
 
-/** The same in all of them; `expected` and `options` come from outside. */
+/** Test body that every runtime executes. Its inputs come from the environment. */
 const body = `
   const options = JSON.parse(process.env.OPTIONS)
   const mon = await connect(options)

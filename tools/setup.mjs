@@ -1,6 +1,6 @@
 /**
- * Makes a clone ready, with nothing but Node and npm: `npm ci` when the installed packages are not those of the
- * lock file, and with `build` the packages' dist as well. Says one line for each step, and all when one fails.
+ * Prepares a clone: runs `npm ci` if node_modules is older than the lock file, and builds the packages if the argument
+ * is `build`. Prints one line per step, and the full output of a step that fails.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'

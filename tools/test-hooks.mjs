@@ -5,50 +5,51 @@ import './load-test-files.mjs'
 import { describeHandle, openHandles, openTimers } from './open-handles.mjs'
 
 /**
- * What mocha lets pass and we do not: promises rejected with nobody looking, Node's warnings of a leak, and sockets,
- * servers, child processes and timers that a suite leaves open. It fails the suite in a hook that runs after the
- * suite's own: a failing `afterEach` would end the whole run. (Uncaught exceptions mocha sees by itself.)
+ * Root hooks that fail a suite for unhandled rejections, Node's leak warnings, and leaked sockets, servers, child
+ * processes and timers. The check runs after the suite's own `after` hooks, because a failing `afterEach` would abort
+ * the whole run. Mocha itself reports uncaught exceptions.
  */
 
-// nx asks for colours, which a program that a test starts would mix into the output the test compares.
+// nx sets FORCE_COLOR, which would add escape sequences to the output of child processes that tests compare.
 delete process.env.FORCE_COLOR
 // The program would send its connections to the test clusters through a developer's proxy.
 delete process.env.ALL_PROXY
 delete process.env.all_proxy
 
-// Tests make errors and assertions by the million. Mocha wants stacks of any depth, which are slow: this is what Node has.
+// Mocha removes the stack trace limit, which slows tests that create millions of errors. Restore Node's default.
 Error.stackTraceLimit = 10
-// Chai finds misspelt assertions as they run, which is slow: the types find them before.
+// Chai's proxy detects misspelt assertions at run time and is slow. The type checker finds them already.
 config.useProxy = false
 
-/** A closing socket needs a few turns of the loop, a dying process a few milliseconds. */
-const patience = 1_000
+/** Grace period in milliseconds for sockets to close and processes to exit. */
+const GRACE_PERIOD_MS = 1_000
 
 const leakWarnings = ['MaxListenersExceededWarning', 'TimeoutOverflowWarning', 'TimeoutNegativeWarning']
 
-/** What happened outside the flow of the tests and is not reported yet. */
-const offences = []
+/** Unhandled rejections and warnings that have not been reported yet. */
+const unreported = []
 let current = 'no test'
 
 const record = (what, error) => {
-  offences.push(`${what} in "${current}": ${error instanceof Error ? error.stack : String(error)}`)
+  unreported.push(`${what} in "${current}": ${error instanceof Error ? error.stack : String(error)}`)
 }
 process.on('unhandledRejection', reason => record('unhandled rejection', reason))
 process.on('warning', warning => {
   if (leakWarnings.includes(warning.name)) record(warning.name, warning)
 })
 process.on('exit', () => {
-  if (offences.length === 0) return
-  console.error(`after the last test: ${offences.join('\n')}`)
+  if (unreported.length === 0) return
+  console.error(`after the last test: ${unreported.join('\n')}`)
   process.exitCode = process.exitCode || 1
 })
 
-/** The timers that keep the process alive, but for the one that limits the hook which asks. */
+/** Counts the active timers, except mocha's timeout for the calling hook. */
 const timersOf = hook => openTimers() - (hook.timeout() > 0 ? 1 : 0)
 
-/** Fails when more is open than at the start, naming it; what was once reported is not reported again. */
-async function nothingOpen(hook, known) {
-  const deadline = performance.now() + Math.min(patience, hook.timeout() > 0 ? hook.timeout() / 2 : patience)
+/** Throws if handles or timers are open that were not open at the start. Each leak is reported once. */
+async function assertNoLeaks(hook, known) {
+  const deadline =
+    performance.now() + Math.min(GRACE_PERIOD_MS, hook.timeout() > 0 ? hook.timeout() / 2 : GRACE_PERIOD_MS)
   for (;;) {
     const left = openHandles().filter(handle => !known.handles.has(handle))
     const timers = timersOf(hook) - known.timers
@@ -72,22 +73,23 @@ export const mochaHooks = {
     const known = { handles: new Set(openHandles()), timers: timersOf(this.test) }
     const check = async function () {
       await setTimeout(0)
-      const found = offences.splice(0)
+      const found = unreported.splice(0)
       if (found.length > 0) throw Object.assign(new Error(found.join('\n')), { stack: '' })
-      await nothingOpen(this.test, known)
+      await assertNoLeaks(this.test, known)
     }
     for (const suite of root.suites) suite.afterAll('leaves nothing behind', check)
     root.afterAll('leaves nothing behind', check)
-    // What was left open would keep the process for ever after it was reported. Mocha has set the exit code by then.
+    // A leaked handle would keep the process alive after it was reported. Mocha has set the exit code by then. In watch
+    // mode mocha terminates its workers itself.
     if (process.env.MOCHA_WORKER_ID !== undefined) return
-    root.afterAll('ends', () => void setTimeout(patience, undefined, { ref: false }).then(() => process.exit()))
+    root.afterAll('ends', () => void setTimeout(GRACE_PERIOD_MS, undefined, { ref: false }).then(() => process.exit()))
   },
 
   beforeEach() {
     current = this.currentTest.fullTitle()
   },
 
-  // A rejection counts as unhandled once the microtasks are through: let that happen while its test is current.
+  // A rejection becomes unhandled after the microtask queue drains. Wait for that while its test is still current.
   async afterEach() {
     await setTimeout(0)
   }

@@ -34,7 +34,7 @@ export function selectPackages(names) {
 /** Mocha arguments that exclude the tests which start real Ceph daemons. */
 export const WITHOUT_REAL_CEPH = ['--ignore', '**/real/**', '--ignore', '**/*real.test.ts']
 
-/** An empty directory for the results of a run. */
+/** Creates an empty directory for the results of a run, and returns its path. */
 export function emptyResults(name) {
   const directory = join(root, '.test-results', name)
   rmSync(directory, { recursive: true, force: true })
@@ -42,7 +42,7 @@ export function emptyResults(name) {
   return directory
 }
 
-/** Runs Node with its output shown as it comes; resolves to the exit code. */
+/** Runs Node with inherited output and resolves to the exit code. */
 export async function node(args, options = {}) {
   const env = { ...process.env, NX_DAEMON: 'false', NX_TUI: 'false', ...options.env }
   const child = spawn(process.execPath, args, {
@@ -54,7 +54,7 @@ export async function node(args, options = {}) {
   return code ?? 1
 }
 
-/** The path of nx's own program: no npx, which would look for a newer one. */
+/** Path of the nx executable. npx might download a newer version. */
 export const nx = join(root, 'node_modules/nx/dist/bin/nx.js')
 
 /** Path of the mocha executable. */

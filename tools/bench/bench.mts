@@ -1,10 +1,10 @@
-/** `npm run bench`: how fast this project is beside what others use. */
+/** `npm run bench`: compares the speed of Cephwire with librados and Ceph's command line tools. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { makeDirectory, measure } from './measure.js'
 import { describeMachine, formatTable } from './report.js'
-import { groups } from './works.js'
+import { groups } from './workloads.js'
 import type { Report, Result } from './report.js'
 
 const usage = `npm run bench -- [options]
@@ -42,7 +42,7 @@ const wanted = groups
   }))
   .filter(({ works }) => works.length > 0)
 const before = values.compare === undefined ? undefined : (JSON.parse(readFileSync(values.compare, 'utf8')) as Report)
-// The clusters and the directory go when the process exits.
+// Exit handlers stop the clusters and remove the directory.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
 
 const directory = await makeDirectory(values.checkout)

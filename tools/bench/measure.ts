@@ -7,18 +7,18 @@ import blankTypes from 'ts-blank-space'
 import { startCluster } from '../ceph/index.js'
 import { compare } from './report.js'
 import type { Figure, Result } from './report.js'
-import type { Group, Work } from './works.js'
+import type { Group, Workload } from './workloads.js'
 
 type Figures = Readonly<Partial<Record<Figure, number>>>
 
 const runFile = promisify(execFile)
 
-/** A whole process is over so soon that one alone says little. */
+/** Number of runs of a short-lived process per round. A single run is too noisy. */
 const PROCESSES = 5
 
 /**
- * Makes a temporary directory with the programs that measure. Node finds the built packages of a checkout there. The
- * directory is removed when this process exits.
+ * Creates a temporary directory with the benchmark programs, linked to the built packages of `checkout`. The directory
+ * is removed when this process exits.
  */
 export async function makeDirectory(checkout: string): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), 'cephwire-bench-'))
@@ -34,7 +34,10 @@ export async function makeDirectory(checkout: string): Promise<string> {
   return directory
 }
 
-/** Measures the works of a group in a cluster of its own. @param beside a second directory, whose programs are the others */
+/**
+ * Runs the workloads of a group on a new cluster.
+ * @param beside Directory of a second checkout, whose programs replace the baseline programs.
+ */
 export async function measure(
   { init, prepare, works }: Group,
   rounds: number,
@@ -44,7 +47,7 @@ export async function measure(
   const cluster = await startCluster(init)
   const env = { ...process.env, CEPH_CONF: cluster.conf }
 
-  /** What a program prints as JSON, and how long it has taken from its start to its end. */
+  /** Runs a program and returns the figures that it prints as JSON, plus its wall time. */
   async function run(command: string, cwd = directory): Promise<Figures> {
     const [program, ...args] = command.split(' ')
     const start = performance.now()
@@ -53,9 +56,9 @@ export async function measure(
     return { wall, ...(stdout.startsWith('{') && (JSON.parse(stdout) as Figures)) }
   }
 
-  /** Each program goes first every second time. */
+  /** Runs both programs, alternating which one goes first. */
   async function runBoth(
-    { ours, other, isOwnBaseline }: Work,
+    { ours, other, isOwnBaseline }: Workload,
     turn: number
   ): Promise<readonly [ours: Figures, theirs: Figures]> {
     const runOther = (): Promise<Figures> => (beside === undefined || isOwnBaseline ? run(other) : run(ours, beside))

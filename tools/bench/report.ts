@@ -1,30 +1,32 @@
 import { spawnSync } from 'node:child_process'
 import { cpus } from 'node:os'
 
-/** What a row shows, by the name that programs print it with. Times are in microseconds, `wall` is that of a whole process. */
+/**
+ * Metric of a row, named as the benchmark programs print it. Times are in microseconds; `wall` covers a whole process.
+ */
 export type Figure = 'time' | 'wall' | 'cpu' | 'rate' | 'memory'
 
 /** One row of the table. */
 export interface Result {
   readonly name: string
   readonly figure: Figure
-  /** The program that ours is compared with. */
+  /** Name of the baseline program. */
   readonly other: string
-  /** Medians. */
+  /** Median over all rounds, as is the baseline's figure. */
   readonly ours: number
   readonly theirs: number
-  /** How many times better ours is: the median of the rounds, the least and the most. */
+  /** Speed-up over the baseline: median, minimum and maximum of the rounds. */
   readonly ratio: readonly [median: number, least: number, most: number]
 }
 
-/** What `--json` writes. */
+/** Contents of the file that `--json` writes. */
 export interface Report {
   readonly date: string
   readonly machine: string
   readonly results: readonly Result[]
 }
 
-/** What the figures depend on: `2 x AMD EPYC, Node 20.20.2, Ceph 16.2.15`. */
+/** Describes the machine: `2 x AMD EPYC, Node 20.20.2, Ceph 16.2.15`. */
 export function describeMachine(): string {
   const processors = cpus()
   // Null without Ceph.
@@ -37,10 +39,10 @@ export function describeMachine(): string {
   ].join(', ')
 }
 
-/** The middle one of an odd number. */
+/** Returns the median of an odd number of values. */
 export const median = (numbers: readonly number[]): number => numbers.toSorted((a, b) => a - b)[numbers.length >> 1]!
 
-/** @param rounds figures of ours and of the other program, from the same round: so it does not matter if the machine gets slower */
+/** Summarizes the rounds. Each ratio is taken within one round, so that drift of the machine cancels out. */
 export function compare(
   figure: Figure,
   rounds: readonly (readonly [ours: number, theirs: number])[]
@@ -53,7 +55,7 @@ export function compare(
   }
 }
 
-/** With three digits or more. */
+/** Formats a figure with at least three significant digits. */
 export function formatFigure(value: number, figure: Figure): string {
   const [shown, unit] =
     figure === 'rate'
@@ -69,7 +71,7 @@ export function formatFigure(value: number, figure: Figure): string {
 const formatRatio = ([median, least, most]: Result['ratio']): string =>
   `${median.toFixed(2)} (${least.toFixed(2)}-${most.toFixed(2)})`
 
-/** A table in Markdown, with the ratios of earlier results if there are some. */
+/** Formats the results as a Markdown table, with the ratios of `before` if given. */
 export function formatTable(results: readonly Result[], before?: readonly Result[]): string {
   const rows = results.map(({ name, figure, ours, other, theirs, ratio }) => {
     const earlier = before?.find(result => result.name === name)

@@ -3,14 +3,14 @@ import { join } from 'node:path'
 import type { Plugin } from 'esbuild'
 
 /**
- * The SDK of the Model Context Protocol has a JSON schema library of 290 KB for the answers of users to its questions.
- * `cephwire mcp` asks none.
+ * Stub for the MCP SDK's JSON schema validator (290 KB). The SDK needs it only for elicitation, which `cephwire mcp`
+ * does not use.
  */
-const WITHOUT_QUESTIONS = `
+const WITHOUT_ELICITATION = `
 export { default as process } from 'node:process'
 export class DefaultJsonSchemaValidator {
   getValidator() {
-    throw new Error('This program asks users no questions')
+    throw new Error('This program does not support MCP elicitation')
   }
 }`
 
@@ -19,7 +19,7 @@ export const builtIn: Plugin = {
   name: 'built-in files',
   setup(build) {
     build.onLoad({ filter: /@modelcontextprotocol[\\/]server[\\/]dist[\\/]shimsNode\.mjs$/ }, () => ({
-      contents: WITHOUT_QUESTIONS
+      contents: WITHOUT_ELICITATION
     }))
     build.onLoad({ filter: /observe[\\/]src[\\/]page-files\.ts$/ }, async ({ path }) => {
       const names = ['html', 'css', 'js']

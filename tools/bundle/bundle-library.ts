@@ -12,9 +12,8 @@ interface Manifest {
 }
 
 /**
- * Writes the code of a package into its dist: a file for each entry point of its package.json, and files of what entry
- * points share or import dynamically. What the package depends on stays an import; other people's code that it only
- * needs for the build is put into it, with its licence. The types are tsc's.
+ * Bundles a package into its dist directory: one file per entry point, plus chunks for shared and dynamically imported
+ * code. Dependencies stay imports; third-party devDependencies are inlined, with their licences. tsc emits the types.
  */
 export async function bundleLibrary(directory: string): Promise<void> {
   const manifest = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Manifest
@@ -32,12 +31,12 @@ export async function bundleLibrary(directory: string): Promise<void> {
       bundle: true,
       splitting: true,
       plugins: [builtIn],
-      // A copy of a package elsewhere finds what is built in as well.
+      // Lets a copy of a package outside the workspace resolve the inlined dependencies.
       nodePaths: [join(import.meta.dirname, '../../node_modules')],
       external: Object.keys({ ...dependencies, ...peerDependencies }).flatMap(name => [name, `${name}/*`]),
       metafile: true,
       format: 'esm',
-      // The source itself is in the package.
+      // The maps omit the sources, which are published in the package.
       sourcemap: true,
       sourcesContent: false,
       logLevel: 'warning'
@@ -51,9 +50,9 @@ export async function bundleLibrary(directory: string): Promise<void> {
 }
 
 /**
- * Gives classes their names back, because errors are named after them: esbuild writes `var Reader = class _Reader {` for a
- * class that speaks of itself. Exported functions get theirs, too: two modules may each have a `connect`. The option
- * keepNames would also name each closure, each time that it is made.
+ * Restores the names of classes and exported functions. Errors are named after their class, and esbuild writes `var
+ * Reader = class _Reader {` for a class that refers to itself; it also renames one of two functions called `connect`.
+ * The keepNames option is too slow, because it names every closure at creation.
  */
 export function named(code: string): string {
   const name = (what: string, name: string): string => `Object.defineProperty(${what}, "name", { value: "${name}" });`

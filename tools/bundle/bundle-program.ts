@@ -9,19 +9,19 @@ import type { Chunk } from './chunk.js'
 
 const root = join(import.meta.dirname, '../..')
 
-/** What runs whatever is asked. */
+/** Entry module, loaded by every command. */
 const MAIN = 'packages/cli/src/main.ts'
-/** What all commands run that connect. */
+/** Module loaded by every command that connects. */
 const CLIENT = 'packages/cli/src/client.ts'
-/** What a command of the cluster needs: it shares one file. Everything else is in files of its own. */
+/** Modules that a monitor command needs. They share one file; all other commands have their own files. */
 const SESSION = [CLIENT, 'packages/cli/src/commands/mon-command.ts']
 
 export interface Program {
-  /** Content by path in the directory of the bundle. */
+  /** File contents by path within the bundle directory. */
   readonly files: ReadonlyMap<string, string>
   /**
-   * The modules that are loaded with those that are imported dynamically, with main.ts, and the bytes that are left of
-   * each; all by their paths in the repository.
+   * Returns the bundled size in bytes of each module that main.ts and the dynamically imported `entries` load. Modules
+   * are named by their path in the repository.
    */
   modulesOf(entries: readonly string[]): ReadonlyMap<string, number>
 }
@@ -32,7 +32,7 @@ export const common = {
   legalComments: 'none'
 } as const satisfies TransformOptions
 
-/** Splits the program at each import(), as an ES module: a CommonJS bundle cannot be split. */
+/** Splits the program at each import(). The format is ESM because esbuild cannot split CommonJS. */
 const splitOptions = {
   ...common,
   absWorkingDir: root,
@@ -43,20 +43,20 @@ const splitOptions = {
   write: false,
   metafile: true,
   outdir: 'bundle',
-  // `module` is what esbuild has by default: packages then come without what is not used of them.
+  // `module` is esbuild's default condition. It selects the builds that can be tree-shaken.
   conditions: ['@cephwire/source', 'module'],
-  // It does the same wherever it is: it uses no package that happens to be there.
+  // The bundle must not resolve packages that happen to be installed next to it.
   define: { 'import.meta.url': 'importMetaUrl' },
   logLevel: 'silent',
   plugins: [builtIn]
 } as const satisfies BuildOptions
 
-/** Bundles the source of the command line: no package has to be built for it. */
+/** Bundles the command line from source. No package needs to be built first. */
 export async function bundleProgram(): Promise<Program> {
   try {
     return await program()
   } finally {
-    // A process of its own, which would live as long as this one.
+    // Stops esbuild's service process, which would otherwise live as long as this process.
     await stop()
   }
 }
@@ -82,15 +82,15 @@ async function program(): Promise<Program> {
   }
 }
 
-/** The modules of a chunk, with their bytes in its code. */
+/** Returns the size in bytes of each module in a chunk. */
 function sizesOf(code: string): readonly (readonly [module: string, bytes: number])[] {
   const parts = code.split('//! ').slice(1)
   return parts.map(part => [part.slice(0, part.indexOf('\n')), part.length])
 }
 
 /**
- * CommonJS, which Node starts sooner; V8's compiled code can be kept of it, of ES modules it cannot. For those who read a
- * stack, names stay, lines are short, and comments say where code is from.
+ * Converts a chunk to CommonJS, which starts faster and, unlike ESM, can use V8's code cache. Names, short lines and
+ * source comments are kept so that stack traces stay readable.
  */
 async function toCommonJs(text: string): Promise<string> {
   const { code } = await transform(
@@ -109,8 +109,8 @@ async function toCommonJs(text: string): Promise<string> {
 }
 
 /**
- * Chunks hand each other values. esbuild would put two getters in front of each name, for each use of it. No module changes
- * what it has exported, and chunks have no cycles.
+ * Replaces esbuild's two getters per imported name by plain values. This is safe because no module reassigns an export
+ * and chunks have no cycles.
  */
 function withPlainBindings(chunk: string): string {
   const imported = (_: string, names: string, from: string): string =>
@@ -120,7 +120,10 @@ function withPlainBindings(chunk: string): string {
   return chunk.replace(/^import \{([^}]*)\} from ("\.\/[^"]+");/gm, imported).replace(/^export \{([^}]*)\};/m, exported)
 }
 
-/** The chunks of each file. The first is what the others are there for: once it has run, compiled code is worth keeping. */
+/**
+ * Groups the chunks by output file. The first chunk of a file is its main one: the code cache is saved after it has
+ * run.
+ */
 function groupsOf(chunks: ReadonlyMap<string, Chunk>): ReadonlyMap<string, readonly string[]> {
   const groups = new Map<string, readonly string[]>()
   const left = new Set(chunks.keys())
@@ -149,7 +152,7 @@ function fileOf(
       .replace(/\brequire\("\.\/([\w.-]+)"\)/g, (_, to: string) => `require("./${places.get(to)!}#${to}")`)
     return `${JSON.stringify(name)}(exports, require, module, importMetaUrl) {\n"use strict";\n${code}}`
   })
-  // Latin-1 is the quickest to read. What esbuild leaves as it is stands in comments and regular expressions.
+  // V8 parses Latin-1 fastest. Other characters remain only in comments and regular expressions.
   const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
   return `module.exports = {\n${chunks.join(',\n')}\n}\n`.replace(/[\u0080-\uffff]/g, escape)
 }

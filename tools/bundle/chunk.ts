@@ -1,15 +1,15 @@
 import { basename } from 'node:path'
 import type { Metafile } from 'esbuild'
 
-/** A file that esbuild makes of modules which are always needed together. */
+/** Output file of esbuild, with modules that are always loaded together. */
 export interface Chunk {
   /** `decode-ZN4BZWNW.js` */
   readonly name: string
-  /** The module that is imported dynamically, or the program's first; undefined for what several share. */
+  /** Entry module or dynamically imported module of the chunk; undefined for a shared chunk. */
   readonly entry: string | undefined
-  /** Those whose code it has. */
+  /** Modules in the chunk. */
   readonly modules: readonly string[]
-  /** Chunks that are loaded with it, by name. */
+  /** Names of the statically imported chunks. */
   readonly imports: readonly string[]
 }
 
@@ -26,7 +26,7 @@ export function chunksOf({ outputs }: Metafile): ReadonlyMap<string, Chunk> {
   return new Map(chunks.map(chunk => [chunk.name, chunk]))
 }
 
-/** The chunks of entries and all that is loaded with them. */
+/** Returns the chunks of `entries` and their transitive imports. */
 export function closure(chunks: ReadonlyMap<string, Chunk>, entries: readonly string[]): ReadonlySet<Chunk> {
   const found = new Set<Chunk>()
   const visit = (chunk: Chunk): void => {

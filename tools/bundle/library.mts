@@ -1,4 +1,4 @@
-/** Makes the code of a package, from source: `nx run @cephwire/codec:bundle`. */
+/** Bundles one library from source: `nx run @cephwire/codec:bundle`. */
 import { resolve } from 'node:path'
 import { bundleLibrary } from './index.js'
 

@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The licences of other people's packages among modules, with what they ask to be kept. */
+/** Returns the licence texts and notices of the third-party packages among `modules`. */
 export function licensesOf(root: string, modules: readonly string[]): string {
   const packages = new Set(
     modules.map(module => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(module)?.[0]).filter(path => path !== undefined)

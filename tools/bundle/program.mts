@@ -1,4 +1,4 @@
-/** Makes packages/cephwire/bundle from source: `nx build cephwire`. */
+/** Builds packages/cephwire/bundle from source: `nx build cephwire`. */
 import { join } from 'node:path'
 import { bundleProgram, writeProgram } from './index.js'
 

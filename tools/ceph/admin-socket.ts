@@ -1,14 +1,14 @@
 import { createConnection } from 'node:net'
 
 /**
- * Asks a daemon through its admin socket, as `ceph --admin-daemon` does but without starting an interpreter.
- * A request is JSON and a zero byte; the reply is its length, a big-endian u32, and then text.
+ * Sends a command to a daemon's admin socket, like `ceph --admin-daemon` but without starting Python. The request is
+ * NUL-terminated JSON; the reply is a big-endian u32 length followed by text.
  */
 export function askAdminSocket(path: string, command: Record<string, unknown>, timeout = 5_000): Promise<string> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
     const socket = createConnection({ path })
-    socket.setTimeout(timeout, () => socket.destroy(new Error(`${path} did not answer in ${timeout} ms`)))
+    socket.setTimeout(timeout, () => socket.destroy(new Error(`${path} did not reply within ${timeout} ms`)))
     socket.on('data', (chunk: Buffer) => chunks.push(chunk))
     socket.once('error', reject)
     socket.once('connect', () => socket.write(`${JSON.stringify(command)}\0`))
@@ -16,7 +16,7 @@ export function askAdminSocket(path: string, command: Record<string, unknown>, t
       const reply = Buffer.concat(chunks)
       const length = reply.length < 4 ? -1 : reply.readUInt32BE(0)
       if (length === reply.length - 4) resolve(reply.toString('utf8', 4))
-      else reject(new Error(`${path} sent ${reply.length} bytes, not a whole reply`))
+      else reject(new Error(`${path} sent a truncated reply of ${reply.length} bytes`))
     })
   })
 }

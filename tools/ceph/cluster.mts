@@ -1,5 +1,5 @@
 /**
- * Starts a real cluster and keeps it until SIGINT or SIGTERM, for trying things by hand:
+ * Starts a real cluster and runs it until SIGINT or SIGTERM, for manual testing:
  *
  *   node --conditions=@cephwire/source --import @cephwire/tools/typescript tools/ceph/cluster.mts \
  *     --release pacific --monitors 3 --auth cephx --set 'ms_cluster_mode = secure'
@@ -22,7 +22,7 @@ const { values } = parseArgs({
 
 function oneOf<T extends string>(option: string, value: string, allowed: readonly T[]): T {
   const found = allowed.find(name => name === value)
-  if (found === undefined) throw new Error(`--${option} is one of ${allowed.join(', ')}`)
+  if (found === undefined) throw new Error(`--${option} must be one of ${allowed.join(', ')}`)
   return found
 }
 

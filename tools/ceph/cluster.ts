@@ -10,27 +10,27 @@ import { Home } from './home.js'
 import { Monitor } from './monitor.js'
 import { freePorts } from './ports.js'
 import type { Daemon, Finished, RunOptions } from './process.js'
-import { endWithUs, mustRun, removeDirectory, run } from './process.js'
+import { killOnExit, mustRun, removeDirectory, run } from './process.js'
 import type { Program, Release } from './releases.js'
 import { cephInstalled, inside, prepareRoot } from './releases.js'
 import { until } from './until.js'
 
-/** What kind of cluster to start; everything has a default. */
+/** Options of {@link startCluster}. */
 export interface ClusterInit {
-  /** `pacific`, the packages of the host, unless said. */
+  /** Default: `pacific`, the host's packages. */
   readonly release?: Release
-  /** 3 unless said. */
+  /** Number of monitors. Default: 3. */
   readonly monitors?: number
   readonly auth?: 'cephx' | 'none'
-  /** Of every key in the keyring; `aes256k` needs tentacle. Unless said, what the release makes by itself. */
+  /** Type of all keys in the keyring; `aes256k` requires Tentacle. Default: the release's default. */
   readonly keyType?: 'aes' | 'aes256k'
-  /** Whether the monitors have addresses of msgr2, too; true unless said. */
+  /** Whether the monitors also listen on msgr2. Default: true. */
   readonly msgr2?: boolean
-  /** More lines for [global], in the daemons' ceph.conf and in the clients'. */
+  /** Additional [global] options for the daemons and the clients. */
   readonly settings?: Readonly<Record<string, string>>
-  /** One manager, `mgr.x`. */
+  /** Whether to start a manager, `mgr.x`. */
   readonly mgr?: boolean
-  /** How many OSDs, which keep their objects in memory. */
+  /** Number of OSDs. They use memstore. */
   readonly osds?: number
 }
 
@@ -38,13 +38,13 @@ export interface ClusterInit {
 export interface Cluster {
   readonly release: Release
   readonly fsid: string
-  /** Everything the cluster writes lies in this directory of the host. */
+  /** Host directory with all files of the cluster. */
   readonly dir: string
   /** ceph.conf for a client on the host. */
   readonly conf: string
   /** The keyring of client.admin and of the monitors, on the host. */
   readonly keyring: string
-  /** All monitors as ceph.conf's `mon_host` names them. */
+  /** Value of `mon_host` for all monitors. */
   readonly monHost: string
   /** client.admin's key in base64. */
   readonly adminKey: string
@@ -55,26 +55,30 @@ export interface Cluster {
   ceph: (args: readonly string[], options?: RunOptions) => Promise<Finished>
   /** Runs this release's `rados` against the cluster; `-` for a file is the input or the output. */
   rados: (args: readonly string[], options?: RunOptions) => Promise<Finished>
-  /** The same for `rbd`. */
+  /** Runs this release's `rbd` against the cluster. */
   rbd: (args: readonly string[], options?: RunOptions) => Promise<Finished>
-  /** Starts a program in Python that finds python3-rados of this release, and a ceph.conf as its argument. */
+  /** Starts a Python program with this release's python3-rados. Its argument is the path of ceph.conf. */
   python: (program: string) => ChildProcessByStdio<Writable, Readable, null>
   /**
-   * Ends a daemon of `daemons` and starts it again. SIGTERM, unless said, ends it in order, so that an OSD keeps what it has
-   * in memory.
+   * Restarts a daemon of `daemons`. The default, SIGTERM, shuts it down cleanly, so that a memstore OSD keeps its data.
    */
   restart: (name: string, signal?: 'SIGTERM' | 'SIGKILL') => Promise<void>
-  /** Adds one more monitor to the running cluster, with the next letter for a name; resolves before its quorum. */
+  /** Adds a monitor, named by the next letter, to the running cluster. Resolves before it joins the quorum. */
   addMonitor: () => Promise<Monitor>
-  /** Replaces the stores of all monitors by new ones with the same fsid, monmap and keys. None may run. */
-  makeStoresAnew: () => Promise<void>
-  /** Resolves when these monitors, all unless said, are the quorum. */
+  /** Recreates the stores of all monitors with the same fsid, monmap and keys. All monitors must be stopped. */
+  recreateStores: () => Promise<void>
+  /** Resolves when the named monitors (default: all) form the quorum. */
   waitForQuorum: (names?: readonly string[], timeout?: number) => Promise<void>
-  /** Ends the daemons started here and removes the directory; a second call does nothing. */
+  /**
+   * Runs `work` while the named monitors form the quorum, and runs it again if they held an election meanwhile. On a
+   * busy machine a late lease can start an election at any time, and an electing monitor closes its client sessions.
+   */
+  betweenElections: <T>(names: readonly string[], work: () => Promise<T>) => Promise<T>
+  /** Stops all daemons and removes the directory. Idempotent. */
   stop: () => Promise<void>
 }
 
-/** Starts a real cluster on 127.0.0.1 and resolves when all its monitors are the quorum. */
+/** Starts a real cluster on 127.0.0.1 and resolves when all its monitors are in quorum. */
 export async function startCluster(init: ClusterInit = {}): Promise<Cluster> {
   const release = init.release ?? 'pacific'
   const programs: Program[] = ['ceph-mon', 'ceph']
@@ -91,7 +95,7 @@ export async function startCluster(init: ClusterInit = {}): Promise<Cluster> {
       return cluster
     } catch (error) {
       await cluster.stop()
-      // Somebody else may have taken a port since it was found free.
+      // Another process may have taken a port since it was found free.
       if (attempt === 3 || !/Address already in use|unable to bind/i.test(String(error))) throw error
     }
   }
@@ -133,7 +137,7 @@ class RealCluster implements Cluster {
   async start(init: ClusterInit): Promise<void> {
     await Promise.all([this.#makeKeyring(init.keyType), this.#makeMonmap()])
     await Promise.all(this.monitors.map(monitor => this.#makeStore(monitor, 'monmap')))
-    // From the highest rank down: whoever calls an election already knows the rest, so one round decides it.
+    // Highest rank first: the monitor that calls the election then sees all others, so one round decides it.
     for (const monitor of [...this.monitors].reverse()) await monitor.start()
     await this.waitForQuorum()
     const { mgr = false, osds = 0 } = init
@@ -148,7 +152,8 @@ class RealCluster implements Cluster {
     // Files in the cluster's directory have another path in a chroot.
     const words = args.map(word => word.replace(this.#home.host, this.#home.inner))
     const finished = await run(this.#home.command('rados', ...words), options)
-    // `rados --striper` of Pacific sometimes crashes while it exits, when its work is done. What it said before counts.
+    // Pacific's `rados --striper` sometimes crashes at exit, after its work is done. Only the output before the crash
+    // counts.
     const crash = finished.stderr.search(/\*\*\* Caught|terminate called|pure virtual/)
     if (crash < 0 || !args.includes('--striper')) return finished
     const stderr = finished.stderr.slice(0, crash)
@@ -160,7 +165,7 @@ class RealCluster implements Cluster {
   }
 
   python(program: string): ChildProcessByStdio<Writable, Readable, null> {
-    // Where Ceph's own programs in Python find librados, whichever Python comes first.
+    // The directory where Ceph's own Python programs find librados, whichever Python is first in PATH.
     const [command, ...args] = inside(this.release, [
       '/usr/bin/python3',
       '-c',
@@ -168,7 +173,7 @@ class RealCluster implements Cluster {
       `${this.#home.inner}/daemons.conf`
     ])
     const child = spawn(command!, args, { stdio: ['pipe', 'pipe', 'inherit'] })
-    endWithUs(child)
+    killOnExit(child)
     return child
   }
 
@@ -183,7 +188,7 @@ class RealCluster implements Cluster {
     const monitor = new Monitor(this.#home, monitorName(this.monitors.length), { v2, v1 })
     const monmap = `monmap.${monitor.name}`
     await mustRun(this.#home.command('ceph', 'mon', 'getmap', '-o', `${this.#home.inner}/${monmap}`))
-    // With an address of its own it asks the others to be taken in: `ceph mon add` of some releases takes no addrvec.
+    // With public_addrv the monitor joins by itself. In some releases `ceph mon add` accepts no addrvec.
     appendFileSync(join(this.dir, 'daemons.conf'), `[mon.${monitor.name}]\npublic_addrv = ${monitor.addrvec}\n`)
     mkdirSync(join(this.dir, `mon.${monitor.name}`))
     await this.#makeStore(monitor, monmap)
@@ -192,7 +197,7 @@ class RealCluster implements Cluster {
     return monitor
   }
 
-  async makeStoresAnew(): Promise<void> {
+  async recreateStores(): Promise<void> {
     for (const monitor of this.monitors) {
       const store = join(this.dir, `mon.${monitor.name}`)
       rmSync(store, { recursive: true })
@@ -214,10 +219,6 @@ class RealCluster implements Cluster {
     await until(`quorum of ${names.join(', ')}`, quorate, { timeout, log })
   }
 
-  /**
-   * Runs `work` while the named monitors form the quorum, and runs it again if they held an election meanwhile. On a
-   * busy machine a late lease starts an election at any time, and an electing monitor closes its client sessions.
-   */
   async betweenElections<T>(names: readonly string[], work: () => Promise<T>): Promise<T> {
     const members = this.monitors.filter(monitor => names.includes(monitor.name))
     const states = async (): Promise<string> => {

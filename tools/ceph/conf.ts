@@ -1,28 +1,28 @@
-/** What ceph.conf is written from. */
+/** Inputs of the generated ceph.conf. */
 export interface ConfInit {
   readonly fsid: string
   /** Monitors' names, in the order of `monHost`. */
   readonly names: readonly string[]
   readonly monHost: string
   readonly auth: 'cephx' | 'none'
-  /** The cluster's directory as the reader of this file sees it. */
+  /** Cluster directory, as seen by the process that reads the file. */
   readonly dir: string
   readonly settings: Readonly<Record<string, string>>
 }
 
-/** The ceph.conf of a client on the host. */
+/** Returns the ceph.conf for a client on the host. */
 export function clientConf(init: ConfInit): string {
   return section(init, common(init))
 }
 
-/** Modules of managers that no test needs, of all releases: those that are not always on, without iostat. */
+/** Manager modules that no test needs: all optional modules of all releases, except iostat. */
 const unusedModules = [
   ...['alerts', 'cephadm', 'cli_api', 'dashboard', 'diskprediction_local', 'feedback', 'hello', 'influx', 'insights'],
   ...['k8sevents', 'localpool', 'mds_autoscaler', 'mirroring', 'nfs', 'osd_perf_query', 'osd_support', 'prometheus'],
   ...['restful', 'rgw', 'rook', 'selftest', 'smb', 'snap_schedule', 'stats', 'telegraf', 'test_orchestrator', 'zabbix']
 ]
 
-/** The ceph.conf of the daemons and of Ceph's own tools: every path lies in the cluster's directory. */
+/** Returns the ceph.conf for the daemons and Ceph's tools. Every path is inside the cluster directory. */
 export function daemonConf(init: ConfInit): string {
   const { dir } = init
   const global = section(init, [
@@ -37,30 +37,30 @@ export function daemonConf(init: ConfInit): string {
     ['mon_data', `${dir}/mon.$id`],
     ['mgr_data', `${dir}/mgr.$id`],
     ['osd_data', `${dir}/osd.$id`],
-    // Nothing here outlives a test, so a crowded disk is no reason to warn.
+    // The data does not outlive the test, so low disk space is no reason for a health warning.
     ['mon_data_avail_warn', '1'],
     ['mon_data_avail_crit', '0'],
     ['mon_allow_pool_delete', 'true'],
-    // As every cluster since 14.2.20 should be: a client reclaims its global_id with its ticket or not at all.
+    // The recommended setting since 14.2.20: a client can reclaim its global_id only with its ticket.
     ['auth_allow_insecure_global_id_reclaim', 'false'],
-    // On the loopback an answer that takes a second will not come: waiting five makes starting slow.
+    // The default of five seconds makes start-up slow, and is not needed on loopback.
     ['mon_election_timeout', '1'],
-    // A change waits up to a second for more of them, which is most of the time that a test's commands take.
+    // By default Paxos batches changes for up to a second, which would dominate the time of a test's commands.
     ['paxos_propose_interval', '0.05'],
     ['paxos_min_wait', '0.01'],
-    // A manager loads each module that it finds, which takes most of its start. A setting of '' lets it load all.
+    // Loading modules takes most of a manager's start-up time. Set mgr_disabled_modules to '' to load all.
     ['mgr_initial_modules', 'iostat'],
     ['mgr_disabled_modules', unusedModules.join(',')],
     ['mgr_tick_period', '1'],
-    // All have the same clock: what seems to differ is the time that a busy machine takes.
+    // All daemons share one clock. Apparent skew is scheduling delay on a busy machine.
     ['mon_clock_drift_allowed', '10'],
     // One host with OSDs that keep their objects in memory.
     ['osd_objectstore', 'memstore'],
     ['memstore_device_bytes', '268435456'],
     ['osd_crush_chooseleaf_type', '0'],
     ['osd_pool_default_size', '1'],
-    // The autoscaler splits pools after a minute, in the middle of whatever test runs then. In Pacific a placement group
-    // with one copy may come out of that as `laggy`, and never answers again.
+    // The autoscaler splits PGs after a minute, in the middle of a test. In Pacific a PG with one replica may then stay
+    // `laggy` and never reply again.
     ['osd_pool_default_pg_autoscale_mode', 'off']
   ])
   return global + QUIET_CLIENTS
@@ -80,7 +80,7 @@ function common(init: ConfInit): [string, string][] {
   ]
 }
 
-/** A setting of the caller's takes the place of ours. */
+/** Formats the [global] section. The caller's settings override the defaults. */
 function section(init: ConfInit, ours: readonly (readonly [string, string])[]): string {
   const lines = Object.entries({ ...Object.fromEntries(ours), ...init.settings })
   return ['[global]', ...lines.map(([option, value]) => `${option} = ${value}`), ''].join('\n')

@@ -13,8 +13,8 @@ interface Owner {
   readonly daemons: Map<string, Daemon>
 }
 
-/** Milliseconds between two questions whether a daemon is ready. */
-const INTERVAL = 50
+/** Polling interval in milliseconds while a daemon starts. */
+const POLL_INTERVAL_MS = 50
 
 /** Starts `mgr.x` and OSDs at the same time. Resolves when the manager is active and the OSDs are up. */
 export async function startDaemons(owner: Owner, home: Home, wanted: { mgr: boolean; osds: number }): Promise<void> {
@@ -22,7 +22,7 @@ export async function startDaemons(owner: Owner, home: Home, wanted: { mgr: bool
   try {
     const starts = [startOsds(owner, home, shell, wanted.osds)]
     if (wanted.mgr) starts.push(startManager(owner, home, shell))
-    // All have to end before the cluster can be stopped: a daemon that starts later would stay.
+    // Wait for every start to settle: a daemon that starts after the cluster was stopped would leak.
     for (const result of await Promise.allSettled(starts)) if (result.status === 'rejected') throw result.reason
   } finally {
     await shell.end()
@@ -33,10 +33,10 @@ async function startManager(owner: Owner, home: Home, shell: Shell): Promise<voi
   const keyring = await makeKey(home, shell, 'mgr.x', "mon 'allow profile mgr' osd 'allow *' mds 'allow *'")
   start(owner, home, 'mgr.x', 'ceph-mgr', '-i', 'x', '--keyring', keyring)
   const active = async (): Promise<boolean> => (await shell.ask('mgr stat'))['available'] === true
-  await until('mgr.x is active', active, { interval: INTERVAL, log: () => home.logTail('mgr.x') })
+  await until('mgr.x is active', active, { interval: POLL_INTERVAL_MS, log: () => home.logTail('mgr.x') })
 }
 
-/** The OSDs keep their objects in memory. */
+/** Starts memstore OSDs. */
 async function startOsds(owner: Owner, home: Home, shell: Shell, count: number): Promise<void> {
   const ids = Array.from({ length: count }, (_, id) => id)
   const starts = ids.map(async id => {
@@ -50,7 +50,7 @@ async function startOsds(owner: Owner, home: Home, shell: Shell, count: number):
   for (const result of await Promise.allSettled(starts)) if (result.status === 'rejected') throw result.reason
   const up = async (): Promise<boolean> => (await shell.ask('osd stat'))['num_up_osds'] === count
   const log = (): string => ids.map(id => home.logTail(`osd.${id}`)).join('\n')
-  await until(`${count} OSDs are up`, up, { interval: INTERVAL, log })
+  await until(`${count} OSDs are up`, up, { interval: POLL_INTERVAL_MS, log })
 }
 
 function start(owner: Owner, home: Home, name: string, program: string, ...options: readonly string[]): void {
@@ -58,7 +58,7 @@ function start(owner: Owner, home: Home, name: string, program: string, ...optio
   owner.daemons.set(name, new Daemon(command, join(home.host, 'log', `${name}.out`)))
 }
 
-/** Makes the daemon's directory and, in it, its keyring. Returns the keyring's path as daemons see it. */
+/** Creates the daemon's data directory and keyring. Returns the keyring's path as the daemon sees it. */
 async function makeKey(home: Home, shell: Shell, entity: string, caps: string): Promise<string> {
   mkdirSync(join(home.host, entity))
   const [{ key }] = (await shell.ask(`auth get-or-create ${entity} ${caps}`)) as unknown as [{ key: string }]

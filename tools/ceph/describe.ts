@@ -2,11 +2,11 @@ import type { Suite } from 'mocha'
 import type { Program, Release } from './releases.js'
 import { cephInstalled, requiredReleases } from './releases.js'
 
-/** What a suite needs of the real Ceph. */
+/** Ceph release and programs that a suite requires. */
 export interface CephNeeds {
-  /** `pacific`, the packages of the host, unless said. */
+  /** Default: `pacific`, the host's packages. */
   readonly release?: Release
-  /** `ceph-mon` unless said. */
+  /** Default: `ceph-mon`. */
   readonly programs?: readonly Program[]
 }
 
@@ -17,8 +17,8 @@ export interface CephSuite extends Suite {
 }
 
 /**
- * mocha's `describe` for tests with real daemons. Where they are not installed the suite is skipped aloud, or
- * fails when `CEPHWIRE_REQUIRE_CEPH` names the release. Starting a cluster takes seconds: tests get three minutes, which only a fault uses up.
+ * Declares a suite that starts real daemons. If they are not installed, the suite is reported as skipped, or fails if
+ * `CEPHWIRE_REQUIRE_CEPH` names the release. The timeout is generous, because only a failing test reaches it.
  */
 export function describeWithCeph(title: string, needs: CephNeeds, define: (this: Suite) => void): void {
   const release = needs.release ?? 'pacific'
@@ -29,7 +29,7 @@ export function describeWithCeph(title: string, needs: CephNeeds, define: (this:
   } else if (requiredReleases().includes(release)) {
     describe(title, () => {
       it(`needs ${missing} (${release})`, () => {
-        throw new Error(`${reason}, and CEPHWIRE_REQUIRE_CEPH asks for it`)
+        throw new Error(`${reason}, and CEPHWIRE_REQUIRE_CEPH requires it`)
       })
     })
   } else {

@@ -5,17 +5,17 @@ import { rememberDirectory } from './process.js'
 import type { Release } from './releases.js'
 import { inside, releaseRoot } from './releases.js'
 
-/** A cluster's fresh directory, which has two names when the release lives in a chroot. */
+/** Temporary directory of a cluster. It has two paths if the release runs in a chroot. */
 export class Home {
   readonly release: Release
-  /** As this process sees it. */
+  /** Path on the host. */
   readonly host: string
-  /** As the daemons see it. */
+  /** Path as the daemons see it. */
   readonly inner: string
 
   constructor(release: Release) {
     const root = releaseRoot(release)
-    // The path of a unix socket has 107 bytes: a long TMPDIR would leave too few for the admin sockets.
+    // A Unix socket path is limited to 107 bytes. A long TMPDIR would leave too few for the admin sockets.
     const temporary = root === '/' && tmpdir().length < 60 ? tmpdir() : join(root, 'tmp')
     this.release = release
     this.host = mkdtempSync(join(temporary, 'cephwire-'))
@@ -24,12 +24,12 @@ export class Home {
     for (const name of ['run', 'log', 'crash']) mkdirSync(join(this.host, name))
   }
 
-  /** The command line of a daemon or tool of this cluster. */
+  /** Returns the argv that runs a daemon or tool of this cluster. */
   command(program: string, ...args: readonly string[]): string[] {
     return inside(this.release, [program, '-c', `${this.inner}/daemons.conf`, ...args])
   }
 
-  /** The last lines a daemon wrote, for error messages. */
+  /** Returns the last lines of a daemon's log, for error messages. */
   logTail(name: string, lines = 15): string {
     const tails = [`${name}.out`, `${name}.log`].map(file => {
       const path = join(this.host, 'log', file)

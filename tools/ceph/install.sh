@@ -27,7 +27,7 @@ release=$1
 inside() { if [ -z "$root" ]; then "$@"; else chroot "$root" "$@"; fi; }
 installed() { inside sh -c 'for p in ceph-mon ceph ceph-mgr ceph-osd ceph-mds; do command -v $p || exit 1; done' >/dev/null 2>&1; }
 
-# Runs quietly; shows what the command said only when it fails.
+# Runs a command, and shows its output only if it fails.
 quietly() {
   local log
   log=$(mktemp)
@@ -58,10 +58,10 @@ make_chroot() {
   # A mirror may be a snapshot whose Release file has expired, sid's most of all: that is no reason to refuse it.
   # (debootstrap itself does not look at the date.)
   echo 'Acquire::Check-Valid-Until "false";' >"$root/etc/apt/apt.conf.d/99-old-release-file"
-  # Nothing is started in the chroot by its packages.
+# Prevents packages from starting services in the chroot.
   printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d"
   chmod +x "$root/usr/sbin/policy-rc.d"
-  # Which the script of ceph-mds takes for granted.
+# The postinst script of ceph-mds expects this directory.
   mkdir -p "$root/run/ceph"
   # For the packages' scripts now and for the daemons later.
   for name in proc dev; do mountpoint -q "$root/$name" || mount --bind "/$name" "$root/$name"; done

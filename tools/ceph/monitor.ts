@@ -4,13 +4,13 @@ import type { Home } from './home.js'
 import { Daemon } from './process.js'
 import { until } from './until.js'
 
-/** Where a monitor listens with one version of the messenger. */
+/** Address of a monitor for one messenger version. */
 export interface MonitorAddr {
   readonly host: string
   readonly port: number
 }
 
-/** What `mon_status` says, as far as tests read it. */
+/** Fields of `mon_status` that tests read. */
 export interface MonStatus {
   readonly name: string
   readonly rank: number
@@ -20,7 +20,7 @@ export interface MonStatus {
   readonly [field: string]: unknown
 }
 
-/** One real monitor that a test can end, stop and start. */
+/** Real ceph-mon process that a test can kill, pause and restart. */
 export class Monitor {
   readonly name: string
   readonly v2: MonitorAddr
@@ -37,13 +37,13 @@ export class Monitor {
     this.v1 = { host: '127.0.0.1', port: ports.v1 }
   }
 
-  /** Its addresses as ceph.conf and monmaptool write them. */
+  /** Addresses in the notation of ceph.conf and monmaptool. */
   get addrvec(): string {
     const v1 = `v1:${this.v1.host}:${this.v1.port}`
     return this.#msgr2 ? `[v2:${this.v2.host}:${this.v2.port},${v1}]` : `[${v1}]`
   }
 
-  /** The running process, or 0. */
+  /** Process id, or 0 if the monitor is not running. */
   get pid(): number {
     return this.running ? this.#daemon!.pid : 0
   }
@@ -52,7 +52,7 @@ export class Monitor {
     return this.#daemon?.running ?? false
   }
 
-  /** Starts the process and resolves when it answers on its admin socket; the quorum may come later. */
+  /** Starts the process and resolves when its admin socket replies. The monitor may join the quorum later. */
   async start(): Promise<void> {
     if (this.running) return
     const command = this.#home.command('ceph-mon', '-i', this.name, '-f')
@@ -60,35 +60,35 @@ export class Monitor {
     await until(`mon.${this.name} answers`, () => this.answers(), { log: () => this.logTail() })
   }
 
-  /** Ends the process, at once unless a gentler signal is named, and resolves when it is gone. */
+  /** Sends `signal` to the process and resolves when it has exited. */
   async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     await this.#daemon?.end(signal)
   }
 
-  /** Stops the process as a hung machine would: its connections stay open and silent. */
+  /** Suspends the process with SIGSTOP. Its connections stay open, as those of a hung host do. */
   pause(): void {
     this.#daemon?.signal('SIGSTOP')
   }
 
-  /** Lets a paused process run on. */
+  /** Resumes a paused process. */
   resume(): void {
     this.#daemon?.signal('SIGCONT')
   }
 
-  /** Asks the monitor itself, past any client, over its admin socket. */
+  /** Sends a command to the monitor's admin socket. */
   async admin(prefix: string, args: Record<string, unknown> = {}): Promise<unknown> {
     const path = join(this.#home.host, 'run', `mon.${this.name}.asok`)
     return JSON.parse(await askAdminSocket(path, { ...args, prefix, format: 'json' }))
   }
 
-  /** The monitor's own view of the quorum. */
+  /** Returns the monitor's `mon_status`. */
   async status(): Promise<MonStatus> {
     return (await this.admin('mon_status')) as MonStatus
   }
 
   /**
-   * Whether it belongs to a quorum of so many and serves clients: a new cluster's first maps come a moment after
-   * its first quorum, and until then a monitor turns clients away with EBUSY.
+   * Returns whether the monitor is in a quorum of `count` members and serves clients. A new cluster commits its first
+   * maps shortly after its first quorum, and rejects clients with EBUSY until then.
    */
   async inQuorumOf(count: number): Promise<boolean> {
     if (!this.running) return false
@@ -102,13 +102,13 @@ export class Monitor {
     }
   }
 
-  /** The end of its log. */
+  /** Returns the last lines of the monitor's log. */
   logTail(): string {
     return this.#home.logTail(`mon.${this.name}`)
   }
 
   private async answers(): Promise<boolean> {
-    if (!this.running) throw new Error(`mon.${this.name} ended while it started\n${this.logTail()}`)
+    if (!this.running) throw new Error(`mon.${this.name} exited during start-up\n${this.logTail()}`)
     return await this.status().then(
       () => true,
       () => false

@@ -6,8 +6,8 @@ import { once } from 'node:events'
 const host = '127.0.0.1'
 
 /**
- * Finds ports on which nobody listens. They lie below the range from which the kernel takes ports for outgoing
- * connections, because a monitor that is killed must find its own port free again when it starts.
+ * Finds free ports below the ephemeral range, so that no outgoing connection takes the port of a killed monitor before
+ * it restarts.
  */
 export async function freePorts(count: number): Promise<number[]> {
   const servers: Server[] = []

@@ -3,14 +3,14 @@ import { spawn } from 'node:child_process'
 import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { once } from 'node:events'
 
-/** What a finished program left: its exit code (128 + n when signal n ended it) and output. */
+/** Exit code (128 + n for signal n) and output of a program. */
 export interface Finished {
   readonly code: number
   readonly stdout: Buffer
   readonly stderr: string
 }
 
-/** Bytes for the program's standard input, the milliseconds it may take, and variables beside those of this process. */
+/** Options of {@link run}: stdin, timeout in milliseconds, and additional environment variables. */
 export interface RunOptions {
   readonly input?: Uint8Array | undefined
   readonly timeout?: number | undefined
@@ -20,18 +20,18 @@ export interface RunOptions {
 }
 
 const living = new Set<ChildProcess>()
-/** To wait without a turn of the event loop. */
+/** Cell for `Atomics.wait()`, which sleeps without yielding to the event loop. */
 const nothing = new Int32Array(new SharedArrayBuffer(4))
 const directories = new Set<string>()
 
-// The last resort: a test run that ends without stopping its clusters leaves neither daemons nor data.
+// Last resort: a test run that exits without stopping its clusters leaves neither daemons nor data.
 process.on('exit', () => {
   for (const child of living) child.kill('SIGKILL')
   for (const directory of directories) rmSync(directory, { recursive: true, force: true })
 })
 
-/** Ends the child when this process exits. */
-export function endWithUs(child: ChildProcess): void {
+/** Kills the child when this process exits. */
+export function killOnExit(child: ChildProcess): void {
   living.add(child)
   const gone = (): void => void living.delete(child)
   child.once('exit', gone).once('error', gone)
@@ -48,17 +48,18 @@ export function removeDirectory(directory: string): void {
   directories.delete(directory)
 }
 
-/** Runs a program to its end. */
+/** Runs a program to completion. */
 export async function run(command: readonly string[], options: RunOptions = {}): Promise<Finished> {
   const env = { ...process.env, ...options.env }
   const child = spawn(command[0]!, command.slice(1), { stdio: ['pipe', 'pipe', 'pipe'], env })
-  endWithUs(child)
+  killOnExit(child)
   const stdout: Buffer[] = []
   const stderr: Buffer[] = []
   child.stdout.on('data', (chunk: Buffer) => stdout.push(chunk))
   if (options.closeStdout === true) child.stdout.destroy()
   child.stderr.on('data', (chunk: Buffer) => stderr.push(chunk))
   // A program that does not read its input ends before all of it is written.
+  /** A program may exit without reading all of its stdin. */
   child.stdin.on('error', () => undefined)
   child.stdin.end(options.input)
   const timer = setTimeout(() => child.kill('SIGKILL'), options.timeout ?? 60_000)
@@ -70,7 +71,7 @@ export async function run(command: readonly string[], options: RunOptions = {}):
   }
 }
 
-/** Runs a program to its end and throws when it fails. */
+/** Runs a program to completion and throws if it fails. */
 export async function mustRun(command: readonly string[], options: RunOptions = {}): Promise<Finished> {
   const finished = await run(command, options)
   if (finished.code !== 0) {
@@ -85,18 +86,18 @@ export async function mustRun(command: readonly string[], options: RunOptions = 
 export class Daemon {
   readonly #child: ChildProcess
   readonly #exited: Promise<void>
-  /** Starts another one like it. */
+  /** Starts a new daemon with the same arguments. */
   readonly again: () => Daemon
 
   constructor(command: readonly string[], output: string) {
     this.again = () => new Daemon(command, output)
     const out = openSync(output, 'a')
-    // setpriv makes the kernel end the daemon when this process is killed before its exit handler can run.
+    // setpriv makes the kernel kill the daemon if this process is killed before its exit handler can run.
     const guard = existsSync('/usr/bin/setpriv') ? ['/usr/bin/setpriv', '--pdeathsig', 'KILL'] : []
     const [program, ...args] = [...guard, ...command]
     this.#child = spawn(program!, args, { stdio: ['ignore', out, out], detached: true })
     closeSync(out)
-    endWithUs(this.#child)
+    killOnExit(this.#child)
     this.#exited = new Promise(resolve => this.#child.once('exit', () => resolve()).once('error', () => resolve()))
   }
 
@@ -108,7 +109,7 @@ export class Daemon {
     return living.has(this.#child)
   }
 
-  /** Sends a signal. After SIGSTOP the daemon stands still: on a busy machine its threads go on for a moment. */
+  /** Sends a signal. After SIGSTOP, waits until all threads have stopped, which takes a moment on a busy machine. */
   signal(signal: NodeJS.Signals): void {
     if (!this.running) return
     this.#child.kill(signal)
@@ -116,7 +117,10 @@ export class Daemon {
     while (signal === 'SIGSTOP' && runs()) Atomics.wait(nothing, 0, 0, 1)
   }
 
-  /** Ends it: SIGCONT first, since a stopped process acts on nothing but SIGKILL; SIGKILL if it takes too long. */
+  /**
+   * Terminates the daemon, with SIGKILL after a grace period. Sends SIGCONT first, since a stopped process handles no
+   * signal.
+   */
   async end(signal: NodeJS.Signals = 'SIGTERM', patience = 5_000): Promise<void> {
     this.signal(signal)
     this.signal('SIGCONT')

@@ -14,20 +14,20 @@ export type Program = 'ceph' | 'ceph-mon' | 'ceph-mgr' | 'ceph-osd' | 'ceph-mds'
 /** Every release, oldest first. */
 export const releases: readonly Release[] = ['pacific', 'reef', 'tentacle']
 
-/** Where the file system of a release begins: `/` for the host, the chroot's directory for the others. */
+/** Returns the root directory of a release: `/` for the host, otherwise its chroot. */
 export function releaseRoot(release: Release): string {
   if (release === 'pacific') return '/'
   return join(process.env['CEPH_RELEASES_DIR'] ?? '/var/lib/ceph-releases', release)
 }
 
-/** Whether tests can run this program of the release here. Chroots need root. */
+/** Returns whether this program of the release can run here. Chroots require root. */
 export function cephInstalled(release: Release = 'pacific', program: Program = 'ceph-mon'): boolean {
   if (release !== 'pacific' && process.getuid?.() !== 0) return false
   const directories = release === 'pacific' ? (process.env['PATH'] ?? '').split(':') : ['usr/bin', 'usr/sbin']
   return directories.some(directory => isExecutable(join(releaseRoot(release), directory, program)))
 }
 
-/** The installed releases and their versions, as in `{ pacific: '16.2.15' }`. */
+/** Returns the version of each installed release: `{ pacific: '16.2.15' }`. */
 export function cephReleases(): Partial<Record<Release, string>> {
   const found: Partial<Record<Release, string>> = {}
   for (const release of releases) {
@@ -40,23 +40,23 @@ export function cephReleases(): Partial<Record<Release, string>> {
   return found
 }
 
-/** The releases that tests run against: `CEPHWIRE_RELEASES`, or the host's. */
+/** Returns the releases to test: those in `CEPHWIRE_RELEASES`, or the host's. */
 export function releasesUnderTest(): Release[] {
   return parseReleases(process.env['CEPHWIRE_RELEASES'] ?? 'pacific')
 }
 
-/** The releases whose absence is a failure, from `CEPHWIRE_REQUIRE_CEPH`; `1` means the host's. */
+/** Returns the releases in `CEPHWIRE_REQUIRE_CEPH`, whose absence is a failure. `1` means the host's. */
 export function requiredReleases(): Release[] {
   const value = process.env['CEPHWIRE_REQUIRE_CEPH'] ?? ''
   return value === '1' ? ['pacific'] : parseReleases(value)
 }
 
-/** The command line that runs a program of the release. */
+/** Returns the argv that runs a program of the release. */
 export function inside(release: Release, command: readonly string[]): string[] {
   return release === 'pacific' ? [...command] : ['chroot', releaseRoot(release), ...command]
 }
 
-/** Ceph's daemons read /proc and /dev: binds them into a chroot, once. */
+/** Bind-mounts /proc and /dev into the chroot, if they are not mounted yet. Ceph's daemons need both. */
 export function prepareRoot(release: Release): void {
   if (release === 'pacific') return
   for (const name of ['proc', 'dev']) {

@@ -1,15 +1,15 @@
 import type { ChildProcess } from 'node:child_process'
 import { spawn } from 'node:child_process'
-import { endWithUs } from './process.js'
+import { killOnExit } from './process.js'
 
 /**
- * One `ceph` that takes a command a line, and answers in JSON. A `ceph` for each command would need a third of a second
- * of a core each time, which the daemons that are just starting need more.
+ * Interactive `ceph` process that reads one command per line and replies in JSON. Starting `ceph` for each command
+ * would cost a third of a CPU second each time, while the daemons are starting.
  */
 export class Shell {
   readonly #child: ChildProcess
   readonly #closed: Promise<void>
-  /** What `fsid` answers: it follows each command, so its answer says that the one before has ended. */
+  /** Output of `fsid`, which is sent after each command to mark the end of its output. */
   readonly #mark: string
   #stdout = ''
   #stderr = ''
@@ -23,20 +23,23 @@ export class Shell {
       stdio: ['pipe', 'pipe', 'pipe'],
       env: { ...process.env, PYTHONUNBUFFERED: '1' }
     })
-    endWithUs(this.#child)
+    killOnExit(this.#child)
     this.#mark = JSON.stringify({ fsid })
     this.#child.stdout!.setEncoding('utf8').on('data', (text: string) => {
       this.#stdout += text
       this.#changed()
     })
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => (this.#stderr += text))
-    // A program that has ended reads nothing; `ask` reports that it has.
+    // Writes fail after `ceph` has exited; `ask()` reports the exit.
     this.#child.stdin!.on('error', () => undefined)
     this.#closed = new Promise(resolve => this.#child.once('error', () => resolve()).once('close', () => resolve()))
     void this.#closed.then(() => this.#changed())
   }
 
-  /** The answer to one command; an empty object if there is none. Throws what `ceph` says when the command fails. */
+  /**
+   * Runs a command and returns its JSON output, or an empty object. Throws with the stderr of `ceph` if the command
+   * fails.
+   */
   async ask(line: string): Promise<Record<string, unknown>> {
     const answer = this.#last.then(() => this.#ask(line))
     this.#last = answer.catch(() => undefined)
@@ -53,7 +56,7 @@ export class Shell {
     this.#child.stdin!.write(`${line}\nfsid\n`)
     while (!this.#stdout.includes(this.#mark)) {
       if (this.#child.exitCode !== null || this.#child.signalCode !== null) {
-        throw new Error(`ceph ended before it answered ${line}: ${this.#stderr}`)
+        throw new Error(`ceph exited before it replied to ${line}: ${this.#stderr}`)
       }
       await new Promise<void>(resolve => (this.#changed = resolve))
     }

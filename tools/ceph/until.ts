@@ -1,19 +1,19 @@
 import { setTimeout } from 'node:timers/promises'
 
-/** How long `until` waits, how often it looks, and what it adds to its error. */
+/** Options of {@link until}: timeout and polling interval in milliseconds, and a log to append to the error. */
 export interface UntilOptions {
   readonly timeout?: number
   readonly interval?: number
   readonly log?: () => string
 }
 
-/** Polls until the condition holds; throws what it was waiting for and the log when it does not come about. */
+/** Polls until the condition holds. On timeout, throws an error with `what` and the log. */
 export async function until(what: string, holds: () => Promise<boolean>, options: UntilOptions = {}): Promise<void> {
   const timeout = options.timeout ?? 60_000
   const deadline = performance.now() + timeout
   while (!(await holds())) {
     if (performance.now() > deadline) {
-      throw new Error(`waited ${timeout} ms in vain: ${what}\n${options.log?.() ?? ''}`)
+      throw new Error(`Timed out after ${timeout} ms waiting for: ${what}\n${options.log?.() ?? ''}`)
     }
     await setTimeout(options.interval ?? 25)
   }

@@ -1,7 +1,7 @@
 import { argumentsOf, commandsOf, repeats } from './signatures.js'
 import type { Argument, Command, MergedArgument } from './signatures.js'
 
-/** TypeScript: an interface with the arguments of each command. */
+/** Generates the TypeScript interface with the arguments of each command. */
 export function argumentTypes(answers: ReadonlyMap<string, string>): string {
   const releases = [...answers.keys()]
   const lines = commandsOf(answers).flatMap(command => {
@@ -30,7 +30,7 @@ function commentOf({ releases, ofModule, deprecated }: Command, all: readonly st
   return facts.length === 0 ? '' : `/** ${facts.join(' ')} */`
 }
 
-/** `Not in Pacific.`; empty for what all these releases have. */
+/** Returns a note such as `Not in Pacific.`, or '' if all releases have the item. */
 function availability(releases: readonly string[], all: readonly string[]): string {
   const missing = all.filter(release => !releases.includes(release))
   const names = missing.map(name => name[0]!.toUpperCase() + name.slice(1))

@@ -15,10 +15,10 @@ import type { Argument, MergedArgument } from './signatures.js'
   Then ! if some release wants it, and * if it takes several values.
 */
 
-/** Every monitor answers it, and none describes it. */
+/** Every monitor accepts this command, but none describes it. */
 const DESCRIBE = '?get_command_descriptions'
 
-/** TypeScript: the signatures that all releases agree on, as one text. */
+/** Generates the TypeScript table of the signatures that are common to all releases. */
 export function signatureTable(answers: ReadonlyMap<string, string>): string {
   const common = commandsOf(answers).filter(({ releases, ofManager }) => releases.length === answers.size && !ofManager)
   const lines = common.map(command =>

@@ -5,9 +5,9 @@ export interface Argument {
   readonly type: string
   readonly n?: string
   readonly req?: boolean | string
-  /** Words with bars between them. */
+  /** Choices, separated by `|`. */
   readonly strings?: string
-  /** `least` or `least|greatest` */
+  /** `min` or `min|max` */
   readonly range?: string
   readonly goodchars?: string
 }
@@ -15,7 +15,7 @@ export interface Argument {
 interface Description {
   readonly sig: readonly (string | Argument)[]
   readonly flags: number
-  /** Caps that it needs: `r`, `rw`, … */
+  /** Required caps: `r`, `rw`, … */
   readonly perm: string
   /** `mgr` for modules of the manager, `osd`, … */
   readonly module: string
@@ -27,18 +27,18 @@ interface Signature {
   readonly args: readonly Argument[]
 }
 
-/** A command with all its signatures: of several releases, and of one release if that has several. */
+/** Command with its signatures from all releases. One release may have several. */
 export interface Command {
   readonly prefix: string
-  /** Releases that have it, the oldest first. */
+  /** Releases that have the command, oldest first. */
   readonly releases: readonly string[]
   readonly signatures: readonly Signature[]
   readonly deprecated: boolean
-  /** It executes nothing. */
+  /** Whether the command needs only read caps. */
   readonly readOnly: boolean
-  /** The manager runs it, not the monitors. */
+  /** Whether the manager executes the command. */
   readonly ofManager: boolean
-  /** Of a module of the manager: a release may have it even if its manager could not load the module. */
+  /** Whether a manager module provides the command. A release may have it even if the module failed to load. */
   readonly ofModule: boolean
 }
 
@@ -47,13 +47,13 @@ const OBSOLETE = 2
 const DEPRECATED = 4
 const MGR = 8
 
-/** The manager's and the monitors' commands that only `ceph` itself understands. */
+/** Commands that daemons describe but only the `ceph` program implements. */
 const ofThePrograms: ReadonlySet<string> = new Set(['tell'])
 
 /**
- * Puts the commands of several releases together, without those that are obsolete.
+ * Merges the commands of several releases, and drops the obsolete ones.
  *
- * @param answers what monitors answered to get_command_descriptions, by release, the oldest first
+ * @param answers Output of `get_command_descriptions` by release, oldest first.
  */
 export function commandsOf(answers: ReadonlyMap<string, string>): readonly Command[] {
   const found = new Map<string, { signatures: Signature[]; flags: number; module: string; readOnly: boolean }>()
@@ -81,17 +81,17 @@ export function commandsOf(answers: ReadonlyMap<string, string>): readonly Comma
     }))
 }
 
-/** An argument with what all signatures of a command say about it. */
+/** Argument of a command, merged over all its signatures. */
 export interface MergedArgument {
   readonly name: string
-  /** One for each signature that has it. */
+  /** Declaration in each signature that has the argument. */
   readonly forms: readonly Argument[]
   readonly releases: readonly string[]
-  /** Whether some signature wants it. */
+  /** Whether any signature requires the argument. */
   readonly everRequired: boolean
-  /** Whether all signatures want it. */
+  /** Whether all signatures require the argument. */
   readonly alwaysRequired: boolean
-  /** Whether all signatures have it. */
+  /** Whether all signatures have the argument. */
   readonly everywhere: boolean
 }
 

@@ -4,7 +4,7 @@ import { build, stop } from 'esbuild'
 /** Returns false for an example whose name marks it as requiring Node: `05-packed.node.ts`. */
 export const runsInBrowser = (name: string): boolean => !name.endsWith('.node.ts')
 
-/** A module with all that it imports, as a script for browsers. */
+/** Bundles a module and its imports into a browser script. */
 export async function bundleForBrowser(module: URL): Promise<string> {
   try {
     const { outputFiles } = await build({
@@ -25,16 +25,14 @@ export async function bundleForBrowser(module: URL): Promise<string> {
 }
 
 /**
- * Runs a module as a browser does: bundled, and without anything of Node, such as `Buffer` and `process`.
- *
- * @returns what it prints
+ * Runs a bundled module without Node's globals, such as `Buffer` and `process`, and returns the values that it logs.
  */
 export async function printedInBrowser(module: URL): Promise<unknown[]> {
   const script = await bundleForBrowser(module)
   const values: unknown[] = []
   const print = (...more: unknown[]): void => void values.push(...more)
   const console = { log: print, table: print }
-  // TypeScript knows it only with the types of a browser.
+  // Its type is declared only in the DOM library.
   const WebAssembly: unknown = Reflect.get(globalThis, 'WebAssembly')
   const globals = { TextDecoder, TextEncoder, WebAssembly, console }
   await runInContext(`(async () => {\n${script}\n})()`, createContext(globals))

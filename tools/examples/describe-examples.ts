@@ -3,13 +3,15 @@ import { expect } from 'chai'
 import { printedInBrowser, runsInBrowser } from './browser.js'
 import { documentsOf, packagesOf, programsOf } from './programs.js'
 
-/** What an example prints: every value that it gives to console.log, in one row, or a check of them. */
+/** Expected output by example: all values passed to console.log, or a function that checks them. */
 export type ExampleOutput = Readonly<Record<string, readonly unknown[] | ((printed: readonly unknown[]) => void)>>
 
 export interface ExampleOptions {
   /** Whether the examples also run in a browser. */
   readonly browser?: boolean
-  /** What they find in their environment. A function, because a cluster starts after the tests were defined. */
+  /**
+   * Returns the environment of the examples. It is a function because the cluster starts after the tests are declared.
+   */
   readonly env?: () => Readonly<Record<string, string>>
 }
 
@@ -19,10 +21,10 @@ interface Manifest {
 }
 
 /**
- * Asserts that the files of a package's examples/ are the programs of its README.md and REFERENCE.md, and that those with an output print
- * it. Programs that need packages which this one does not know are the business of packages/cli/test/documents.test.ts.
+ * Declares tests that the files in a package's examples/ equal the programs in its README.md and REFERENCE.md, and
+ * print the expected output. Programs that need higher layers run in packages/cli/test/real/documents.test.ts.
  *
- * @param test the URL of a file in the package's test/
+ * @param test URL of a file in the package's test/ directory.
  */
 export function describeExamples(
   test: string,
@@ -35,33 +37,33 @@ export function describeExamples(
   const programs = programsOf(documentsOf(new URL('../', test)))
 
   describe('examples/', () => {
-    it('has what is said to print something', () => {
+    it('every example with an expected output exists', () => {
       expect(names).to.include.members(Object.keys(output))
     })
 
-    it('has every program of the documents', () => {
+    it('every program in the documents has an example file', () => {
       const { name, dependencies = {} } = JSON.parse(read(new URL('../package.json', test))) as Manifest
       const known = new Set([name, ...Object.keys(dependencies)])
       const ours = programs.filter(program => ourPackages(program).every(name => known.has(name)))
       expect(names.map(name => read(new URL(name, folder)))).to.include.members(ours)
     })
 
-    it('are numbered in the order in which the documents show them', () => {
+    it('examples are numbered in the order of the documents', () => {
       const steps = names.filter(name => /^\d/.test(name)).map(name => programs.indexOf(read(new URL(name, folder))))
       expect(steps).to.deep.equal(steps.toSorted((a, b) => a - b))
     })
 
     for (const name of names) {
       const file = new URL(name, folder)
-      it(`${name} stands in a document as it is`, () => {
+      it(`example ${name} appears verbatim in a document`, () => {
         expect(programs).to.include(read(file))
       })
       const expected = output[name]
       if (expected === undefined) continue
       const check = typeof expected === 'function' ? expected : equals(expected)
-      it(`${name} prints what the document says`, async () => check(await printed(file, env())))
+      it(`example ${name} prints the documented output`, async () => check(await printed(file, env())))
       if (browser && runsInBrowser(name)) {
-        it(`${name} prints the same in a browser`, async () => check(await printedInBrowser(file)))
+        it(`example ${name} prints the same output in a browser`, async () => check(await printedInBrowser(file)))
       }
     }
   })
@@ -75,7 +77,7 @@ const equals =
   (printed: readonly unknown[]): void =>
     void expect(printed).to.deep.equal(expected)
 
-/** Runs a module and gives what it prints. */
+/** Runs a module and returns the values that it logs. */
 async function printed(module: URL, env: Readonly<Record<string, string>>): Promise<unknown[]> {
   const { log, table } = console
   const before = Object.keys(env).map(name => [name, process.env[name]] as const)

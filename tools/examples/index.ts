@@ -1,4 +1,4 @@
-/** The programs that stand in documents: each is run, so that they work as printed. */
+/** Helpers that run the programs in the documents as printed. */
 export { describeExamples } from './describe-examples.js'
 export type { ExampleOptions, ExampleOutput } from './describe-examples.js'
 export { documentsOf, installedBy, packagesOf, programsOf, runProgram } from './programs.js'

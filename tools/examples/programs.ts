@@ -4,23 +4,23 @@ import { existsSync, readFileSync } from 'node:fs'
 import { strip } from '../typescript/strip.mjs'
 import type { ChildProcess } from 'node:child_process'
 
-/** What a package says of itself: README.md, and REFERENCE.md if it has one. */
+/** Returns a package's README.md, followed by its REFERENCE.md if there is one. */
 export function documentsOf(directory: URL): string {
   const files = ['README.md', 'REFERENCE.md'].map(name => new URL(name, directory)).filter(file => existsSync(file))
   return files.map(file => readFileSync(file, 'utf8')).join('\n')
 }
 
-/** The programs of a document: its blocks of TypeScript. */
+/** Returns the TypeScript code blocks of a document. */
 export function programsOf(markdown: string): readonly string[] {
   return [...markdown.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, text]) => text!)
 }
 
-/** The packages that a program imports, such as `@cephwire/codec`. */
+/** Returns the packages that a program imports, such as `@cephwire/codec`. */
 export function packagesOf(program: string): readonly string[] {
   return [...program.matchAll(/from '((?:@[\w-]+\/)?[\w-]+)(?=['/])/g)].map(([, name]) => name!)
 }
 
-/** The packages that a document has its reader install. */
+/** Returns the packages in a document's `npm install` lines. */
 export function installedBy(markdown: string): readonly string[] {
   const lines = markdown.matchAll(/npm install ([^\n`#]+)/g)
   return [...lines].flatMap(([, words]) => words!.split(' ').filter(word => !word.startsWith('-')))
@@ -28,18 +28,18 @@ export function installedBy(markdown: string): readonly string[] {
 
 export interface RunningProgram {
   readonly child: ChildProcess
-  /** Resolves when it has ended. */
+  /** Resolves when the process has exited. */
   readonly ended: Promise<{ readonly code: number | null; readonly stdout: string; readonly stderr: string }>
 }
 
-/** Runs a program in a process of its own, with the source of our packages. */
+/** Runs a program in a child process, against the sources of the workspace packages. */
 export function runProgram(
   program: string,
   { args = [], env = {} }: { readonly args?: readonly string[]; readonly env?: Readonly<Record<string, string>> } = {}
 ): RunningProgram {
   const flags = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--input-type=module']
   const child = spawn(process.execPath, [...flags, '--eval', strip(program), '--', 'program.mjs', ...args], {
-    // Here the packages are found.
+    // The workspace packages resolve from this directory.
     cwd: import.meta.dirname,
     env: { ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'pipe']

@@ -1,8 +1,6 @@
 import { appendFileSync } from 'node:fs'
 
-/**
- * Notes a figure that a test has measured, in a few words: `npm run reliability` shows it. Otherwise this does nothing.
- */
+/** Records a measurement for the table of `npm run reliability`. Does nothing in other runs. */
 export function measured(figure: string): void {
   const file = process.env['CEPHWIRE_MEASURED']
   if (file !== undefined && file !== '') appendFileSync(file, `${figure}\n`)

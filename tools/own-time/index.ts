@@ -1,22 +1,22 @@
 import { performance } from 'node:perf_hooks'
 
 /**
- * Begins to count the time of this process: what it computes, and how long it waits with nothing to do. What other
- * processes take of the machine does not count, so that a test can say how long something may take.
+ * Starts a timer that counts this process's CPU time and idle time, but not the time for which it is preempted. Time
+ * limits in tests then hold on a busy machine.
  *
- * @returns tells the milliseconds so far
+ * @returns A function that returns the elapsed milliseconds.
  */
 export function ownTime(): () => number {
   const [start, cpu, loop] = [performance.now(), process.cpuUsage(), performance.eventLoopUtilization()]
   return () => {
     const { user, system } = process.cpuUsage(cpu)
     const { idle } = performance.eventLoopUtilization(loop)
-    // The time of the processor has other threads in it, which collect garbage at the same time.
+    // CPU time includes the concurrent garbage collector threads.
     return idle + Math.min((user + system) / 1000, performance.now() - start - idle)
   }
 }
 
-/** Milliseconds that {@link standardWork} takes on the machine for which the tests have their limits. */
+/** Duration of {@link standardWork} in milliseconds on the reference machine. */
 const STANDARD_MILLIS = 18
 const ROUNDS = 10
 
@@ -29,8 +29,8 @@ function standardWork(): number {
 }
 
 /**
- * How many times longer this machine takes at the moment than the one for which the tests have their limits; at least 1.
- * A processor that others use at the same time is slower even by its own count.
+ * Returns how many times slower this machine currently is than the reference machine, at least 1. Contention inflates
+ * even the CPU time of a process.
  */
 export function slowness(): number {
   let least = Infinity
@@ -43,7 +43,7 @@ export function slowness(): number {
 }
 
 /**
- * How long something may take in which Ceph has a part: as long as said on a quiet machine, and five times that where `CI` is
- * set, since tests of other packages and proofs share the processors there.
+ * Scales a time limit that includes work of Ceph's daemons: five times as long in CI, where other suites share the
+ * CPUs.
  */
 export const patience = (millis: number): number => millis * (process.env['CI'] === undefined ? 1 : 5)

@@ -19,7 +19,7 @@ interface CorpusObject {
   readonly file: string
 }
 
-/** What came of the objects of a cell. */
+/** Decoding results of the objects in one table cell. */
 interface Tally {
   refused: number
   decoded: number
@@ -31,7 +31,7 @@ type Verdict = keyof Tally
 const [corpus] = process.argv.slice(2)
 if (corpus === undefined) throw new Error('Expected the folder of a copy of ceph-object-corpus')
 
-/** Structs that begin with something else than their struct_v. */
+/** Structs whose encoding does not begin with struct_v. */
 const unversioned: ReadonlySet<string> = new Set([
   'CephXChallengeBlob',
   'CephXRequestHeader',
@@ -75,7 +75,7 @@ function findObjects(root: string): CorpusObject[] {
   })
 }
 
-/** The struct_v at the head of an object; that of both sections of an osdmap; the version of a message. */
+/** Returns the struct_v of an object, those of both sections of an osdmap, or the version of a message. */
 function structV(type: string, bytes: Buffer): string {
   if (unversioned.has(type)) return '-'
   if (messages.has(type)) return String(bytes.readUInt16LE(20))
@@ -85,7 +85,7 @@ function structV(type: string, bytes: Buffer): string {
   return `${version} (${bytes[6]!}, ${bytes[12 + bytes.readUInt32LE(8)]!})`
 }
 
-/** What came of each file. */
+/** Returns the decoding result of each file. */
 async function verdicts(type: string, files: readonly string[]): Promise<ReadonlyMap<string, Verdict>> {
   const { stderr } = await cephwire('decode', '--check', type, ...files)
   const lines = stderr.trimEnd().split('\n')
@@ -154,25 +154,25 @@ const unknown = [...new Set(unknownObjects.map(({ type }) => type))].sort(natura
 
 const text = `# Compatibility
 
-What releases of Ceph wrote, and what \`cephwire decode --check\` makes of it.
-\`tools/programs/compatibility.mts\` prints this page.
+Results of \`cephwire decode --check\` on objects that each Ceph release encoded.
+\`tools/programs/compatibility.mts\` generates this page.
 
 Corpus ${fingerprint}: of ${found.length - unknownObjects.length} objects, ${total.same + total.decoded} decode with every byte
-accounted for, and ${total.same} of these encode to the bytes that they were, for a peer of their time.
+accounted for, and ${total.same} of these re-encode to identical bytes with the features of their release.
 
-- \`12\`: so many objects with this struct_v are from this release, and all encode to the same bytes.
-- \`12 read\`: they decode; what is encoded is a newer version, or has other bytes where a field has no meaning any more.
-- \`12 refused\`: they do not decode.
-- Of an osdmap and its increments, struct_v is followed by that of the section for clients and that of the section for
-  OSDs, of a message it is the version of its header. A dash stands for structs without one.
+- \`12\`: the release has 12 objects with this struct_v, and all re-encode to identical bytes.
+- \`12 read\`: the objects decode, but re-encode as a newer version or with other bytes in obsolete fields.
+- \`12 refused\`: the objects do not decode.
+- For osdmaps and incrementals, struct_v is followed by the versions of the client section and the OSD section. For
+  messages it is the header version. A dash marks a struct without a version.
 
 ${row(['struct', 'struct_v', ...releases])}
 ${row(['---', '---', ...releases.map(() => '---')])}
 ${rows.join('\n')}
 
-Known, and not in this corpus: ${names(absent)}.
+Supported, but not in this corpus: ${names(absent)}.
 
-In this corpus, and not known: ${names(unknown)}.
+In this corpus, but not supported: ${names(unknown)}.
 `
 const style = await resolveConfig(import.meta.filename)
 process.stdout.write(await format(text, { ...style, parser: 'markdown' }))

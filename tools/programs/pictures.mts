@@ -24,10 +24,10 @@ const folder = join(root, 'docs/pictures')
 const HOSTS = 3
 const OSDS = 6
 const pools = ['volumes', 'vms', 'backups']
-/** Milliseconds until numbers are no longer those of the start. */
+/** Milliseconds until the statistics have settled after start-up. */
 const SETTLE = 10_000
 
-/** Three hosts of two OSDs each, three pools that somebody uses, and one OSD that has failed. */
+/** Sets up three hosts with two OSDs each, three pools under load, and one failed OSD. */
 async function prepare(cluster: Cluster): Promise<() => Promise<void>> {
   const ceph = async (line: string): Promise<void> => {
     const { code, stderr } = await cluster.ceph(line.split(' '))
@@ -44,7 +44,7 @@ async function prepare(cluster: Cluster): Promise<() => Promise<void>> {
     await ceph(`osd pool create ${pool} 32`)
     await ceph(`osd pool application enable ${pool} rbd`)
   }
-  // What is written stays in memory.
+  // memstore keeps all written data in memory.
   const filled = pools.map(pool => bench(pool, '2', 'write', '-b', '65536', '--no-cleanup'))
   await Promise.all(filled.map(ended))
   await cluster.daemons.get('osd.4')!.end('SIGKILL')
@@ -69,7 +69,7 @@ async function photographTop({ conf, keyring }: Cluster): Promise<void> {
   const node = [process.execPath, '--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
   const tmux = new Tmux(size, [...node, '-c', conf, '-k', keyring, 'top'])
   try {
-    // The rates of a pool are there.
+    // Wait until a pool shows I/O rates.
     await until(() => tmux.screen().some(line => /^volumes .*\dk?$/.test(line)))
     await sleep(SETTLE)
     writeFileSync(join(folder, 'top.svg'), terminalSvg(tmux.colouredScreen(), size.columns))

@@ -18,9 +18,9 @@ import type { MonClient } from '@cephwire/mon-client'
 const directory = join(import.meta.dirname, '../../packages/commands')
 const recorded = (release: string): string => join(directory, 'descriptions', `${release}.json.gz`)
 
-/** Modules that are there to test the manager. */
+/** Modules that exist only to test the manager. */
 const forTests: readonly string[] = ['hello', 'selftest', 'test_orchestrator']
-/** Modules start one after the other. Milliseconds without a new command after which all have started. */
+/** Milliseconds without a new command after which all manager modules are assumed to have started. */
 const SETTLED = 10_000
 
 const wanted = process.argv.length > 2 ? process.argv.slice(2) : releases

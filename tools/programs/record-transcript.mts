@@ -125,7 +125,7 @@ process.stdout.write(
   })
 )
 
-/** The bit of a feature, without those of its incarnation, which others need too. */
+/** Returns the bit of a feature without the incarnation bits, which other features share. */
 function ownBits(name: string): bigint {
   const { SERVER_JEWEL, SERVER_MIMIC, ...rest } = CephFeature
   const mask = rest[name as keyof typeof rest] as bigint | undefined
@@ -137,7 +137,7 @@ function keyText(keyring: string): string {
   return /\[client\.admin\][^[]*?key = (\S+)/.exec(keyring)![1]!
 }
 
-/** A monmap by subscription, a KEEPALIVE2, a command: each sent when the answer to the one before is there. */
+/** Subscribes to the monmap, then sends a KEEPALIVE2 and a command, each after the previous reply. */
 async function converse(connection: Connection): Promise<void> {
   const messages = connection[Symbol.asyncIterator]()
   const receive = async (type: number): Promise<Message> => {

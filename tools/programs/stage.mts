@@ -1,34 +1,34 @@
 import type { MonClientOptions } from '@cephwire/mon-client'
 import { createTestCluster } from '@cephwire/test-monitor'
 
-/** Where the tour takes place. */
+/** Cluster that the demo runs against. */
 export interface Stage {
   readonly title: string
   readonly options: MonClientOptions
-  /** Whether keys and lines of the log may be written. */
+  /** Whether the demo may write config-key entries and cluster log messages. */
   readonly writable: boolean
-  /** Makes a new monmap; absent where nothing may be changed. */
+  /** Adds a monitor. Absent for a read-only cluster. */
   readonly changeMonMap?: () => Promise<void>
-  /** Stops a monitor by its name; absent where nothing may be stopped. */
+  /** Stops the named monitor. Absent for a read-only cluster. */
   readonly stopMonitor?: (name: string) => Promise<void>
   readonly end: () => Promise<void>
 }
 
-/** A cluster that somebody else owns: it is only read. */
+/** Returns a read-only stage on the user's cluster. */
 export function realStage(conf: string): Stage {
   return {
-    title: `Cephwire meets the cluster of ${conf}`,
+    title: `Cephwire demo, read-only, on the cluster of ${conf}`,
     options: { conf },
     writable: false,
     end: () => Promise.resolve()
   }
 }
 
-/** A cluster with sample data in this process, with cephx, in secure mode. */
+/** Starts an in-process cluster with sample data, cephx and secure mode. */
 export async function embeddedStage(): Promise<Stage> {
   const cluster = await createTestCluster({ monitors: 3, osds: 3, managers: 1, sampleData: true })
   return {
-    title: 'Cephwire meets a cluster in this process, with cephx and encrypted connections',
+    title: 'Cephwire demo on an in-process cluster, with cephx and encrypted connections',
     // CEPH_CONF and CEPH_ARGS may name another cluster.
     options: { monHost: cluster.monHost, fsid: cluster.fsid, key: cluster.adminKey, msMode: 'secure', env: {} },
     writable: true,

@@ -1,4 +1,4 @@
-/** `npm run demo`: a tour of a cluster, in this process unless `--conf PATH` names a real one, which is only read. */
+/** `npm run demo`: a tour of an in-process cluster, or, read-only, of the real cluster that `--conf PATH` names. */
 import { parseArgs } from 'node:util'
 import { formatEntityAddrvec } from '@cephwire/codec'
 import { connect } from '@cephwire/mon-client'
@@ -21,10 +21,10 @@ async function timed<T>(run: () => Promise<T>): Promise<{ readonly value: T; rea
 
 async function showSession(mon: MonClient, took: number): Promise<void> {
   const session = mon.session!
-  heading('A session')
+  heading('Session')
   line('monitor', `mon.${session.monitor} at ${session.addr}`)
   line('protocol', `${session.protocol}, ${conModeName(session.conMode)} mode`)
-  line('we are', `client.${mon.globalId}`)
+  line('entity', `client.${mon.globalId}`)
   line('connected in', millis(took))
   line('round trip', millis(await mon.keepalive()))
 }
@@ -41,44 +41,44 @@ interface Df {
 }
 
 async function showStatus(mon: MonClient): Promise<void> {
-  heading('The cluster')
+  heading('Cluster status')
   const { value, took } = await timed(() => mon.command({ prefix: 'status', format: 'json' }))
   const status = value.json<Status>()
   line('fsid', status.fsid)
   line('health', status.health.status)
   line('quorum', status.quorum_names.join(', '))
   line('osds', `${status.osdmap?.num_osds ?? 0}, ${status.osdmap?.num_up_osds ?? 0} up`)
-  line('asked in', millis(took))
+  line('latency', millis(took))
 }
 
 async function showPools(mon: MonClient): Promise<void> {
   const { pools } = (await mon.command({ prefix: 'df', format: 'json' })).json<Df>()
-  if (pools.length > 0) heading('The pools')
+  if (pools.length > 0) heading('Pools')
   for (const { name, stats } of pools)
     line(name, `${stats.objects} objects, ${(stats.stored / 2 ** 20).toFixed(1)} MiB`)
 }
 
 async function showMonitors(mon: MonClient): Promise<void> {
-  heading('The monitors')
+  heading('Monitors')
   for (const name of mon.monmap.ranks) {
     const addrs = formatEntityAddrvec(mon.monmap.mons.get(name)!.publicAddrs)
-    const answer = await timed(() => mon.ping(name, { timeout: 3000 })).then(
-      ({ took }) => `answers a ping in ${millis(took)}`,
+    const reply = await timed(() => mon.ping(name, { timeout: 3000 })).then(
+      ({ took }) => `ping ${millis(took)}`,
       (error: unknown) => (error instanceof Error ? error.message : String(error))
     )
-    line(`mon.${name}`, `${addrs}  ${answer}`)
+    line(`mon.${name}`, `${addrs}  ${reply}`)
   }
 }
 
 async function showParallelCommands(mon: MonClient): Promise<void> {
-  heading('A hundred commands at once, over one connection')
+  heading('100 concurrent commands on one connection')
   const { took } = await timed(() => Promise.all(Array.from({ length: 100 }, () => mon.command('fsid'))))
-  line('answered in', millis(took))
+  line('completed in', millis(took))
 }
 
 async function showMapChange(mon: MonClient, stage: Stage): Promise<void> {
   if (stage.changeMonMap === undefined) return
-  heading('A monitor joins, and the map arrives by itself')
+  heading('A monitor joins, and the new monmap is pushed')
   const before = mon.monmap.epoch
   const start = performance.now()
   const changed = stage.changeMonMap()
@@ -91,18 +91,18 @@ async function showMapChange(mon: MonClient, stage: Stage): Promise<void> {
 }
 
 async function showPushed(mon: MonClient, stage: Stage): Promise<void> {
-  heading('What monitors push, without being asked again')
+  heading('Subscriptions')
   const { value: health } = await mon.watch.health({ onetime: true }).next()
-  line('health', `${health?.health.status}, as mon.${mon.session!.monitor} sees it`)
+  line('health', `${health?.health.status}, from mon.${mon.session!.monitor}`)
   if (!stage.writable) return
   const lines = mon.watch.log('info', { channel: 'cluster' })
   const keys = mon.watch.kv('tour/')
   await keys.next()
   const start = performance.now()
-  const text = 'a tour passes by'
+  const text = 'hello from the demo'
   await Promise.all([mon.log(text), mon.command({ prefix: 'config-key set', key: 'tour/seen', val: 'yes' })])
   for await (const { msg } of lines) if (msg === text) break
-  line('the cluster log', `"${text}", ${millis(performance.now() - start)} after we began to write it`)
+  line('cluster log', `"${text}", ${millis(performance.now() - start)} after the write began`)
   const { value: changed } = await keys.next()
   line('config-key', `${[...(changed?.data.keys() ?? [])].join()}, ${millis(performance.now() - start)} after`)
   await keys.return?.()
@@ -111,14 +111,14 @@ async function showPushed(mon: MonClient, stage: Stage): Promise<void> {
 async function showFailover(mon: MonClient, stage: Stage): Promise<void> {
   if (stage.stopMonitor === undefined) return
   const inUse = mon.session!.monitor
-  heading(`mon.${inUse}, which serves us, is stopped while a command is on its way`)
-  const outstanding = timed(() => mon.command({ prefix: 'mon dump', format: 'json' }))
+  heading(`Failover: mon.${inUse} is stopped while a command is in flight`)
+  const inFlight = timed(() => mon.command({ prefix: 'mon dump', format: 'json' }))
   await stage.stopMonitor(inUse)
-  const { took } = await outstanding
+  const { took } = await inFlight
   const { value } = await timed(() => mon.command('fsid'))
-  line('the command', `answered in ${millis(took)}`)
-  line('the next one', `fsid ${value.text().trim()}`)
-  line('now served by', `mon.${mon.session!.monitor}, still as client.${mon.globalId}`)
+  line('command', `completed in ${millis(took)}`)
+  line('next command', `fsid ${value.text().trim()}`)
+  line('new session', `mon.${mon.session!.monitor}, still as client.${mon.globalId}`)
 }
 
 const start = performance.now()

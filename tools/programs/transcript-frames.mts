@@ -3,22 +3,22 @@ import { Tag } from '@cephwire/messenger'
 import type { Frame, Open, Revision, Side } from '@cephwire/messenger/frames'
 import type { TranscriptEntry } from '@cephwire/messenger/testing'
 
-/** Bytes as they were written or read in one piece. */
+/** Bytes of one read or write. */
 export type Chunk = Pick<TranscriptEntry, 'from' | 'bytes'>
 
-/** A labelled stretch of one direction, by its end. */
+/** Labelled range of one direction's bytes, identified by its end offset. */
 export interface Unit {
   readonly label: string
   readonly end: number
 }
 
-/** Names and ends of what each direction consists of. */
+/** Splits each direction into labelled ranges. */
 export type Annotate = (bytes: { readonly client: Uint8Array; readonly server: Uint8Array }) => {
   readonly client: readonly Unit[]
   readonly server: readonly Unit[]
 }
 
-const place = { peer: '', phase: '' }
+const context = { peer: '', phase: '' }
 const BANNER_V2 = 8 + 2
 const BANNER_V1 = 9
 const ADDR_V1 = 136
@@ -30,22 +30,25 @@ const MSG_FOOTER_V1 = 21
 const u16 = (bytes: Uint8Array, at: number): number => bytes[at]! + 256 * bytes[at + 1]!
 const u32 = (bytes: Uint8Array, at: number): number => u16(bytes, at) + 65536 * u16(bytes, at + 2)
 
-/** msgr2: banner and frames, sealed ones opened with the connection secret. */
+/** Labels the banner and frames of msgr2. Encrypted frames are opened with the connection secret. */
 export function annotateV2(
   { client, server }: { client: Uint8Array; server: Uint8Array },
   secret?: Uint8Array
 ): ReturnType<Annotate> {
   const revision = (bytes: Uint8Array): Revision =>
     (decodeBannerPayload(bytes.subarray(BANNER_V2)).supported & 1n) === 1n ? 1 : 0
-  const opener = (side: Side): Open | undefined => (secret === undefined ? undefined : secureOpen(secret, side, place))
+  const opener = (side: Side): Open | undefined =>
+    secret === undefined ? undefined : secureOpen(secret, side, context)
   return {
     // A side's frames have the revision that the other side supports.
-    client: framesOf(client, crcOpen(revision(server), place), opener('server'), Tag.AuthSignature),
-    server: framesOf(server, crcOpen(revision(client), place), opener('client'), Tag.AuthSignature)
+    client: framesOf(client, crcOpen(revision(server), context), opener('server'), Tag.AuthSignature),
+    server: framesOf(server, crcOpen(revision(client), context), opener('client'), Tag.AuthSignature)
   }
 }
 
-/** Sealed frames begin with AUTH_SIGNATURE, which is told by its not being a frame in crc mode. */
+/**
+ * Labels the frames of one direction. The first frame that is not valid in crc mode is the encrypted AUTH_SIGNATURE.
+ */
 function framesOf(bytes: Uint8Array, crc: Open, sealed: Open | undefined, firstSealed: number): Unit[] {
   const bannerEnd = BANNER_V2 + u16(bytes, BANNER_V2 - 2)
   const units: Unit[] = [{ label: 'banner', end: bannerEnd }]
@@ -78,7 +81,7 @@ function typeOf({ tag, segments }: Frame): string {
   return tag === Tag.Message ? ` type ${decodeMessageV2(segments).type}` : ''
 }
 
-/** msgr1: greeting, connect, and what is tagged. */
+/** Labels the banner, the connect exchange and the tagged units of msgr1. */
 export const annotateV1: Annotate = ({ client, server }) => {
   const greeting = [unit('banner', BANNER_V1), unit('entity_addr_t', ADDR_V1)]
   const authorizer = u32(server, BANNER_V1 + 2 * ADDR_V1 + 21)
@@ -120,7 +123,7 @@ function withTagged(bytes: Uint8Array, head: readonly { label: string; bytes: nu
   return units
 }
 
-/** One list of both directions, each unit where its last byte came. */
+/** Merges both directions, ordered by the arrival of each unit's last byte. */
 export function mergeByCompletion(chunks: readonly Chunk[], annotate: Annotate): TranscriptEntry[] {
   const of = (from: Chunk['from']): Uint8Array =>
     Buffer.concat(chunks.filter(chunk => chunk.from === from).map(chunk => chunk.bytes))

@@ -8,7 +8,7 @@ interface Linted {
   readonly messages: readonly { readonly message: string }[]
 }
 
-/** Each package gets a file that imports another one. */
+/** Import that the test adds to each package. */
 const planted = { codec: '@cephwire/messenger', maps: '@cephwire/messages', messages: '@cephwire/codec' } as const
 
 describe('module boundaries', function () {
@@ -18,7 +18,7 @@ describe('module boundaries', function () {
 
   before(async () => {
     copy = copyRepository()
-    // Without a project graph eslint does not check the rule, and says nothing. Any command of nx makes the graph.
+    // Without a project graph eslint silently skips the rule. Any nx command creates the graph.
     await succeed(copy, process.execPath, nx, 'show', 'projects')
     const files = Object.entries(planted).map(([name, imported]) => {
       const file = `packages/${name}/src/planted.ts`
@@ -39,15 +39,15 @@ describe('module boundaries', function () {
   const errorsIn = (name: keyof typeof planted | 'commands'): readonly string[] =>
     linted.find(({ filePath }) => filePath.includes(`/${name}/`))!.messages.map(({ message }) => message)
 
-  it('let a package import one below it', () => {
+  it('lint accepts an import from a lower layer', () => {
     expect(errorsIn('messages')).to.deep.equal([])
   })
 
-  it('fail the lint on an import cycle, even if only types are imported', () => {
+  it('lint reports an import cycle, even if only types are imported', () => {
     expect(errorsIn('commands')).to.deep.equal(['Import cycle: a.ts → b.ts → a.ts'])
   })
 
-  it('fail the lint when an import points up or sideways', () => {
+  it('lint reports an import from a higher or a sibling layer', () => {
     const [up, ...others] = errorsIn('codec')
     expect(up).to.include('Circular dependency between "@cephwire/codec" and "@cephwire/messenger"')
     const [sideways, ...more] = errorsIn('maps')

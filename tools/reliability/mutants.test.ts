@@ -115,13 +115,13 @@ const checks: readonly Mutant[] = [
     'a monmap of epoch 0',
     'mon-client/src/session/mon-session.ts',
     ['if (monmap.epoch > 0)', 'if (true)'],
-    ['test/seed/monmap.test.ts', 'epoch 0 wins no hunt']
+    ['test/kernel-parity/monmap.test.ts', 'whose monmap has epoch 0']
   ),
   check(
     'the tid of an answer to tell',
     'mon-client/src/daemons/tell-daemon.ts',
     ['tid === TID && (', 'tid !== undefined && ('],
-    ['test/daemons/tell-daemon.test.ts', 'no answer to another question']
+    ['test/daemons/tell-daemon.test.ts', 'ignores command replies with a different tid']
   ),
   check(
     'the caps of a command',

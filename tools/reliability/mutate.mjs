@@ -2,8 +2,7 @@ import { register } from 'node:module'
 import { isMainThread } from 'node:worker_threads'
 
 /*
-  Loaded into a process before its own modules: changes a line of one source file, which MUTANT names. The file itself
-  stays as it is.
+  Loader hook for mutation tests. Replaces one piece of code in the source file that MUTANT names, in memory only.
 */
 const { url: target, from, to } = JSON.parse(process.env.MUTANT)
 

@@ -47,7 +47,7 @@ const bugs: readonly Mutant[] = [
   bug(
     'a silent connection is believed in',
     'messenger/src/keepalive.ts',
-    'if (silence >= timeout && last < asked)',
+    'if (idleMs >= timeout && last < sentAt)',
     'if (false)'
   ),
   bug(

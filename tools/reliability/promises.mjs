@@ -12,7 +12,7 @@ export const promises = [
   {
     id: 'A01',
     name: 'hostile input',
-    promised: 'Each known attack on a client ends in one clear error, without memory for sizes that are only declared',
+    promised: 'Every known attack on a client ends in one clear error, without allocating sizes that are only declared',
     proofs: [
       of('messenger', ['test/hostile/*.test.ts']),
       of('auth', ['test/cephx/client-hostile.test.ts']),
@@ -22,42 +22,42 @@ export const promises = [
   {
     id: 'A02',
     name: 'simulated faults',
-    promised: '10,000 random schedules of faults, and no rule broken; setting the clock changes nothing',
+    promised: '10,000 random fault schedules violate no invariant; changing the wall clock has no effect',
     env: { CEPHWIRE_SIM_SEEDS: '10000' },
     proofs: [of('mon-client', ['test/sim/sim.test.ts', 'test/wall-clock.test.ts'])]
   },
   {
     id: 'A03',
-    name: 'failing connections',
-    promised: 'Socket operations fail at both ends: all of 3,000 commands are answered, each within 10 s',
+    name: 'socket failures',
+    promised: 'With socket failures injected at both ends, each of 3,000 commands completes within 10 s',
     env: { CEPHWIRE_REPEATS: '1000' },
-    proofs: [of('mon-client', ['test/real/repeats.test.ts'], 'resend: true')]
+    proofs: [of('mon-client', ['test/real/resend.test.ts'], 'resend: true')]
   },
   {
     id: 'A04',
-    name: 'executed once',
-    promised: 'The same with resend: false: none of 3,000 commands is executed twice, all that are answered once',
+    name: 'at-most-once execution',
+    promised: 'With resend: false, none of 3,000 commands executes twice, and each that succeeds executes once',
     env: { CEPHWIRE_REPEATS: '1000' },
-    proofs: [of('mon-client', ['test/real/repeats.test.ts'], 'resend: false')]
+    proofs: [of('mon-client', ['test/real/resend.test.ts'], 'resend: false')]
   },
   {
     id: 'A05',
-    name: 'break at every byte',
-    promised: 'The connection breaks after any byte, in any mode: the command is answered within 4 s, nothing is left',
+    name: 'cut at every byte',
+    promised: 'If the connection drops after any byte, in any mode, the command completes within 4 s and nothing leaks',
     env: { CEPHWIRE_EVERY_BYTE: '1' },
     proofs: [of('mon-client', ['test/breaks.test.ts'])]
   },
   {
     id: 'A06',
-    name: 'any split',
-    promised: 'Recorded sessions mean the same byte by byte and in 2,000 random splits',
+    name: 'arbitrary chunking',
+    promised: 'Recorded sessions decode identically byte by byte and in 2,000 random splits',
     env: { CEPHWIRE_SPLITS: '2000', CEPHWIRE_EVERY_BYTE: '1' },
     proofs: [of('messenger', ['test/transcripts.test.ts'])]
   },
   {
     id: 'A07',
-    name: 'changed bytes',
-    promised: 'Whatever the bytes, a decoder gives a value or a CodecError; maps take at most 50 ms and 64 MiB',
+    name: 'fuzzed decoders',
+    promised: 'For any input a decoder returns a value or throws CodecError; maps take at most 50 ms and 64 MiB',
     env: { CEPHWIRE_MUTATIONS: '10000' },
     proofs: [
       of('codec', ['test/properties.test.ts']),
@@ -69,13 +69,13 @@ export const promises = [
   {
     id: 'A08',
     name: 'memory before authentication',
-    promised: '200 hostile servers at the same time cost less than 64 MiB, and each is given up within 10 s',
+    promised: '200 concurrent hostile servers cost less than 64 MiB, and each is dropped within 10 s',
     proofs: [of('mon-client', ['test/hostile-servers.test.ts'])]
   },
   {
     id: 'A09',
-    name: 'changed bits',
-    promised: 'No changed bit gets past authentication, nor past the checks of secure mode',
+    name: 'bit flips',
+    promised: 'No flipped bit passes authentication or the integrity checks of secure mode',
     env: { CEPHWIRE_EVERY_BYTE: '1' },
     proofs: [of('messenger', ['test/hostile/authentication.test.ts', 'test/hostile/secure.test.ts'], 'AU-1[78]|GC-')]
   },
@@ -86,78 +86,81 @@ export const promises = [
     proofs: [
       of('messenger', ['test/hostile/*.test.ts'], 'AU-0[34]|AU-16|BN-08|GC-11'),
       of('mon-client', ['test/session/mon-session.test.ts', 'test/session/mon-connection.test.ts']),
-      of('mon-client', ['test/real/refusals.test.ts'], 'clusters of other habits .pacific')
+      of('mon-client', ['test/real/connect-errors.test.ts'], 'clusters with other auth settings .pacific')
     ]
   },
   {
     id: 'A11',
-    name: 'renewed tickets',
-    promised: 'Tickets that last for seconds are renewed ten times on one session, and no command fails',
-    proofs: [of('mon-client', ['test/real/tickets.test.ts'], 'are renewed')]
+    name: 'ticket renewal',
+    promised: 'Short-lived tickets are renewed ten times on one session, and no command fails',
+    proofs: [of('mon-client', ['test/real/tickets.test.ts'], 'renews tickets')]
   },
   {
     id: 'A12',
-    name: 'long sleep',
-    promised: 'A process that slept for longer than its tickets last gets a new session by itself',
-    proofs: [of('mon-client', ['test/real/tickets.test.ts'], 'was asleep')]
+    name: 'suspended process',
+    promised: 'A process that was suspended for longer than its ticket lifetime reconnects by itself',
+    proofs: [of('mon-client', ['test/real/tickets.test.ts'], 'was suspended')]
   },
   {
     id: 'A13',
-    name: 'stopped monitor',
-    promised: 'The monitor in use is stopped, its connection stays: another one answers within 3 s',
-    proofs: [of('mon-client', ['test/real/stops.test.ts'], 'another monitor answer|by keepalives')]
+    name: 'paused monitor',
+    promised: "If the session's monitor is paused with its connection open, another monitor replies within 3 s",
+    proofs: [of('mon-client', ['test/real/frozen-monitor.test.ts'], 'fails over within|by keepalive timeout')]
   },
   {
     id: 'A14',
     name: 'killed monitors',
-    promised: '99 restarts and 2 kills under load: no command fails, no update is missed or comes twice',
+    promised: 'During 99 restarts and 2 kills under load, no command fails and no update is lost or duplicated',
     env: { CEPHWIRE_ROLLS: '33' },
-    proofs: [of('mon-client', ['test/real/rolls.test.ts', 'test/real/kills.test.ts'])]
+    proofs: [of('mon-client', ['test/real/rolling-restart.test.ts', 'test/real/monitor-crash.test.ts'])]
   },
   {
     id: 'A15',
     name: 'lost quorum',
-    promised: 'Without a quorum commands end at their deadline; 5 s after it is back they are answered',
+    promised: 'Without a quorum, commands time out at their deadline; they complete within 5 s of its return',
     proofs: [
-      of('mon-client', ['test/real/stops.test.ts'], 'want of a quorum'),
-      of('mon-client', ['test/real/faults.test.ts'], 'was away for a while')
+      of('mon-client', ['test/real/frozen-monitor.test.ts'], 'reason no-quorum'),
+      of('mon-client', ['test/real/faults.test.ts'], 'the only monitor restarts')
     ]
   },
   {
     id: 'A16',
-    name: 'deaf monitors',
-    promised: 'Monitors that keep the connection and lose questions are asked again; a timeout says why',
+    name: 'dropped requests',
+    promised: 'Requests that a monitor drops on a live connection are resent; a timeout reports its cause',
     proofs: [
-      of('mon-client', ['test/real/faults.test.ts'], 'has lost a question'),
-      of('mon-client', ['test/real/silence.test.ts'], 'answers nothing at all')
+      of('mon-client', ['test/real/faults.test.ts'], 'has dropped them'),
+      of('mon-client', ['test/real/timeout-causes.test.ts'], 'reason stalled')
     ]
   },
   {
     id: 'A17',
     name: 'flat memory',
-    promised: '100,000 commands and 1,000 lost sessions leave less than 2 MiB on the heap and 1 MiB beside it',
+    promised: '100,000 commands and 1,000 lost sessions retain less than 2 MiB on the heap and 1 MiB off it',
     env: { CEPHWIRE_LEAKS: '1' },
     proofs: [of('mon-client', ['test/leaks.test.ts'], 'What a client leaves behind')]
   },
   {
     id: 'A18',
     name: 'continuous updates',
-    promised: 'Watchers see no version twice or out of order, and reach the newest, whatever happens to the session',
+    promised: 'Watchers see no version twice or out of order, and reach the latest, whatever happens to the session',
     proofs: [
-      of('mon-client', ['test/watch/*.test.ts', 'test/seed/subscriptions.test.ts', 'test/real/watch-model.test.ts'])
+      of('mon-client', [
+        'test/watch/*.test.ts',
+        'test/kernel-parity/subscriptions.test.ts',
+        'test/real/watch-model.test.ts'
+      ])
     ]
   },
   {
     id: 'A19',
     name: 'no secret in output',
-    promised: 'No key, session key or ticket of a run is in any output, nor the text of the key anywhere in memory',
+    promised: 'No key, session key or ticket appears in any output, and the text of the key does not stay in memory',
     proofs: ['cli', 'auth', 'mon-client'].map(name => of(name, ['test/secrets.test.ts']))
   },
   {
     id: 'A20',
     name: 'test monitor under attack',
-    promised:
-      'Each known attack on a monitor costs only the attacker: 99 of 100 answers to others take less than 50 ms',
+    promised: 'During each known attack on the test monitor, p99 latency for other clients stays below 50 ms',
     env: { CEPHWIRE_SIEGE: '1000' },
     proofs: [
       of('test-monitor', ['test/attacks.test.ts', 'test/siege.test.ts']),
@@ -166,14 +169,14 @@ export const promises = [
   },
   {
     id: 'A21',
-    name: 'rules of authentication',
-    promised: 'A monitor says the same to a wrong key and to an unknown name; replays prove nothing',
+    name: 'authentication rules',
+    promised: 'A monitor replies identically to a wrong key and an unknown entity; replayed proofs are rejected',
     proofs: [of('auth', ['test/auth-server.test.ts'])]
   },
   {
     id: 'A22',
     name: 'bad configuration',
-    promised: 'Errors in ceph.conf, keyrings, options and command lines name their place and show no key',
+    promised: 'Errors in ceph.conf, keyrings, options and command lines report their location and contain no key',
     proofs: [
       of('mon-client', ['test/config/*.test.ts']),
       of('auth', ['test/keyring.test.ts']),
@@ -182,9 +185,8 @@ export const promises = [
   },
   {
     id: 'A23',
-    name: 'clean end',
-    promised:
-      'A client that is destroyed at any step is closed within 0.5 s and leaves nothing; its process ends within 1 s',
+    name: 'clean shutdown',
+    promised: 'A client destroyed at any step closes within 0.5 s without leaks; its process exits within 1 s',
     env: { CEPHWIRE_EVERY_TURN: '1' },
     proofs: [
       of('mon-client', ['test/closes.test.ts']),
@@ -194,7 +196,7 @@ export const promises = [
   {
     id: 'A24',
     name: 'names and routes',
-    promised: 'A good monitor is found within 4 s among bad addresses and names that do not resolve',
+    promised: 'A live monitor is found within 4 s among dead addresses and names that do not resolve',
     proofs: [
       of('mon-client', ['test/config/mon-host.test.ts', 'test/config/resolve-monitors.test.ts']),
       of('mon-client', ['test/session/hunt.test.ts', 'test/session/targets.test.ts']),
@@ -204,31 +206,32 @@ export const promises = [
   {
     id: 'A25',
     name: 'supply chain',
-    promised: 'npm ci needs no scripts; packages are the same each time and need only what docs/dependencies.md lists',
+    promised:
+      'npm ci needs no install scripts; tarballs are reproducible and depend only on what docs/dependencies.md lists',
     proofs: [of('tools', ['reliability/supply.test.ts'])]
   },
   {
     id: 'A26',
-    name: 'checks have tests',
-    promised: 'Security checks are taken out one at a time, and a test misses each of them',
+    name: 'mutation tests of security checks',
+    promised: 'Removing any one security check makes a test fail',
     proofs: [of('tools', ['reliability/mutants.test.ts'])]
   },
   {
     id: 'A27',
-    name: 'planted bugs',
-    promised: 'Bugs are planted one at a time, and the simulation of A02 finds each of them within 1,000 schedules',
+    name: 'mutation tests of the client',
+    promised: 'The simulation of A02 detects each injected bug within 1,000 schedules',
     proofs: [of('tools', ['reliability/planted-bugs.test.ts'])]
   },
   {
     id: 'A28',
     name: 'release',
-    promised: 'Each package can be released and installed alone, and does what its README says first',
+    promised: 'Each package can be released and installed alone, and the first program of its README works',
     proofs: [of('tools', ['reliability/release/release.test.ts']), of('tools', ['reliability/build-cache.test.ts'])]
   },
   {
     id: 'A29',
     name: 'layers',
-    promised: 'Lint refuses imports between packages that point up or sideways',
+    promised: 'Lint rejects import cycles, and imports from a higher or a sibling layer',
     proofs: [of('tools', ['reliability/boundaries.test.ts'])]
   }
 ]

@@ -12,7 +12,10 @@ export interface Outcome {
   readonly output: string
 }
 
-/** A copy of the working tree whose node_modules leads to the copy's own packages and to the real other ones. */
+/**
+ * Copies the working tree. Its node_modules links to the copied workspace packages and to the original third-party
+ * ones.
+ */
 export function copyRepository(): string {
   const copy = mkdtempSync(join(tmpdir(), 'cephwire-copy-'))
   cpSync(root, copy, { recursive: true, filter: path => !left.has(basename(path)) })
@@ -28,14 +31,17 @@ export function copyRepository(): string {
   return copy
 }
 
-/** An nx that runs these tests leaves its own workspace in the environment, npm its own directory, git its repository. */
+/**
+ * Returns the environment without the variables by which an outer nx, npm or git would point at the original
+ * repository.
+ */
 function environment(): NodeJS.ProcessEnv {
   const own = Object.entries(process.env).filter(([name]) => !/^(NX_|npm_|GIT_|INIT_CWD$|FORCE_COLOR$)/.test(name))
   return {
     ...Object.fromEntries(own),
     NX_DAEMON: 'false',
     NX_TUI: 'false',
-    // A process for each plugin takes three times as long as all the rest.
+    // Isolating each plugin in a process would take three times as long as the rest of the command.
     NX_ISOLATE_PLUGINS: 'false',
     NO_COLOR: '1',
     GIT_CONFIG_GLOBAL: devNull,
@@ -47,7 +53,7 @@ function environment(): NodeJS.ProcessEnv {
   }
 }
 
-/** Runs a program to its end; resolves also when it fails. */
+/** Runs a program to completion. Resolves even if it fails. */
 export async function run(cwd: string, program: string, ...args: readonly string[]): Promise<Outcome> {
   const child = spawn(program, args, { cwd, env: environment(), stdio: ['ignore', 'pipe', 'pipe'] })
   let output = ''
@@ -56,12 +62,12 @@ export async function run(cwd: string, program: string, ...args: readonly string
   return { code, output }
 }
 
-/** Runs a program that has to succeed; resolves to what it prints. */
+/** Runs a program and resolves to its output. Rejects if it fails. */
 export async function succeed(cwd: string, program: string, ...args: readonly string[]): Promise<string> {
   const { code, output } = await run(cwd, program, ...args)
   if (code !== 0) throw new Error(`${program} ${args.join(' ')} in ${cwd} ended with ${code}:\n${output}`)
   return output
 }
 
-/** The path of nx's own program. */
+/** Path of the nx executable. */
 export const nx = join(root, 'node_modules/nx/dist/bin/nx.js')

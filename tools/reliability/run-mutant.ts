@@ -5,16 +5,16 @@ import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
 import { root } from './repository-copy.js'
 
-/** A change of one line, and the tests that notice it. */
+/** One-line mutation, and the tests that must detect it. */
 export interface Mutant {
-  /** For titles. */
+  /** Description for test titles. */
   readonly what: string
-  /** Below packages/. */
+  /** Path relative to packages/. */
   readonly file: string
   readonly code: string
-  /** What stands there instead. */
+  /** Replacement for `code`. */
   readonly instead: string
-  /** A file of the same package or of another, and words of titles. */
+  /** Test file, `--grep` pattern, and the package of the test file if it is another one. */
   readonly tests: readonly [file: string, words: string, owner?: string]
 }
 
@@ -24,8 +24,8 @@ export function expectCodeOnce({ what, file, code }: Mutant): void {
 }
 
 const hook = pathToFileURL(join(import.meta.dirname, 'mutate.mjs')).href
-/** Milliseconds: without a check, a test may wait for an error that does not come. */
-const PATIENCE = '10000'
+/** Test timeout in milliseconds. With a check removed, a test may wait for an error that never comes. */
+const TEST_TIMEOUT_MS = '10000'
 const mocha = join(root, 'node_modules/mocha/bin/mocha.js')
 
 /** The part of Mocha's JSON report that these tests read. */
@@ -42,7 +42,7 @@ export function runMutant(
   const { file, code, instead, tests } = mutant
   const [path, words, name = file.split('/')[0]!] = tests
   const change = { url: pathToFileURL(join(root, 'packages', file)).href, from: code, to: instead }
-  const how = ['--reporter', 'json', '--bail', '--timeout', PATIENCE, '--grep', words]
+  const how = ['--reporter', 'json', '--bail', '--timeout', TEST_TIMEOUT_MS, '--grep', words]
   const args = [mocha, ...how, path]
   const { stdout } = spawnSync(process.execPath, args, {
     cwd: join(root, 'packages', name),

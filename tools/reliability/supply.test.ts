@@ -16,14 +16,14 @@ const manifests = readdirSync(join(root, 'packages')).map(folder => {
   return { folder, manifest: JSON.parse(text) as Manifest }
 })
 
-describe('What users install', function () {
+describe('Published packages', function () {
   this.timeout(600_000).slow(60_000)
 
-  it('contains of others what docs/dependencies.md lists, and no more', () => {
+  it('third-party dependencies are exactly those in docs/dependencies.md', () => {
     const page = readFileSync(join(root, 'docs/dependencies.md'), 'utf8')
     // The first table: | codec | buffer-layout 1.2.2, built in | …
     const listed = [...page.split('\n\n')[2]!.matchAll(/^\| (\S+) +\| (\S+) ([^ ,|]+)/gm)]
-    // What only tests use stands in the second table.
+    // Test-only dependencies are in the second table.
     const [, ofTests = ''] = page.split('Tools of the build and the tests')
     const used = manifests.flatMap(({ folder, manifest }) =>
       Object.entries({ ...manifest.dependencies, ...manifest.peerDependencies, ...manifest.devDependencies })
@@ -33,13 +33,13 @@ describe('What users install', function () {
     expect(used).to.have.members(listed.slice(1).map(([, folder, name, version]) => `${folder} ${name} ${version}`))
   })
 
-  it('runs nothing when it is installed', () => {
+  it('no package has an install script', () => {
     const hooks = ['preinstall', 'install', 'postinstall', 'prepare']
     const found = manifests.filter(({ manifest }) => hooks.some(hook => manifest.scripts?.[hook] !== undefined))
     expect(found).to.deep.equal([])
   })
 
-  it('is packed to the same bytes wherever it is built', async () => {
+  it('npm pack produces identical tarballs in different directories', async () => {
     const pack = async (): Promise<readonly string[]> => {
       const copy = copyRepository()
       try {
@@ -61,7 +61,7 @@ describe('What users install', function () {
 describe('npm ci --ignore-scripts', function () {
   this.timeout(600_000).slow(60_000)
 
-  it('installs what the lock file has, and the tests run', async () => {
+  it('tests run after npm ci --ignore-scripts', async () => {
     const copy = copyRepository()
     try {
       rmSync(join(copy, 'node_modules'), { recursive: true })

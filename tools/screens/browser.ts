@@ -16,10 +16,15 @@ interface Answer {
   readonly result?: Record<string, unknown>
 }
 
-/** It asks nobody but the page's own server. */
-const ALONE = ['--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync']
+/** Flags that stop Chromium from contacting any host but the page's server. */
+const OFFLINE_FLAGS = [
+  '--no-first-run',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync'
+]
 
-/** A browser without a window, steered through a pipe: https://chromedevtools.github.io/devtools-protocol */
+/** Headless Chromium, controlled through a pipe: https://chromedevtools.github.io/devtools-protocol */
 export class Browser {
   readonly #profile = mkdtempSync(join(tmpdir(), 'cephwire-browser-'))
   readonly #child: ChildProcess
@@ -28,8 +33,8 @@ export class Browser {
   #rest = ''
 
   constructor() {
-    const flags = ['--headless', '--disable-gpu', '--remote-debugging-pipe', ...ALONE]
-    // Chromium does not start for root with its sandbox.
+    const flags = ['--headless', '--disable-gpu', '--remote-debugging-pipe', ...OFFLINE_FLAGS]
+    // Chromium refuses to run as root with its sandbox.
     if (process.getuid?.() === 0) flags.push('--no-sandbox')
     this.#child = spawn(BROWSER, [...flags, `--user-data-dir=${this.#profile}`], {
       stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe']
@@ -52,7 +57,7 @@ export class Browser {
     return answer
   }
 
-  /** Opens a page. @returns reads an expression there, which must be a text */
+  /** Opens a page and returns a function that evaluates a string expression in it. */
   async open(url: string): Promise<(expression: string) => Promise<string>> {
     const { targetId } = await this.#ask('Target.createTarget', { url })
     const { sessionId } = await this.#ask('Target.attachToTarget', { targetId, flatten: true })
@@ -65,10 +70,9 @@ export class Browser {
   }
 
   /**
-   * A picture of a page.
+   * Takes a WebP screenshot of a page.
    *
-   * @param when an expression that is true there as soon as the page is complete
-   * @returns WebP
+   * @param when Expression that becomes true when the page is complete.
    */
   async photograph(
     url: string,
@@ -88,7 +92,7 @@ export class Browser {
   }
 
   async close(): Promise<void> {
-    // When it ends by itself, none of its processes writes into its profile any more.
+    // After a clean exit, no child process writes to the profile directory any more.
     const closed = once(this.#child, 'close')
     this.#ask('Browser.close', {}).catch(() => undefined)
     const impatient = setTimeout(() => this.#child.kill('SIGKILL'), 10_000)

@@ -3,7 +3,7 @@ const LINE = 18
 const CELL = 8.4
 const MARGIN = 16
 
-/** Colours that follow those of the reader's system. */
+/** Styles for light and dark colour schemes. */
 const STYLE = `
 :root { --back: #fafafa; --text: #24292f; --dim: #6a737d; --1: #b3261e; --2: #1a7f37; --3: #8a5a00 }
 @media (prefers-color-scheme: dark) {
@@ -15,10 +15,10 @@ text { font: 14px ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mo
 `
 
 /**
- * Draws the screen of a terminal.
+ * Renders a terminal screen as SVG.
  *
- * @param lines with escape sequences for bold, dim, red, green and yellow
- * @param columns the width of the terminal
+ * @param lines Screen lines, with SGR sequences for bold, dim, red, green and yellow.
+ * @param columns Width of the terminal.
  */
 export function terminalSvg(lines: readonly string[], columns: number): string {
   const width = Math.ceil(columns * CELL + 2 * MARGIN)
@@ -41,16 +41,16 @@ export function terminalSvg(lines: readonly string[], columns: number): string {
 }
 
 interface Piece {
-  /** The column where it starts. */
+  /** Start column. */
   readonly at: number
   readonly text: string
-  /** Classes of the style above. */
+  /** CSS classes from STYLE. */
   readonly look: string
 }
 
 /**
- * Text that stands together and looks the same. Each piece has its own place, so columns stay in line with any font. A look
- * lasts until it changes, also into the next lines.
+ * Splits lines into runs of one style. Each run is positioned separately, so columns align in any font. A style carries
+ * over to the following lines.
  */
 function piecesOf(lines: readonly string[]): readonly (readonly Piece[])[] {
   let look = new Set<string>()

@@ -1,12 +1,12 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 
-/** Whether there is a tmux to test with. */
+/** Returns whether tmux is installed. */
 export function tmuxInstalled(): boolean {
   return spawnSync('tmux', ['-V']).status === 0
 }
 
-/** A real terminal of some size, with one program in it; when that has ended, its exit code is on the screen. */
+/** tmux session of a fixed size that runs one program, and shows its exit code when it has exited. */
 export class Tmux {
   readonly #socket = `cephwire-${randomUUID()}`
 
@@ -17,7 +17,7 @@ export class Tmux {
     this.#tmux('-f', '/dev/null', 'new-session', '-d', ...place, script)
   }
 
-  /** The lines on the screen, without blanks at their ends. */
+  /** Returns the screen lines without trailing spaces. */
   screen(): readonly string[] {
     return this.#tmux('capture-pane', '-p')
       .replace(/\n$/, '')
@@ -25,17 +25,17 @@ export class Tmux {
       .map(line => line.trimEnd())
   }
 
-  /** The same with the escape sequences of its colours. */
+  /** Returns the screen lines with their SGR sequences. */
   colouredScreen(): readonly string[] {
     return this.#tmux('capture-pane', '-e', '-p').replace(/\n$/, '').split('\n')
   }
 
-  /** `1` where the cursor is shown. */
+  /** `1` if the cursor is visible. */
   get cursor(): string {
     return this.#tmux('display-message', '-p', '#{cursor_flag}').trim()
   }
 
-  /** Of the shell that runs the program. */
+  /** Process id of the shell that runs the program. */
   get pid(): number {
     return Number(this.#tmux('display-message', '-p', '#{pane_pid}'))
   }

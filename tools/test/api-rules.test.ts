@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { faultsOfResult, publicMembers } from '../api-rules/inspect.js'
 
 describe('the tests of the API conventions', () => {
-  it('find inherited methods and getters, but no private ones', () => {
+  it('the API inspection finds inherited methods and getters, but no private members', () => {
     class Base {
       readonly #name = 'a'
       get name(): string {
@@ -18,7 +18,7 @@ describe('the tests of the API conventions', () => {
     expect(publicMembers(new Derived())).to.have.members(['name', 'id', 'read'])
   })
 
-  it('find a plain Uint8Array and a bigint size at any depth of a result', () => {
+  it('the API inspection finds a plain Uint8Array or a bigint size at any depth of a result', () => {
     const result = [
       { values: new Map([['a', new Uint8Array(1)]]), stat: { size: 1n, version: 1n }, data: Buffer.alloc(1) }
     ]

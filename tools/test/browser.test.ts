@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { bundleForBrowser, printedInBrowser, runsInBrowser } from '../examples/browser.js'
 import { Browser, browserInstalled } from '../screens/index.js'
 
-/** Runs a script without promises there. Gives the texts that it prints. */
+/** Wraps a synchronous script in an expression that returns its console output. */
 const expression = (script: string): string => `(() => {
   const texts = []
   const print = (...values) => void texts.push(...values.map(String))
@@ -28,7 +28,7 @@ describe('in Chromium', () => {
 
   for (const name of ['codec', 'maps', 'messages']) {
     const folder = new URL(`../../packages/${name}/examples/`, import.meta.url)
-    it(`the examples of ${name} print what they print in Node, without a shim`, async () => {
+    it(`the examples of ${name} print the same in Chromium as in Node, without polyfills`, async () => {
       expect(await evaluate('typeof Buffer + typeof process')).to.equal('undefinedundefined')
       for (const file of readdirSync(folder).filter(runsInBrowser)) {
         const module = new URL(file, folder)

@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { named } from '../bundle/bundle-library.js'
 
 describe('bundles of packages', () => {
-  it('give a class its name back that esbuild renames', async () => {
+  it('the bundler restores the name of a class that esbuild renamed', async () => {
     const code = [
       'var FaultError = class _FaultError extends Error {',
       '  static of() { return new _FaultError() }',
@@ -17,7 +17,7 @@ describe('bundles of packages', () => {
     expect(await nameIn(named(code))).to.equal('FaultError')
   })
 
-  it('give an exported function its name back', async () => {
+  it('the bundler restores the name of an exported function', async () => {
     const code = 'function connect2() {}\nconst limit2 = 5\nexport { connect2 as connect, limit2 as limit }'
     const module = (await import(`data:text/javascript,${encodeURIComponent(named(code))}`)) as { connect: () => void }
     expect(module.connect.name).to.equal('connect')

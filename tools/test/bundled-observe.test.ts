@@ -18,7 +18,7 @@ const server = createServer(createHandler({ onChange() {} })).listen(0, '127.0.0
 })`
 
 describe('@cephwire/observe, as published and then bundled by esbuild', () => {
-  it('serves its page without the files of the package', async () => {
+  it("bundled @cephwire/observe serves its page without the package's files", async () => {
     const directory = mkdtempSync(join(tmpdir(), 'cephwire-bundled-'))
     try {
       const copy = join(directory, 'observe')

@@ -16,7 +16,7 @@ for (const release of releasesUnderTest()) {
       return stdout.toString().trim()
     }
 
-    it('starts one monitor and leaves neither process nor directory', async () => {
+    it('stop() leaves no process and no directory', async () => {
       cluster = await startCluster({ release, monitors: 1 })
       expect(await fsid()).to.equal(cluster.fsid)
       const { pid } = cluster.monitors[0]!
@@ -26,7 +26,7 @@ for (const release of releasesUnderTest()) {
       expect(existsSync(cluster.dir)).to.equal(false)
     })
 
-    it('writes a ceph.conf and a keyring for clients on the host', async () => {
+    it('startCluster() writes a ceph.conf and a keyring for clients on the host', async () => {
       cluster = await startCluster({ release, monitors: 1, settings: { ms_client_mode: 'secure' } })
       const conf = readFileSync(cluster.conf, 'utf8')
       expect(conf).to.include(`mon_host = ${cluster.monHost}\n`).and.include('ms_client_mode = secure\n')
@@ -34,19 +34,19 @@ for (const release of releasesUnderTest()) {
       expect(readFileSync(cluster.keyring, 'utf8')).to.include(`key = ${cluster.adminKey}\n`)
     })
 
-    it('starts monitors without addresses of msgr2', async () => {
+    it('startCluster() starts msgr1-only monitors', async () => {
       cluster = await startCluster({ release, monitors: 1, msgr2: false })
       expect(cluster.monHost).to.match(/^\[v1:127\.0\.0\.1:\d+\]$/)
       const { stdout } = await cluster.ceph(['mon', 'dump'])
       expect(stdout.toString()).to.include('v1:127.0.0.1').and.not.include('v2:')
     })
 
-    it('works without authentication', async () => {
+    it('startCluster() starts a cluster without cephx', async () => {
       cluster = await startCluster({ release, monitors: 1, auth: 'none' })
       expect(await fsid()).to.equal(cluster.fsid)
     })
 
-    it('starts two clusters at once', async () => {
+    it('two clusters run at the same time', async () => {
       const [one, other] = await Promise.all([
         startCluster({ release, monitors: 1 }),
         startCluster({ release, monitors: 1 })
@@ -56,7 +56,7 @@ for (const release of releasesUnderTest()) {
       expect(await fsid()).to.equal(one.fsid)
     })
 
-    it('ends and starts one monitor of three', async () => {
+    it('one of three monitors can be killed and restarted', async () => {
       cluster = await startCluster({ release, monitors: 3 })
       const [a, b, c] = cluster.monitors
       await a!.kill()
@@ -68,10 +68,10 @@ for (const release of releasesUnderTest()) {
       expect([b!.running, c!.running]).to.deep.equal([true, true])
     })
 
-    it('pauses and resumes a monitor, and stops a paused one', async () => {
+    it('a monitor can be paused, resumed, and stopped while paused', async () => {
       cluster = await startCluster({ release, monitors: 1 })
       const [a] = cluster.monitors
-      // A signal acts when the process is next scheduled, so it answers or stays silent only after a moment.
+      // A signal takes effect when the process is next scheduled, so the test polls.
       const silent = (): Promise<boolean> =>
         Promise.race([a!.status().then(() => false), setTimeout(500, true, { ref: false })])
       a!.pause()

@@ -22,7 +22,7 @@ function print(folder: string): string {
 describe('docs/compatibility.md', function () {
   this.slow(20_000)
 
-  it('is what this repository makes of ceph-object-corpus', function () {
+  it('docs/compatibility.md matches the results of decoding ceph-object-corpus', function () {
     if (corpus === undefined) {
       console.log('      CEPH_OBJECT_CORPUS is not set: the table was not made again')
       this.skip()

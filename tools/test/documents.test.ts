@@ -13,9 +13,9 @@ const documents = new Map([
   )
 ])
 
-describe('a reader has installed what the programs import', () => {
+describe('installation instructions', () => {
   for (const [document, text] of documents) {
-    it(`of ${document}`, () => {
+    it(`${document} installs every package that its programs import`, () => {
       for (const program of programsOf(text)) {
         expect(installedBy(text.slice(0, text.indexOf(program)))).to.include.members(packagesOf(program))
       }

@@ -12,7 +12,7 @@ interface Skip {
   readonly reason: string
 }
 
-describe('a run of tests', function () {
+describe('the mocha reporter and hooks', function () {
   this.slow(10_000)
   let directory: string
 
@@ -21,7 +21,7 @@ describe('a run of tests', function () {
   })
   afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
-  /** Runs files of tests as every package does: with its hooks, its reporter and its types blanked out. */
+  /** Runs test files with the hooks, reporter and TypeScript loader that every package uses. */
   function run(files: Readonly<Record<string, string>>): { readonly code: number | null; readonly output: string } {
     const paths = Object.entries(files).map(([name, text]) => {
       writeFileSync(join(directory, name), text)
@@ -53,12 +53,12 @@ describe('a run of tests', function () {
     })
   }
 
-  it('keeps the name and the reason of each test that fails', () => {
+  it('the reporter records the title and message of each failing test', () => {
     run({ 'a.test.ts': "describe('a sum', () => { it('is right', () => { throw new Error('it is 5\\nnot 4') }) })" })
     expect(results().broken).to.deep.equal(['a sum is right: it is 5'])
   })
 
-  it('counts as skipped what mocha passes over: tests without a body, empty suites and files', () => {
+  it('the reporter counts tests without a body, empty suites and empty files as skipped', () => {
     const { code, output } = run({
       'a.test.ts': `describe('a suite', () => {
         it('passes', () => {})

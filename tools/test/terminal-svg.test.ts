@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { terminalSvg } from '@cephwire/tools/screens'
 
 describe('terminalSvg()', () => {
-  it('draws each piece of text in its column, with its colour', () => {
+  it('terminalSvg() draws each run of text in its column and colour', () => {
     const svg = terminalSvg(['a <b>   \x1b[1;31mc\x1b[0m d', ''], 20)
     const pieces = [...svg.matchAll(/<tspan x="([\d.]+)" textLength="([\d.]+)"(?: class="([^"]*)")?>(.*?)<\/tspan>/g)]
     expect(pieces.map(([, ...groups]) => groups)).to.deep.equal([
@@ -12,11 +12,11 @@ describe('terminalSvg()', () => {
     ])
   })
 
-  it('keeps a look into the next line, as tmux writes it', () => {
+  it('terminalSvg() carries a style over to the next line, as tmux output requires', () => {
     expect(terminalSvg(['\x1b[2ma', 'b'], 20)).to.match(/class="d">a<[^]*class="d">b</)
   })
 
-  it('refuses a look that it does not know, rather than draw it wrongly', () => {
+  it('terminalSvg() throws on an unknown SGR code', () => {
     expect(() => terminalSvg(['\x1b[7mx'], 80)).to.throw('graphic rendition 7')
   })
 })

@@ -3,7 +3,7 @@ import { strip } from './strip.mjs'
 
 const SOURCE = /\.m?ts$/
 
-/** Sources import each other by the names that they have when they are built. */
+/** Resolves the `.js` specifiers in TypeScript sources to the `.ts` files. */
 export function resolve(specifier, context, next) {
   if (/^\.{1,2}\/.*\.m?js$/.test(specifier) && SOURCE.test(context.parentURL ?? '')) {
     const source = specifier.replace(/js$/, 'ts')

@@ -1,6 +1,6 @@
 /**
- * Strips the sources that nobody has stripped yet, before a run of the tests: else each of its first processes loads the
- * parser. `strip-all.mjs 0 2` takes the first of two parts.
+ * Fills the cache of stripped sources before a test run, so that the test processes need not load the TypeScript
+ * parser. `strip-all.mjs 0 2` handles the first of two shards.
  */
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'

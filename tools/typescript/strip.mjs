@@ -1,6 +1,6 @@
 /**
- * Strips the types from sources, as the loader of ts-blank-space does, and keeps the result: to load the parser and to parse
- * takes four seconds of each process that loads this project, and a run of the tests starts more than a hundred.
+ * Strips types with ts-blank-space and caches the result on disk. Loading the parser and parsing the project takes four
+ * seconds per process, and a test run starts more than a hundred processes.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 
 const require = createRequire(import.meta.url)
 
-/** Named by the versions, since another one may strip otherwise. */
+/** The cache directory is named after both versions, since other versions may strip differently. */
 const versions = ['ts-blank-space', 'typescript'].map(name => {
   const file = new URL(`../../node_modules/${name}/package.json`, import.meta.url)
   return JSON.parse(readFileSync(file, 'utf8')).version
@@ -22,7 +22,7 @@ export function strip(source) {
   const file = join(kept, createHash('sha256').update(source).digest('hex'))
   if (existsSync(file)) return readFileSync(file, 'utf8')
   const stripped = require('ts-blank-space').default(source)
-  // Others may read it at this moment.
+  // Write atomically: other processes may be reading the cache.
   const temporary = `${file}.${process.pid}`
   writeFileSync(temporary, stripped)
   renameSync(temporary, file)

@@ -1,7 +1,4 @@
-/**
- * What tools/bench/librados.c does, with this project's packages as a program uses them that has installed them: the same
- * options, the same figures.
- */
+/** Counterpart of tools/bench/librados.c on the built Cephwire packages, with the same options and output. */
 import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -32,7 +29,7 @@ if (values.traced === true) {
   }
 }
 
-/** Does it once. Resolves to the time when it was done: a client is closed after that. */
+/** Runs one operation and resolves to its completion time, which excludes closing a client. */
 type Operation = () => Promise<number>
 
 async function connectOnce(): Promise<number> {
@@ -52,7 +49,7 @@ async function command(): Promise<Operation> {
   }
 }
 
-/** Objects are taken in turn by all workers, and each worker reads into a buffer of its own. */
+/** Workers access the objects round-robin, and each reads into its own buffer. */
 async function objects(): Promise<() => Operation> {
   const rados = await (await import('@cephwire/rados')).connect(options)
   const pool = await rados.openPool('bench')

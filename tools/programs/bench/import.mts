@@ -1,4 +1,4 @@
-/** A program that has the client and does nothing with it. */
+/** Imports the client and exits, to measure load time. */
 import { connect } from '@cephwire/mon-client'
 
 if (typeof connect !== 'function') process.exitCode = 1

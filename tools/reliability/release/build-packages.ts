@@ -14,14 +14,14 @@ export interface PackageJson {
 export interface Package {
   readonly name: string
   readonly directory: string
-  /** The source of each entry point by what a program imports: `@cephwire/codec/struct`. */
+  /** Source file of each entry point, by import specifier such as `@cephwire/codec/struct`. */
   readonly entries: ReadonlyMap<string, string>
 }
 
 export const readManifest = (directory: string): PackageJson =>
   JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as PackageJson
 
-/** The packages of a repository that are published. */
+/** Returns the published packages of a repository. */
 export function publishedPackages(repository: string): readonly Package[] {
   return readdirSync(join(repository, 'packages')).flatMap(folder => {
     const directory = join(repository, 'packages', folder)
@@ -33,7 +33,7 @@ export function publishedPackages(repository: string): readonly Package[] {
   })
 }
 
-/** What `nx run-many -t build` makes, in less time: the types of all packages by one tsc, which does not check them. */
+/** Produces the output of `nx run-many -t build` faster: one tsc emits all declarations without checking them. */
 export async function buildPackages(repository: string, packages: readonly Package[]): Promise<void> {
   const libraries = packages.filter(({ entries }) => entries.size > 0)
   const types = emitTypes(repository, libraries)

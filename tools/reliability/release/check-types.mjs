@@ -1,6 +1,6 @@
 /**
- * `node check-types.mjs TYPESCRIPT TSCONFIG` prints the errors in the files of a program. Unlike tsc, it does not check
- * the types of Node and of JavaScript, which are most of it, each time again.
+ * `node check-types.mjs TYPESCRIPT TSCONFIG` prints the type errors of a program. Unlike tsc, it skips Node's and the
+ * standard library's declarations, which take most of the time.
  */
 import { createRequire } from 'node:module'
 

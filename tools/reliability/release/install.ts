@@ -3,12 +3,12 @@ import { join } from 'node:path'
 import { succeed } from '../repository-copy.js'
 import type { Package } from './build-packages.js'
 
-/** A package in a folder that has nothing else but what came with it. */
+/** Package installed alone in an empty directory. */
 export interface Installed extends Package {
   readonly folder: string
-  /** The names of all packages in the folder; one inside of another as `@cephwire/auth/node_modules/@cephwire/codec`. */
+  /** Names of all installed packages. A nested one appears as `@cephwire/auth/node_modules/@cephwire/codec`. */
   readonly brought: readonly string[]
-  /** Of all files. */
+  /** Total size of the installed files. */
   readonly bytes: number
 }
 
@@ -29,7 +29,7 @@ export async function install(published: Package, below: string, npmFlags: reado
   }
 }
 
-/** What an entry point exports: each key, with what a function or class calls itself. */
+/** Exports of an entry point: each key with the `name` of its function or class. */
 export type Exports = readonly (readonly [key: string, name: string])[]
 
 export const exportsOf = (module: object): Exports =>

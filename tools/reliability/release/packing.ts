@@ -4,13 +4,13 @@ import { formatMessage } from 'publint/utils'
 import type { Problem } from '@arethetypeswrong/core'
 
 /**
- * The packages are ES modules, which CommonJS can require since Node 20.19. TypeScript's oldest resolution, node10, knows
- * only the first entry point.
+ * Accepts the findings that follow from publishing only ESM. CommonJS can require ESM since Node 20.19, and
+ * TypeScript's node10 resolution sees only the main entry point.
  */
 const intended = (problem: Problem): boolean =>
   problem.kind === 'CJSResolvesToESM' || (problem.kind === 'NoResolution' && problem.resolutionKind === 'node10')
 
-/** What two linters of packages, publint and Are the types wrong?, find in a tarball. */
+/** Returns the findings of publint and Are the types wrong? for a tarball. */
 export async function packingErrors(tarball: Uint8Array): Promise<readonly string[]> {
   const { messages, pkg } = await publint({ pack: { tarball: new Uint8Array(tarball).buffer }, strict: true })
   const found = messages.map(message => formatMessage(message, pkg, { color: false }) ?? message.code)

@@ -13,7 +13,7 @@ const ofLanguage = new Set(runInContext('Object.getOwnPropertyNames(globalThis)'
 const shared = Object.getOwnPropertyNames(globalThis).filter(name => !ofLanguage.has(name))
 for (const name of [...shared, 'console', 'ArrayBuffer', 'Uint8Array']) context[name] = globalThis[name]
 
-/** Modules that are loaded or on their way, by their address. */
+/** Modules that are loaded or loading, by URL. */
 const modules = new Map()
 
 function find(id, { identifier }) {

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-/** What npm sends to publish a version, and what it gets to install one. */
+/** Package document that npm sends on publish and fetches on install. */
 interface Packument {
   readonly name: string
   readonly 'dist-tags': Readonly<Record<string, string>>
@@ -13,16 +13,16 @@ interface Packument {
 
 export interface Registry {
   readonly url: string
-  /** The versions of a package, oldest first. */
+  /** Returns the published versions of a package, oldest first. */
   versions(name: string): readonly string[]
-  /** The newest version of a package, packed. */
+  /** Returns the tarball of a package's latest version. */
   tarball(name: string): Uint8Array
   /** Returns the text of an .npmrc for this registry, with `cache` as npm's cache directory. */
   npmrc(cache: string): string
   close(): Promise<void>
 }
 
-/** A registry in memory, on loopback: npm publishes to it and installs from it. It knows only what was published. */
+/** Starts an in-memory npm registry on loopback. It serves only the packages that are published to it. */
 export async function startRegistry(): Promise<Registry> {
   const packuments = new Map<string, Packument>()
   const tarballs = new Map<string, Buffer>()

@@ -14,7 +14,7 @@ import type { Installed } from './install.js'
 import type { Registry } from './registry.js'
 import type { Monitors } from './walk.js'
 
-/** What somebody writes who watches a cluster. `IsAny` is true of nothing but `any`. */
+/** Program that checks the types of the watchers. `IsAny` is true only for `any`. */
 const program = `
 import type { MonClient, Watch } from '@cephwire/mon-client'
 
@@ -32,7 +32,7 @@ export async function read({ watch }: MonClient): Promise<void> {
 }
 `
 
-/** Connects by what it is told, without a ceph.conf, and says whether Node's errors are of another realm. */
+/** Program that connects without a ceph.conf, and prints whether Node's errors belong to its realm. */
 const inRealm = `
 import { readFileSync } from 'node:fs'
 import { connect, parseCephConf } from '@cephwire/mon-client'
@@ -52,7 +52,7 @@ try {
 }
 `
 
-/** The oldest release that reads the types, a later one, and today's; each with its package. */
+/** Oldest supported, intermediate and current TypeScript version, each with its package name. */
 const typescripts = [
   ['5.4', '@tsd/typescript'],
   ['5.9', 'typescript-5.9'],
@@ -63,7 +63,10 @@ interface NxJson {
   readonly release: { readonly version: { preVersionCommand?: string } }
 }
 
-/** Releases a copy of this repository to a registry on loopback, and installs from there: each test needs those before it. */
+/**
+ * Releases a copy of the repository to a loopback registry and installs from there. Each test depends on the previous
+ * ones.
+ */
 describe('a release', function () {
   this.timeout(600_000)
   this.slow(30_000)
@@ -80,7 +83,7 @@ describe('a release', function () {
 
   const runNx = (...args: string[]): Promise<string> => succeed(copy, process.execPath, nx, ...args)
 
-  /** Makes the versions that a plan asks for; resolves to the files that this changes. */
+  /** Applies a version plan and returns the files that it changed. */
   async function version(plan: object): Promise<readonly string[]> {
     const bumps = Object.entries(plan).map(([name, bump]) => `'${name}': ${bump}\n`)
     mkdirSync(join(copy, '.nx/version-plans'), { recursive: true })
@@ -90,11 +93,11 @@ describe('a release', function () {
     return (await git('diff', '--name-only', 'HEAD~1')).trim().split('\n')
   }
 
-  /** A value for each package, by its name. */
+  /** Maps each package name to a value. */
   const byName = <T>(value: (published: Package) => T): Record<string, T> =>
     Object.fromEntries(packages.map(published => [published.name, value(published)]))
 
-  /** The versions that the repository has now, each in a list as long as nothing else was published. */
+  /** Returns each package's current version as a one-element list, for comparison with `published()`. */
   const versions = (): Record<string, string[]> => byName(({ directory }) => [readManifest(directory).version])
   const published = (): Record<string, readonly string[]> => byName(({ name }) => registry.versions(name))
 
@@ -103,7 +106,7 @@ describe('a release', function () {
     copy = copyRepository()
     packages = publishedPackages(copy)
     await buildPackages(copy, packages)
-    // The packages are built: it takes less time so.
+    // The packages are already built.
     const path = join(copy, 'nx.json')
     const config = JSON.parse(readFileSync(path, 'utf8')) as NxJson
     delete config.release.version.preVersionCommand
@@ -154,7 +157,7 @@ describe('a release', function () {
         expect(range, `${name} on ${dependency}`).to.equal(`^${after[dependency]![0]}`)
       }
     }
-    // As nx does, but in one process.
+    // Equivalent to `nx release publish`, but in one process.
     await succeed(copy, 'npm', 'publish', ...packages.map(({ directory }) => `--workspace=${directory}`))
     expect(published()).to.deep.equal(byName(({ name }) => [...before[name]!, ...after[name]!]))
   })
@@ -193,18 +196,18 @@ describe('a release', function () {
       }
     })
 
-    it('brings no package of others, and each of ours once', () => {
+    it('installing a package pulls in no third-party package and no duplicate', () => {
       const ours = packages.map(({ name }) => name)
       for (const { name, brought } of installed) expect(ours, name).to.include.members(brought)
     })
 
-    it('is packed as publint and Are the types wrong? want it', async () => {
+    it('every tarball passes publint and Are the types wrong?', async () => {
       for (const { name } of packages) {
         expect(await packingErrors(registry.tarball(name)), name).to.deep.equal([])
       }
     })
 
-    it('gives the exports of the source, the same to import and to require', async () => {
+    it('import and require() return the same exports as the sources', async () => {
       const loaded = await Promise.all(libraries.map(loadAll))
       for (const [at, { entries }] of libraries.entries()) {
         const ids = [...entries.keys()]
@@ -213,7 +216,7 @@ describe('a release', function () {
       }
     })
 
-    it('does what the README says first, as printed', async () => {
+    it('the first program of each README prints the documented output', async () => {
       // @cephwire/internal has no users, and so no example.
       const readmes = libraries
         .filter(({ name }) => name !== '@cephwire/internal')
@@ -225,7 +228,7 @@ describe('a release', function () {
       }
     })
 
-    it('connects in a realm of its own, where Jest runs tests', async () => {
+    it('connect() works in a separate realm, as under Jest', async () => {
       const { folder } = libraries.find(({ name }) => name === '@cephwire/mon-client')!
       writeFileSync(join(folder, 'realm-program.mjs'), inRealm)
       const realm = join(import.meta.dirname, 'realm.mjs')
@@ -235,7 +238,7 @@ describe('a release', function () {
     })
 
     for (const [release] of typescripts) {
-      it(`has types without errors for TypeScript ${release}, and none of what is watched is any`, () => {
+      it(`the declarations compile with TypeScript ${release}, and no watcher yields any`, () => {
         expect(errors[release]).to.deep.equal([])
       })
     }

@@ -4,12 +4,12 @@ import { root, succeed } from '../repository-copy.js'
 import type { Installed } from './install.js'
 
 /**
- * Writes a program below a directory that imports every entry point of installed packages, each in the folder of its
- * package. TypeScript takes a package that is in several folders from the first. So those that bring the fewest packages
- * are first: a type that a package uses without depending on it is not found there.
+ * Writes a program that imports every entry point, each from the directory where its package is installed alone.
+ * TypeScript resolves a package that occurs in several directories from the first one, so the smallest installations
+ * come first: a type from an undeclared dependency is then not found.
  *
- * @param more other files of the program
- * @returns the path of its tsconfig.json
+ * @param more Additional files of the program.
+ * @returns The path of its tsconfig.json.
  */
 export function writeTypedProgram(below: string, installed: readonly Installed[], more: readonly string[]): string {
   mkdirSync(join(below, 'node_modules'))
@@ -34,7 +34,7 @@ export function writeTypedProgram(below: string, installed: readonly Installed[]
   return config
 }
 
-/** @param typescript the package of a release of TypeScript */
+/** Returns the type errors of a program. `typescript` is the package name of the compiler version. */
 export async function typeErrors(typescript: string, config: string): Promise<readonly string[]> {
   const checker = join(import.meta.dirname, 'check-types.mjs')
   const output = await succeed(root, process.execPath, checker, typescript, config)

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline'
 import { succeed } from '../repository-copy.js'
 import type { Installed } from './install.js'
 
-/** What a README shows first: `npm install` lines, a program, and what it prints if the README says so. */
+/** First steps of a README: its `npm install` lines, its first program, and the documented output if any. */
 interface FirstSteps {
   readonly packages: readonly string[]
   readonly program: string
@@ -28,7 +28,7 @@ function firstSteps(readme: string): FirstSteps {
 export interface Monitors {
   readonly conf: string
   readonly keyring: string
-  /** The address of the first one for msgr2. */
+  /** msgr2 address of the first monitor. */
   readonly address: string
   stop(): Promise<void>
 }
@@ -52,10 +52,9 @@ export async function startMonitors({ folder }: Installed): Promise<Monitors> {
 }
 
 /**
- * Does what a README says first, as a newcomer who pastes its program into a file: installs what is missing and runs the
- * program, with ceph.conf where the environment says.
+ * Follows the first steps of a README: installs the missing packages and runs the program with CEPH_CONF set.
  *
- * @returns what it prints, and what the README says that it prints
+ * @returns The actual and the documented output.
  */
 export async function walk(
   readme: string,

@@ -4,7 +4,7 @@ import { createConnection, createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { diagnose, troubleOf } from '../support/doctor.js'
+import { diagnose, problemOf } from '../support/doctor.js'
 import { temporaryDirectory } from '../support/files.js'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Cluster, Monitor } from '@cephwire/tools/ceph'
@@ -13,8 +13,8 @@ import type { Diagnosis } from '../support/doctor.js'
 const AES = 1
 const AES256K = 2
 
-/** A well-formed key of no cluster. */
-function strangeKey(type: number): string {
+/** Returns a well-formed key of the given type that no cluster has. */
+function unknownKey(type: number): string {
   const secret = Buffer.alloc(type === AES ? 16 : 32, 7)
   const head = Buffer.alloc(12)
   head.writeUInt16LE(type, 0)
@@ -27,7 +27,7 @@ for (const release of releasesUnderTest()) {
   const unknown = release === 'tentacle' ? AES : AES256K
 
   for (const auth of ['cephx', 'none'] as const) {
-    describeWithCeph(`cephwire doctor of a healthy cluster (${release}, auth ${auth})`, { release }, () => {
+    describeWithCeph(`cephwire doctor on a healthy cluster (${release}, auth ${auth})`, { release }, () => {
       let cluster: Cluster
       before(async () => {
         cluster = await startCluster({ release, auth })
@@ -37,9 +37,9 @@ for (const release of releasesUnderTest()) {
       const keys = (): readonly string[] => (auth === 'cephx' ? ['-k', cluster.keyring] : [])
       const modes = auth === 'cephx' ? ['legacy', 'crc', 'secure', 'prefer-crc', 'prefer-secure'] : ['legacy', 'crc']
       for (const mode of modes) {
-        it(`finds nothing, unless the session is not encrypted (${mode})`, async () => {
-          const { exitCode, checks, troubles } = await diagnose(['-c', cluster.conf, ...keys(), '--ms-mode', mode])
-          expect(troubles).to.deep.equal(mode.endsWith('secure') ? [] : ['connection-mode: not-encrypted'])
+        it(`doctor finds no problem on a healthy cluster, other than an unencrypted session (${mode})`, async () => {
+          const { exitCode, checks, problems } = await diagnose(['-c', cluster.conf, ...keys(), '--ms-mode', mode])
+          expect(problems).to.deep.equal(mode.endsWith('secure') ? [] : ['connection-mode: not-encrypted'])
           expect(exitCode).to.equal(0)
           const skipped = checks.filter(({ result }) => result === 'skipped').map(({ check }) => check)
           expect(skipped).to.deep.equal(auth === 'cephx' ? [] : ['keyring'])
@@ -49,7 +49,7 @@ for (const release of releasesUnderTest()) {
     })
   }
 
-  describeWithCeph(`cephwire doctor of broken set-ups (${release})`, { release }, () => {
+  describeWithCeph(`cephwire doctor with a misconfigured client (${release})`, { release }, () => {
     const file = temporaryDirectory()
     let cluster: Cluster
     let first: Monitor
@@ -59,13 +59,13 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    const privately = (name: string, text: string): string => {
+    const privateFile = (name: string, text: string): string => {
       const path = file(name, text)
       chmodSync(path, 0o600)
       return path
     }
     const keyringOf = (entity: string, key: string): string =>
-      privately(`${entity}.keyring`, `[${entity}]\nkey = ${key}\n`)
+      privateFile(`${entity}.keyring`, `[${entity}]\nkey = ${key}\n`)
     const at = (port: number, protocol = 'v2'): readonly string[] => [
       '--no-config-file',
       '-k',
@@ -78,159 +78,159 @@ for (const release of releasesUnderTest()) {
       return keyringOf(entity, stdout.toString().trim())
     }
 
-    it('tells a wrong key', async () => {
-      const keyring = keyringOf('client.admin', strangeKey(known))
+    it('doctor reports a wrong cephx key', async () => {
+      const keyring = keyringOf('client.admin', unknownKey(known))
       const found = await diagnose(['-c', cluster.conf, '-k', keyring])
-      expect(found.troubles).to.deep.equal(['authentication: wrong-key'])
-      expect(troubleOf(found, 'authentication').advice).to.include('  ceph auth get client.admin')
+      expect(found.problems).to.deep.equal(['authentication: wrong-key'])
+      expect(problemOf(found, 'authentication').advice).to.include('  ceph auth get client.admin')
       expect(found.exitCode).to.equal(1)
     })
 
-    it('tells an entity that the cluster does not have', async () => {
+    it('doctor reports an entity that is not in the auth database', async () => {
       const found = await diagnose([
         '-c',
         cluster.conf,
         '-n',
         'client.nobody',
         '-k',
-        keyringOf('client.nobody', strangeKey(known))
+        keyringOf('client.nobody', unknownKey(known))
       ])
-      expect(found.troubles).to.deep.equal(['authentication: wrong-key'])
-      const { meaning, advice } = troubleOf(found, 'authentication')
-      expect(meaning).to.include('there is no client.nobody in this cluster')
+      expect(found.problems).to.deep.equal(['authentication: wrong-key'])
+      const { explanation, advice } = problemOf(found, 'authentication')
+      expect(explanation).to.include('client.nobody does not exist in this cluster')
       expect(advice).to.include('  ceph auth get client.nobody')
     })
 
-    it('tells a type of key that the cluster does not know', async () => {
-      const found = await diagnose(['-c', cluster.conf, '-k', keyringOf('client.admin', strangeKey(unknown))])
-      expect(found.troubles).to.deep.equal(['authentication: key-type'])
-      const { seen, advice } = troubleOf(found, 'authentication')
+    it('doctor reports a key type that the cluster does not allow', async () => {
+      const found = await diagnose(['-c', cluster.conf, '-k', keyringOf('client.admin', unknownKey(unknown))])
+      expect(found.problems).to.deep.equal(['authentication: key-type'])
+      const { summary, advice } = problemOf(found, 'authentication')
       const [mine, theirs] = known === AES ? ['aes256k', 'aes'] : ['aes', 'aes256k']
-      expect(seen).to.equal(`The key is of type ${mine}, the monitors take ${theirs}`)
+      expect(summary).to.equal(`The key type is ${mine}, but the monitors allow only ${theirs}`)
       expect(advice).to.include('  ceph auth get client.admin -o KEYRING')
       const rotate = '  ceph auth rotate client.admin --key-type=aes256k -o KEYRING'
       if (known === AES256K) expect(advice).to.include(rotate)
       else expect(advice).to.not.include(rotate)
     })
 
-    it('tells a keyring that is not there', async () => {
+    it('doctor reports a missing keyring and still probes every monitor', async () => {
       const found = await diagnose(['-c', cluster.conf, '-k', file('missing')])
-      expect(found.troubles).to.deep.equal(['keyring: keyring-missing'])
-      expect(troubleOf(found, 'keyring').advice).to.include('  ceph auth get client.admin -o ceph.client.admin.keyring')
+      expect(found.problems).to.deep.equal(['keyring: keyring-missing'])
+      expect(problemOf(found, 'keyring').advice).to.include('  ceph auth get client.admin -o ceph.client.admin.keyring')
       expect(found.checks.filter(({ check }) => check === 'monitor').map(({ result }) => result)).to.deep.equal(
         Array.from({ length: 6 }, () => 'ok')
       )
     })
 
-    it('tells a keyring that is garbled', async () => {
-      const found = await diagnose(['-c', cluster.conf, '-k', privately('garbled', 'AQ[client.admin\n')])
-      expect(found.troubles).to.deep.equal(['keyring: keyring-malformed'])
+    it('doctor reports a malformed keyring', async () => {
+      const found = await diagnose(['-c', cluster.conf, '-k', privateFile('garbled', 'AQ[client.admin\n')])
+      expect(found.problems).to.deep.equal(['keyring: keyring-malformed'])
     })
 
-    it('tells a keyring without this entity', async () => {
+    it('doctor reports a keyring that lacks the requested entity', async () => {
       const found = await diagnose(['-c', cluster.conf, '-k', cluster.keyring, '-n', 'client.x'])
-      expect(found.troubles).to.deep.equal(['keyring: key-missing'])
-      expect(troubleOf(found, 'keyring').seen).to.include('found: mon., client.admin')
+      expect(found.problems).to.deep.equal(['keyring: key-missing'])
+      expect(problemOf(found, 'keyring').summary).to.include('found: mon., client.admin')
     })
 
-    it('tells a v1 port where v2 is asked', async () => {
+    it('doctor reports a v1 port that is addressed as v2', async () => {
       const found = await diagnose(at(first.v1.port))
-      expect(found.troubles).to.deep.equal(['monitor: v1-port'])
-      expect(troubleOf(found, 'monitor').advice).to.include(`  mon_host = v1:127.0.0.1:${first.v1.port}`)
+      expect(found.problems).to.deep.equal(['monitor: v1-port'])
+      expect(problemOf(found, 'monitor').advice).to.include(`  mon_host = v1:127.0.0.1:${first.v1.port}`)
     })
 
-    it('tells a v2 port where v1 is asked', async () => {
+    it('doctor reports a v2 port that is addressed as v1', async () => {
       const found = await diagnose(at(first.v2.port, 'v1'))
-      expect(found.troubles).to.deep.equal(['monitor: v2-port'])
-      expect(troubleOf(found, 'monitor').advice).to.include(`  mon_host = v2:127.0.0.1:${first.v2.port}`)
+      expect(found.problems).to.deep.equal(['monitor: v2-port'])
+      expect(problemOf(found, 'monitor').advice).to.include(`  mon_host = v2:127.0.0.1:${first.v2.port}`)
     })
 
-    it('tells a host without an address', async () => {
+    it('doctor reports a mon_host name that does not resolve', async () => {
       const found = await diagnose(['--no-config-file', '-k', cluster.keyring, '-m', 'mon1.invalid'])
-      expect(found.troubles).to.deep.equal(['mon-host: name-unresolved'])
-      expect(troubleOf(found, 'mon-host').advice).to.include('  getent hosts mon1.invalid')
+      expect(found.problems).to.deep.equal(['mon-host: name-unresolved'])
+      expect(problemOf(found, 'mon-host').advice).to.include('  getent hosts mon1.invalid')
     })
 
-    it('tells another cluster than the one that ceph.conf means', async () => {
+    it('doctor reports an fsid that differs from the configured one', async () => {
       const fsid = '11111111-2222-3333-4444-555555555555'
       const found = await diagnose(['-c', cluster.conf, '-k', cluster.keyring, '--fsid', fsid])
-      expect(found.troubles).to.deep.equal(['fsid: wrong-fsid'])
-      expect(troubleOf(found, 'fsid').advice).to.include(`  fsid = ${cluster.fsid}`)
+      expect(found.problems).to.deep.equal(['fsid: wrong-fsid'])
+      expect(problemOf(found, 'fsid').advice).to.include(`  fsid = ${cluster.fsid}`)
     })
 
-    it('tells a client without a key where one is needed', async () => {
+    it('doctor reports auth method none when the cluster requires cephx', async () => {
       const found = await diagnose(['-c', cluster.conf, '--auth-client-required', 'none'])
-      expect(found.troubles).to.deep.equal(['authentication: auth-method'])
-      expect(troubleOf(found, 'authentication').advice).to.include('  auth_client_required = cephx')
+      expect(found.problems).to.deep.equal(['authentication: auth-method'])
+      expect(problemOf(found, 'authentication').advice).to.include('  auth_client_required = cephx')
     })
 
-    it('tells an entity without caps for mon from a wrong key', async () => {
+    it('doctor distinguishes missing mon caps from a wrong key', async () => {
       const keyring = await create('client.osdonly', 'osd', 'allow r')
       const found = await diagnose(['-c', cluster.conf, '-n', 'client.osdonly', '-k', keyring])
-      expect(found.troubles).to.deep.equal(['authentication: no-mon-caps'])
-      expect(troubleOf(found, 'authentication').advice).to.include("  ceph auth caps client.osdonly mon 'allow r' …")
+      expect(found.problems).to.deep.equal(['authentication: no-mon-caps'])
+      expect(problemOf(found, 'authentication').advice).to.include("  ceph auth caps client.osdonly mon 'allow r' …")
     })
 
-    it('tells caps that let nobody look', async () => {
+    it('doctor reports mon caps that lack read access', async () => {
       const keyring = await create('client.writer', 'mon', 'allow w')
       const found = await diagnose(['-c', cluster.conf, '-n', 'client.writer', '-k', keyring])
-      expect(found.troubles).to.deep.equal(['caps: mon-caps'])
-      expect(troubleOf(found, 'caps').advice).to.include("  ceph auth caps client.writer mon 'allow r' mgr 'allow r' …")
+      expect(found.problems).to.deep.equal(['caps: mon-caps'])
+      expect(problemOf(found, 'caps').advice).to.include("  ceph auth caps client.writer mon 'allow r' mgr 'allow r' …")
     })
 
-    it('is content with somebody who may only read', async () => {
+    it("doctor finds no problem for a client with only mon 'allow r'", async () => {
       const keyring = await create('client.reader', 'mon', 'allow r')
-      const { exitCode, troubles } = await diagnose(['-c', cluster.conf, '-n', 'client.reader', '-k', keyring])
-      expect({ exitCode, troubles }).to.deep.equal({ exitCode: 0, troubles: [] })
+      const { exitCode, problems } = await diagnose(['-c', cluster.conf, '-n', 'client.reader', '-k', keyring])
+      expect({ exitCode, problems }).to.deep.equal({ exitCode: 0, problems: [] })
     })
 
-    it('asks the monitors that mon_host does not name', async () => {
+    it('doctor also probes monitors that are in the monmap but not in mon_host', async () => {
       const found = await diagnose(at(first.v2.port))
-      expect(found.troubles).to.deep.equal(['monmap: mon-host-incomplete'])
-      expect(troubleOf(found, 'monmap').advice).to.include(`  mon_host = ${cluster.monHost}`)
+      expect(found.problems).to.deep.equal(['monmap: mon-host-incomplete'])
+      expect(problemOf(found, 'monmap').advice).to.include(`  mon_host = ${cluster.monHost}`)
       expect(found.checks.filter(({ check }) => check === 'monitor')).to.have.lengthOf(6)
     })
 
-    it('tells a path that loses large packets', async () => {
+    it('doctor reports a network path that drops large packets', async () => {
       const { port, close } = await forwarding(first.v2.port, 1000)
       try {
         const found = await diagnose([...at(port), '--connect-timeout', '5'])
-        expect(found.troubles).to.deep.equal(['session: packets-lost'])
-        expect(troubleOf(found, 'session').advice).to.include('  ping -M do -s 1472 127.0.0.1')
+        expect(found.problems).to.deep.equal(['session: large-packets-dropped'])
+        expect(problemOf(found, 'session').advice).to.include('  ping -M do -s 1472 127.0.0.1')
       } finally {
         await close()
       }
     })
 
-    it('tells a monitor behind a forwarded port', async () => {
+    it('doctor reports an address mismatch for a monitor behind a forwarded port', async () => {
       const { port, close } = await forwarding(first.v2.port)
       try {
         const found = await diagnose(at(port))
-        expect(found.troubles).to.deep.equal(['monitor: other-address'])
-        expect(troubleOf(found, 'monitor').advice).to.include('  ceph mon dump')
+        expect(found.problems).to.deep.equal(['monitor: address-mismatch'])
+        expect(problemOf(found, 'monitor').advice).to.include('  ceph mon dump')
       } finally {
         await close()
       }
     })
   })
 
-  describeWithCeph(`cephwire doctor of monitors that are down (${release})`, { release }, () => {
+  describeWithCeph(`cephwire doctor with monitors down (${release})`, { release }, () => {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release })
     })
     after(() => cluster.stop())
 
-    const look = (...args: readonly string[]): Promise<Diagnosis> =>
+    const runDoctor = (...args: readonly string[]): Promise<Diagnosis> =>
       diagnose(['-c', cluster.conf, '-k', cluster.keyring, ...args])
 
-    it('tells one that hangs', async () => {
+    it('doctor reports a hung monitor as unresponsive', async () => {
       const last = cluster.monitors[2]!
       last.pause()
       try {
-        const found = await look('--connect-timeout', '3')
-        expect(found.troubles).to.include('monitor: silent')
-        const silent = found.checks.find(({ problem }) => problem === 'silent')
+        const found = await runDoctor('--connect-timeout', '3')
+        expect(found.problems).to.include('monitor: unresponsive')
+        const silent = found.checks.find(({ problem }) => problem === 'unresponsive')
         expect(silent?.subject).to.equal(`v2:127.0.0.1:${last.v2.port}`)
         expect(silent?.advice?.[1]).to.match(/^ {2}systemctl status ceph-mon@c$/)
       } finally {
@@ -239,99 +239,100 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('tells one that is gone, while the others serve', async () => {
+    it('doctor reports one monitor out of quorum while the other two serve clients', async () => {
       await cluster.monitors[2]!.kill()
-      await cluster.waitForQuorum(['a', 'b'])
-      const found = await look()
-      expect(found.troubles).to.deep.equal(['monitor: refused', 'quorum: outside-quorum'])
-      const { seen, advice } = troubleOf(found, 'quorum')
-      expect(seen).to.equal('mon.a and mon.b are the quorum; mon.c is not reached')
+      const found = await cluster.betweenElections(['a', 'b'], () => runDoctor('--connect-timeout', '30'))
+      expect(found.problems, JSON.stringify(found.checks)).to.deep.equal(['monitor: refused', 'quorum: out-of-quorum'])
+      const { summary, advice } = problemOf(found, 'quorum')
+      expect(summary).to.equal('mon.a and mon.b are in quorum; mon.c is unreachable')
       expect(advice).to.include('  systemctl status ceph-mon@c')
     })
 
-    it('tells a minority, and which monitors to start', async () => {
+    it('doctor reports a lost quorum and names the monitors to start', async () => {
       await cluster.monitors[1]!.kill()
       const left = cluster.monitors[0]!
       while (['leader', 'peon'].includes((await left.status()).state))
         await new Promise(resolve => setTimeout(resolve, 100))
-      const found = await look('--connect-timeout', '3')
+      const found = await runDoctor('--connect-timeout', '3')
       expect(found.exitCode).to.equal(1)
-      expect(found.troubles).to.deep.equal(['monitor: refused', 'monitor: refused', 'quorum: no-quorum'])
-      const { seen, meaning, advice } = troubleOf(found, 'quorum')
-      expect(seen).to.match(
-        /^There is no quorum: mon\.a is (probing|electing); mon\.b is not reached and mon\.c is not reached$/
+      expect(found.problems).to.deep.equal(['monitor: refused', 'monitor: refused', 'quorum: no-quorum'])
+      const { summary, explanation, advice } = problemOf(found, 'quorum')
+      expect(summary).to.match(
+        /^No quorum: mon\.a is (probing|electing); mon\.b is unreachable and mon\.c is unreachable$/
       )
-      expect(meaning).to.match(/^2 of 3 monitors must be up/)
+      expect(explanation).to.match(/^2 of 3 monitors must be up/)
       expect(advice).to.include('  systemctl start ceph-mon@b').and.include('  systemctl start ceph-mon@c')
     })
 
-    it('tells a minority also where msgr2 alone is asked, which tells less', async () => {
+    it('doctor reports a lost quorum over msgr2 alone, where mon_status is unavailable', async () => {
       const { port } = cluster.monitors[0]!.v2
       const args = ['--no-config-file', '-k', cluster.keyring, '-m', `v2:127.0.0.1:${port}`, '--connect-timeout', '3']
       const found = await diagnose(args)
-      expect(found.troubles).to.deep.equal(['quorum: no-quorum'])
-      expect(troubleOf(found, 'quorum').seen).to.equal(`There is no quorum: v2:127.0.0.1:${port} accepts no clients`)
+      expect(found.problems).to.deep.equal(['quorum: no-quorum'])
+      expect(problemOf(found, 'quorum').summary).to.equal(`No quorum: v2:127.0.0.1:${port} is not accepting clients`)
     })
 
-    it('tells that none is left', async () => {
+    it('doctor reports a refused connection for each monitor when all are down', async () => {
       await cluster.monitors[0]!.kill()
-      const found = await look()
-      expect(found.troubles).to.deep.equal(['monitor: refused', 'monitor: refused', 'monitor: refused'])
+      const found = await runDoctor()
+      expect(found.problems).to.deep.equal(['monitor: refused', 'monitor: refused', 'monitor: refused'])
     })
   })
 
   const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
-  describeWithCeph(`cephwire doctor of managers and OSDs (${release})`, { release, programs }, () => {
+  describeWithCeph(`cephwire doctor with managers and OSDs (${release})`, { release, programs }, () => {
     let cluster: Cluster
     before(async () => {
-      // Monitors miss a manager after this many seconds, and look as often.
+      // The monitors fail a manager after this grace period in seconds, and check every second.
       const settings = { mon_mgr_beacon_grace: '3', mgr_tick_period: '1', mon_tick_interval: '1' }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 2, settings })
     })
     after(() => cluster.stop())
 
-    const look = (): Promise<Diagnosis> => diagnose(['-c', cluster.conf, '-k', cluster.keyring])
+    const runDoctor = (): Promise<Diagnosis> => diagnose(['-c', cluster.conf, '-k', cluster.keyring])
 
-    it('finds nothing while they run', async () => {
-      const { checks, troubles } = await look()
-      expect(troubles).to.deep.equal([])
-      const seen = checks.filter(({ check }) => check === 'manager' || check === 'osds').map(({ seen }) => seen)
-      expect(seen).to.deep.equal(['mgr.x is active, 0 on standby', '2 of 2 are up'])
+    it('doctor finds no problem while the manager and all OSDs are up', async () => {
+      const { checks, problems } = await runDoctor()
+      expect(problems).to.deep.equal([])
+      const summary = checks
+        .filter(({ check }) => check === 'manager' || check === 'osds')
+        .map(({ summary }) => summary)
+      expect(summary).to.deep.equal(['mgr.x is active, 0 on standby', '2 of 2 are up'])
     })
 
-    it('tells those that have ended, and which commands nobody answers', async () => {
+    it('doctor reports a dead manager and a stopped OSD, and names the commands that block', async () => {
       await cluster.daemons.get('mgr.x')!.end('SIGKILL')
       await cluster.ceph(['osd', 'stop', '0'])
-      let found = await look()
-      // The monitors have to miss them first.
+      let found = await runDoctor()
+      // Wait until the monitors detect both failures.
       const expected = ['manager: no-manager', 'osds: osds-down']
-      while (!expected.every(trouble => found.troubles.includes(trouble))) found = await look()
+      while (!expected.every(problem => found.problems.includes(problem))) found = await runDoctor()
       // While daemons end, doctor has been seen to report mixed versions. That must not last.
-      for (let i = 0; i < 50 && found.troubles.length > expected.length; i++) found = await look()
-      expect(found.troubles).to.deep.equal(expected)
-      expect(troubleOf(found, 'manager').meaning).to.match(
-        /^Until one is, nobody answers "ceph pg stat", "ceph osd df", "ceph [^"]+" and \d+ other commands\.$/
+      for (let i = 0; i < 50 && found.problems.length > expected.length; i++) found = await runDoctor()
+      expect(found.problems).to.deep.equal(expected)
+      expect(problemOf(found, 'manager').explanation).to.match(
+        /^Until a manager is available, "ceph pg stat", "ceph osd df", "ceph [^"]+" and \d+ other commands will block\.$/
       )
-      const { seen, advice } = troubleOf(found, 'osds')
-      expect(seen).to.equal('1 of 2 OSDs is down')
+      const { summary, advice } = problemOf(found, 'osds')
+      expect(summary).to.equal('1 of 2 OSDs is down')
       expect(advice).to.include('  systemctl start ceph-osd@0')
-      // It is as it says: this one would wait for ever.
+      // As doctor predicts, this command blocks until it is killed.
       const { code } = await cluster.ceph(['pg', 'stat'], { timeout: 3000 })
       expect(code).to.equal(137)
     })
   })
 
-  describeWithCeph(`cephwire doctor of odd settings (${release})`, { release }, () => {
-    it('tells a mode that the monitors do not take', async () => {
+  describeWithCeph(`cephwire doctor with unusual cluster settings (${release})`, { release }, () => {
+    it('doctor reports a connection mode that ms_mon_service_mode does not allow', async () => {
       const settings = { ms_mon_service_mode: 'secure' }
       const cluster = await startCluster({ release, monitors: 1, settings })
       try {
         const found = await diagnose(['-c', cluster.conf, '-k', cluster.keyring, '--ms-mode', 'crc'])
-        expect(found.troubles).to.deep.equal(['connection-mode: mode-refused'])
-        expect(troubleOf(found, 'connection-mode').advice).to.deep.equal([
-          'Ask for what they take:',
+        expect(found.problems).to.deep.equal(['connection-mode: mode-rejected'])
+        expect(problemOf(found, 'connection-mode').advice).to.deep.equal([
+          'Request a mode that they allow:',
           '  cephwire --ms-mode secure …',
-          'or for good, in section [global] of ceph.conf:',
+          'or set it permanently in the [global] section of ceph.conf:',
           '  ms_mon_client_mode = secure'
         ])
       } finally {
@@ -340,12 +341,12 @@ for (const release of releasesUnderTest()) {
     })
 
     if (release === 'tentacle') {
-      it('gives a command that helps whose key is of a type that the cluster has ceased to allow', async () => {
+      it('the key rotation that doctor suggests fixes a key whose type is no longer allowed', async () => {
         const cluster = await startCluster({ release, monitors: 1, settings: { mon_auth_allow_insecure_key: 'true' } })
         try {
           const allow = async (ciphers: string): Promise<void> => {
             await cluster.ceph(['mon', 'set', 'auth_allowed_ciphers', ciphers])
-            // A new monmap is a new election.
+            // A new monmap triggers an election.
             await cluster.waitForQuorum()
           }
           await allow('aes,aes256k')
@@ -353,30 +354,30 @@ for (const release of releasesUnderTest()) {
           const keyring = join(cluster.dir, 'old.keyring')
           writeFileSync(keyring, (await cluster.ceph(make)).stdout, { mode: 0o600 })
           await allow('aes256k')
-          const look = (): Promise<Diagnosis> => diagnose(['-c', cluster.conf, '-n', 'client.old', '-k', keyring])
-          const found = await look()
-          expect(found.troubles).to.deep.equal(['authentication: key-type'])
-          const rotate = troubleOf(found, 'authentication').advice!.find(line => line.includes('rotate'))!
+          const runDoctor = (): Promise<Diagnosis> => diagnose(['-c', cluster.conf, '-n', 'client.old', '-k', keyring])
+          const found = await runDoctor()
+          expect(found.problems).to.deep.equal(['authentication: key-type'])
+          const rotate = problemOf(found, 'authentication').advice!.find(line => line.includes('rotate'))!
           // Without -o the keyring is printed.
           writeFileSync(keyring, (await cluster.ceph(rotate.trim().split(' ').slice(1, -2))).stdout)
-          expect((await look()).checks.filter(({ result }) => result === 'failed')).to.deep.equal([])
+          expect((await runDoctor()).checks.filter(({ result }) => result === 'failed')).to.deep.equal([])
         } finally {
           await cluster.stop()
         }
       })
     }
 
-    it('tells clocks that differ by more than is allowed', async () => {
-      // What any difference exceeds.
+    it('doctor reports clock skew above mon_clock_drift_allowed', async () => {
+      // Any skew exceeds a negative limit.
       const settings = { mon_clock_drift_allowed: '-1', mon_timecheck_interval: '1', mon_timecheck_skew_interval: '1' }
       const cluster = await startCluster({ release, monitors: 2, settings })
       try {
-        const look = (): Promise<Diagnosis> => diagnose(['-c', cluster.conf, '-k', cluster.keyring])
-        let found = await look()
-        // The leader has to compare clocks first.
-        while (found.troubles.join() !== 'clocks: clock-skew') found = await look()
+        const runDoctor = (): Promise<Diagnosis> => diagnose(['-c', cluster.conf, '-k', cluster.keyring])
+        let found = await runDoctor()
+        // Wait until the leader has run a time check.
+        while (found.problems.join() !== 'clocks: clock-skew') found = await runDoctor()
         expect(found.exitCode).to.equal(0)
-        expect(troubleOf(found, 'clocks').advice).to.include('  chronyc tracking')
+        expect(problemOf(found, 'clocks').advice).to.include('  chronyc tracking')
       } finally {
         await cluster.stop()
       }
@@ -385,13 +386,12 @@ for (const release of releasesUnderTest()) {
 }
 
 /**
- * A port that leads to another one.
- *
- * @param largest bytes that get back at once: of more, nothing arrives, nor of what follows
+ * Starts a TCP forwarder to a local port.
+ * @param maxBytes size in bytes above which a reply chunk, and everything after it, is dropped
  */
 async function forwarding(
   to: number,
-  largest = Infinity
+  maxBytes = Infinity
 ): Promise<{ readonly port: number; readonly close: () => Promise<void> }> {
   const sockets = new Set<Socket>()
   const server = createServer(socket => {
@@ -399,7 +399,7 @@ async function forwarding(
     for (const one of [socket, onward]) sockets.add(one.on('error', () => undefined))
     let lost = false
     onward.on('data', bytes => {
-      lost ||= bytes.length > largest
+      lost ||= bytes.length > maxBytes
       if (!lost) socket.write(bytes)
     })
     onward.on('end', () => socket.end())

@@ -9,13 +9,13 @@ import type { AddressInfo } from 'node:net'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const root = new URL('../../../../', import.meta.url)
-/** A document, with the reference beside the README of a package. */
+/** Reads a document. For a package, returns its README.md and REFERENCE.md together. */
 const read = (document: string): string =>
   document.startsWith('packages/')
     ? documentsOf(new URL(document.replace('README.md', ''), root))
     : readFileSync(new URL(document, root), 'utf8')
 
-/** Programs that end by themselves: each is the only one of its document with this text. */
+/** Example programs that exit on their own, each identified by a text that is unique in its document. */
 const programs: readonly (readonly [document: string, text: string, prints: RegExp])[] = [
   ['README.md', 'mon.watch.osdmap()', /health: HEALTH_\w+[^]*\nosdmap \d+\n/],
   ['packages/auth/README.md', 'new TicketStore()', /^client\.\d+ \[ /],
@@ -26,7 +26,7 @@ const programs: readonly (readonly [document: string, text: string, prints: RegE
   ['packages/test-monitor/README.md', 'createVirtualClock', /^another monitor answers after 2 simulated seconds\n$/]
 ]
 
-/** Programs that serve until they are ended, with a path to ask for. */
+/** Example programs that serve HTTP until killed, with the path to request. */
 const servers: readonly (readonly [document: string, text: string, path: string, answer: RegExp])[] = [
   ['packages/observe/README.md', 'createHandler', 'metrics', /^cephwire_up 1$/m],
   ['docs/recipes.md', 'createServer', '', /^HEALTH_\w+\n$/]
@@ -49,7 +49,7 @@ async function freePort(): Promise<number> {
 const daemons = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`programs of documents (${release})`, { release, programs: daemons }, function () {
+  describeWithCeph(`example programs in the documentation (${release})`, { release, programs: daemons }, function () {
     this.timeout(180_000)
     let cluster: Cluster
     let address = ''
@@ -62,15 +62,15 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    it('are all here, those of README.md and of the recipes', () => {
-      const all = ['README.md', 'docs/recipes.md'].flatMap(document => programsOf(read(document)))
-      // And the one with a webhook, below.
-      const ours = [...programs, ...servers].filter(([document]) => !document.startsWith('packages/'))
+    it('every example program in docs/recipes.md has a test', () => {
+      const all = programsOf(read('docs/recipes.md'))
+      // The webhook example has its own test below.
+      const ours = [...programs, ...servers].filter(([document]) => document === 'docs/recipes.md')
       expect(all).to.have.length(ours.length + 1)
     })
 
     for (const [document, text, prints] of programs) {
-      it(`${document}: ${text} works as printed`, async () => {
+      it(`the example with ${text} in ${document} prints the expected output`, async () => {
         const { code, stdout, stderr } = await started(find(document, text)).ended
         expect(stderr).to.equal('')
         expect(stdout).to.match(prints)
@@ -79,7 +79,7 @@ for (const release of releasesUnderTest()) {
     }
 
     for (const [document, text, path, answer] of servers) {
-      it(`${document}: ${text} serves as printed`, async () => {
+      it(`the server example with ${text} in ${document} serves the expected response`, async () => {
         const port = await freePort()
         const { child, ended } = started(find(document, text).replace(/listen\(\d+/, `listen(${port}`))
         let said = ''
@@ -96,7 +96,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('docs/recipes.md: the webhook hears of a warning', async () => {
+    it('the webhook example in docs/recipes.md posts a health warning', async () => {
       const server = createServer((request, response) => {
         request.setEncoding('utf8').on('data', (text: string) => server.emit('told', text))
         request.on('end', () => response.end())

@@ -1,37 +1,37 @@
 import type { ClusterInit } from '../ceph/index.js'
 import type { Figure } from './report.js'
 
-/** What ours and another program do in turn, and the rows of the table that it gives. */
-export interface Work {
-  /** Names of the rows, each with what it shows. */
+/** Workload that Cephwire and a baseline program run in turn. */
+export interface Workload {
+  /** Metric of each table row, by row name. */
   readonly rows: Readonly<Record<string, Figure>>
-  /** Command lines, in the directory that makeDirectory() makes. CEPH_CONF names the cluster. */
+  /** Command line, run in the directory of makeDirectory() with CEPH_CONF set. */
   readonly ours: string
   readonly other: string
   /** Whether `other` is a variant of our program, which stays the baseline when two checkouts are compared. */
   readonly isOwnBaseline?: true
 }
 
-/** Works that need the same kind of cluster. */
+/** Workloads that share a cluster. */
 export interface Group {
   readonly init: ClusterInit
-  /** What `ceph` does first. */
+  /** `ceph` command that prepares the cluster. */
   readonly prepare?: string
-  readonly works: readonly Work[]
+  readonly works: readonly Workload[]
 }
 
-/** Both take the same options. */
-const client = (options: string, rows: Work['rows']): Work => ({
+/** Creates a workload for the two library clients, which accept the same options. */
+const client = (options: string, rows: Workload['rows']): Workload => ({
   rows,
   ours: `node client.mjs ${options}`,
   other: `./librados ${options}`
 })
 
-const objects = (options: string, name: string): Work =>
-  client(options, { [name]: 'rate', [`${name}, processor time of each`]: 'cpu' })
+const objects = (options: string, name: string): Workload =>
+  client(options, { [name]: 'rate', [`${name}, CPU time per op`]: 'cpu' })
 
 /** The cost of tracing: the same program with and without a subscriber that does nothing. */
-const traced = (options: string, name: string): Work => ({
+const traced = (options: string, name: string): Workload => ({
   rows: { [`${name}, traced`]: 'rate', [`${name}, traced, CPU time of each`]: 'cpu' },
   ours: `node client.mjs ${options} --traced`,
   other: `node client.mjs ${options}`,
@@ -42,16 +42,16 @@ export const groups: readonly Group[] = [
   {
     init: { monitors: 1 },
     works: [
-      client('-w connect', { 'connect and ask, 1 monitor': 'time' }),
-      client('-w connect -m secure', { 'connect and ask, 1 monitor, encrypted': 'time' }),
-      client('-t 1', { '1 command at a time': 'time', '1 command at a time, processor time of each': 'cpu' }),
+      client('-w connect', { 'connect + 1 command, 1 monitor': 'time' }),
+      client('-w connect -m secure', { 'connect + 1 command, 1 monitor, encrypted': 'time' }),
+      client('-t 1', { '1 command at a time': 'time', '1 command at a time, CPU time per op': 'cpu' }),
       client('-t 1 -m secure', { '1 command at a time, encrypted': 'time' }),
-      client('-t 16', { '16 commands at a time': 'rate', '16 commands at a time, processor time of each': 'cpu' }),
+      client('-t 16', { '16 commands at a time': 'rate', '16 commands at a time, CPU time per op': 'cpu' }),
       client('-t 16 -m secure', { '16 commands at a time, encrypted': 'rate' }),
       traced('-t 16', '16 commands at a time'),
       client('-t 64', {
         '64 commands at a time': 'rate',
-        '64 commands at a time, processor time of each': 'cpu',
+        '64 commands at a time, CPU time per op': 'cpu',
         '64 commands at a time, memory': 'memory'
       }),
       client('-t 64 -m secure', { '64 commands at a time, encrypted': 'rate' }),
@@ -65,12 +65,12 @@ export const groups: readonly Group[] = [
   },
   {
     init: { monitors: 3 },
-    works: [client('-w connect', { 'connect and ask, 3 monitors': 'time' })]
+    works: [client('-w connect', { 'connect + 1 command, 3 monitors': 'time' })]
   },
   {
     init: { monitors: 1, msgr2: false },
     works: [
-      client('-w connect -m legacy', { 'connect and ask, 1 monitor with msgr1': 'time' }),
+      client('-w connect -m legacy', { 'connect + 1 command, 1 monitor with msgr1': 'time' }),
       client('-t 1 -m legacy', { '1 command at a time, msgr1': 'time' })
     ]
   },

@@ -1,0 +1,46 @@
+import { mkdirSync, readFileSync } from 'node:fs'
+import { createTestCluster } from '@cephwire/test-monitor'
+import { programsOf, runProgram } from '@cephwire/tools/examples'
+import { expect } from 'chai'
+import { temporaryDirectory } from './support/files.js'
+import type { TestCluster } from '@cephwire/test-monitor'
+
+const programs = programsOf(readFileSync(new URL('../../../README.md', import.meta.url), 'utf8'))
+
+describe('The programs of README.md', () => {
+  const path = temporaryDirectory()
+  let demo: TestCluster
+  let withoutCephx: TestCluster
+  let conf: string
+
+  before(async () => {
+    demo = await createTestCluster({ monitors: 1, osds: 3, managers: 1, sampleData: true })
+    withoutCephx = await createTestCluster({ monitors: 1, auth: 'none' })
+    mkdirSync(path('demo'))
+    conf = await demo.writeConf(path('demo'))
+  })
+  after(() => Promise.all([demo.close(), withoutCephx.close()]))
+
+  /** The programs in the order of the page, each with its expected output and its argument. */
+  const cases: readonly (readonly [subject: string, output: RegExp, argument?: () => string])[] = [
+    ['osdmap subscription', /\nosdmap \d+\nrbd 3 32\n/],
+    ['rados and rbd', /^hello\n268435456 <Buffer /],
+    ['codec', /^4096 512\n$/],
+    ['messenger', /^msgr2\.1 [\d.]+\n$/, () => /v2:[^,\]]+/.exec(withoutCephx.monHost)![0]],
+    ['auth', /^2\n$/, () => path('demo/keyring')],
+    ['mon-client', /^\[ 'rbd', 'vms', 'data' \]\n$/]
+  ]
+
+  it('every program in README.md has a test', () => {
+    expect(programs).to.have.lengthOf(cases.length)
+  })
+
+  for (const [index, [subject, output, argument]] of cases.entries()) {
+    it(`the ${subject} example of README.md prints the documented output`, async () => {
+      const args = argument === undefined ? [] : [argument()]
+      const { code, stdout, stderr } = await runProgram(programs[index]!, { args, env: { CEPH_CONF: conf } }).ended
+      expect([code, stderr]).to.deep.equal([0, ''])
+      expect(stdout).to.match(output)
+    })
+  }
+})
