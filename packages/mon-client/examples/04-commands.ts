@@ -1,9 +1,9 @@
 import { InvalidCommandError, connect, custom } from '@cephwire/mon-client'
 
 const mon = await connect()
-// What follows "ceph" in a shell.
+// A command line, without the leading "ceph".
 await mon.command('osd pool create k8s 8')
-// The same as an object: an editor completes it, and a mistake does not compile.
+// A typed command object: editors complete it, and the compiler checks it.
 await mon.command({ prefix: 'osd pool set', pool: 'k8s', var: 'size', val: '3' })
 
 const { health, pgmap } = (await mon.command({ prefix: 'status' })).json()
@@ -15,7 +15,7 @@ try {
   if (!(error instanceof InvalidCommandError)) throw error
   console.log('missing:', error.argument, error.allowed) // nothing was sent
 }
-// What the types do not know is sent as it is.
+// A command without a type definition is sent unchanged.
 const described = await mon.command(custom({ prefix: 'get_command_descriptions' }))
 console.log(described.output.length)
 await mon.close()

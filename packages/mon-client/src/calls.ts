@@ -1,8 +1,8 @@
 import { MonClientClosedError } from './errors.js'
 
 /**
- * Counts the public calls in flight, so that `close()` can wait for them. A call may take several requests, such as creating a
- * pool, and all of them are sent although the client already refuses new calls.
+ * Counts the public calls in flight, so that `close()` can wait for them. A call such as pool creation consists of
+ * several requests, and all of them are sent even though the client already rejects new calls.
  */
 export class Calls {
   #inFlight = 0
@@ -38,12 +38,12 @@ export class Calls {
     this.#inFlight++
   }
 
-  /** Ends a call that `begin()` has counted. */
+  /** Marks a call that was counted by `begin()` as settled. */
   end(): void {
     if (--this.#inFlight === 0) this.#resolveDrained()
   }
 
-  /** Refuses new calls. Resolves when the calls in flight have settled. */
+  /** Rejects new calls from now on, and resolves when the calls in flight have settled. */
   drain(): Promise<void> {
     return (this.#drained ??= new Promise(resolve => {
       if (this.#inFlight === 0) resolve()

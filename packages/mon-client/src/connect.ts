@@ -1,24 +1,24 @@
 import { createSystemClock, createTcpDial } from '@cephwire/messenger'
 import { onAbort } from '@cephwire/internal'
-import { inTime } from './abort.js'
+import { withTimeout } from './abort.js'
 import { MonClient } from './client.js'
 import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'
 import { resolveConfig } from './config/resolve-config.js'
 import { MonHuntError, MonTimeoutError } from './errors.js'
 import { ProcessHold } from './process-hold.js'
-import { isRefusal } from './session/hunt.js'
+import { isAuthRejection } from './session/hunt.js'
 import type { Clock } from '@cephwire/messenger'
 import type { MonHuntAttempt } from './errors.js'
 import type { MonClientOptions } from './options.js'
 
 /**
- * Connects to a cluster.
- *
- * @param options not needed if a ceph.conf and a keyring are in their usual places
- * @returns a client with a session and the monmap
- * @throws TypeError or RangeError for an invalid option; ConfigError or KeyringError for an invalid file or variable;
- * AuthError when the cluster refuses the
- * credentials; MonHuntError when no monitor gives a session; MonTimeoutError; the signal's reason
+ * Connects to a cluster and resolves with a client that has a monitor session and the monmap. Implements
+ * `rados_connect()`.
+ * @param options optional if ceph.conf and a keyring are in their default locations
+ * @throws TypeError or RangeError for an invalid option
+ * @throws ConfigError or KeyringError for an invalid file or environment variable
+ * @throws AuthError if the cluster rejects the credentials
+ * @throws MonHuntError if no monitor accepts a session; MonTimeoutError; the signal's reason
  */
 export async function connect(options: MonClientOptions = {}): Promise<MonClient> {
   const config = await resolveConfig(options)
@@ -28,54 +28,57 @@ export async function connect(options: MonClientOptions = {}): Promise<MonClient
   const { ref = true } = options
   const { clock = createSystemClock({ ref }), dial = createTcpDial({ ref }) } = options
   const client = new MonClient(config, credentials, Object.assign({}, options, { clock, dial }))
-  await new ProcessHold(!ref).during(() => openInTime(client, config.connectTimeout, clock, signal))
+  await new ProcessHold({ enabled: !ref }).during(() => openWithTimeout(client, config.connectTimeout, clock, signal))
   if (signal?.aborted === true) {
     await client.destroy()
     throw signal.reason
   }
-  // The option `signal` ends the client for good; a client that ends first lets go of it.
-  const letGo = onAbort(signal, () => void client.destroy())
-  void client.closed.then(letGo)
+  // The `signal` option destroys the client. If the client shuts down first, the listener is removed.
+  const unsubscribe = onAbort(signal, () => void client.destroy())
+  void client.closed.then(unsubscribe)
   return client
 }
 
-/** After a failure the client is closed. */
-async function openInTime(
+/** Opens the first session within the connect timeout, and destroys the client on failure. */
+async function openWithTimeout(
   client: MonClient,
   timeout: number,
   clock: Clock,
   signal: AbortSignal | undefined
 ): Promise<void> {
   let beforeDeadline: readonly MonHuntAttempt[] = []
-  // Called when the time is over, before the attempts under way are cut short and add their errors.
-  const remember = (): object => {
+  // Called on timeout, before the attempts in progress are aborted and add their own errors.
+  const snapshotAttempts = (): object => {
     beforeDeadline = [...client.attempts]
     return {}
   }
   try {
-    await inTime('connect', { timeout, signal }, clock, signal => client.open(signal), remember)
+    await withTimeout('connect', { timeout, signal }, clock, signal => client.open(signal), snapshotAttempts)
   } catch (error) {
     const all = client.attempts
     await client.destroy()
     if (!(error instanceof MonTimeoutError) || all.length === 0) throw error
-    throw whyNoSession(beforeDeadline, all, error, client.hasLeftMsgr1 ? MSGR2_ADVICE : '')
+    throw huntTimeoutError(beforeDeadline, all, error, client.hasLeftMsgr1 ? MSGR2_ADVICE : '')
   }
 }
 
 const MSGR2_ADVICE =
-  ': the monitors answer on msgr1 but not on msgr2. Open their msgr2 port, or set msMode to legacy, which is unencrypted'
+  ': the monitors are reachable on msgr1 but not on msgr2. Open their msgr2 port, or set msMode to legacy, which is unencrypted'
 
-/** What the deadline has cut short says less than the attempts before it. */
-function whyNoSession(
+/**
+ * Returns the error for a connect timeout. Prefers attempts that failed by themselves to those that the timeout
+ * aborted.
+ */
+function huntTimeoutError(
   before: readonly MonHuntAttempt[],
   all: readonly MonHuntAttempt[],
-  late: MonTimeoutError,
+  timeoutError: MonTimeoutError,
   advice: string
 ): Error {
-  const refused = all.find(({ error }) => isRefusal(error))
+  const refused = all.find(({ error }) => isAuthRejection(error))
   if (refused !== undefined) return refused.error as Error
-  // Of each monitor the last error before the deadline counts, if it has one.
+  // Report each monitor's last error before the deadline, if it has one.
   const last = new Map([...all, ...before].map(attempt => [attempt.addr, attempt]))
-  const cause = before.at(-1)?.error ?? late
-  return new MonHuntError(`No session within ${late.timeout} ms${advice}`, [...last.values()], { cause })
+  const cause = before.at(-1)?.error ?? timeoutError
+  return new MonHuntError(`No session within ${timeoutError.timeout} ms${advice}`, [...last.values()], { cause })
 }

@@ -2,73 +2,81 @@ import { channel } from 'node:diagnostics_channel'
 import type { MonSubscribeItem } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
 
-/** What became of a client's session. */
+/** The state of a client's monitor session, as `watchState()` yields it. */
 export type MonClientStatus =
-  /** Looking for a monitor; `cause` is what ended the session before. */
+  /** The client is hunting for a monitor. `cause` is the error that ended the previous session. */
   | { readonly state: 'hunting'; readonly cause?: Error }
-  /** A session with a monitor, by its name in the monmap. */
+  /** The client has a session. `monitor` is the monitor's name in the monmap. */
   | { readonly state: 'have_session'; readonly monitor: string; readonly addr: string; readonly globalId: bigint }
   | { readonly state: 'closed' }
 
-/** `ceph:mon:state`: the state of a client's session has changed. `client` says which client it is. */
+/** Message of the diagnostics channel `ceph:mon:state`: the session state of `client` has changed. */
 export type StateDiagnostics = MonClientStatus & { readonly client: object }
 
-/** `ceph:mon:hunt`: a round of tries begins. */
+/** Message of the diagnostics channel `ceph:mon:hunt`: a hunting round has started. */
 export interface HuntDiagnostics {
-  /** Addresses that are tried at the same time. */
+  /** Monitor addresses that are tried in parallel. */
   readonly addrs: readonly string[]
-  /** Milliseconds that the round may last. */
+  /** Maximum duration of the round in milliseconds. */
   readonly interval: number
 }
 
-/** `ceph:mon:hunt:attempt`: one address did not do. */
+/** Message of the diagnostics channel `ceph:mon:hunt:attempt`: the attempt to connect to one address has failed. */
 export interface HuntAttemptDiagnostics {
   readonly addr: string
   readonly error: unknown
 }
 
-/** `ceph:mon:request:sent`: a request was sent or resent. `client` and `tid` together identify it. */
+/**
+ * Message of the diagnostics channel `ceph:mon:request:sent`: a request was sent or resent. `client` and `tid` identify
+ * it.
+ */
 export interface RequestSentDiagnostics {
-  /** The MonClient. */
+  /** The MonClient that sent the request. */
   readonly client: object
   readonly tid: bigint
   /** The request without its arguments, such as `command osd pool create`. */
   readonly operation: string
-  /** Number of the transmission, from 1. */
+  /** Number of this transmission, starting at 1. */
   readonly attempt: number
 }
 
-/** `ceph:mon:request:end`: a request has settled. */
+/** Message of the diagnostics channel `ceph:mon:request:end`: a request has settled. */
 export interface RequestEndDiagnostics extends Omit<RequestSentDiagnostics, 'attempt'> {
   /** Reason of the rejection; undefined if the request succeeded. */
   readonly error: unknown
-  /** Milliseconds since the call. */
+  /** Duration of the request in milliseconds, measured from the call. */
   readonly millis: number
 }
 
-/** `ceph:mon:subscribe`: subscriptions were sent. */
+/** Message of the diagnostics channel `ceph:mon:subscribe`: an MMonSubscribe was sent. */
 export interface SubscribeDiagnostics {
   readonly what: ReadonlyMap<string, MonSubscribeItem>
 }
 
-/** `ceph:mon:map`: something came by a subscription. */
+/** Message of the diagnostics channel `ceph:mon:map`: a subscription has delivered an update. */
 export interface MapDiagnostics {
-  /** The subscription: `osdmap`, `kv:app/`. */
+  /** Name of the subscription, such as `osdmap` or `kv:app/`. */
   readonly name: string
-  /** Epoch or version; undefined if it has none, such as `config`. */
+  /** Epoch or version of the update; undefined for unversioned subscriptions such as `config`. */
   readonly version: bigint | undefined
 }
 
-/** `ceph:mon:tickets`: tickets were renewed on the live session, or were not. */
+/**
+ * Message of the diagnostics channel `ceph:mon:tickets`: a ticket renewal has succeeded, or has failed with `error`.
+ */
 export interface TicketsDiagnostics {
   readonly error: unknown
 }
 
-/** `ceph:mon:message:unknown`: a message that nobody took. */
+/**
+ * Message of the diagnostics channel `ceph:mon:message:unknown`: neither the client nor a handler has consumed a
+ * message.
+ */
 export interface UnknownMessageDiagnostics {
   readonly type: number
   readonly tid: bigint
-  /** Of front, middle and data. */
+  /** Total length of the front, middle and data segments in bytes. */
   readonly bytes: number
 }
 
@@ -99,9 +107,9 @@ export function publishRequestSent(client: object, tid: bigint, operation: strin
   requestSentChannel.publish({ client, tid, operation, attempt } satisfies RequestSentDiagnostics)
 }
 
-/** @param ended returns the message; called only if the channel has a subscriber */
-export function publishRequestEnd(ended: () => RequestEndDiagnostics): void {
-  if (requestEndChannel.hasSubscribers) requestEndChannel.publish(ended())
+/** Publishes on `ceph:mon:request:end`. `createMessage` is called only if the channel has a subscriber. */
+export function publishRequestEnd(createMessage: () => RequestEndDiagnostics): void {
+  if (requestEndChannel.hasSubscribers) requestEndChannel.publish(createMessage())
 }
 
 export function publishSubscribe(what: ReadonlyMap<string, MonSubscribeItem>): void {

@@ -6,7 +6,7 @@ import type { OptionKinds, WrongOption } from '@cephwire/internal'
 import type { Features } from '@cephwire/codec'
 import type { Clock, Dial, MessengerLimits } from '@cephwire/messenger'
 
-/** How sessions are protected: the values of the kernel client's `ms_mode`. `legacy` is msgr1. */
+/** Connection modes, named as the values of the kernel client's `ms_mode`. `legacy` is msgr1. */
 export const MsMode = {
   Legacy: 'legacy',
   Crc: 'crc',
@@ -16,28 +16,35 @@ export const MsMode = {
 } as const
 export type MsMode = (typeof MsMode)[keyof typeof MsMode]
 
-/** How monitors are tried until one of them answers: mon_client_hunt_* */
+/**
+ * Options for hunting, the search for a monitor that accepts a session. They mirror Ceph's mon_client_hunt_* options.
+ */
 export interface HuntingOptions {
-  /** Milliseconds for one round of tries: mon_client_hunt_interval. Default: 3000. */
+  /** Duration of one hunting round in milliseconds (mon_client_hunt_interval). Default: 3000. */
   readonly interval?: number
   /**
-   * Monitors tried at a time; 0 for all: mon_client_hunt_parallel. Default: 3. Before there was a session, the first has a
-   * head start.
+   * Number of monitors that are tried in parallel; 0 for all (mon_client_hunt_parallel). In the hunt for the first
+   * session, the first monitor gets a head start. Default: 3.
    */
   readonly parallel?: number
-  /** The interval grows by this factor with each round: mon_client_hunt_interval_backoff. Default: 1.5. */
+  /** Factor by which the interval grows after each round (mon_client_hunt_interval_backoff). Default: 1.5. */
   readonly backoff?: number
-  /** The least multiple of the interval: mon_client_hunt_interval_min_multiple. Default: 1. */
+  /** Minimum backoff multiplier of the interval (mon_client_hunt_interval_min_multiple). Default: 1. */
   readonly minMultiple?: number
-  /** The greatest multiple of the interval: mon_client_hunt_interval_max_multiple. Default: 10. */
+  /** Maximum backoff multiplier of the interval (mon_client_hunt_interval_max_multiple). Default: 10. */
   readonly maxMultiple?: number
-  /** By which part intervals vary at random, so that clients do not come back all at once: 0 to 1. Default: 0. */
+  /**
+   * Random variation of each interval as a fraction from 0 to 1, so that clients do not all reconnect at once. Default:
+   * 0.
+   */
   readonly jitter?: number
-  /** Whether a round lasts its whole interval, even when all its monitors have failed. Default: false. */
+  /** Whether a round lasts its whole interval even if all its attempts have failed. Default: false. */
   readonly wholeInterval?: boolean
 }
 
-/** How the kernel's client hunts: one monitor at a time, for twice as long after each round. */
+/**
+ * Hunting options that match the kernel client: one monitor at a time, and an interval that doubles after each round.
+ */
 export const kernelHuntingOptions = Object.freeze({
   interval: 3000,
   parallel: 1,
@@ -48,82 +55,93 @@ export const kernelHuntingOptions = Object.freeze({
   wholeInterval: true
 } as const satisfies Required<HuntingOptions>)
 
-/** How a dead session is noticed: mon_client_ping_* */
+/** Options for the keepalives that detect a dead session. They mirror Ceph's mon_client_ping_* options. */
 export interface KeepaliveOptions {
-  /** Milliseconds between two keepalives: mon_client_ping_interval. Default: 10 000. */
+  /** Interval between keepalives in milliseconds (mon_client_ping_interval). Default: 10,000. */
   readonly interval?: number
-  /** Milliseconds without an answer after which the session is given up: mon_client_ping_timeout. Default: 30 000. */
+  /**
+   * Milliseconds without a keepalive ack after which the session is dropped (mon_client_ping_timeout). Default: 30,000.
+   */
   readonly timeout?: number
 }
 
-/** Environment variables: CEPH_ARGS, CEPH_CONF, CEPH_KEYRING; HOME, NODE_NAME and PID for metavariables. */
+/**
+ * Environment variables. The client reads CEPH_ARGS, CEPH_CONF and CEPH_KEYRING, and HOME, NODE_NAME and PID for
+ * metavariables.
+ */
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** The options of a client. Times are milliseconds. */
+/** Options of `connect()`. All durations are in milliseconds. */
 export interface MonClientOptions {
-  /** Path of ceph.conf, or several with commas between them: the first that exists is read. As `-c`. */
+  /** Path of ceph.conf, or a comma-separated list of which the first existing file is read. Same as `ceph -c`. */
   readonly conf?: string
-  /** Cluster name, for `$cluster`. Default: that of the file given as `conf`, else `ceph`. */
+  /** Cluster name, the value of `$cluster`. Default: derived from the file name in `conf`, otherwise `ceph`. */
   readonly cluster?: string
-  /** Who authenticates. Default: `client.admin`. */
+  /** Name of the entity to authenticate as. Default: `client.admin`. */
   readonly name?: string
-  /** Path of the keyring, or several: the first that exists is read. */
+  /** Path of the keyring, or a list of paths of which the first existing file is read. */
   readonly keyring?: string
-  /** The key itself, in base64. Not beside `keyring` or `keyfile`. */
+  /** The secret key in base64. Mutually exclusive with `keyring` and `keyfile`. */
   readonly key?: string
-  /** Path of a file that holds nothing but the key. */
+  /** Path of a file that contains only the base64 key. */
   readonly keyfile?: string
-  /** Addresses of monitors, in the format of mon_host. */
+  /** Monitor addresses or host names, in the format of Ceph's mon_host option. */
   readonly monHost?: string
   /**
-   * Connection mode for all daemons. `secure` holds whatever else is configured. Other modes do not weaken
+   * Connection mode for all daemons. `secure` overrides any other configuration, and the other modes never weaken
    * `ms_client_mode = secure`. Default: ms_mon_client_mode (`prefer-secure`) for monitors and managers, ms_client_mode
    * (`prefer-crc`) for OSDs and MDS daemons.
    */
   readonly msMode?: MsMode
-  /** For the first session; 0 for no limit. Default: client_mount_timeout of ceph.conf, else 10 000. */
+  /**
+   * Timeout for the first session in milliseconds; 0 for no limit. Default: client_mount_timeout in ceph.conf, or
+   * 10,000.
+   */
   readonly connectTimeout?: number
-  /** For one command; 0 for no limit. Default: rados_mon_op_timeout of ceph.conf, else 60 000. */
+  /** Timeout of each command in milliseconds; 0 for no limit. Default: rados_mon_op_timeout in ceph.conf, or 60,000. */
   readonly commandTimeout?: number
   readonly hunting?: HuntingOptions
   readonly keepalive?: KeepaliveOptions
   /**
-   * Serve this client with the monitor of this rank alone, for as long as the monmap has such a rank: for tests and
-   * repairs. Default: mon_client_target_rank of ceph.conf, else any.
+   * Rank of the only monitor to connect to, as long as the monmap has that rank. For tests and repairs. Default:
+   * mon_client_target_rank in ceph.conf, otherwise any monitor.
    */
   readonly targetRank?: number
-  /** The cluster that is expected; monitors of another one are refused. */
+  /** Expected fsid of the cluster. Monitors with another fsid are rejected. */
   readonly fsid?: string
   /**
-   * Feature bits to claim. Monitors choose their encodings by them, so fewer bits look like an older client. Default:
-   * those that real daemons have proved.
+   * Feature bits to advertise. Monitors choose their encodings by these bits, so a subset emulates an older client.
+   * Default: the features that are tested against real daemons.
    */
   readonly features?: Features
-  /** Other options by their Ceph names, as if given on a command line: `{ rados_mon_op_timeout: '30' }`. Unknown names are refused. */
+  /**
+   * Further options by their Ceph names, as on a command line: `{ rados_mon_op_timeout: '30' }`. Unknown names are
+   * rejected.
+   */
   readonly config?: Readonly<Record<string, string>>
   /** Environment variables to read the configuration from. Default: `process.env`. */
   readonly env?: Environment
-  /** Ends the client. */
+  /** Signal that aborts `connect()`, or destroys the client once it is connected. */
   readonly signal?: AbortSignal
   /**
-   * Whether the session and watches keep the process alive. With false only a request does, until it is answered. Works
-   * only with the default `dial` and `clock`. Default: true.
+   * Whether the session and its watchers keep the process alive, like `socket.ref()`. With false, only pending requests
+   * do. Has no effect on a custom `dial` or `clock`. Default: true.
    */
   readonly ref?: boolean
-  /** What peers may send: of the messenger, but answers may have 256 MiB. */
+  /** Size limits for incoming messages. Default: the messenger's limits, except that replies may be up to 256 MiB. */
   readonly limits?: Partial<MessengerLimits>
   /**
    * Opens the byte stream of each connection, for example through SOCKS5, SSH or a WebSocket. Returns any Duplex, a
    * `{ readable, writable }` pair of web streams, or a promise of either. Default: TCP.
    */
   readonly dial?: Dial
-  /** Default: the system's clock. */
+  /** Source of time and timers. Default: the system clock. */
   readonly clock?: Clock
-  /** Numbers from 0 to 1, 1 excluded. Default: from node:crypto. */
+  /** Random number generator for the range [0, 1), like `Math.random`. Default: based on node:crypto. */
   readonly random?: () => number
 }
 
-/** Defaults of everything that has one: src/common/options/global.yaml.in; the two timeouts are this client's own. */
+/** Default client options. They match Ceph's src/common/options/global.yaml.in, except for the two timeouts. */
 export const defaultMonClientOptions = Object.freeze({
   cluster: 'ceph',
   name: 'client.admin',
@@ -142,7 +160,7 @@ export const defaultMonClientOptions = Object.freeze({
   keepalive: Object.freeze({ interval: 10_000, timeout: 30_000 })
 } as const satisfies MonClientOptions)
 
-/** What values {@link MonClientOptions} take, for packages with options of their own besides these. */
+/** Validation table for {@link MonClientOptions}, for packages that extend these options with their own. */
 export const monClientOptionKinds = {
   conf: 'string',
   cluster: 'string',
@@ -177,12 +195,15 @@ export const monClientOptionKinds = {
   random: 'function'
 } as const satisfies OptionKinds<MonClientOptions>
 
-/** Validates the options of `connect()`. @throws TypeError or RangeError that names the option */
+/**
+ * Validates the options of `connect()`.
+ * @throws TypeError or RangeError that names the invalid option
+ */
 export function verifyOptions(options: MonClientOptions): void {
-  const wrong = wrongOption(options, monClientOptionKinds, true)
+  const wrong = wrongOption(options, monClientOptionKinds)
   if (wrong !== undefined) failOption(wrong.option, wrong.message, wrong.code)
   for (const [option, value] of Object.entries(options)) {
-    if (value === '') failOption(option, 'it is empty: leave it out for the default')
+    if (value === '') failOption(option, 'it is empty: omit it to use the default')
   }
   const keys = (['key', 'keyfile', 'keyring'] as const).filter(option => options[option] !== undefined)
   if (keys.length > 1) failOption(keys[0]!, `give only one of ${keys.join(' and ')}`)
@@ -209,10 +230,10 @@ export function verifyOptions(options: MonClientOptions): void {
   }
 }
 
-function verifyNumber(option: string, value: number | undefined, least: number, isWhole = Number.isFinite): void {
+function verifyNumber(option: string, value: number | undefined, min: number, isValid = Number.isFinite): void {
   if (value === undefined) return
-  if (value < least) failOption(option, `expected a number of at least ${least}`, 'ERR_OUT_OF_RANGE')
-  if (!isWhole(value)) failOption(option, 'expected an integer', 'ERR_OUT_OF_RANGE')
+  if (value < min) failOption(option, `expected a number of at least ${min}`, 'ERR_OUT_OF_RANGE')
+  if (!isValid(value)) failOption(option, 'expected an integer', 'ERR_OUT_OF_RANGE')
 }
 
 function verifyFsid(fsid: string): void {
@@ -224,7 +245,10 @@ function verifyFsid(fsid: string): void {
   }
 }
 
-/** Throws the TypeError or RangeError for an option of `connect()`. Its property `option` has the name. */
+/**
+ * Throws the TypeError or RangeError for an invalid option of `connect()`. The error's `option` property names the
+ * option.
+ */
 export function failOption(
   option: string,
   message: string,
@@ -233,48 +257,48 @@ export function failOption(
   throw Object.assign(optionError('connect', { option, message, code }), { option: redactKeys(option) })
 }
 
-/** Who authenticates: `client.admin`. The class EntityName of Ceph. */
+/** The entity that a client authenticates as, such as `client.admin`. The counterpart of Ceph's class EntityName. */
 export interface ConfigEntity {
-  /** `client`; Ceph also knows auth, mon, osd, mds and mgr. */
+  /** Entity type: usually `client`, otherwise auth, mon, osd, mds or mgr. */
   readonly type: string
   readonly id: string
-  /** `client.admin` */
+  /** Full name in the form TYPE.ID, such as `client.admin`. */
   readonly name: string
 }
 
 const TYPES = ['auth', 'mon', 'osd', 'mds', 'mgr', 'client']
-/** Characters of an id: a limit of ours, ids are short words. */
+/** Maximum length of an entity id. Ceph has no such limit, but real ids are short. */
 const MAX_ID_LENGTH = 255
 
 /**
- * Reads `TYPE.ID`; `mon.`, whose key all monitors share, is the only name with an empty id.
- *
- * @param source for messages: where the name was given
- * @throws ConfigError, or TypeError if the source is `options`, for an invalid name; spaces and control characters are refused
+ * Parses an entity name of the form `TYPE.ID`. Only `mon.`, whose key all monitors share, may have an empty id.
+ * @param source origin of the name, for error messages
+ * @throws ConfigError for an invalid name, such as one with spaces or control characters; TypeError instead if `source`
+ *   is `options`
  */
 export function parseConfigEntity(name: string, source: string): ConfigEntity {
   const dot = name.indexOf('.')
   const type = name.slice(0, Math.max(dot, 0))
   const id = name.slice(dot + 1)
   if (!TYPES.includes(type) || (id === '' && type !== 'mon')) {
-    const expected = `expected TYPE.ID such as client.admin, TYPE being one of ${TYPES.join(', ')}`
-    throw settingError(source, 'name', `Not the name of an entity: ${quote(name)}, ${expected} (${source})`)
+    const expected = `expected TYPE.ID such as client.admin, where TYPE is one of ${TYPES.join(', ')}`
+    throw settingError(source, 'name', `Invalid entity name: ${quote(name)}, ${expected} (${source})`)
   }
   if (id.length > MAX_ID_LENGTH) {
     throw settingError(
       source,
       'name',
-      `The name of an entity has an id of at most ${MAX_ID_LENGTH} characters (${source})`
+      `The id of an entity name must be at most ${MAX_ID_LENGTH} characters (${source})`
     )
   }
   if (/[\s\p{Cc}\p{Cf}"[\]]/u.test(id)) {
-    const message = `The name of an entity has no spaces, brackets, quotes or control characters: ${quote(name)} (${source})`
+    const message = `An entity name must not contain spaces, brackets, quotes or control characters: ${quote(name)} (${source})`
     throw settingError(source, 'name', message)
   }
   return { type, id, name }
 }
 
-/** Cut, and with control characters escaped: it may come from anywhere. */
+/** Quotes untrusted text for an error message: redacts keys, truncates it, and escapes control characters. */
 function quote(raw: string): string {
   const text = redactKeys(raw)
   return JSON.stringify(text.length > 64 ? `${text.slice(0, 64)}…` : text)

@@ -1,41 +1,42 @@
-/** setTimeout's longest. */
-const LONG = 0x7fffffff
+/** Longest delay that Node's timers accept. */
+const MAX_TIMER_MS = 0x7fffffff
 
 /** Keeps the process alive while a caller waits, for clients with the option `ref: false`. */
 export class ProcessHold {
-  readonly #needed: boolean
+  readonly #enabled: boolean
   #holders = 0
   #timer: NodeJS.Timeout | undefined
 
-  /** @param needed false for a client whose sockets and timers keep the process alive anyway */
-  constructor(needed: boolean) {
-    this.#needed = needed
+  /** `enabled` is false for a client whose sockets and timers keep the process alive anyway. */
+  constructor({ enabled }: { readonly enabled: boolean }) {
+    this.#enabled = enabled
   }
 
-  /** Somebody waits; to be followed by one end(). */
-  begin(): void {
-    if (!this.#needed) return
+  /** Keeps the process alive until the matching `release()`. */
+  acquire(): void {
+    if (!this.#enabled) return
     this.#holders++
-    this.#timer ??= setInterval(() => undefined, LONG)
+    this.#timer ??= setInterval(() => undefined, MAX_TIMER_MS)
   }
 
-  end(): void {
-    if (!this.#needed || --this.#holders > 0) return
+  release(): void {
+    if (!this.#enabled || --this.#holders > 0) return
     clearInterval(this.#timer)
     this.#timer = undefined
   }
 
+  /** Keeps the process alive until `run` settles. */
   during<T>(run: () => Promise<T>): Promise<T> {
-    // Without a hold there is no further promise: calls that close() rejects are settled when close() is.
-    return this.#needed ? this.#during(run) : run()
+    // A disabled hold adds no promise, so the calls that close() rejects have settled when close() resolves.
+    return this.#enabled ? this.#during(run) : run()
   }
 
   async #during<T>(run: () => Promise<T>): Promise<T> {
-    this.begin()
+    this.acquire()
     try {
       return await run()
     } finally {
-      this.end()
+      this.release()
     }
   }
 }

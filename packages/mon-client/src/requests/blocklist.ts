@@ -4,24 +4,30 @@ import { invalidArgument, MonCommandError, outOfRange } from '../errors.js'
 import { commandRequest, prepareCommand } from './command.js'
 import { versionRequest, waitForMap } from './map-versions.js'
 import type { EntityAddr } from '@cephwire/codec'
-import type { Core } from '../core.js'
+import type { ClientContext } from '../context.js'
 import type { MonTimeoutInit } from '../errors.js'
 import type { MonCommand, PreparedCommand } from './command.js'
 import type { WaitOptions } from './request.js'
 
-/** Whom to keep out, for how long, and how long to wait for it. */
+type BlocklistContext = Pick<ClientContext, 'requests' | 'monmaps' | 'explainer' | 'subscriptions'>
+
+/** Options of `blocklistAdd()`. */
 export interface BlocklistAddOptions extends Pick<BlocklistOptions, 'expire' | 'range'>, WaitOptions {}
 
-/** Adds to the blocklist, then waits for the newest osdmap, which has the change. */
-export async function blocklistAdd(core: Core, addr: string, options: BlocklistAddOptions): Promise<void> {
-  const { requests, monmaps, inquiry } = core
-  const { signal, timeout, ...what } = options
-  const { blocklist, blacklist } = blocklistCommands(addr, what)
+/** Adds an address to the blocklist, then waits for the latest osdmap, which contains the change. */
+export async function blocklistAdd(
+  context: BlocklistContext,
+  addr: string,
+  options: BlocklistAddOptions
+): Promise<void> {
+  const { requests, monmaps, explainer } = context
+  const { signal, timeout, ...entry } = options
+  const { blocklist, blacklist } = blocklistCommands(addr, entry)
   const name = `blocklisting ${addr}`
   let sent = false
-  const facts = (): Partial<MonTimeoutInit> => ({
+  const details = (): Partial<MonTimeoutInit> => ({
     mayHaveExecuted: sent,
-    ...inquiry.explain({ what: name, hints: { caps: 'osd r' }, attempts: Number(sent) })
+    ...explainer.explain({ operation: name, hints: { caps: 'osd r' }, attempts: Number(sent) })
   })
   const add = async (signal: AbortSignal): Promise<void> => {
     const rest = { signal, timeout: 0 }
@@ -34,41 +40,45 @@ export async function blocklistAdd(core: Core, addr: string, options: BlocklistA
       await run(blacklist)
     }
     const { newest } = await requests.run({ ...rest, ...versionRequest('osdmap') })
-    await waitForMap(core, 'osdmap', Number(newest), rest)
+    await waitForMap(context, 'osdmap', Number(newest), rest)
   }
-  await requests.inTime(name, { signal, timeout }, add, facts)
+  await requests.withTimeout(name, { signal, timeout }, add, details)
 }
 
-/** Whom to keep out of the cluster, and for how long. */
+/** Arguments of an `osd blocklist` command. */
 interface BlocklistOptions {
-  /** Lets in again with `rm`. Default: `add`. */
+  /** Whether to add the entry or to remove it. Default: `add`. */
   readonly op?: 'add' | 'rm'
-  /** Seconds. Default: mon_osd_blocklist_default_expire of the cluster, an hour. */
+  /** Lifetime of the blocklist entry in seconds. Default: the cluster's mon_osd_blocklist_default_expire, one hour. */
   readonly expire?: number
-  /** The address is a range, `10.1.0.0/24`, for monitors since Quincy and late Pacific. Default: false. */
+  /**
+   * Whether the address is a CIDR range such as `10.1.0.0/24`. Requires Quincy or a late Pacific release. Default:
+   * false.
+   */
   readonly range?: boolean
 }
 
-/** One change to the blocklist, in both spellings. */
+/** A blocklist change as a command in both the current and the pre-Pacific spelling. */
 interface BlocklistCommands {
-  /** `osd blocklist`, since Pacific: to be tried first. */
+  /** The `osd blocklist` command of Pacific and later, which is tried first. */
   readonly blocklist: PreparedCommand
-  /** `osd blacklist`, for monitors that do not know the other; undefined for what they do not have. */
+  /** The `osd blacklist` fallback for older monitors; undefined for ranges, which those monitors do not support. */
   readonly blacklist: PreparedCommand | undefined
 }
 
-/** The cluster keeps times to the year 2106. */
+/** Maximum lifetime of a blocklist entry. The cluster's timestamps end in the year 2106. */
 const MAX_EXPIRE_SECONDS = 0x7fffffff
 
 /**
- * @param addr of a client, as in an osdmap's blocklist: `10.0.0.1:0/3710147553`, of any protocol. Without a nonce, or
- * with nonce 0, it stands for all clients of that host
+ * Builds the commands that add or remove a blocklist entry.
+ * @param addr client address as in an osdmap's blocklist, such as `10.0.0.1:0/3710147553`, with any protocol prefix.
+ *   Without a nonce or with nonce 0 it matches all clients on the host.
  * @throws TypeError for an invalid or ambiguous address
  */
 export function blocklistCommands(addr: string, options: BlocklistOptions = {}): BlocklistCommands {
   const { op = 'add', expire, range = false } = options
   const clause = {
-    addr: range ? rangeText(addr) : clientText(addr),
+    addr: range ? formatRange(addr) : formatClientAddr(addr),
     ...(op === 'add' && expire !== undefined ? { expire: expiry(expire) } : {})
   }
   const prepare = (command: Exclude<MonCommand, string>): PreparedCommand =>
@@ -83,7 +93,9 @@ export function blocklistCommands(addr: string, options: BlocklistOptions = {}):
   }
 }
 
-/** Whether a monitor may not know `osd blocklist`, so that the old spelling is worth a try. */
+/**
+ * Returns whether an error may mean that the monitor predates `osd blocklist`, so that `osd blacklist` should be tried.
+ */
 export function isBeforeBlocklist(error: unknown): boolean {
   return error instanceof MonCommandError && error.code === 'EINVAL'
 }
@@ -93,31 +105,34 @@ function expiry(seconds: number): CephFloat {
   throw outOfRange('expire', `Option expire: expected more than 0 seconds, at most ${MAX_EXPIRE_SECONDS}`)
 }
 
-/** Where the address ends and the nonce begins. */
+/** Matches an address up to the slash before its nonce, and captures the port. */
 const WITH_NONCE = /^(?:v1:|v2:|any:)?(?:[\d.]+|\[.*\])(:\d+)?\//
 
-/** Checked here, since a monitor reads a nonce that is too large as 0, which blocks the whole host. */
-function clientText(text: string): string {
+/**
+ * Validates and normalizes a client address. A monitor would parse an oversized nonce as 0 and blocklist the whole
+ * host.
+ */
+function formatClientAddr(text: string): string {
   const addr = parse(text)
   const [end, port] = WITH_NONCE.exec(text) ?? []
-  // Without a port it may be the length of a prefix, unless no prefix is so long.
+  // Without a port, the number after the slash may be a CIDR prefix length, unless it is too large for one.
   if (text.includes('/') && port === undefined && (end === undefined || addr.nonce <= maxBits(addr))) {
     fail(`${JSON.stringify(text)} may be a range or an address with a nonce: set range, or write IP:0/NONCE`)
   }
   return formatEntityAddr({ ...addr, type: 'any' })
 }
 
-function rangeText(text: string): string {
+function formatRange(text: string): string {
   const addr = parse(text)
   const { port, nonce: bits } = addr
-  const most = maxBits(addr)
-  if (port !== 0 || bits < 1 || bits > most) {
-    fail(`${JSON.stringify(text)} is no range: expected such as 10.1.0.0/24, with 1 to ${most} bits`)
+  const max = maxBits(addr)
+  if (port !== 0 || bits < 1 || bits > max) {
+    fail(`${JSON.stringify(text)} is not a CIDR range: expected a value such as 10.1.0.0/24, with 1 to ${max} bits`)
   }
   return formatEntityAddr({ ...addr, type: 'any' })
 }
 
-/** Of a prefix. */
+/** Returns the maximum CIDR prefix length for the address family. */
 const maxBits = ({ host }: EntityAddr): number => (host.includes(':') ? 128 : 32)
 
 function parse(text: string): EntityAddr {
@@ -127,7 +142,7 @@ function parse(text: string): EntityAddr {
   } catch (cause) {
     if (!(cause instanceof CodecError)) throw cause
   }
-  fail(`${JSON.stringify(text)} is no address: expected such as 10.0.0.1:0/3710147553`)
+  fail(`${JSON.stringify(text)} is not an address: expected a value such as 10.0.0.1:0/3710147553`)
 }
 
 function fail(message: string): never {

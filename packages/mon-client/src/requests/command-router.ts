@@ -3,59 +3,66 @@ import { commandRequest, prepareCommand } from './command.js'
 import { loadDaemons } from './tell.js'
 import type * as Words from '@cephwire/commands/words'
 import type { DescribedCommand, GivenCommand } from '@cephwire/commands/words'
-import type { Core } from '../core.js'
+import type { TellContext } from '../daemons/tell.js'
 import type { CommandOptions, CommandReply, MonCommand } from './command.js'
 import type { CommandTrace } from './command-trace.js'
 import type { Request } from './request.js'
 
 const DESCRIBE: MonCommand = 'get_command_descriptions'
+/** Matches a command line that was pasted from a shell together with the name of the tool. */
+const LEADING_CEPH = /^\s*ceph(\s|$)/
 let words: Promise<typeof Words> | undefined
 
-/** The code that reads descriptions. Loaded when the first have come. */
+/** Lazily loads the module that parses command descriptions and command lines. */
 export const loadWords = (): Promise<typeof Words> => (words ??= import('@cephwire/commands/words'))
 
 /**
  * Validates commands and sends them to the monitors or to the manager, in the order of the calls.
  *
- * A command that matches a built-in signature is sent at once. Any other needs the cluster's command descriptions. These are
- * fetched once per session for all commands that wait, and again before a command is refused, since a manager module may have
- * added it.
+ * A command that matches a built-in signature is sent immediately. Any other is validated against the cluster's command
+ * descriptions. The descriptions are fetched once per session for all waiting commands, and again before a command is
+ * rejected, since a manager module may have added it.
  */
 export class CommandRouter {
-  readonly #core: Core
+  readonly #context: TellContext
   #cached: { readonly session: unknown; readonly describe: (given: GivenCommand) => DescribedCommand } | undefined
-  /** The result of the last fetch. Throws the error of the fetch if that failed. */
+  /** Validates a command against the last fetched descriptions, or rethrows the error of that fetch. */
   #fetched: ((command: GivenCommand) => DescribedCommand) | undefined
   /** The request for the descriptions, from when it is sent until its reply is parsed. */
   #fetching: Request<CommandReply> | undefined
-  /** Number of commands that wait for the descriptions. Later commands wait too, so that they cannot overtake these. */
+  /** Number of commands that wait for the descriptions. Later commands queue behind them to preserve the order. */
   #queued = 0
 
-  constructor(core: Core) {
-    this.#core = core
+  constructor(context: TellContext) {
+    this.#context = context
   }
 
   /**
-   * Sends a command. The wait for the descriptions counts for its timeout.
-   *
-   * @param trace receives the prefix and the target, when the descriptions have told them
+   * Validates and sends a command. The wait for the command descriptions counts towards its timeout.
+   * @param trace updated with the prefix and the target once the descriptions have determined them
    * @throws as MonClient.command()
    */
   run(given: GivenCommand, options: CommandOptions, trace?: CommandTrace): Promise<CommandReply> {
     const builtIn = knownCommand(given) as MonCommand | undefined
     if (builtIn === undefined) return this.#runDescribed(given, undefined, options, trace)
     if (this.#queued > 0) return this.#runDescribed(given, prepareCommand(builtIn, options.input).json, options)
-    return this.#core.requests.run(commandRequest(this.#core.monmaps.monmap.fsid, builtIn, options))
+    return this.#context.requests.run(commandRequest(this.#context.monmaps.monmap.fsid, builtIn, options))
   }
 
-  /** @param builtIn the JSON of a command that is valid already, and only waits for its turn */
+  /**
+   * Sends a command after the descriptions are available. `builtIn` is the JSON of a valid command that only waits for
+   * its turn.
+   */
   async #runDescribed(
     given: GivenCommand,
     builtIn: string | undefined,
     options: CommandOptions,
     trace?: CommandTrace
   ): Promise<CommandReply> {
-    const { requests, monmaps, clock } = this.#core
+    if (typeof given === 'string' && LEADING_CEPH.test(given)) {
+      throw new InvalidCommandError(`Leave out the leading "ceph": for example, command('health') runs "ceph health"`)
+    }
+    const { requests, monmaps, clock } = this.#context
     const since = clock.now()
     let described = this.#queued > 0 ? undefined : this.#fromCache(given)
     if (described === undefined) {
@@ -73,13 +80,13 @@ export class CommandRouter {
       trace.operation = prepareCommand(command, undefined).prefix
       trace.target = ofManager ? 'mgr' : 'mon'
     }
-    if (ofManager) return await (await loadDaemons()).commandMgr(this.#core, command, options, since)
+    if (ofManager) return await (await loadDaemons()).commandMgr(this.#context, command, options, since)
     return await requests.run({ ...commandRequest(monmaps.monmap.fsid, command, options), since })
   }
 
-  /** @returns undefined if the descriptions have to be fetched */
+  /** Validates a command against this session's cached descriptions. Returns undefined if they have to be fetched. */
   #fromCache(given: GivenCommand): DescribedCommand | undefined {
-    if (this.#cached === undefined || this.#cached.session !== this.#core.keeper.session) return undefined
+    if (this.#cached === undefined || this.#cached.session !== this.#context.keeper.session) return undefined
     try {
       return this.#cached.describe(given)
     } catch (error) {
@@ -88,9 +95,12 @@ export class CommandRouter {
     }
   }
 
-  /** Waits for fresh descriptions, within the command's own limits. Waiting commands continue in the order of the calls. */
+  /**
+   * Waits for fresh descriptions, subject to the command's timeout and signal. Commands resume in the order of the
+   * calls.
+   */
   #afterFetch({ input, signal, timeout }: CommandOptions, describe: () => DescribedCommand): Promise<DescribedCommand> {
-    const { requests, monmaps } = this.#core
+    const { requests, monmaps } = this.#context
     const { fsid } = monmaps.monmap
     const shared = this.#fetching ?? { ...commandRequest(fsid, DESCRIBE, { timeout: 0 }), background: true }
     const waiting = requests.run({
@@ -103,7 +113,7 @@ export class CommandRouter {
   }
 
   async #fetch(request: Request<CommandReply>): Promise<void> {
-    const { requests, keeper } = this.#core
+    const { requests, keeper } = this.#context
     this.#fetching = request
     try {
       const { output } = await requests.run(request)

@@ -5,20 +5,20 @@ import type { CommandOptions, CommandReply } from './command.js'
 
 /** Context of the tracing channel `ceph:mon:command`: one call of `command()`, `mgrCommand()` or `tell()`. */
 export interface CommandTrace {
-  /** The MonClient. */
+  /** The MonClient that runs the command. */
   readonly client: object
   /**
    * Prefix of the command without its arguments, such as `osd pool create`. For text that does not start with a built-in
    * prefix, it is the first word at `start`, and the whole prefix at `asyncEnd` if the cluster has recognized the command.
    */
   operation: string
-  /** `mon`, `mgr` or the target of `tell()`. It changes to `mgr` when `command()` finds that the manager has the command. */
+  /** `mon`, `mgr` or the target of `tell()`. It changes to `mgr` when `command()` routes the command to the manager. */
   target: string
   /** Length of the input in bytes. */
   readonly bytesSent: number
   /** Length of the output in bytes. Set when the command has succeeded. */
   bytesReceived?: number
-  /** The reply. Its output may contain keys. */
+  /** The reply of a successful command. Its output may contain keys. */
   readonly result?: CommandReply
   readonly error?: unknown
 }
@@ -51,7 +51,7 @@ export function traceCommand(
   )
 }
 
-/** @param sentAsIs the command, if it is sent without being parsed */
+/** Runs a command and completes its trace context. `sentAsIs` is the command if it is sent without being parsed. */
 async function runTraced(
   context: CommandTrace,
   run: (context: CommandTrace) => Promise<CommandReply>,
@@ -65,7 +65,7 @@ async function runTraced(
   return reply
 }
 
-/** Returns 0 for invalid input, which the call refuses. */
+/** Returns the byte length of a command's input, or 0 for invalid input, which the call rejects later. */
 function sizeOf(input: CommandOptions['input']): number {
   return typeof input === 'string'
     ? Buffer.byteLength(input)

@@ -1,5 +1,5 @@
 import { redactKeys, toBytes } from '@cephwire/codec'
-import { CephFloat, isReadOnly } from '@cephwire/commands'
+import { CephFloat, commandPrefix, isReadOnly } from '@cephwire/commands'
 import { toBuffer } from '@cephwire/internal'
 import { decodeFront, encodeMessage, monCommand, monCommandAck } from '@cephwire/messages'
 import { CommandOutputError, invalidArgument, MonCommandError, outOfRange } from '../errors.js'
@@ -7,62 +7,82 @@ import type { BytesLike } from '@cephwire/codec'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 import type { Request, RequestOptions } from './request.js'
 
-/** How to treat a command. */
+/** Options of `command()` and `mgrCommand()`. */
 export interface CommandOptions extends RequestOptions {
   /** Input of the command, as with `ceph -i`: a string (sent as UTF-8), an ArrayBufferView or an ArrayBuffer. At most 64 MiB. */
   readonly input?: BytesLike | undefined
 }
 
-/** A command for a daemon: its prefix and arguments, or text: JSON as it is, anything else a prefix without arguments. */
+/** Options of `tell()`. */
+export interface TellOptions extends CommandOptions {
+  /**
+   * Whether `timeout` covers only the delivery of the command, so that the reply may take any time. Some commands, such as
+   * `compact`, take minutes. Default: false. Ignored for the target `mon`, whose reply arrives on the monitor session.
+   */
+  readonly waitForAnswer?: boolean | undefined
+}
+
+/**
+ * A command that is sent without validation: an object with `prefix` and arguments, its JSON text, or a bare prefix.
+ */
 export type MonCommand = string | { readonly prefix: string; readonly [argument: string]: unknown }
 
-/** What a monitor answers. */
+/** The reply to a successful command. */
 export interface CommandReply<Result = unknown> {
-  /** 0, or positive: some commands count. A negative code throws MonCommandError. */
+  /** Return code: 0, or a positive count for some commands. A negative code rejects with MonCommandError instead. */
   readonly code: number
-  /** Text for people, as `ceph` prints it to stderr. */
+  /** Human-readable status text, which `ceph` prints to stderr. */
   readonly status: string
-  /** Bytes that `ceph` prints to stdout. */
+  /** Output of the command, which `ceph` prints to stdout. */
   readonly output: Buffer
   /** Decodes the output as UTF-8. */
   text(): string
   /**
-   * Parses the output as JSON. A line such as `'status'` is answered in plain text, as by `ceph`: send
-   * `{ prefix: 'status', format: 'json' }`. Integers beyond 2⁵³ lose digits; use `text()` where that matters.
-   *
+   * Parses the output as JSON. A command line such as `'status'` returns plain text, as with `ceph`; send `{ prefix:
+   * 'status', format: 'json' }` instead. Integers above 2⁵³ lose precision, so use `text()` where that matters.
    * @throws CommandOutputError if the output is not JSON
    */
   json<T = Result>(): T
 }
 
-/** Bytes of a command's JSON and of its input. */
+/** Maximum sizes of a command's JSON and of its input. */
 const MAX_COMMAND_BYTES = 1024 * 1024
 const MAX_INPUT_BYTES = 64 * 1024 * 1024
 
-/** A command ready to be sent. */
+/** A validated command, serialized as JSON. */
 export interface PreparedCommand {
   readonly json: string
+  /** The prefix without argument values, safe for errors and diagnostics. */
   readonly prefix: string
+  /** The text that is sent as the prefix, if it is longer than `prefix`. It may contain secrets. */
+  readonly line?: string | undefined
 }
 
-/** @throws TypeError for a command without a prefix or JSON form, and for invalid input; RangeError if either is too large */
+/**
+ * Serializes a command and checks its size and that of its input.
+ * @throws TypeError for a command that has no prefix or is not serializable, and for invalid input
+ * @throws RangeError if the command or the input is too large
+ */
 export function prepareCommand(cmd: MonCommand, input: BytesLike | undefined): PreparedCommand {
-  const command = typeof cmd === 'string' && !cmd.trimStart().startsWith('{') ? { prefix: cmd.trim() } : cmd
+  const isLine = typeof cmd === 'string' && !cmd.trimStart().startsWith('{')
+  const command = isLine ? { prefix: cmd.trim() } : cmd
   const json = typeof command === 'string' ? command : stringify(command)
   const prefix = prefixOf(typeof command === 'string' ? parseObject(command) : command)
   // A toJSON() method of the caller may return undefined.
-  if (typeof (json as unknown) !== 'string') throw invalidArgument('command', 'The command cannot be written as JSON')
+  if (typeof (json as unknown) !== 'string')
+    throw invalidArgument('command', 'The command cannot be serialized as JSON')
   const bytes = Buffer.byteLength(json)
   if (bytes > MAX_COMMAND_BYTES) throw outOfRange('command', `Command of ${bytes} bytes, at most ${MAX_COMMAND_BYTES}`)
   const inputBytes = input === undefined ? 0 : toBytes(input, "A command's input").length
   if (inputBytes > MAX_INPUT_BYTES) {
     throw outOfRange('input', `Command input of ${inputBytes} bytes, at most ${MAX_INPUT_BYTES}`)
   }
-  // A string may be a whole command line, and the prefix goes into errors and diagnostics.
-  return { json, prefix: redactKeys(prefix) }
+  // A string may be a whole command line with secret values, and the prefix appears in errors and diagnostics.
+  const safePrefix = redactKeys(isLine ? commandPrefix(prefix) : prefix)
+  return isLine && safePrefix !== prefix ? { json, prefix: safePrefix, line: prefix } : { json, prefix: safePrefix }
 }
 
-/** The prefix must be an own property: JSON leaves out inherited ones. */
+/** Returns a command's prefix, which must be an own property because JSON.stringify() omits inherited ones. */
 function prefixOf(command: unknown): string {
   const own = typeof command === 'object' && command !== null && Object.hasOwn(command, 'prefix')
   const prefix = own ? (command as { readonly prefix: unknown }).prefix : undefined
@@ -70,7 +90,7 @@ function prefixOf(command: unknown): string {
   throw invalidArgument('command', 'A command needs a prefix, such as "status"')
 }
 
-/** Whether all arguments are text, whole numbers or the like, as in nearly every command. */
+/** Returns whether all arguments are strings, numbers or booleans, as in nearly every command. */
 function isPlain(command: unknown): boolean {
   if (typeof command !== 'object' || command === null) return false
   for (const key in command) {
@@ -80,9 +100,9 @@ function isPlain(command: unknown): boolean {
   return true
 }
 
-/** JSON in which a bigint is a number of any size and a CephFloat always has its point. */
+/** Serializes a command as JSON, with bigints as exact numbers and each CephFloat with a decimal point. */
 function stringify(command: unknown): string {
-  // With a function that looks at each value, JSON.stringify takes several times as long.
+  // JSON.stringify() is several times slower with a replacer.
   if (isPlain(command)) return JSON.stringify(command)
   const write = (mark: (text: string) => unknown): string =>
     JSON.stringify(command, (_key, value: unknown) => {
@@ -98,7 +118,7 @@ function stringify(command: unknown): string {
     while (json.includes(mark)) mark += '_'
     return write(text => `${mark}:${text}`).replaceAll(new RegExp(`"${mark}:([-+.\\de]+)"`, 'g'), '$1')
   } catch (cause) {
-    throw invalidArgument('command', 'The command cannot be written as JSON', { cause })
+    throw invalidArgument('command', 'The command cannot be serialized as JSON', { cause })
   }
 }
 
@@ -106,11 +126,14 @@ function parseObject(json: string): unknown {
   try {
     return JSON.parse(json)
   } catch (cause) {
-    throw invalidArgument('command', 'The command begins like JSON and is none', { cause })
+    throw invalidArgument('command', 'Invalid JSON in command', { cause })
   }
 }
 
-/** @throws as prepareCommand() */
+/**
+ * Creates the MMonCommand request for a command.
+ * @throws as prepareCommand()
+ */
 export function commandRequest(
   fsid: string,
   cmd: MonCommand,
@@ -118,15 +141,15 @@ export function commandRequest(
 ): Request<CommandReply> {
   const input = given === undefined ? undefined : toBytes(given, "A command's input")
   const command = prepareCommand(cmd, input)
-  const { prefix } = command
+  const { prefix, line } = command
   return {
-    what: `command ${prefix}`,
+    operation: `command ${prefix}`,
     encode: tid => encodeCommand(command, input, fsid, tid),
     inputBytes: input?.length ?? 0,
     replyType: monCommandAck.type,
-    readOnly: isReadOnly(prefix),
-    silence: {},
-    decode: reply => decodeCommandReply(reply, prefix),
+    readOnly: isReadOnly(line ?? prefix),
+    timeoutHints: {},
+    decode: reply => decodeCommandReply(reply, prefix, line),
     signal,
     timeout,
     resend
@@ -144,25 +167,37 @@ export function encodeCommand(
   return input === undefined ? message : { ...message, data: input }
 }
 
-/** @throws MonCommandError for a negative code; CodecError */
-export function decodeCommandReply(message: Message, prefix: string): CommandReply {
-  return commandReplyOf(decodeFront(monCommandAck, message), message.data, prefix)
+/**
+ * Decodes an MMonCommandAck.
+ * @throws MonCommandError for a negative return code; CodecError
+ */
+export function decodeCommandReply(message: Message, prefix: string, line?: string): CommandReply {
+  return commandReplyOf(decodeFront(monCommandAck, message), message.data, prefix, line)
 }
 
-/** @throws MonCommandError for a negative code */
+/**
+ * Builds the CommandReply from the fields of a daemon's reply. `prefix` and `line` are those of the PreparedCommand.
+ * @throws MonCommandError for a negative return code
+ */
 export function commandReplyOf(
   { r: code, rs: status }: { readonly r: number; readonly rs: string },
   data: Uint8Array,
-  prefix: string
+  prefix: string,
+  line?: string
 ): CommandReply {
   const output = toBuffer(data)
-  if (code < 0) throw new MonCommandError({ code, status, output }, prefix)
+  if (code < 0) {
+    // Daemons quote a prefix that they do not recognize.
+    const safeStatus = line === undefined ? status : status.replaceAll(line, () => `${prefix} …`)
+    throw new MonCommandError({ code, status: safeStatus, output }, prefix)
+  }
   const text = (): string => new TextDecoder().decode(output)
   const json = <T>(): T => {
     try {
       return JSON.parse(text()) as T
     } catch {
-      throw new CommandOutputError(prefix, output)
+      // A daemon accepts a line only if all of it is the prefix.
+      throw new CommandOutputError(line ?? prefix, output)
     }
   }
   return { code, status, output, text, json }

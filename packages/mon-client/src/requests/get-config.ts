@@ -1,72 +1,82 @@
 import { hostname } from 'node:os'
 import { parseAuthEntity } from '@cephwire/auth'
 import { config, decodeFront, encodeMessage, getConfig as getConfigMessage } from '@cephwire/messages'
-import { destroyedBy, inTime } from '../abort.js'
-import { MonSessionError } from '../errors.js'
-import { answerOn, openOwnConnection } from '../session/mon-connection.js'
+import { destroyOnAbort, withTimeout } from '../abort.js'
+import { isRetryable, MonSessionError } from '../errors.js'
+import { readReply, openDedicatedConnection } from '../session/mon-connection.js'
 import { formatTarget } from '../session/targets.js'
-import { isRetryable } from './tell.js'
 import type { AuthEntity } from '@cephwire/auth'
-import type { Core } from '../core.js'
+import type { ClientContext } from '../context.js'
 import type { MonTarget } from '../session/targets.js'
 import type { BareRequest, WaitOptions } from './request.js'
 
-/** Whose options to ask for. */
+type GetConfigContext = Pick<ClientContext, 'requests' | 'keeper' | 'monmaps' | 'sessionInit'>
+
+/** Options of `getConfig()`: the entity whose configuration is requested. */
 export interface GetConfigOptions extends WaitOptions {
-  /** Such as `osd.3` or `client.admin`. Default: this client's. */
+  /** Entity name, such as `osd.3` or `client.admin`. Default: the client's own name. */
   readonly entity?: string | undefined
-  /** For options by host. Default: for this client its own host, for others none. */
+  /**
+   * Host name that `host:` masks are matched against. Default: the local host name if `entity` is omitted, otherwise
+   * none.
+   */
   readonly host?: string | undefined
-  /** Of an OSD, for options by device class. */
+  /** OSD device class that `class:` masks are matched against. */
   readonly deviceClass?: string | undefined
 }
 
-/** Milliseconds for one monitor, if there is another. */
-const ATTEMPT = 3000
+/** Timeout for each monitor except the last one to be tried. */
+const ATTEMPT_TIMEOUT_MS = 3000
 
-/** Asks on a separate connection, since the answer looks like an update of the subscription `config`. */
+/**
+ * Fetches an entity's options on a separate connection, because the reply looks like an update of the `config`
+ * subscription.
+ */
 export async function getConfig(
-  { requests, keeper, monmaps, sessionInit }: Core,
+  { requests, keeper, monmaps, sessionInit }: GetConfigContext,
   { entity, host, deviceClass, ...options }: GetConfigOptions
 ): Promise<ReadonlyMap<string, string>> {
   const name = entity === undefined ? sessionInit.credentials.entity : parseAuthEntity(entity)
   const request = getConfigRequest(name, host ?? (entity === undefined ? hostname() : ''), deviceClass)
-  const ask = async (target: MonTarget, signal: AbortSignal): Promise<ReadonlyMap<string, string>> => {
-    const { connection, messages } = await openOwnConnection(target, sessionInit, signal)
-    const answer = await destroyedBy(signal, connection, async () => {
+  const fetchFrom = async (target: MonTarget, signal: AbortSignal): Promise<ReadonlyMap<string, string>> => {
+    const { connection, messages } = await openDedicatedConnection(target, sessionInit, signal)
+    const reply = await destroyOnAbort(signal, connection, async () => {
       connection.send(request.encode(1n))
-      return request.decode(await answerOn(messages, ({ type }) => type === request.replyType))
+      return request.decode(await readReply(messages, ({ type }) => type === request.replyType))
     })
     await connection.close()
-    return answer
+    return reply
   }
-  const present = keeper.session?.target
+  const current = keeper.session?.target
   const isOther = (target: MonTarget): boolean =>
-    present === undefined || formatTarget(target) !== formatTarget(present)
-  const targets = [...(present === undefined ? [] : [present]), ...monmaps.addresses.filter(isOther)]
-  return requests.inTime(request.what, options, async signal => {
-    // The first one may have died without a word.
+    current === undefined || formatTarget(target) !== formatTarget(current)
+  const targets = [...(current === undefined ? [] : [current]), ...monmaps.addresses.filter(isOther)]
+  return requests.withTimeout(request.operation, options, async signal => {
+    // The monitor of the current session may have died without closing the connection.
     for (const [i, target] of targets.entries()) {
-      const timeout = i + 1 < targets.length ? ATTEMPT : 0
+      const timeout = i + 1 < targets.length ? ATTEMPT_TIMEOUT_MS : 0
       try {
-        return await inTime(request.what, { timeout, signal }, sessionInit.clock, signal => ask(target, signal))
+        return await withTimeout(request.operation, { timeout, signal }, sessionInit.clock, signal =>
+          fetchFrom(target, signal)
+        )
       } catch (error) {
         signal.throwIfAborted()
         if (timeout === 0 || !isRetryable(error)) throw error
       }
     }
-    throw new MonSessionError('There is no monitor to ask')
+    throw new MonSessionError('No monitor address is known')
   })
 }
 
 /**
- * Asks which options of the monitors' config database apply to an entity. Needs no caps.
+ * Creates the MGetConfig request for the options in the monitors' config database that apply to an entity. Needs no
+ * caps.
  *
- * The answer has no tid, and looks like what a session that subscribes to `config` gets at any time, for its own
- * entity: with such a subscription, ask on another connection.
+ * The reply has no tid and looks like an update of the `config` subscription, which may arrive at any time. A client
+ * with that subscription must use another connection.
  *
- * @param host of the entity, for options by host or by place in the CRUSH map; may be ''
- * @param deviceClass of an OSD, for options by device class
+ * @param host the entity's host, for masks by host or CRUSH location; may be empty
+ * @param deviceClass an OSD's device class, for masks by class
  */
 export function getConfigRequest(
   entity: AuthEntity,
@@ -74,7 +84,7 @@ export function getConfigRequest(
   deviceClass = ''
 ): BareRequest<ReadonlyMap<string, string>> {
   return {
-    what: 'config of an entity',
+    operation: 'config of an entity',
     encode: tid => ({ tid, ...encodeMessage(getConfigMessage, { name: entity, host, deviceClass }) }),
     replyType: config.type,
     readOnly: true,

@@ -6,110 +6,119 @@ import type { AuthEntity } from '@cephwire/auth'
 import type { EntityAddrvec, Utime } from '@cephwire/codec'
 import type { LogEntry } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
-import type { Core } from '../core.js'
+import type { ClientContext } from '../context.js'
 import type { BareRequest, WaitOptions } from './request.js'
 
-/** What to write how into the cluster log, and how long to wait for it. */
+type LogContext = Pick<ClientContext, 'requests' | 'keeper' | 'monmaps' | 'clock' | 'explainer' | 'sessionInit'>
+
+/** Options of `log()`: level, channel, timeout and signal. */
 export interface ClusterLogOptions extends LogOptions, WaitOptions {}
 
-/** Milliseconds to wait for an acknowledgement before the log itself is looked at. */
-const PATIENCE = 2000
-/** Milliseconds from one look at the log to the next. */
-const PAUSE = 500
-/** Entries of the log that are looked through. */
-const LOOK_BACK = 500
-/** mon_log_max_summary of Pacific: the least that a monitor keeps. */
-const KEPT = 50
+/** Time to wait for an MLogAck before the client reads the cluster log to look for its entry. */
+const ACK_TIMEOUT_MS = 2000
+/** Interval between two reads of the cluster log. */
+const POLL_INTERVAL_MS = 500
+/** Number of recent log entries that are searched. */
+const SEARCHED_ENTRIES = 500
+/** Minimum number of recent entries that a monitor retains: mon_log_max_summary in Pacific. */
+const MIN_RETAINED_ENTRIES = 50
 
 /**
- * Writes into the cluster log once, and waits until the log has it. Acknowledgements are not reliable: one may come for an
- * entry that an election has thrown away. None comes for an entry that the monitor has already, nor from a monitor of
- * Tentacle that is not the leader. So the client reads the log, and sends a missing entry again. Monitors drop duplicates.
+ * Writes to the cluster log, and waits until the entry is committed. MLogAck is unreliable: it may arrive for an entry
+ * that an election has discarded, and it never arrives for a duplicate or from a Tentacle peon. So the client reads the
+ * log and resends a missing entry, which monitors deduplicate.
  */
-export async function clusterLog(core: Core, text: string, options: ClusterLogOptions): Promise<void> {
-  const { requests, keeper, clock, inquiry } = core
-  const { signal, timeout, ...how } = options
+export async function clusterLog(context: LogContext, text: string, options: ClusterLogOptions): Promise<void> {
+  const { requests, keeper, clock, explainer } = context
+  const { signal, timeout, ...entryOptions } = options
   requests.throwIfClosed()
-  const { entity } = core.sessionInit.credentials
+  const { entity } = context.sessionInit.credentials
   const selfAddr = keeper.session?.connection.selfAddr
   const sender = { name: entity, globalId: keeper.globalId, addrs: selfAddr === undefined ? [] : [selfAddr] }
-  // Entries have the time of the client that writes them.
+  // Log entries carry the wall-clock time of their sender.
   const since = Date.now()
-  const request = logRequest(core.monmaps.monmap.fsid, sender, text, utimeFromMillis(since), how)
+  const request = logRequest(context.monmaps.monmap.fsid, sender, text, utimeFromMillis(since), entryOptions)
   let seq: bigint | undefined
   const encode: typeof request.encode = tid => request.encode((seq = tid))
   let sent = false
   const onSent = (): void => void (sent = true)
-  const sought = { rank: `client.${sender.globalId}`, seq: () => seq, since, channel: how.channel ?? 'cluster' }
+  const key = { rank: `client.${sender.globalId}`, seq: () => seq, since, channel: entryOptions.channel ?? 'cluster' }
   const write = async (signal: AbortSignal): Promise<void> => {
     const settled = new AbortController()
     const both = AbortSignal.any([signal, settled.signal])
     const acknowledged = requests.run({ ...request, encode, onSent, signal: both, timeout: 0 })
-    const patience = clock.sleep(PATIENCE, { signal: both })
+    const ackTimeout = clock.sleep(ACK_TIMEOUT_MS, { signal: both })
     try {
-      await Promise.race([acknowledged, patience])
-      for (let logged = await look(core, sought, both); logged !== true; logged = await look(core, sought, both)) {
+      await Promise.race([acknowledged, ackTimeout])
+      for (
+        let logged = await isLogged(context, key, both);
+        logged !== true;
+        logged = await isLogged(context, key, both)
+      ) {
         if (logged === undefined) return await acknowledged
         if (seq !== undefined && keeper.send(request.encode(seq))) onSent()
-        await clock.sleep(PAUSE, { signal: both })
+        await clock.sleep(POLL_INTERVAL_MS, { signal: both })
       }
     } finally {
       settled.abort(new MonTimeoutError({ operation: 'log', timeout: 0 }))
-      await Promise.allSettled([acknowledged, patience])
+      await Promise.allSettled([acknowledged, ackTimeout])
     }
   }
-  await requests.inTime('log', { signal, timeout }, write, () => ({
+  await requests.withTimeout('log', { signal, timeout }, write, () => ({
     mayHaveExecuted: sent,
-    ...inquiry.explain({ what: 'log', hints: { caps: 'mon w' }, attempts: Number(sent) })
+    ...explainer.explain({ operation: 'log', hints: { caps: 'mon w' }, attempts: Number(sent) })
   }))
 }
 
-/** Whether an entry is in the log; undefined to a client that may not read it, and if newer ones may have pushed it out. */
-async function look(
-  { requests, monmaps }: Core,
-  { rank, seq, since, channel }: Sought,
+/**
+ * Returns whether an entry is in the cluster log; undefined if the client may not read the log or the entry may have
+ * been trimmed.
+ */
+async function isLogged(
+  { requests, monmaps }: LogContext,
+  { rank, seq, since, channel }: EntryKey,
   signal: AbortSignal
 ): Promise<boolean | undefined> {
-  const command = { prefix: 'log last', num: LOOK_BACK, level: 'debug', channel, format: 'json' }
+  const command = { prefix: 'log last', num: SEARCHED_ENTRIES, level: 'debug', channel, format: 'json' }
   try {
     const reply = await requests.run({ ...commandRequest(monmaps.monmap.fsid, command), signal, timeout: 0 })
-    const entries = reply.json<readonly ShownEntry[]>()
+    const entries = reply.json<readonly ListedEntry[]>()
     if (entries.some(entry => entry.rank === rank && BigInt(entry.seq) === seq())) return true
-    return entries.length >= KEPT && Date.parse(entries[0]!.stamp) >= since ? undefined : false
+    return entries.length >= MIN_RETAINED_ENTRIES && Date.parse(entries[0]!.stamp) >= since ? undefined : false
   } catch (error) {
     if (error instanceof MonCommandError) return undefined
     throw error
   }
 }
 
-interface Sought {
+interface EntryKey {
   readonly rank: string
-  /** Undefined before it was sent. */
+  /** Returns the entry's sequence number; undefined until the entry is sent. */
   readonly seq: () => bigint | undefined
-  /** When it was written, in milliseconds. */
+  /** Timestamp of the entry in milliseconds since the epoch. */
   readonly since: number
   readonly channel: string
 }
 
-interface ShownEntry {
+interface ListedEntry {
   readonly stamp: string
   readonly rank: string
   readonly seq: number
 }
 
-/** Who logs. Monitors believe it. */
+/** The sender that a log entry names. Monitors do not verify it. */
 export interface LogSender {
   readonly name: AuthEntity
-  /** Of the present session. */
+  /** The global_id of the current session. */
   readonly globalId: bigint
   readonly addrs: EntityAddrvec
 }
 
-/** How to log. */
+/** Level and channel of a cluster log entry. */
 export interface LogOptions {
-  /** Default: `info`. */
+  /** Severity of the entry. Default: `info`. */
   readonly level?: keyof typeof levels
-  /** Default: `cluster`. */
+  /** Log channel, such as `audit`. Default: `cluster`. */
   readonly channel?: string
 }
 
@@ -121,21 +130,21 @@ const levels = {
   error: ClogType.Error
 } as const
 
-/** mon_client_max_log_entries_per_message */
+/** Maximum number of lines in one MLog: Ceph's mon_client_max_log_entries_per_message. */
 const MAX_LINES = 1000
 const MAX_TEXT_LENGTH = 64 * 1024
-const NSEC = 1_000_000_000
-/** Monitors make names of files of them. */
+const NSEC_PER_SEC = 1_000_000_000
+/** Valid channel names. Monitors use the channel as part of a file name. */
 const CHANNEL = /^[A-Za-z0-9_-]{1,64}$/
 
 /**
- * Writes each line of a text as an entry into the cluster log. Needs write caps.
+ * Creates the MLog request that writes each line of a text as an entry to the cluster log. Needs write caps.
  *
- * An entry that is sent twice is logged once: monitors know the last 50 entries (mon_log_max_summary) by sender, time and
- * number. They acknowledge only new entries, when these are committed. A monitor of Tentacle that is not the leader logs
- * the entry without an answer.
+ * A resent entry is logged once: monitors deduplicate against their last 50 entries (mon_log_max_summary) by sender,
+ * timestamp and sequence number. They acknowledge only new entries, after the commit. A Tentacle peon logs the entry
+ * without acknowledging it.
  *
- * @param stamp the present time
+ * @param stamp the current time
  * @throws TypeError for an empty text or an invalid channel; RangeError for a text that is too long
  */
 export function logRequest(
@@ -148,15 +157,15 @@ export function logRequest(
   const lines = linesOf(text)
   const { level = 'info', channel = 'cluster' } = options
   if (!CHANNEL.test(channel))
-    throw invalidArgument('channel', `${JSON.stringify(channel)} is no channel of the cluster log`)
+    throw invalidArgument('channel', `${JSON.stringify(channel)} is not a valid cluster log channel`)
   const rank = { type: sender.name.type, num: sender.globalId }
-  // One number for all lines: the time tells them apart.
+  // All lines share one sequence number and differ in their timestamps.
   const entry = (seq: bigint, msg: string, index: number): LogEntry => {
     const { name, addrs } = sender
-    return { name, rank, addrs, stamp: later(stamp, index), seq, prio: levels[level], msg, channel }
+    return { name, rank, addrs, stamp: addNanoseconds(stamp, index), seq, prio: levels[level], msg, channel }
   }
   return {
-    what: 'log',
+    operation: 'log',
     encode: tid => {
       const entries = lines.map((line, index) => entry(tid, line, index))
       return { tid, ...encodeMessage(log, { version: 0n, fsid, entries }) }
@@ -167,8 +176,8 @@ export function logRequest(
 }
 
 /**
- * Which request an acknowledgement is for: it has no tid, but the number of the last entry, which is our tid.
- *
+ * Returns the tid of the request that an MLogAck belongs to. The message has no tid, but carries the sequence number of
+ * the last entry, and this client uses the tid as that number.
  * @throws CodecError
  */
 export function logAckTid(message: Message): bigint {
@@ -177,16 +186,17 @@ export function logAckTid(message: Message): bigint {
 
 function linesOf(text: string): readonly string[] {
   if (text.length > MAX_TEXT_LENGTH) {
-    throw outOfRange('text', `${text.length} characters to be logged, at most ${MAX_TEXT_LENGTH}`)
+    throw outOfRange('text', `Log text of ${text.length} characters exceeds the limit of ${MAX_TEXT_LENGTH}`)
   }
   const lines = text.split('\n').filter(line => line !== '')
-  if (lines.length === 0) throw invalidArgument('text', 'Nothing to be logged')
-  if (lines.length > MAX_LINES) throw outOfRange('text', `${lines.length} lines to be logged, at most ${MAX_LINES}`)
+  if (lines.length === 0) throw invalidArgument('text', 'The log text is empty')
+  if (lines.length > MAX_LINES)
+    throw outOfRange('text', `Log text of ${lines.length} lines exceeds the limit of ${MAX_LINES}`)
   return lines
 }
 
-/** Some nanoseconds later, fewer than a second. */
-function later({ sec, nsec }: Utime, nanoseconds: number): Utime {
+/** Adds less than one second, given in nanoseconds, to a timestamp. */
+function addNanoseconds({ sec, nsec }: Utime, nanoseconds: number): Utime {
   const sum = nsec + nanoseconds
-  return sum < NSEC ? { sec, nsec: sum } : { sec: sec + 1, nsec: sum - NSEC }
+  return sum < NSEC_PER_SEC ? { sec, nsec: sum } : { sec: sec + 1, nsec: sum - NSEC_PER_SEC }
 }

@@ -4,27 +4,29 @@ import { LatestBuffer } from '../watch/buffers.js'
 import { feedFor } from '../watch/raw.js'
 import { nextOf } from '../watch/watcher.js'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
-import type { Core } from '../core.js'
-import type { BareRequest, SilenceHints, WaitOptions } from './request.js'
+import type { ClientContext } from '../context.js'
+import type { BareRequest, TimeoutHints, WaitOptions } from './request.js'
 
-/** Maps whose versions a monitor tells. */
+type WaitForMapContext = Pick<ClientContext, 'requests' | 'subscriptions' | 'explainer'>
+
+/** Names of the maps that `getVersion()` accepts. */
 export type VersionedMap = 'monmap' | 'osdmap' | 'mdsmap' | 'fsmap'
 
-/** Which versions of a map there are. */
+/** The range of versions of a map that the monitors store. */
 export interface MapVersions {
   readonly newest: bigint
-  /** The oldest that is kept. */
+  /** The oldest version that has not been trimmed. */
   readonly oldest: bigint
 }
 
-/** Asks for the versions of a map that the monitors have. */
+/** Creates the MMonGetVersion request for a map. */
 export function versionRequest(map: VersionedMap): BareRequest<MapVersions> {
   return {
-    what: `version of ${Object.hasOwn(CAPS, map) ? map : printable(map, 128)}`,
+    operation: `version of ${Object.hasOwn(CAPS, map) ? map : printable(map, 128)}`,
     encode: tid => encodeGetVersion(map, tid),
     replyType: monGetVersionReply.type,
     readOnly: true,
-    silence: hintsOf(map),
+    timeoutHints: hintsOf(map),
     decode: decodeMapVersions
   }
 }
@@ -33,23 +35,25 @@ export function encodeGetVersion(map: VersionedMap, tid: bigint): OutgoingMessag
   return { tid, ...encodeMessage(monGetVersion, { handle: tid, what: map }) }
 }
 
-/** @throws CodecError */
+/**
+ * Decodes an MMonGetVersionReply.
+ * @throws CodecError
+ */
 export function decodeMapVersions(reply: Message): MapVersions {
   const { version, oldestVersion } = decodeFront(monGetVersionReply, reply)
   return { newest: version, oldest: oldestVersion }
 }
 
 /**
- * Which request an answer is for: its handle, since old monitors leave the header's tid 0. One that does not decode is
- * still the answer to its tid, and rejects that request.
- *
- * @throws MonSessionError for an answer with the tid of one request and the handle of another; CodecError without a tid
+ * Returns the tid of the request that an MMonGetVersionReply belongs to. It uses the handle, because old monitors leave
+ * the header's tid 0. A reply that fails to decode is matched by its header's tid, and rejects that request.
+ * @throws MonSessionError if the tid and the handle differ; CodecError for a malformed reply without a tid
  */
 export function versionHandleOf(message: Message): bigint {
   const { tid } = message
   const handle = handleOf(message)
   if (tid === 0n || tid === handle) return handle
-  throw new MonSessionError(`The answer to MMonGetVersion ${tid} has the handle ${handle}`)
+  throw new MonSessionError(`The reply to MMonGetVersion ${tid} has the handle ${handle}`)
 }
 
 function handleOf(message: Message): bigint {
@@ -61,7 +65,7 @@ function handleOf(message: Message): bigint {
   }
 }
 
-/** What each map's version needs: without it, and for other names, monitors do not answer. */
+/** Caps that MMonGetVersion requires for each map. Without them, and for other map names, monitors do not reply. */
 const CAPS: Readonly<Record<VersionedMap, string>> = {
   monmap: 'mon r',
   osdmap: 'osd r',
@@ -69,19 +73,19 @@ const CAPS: Readonly<Record<VersionedMap, string>> = {
   fsmap: 'mds r'
 }
 
-/** Why monitors may not tell the version of a map. */
-function hintsOf(map: VersionedMap): SilenceHints {
+/** Returns the possible causes of a timeout of MMonGetVersion for a map. */
+function hintsOf(map: VersionedMap): TimeoutHints {
   if (Object.hasOwn(CAPS, map)) return { caps: CAPS[map] }
   return { unknownName: { name: map, known: Object.keys(CAPS) } }
 }
 
-/** Maps that have an epoch, by the names of their subscriptions. */
+/** Subscription names of the maps that have an epoch. */
 export type MapName =
   'monmap' | 'osdmap' | 'mgrmap' | 'fsmap' | 'fsmap.user' | 'servicemap' | 'mdsmap' | `mdsmap.${number}`
 
-/** Subscribes once from the epoch on: the monitor says nothing until there is such a map. */
+/** Waits for a map epoch with a onetime subscription, to which the monitor replies only when that epoch exists. */
 export async function waitForMap(
-  { requests, subscriptions, inquiry }: Core,
+  { requests, subscriptions, explainer }: WaitForMapContext,
   map: MapName,
   epoch: number,
   options: WaitOptions
@@ -89,17 +93,17 @@ export async function waitForMap(
   requests.throwIfClosed()
   if (!Number.isSafeInteger(epoch) || epoch < 0) throw outOfRange('epoch', 'The epoch must be an integer of at least 0')
   if ((subscriptions.have(map) ?? -1n) >= BigInt(epoch)) return
-  const what = `${map} of epoch ${epoch}`
+  const operation = `${map} of epoch ${epoch}`
   const wait = async (signal: AbortSignal): Promise<void> => {
-    const come = new LatestBuffer<unknown, true>(() => true)
-    await nextOf(subscriptions.open(map, feedFor(map, undefined), come, { start: epoch, onetime: true }), signal)
+    const buffer = new LatestBuffer<unknown, true>(() => true)
+    await nextOf(subscriptions.open(map, feedFor(map, undefined), buffer, { start: epoch, onetime: true }), signal)
   }
   const hints = { ...capsFor(map), otherwise: 'there is no such epoch yet' }
-  await requests.inTime(what, options, wait, () => inquiry.explain({ what, hints, attempts: 0 }))
+  await requests.withTimeout(operation, options, wait, () => explainer.explain({ operation, hints, attempts: 0 }))
 }
 
-/** The monmap is for everybody. */
-function capsFor(map: MapName): SilenceHints {
+/** Returns the caps that a subscription to the map requires. The monmap requires none. */
+function capsFor(map: MapName): TimeoutHints {
   if (map === 'monmap') return {}
   if (map === 'osdmap') return { caps: 'osd r' }
   return { caps: map.startsWith('mdsmap') || map.startsWith('fsmap') ? 'mds r' : 'mon r' }

@@ -1,8 +1,8 @@
 /*
-  What has a name: pools, and snapshots of whole pools        src/mon/OSDMonitor.cc, prepare_command_impl()
+  Operations on pools and pool snapshots by name        src/mon/OSDMonitor.cc, prepare_command_impl()
 
-  To MPoolOp, with which librados creates and deletes them, monitors answer 0 also when they have done nothing. Commands say
-  more.
+  librados uses MPoolOp for these, to which monitors return 0 even if they have done nothing. This module uses commands,
+  whose replies report more.
 */
 import { randomInt } from 'node:crypto'
 import { Errno } from '@cephwire/codec'
@@ -10,29 +10,34 @@ import { decodeFront, monCommandAck } from '@cephwire/messages'
 import { checkString } from '../call-options.js'
 import { invalidArgument, MonCommandError, MonOutcomeUnknownError, outOfRange } from '../errors.js'
 import { commandRequest, decodeCommandReply } from './command.js'
-import type { Core } from '../core.js'
+import type { ClientContext } from '../context.js'
 import type { MonCommand } from './command.js'
 import type { BareRequest, RequestOptions } from './request.js'
 
+export type PoolContext = Pick<ClientContext, 'requests' | 'monmaps' | 'clock' | 'explainer'>
+
 export interface CreatePoolOptions extends RequestOptions {
-  /** Number of a CRUSH rule. Default: the cluster's. */
+  /** Id of the pool's CRUSH rule. Default: the cluster's default rule. */
   readonly crushRule?: number | undefined
 }
 
-/** What became of an operation on a pool. */
+/** Result of a successful pool operation. */
 export interface PoolOpResult {
-  /** Of an osdmap that has the change. */
+  /** Epoch of an osdmap that contains the change. */
   readonly epoch: number
 }
 
-/** A pool: a string is always its name, even `'8'`; a number or a bigint is its id; an object is a Pool of @cephwire/rados. */
+/**
+ * Reference to a pool: a string is always a name, even `'8'`; a number or bigint is an id; an object is a Pool of
+ * @cephwire/rados.
+ */
 export type PoolRef = string | number | bigint | { readonly id: number | bigint; readonly fsid?: string }
 
-/** A snapshot of a whole pool. */
+/** A pool snapshot, as opposed to a self-managed snapshot. */
 export interface PoolSnapshot {
   readonly id: bigint
   readonly name: string
-  /** Creation time. */
+  /** Time at which the snapshot was created. */
   readonly time: Date
 }
 
@@ -44,13 +49,13 @@ const MAX_POOL_ID = 0xffff_ffff
  *
  * @throws TypeError for a value that is not a PoolRef, or a Pool of another cluster; RangeError for an id that no pool can have
  */
-export function nameOrId(core: Core, pool: PoolRef): string | number {
+export function nameOrId(context: PoolContext, pool: PoolRef): string | number {
   if (typeof pool === 'string') return pool
   const given = (pool as { readonly id?: unknown } | null | undefined)?.id ?? pool
   if (typeof given !== 'bigint' && !Number.isInteger(given)) {
     throw invalidArgument('pool', 'The pool must be a name (string) or an id (integer or bigint)')
   }
-  if (typeof pool === 'object' && pool.fsid !== undefined && pool.fsid !== core.monmaps.monmap.fsid) {
+  if (typeof pool === 'object' && pool.fsid !== undefined && pool.fsid !== context.monmaps.monmap.fsid) {
     throw invalidArgument('pool', 'The pool belongs to another cluster')
   }
   const id = Number(given)
@@ -59,7 +64,7 @@ export function nameOrId(core: Core, pool: PoolRef): string | number {
   return id
 }
 
-/** The fields that are used of a pool in the reply to `osd pool ls detail`. */
+/** The fields of a pool in the reply to `osd pool ls detail` that this module uses. */
 interface ListedPool {
   readonly pool_id: number
   readonly pool_name: string
@@ -67,50 +72,54 @@ interface ListedPool {
   readonly options: { readonly target_size_bytes?: number }
 }
 
-/** Bytes: so little makes no difference to the autoscaler. */
-const SMALL = 2 ** 30
+/** Upper bound of the random `target_size_bytes` that marks a new pool. It is too small to affect the PG autoscaler. */
+const MAX_MARKER_BYTES = 2 ** 30
 
-export async function createPool(core: Core, name: string, given: CreatePoolOptions): Promise<PoolOpResult> {
+export async function createPool(context: PoolContext, name: string, given: CreatePoolOptions): Promise<PoolOpResult> {
   checkString(name, 'pool name')
   const { crushRule, ...options } = given
-  return inSteps(core, 'pool create', options, async steps => {
+  return inSteps(context, 'pool create', options, async steps => {
     const find = async (): Promise<ListedPool | undefined> =>
       (await steps.pools()).find(({ pool_name }) => pool_name === name)
     const exists = (): MonCommandError => steps.refused('EEXIST', `pool '${name}' already exists`)
     if ((await find()) !== undefined) throw exists()
-    // All who create a pool within a second get the same answer. So the pool itself says whose it is, until that is known.
-    const mark = randomInt(1, SMALL)
+    // Clients that create the same pool within a second all get the same reply. A random marker on the pool shows which
+    // one won.
+    const marker = randomInt(1, MAX_MARKER_BYTES)
     const { epoch } = await steps.change({
-      ...{ prefix: 'osd pool create', pool: name, pool_type: 'replicated', target_size_bytes: mark },
-      // Names with a dot in front are for Ceph's own programs, some of which come this way.
+      prefix: 'osd pool create',
+      pool: name,
+      pool_type: 'replicated',
+      target_size_bytes: marker,
+      // Names with a leading dot are reserved for Ceph's own tools, some of which create their pools through this API.
       yes_i_really_mean_it: true,
       ...(crushRule === undefined ? {} : { rule: await steps.ruleName(crushRule) })
     })
-    if ((await find())?.options.target_size_bytes !== mark) throw exists()
+    if ((await find())?.options.target_size_bytes !== marker) throw exists()
     await steps.change({ prefix: 'osd pool set', pool: name, var: 'target_size_bytes', val: '0' })
     return { epoch }
   })
 }
 
-/** What becomes of a snapshot: how monitors say that they have done it now, and the error if there is nothing to do. */
+/** For each snapshot command: the status prefix that reports a change, and the error if there was nothing to change. */
 const snapChanges = {
   mksnap: { done: 'created ', errno: 'EEXIST', why: 'already exists' },
   rmsnap: { done: 'removed ', errno: 'ENOENT', why: 'does not exist' }
 } as const
 
-/** Creates or removes a pool snapshot. Only a snapshot to be removed can be given by its id. */
+/** Creates or removes a pool snapshot. Only removal accepts a snapshot id in place of the name. */
 export function changeSnap(
-  core: Core,
+  context: PoolContext,
   change: keyof typeof snapChanges,
   ref: PoolRef,
   snapshot: string | number | bigint,
   options: RequestOptions
 ): Promise<PoolOpResult> {
-  const poolRef = nameOrId(core, ref)
+  const poolRef = nameOrId(context, ref)
   const isId = change === 'rmsnap' && (typeof snapshot === 'bigint' || Number.isInteger(snapshot))
   if (!isId) checkString(snapshot, 'snapshot name')
   const { done, errno, why } = snapChanges[change]
-  return inSteps(core, `pool ${change}`, options, async steps => {
+  return inSteps(context, `pool ${change}`, options, async steps => {
     const { pool_name: pool, pool_snaps: snaps } = await steps.pool(poolRef)
     const nothingToDo = (): MonCommandError => steps.refused(errno, `pool ${pool} snap ${snapshot} ${why}`)
     const found = snaps.find(({ snapid, name }) => (isId ? snapid === Number(snapshot) : name === snapshot))
@@ -121,71 +130,78 @@ export function changeSnap(
   })
 }
 
-export function listSnaps(core: Core, ref: PoolRef, options: RequestOptions): Promise<readonly PoolSnapshot[]> {
-  const poolRef = nameOrId(core, ref)
-  return inSteps(core, 'pool lssnap', options, async steps => {
+export function listSnaps(
+  context: PoolContext,
+  ref: PoolRef,
+  options: RequestOptions
+): Promise<readonly PoolSnapshot[]> {
+  const poolRef = nameOrId(context, ref)
+  return inSteps(context, 'pool lssnap', options, async steps => {
     const { pool_snaps: snaps } = await steps.pool(poolRef)
     return snaps.map(({ snapid, name, stamp }) => ({ id: BigInt(snapid), name, time: new Date(stamp) }))
   })
 }
 
-/** Runs several requests with one deadline. */
+/** Runs a pool operation that consists of several requests under a single deadline. */
 export async function inSteps<T>(
-  core: Core,
-  what: string,
+  context: PoolContext,
+  operation: string,
   options: RequestOptions,
   run: (steps: Steps) => Promise<T>
 ): Promise<T> {
   const { signal, timeout, resend } = options
   let steps: Steps | undefined
-  return core.requests.inTime(
-    what,
+  return context.requests.withTimeout(
+    operation,
     { signal, timeout },
-    signal => run((steps = new Steps(core, what, { signal, timeout: 0, resend }))),
+    signal => run((steps = new Steps(context, operation, { signal, timeout: 0, resend }))),
     () => {
-      const { attempts = 0, isChanging = false } = steps ?? {}
-      return { mayHaveExecuted: isChanging, ...core.inquiry.explain({ what, hints: {}, attempts }) }
+      const { attempts = 0, mayHaveExecuted = false } = steps ?? {}
+      return { mayHaveExecuted, ...context.explainer.explain({ operation, hints: {}, attempts }) }
     }
   )
 }
 
-/** The requests of one operation. */
+/** Sends the requests of one pool operation, and tracks whether the operation may have changed the cluster. */
 class Steps {
-  readonly #core: Core
-  readonly #what: string
+  readonly #context: PoolContext
+  readonly #operation: string
   readonly #options: RequestOptions
-  readonly #began: number
-  /** How often the present request was sent. */
+  readonly #startedAt: number
+  /** Number of transmissions of the current request. */
   attempts = 0
-  /** Whether something was sent that changes the cluster. */
-  isChanging = false
+  /** Whether a request that modifies the cluster has been sent. */
+  mayHaveExecuted = false
 
-  constructor(core: Core, what: string, options: RequestOptions) {
-    this.#core = core
-    this.#what = what
+  constructor(context: PoolContext, operation: string, options: RequestOptions) {
+    this.#context = context
+    this.#operation = operation
     this.#options = options
-    this.#began = core.clock.now()
+    this.#startedAt = context.clock.now()
   }
 
   run<T>(request: BareRequest<T>): Promise<T> {
     this.attempts = 0
     const onSent = (): void => {
       this.attempts++
-      this.isChanging ||= request.readOnly !== true
+      this.mayHaveExecuted ||= request.readOnly !== true
     }
-    return this.#core.requests.run({ ...request, ...this.#options, onSent })
+    return this.#context.requests.run({ ...request, ...this.#options, onSent })
   }
 
-  async #ask<T>(command: Exclude<MonCommand, string>): Promise<T> {
-    const request = commandRequest(this.#core.monmaps.monmap.fsid, { ...command, format: 'json' })
+  async #query<T>(command: Exclude<MonCommand, string>): Promise<T> {
+    const request = commandRequest(this.#context.monmaps.monmap.fsid, { ...command, format: 'json' })
     return (await this.run(request)).json<T>()
   }
 
   pools(): Promise<readonly ListedPool[]> {
-    return this.#ask({ prefix: 'osd pool ls', detail: 'detail' })
+    return this.#query({ prefix: 'osd pool ls', detail: 'detail' })
   }
 
-  /** @throws MonCommandError with ENOENT */
+  /**
+   * Looks up a pool by name or id.
+   * @throws MonCommandError with ENOENT
+   */
   async pool(ref: string | number): Promise<ListedPool> {
     const isName = typeof ref === 'string'
     const pool = (await this.pools()).find(({ pool_id, pool_name }) => (isName ? pool_name === ref : pool_id === ref))
@@ -193,44 +209,46 @@ class Steps {
     throw this.refused('ENOENT', isName ? `there is no pool named '${ref}'` : `there is no pool ${ref}`)
   }
 
-  /** @throws MonCommandError with ENOENT */
+  /**
+   * Returns the name of the CRUSH rule with the given id.
+   * @throws MonCommandError with ENOENT
+   */
   async ruleName(id: number): Promise<string> {
     type Rule = { readonly rule_id: number; readonly rule_name: string }
-    const rules = await this.#ask<readonly Rule[]>({ prefix: 'osd crush rule dump' })
+    const rules = await this.#query<readonly Rule[]>({ prefix: 'osd crush rule dump' })
     const rule = rules.find(({ rule_id }) => rule_id === id)
     if (rule === undefined) throw this.refused('ENOENT', `there is no crush rule ${id}`)
     return rule.rule_name
   }
 
-  /** Changes the osdmap. */
+  /** Runs a command that modifies the osdmap, and returns its status text and the resulting epoch. */
   change(command: Exclude<MonCommand, string>): Promise<PoolOpResult & { readonly status: string }> {
     return this.run({
-      ...commandRequest(this.#core.monmaps.monmap.fsid, command),
+      ...commandRequest(this.#context.monmaps.monmap.fsid, command),
       decode: reply => {
-        const { status } = decodeCommandReply(reply, this.#what)
+        const { status } = decodeCommandReply(reply, this.#operation)
         return { status, epoch: Number(decodeFront(monCommandAck, reply).version) }
       }
     })
   }
 
   /**
-   * Whether the last change may have been done before the answer to it: it goes again after the end of a session, and among
-   * the monitors after an election.
-   *
-   * @throws MonOutcomeUnknownError with `resend: false`
+   * Returns whether the last change may have been executed twice: the client resends it after a lost session, and
+   * monitors forward it again after an election.
+   * @throws MonOutcomeUnknownError in that case with `resend: false`
    */
   async mayBeRepeated(): Promise<boolean> {
     const isRepeated = this.attempts > 1 || (await this.#hasElected())
-    if (isRepeated && this.#options.resend === false) throw new MonOutcomeUnknownError(this.#what)
+    if (isRepeated && this.#options.resend === false) throw new MonOutcomeUnknownError(this.#operation)
     return isRepeated
   }
 
   async #hasElected(): Promise<boolean> {
-    const { quorum_age: seconds } = await this.#ask<{ readonly quorum_age: number }>({ prefix: 'quorum_status' })
-    return seconds * 1000 < this.#core.clock.now() - this.#began
+    const { quorum_age: seconds } = await this.#query<{ readonly quorum_age: number }>({ prefix: 'quorum_status' })
+    return seconds * 1000 < this.#context.clock.now() - this.#startedAt
   }
 
   refused(errno: 'EEXIST' | 'ENOENT', status: string): MonCommandError {
-    return new MonCommandError({ code: -Errno[errno], status }, this.#what)
+    return new MonCommandError({ code: -Errno[errno], status }, this.#operation)
   }
 }

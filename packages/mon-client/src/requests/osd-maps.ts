@@ -3,48 +3,52 @@ import { decodeFront, encodeMessage, monGetOSDMap, osdMap } from '@cephwire/mess
 import { outOfRange } from '../errors.js'
 import type { MMonGetOSDMap, MOSDMap } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
-import type { Core } from '../core.js'
+import type { ClientContext } from '../context.js'
 import type { BareRequest, WaitOptions } from './request.js'
-import type { TimeoutCause } from './silence.js'
+import type { TimeoutCause } from './timeout-cause.js'
+
+type OSDMapsContext = Pick<ClientContext, 'requests' | 'monmaps' | 'explainer'>
 
 export interface GetOsdMapsOptions extends Pick<OSDMapRange, 'kind'>, WaitOptions {}
 
-/** Asks for a range, message by message, until it is complete. */
+/** Fetches a range of osdmaps, sending one MMonGetOSDMap after another until the range is complete. */
 export async function getOsdMaps(
-  { requests, monmaps, inquiry }: Core,
+  { requests, monmaps, explainer }: OSDMapsContext,
   from: number,
   to: number,
   { signal, timeout, ...kind }: GetOsdMapsOptions
 ): Promise<OSDMaps> {
   requests.throwIfClosed()
   const collector = new OSDMapsCollector(monmaps.monmap.fsid, { from, to, ...kind })
-  const what = `osdmaps ${from} to ${to}`
+  const operation = `osdmaps ${from} to ${to}`
   const collect = async (signal: AbortSignal): Promise<void> => {
-    while ((await requests.run({ ...osdMapsRequest(what, collector), signal, timeout: 0 })) !== 'done');
+    while ((await requests.run({ ...osdMapsRequest(operation, collector), signal, timeout: 0 })) !== 'done');
   }
-  const facts = (): TimeoutCause | undefined => inquiry.explain({ what, hints: {}, attempts: 1 })
-  await requests.inTime(what, { signal, timeout }, collect, facts)
+  const details = (): TimeoutCause | undefined => explainer.explain({ operation, hints: {}, attempts: 1 })
+  await requests.withTimeout(operation, { signal, timeout }, collect, details)
   return collector.result
 }
 
 type Verdict = ReturnType<OSDMapsCollector['take']>
 
-/** One message for what is missing. Answers have no tid: the collector knows which osdmaps it has asked for. */
-function osdMapsRequest(what: string, collector: OSDMapsCollector): BareRequest<Verdict> {
+/**
+ * Creates the request for the missing epochs. MOSDMap has no tid, so the collector recognizes the reply by its epochs.
+ */
+function osdMapsRequest(operation: string, collector: OSDMapsCollector): BareRequest<Verdict> {
   let verdict: () => Verdict = () => 'wait'
   return {
-    what,
-    encode: tid => encodeGetOsdMaps(collector.question, tid),
+    operation,
+    encode: tid => encodeGetOsdMaps(collector.nextRange, tid),
     replyType: osdMap.type,
     readOnly: true,
-    isAnswer(message) {
+    isReply(message) {
       const maps = decodeFront(osdMap, message)
       try {
         const taken = collector.take(maps)
         verdict = () => taken
         return taken !== 'wait'
       } catch (error) {
-        // The error is for the caller, not for the session.
+        // Reject the call instead of ending the session.
         verdict = () => {
           throw error
         }
@@ -55,44 +59,43 @@ function osdMapsRequest(what: string, collector: OSDMapsCollector): BareRequest<
   }
 }
 
-/** Which osdmaps of the past. */
+/** A range of osdmap epochs to fetch. */
 export interface OSDMapRange {
-  /** Epoch of the first. Epochs that are forgotten are left out. */
+  /** First epoch of the range. Epochs that the monitors have trimmed are omitted. */
   readonly from: number
-  /** Epoch of the last. Epochs that do not exist yet are left out. */
+  /** Last epoch of the range, inclusive. Epochs that do not exist yet are omitted. */
   readonly to: number
-  /** Whole maps, the differences between them, or both. Default: `both`. */
+  /** Whether to fetch full maps, incrementals, or both. Default: `both`. */
   readonly kind?: 'maps' | 'incrementals' | 'both'
 }
 
-/** Osdmaps by epoch, as the monitors have encoded them. */
+/** Encoded full osdmaps and incrementals, keyed by epoch. */
 export interface OSDMaps {
   readonly maps: ReadonlyMap<number, Buffer>
-  /** By the epoch that they lead to. */
+  /** Encoded incrementals, keyed by the epoch that each one produces. */
   readonly incrementals: ReadonlyMap<number, Buffer>
 }
 
-/** What one message asks for. */
-export type OSDMapsQuestion = Pick<MMonGetOSDMap, 'fullFirst' | 'fullLast' | 'incFirst' | 'incLast'>
+/** The epoch ranges of one MMonGetOSDMap. */
+export type RequestedEpochs = Pick<MMonGetOSDMap, 'fullFirst' | 'fullLast' | 'incFirst' | 'incLast'>
 
 /**
- * Asks for osdmaps; needs no caps. A monitor answers a question with 40 maps at most (osd_map_message_max), and with
- * whole maps before incrementals.
- *
- * @param tid for the header only: the answer does not have it
+ * Encodes an MMonGetOSDMap, which needs no caps. A monitor replies with at most 40 maps (osd_map_message_max), full
+ * maps before incrementals.
+ * @param tid for the header only: the reply does not carry it
  */
-export function encodeGetOsdMaps(question: OSDMapsQuestion, tid: bigint): OutgoingMessage {
-  return { tid, ...encodeMessage(monGetOSDMap, { version: 0n, ...question }) }
+export function encodeGetOsdMaps(nextRange: RequestedEpochs, tid: bigint): OutgoingMessage {
+  return { tid, ...encodeMessage(monGetOSDMap, { version: 0n, ...nextRange }) }
 }
 
-/** Maps of one range, and their bytes (docs/limits.md). */
+/** Maximum number and total size of the maps that one call may fetch (docs/limits.md). */
 const MAX_MAPS = 65_536
 const MAX_BYTES = 1024 * 1024 * 1024
 const MAX_EPOCH = 0xffffffff
 
-/** The maps of one kind that are still to come. */
-class Missing {
-  readonly held = new Map<number, Buffer>()
+/** Tracks which epochs of one kind, full maps or incrementals, have been received. */
+class EpochRange {
+  readonly received = new Map<number, Buffer>()
   readonly #to: number
   #next: number
 
@@ -101,23 +104,23 @@ class Missing {
     this.#to = to
   }
 
-  /** The first epoch that has not come; undefined when all have. */
+  /** The first epoch that is still missing; undefined when the range is complete. */
   get first(): number | undefined {
-    while (this.held.has(this.#next)) this.#next++
+    while (this.received.has(this.#next)) this.#next++
     return this.#next <= this.#to ? this.#next : undefined
   }
 
-  /** Epochs before `lowest` do not come any more. */
-  forget(lowest: number): void {
+  /** Skips the epochs before `lowest`, which the monitors have trimmed. */
+  skipTo(lowest: number): void {
     this.#next = Math.max(this.#next, lowest)
   }
 
-  /** @returns the bytes that are new */
+  /** Stores the maps that were missing, and returns their total size in bytes. */
   take(maps: ReadonlyMap<number, Uint8Array>): number {
     let bytes = 0
     for (const [epoch, map] of maps) {
-      if (epoch < this.#next || epoch > this.#to || this.held.has(epoch)) continue
-      this.held.set(epoch, toBuffer(map))
+      if (epoch < this.#next || epoch > this.#to || this.received.has(epoch)) continue
+      this.received.set(epoch, toBuffer(map))
       bytes += map.length
     }
     return bytes
@@ -125,29 +128,32 @@ class Missing {
 }
 
 /**
- * Collects the osdmaps of one range. Ask `question`, and give `take` every MOSDMap that comes: maps of a subscription
- * count as well. After a lost session ask `question` again.
+ * Collects the osdmaps of one range. Send `nextRange` to the monitor and pass every MOSDMap to `take()`, including
+ * those of a subscription. After a lost session, send `nextRange` again.
  */
 export class OSDMapsCollector {
   readonly #fsid: string
   readonly #to: number
-  readonly #maps: Missing
-  readonly #incrementals: Missing
+  readonly #maps: EpochRange
+  readonly #incrementals: EpochRange
   #bytes = 0
 
-  /** @throws RangeError for an invalid range */
+  /**
+   * Creates a collector for a range of epochs.
+   * @throws RangeError for an invalid range
+   */
   constructor(fsid: string, { from, to, kind = 'both' }: OSDMapRange) {
     if (!isEpoch(from) || !isEpoch(to) || from > to) {
-      throw outOfRange('from', `Osdmaps from ${from} to ${to}: expected epochs, the first not behind the last`)
+      throw outOfRange('from', `Osdmaps from ${from} to ${to}: expected valid epochs with from <= to`)
     }
     this.#fsid = fsid
     this.#to = to
-    this.#maps = new Missing(from, kind === 'incrementals' ? 0 : to)
-    this.#incrementals = new Missing(from, kind === 'maps' ? 0 : to)
+    this.#maps = new EpochRange(from, kind === 'incrementals' ? 0 : to)
+    this.#incrementals = new EpochRange(from, kind === 'maps' ? 0 : to)
   }
 
-  /** The next question. */
-  get question(): OSDMapsQuestion {
+  /** The epoch ranges to request next. */
+  get nextRange(): RequestedEpochs {
     const full = this.#maps.first
     const inc = this.#incrementals.first
     return {
@@ -158,36 +164,38 @@ export class OSDMapsCollector {
     }
   }
 
-  /** The maps so far, as views of the messages that brought them. */
+  /** The maps collected so far, as views of the received messages. */
   get result(): OSDMaps {
-    return { maps: this.#maps.held, incrementals: this.#incrementals.held }
+    return { maps: this.#maps.received, incrementals: this.#incrementals.received }
   }
 
   /**
-   * @returns `done` when the sender has no more; `ask` when `question` has become another; `wait` when the answer to it
-   * is still to come: an answer begins with the first map that is missing
-   * @throws RangeError when the range has more maps or bytes than the client keeps
+   * Stores the missing maps of an MOSDMap.
+   * @returns `done` if the monitor has no more maps of the range; `request` if `nextRange` has advanced and has to be
+   *   sent; `wait` if the reply, which starts with the first missing map, is still to come
+   * @throws RangeError if the range exceeds the limit on maps or bytes
    */
-  take(message: MOSDMap): 'done' | 'ask' | 'wait' {
+  take(message: MOSDMap): 'done' | 'request' | 'wait' {
     if (message.fsid !== this.#fsid) return 'wait'
     const kinds = [this.#maps, this.#incrementals]
-    for (const kind of kinds) kind.forget(message.clusterOsdmapTrimLowerBound)
+    for (const kind of kinds) kind.skipTo(message.clusterOsdmapTrimLowerBound)
     const before = kinds.map(kind => kind.first)
     this.#bytes += this.#maps.take(message.maps) + this.#incrementals.take(message.incrementalMaps)
     if (this.#count > MAX_MAPS || this.#bytes > MAX_BYTES) {
-      throw outOfRange('to', `More than ${MAX_MAPS} osdmaps or ${MAX_BYTES} bytes of them: ask for fewer`)
+      throw outOfRange('to', `More than ${MAX_MAPS} osdmaps or ${MAX_BYTES} bytes of them: request a smaller range`)
     }
     const after = kinds.map(kind => kind.first)
     if (after.every(epoch => epoch === undefined)) return 'done'
-    // An empty message may be the answer to somebody else. It is the end if the sender cannot have what is missing.
+    // An empty message may be the reply to another request. It completes the range only if the missing epochs do not
+    // exist yet.
     const isEmpty = message.maps.size + message.incrementalMaps.size === 0
     if (isEmpty && after.every(epoch => epoch === undefined || epoch > message.newestMap)) return 'done'
-    // Maps that were not asked for say nothing about the answer.
-    return after.every((epoch, i) => epoch === before[i]) ? 'wait' : 'ask'
+    // Maps that were not requested do not count as the reply.
+    return after.every((epoch, i) => epoch === before[i]) ? 'wait' : 'request'
   }
 
   get #count(): number {
-    return this.#maps.held.size + this.#incrementals.held.size
+    return this.#maps.received.size + this.#incrementals.received.size
   }
 }
 

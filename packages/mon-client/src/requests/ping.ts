@@ -1,47 +1,49 @@
 import { TicketStore } from '@cephwire/auth'
 import { decodeFront, encodeMessage, ping as pingMessage } from '@cephwire/messages'
-import { destroyedBy, inTime } from '../abort.js'
+import { destroyOnAbort, withTimeout } from '../abort.js'
 import { MonSessionError } from '../errors.js'
-import { answerOn, connectToMonitor } from '../session/mon-connection.js'
+import { readReply, connectToMonitor } from '../session/mon-connection.js'
 import type { Message } from '@cephwire/messenger'
-import type { Core } from '../core.js'
+import type { ClientContext } from '../context.js'
 import type { MonSessionInit } from '../session/mon-connection.js'
 import type { MonTarget } from '../session/targets.js'
 import type { WaitOptions } from './request.js'
 
-/** Asks one monitor how it is. */
+type PingContext = Pick<ClientContext, 'requests' | 'monmaps' | 'keeper' | 'sessionInit' | 'clock'>
+
+/** Pings one monitor by name and returns its status report. */
 export async function ping(
-  { requests, monmaps, keeper, sessionInit }: Core,
+  { requests, monmaps, keeper, sessionInit }: PingContext,
   monitor: string,
   options: WaitOptions
 ): Promise<unknown> {
   requests.throwIfClosed()
   const target = monmaps.find(monitor)
-  return requests.inTime(`ping of mon.${target.name}`, options, signal =>
+  return requests.withTimeout(`ping of mon.${target.name}`, options, signal =>
     pingMonitor(target, sessionInit, signal, keeper.tickets)
   )
 }
 
-/** Asks each monitor how it is. */
+/** Pings every monitor in the monmap in parallel, and returns one promise for each. */
 export function pingAll(
-  { monmaps, keeper, sessionInit, clock }: Pick<Core, 'monmaps' | 'keeper' | 'sessionInit' | 'clock'>,
+  { monmaps, keeper, sessionInit, clock }: PingContext,
   timeout: number,
   signal: AbortSignal
 ): readonly Promise<unknown>[] {
   return monmaps.addresses.map(target =>
-    inTime(`ping of mon.${target.name}`, { timeout, signal }, clock, signal =>
+    withTimeout(`ping of mon.${target.name}`, { timeout, signal }, clock, signal =>
       pingMonitor(target, sessionInit, signal, keeper.tickets)
     )
   )
 }
 
 /**
- * Asks one monitor for its status on a separate connection. A monitor answers MPing without a quorum. But on msgr2 the
- * client has to authenticate first, which takes a quorum or tickets.
- *
- * @param tickets to authenticate with; they are changed. Default: none, which gives the connection its own global_id
+ * Requests one monitor's status on a separate connection. A monitor replies to MPing without a quorum, but on msgr2 the
+ * client has to authenticate first, which needs a quorum or valid tickets.
+ * @param tickets tickets to authenticate with, which are updated in place. Default: none, so the connection gets its
+ *   own global_id.
  * @returns `{ health, mon_status }`
- * @throws what connecting throws; MonSessionError; the signal's reason
+ * @throws connection and authentication errors; MonSessionError; the signal's reason
  */
 async function pingMonitor(
   target: MonTarget,
@@ -51,13 +53,13 @@ async function pingMonitor(
 ): Promise<unknown> {
   const method = init.credentials.methods[0]!
   const { connection } = await connectToMonitor(method, target, init, tickets, signal)
-  const answer = await destroyedBy(signal, connection, async () => {
+  const reply = await destroyOnAbort(signal, connection, async () => {
     connection.send(encodeMessage(pingMessage, { text: '' }))
     const messages = connection[Symbol.asyncIterator]()
-    return parseReply(await answerOn(messages, ({ type }) => type === pingMessage.type, `mon.${target.name}`))
+    return parseReply(await readReply(messages, ({ type }) => type === pingMessage.type, `mon.${target.name}`))
   })
   await connection.close()
-  return answer
+  return reply
 }
 
 function parseReply(message: Message): unknown {
@@ -65,6 +67,6 @@ function parseReply(message: Message): unknown {
   try {
     return JSON.parse(text)
   } catch (cause) {
-    throw new MonSessionError('The answer to a ping is not JSON', { cause })
+    throw new MonSessionError('The reply to a ping is not JSON', { cause })
   }
 }

@@ -1,38 +1,45 @@
 import { Reader } from '@cephwire/codec'
 import { decodeFront, encodeMessage, poolOp, PoolOpCode, poolOpReply } from '@cephwire/messages'
-import { checkCall, createPoolOptions, requestOptions } from '../call-options.js'
+import { checkCall, requestOptions } from '../call-options.js'
 import { invalidArgument, MonCommandError } from '../errors.js'
 import { changeSnap, createPool, inSteps, listSnaps, nameOrId } from './named-pools.js'
+import type { OptionKinds } from '@cephwire/internal'
 import type { MPoolOp, MPoolOpReply } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
-import type { Core } from '../core.js'
-import type { CreatePoolOptions, PoolOpResult, PoolRef, PoolSnapshot } from './named-pools.js'
+import type { ClientContext } from '../context.js'
+import type { CreatePoolOptions, PoolContext, PoolOpResult, PoolRef, PoolSnapshot } from './named-pools.js'
 import type { BareRequest, RequestOptions } from './request.js'
 
+type PoolOpsContext = PoolContext & Pick<ClientContext, 'calls'>
+
 /**
- * Operations on pools as librados has them. They throw as `command` does: EPERM or EACCES without write caps, ENOENT for a
- * pool that does not exist. A pool is given by its name or id: a string is always a name.
+ * The pool operations of librados. They reject as `command()` does, for example with EPERM or EACCES without write caps
+ * and with ENOENT for a missing pool. A pool is specified by name or id, and a string is always a name.
  *
- * Of several clients that create the same pool or snapshot at once, one succeeds, and the others get EEXIST. A request whose
- * session is lost goes again: to find one's own work is a success.
+ * If several clients create the same pool or snapshot concurrently, one succeeds and the others get EEXIST. A request
+ * is resent after a lost session, and still succeeds if its first transmission was executed.
  */
 export interface PoolOps {
   /**
-   * Creates a replicated pool with the cluster's defaults. Refused with EEXIST for a name in use, ENOENT for a rule that does
-   * not exist, EINVAL for an empty name. Until the call ends, the pool has a small random `target_size_bytes`.
+   * Creates a replicated pool with the cluster's defaults. Until the call settles, the pool has a small random
+   * `target_size_bytes`. Implements `rados_pool_create()`.
+   * @throws MonCommandError with EEXIST for a name in use, ENOENT for an unknown CRUSH rule, EINVAL for an empty name
    */
   create(name: string, options?: CreatePoolOptions): Promise<PoolOpResult>
   /**
-   * Deletes a pool and everything in it, for good. Several clients that do so at the same moment all succeed. Refused with
-   * EPERM unless mon_allow_pool_delete is on, EBUSY for a pool of a file system.
+   * Permanently deletes a pool and all its objects. Concurrent deletions of the same pool all succeed. Implements
+   * `rados_pool_delete()`.
+   * @throws MonCommandError with EPERM unless mon_allow_pool_delete is set, EBUSY for a CephFS pool
    */
   delete(pool: PoolRef, options?: RequestOptions): Promise<PoolOpResult>
   /**
-   * Creates a snapshot of a whole pool. Implements `rados_ioctx_snap_create()`. Refused with EEXIST for a name in use, EINVAL
-   * for a pool that has had self-managed snapshots, ENOTSUP for a pool of a file system.
+   * Creates a pool snapshot. Implements `rados_ioctx_snap_create()`.
    *
-   * If the session is lost or the monitors elect a leader meanwhile, success may mean that another client took the snapshot
-   * during this call: `resend: false` makes that a MonOutcomeUnknownError.
+   * After a lost session or a monitor election during the call, success may mean that another client created the
+   * snapshot. With `resend: false` the call rejects with MonOutcomeUnknownError instead.
+   *
+   * @throws MonCommandError with EEXIST for a name in use, EINVAL for a pool that has had self-managed snapshots,
+   *   ENOTSUP for a CephFS pool
    */
   createSnapshot(pool: PoolRef, name: string, options?: RequestOptions): Promise<PoolOpResult>
   /**
@@ -58,25 +65,27 @@ export interface PoolOps {
   removeSelfManagedSnapshot(pool: PoolRef, snapid: number | bigint, options?: RequestOptions): Promise<PoolOpResult>
 }
 
-export function createPoolOps(core: Core): PoolOps {
-  const { calls, requests, monmaps } = core
+const createPoolOptions = { ...requestOptions, crushRule: 'size' } as const satisfies OptionKinds<CreatePoolOptions>
+
+export function createPoolOps(context: PoolOpsContext): PoolOps {
+  const { calls, requests, monmaps } = context
   const ops = poolRequests
   /** Resolves the pool to its id first, so that a resent request cannot reach a new pool of the same name. */
   const withListedId = <T>(
-    what: string,
+    operation: string,
     pool: PoolRef,
     options: RequestOptions,
     request: RequestFor<T>
   ): Promise<T> => {
-    const ref = nameOrId(core, pool)
-    return inSteps(core, what, options, async steps =>
+    const ref = nameOrId(context, pool)
+    return inSteps(context, operation, options, async steps =>
       steps.run(request(monmaps.monmap.fsid, (await steps.pool(ref)).pool_id))
     )
   }
   /** Sends the request at once if the pool is given by its id. */
-  const withId = <T>(what: string, pool: PoolRef, options: RequestOptions, request: RequestFor<T>): Promise<T> => {
-    const ref = nameOrId(core, pool)
-    if (typeof ref === 'string') return withListedId(what, ref, options, request)
+  const withId = <T>(operation: string, pool: PoolRef, options: RequestOptions, request: RequestFor<T>): Promise<T> => {
+    const ref = nameOrId(context, pool)
+    if (typeof ref === 'string') return withListedId(operation, ref, options, request)
     return requests.run({ ...options, ...request(monmaps.monmap.fsid, ref) })
   }
   const call = <T>(method: keyof PoolOps, options: RequestOptions, run: () => Promise<T>): Promise<T> =>
@@ -85,14 +94,14 @@ export function createPoolOps(core: Core): PoolOps {
       return run()
     })
   return {
-    create: (name, options = {}) => call('create', options, () => createPool(core, name, options)),
+    create: (name, options = {}) => call('create', options, () => createPool(context, name, options)),
     delete: (pool, options = {}) =>
       call('delete', options, () => withListedId('pool delete', pool, options, ops.delete)),
     createSnapshot: (pool, name, options = {}) =>
-      call('createSnapshot', options, () => changeSnap(core, 'mksnap', pool, name, options)),
+      call('createSnapshot', options, () => changeSnap(context, 'mksnap', pool, name, options)),
     removeSnapshot: (pool, snapshot, options = {}) =>
-      call('removeSnapshot', options, () => changeSnap(core, 'rmsnap', pool, snapshot, options)),
-    listSnapshots: (pool, options = {}) => call('listSnapshots', options, () => listSnaps(core, pool, options)),
+      call('removeSnapshot', options, () => changeSnap(context, 'rmsnap', pool, snapshot, options)),
+    listSnapshots: (pool, options = {}) => call('listSnapshots', options, () => listSnaps(context, pool, options)),
     createSelfManagedSnapshot: (pool, options = {}) =>
       call('createSelfManagedSnapshot', options, () =>
         withId('pool selfmanaged mksnap', pool, options, ops.createSelfManagedSnapshot)
@@ -107,7 +116,10 @@ export function createPoolOps(core: Core): PoolOps {
   }
 }
 
-/** @throws TypeError unless the value is an unsigned 64-bit integer */
+/**
+ * Converts a snapshot id to a bigint.
+ * @throws TypeError unless the value is an unsigned 64-bit integer
+ */
 function snapshotIdOf(snapid: number | bigint): bigint {
   const id = Number.isSafeInteger(snapid) ? BigInt(snapid) : snapid
   if (typeof id === 'bigint' && id === BigInt.asUintN(64, id)) return id
@@ -116,31 +128,37 @@ function snapshotIdOf(snapid: number | bigint): bigint {
 
 type RequestFor<T> = (fsid: string, pool: number) => BareRequest<T>
 
-/** A new self-managed snapshot. */
+/** Result of `createSelfManagedSnapshot()`: the new snapshot id and the osdmap epoch. */
 export interface SelfManagedSnapshot extends PoolOpResult {
   readonly snapid: bigint
 }
 
-/** Other fields stay at their defaults: an unknown number may make a monitor abort. */
+/**
+ * The fields of MPoolOp that callers set. The others keep their defaults, because an unknown value may make a monitor
+ * abort.
+ */
 type PoolOpInit = Pick<MPoolOp, 'fsid' | 'op' | 'pool'> & Partial<Pick<MPoolOp, 'snapid'>>
 
-/** The default rule. */
+/** Value of `crushRule` that selects the cluster's default rule. */
 const NO_RULE = -1
 
-function request<T>(what: string, init: PoolOpInit, decode: (reply: MPoolOpReply) => T): BareRequest<T> {
+function request<T>(operation: string, init: PoolOpInit, decode: (reply: MPoolOpReply) => T): BareRequest<T> {
   const message: MPoolOp = { version: 0n, snapid: 0n, name: '', crushRule: NO_RULE, ...init }
   return {
-    what,
+    operation,
     encode: tid => ({ tid, ...encodeMessage(poolOp, message) }),
     replyType: poolOpReply.type,
-    decode: reply => decode(acceptedReply(reply, what))
+    decode: reply => decode(acceptedReply(reply, operation))
   }
 }
 
-/** @throws MonCommandError for a negative code; CodecError */
-function acceptedReply(message: Message, what: string): MPoolOpReply {
+/**
+ * Decodes an MPoolOpReply.
+ * @throws MonCommandError for a negative return code; CodecError
+ */
+function acceptedReply(message: Message, operation: string): MPoolOpReply {
   const reply = decodeFront(poolOpReply, message)
-  if (reply.replyCode < 0) throw new MonCommandError({ code: reply.replyCode, status: '' }, what)
+  if (reply.replyCode < 0) throw new MonCommandError({ code: reply.replyCode, status: '' }, operation)
   return reply
 }
 
@@ -148,9 +166,9 @@ const epochOf = ({ epoch }: MPoolOpReply): PoolOpResult => ({ epoch })
 
 type PoolRequest = BareRequest<PoolOpResult>
 
-/** What each operation sends. */
+/** Request factories for the pool operations that use MPoolOp. */
 export const poolRequests = {
-  // No name: with that of any pool that exists, monitors answer 0 and delete nothing.
+  // Send no name: given the name of any existing pool, monitors return 0 and delete nothing.
   delete: (fsid: string, pool: number): PoolRequest =>
     request('pool delete', { fsid, op: PoolOpCode.Delete, pool }, epochOf),
   createSelfManagedSnapshot: (fsid: string, pool: number): BareRequest<SelfManagedSnapshot> =>
@@ -163,7 +181,10 @@ export const poolRequests = {
   response_data                              src/mon/OSDMonitor.cc
     u64 snapid
 */
-/** @throws CodecError for an answer without a number */
+/**
+ * Decodes the id of a new self-managed snapshot from the reply's response_data.
+ * @throws CodecError if the reply has no id
+ */
 function decodeUnmanagedSnap({ epoch, responseData }: MPoolOpReply): SelfManagedSnapshot {
   const r = new Reader(responseData ?? new Uint8Array(0))
   return { epoch, snapid: r.field('snapid', r => r.u64()) }

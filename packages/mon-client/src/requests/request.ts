@@ -1,87 +1,114 @@
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
+import type { Suspect } from './poison.js'
 
-/** How one request is to be treated. */
+/** Options of a single request to the monitors. */
 export interface RequestOptions {
-  /** Gives up: rejects with its reason. The session is not touched. */
+  /** Aborts the request, which rejects with the signal's reason. The session stays open. */
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds; 0 for no limit. Default: the client's. */
+  /** Timeout in milliseconds; 0 for no limit. Default: the client's `commandTimeout`. */
   readonly timeout?: number | undefined
   /**
-   * Whether to send it again when its session is lost before the answer. Default true: then it is executed at least
-   * once, maybe twice. False: at most once, and MonOutcomeUnknownError when nobody knows.
+   * Whether to resend the request if the session is lost before the reply. With true, the default, it is executed at least
+   * once, possibly twice. With false it is executed at most once, and a lost session rejects it with MonOutcomeUnknownError.
    */
   readonly resend?: boolean | undefined
 }
 
-/** How long to wait. */
+/** The timeout and the abort signal of a call. */
 export type WaitOptions = Pick<RequestOptions, 'signal' | 'timeout'>
 
-/** A request before it has a tid. */
+/** A request to a monitor or manager before it is assigned a tid: how to encode it and how to decode its reply. */
 export interface Request<T> extends RequestOptions {
-  /** For messages: `command osd pool create`. */
-  readonly what: string
-  /** Makes the message for a tid, each time that it is sent. */
+  /** Name of the operation in errors and diagnostics, such as `command osd pool create`. */
+  readonly operation: string
+  /** Encodes the message with the given tid. Called for every transmission. */
   readonly encode: (tid: bigint) => OutgoingMessage
-  /** Called each time that a session has taken the message. `encode` is also called while there is no session. */
+  /** Called each time the message is written to a session. Unlike `encode`, never called while there is no session. */
   readonly onSent?: () => void
-  /** By the clock: when its caller has begun to wait, if that was earlier. Its timeout counts from there. */
+  /** Clock time from which the timeout counts, if the caller began to wait before this request. Default: now. */
   readonly since?: number
-  /** Bytes of the caller that it keeps until it is answered. Default: 0. */
+  /** Bytes of the caller's input that the request retains until it settles. Default: 0. */
   readonly inputBytes?: number
-  /** Type of the answer. */
+  /** Message type of the reply. */
   readonly replyType: number
-  /** It only asks: nothing is executed, however often it is sent. */
+  /** Whether the request changes nothing in the cluster, so that it is safe to retransmit. */
   readonly readOnly?: boolean
-  /** Whether a read-only request is repeated at a constant interval. Default: the interval doubles each time. */
+  /** Whether a read-only request is retransmitted at a constant interval. Default: the interval doubles each time. */
   readonly skipsBackoff?: boolean
-  /** Hints for the explanation of a missing answer, maybe none. Undefined: nobody is asked for the reason before the deadline. */
-  readonly silence?: SilenceHints | undefined
-  /** Whether a message of `replyType` is the answer, where those have no tid. */
-  readonly isAnswer?: (message: Message) => boolean
+  /** Possible causes of a timeout, for the error. If undefined, the monitor is not probed before the deadline. */
+  readonly timeoutHints?: TimeoutHints | undefined
+  /** Returns whether a message of `replyType` is the reply to this request. For replies that carry no tid. */
+  readonly isReply?: (message: Message) => boolean
   /** Shared request that this one depends on. A dependent is never sent: `Requests.release()` settles it through `decode`. */
   readonly waitsFor?: Request<unknown>
-  /** The client itself asks, not a caller: the request does not keep the process alive. */
+  /** Whether the client made the request for itself, in which case it does not keep the process alive. */
   readonly background?: boolean
-  /** Reads the answer. Its errors reject the request. */
+  /** Decodes the reply. If it throws, the request rejects with that error. */
   readonly decode: (reply: Message) => T
 }
 
-/** A request without the caller's options: what is sent, and what the answer means. */
+/** A request without the caller's options: only its encoding and the decoding of its reply. */
 export type BareRequest<T> = Omit<Request<T>, keyof RequestOptions>
 
-/** What makes monitors say nothing at all to a request. */
-export interface SilenceHints {
-  /** Caps without which it is not answered: `mon r`. */
+/** A request that has a tid and waits for its reply. Times are clock times in milliseconds; Infinity means never. */
+export interface PendingRequest extends Suspect {
+  readonly request: Request<unknown>
+  /** Timeout in milliseconds; 0 for no limit. */
+  readonly timeout: number
+  readonly started: number
+  /** Resumes `Requests.run()`, which calls `outcome` to get the result or to throw the error. */
+  readonly settle: (outcome: () => unknown) => void
+  /** Removes the listener from the caller's abort signal. */
+  readonly unsubscribe: (() => void) | undefined
+  readonly expireAt: number
+  /** Time at which the monitor is probed for the cause of the missing reply. */
+  probeAt: number
+  /** Time of the next retransmission on the same session. */
+  retransmitAt: number
+  sentAt: number | undefined
+  /** Number of transmissions on all sessions. */
+  attempts: number
+  /** Number of transmissions on the current session. */
+  sessionAttempts: number
+}
+
+/** Returns whether a request that changes the cluster has been sent at least once. */
+export const mayHaveExecuted = ({ attempts, request }: PendingRequest): boolean =>
+  attempts > 0 && request.readOnly !== true
+
+/** Conditions under which monitors drop a request without a reply. They explain a timeout. */
+export interface TimeoutHints {
+  /** Caps that the request requires, such as `mon r`. */
   readonly caps?: string
-  /** What else may be wrong, where monitors are silent in the same way: `there is no pool 9`. */
+  /** Text of another possible cause of the timeout, such as `there is no pool 9`. */
   readonly otherwise?: string
-  /** A name that it carries and monitors do not know, with those that they do know. */
+  /** A name in the request that monitors do not recognize, and the valid names. */
   readonly unknownName?: { readonly name: string; readonly known: readonly string[] }
 }
 
 /** Reason why a request timed out. */
 export type TimeoutReason =
-  /** No monitor can be reached, or none lets this client in. */
+  /** No monitor is reachable, or none accepts a session from this client. */
   | 'no-session'
-  /** It was sent, then its session was lost, and there has been no other. */
+  /** The session was lost after the request was sent, and no new session has been established. */
   | 'session-lost'
-  /** Too few monitors are up or see each other. */
+  /** The monitors have no quorum: too few are up or can reach each other. */
   | 'no-quorum'
-  /** Small packets of a monitor arrive, and large ones do not. */
+  /** Small packets from a monitor arrive but large packets do not, as with an MTU mismatch. */
   | 'packets-lost'
-  /** The monitors that answer belong to another cluster. */
+  /** The reachable monitors belong to another cluster. */
   | 'wrong-fsid'
-  /** Monitors refuse the key. */
+  /** The monitors reject the client's key. */
   | 'refused'
-  /** The monitor keeps the connection alive and answers nothing. */
+  /** The monitor keeps the connection alive but replies to no request. */
   | 'stalled'
-  /** It is a command of the manager, and there is no manager. */
+  /** The command needs a manager, and no manager is active. */
   | 'no-mgr'
-  /** The daemon cannot be reached, does not let this client in, or ends its connection. */
+  /** The daemon is unreachable, rejects the client's authentication, or closes the connection. */
   | 'unreachable'
-  /** Monitors do not know the name that was asked for. */
+  /** The monitors do not recognize the name in the request. */
   | 'unknown-name'
-  /** Monitors do not answer this request to a client without the caps for it. */
+  /** The client may lack the caps for the request, in which case monitors drop it without a reply. */
   | 'caps'
-  /** The monitor or daemon is there and has not answered yet. */
+  /** The monitor or daemon is responsive but has not replied to this request yet. */
   | 'slow'

@@ -6,135 +6,139 @@ import { commandRequest } from './command.js'
 import { inSteps, nameOrId } from './named-pools.js'
 import type { PoolStat } from '@cephwire/maps'
 import type { Message } from '@cephwire/messenger'
-import type { Core } from '../core.js'
-import type { PoolRef } from './named-pools.js'
+import type { PoolContext, PoolRef } from './named-pools.js'
 import type { BareRequest, RequestOptions } from './request.js'
 
-/** What to ask the usage of. */
+/** Options of `statfs()`. */
 export interface StatfsOptions extends RequestOptions {
   /** Pool to report on, by name or id. Default: the whole cluster. */
   readonly pool?: PoolRef | undefined
 }
 
-/** How full the cluster or a pool is. */
+/** Capacity and usage of the cluster or of one pool. The counterpart of `rados_cluster_stat_t`. */
 export interface ClusterStats {
-  /** Size in KiB. */
+  /** Total capacity in KiB. */
   readonly kb: number
-  /** Used, in KiB. */
+  /** Used space in KiB. */
   readonly kbUsed: number
-  /** Free, in KiB. */
+  /** Available space in KiB. */
   readonly kbAvail: number
   readonly objects: number
 }
 
-/** ceph_mon_statfs_reply */
+/** Size of Ceph's struct ceph_mon_statfs_reply. */
 const REPLY_BYTES = 56
 
-/** Whether a message is an answer to MStatfs as it must be: one of another length is for nobody, and the request waits on. */
+/**
+ * Returns whether a message is a well-formed MStatfsReply. One of the wrong length is ignored, and the request stays
+ * pending.
+ */
 export function isStatfsReply(message: Message): boolean {
   return message.type === statfsReply.type && message.front.length === REPLY_BYTES
 }
 
 /**
- * Asks how full the cluster is. Monitors do not answer it for another fsid, for a pool that does not exist, and to a
- * client without read caps.
- *
- * @param pool number of the pool that is meant; undefined: the whole cluster
+ * Creates the MStatfs request. Monitors do not reply if the fsid is wrong, the pool does not exist, or the client lacks
+ * read caps.
+ * @param pool pool id; undefined for the whole cluster
  */
 export function statfsRequest(fsid: string, pool?: number | bigint): BareRequest<ClusterStats> {
   return {
-    what: pool === undefined ? 'statfs' : `statfs of pool ${pool}`,
+    operation: pool === undefined ? 'statfs' : `statfs of pool ${pool}`,
     encode: tid => ({
       tid,
       ...encodeMessage(statfs, { version: 0n, fsid, dataPool: pool === undefined ? undefined : BigInt(pool) })
     }),
     replyType: statfsReply.type,
     readOnly: true,
-    silence: { caps: 'mon r', ...(pool === undefined ? {} : { otherwise: `there is no pool ${pool}` }) },
+    timeoutHints: { caps: 'mon r', ...(pool === undefined ? {} : { otherwise: `there is no pool ${pool}` }) },
     decode: decodeClusterStats
   }
 }
 
-/** @throws CodecError */
 function decodeClusterStats(reply: Message): ClusterStats {
   const { kb, kbUsed, kbAvail, numObjects } = decodeFront(statfsReply, reply)
   return { kb: Number(kb), kbUsed: Number(kbUsed), kbAvail: Number(kbAvail), objects: Number(numObjects) }
 }
 
 /** Returns the usage of the cluster or of a pool. MStatfs takes an id, so a name is looked up first. */
-export function clusterStats(core: Core, { pool, ...options }: StatfsOptions): Promise<ClusterStats> {
-  const { fsid } = core.monmaps.monmap
-  const ref = pool === undefined ? undefined : nameOrId(core, pool)
-  if (typeof ref !== 'string') return core.requests.run({ ...options, ...statfsRequest(fsid, ref) })
-  return inSteps(core, `statfs of pool ${ref}`, options, async steps =>
+export function clusterStats(context: PoolContext, { pool, ...options }: StatfsOptions): Promise<ClusterStats> {
+  const { fsid } = context.monmaps.monmap
+  const ref = pool === undefined ? undefined : nameOrId(context, pool)
+  if (typeof ref !== 'string') return context.requests.run({ ...options, ...statfsRequest(fsid, ref) })
+  return inSteps(context, `statfs of pool ${ref}`, options, async steps =>
     steps.run(statfsRequest(fsid, (await steps.pool(ref)).pool_id))
   )
 }
 
-/** What a pool holds: rados_pool_stat_t, computed as librados does. */
+/** Usage and I/O statistics of a pool. The counterpart of `rados_pool_stat_t`, computed as in librados. */
 export interface PoolStats {
-  /** Bytes that data and omap take on all OSDs together; without `perPool`, what objects hold, once. */
+  /**
+   * Raw bytes allocated for data and omap on all OSDs. If `perPool` is false, the logical size of the objects instead.
+   */
   readonly numBytes: number
-  /** The same in KiB, rounded up. */
+  /** `numBytes` in KiB, rounded up. */
   readonly numKb: number
   readonly numObjects: number
   readonly numObjectClones: number
-  /** Objects times replicas or shards. */
+  /** Number of objects multiplied by the number of replicas or shards. */
   readonly numObjectCopies: number
   readonly numObjectsMissingOnPrimary: number
   readonly numObjectsUnfound: number
-  /** Copies that are missing or misplaced. */
+  /** Number of object replicas that are degraded or misplaced. */
   readonly numObjectsDegraded: number
-  /** Operations that read. */
+  /** Number of read operations. */
   readonly numRd: number
   readonly numRdKb: number
-  /** Operations that write. */
+  /** Number of write operations. */
   readonly numWr: number
   readonly numWrKb: number
-  /** Bytes that users have written, with all replicas; without `perPool`, once. */
+  /**
+   * Bytes of user data stored, including all replicas. If `perPool` is false, the logical size of the objects instead.
+   */
   readonly numUserBytes: number
-  /** Bytes that were compressed, before they were. */
+  /** Original size in bytes of the data that was compressed. */
   readonly compressedBytesOrig: number
-  /** The same bytes, compressed. */
+  /** Size in bytes of the compressed data. */
   readonly compressedBytes: number
-  /** What those take on the OSDs. */
+  /** Bytes allocated on the OSDs for the compressed data. */
   readonly compressedBytesAlloc: number
-  /** Whether the OSDs count each pool separately. If not, sizes are those of the objects. */
+  /** Whether the OSDs report usage per pool. If false, the byte counts are logical object sizes. */
   readonly perPool: boolean
-  /** Everything that the manager knows of the pool. */
+  /** The complete `pool_stat_t` that the manager reports for the pool. */
   readonly stat: PoolStat
 }
 
 /**
- * Asks what pools hold, by name. Monitors leave out pools that do not exist or that the manager has not reported yet.
- * They do not answer a client without read caps, nor a question with another fsid.
+ * Creates the MGetPoolStats request. The reply omits pools that do not exist or that the manager has not reported yet.
+ * Monitors do not reply if the fsid is wrong or the client lacks read caps.
  */
 export function poolStatsRequest(fsid: string, pools: readonly string[]): BareRequest<ReadonlyMap<string, PoolStats>> {
   return {
-    what: 'statistics of pools',
+    operation: 'statistics of pools',
     encode: tid => ({ tid, ...encodeMessage(getPoolStats, { version: 0n, fsid, pools }) }),
     replyType: getPoolStatsReply.type,
     readOnly: true,
-    silence: { caps: 'mon r' },
+    timeoutHints: { caps: 'mon r' },
     decode: decodePoolStats
   }
 }
 
 /** Returns the statistics of pools by name. MGetPoolStats takes names, so ids are looked up first. */
 export function poolStats(
-  core: Core,
+  context: PoolContext,
   pools: readonly PoolRef[],
   options: RequestOptions
 ): Promise<ReadonlyMap<string, PoolStats>> {
   if (!Array.isArray(pools)) throw invalidArgument('pools', 'The pools must be an array of names or ids')
-  const refs = pools.map((pool: PoolRef) => nameOrId(core, pool))
-  if (refs.every(ref => typeof ref === 'string')) return statsByName(core, refs, options)
-  return inSteps(core, 'statistics of pools', options, async steps => {
+  const refs = pools.map((pool: PoolRef) => nameOrId(context, pool))
+  if (refs.every(ref => typeof ref === 'string')) return statsByName(context, refs, options)
+  return inSteps(context, 'statistics of pools', options, async steps => {
     const listed = await steps.pools()
     const names = listed
       .filter(pool => refs.includes(pool.pool_id) || refs.includes(pool.pool_name))
       .map(pool => pool.pool_name)
-    return withUnreported(await steps.run(poolStatsRequest(core.monmaps.monmap.fsid, names)), names)
+    return withUnreported(await steps.run(poolStatsRequest(context.monmaps.monmap.fsid, names)), names)
   })
 }
 
@@ -148,7 +152,7 @@ function withUnreported(
 }
 
 async function statsByName(
-  { requests, monmaps }: Core,
+  { requests, monmaps }: PoolContext,
   pools: readonly string[],
   options: RequestOptions
 ): Promise<ReadonlyMap<string, PoolStats>> {
@@ -162,8 +166,8 @@ async function statsByName(
   )
 }
 
-/** None for a client that may not know them. */
-async function poolNames(requests: Core['requests'], fsid: string, options: RequestOptions): Promise<string[]> {
+/** Returns the names of all pools, or an empty list if the client may not list them. */
+async function poolNames(requests: PoolContext['requests'], fsid: string, options: RequestOptions): Promise<string[]> {
   const command = { prefix: 'osd pool ls', format: 'json' }
   try {
     const reply = await requests.run(commandRequest(fsid, command, options))
@@ -174,7 +178,6 @@ async function poolNames(requests: Core['requests'], fsid: string, options: Requ
   }
 }
 
-/** @throws CodecError */
 function decodePoolStats(reply: Message): ReadonlyMap<string, PoolStats> {
   const { poolStats, perPool } = decodeFront(getPoolStatsReply, reply)
   return new Map([...poolStats].map(([name, bytes]) => [name, statsOf(decode(poolStatCodec, bytes), perPool)]))
@@ -183,7 +186,7 @@ function decodePoolStats(reply: Message): ReadonlyMap<string, PoolStats> {
 function statsOf(stat: PoolStat, perPool: boolean): PoolStats {
   const { sum } = stat.stats
   const { storeStats } = stat
-  // What objects hold is known without perPool as well; an omap's size only since its PG was scrubbed.
+  // Logical sizes are available without per-pool stats too, but the omap size only after the PG has been scrubbed.
   const objectBytes = sum.numBytes + sum.numBytesHitSetArchive + sum.numOmapBytes
   const numBytes = perPool ? storeStats.allocated + storeStats.omapAllocated : objectBytes
   return {

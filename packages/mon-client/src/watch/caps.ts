@@ -1,13 +1,17 @@
 /*
-  The caps for a subscription          src/mon/Monitor.cc, handle_subscribe
+  Detection of missing caps for a subscription          src/mon/Monitor.cc, handle_subscribe
 
-  Without them a monitor drops a subscription and says nothing. A command that needs the same caps it refuses.
+  A monitor silently drops a subscription for which the client lacks the caps. It rejects a command that needs the same caps
+  with EACCES, so such a command reveals the cause.
 */
+import { Errno } from '@cephwire/codec'
 import { MonCommandError } from '../errors.js'
 import type { Clock } from '@cephwire/messenger'
-import type { Subscriptions } from './subscriptions.js'
+import type { AnyWatcher } from './watcher.js'
 
-/** The caps that a subscription needs, and a cheap command of the same monitor service that needs the same. */
+/**
+ * The caps that a subscription requires, and a cheap command of the same monitor service that requires the same caps.
+ */
 interface SubscriptionCaps {
   readonly caps: string
   readonly command: { readonly prefix: string; readonly [argument: string]: string | number }
@@ -31,28 +35,31 @@ export const needsSecondCap = (name: string): boolean => capsOf(name).caps !== M
 
 const TENTACLE = 20
 
-/** Milliseconds without a word after which the caps may be the reason. */
-const SILENCE = 10_000
-export const EACCES = 13
+/** Time without a reply to a subscription after which the client checks its caps. */
+const CAPS_CHECK_DELAY_MS = 10_000
+
+interface WatchersAwaitingReply {
+  readonly awaitingReply: ReadonlySet<Pick<AnyWatcher, 'name' | 'end'>>
+}
 
 interface CapsCheckInit {
   readonly clock: Clock
-  /** Runs a command; rejects with a MonCommandError. */
-  readonly ask: (command: SubscriptionCaps['command']) => Promise<unknown>
-  /** Returns the release of the oldest monitor. */
+  /** Runs a monitor command, and rejects with MonCommandError if it fails. */
+  readonly runCommand: (command: SubscriptionCaps['command']) => Promise<unknown>
+  /** Returns the monmap's min_mon_release, the major release number of the oldest monitor. */
   readonly minMonRelease: () => number
 }
 
-/** Ends watchers to whom the monitors will never send anything, since the client lacks the caps. */
+/** Fails the watchers that will never receive an update because the client lacks the caps for their subscription. */
 export class CapsCheck {
-  readonly #subscriptions: Pick<Subscriptions, 'unheard'>
+  readonly #subscriptions: WatchersAwaitingReply
   readonly #init: CapsCheckInit
-  /** Caps that the client has in this session. */
+  /** Caps that the client is known to have in the current session. */
   readonly #allowed = new Set<SubscriptionCaps>()
   #session: AbortController | undefined
-  #waits = false
+  #isScheduled = false
 
-  constructor(subscriptions: Pick<Subscriptions, 'unheard'>, init: CapsCheckInit) {
+  constructor(subscriptions: WatchersAwaitingReply, init: CapsCheckInit) {
     this.#subscriptions = subscriptions
     this.#init = init
   }
@@ -66,46 +73,49 @@ export class CapsCheck {
     this.#session?.abort(new Error('The session has ended'))
     this.#session = undefined
     this.#allowed.clear()
-    this.#waits = false
+    this.#isScheduled = false
   }
 
-  /** There may be a subscription that has to be looked after. */
+  /** Schedules a caps check if any subscription is still without a reply. */
   subscribed(): void {
     const signal = this.#session?.signal
-    if (signal === undefined || this.#waits || this.#subscriptions.unheard.size === 0) return
-    this.#waits = true
-    this.#init.clock.sleep(SILENCE, { signal }).then(
+    if (signal === undefined || this.#isScheduled || this.#subscriptions.awaitingReply.size === 0) return
+    this.#isScheduled = true
+    this.#init.clock.sleep(CAPS_CHECK_DELAY_MS, { signal }).then(
       () => {
-        this.#waits = false
-        return this.#examine(signal)
+        this.#isScheduled = false
+        return this.#check(signal)
       },
       () => undefined
     )
   }
 
-  /** Looks at once: for who has another way without the caps. */
-  look(): void {
-    if (this.#session !== undefined) void this.#examine(this.#session.signal)
+  /** Checks the caps immediately, for callers that have a fallback if the caps are missing. */
+  checkNow(): void {
+    if (this.#session !== undefined) void this.#check(this.#session.signal)
   }
 
-  /** Monitors answer in order: what has not come before the answer to a command does not come. */
-  async #examine(signal: AbortSignal): Promise<void> {
-    const { unheard } = this.#subscriptions
+  /**
+   * Fails the watchers whose caps are missing. Monitors reply in order, so a permitted update arrives before the
+   * command's reply.
+   */
+  async #check(signal: AbortSignal): Promise<void> {
+    const { awaitingReply } = this.#subscriptions
     const refused = new Set<SubscriptionCaps>()
-    for (const watcher of [...unheard]) {
+    for (const watcher of [...awaitingReply]) {
       const own = capsOf(watcher.name)
       for (const needed of this.#init.minMonRelease() < TENTACLE ? [own, MON_CAPS] : [own]) {
-        if (!unheard.has(watcher) || this.#allowed.has(needed)) continue
+        if (!awaitingReply.has(watcher) || this.#allowed.has(needed)) continue
         if (!refused.has(needed) && (await this.#isRefused(needed))) refused.add(needed)
         if (signal.aborted) return
-        if (refused.has(needed) && unheard.has(watcher)) watcher.end(capsError(watcher.name, needed.caps))
+        if (refused.has(needed) && awaitingReply.has(watcher)) watcher.end(capsError(watcher.name, needed.caps))
       }
     }
   }
 
   async #isRefused(needed: SubscriptionCaps): Promise<boolean> {
     try {
-      await this.#init.ask(needed.command)
+      await this.#init.runCommand(needed.command)
     } catch (error) {
       if (!(error instanceof MonCommandError)) return false
       if (error.code === 'EACCES') return true
@@ -118,7 +128,7 @@ export class CapsCheck {
 export function capsError(name: string, caps: string): MonCommandError {
   const subject = name.startsWith('log-') ? 'the log' : name
   return new MonCommandError({
-    code: -EACCES,
+    code: -Errno.EACCES,
     status: `monitors send ${subject} only to a client with the caps "${caps}"`
   })
 }

@@ -20,7 +20,7 @@ function newest<T>(codec: Codec<T>): () => WatchBuffer<EncodedMap, MapUpdate<T>>
   return () => new LatestBuffer((map: EncodedMap, reset) => new LazyMap(map, codec, reset))
 }
 
-/** Buffers that decode maps. Their code is large, so it is loaded when a map is first watched. */
+/** Factories for the buffers that decode maps. The decoders are large, so this module is loaded lazily. */
 export const mapBuffers = {
   osdmap: () => new OSDMapTracker(),
   mgrmap: newest(mgrMapCodec),
@@ -30,11 +30,11 @@ export const mapBuffers = {
   servicemap: newest(serviceMapCodec)
 } as const
 
-/** Maps by their bytes: all who watch get the same bytes. */
+/** Cache of decoded maps, keyed by the encoded bytes, which all watchers of a subscription share. */
 const decodedMaps = new WeakMap<Uint8Array, unknown>()
 
-/** Decodes a map once, however many watch it. */
-function once<T>(bytes: Uint8Array, decode: (bytes: Uint8Array) => T): T {
+/** Decodes a map, or returns the cached result if another watcher has already decoded the same bytes. */
+function decodeOnce<T>(bytes: Uint8Array, decode: (bytes: Uint8Array) => T): T {
   const known = decodedMaps.get(bytes) as T | undefined
   if (known !== undefined) return known
   const map = decode(bytes)
@@ -42,7 +42,7 @@ function once<T>(bytes: Uint8Array, decode: (bytes: Uint8Array) => T): T {
   return map
 }
 
-/** Decodes a map when somebody asks for it, and once. */
+/** A map update that is decoded lazily, on the first access to `map`. */
 export class LazyMap<T> implements MapUpdate<T> {
   readonly epoch: number
   readonly bytes: Buffer
@@ -58,19 +58,22 @@ export class LazyMap<T> implements MapUpdate<T> {
   }
 
   get map(): T {
-    return (this.#map ??= once(this.bytes, bytes => decode(this.#codec, bytes)))
+    return (this.#map ??= decodeOnce(this.bytes, bytes => decode(this.#codec, bytes)))
   }
 
-  /** The bytes say nothing else. */
+  /** Returns the epoch and the decoded map. The encoded bytes are omitted as redundant. */
   toJSON(): Omit<MapUpdate<T>, 'bytes'> {
     return { epoch: this.epoch, map: this.map }
   }
 }
 
-/** By the bytes of an increment: what it has made of which map. Whoever keeps an old map does not keep all later ones. */
+/**
+ * Cache of applied incrementals, keyed by their bytes. The base map is held weakly, so an old map does not retain its
+ * successors.
+ */
 const nextMaps = new WeakMap<Uint8Array, { readonly before: WeakRef<OSDMap>; readonly map: OSDMap }>()
 
-/** Applies an increment once, however many watch. */
+/** Applies an incremental, or returns the cached result if another watcher has already applied it to the same map. */
 function nextMapOf(before: OSDMap, bytes: Uint8Array): OSDMap {
   const known = nextMaps.get(bytes)
   if (known?.before.deref() === before) return known.map
@@ -79,39 +82,45 @@ function nextMapOf(before: OSDMap, bytes: Uint8Array): OSDMap {
   return map
 }
 
-/** The osdmap as it has become. */
+/** An update of `watch.osdmap()`: the current osdmap and the changes that led to it. */
 export interface OSDMapUpdate extends EncodedOSDMaps {
   readonly map: OSDMap
-  /** What has changed since the update before; undefined for the first, and with `reset`. Made when it is asked for. */
+  /** Changes since the previous update, computed lazily. Undefined for the first update and after a cluster reset. */
   readonly diff: OSDMapDiff | undefined
-  /** The cluster was reset since the last update: restored from a backup, or built again. Epochs may be lower. */
+  /**
+   * Set if the cluster was restored from a backup or rebuilt since the previous update. The epoch may have gone
+   * backwards.
+   */
   readonly reset?: true
 }
 
 /**
- * Follows the osdmap: decodes full maps and applies increments. Where an increment is damaged or does not fit, a full map is
- * asked for.
+ * Tracks the osdmap by decoding full maps and applying incrementals. If an incremental is corrupt or does not apply,
+ * the tracker requests a full map.
  */
 export class OSDMapTracker implements WatchBuffer<EncodedOSDMaps, OSDMapUpdate> {
   readonly #bytes = new OSDMapBuffer(0)
   #map: OSDMap | undefined
-  /** Which was handed out last. */
+  /** The map of the previous update, which is the base of the next diff. */
   #before: OSDMap | undefined
   #reset = false
 
-  /** @throws CodecError, MapError for a full map that is wrong: nothing better can be asked for */
+  /**
+   * Applies an update. Returns false if a full map is needed.
+   * @throws CodecError or MapError for a corrupt full map, for which there is no fallback
+   */
   put(update: Update<EncodedOSDMaps>): boolean {
     if (!this.#bytes.put(update)) return false
     const { maps, incrementals } = update.value
     let map = this.#map
     for (const [epoch, bytes] of newestOf(maps))
-      if (epoch > (map?.epoch ?? 0)) map = once(bytes, bytes => decodeOsdMap(bytes))
+      if (epoch > (map?.epoch ?? 0)) map = decodeOnce(bytes, bytes => decodeOsdMap(bytes))
     try {
       for (const [epoch, bytes] of ascending(incrementals)) {
         if (map !== undefined && epoch > map.epoch) map = nextMapOf(map, bytes)
       }
     } catch {
-      this.#bytes.startAnew()
+      this.#bytes.discard()
       return false
     }
     this.#map = map
@@ -133,7 +142,7 @@ export class OSDMapTracker implements WatchBuffer<EncodedOSDMaps, OSDMapUpdate> 
     return new TrackedOSDMap(encoded, map, before, reset)
   }
 
-  /** No increment is applied to a map of before. */
+  /** Discards the current map after a cluster reset, so that no incremental is applied to it. */
   reset(): void {
     this.#bytes.reset()
     this.#map = undefined
@@ -142,7 +151,7 @@ export class OSDMapTracker implements WatchBuffer<EncodedOSDMaps, OSDMapUpdate> 
   }
 }
 
-/** Computes the difference when somebody wants it: with many placement groups it costs. */
+/** An osdmap update that computes its diff lazily, because a diff is expensive with many PGs. */
 class TrackedOSDMap implements OSDMapUpdate {
   readonly epoch: number
   readonly map: OSDMap
@@ -166,7 +175,7 @@ class TrackedOSDMap implements OSDMapUpdate {
     return this.#diff
   }
 
-  /** The bytes say nothing else. */
+  /** Returns the epoch, the decoded map and the diff. The encoded bytes are omitted as redundant. */
   toJSON(key?: string): unknown {
     const { epoch, map, diff } = this
     return forStringify({ epoch, map, ...(diff === undefined ? {} : { diff: toJson(diff) }) }, key)

@@ -1,23 +1,22 @@
 /*
-  A session for one watcher
+  Dedicated sessions: one monitor session for one watcher
 
-  Some messages do not say which request they answer: MLog and MKVData carry the last version that they cover but not the
-  first, and MMDSMap does not name its subscription. A session also has only one subscription to the log, and cannot cancel
-  any. So such a watcher has a session to itself, which subscribes from the watcher's position and ends with the watcher.
-
+  Some messages do not identify the request that they reply to: MLog and MKVData carry the last version that they cover but
+  not the first, and MMDSMap does not name its subscription. A session also has only one log subscription, and cannot cancel
+  any. So such a watcher has its own session, which subscribes from the watcher's position and ends with the watcher.
   That session follows the main one to its monitor, so it needs no hunting and no failure detection beyond its keepalives.
 */
 import { TicketStore } from '@cephwire/auth'
+import { Errno } from '@cephwire/codec'
 import { decodeFront, monCommandAck } from '@cephwire/messages'
 import { ConMode } from '@cephwire/messenger'
-import { destroyedBy, inTime } from '../abort.js'
+import { destroyOnAbort, withTimeout } from '../abort.js'
 import { publishMap } from '../diagnostics.js'
-import { MonCommandError, MonSessionError } from '../errors.js'
+import { isRetryable, MonCommandError, MonSessionError } from '../errors.js'
 import { commandRequest } from '../requests/command.js'
-import { isRetryable } from '../requests/tell.js'
-import { besides } from '../session/mon-connection.js'
+import { withFreshNonce } from '../session/mon-connection.js'
 import { openMonSession } from '../session/mon-session.js'
-import { capsError, capsOf, EACCES } from './caps.js'
+import { capsError, capsOf } from './caps.js'
 import { defaultFscidOf } from './maps.js'
 import { subscribeMessage } from './watcher.js'
 import type { Clock, Message } from '@cephwire/messenger'
@@ -28,40 +27,39 @@ import type { MonSession } from '../session/mon-session.js'
 import type { MonMapKeeper } from '../session/monmap.js'
 import type { AnyWatcher, Feed } from './watcher.js'
 
-/** Time for one attempt to open a session, and the delays between attempts (docs/limits.md). */
+/**
+ * Timeout of one attempt to open a dedicated session, and the range of the backoff between attempts (docs/limits.md).
+ */
 const CONNECT_TIMEOUT_MS = 10_000
 const MIN_RETRY_DELAY_MS = 50
 const MAX_RETRY_DELAY_MS = 3000
-/** Consecutive errors that are not retryable, such as a refused key, after which the watcher fails. */
+/** Number of consecutive non-retryable errors, such as a rejected key, after which the watcher fails. */
 const MAX_PERMANENT_ERRORS = 3
-
-/** The reply to `config-key exists` for a missing key. */
-const ENOENT = 2
 
 const RECONNECT = new MonSessionError('The watcher moves to a new session')
 
-/** The part of a client that dedicated subscriptions need. */
+/** The services of the client that dedicated subscriptions use. */
 export interface DedicatedSessions {
   /**
-   * Returns the current version of the monitor service behind a subscription. Asks on the main session, and waits for one.
-   *
+   * Returns the current version of the monitor service behind a subscription. Uses the main session, and waits until
+   * there is one.
    * @throws MonCommandError if the client lacks the caps for the subscription
    */
   currentVersion(name: string, signal: AbortSignal): Promise<bigint>
-  /** Opens another session with the monitor of the main session. */
+  /** Opens an additional session with the monitor of the main session. */
   open(signal: AbortSignal): Promise<Pick<MonSession, 'connection' | 'messages'>>
 }
 
 interface DedicatedEvents {
-  /** The monitor has answered the subscription. */
-  heard(): void
-  /** The watcher needs no more updates. */
+  /** Called when the monitor has replied to the subscription. */
+  replied(): void
+  /** Called when the watcher needs no more updates. */
   satisfied(): void
-  /** The cluster's version is below the watcher's position. */
+  /** Called when the cluster's version is below the watcher's position, which indicates a cluster reset. */
   detectedReset(): void
 }
 
-/** Feeds one watcher from one session after the other, from construction until close(). */
+/** Feeds one watcher from its own monitor session, and reconnects until `close()` is called. */
 export class DedicatedSubscription {
   readonly #watcher: AnyWatcher
   readonly #feed: Feed<unknown>
@@ -69,9 +67,9 @@ export class DedicatedSubscription {
   readonly #clock: Clock
   readonly #events: DedicatedEvents
   readonly #closing = new AbortController()
-  /** Ends the current session, or the attempt to open it. */
+  /** Aborts the current session, or the attempt to open it. */
   #attempt: AbortController | undefined
-  /** Errors since the last message of the subscription. */
+  /** Number of errors since the last message of the subscription, for the backoff. */
   #failures = 0
   #defaultFscid: number | undefined
 
@@ -111,11 +109,11 @@ export class DedicatedSubscription {
     }
   }
 
-  /** Fixes the position of a new watcher, and resets a position that the cluster no longer has. */
+  /** Sets the position of a new watcher, and resets a position that is ahead of the cluster. */
   #checkPosition(current: bigint): void {
     const watcher = this.#watcher
     const next = current + 1n
-    // A monitor answers commands only while it holds a lease, so a lower version is not lag.
+    // A monitor replies to commands only while it holds a lease, so a lower version is not lag.
     if (watcher.begun && watcher.wanted > next) {
       watcher.reset()
       this.#events.detectedReset()
@@ -132,7 +130,7 @@ export class DedicatedSubscription {
       const startOf = (each: string): bigint => (each === name ? this.#watcher.wanted : 0n)
       connection.send(subscribeMessage(new Map(names.map(each => [each, { start: startOf(each), flags: 0 }]))))
     }
-    return destroyedBy(signal, connection, async () => {
+    return destroyOnAbort(signal, connection, async () => {
       // `mdsmap` stands for the default file system, and monitors do not report that another has become the default.
       subscribe(name === 'mdsmap' ? ['fsmap.user', name] : [name])
       for await (const message of messages) {
@@ -144,13 +142,16 @@ export class DedicatedSubscription {
     })
   }
 
-  /** @throws CodecError, which ends the session: skipping the message would lose its updates silently */
+  /**
+   * Passes a message to the watcher.
+   * @throws CodecError, which ends the session, because skipping the message would silently lose its updates
+   */
   #deliver(message: Message): void {
     const watcher = this.#watcher
     const update = this.#feed.read(message, watcher.name)
     if (update === undefined) return
     this.#failures = 0
-    this.#events.heard()
+    this.#events.replied()
     publishMap(watcher.name, update.version)
     const complete = watcher.feed({ message, ...update })
     if (watcher.satisfied) this.#events.satisfied()
@@ -166,12 +167,14 @@ export class DedicatedSubscription {
     return true
   }
 
-  /** Replaces the session. The watcher keeps its position. */
+  /** Replaces the dedicated session with a new one. The watcher keeps its position. */
   reconnect(): void {
     this.#attempt?.abort(RECONNECT)
   }
 
-  /** Starts again from the newest version after a cluster reset. Log entries do not depend on earlier ones. */
+  /**
+   * Restarts from the latest version after a cluster reset. Log watchers continue, since log entries are independent.
+   */
   reset(): void {
     if (this.#feed.fromNow === true) return
     this.#watcher.reset()
@@ -198,26 +201,28 @@ export function createDedicatedSessions(client: Client, openSession: OpenSession
       // Each reply of a monitor service carries the service's last committed version: Monitor::reply_command.
       const decode = (reply: Message): bigint => {
         const { r, version } = decodeFront(monCommandAck, reply)
-        if (r === -EACCES) throw capsError(name, caps)
-        if (r < 0 && r !== -ENOENT) throw new MonSessionError(`"${command.prefix}" has failed with ${r}`)
+        if (r === -Errno.EACCES) throw capsError(name, caps)
+        // `config-key exists` returns ENOENT for a missing key.
+        if (r < 0 && r !== -Errno.ENOENT) throw new MonSessionError(`"${command.prefix}" has failed with ${r}`)
         return version
       }
       const request = commandRequest(client.monmaps.monmap.fsid, command, { signal, timeout: 0 })
       // The request has no deadline, so a backoff would delay the watcher without bound after a monitor has dropped it.
-      const handling = { readOnly: true, skipsBackoff: true, silence: undefined, background: true }
+      const handling = { readOnly: true, skipsBackoff: true, timeoutHints: undefined, background: true }
       return client.requests.run({ ...request, ...handling, decode })
     },
     async open(signal) {
       const main = client.keeper.session
       if (main === undefined) throw RECONNECT
-      // A nonce of its own, or the monitor would end the main session; and never less protection than that has.
+      // Use a different nonce, or the monitor would drop the main session. Never use a weaker connection mode than the
+      // main session.
       const { clock, msMode } = client.sessionInit
       const init = {
-        ...besides(client.sessionInit),
+        ...withFreshNonce(client.sessionInit),
         fsid: main.monmap.fsid,
         msMode: main.connection.conMode === ConMode.Secure ? 'secure' : msMode
       } as const
-      return inTime('session of a watcher', { timeout: CONNECT_TIMEOUT_MS, signal }, clock, signal =>
+      return withTimeout('session of a watcher', { timeout: CONNECT_TIMEOUT_MS, signal }, clock, signal =>
         openSession(main.target, init, new TicketStore(), signal)
       )
     }

@@ -3,13 +3,13 @@ import { toBuffer } from '@cephwire/internal'
 import { decodeFront, kvData } from '@cephwire/messages'
 import type { Feed, Update, WatchBuffer } from './watcher.js'
 
-/** Keys of the config-key store that begin with a prefix, and what changed in them. */
+/** An update of `watch.kv()`: the config-key entries under a prefix, or the changes to them. */
 export interface KVUpdate {
-  /** Of the store as a whole. */
+  /** Version of the whole config-key store. */
   readonly version: bigint
-  /** Whether `data` is what changed since the update before; otherwise it is everything there is. */
+  /** Whether `data` has only the changes since the previous update. If false, it has all entries under the prefix. */
   readonly incremental: boolean
-  /** Values by whole key; undefined: the key is gone. */
+  /** Values by full key, including the prefix. An undefined value means that the key was removed. */
   readonly data: ReadonlyMap<string, Buffer | undefined>
 }
 
@@ -17,7 +17,7 @@ const printableUpdate = printable<KVUpdate>(fieldsToJson)
 
 export const kvFeed: Feed<KVUpdate> = {
   type: kvData.type,
-  whole: false,
+  isSnapshot: false,
   dedicated: true,
   read(message, name) {
     const { prefix, version, incremental, data } = decodeFront(kvData, message)
@@ -28,14 +28,14 @@ export const kvFeed: Feed<KVUpdate> = {
 }
 
 /**
- * Merges updates without a loss: a key that changed twice appears once. The first update has all keys, unless the watcher
- * has a start.
+ * Merges buffered config-key updates without losing changes: a key that changed twice appears once, with its latest
+ * value. The first update has all keys, unless the watcher has a start version.
  */
 export class KVBuffer implements WatchBuffer<KVUpdate, KVUpdate> {
   #begun: boolean
   #waiting: KVUpdate | undefined
 
-  /** @param start the first version wanted: increments from there on are enough; 0 for all keys first */
+  /** `start` is the first version wanted, from which incrementals suffice, or 0 to begin with all keys. */
   constructor(start: number) {
     this.#begun = start > 0
   }
@@ -44,7 +44,7 @@ export class KVBuffer implements WatchBuffer<KVUpdate, KVUpdate> {
     const { version, incremental, data } = value
     if (incremental && !this.#begun) return false
     this.#begun = true
-    // Monitors send an empty increment when other keys of the store change.
+    // Monitors send an empty incremental when keys outside the prefix change.
     if (incremental && data.size === 0 && this.#waiting === undefined) return true
     if (!incremental || this.#waiting === undefined) {
       this.#waiting = value

@@ -5,11 +5,11 @@ import { Backlog } from '../queue.js'
 import type { LogEntry } from '@cephwire/messages'
 import type { Feed, Update, WatchBuffer } from './watcher.js'
 
-/** Levels of the cluster log, the most talkative first: log-debug … log-error. */
+/** Severity levels of the cluster log, from the most verbose to the least. */
 export const LogLevel = { Debug: 'debug', Info: 'info', Sec: 'sec', Warn: 'warn', Error: 'error' } as const
 export type LogLevel = (typeof LogLevel)[keyof typeof LogLevel]
 
-/** By rising importance. */
+/** The log levels in order of increasing severity. */
 const LEVELS = Object.values(LogLevel)
 const PRIO: Readonly<Record<LogLevel, number>> = {
   debug: ClogType.Debug,
@@ -19,22 +19,28 @@ const PRIO: Readonly<Record<LogLevel, number>> = {
   error: ClogType.Error
 }
 
-/** Returns whether monitors know the subscription, such as `log-warn`: src/common/LogEntry.cc, str_to_level() */
+/**
+ * Returns whether a name is a valid log subscription, such as `log-warn`. See str_to_level() in src/common/LogEntry.cc.
+ */
 export const isLogName = (name: string): boolean => /^log-(debug|info|sec|warn|warning|err|error)$/i.test(name)
 
 /**
- * The subscription of every watch.log(), which filters by level itself. Monitors send nothing for a version without an
- * entry of the subscribed level, so with a higher level the position would fall behind what they keep.
+ * The subscription that every `watch.log()` uses; the level is filtered on the client. Monitors send nothing for a
+ * version without an entry of the subscribed level, so with a higher level the watcher's position could fall behind the
+ * trimmed log.
  */
 export const ALL_LOG_ENTRIES = 'log-debug'
 
-/** The number of a level. @throws TypeError */
+/**
+ * Returns the numeric priority (clog_type) of a log level.
+ * @throws TypeError for an unknown level
+ */
 function prioOf(level: LogLevel): number {
   if (Object.hasOwn(PRIO, level)) return PRIO[level]
-  throw invalidArgument('level', `No level ${level} of the cluster log, there are ${LEVELS.join(', ')}`)
+  throw invalidArgument('level', `Unknown cluster log level ${level}, expected one of ${LEVELS.join(', ')}`)
 }
 
-/** A line of the cluster log as a watcher is given it. */
+/** A cluster log entry, as `watch.log()` yields it. */
 export interface WatchedLogEntry extends LogEntry {
   /**
    * Number of entries before this one that were dropped because more than `maxWaiting` were unread. Usually 0.
@@ -49,7 +55,7 @@ const printableEntry = printable<WatchedLogEntry>(fieldsToJson)
 
 export const logFeed: Feed<readonly LogEntry[]> = {
   type: log.type,
-  whole: false,
+  isSnapshot: false,
   fromNow: true,
   dedicated: true,
   read(message) {
@@ -60,19 +66,24 @@ export const logFeed: Feed<readonly LogEntry[]> = {
 
 export interface LogBufferInit {
   readonly level: LogLevel
-  /** `cluster` or `audit`; undefined for all. */
+  /** Log channel to keep, such as `cluster` or `audit`; undefined for all channels. */
   readonly channel?: string | undefined
-  /** Entries that may wait for a slow reader. */
+  /** Maximum number of entries that are buffered for a slow consumer. */
   readonly maxWaiting: number
 }
 
-/** Returns how many versions the entry reports as trimmed: LogMonitor::_create_sub_incremental. 0 for ordinary entries. */
+/**
+ * Returns the number of versions that a "skipped log messages" entry reports as trimmed, or 0 for an ordinary entry.
+ * See LogMonitor::_create_sub_incremental.
+ */
 function trimmedVersionsOf({ channel, seq, msg }: LogEntry): number {
   const range = channel === '' && seq === 0n ? /^skipped log messages from (\d+) to (\d+)$/.exec(msg) : null
   return range === null ? 0 : Number(range[2]) - Number(range[1])
 }
 
-/** Keeps entries in order up to a bound; past it the oldest are dropped, and counted. */
+/**
+ * Filters log entries by level and channel, and buffers them in order. When full, it drops the oldest and counts them.
+ */
 export class LogBuffer implements WatchBuffer<readonly LogEntry[], WatchedLogEntry> {
   readonly #prio: number
   readonly #channel: string | undefined

@@ -7,12 +7,12 @@ import * as maps from './maps.js'
 import type { Message } from '@cephwire/messenger'
 import type { Feed, Update, WatchBuffer } from './watcher.js'
 
-/** A message of a subscription, as it came. */
+/** An update of `watch.raw()`: one undecoded message of a subscription. */
 export interface RawUpdate {
-  /** Epoch or version, where this package knows how to tell. */
+  /** Epoch or version of the message; undefined if it has none or this package cannot decode it. */
   readonly version: bigint | undefined
   readonly message: Message
-  /** Messages before it that were dropped since more than 1000 waited for this watcher. Mostly 0. */
+  /** Number of messages before this one that were dropped because more than 1000 were unread. Usually 0. */
   readonly lost: number
 }
 
@@ -33,14 +33,17 @@ const byForm: readonly (readonly [isOne: (name: string) => boolean, feed: Feed<u
   [isLogName, logFeed]
 ]
 
-/** @throws TypeError for a name that this package does not know, where no type is given either */
+/**
+ * Returns the feed for a subscription name.
+ * @throws TypeError for an unknown name, unless `type` specifies the message type
+ */
 export function feedFor(name: string, type: number | undefined): Feed<unknown> {
   if (Object.hasOwn(exact, name)) return exact[name]!
   const feed = byForm.find(([isOne]) => isOne(name))?.[1]
   if (feed !== undefined) return feed
   if (type !== undefined)
-    return { type, whole: false, dedicated: true, read: () => ({ version: undefined, value: undefined }) }
-  throw invalidArgument('type', `Subscription ${name} is not known here: say the type of its messages`)
+    return { type, isSnapshot: false, dedicated: true, read: () => ({ version: undefined, value: undefined }) }
+  throw invalidArgument('type', `Unknown subscription ${name}: specify its message type with the option "type"`)
 }
 
 /** Returns the feed for watch.raw(). Osdmap messages depend on the requested start, so a raw watcher cannot share them. */
@@ -51,10 +54,10 @@ export function rawFeedFor(name: string, type: number | undefined): Feed<unknown
 
 const printableUpdate = printable<RawUpdate>(fieldsToJson)
 
-/** Messages that may wait for a slow reader (docs/limits.md). */
+/** Maximum number of messages that are buffered for a slow consumer (docs/limits.md). */
 const MAX_WAITING = 1000
 
-/** Keeps messages in order up to a bound; past it the oldest are dropped, and counted. */
+/** Buffers raw messages in order. When full, it drops the oldest and counts them. */
 export class RawBuffer implements WatchBuffer<unknown, RawUpdate> {
   readonly #backlog = new Backlog<Omit<RawUpdate, 'lost'>>(MAX_WAITING)
 

@@ -10,7 +10,7 @@ export class SubscriptionRenewal {
   readonly #clock: Clock
   readonly #minIntervalMs: number
   readonly #renew: () => void
-  /** When the oldest unacknowledged MMonSubscribe was sent. */
+  /** Clock time at which the oldest unacknowledged MMonSubscribe was sent. */
   #sentAt: number | undefined
   #cancel = (): void => undefined
 
@@ -20,15 +20,14 @@ export class SubscriptionRenewal {
     this.#renew = renew
   }
 
-  /** Notes that an MMonSubscribe was sent. */
+  /** Records that an MMonSubscribe was sent. */
   sent(): void {
     this.#sentAt ??= this.#clock.now()
   }
 
   /**
-   * Takes an MMonSubscribeAck.
-   *
-   * @returns false if no acknowledgement was due
+   * Handles an MMonSubscribeAck and schedules the next renewal.
+   * @returns false if no acknowledgement was expected
    * @throws CodecError
    */
   acknowledged(message: Message): boolean {
@@ -42,7 +41,7 @@ export class SubscriptionRenewal {
   #renewAt(time: number): void {
     this.#cancel()
     this.#cancel = setTimer(this.#clock, time - this.#clock.now(), () => {
-      // A clock may wake too early: the system's cannot sleep for longer than 24 days.
+      // The timer may fire early: the system clock cannot sleep for longer than 24 days.
       if (this.#clock.now() < time) this.#renewAt(time)
       else this.#renew()
     })

@@ -2,7 +2,7 @@
   Subscriptions on the client's main session          src/mon/Monitor.cc, handle_subscribe
 
   Only for updates that identify themselves, such as a map with its epoch. Each watcher then picks what it needs by its own
-  position, whichever request a message answers.
+  position, whichever request a message replies to.
 */
 import { SubscribeFlag } from '@cephwire/messages'
 import { publishMap } from '../diagnostics.js'
@@ -10,8 +10,8 @@ import type { MonSubscribeItem } from '@cephwire/messages'
 import type { AnyWatcher, Feed, Update } from './watcher.js'
 
 /**
- * Subscriptions that may be onetime and wait for a later version. With the others, monitors fail an assertion when they
- * drop the subscription (MgrMonitor, MonmapMonitor: check_subs).
+ * Subscriptions for which a onetime request may wait for a future version. For the others, such a request makes
+ * monitors fail an assertion (check_subs in MgrMonitor and MonmapMonitor).
  */
 const ONETIME_AT_ANY_VERSION = /^(osdmap|servicemap|fsmap|fsmap\.user)$/
 
@@ -29,16 +29,16 @@ export class SharedSubscription {
   readonly name: string
   readonly feed: Feed<unknown>
   readonly watchers = new Set<AnyWatcher>()
-  /** The highest version received. */
+  /** The highest version that this subscription has received. */
   #have: bigint | undefined
-  /** The newest update, as long as it is complete in itself and the monitor would report a newer one. */
+  /** The latest self-contained update, for new watchers. Valid only while the monitor would send any newer one. */
   #cached: Update<unknown> | undefined
-  /** The subscription as the monitor has it; undefined if the monitor has none. */
+  /** The subscription as it is registered at the monitor; undefined if there is none. */
   #active: MonSubscribeItem | undefined
-  #answered = false
-  /** Whether the monitor of this session has yet to show that it has reached `#have`. */
+  #hasReply = false
+  /** Whether the current session's monitor has yet to confirm that it has the highest received version. */
   #unconfirmed = false
-  /** A start that overrides those of the watchers until the next update, to detect a cluster reset. */
+  /** Start version that overrides the watchers' positions until the next update, to detect a cluster reset. */
   #probeStart: bigint | undefined
 
   constructor(name: string, feed: Feed<unknown>) {
@@ -55,7 +55,10 @@ export class SharedSubscription {
     if (!watcher.satisfied) this.watchers.add(watcher)
   }
 
-  /** Returns what the monitor has to be sent so that it serves all watchers, if anything, and records it as sent. */
+  /**
+   * Returns the MMonSubscribe item that the watchers now require, and records it as sent. Returns undefined if nothing
+   * has changed.
+   */
   takeRequest(): MonSubscribeItem | undefined {
     if (this.watchers.size === 0) return this.#takeCancellation()
     const needed = this.#needed()
@@ -63,11 +66,14 @@ export class SharedSubscription {
     if (needed.start > (this.#cached?.version ?? 0n) + 1n) this.#cached = undefined
     if (this.#active?.start === needed.start && this.#active.flags === needed.flags) return undefined
     this.#active = needed
-    this.#answered = false
+    this.#hasReply = false
     return needed
   }
 
-  /** The protocol has no unsubscribe: a monitor drops a subscription only after it has answered a onetime request. */
+  /**
+   * Returns the item that cancels the subscription. The protocol has no unsubscribe, so it is turned into a onetime
+   * subscription.
+   */
   #takeCancellation(): MonSubscribeItem | undefined {
     if (PERMANENT.test(this.name)) return undefined
     const active = this.#active
@@ -86,7 +92,7 @@ export class SharedSubscription {
     return { start, flags: onetime ? SubscribeFlag.Onetime : 0 }
   }
 
-  /** Hands an update to all watchers. */
+  /** Passes an update to all watchers of the subscription. */
   deliver(update: Update<unknown>): void {
     if (this.watchers.size > 0) publishMap(this.name, update.version)
     this.#record(update)
@@ -106,9 +112,9 @@ export class SharedSubscription {
     if (version >= (this.#have ?? 0n)) {
       this.#have = update.version
       this.#unconfirmed = false
-      if (this.feed.whole) this.#cached = update
+      if (this.feed.isSnapshot) this.#cached = update
     }
-    this.#answered = true
+    this.#hasReply = true
     this.#probeStart = undefined
     const active = this.#active
     if (active === undefined || active.start > version) return
@@ -116,8 +122,8 @@ export class SharedSubscription {
   }
 
   /** Makes the next takeRequest() repeat the subscription. */
-  resend({ onlyUnanswered = false } = {}): void {
-    if (this.watchers.size > 0 && !(onlyUnanswered && this.#answered)) this.#active = undefined
+  resend({ onlyWithoutReply = false } = {}): void {
+    if (this.watchers.size > 0 && !(onlyWithoutReply && this.#hasReply)) this.#active = undefined
   }
 
   sessionEnded(): void {
@@ -127,16 +133,22 @@ export class SharedSubscription {
     this.#unconfirmed = this.#have !== undefined && this.name !== 'monmap'
   }
 
-  // Cluster reset detection: see Core.#lookForReset.
+  // Cluster reset detection: see Core.#detectReset.
 
-  /** Requests the last known version again, which every monitor that has it answers. Returns false if there is no need. */
+  /**
+   * Prepares a request for the last known version, to which any monitor that has it replies. Returns false if no probe
+   * is needed.
+   */
   probeLastVersion(): boolean {
     this.#unconfirmed &&= this.#active?.flags === 0 && [...this.watchers].some(({ begun }) => begun)
     if (this.#unconfirmed) this.#probeStart = this.#have
     return this.#unconfirmed
   }
 
-  /** Requests the newest version if the monitor has not confirmed the last known one, or if `force` is set. */
+  /**
+   * Prepares a request for the latest version if the monitor has not confirmed the last known version, or if `force` is
+   * set.
+   */
   probeNewestVersion({ force }: { readonly force: boolean }): void {
     if (this.#unconfirmed || force) this.#probeStart = 0n
   }

@@ -20,11 +20,11 @@ type MainSession = Pick<SessionKeeper, 'state' | 'send'>
 
 export interface SubscriptionsInit {
   readonly clock: Clock
-  /** Minimum time between two renewals of the subscriptions. */
+  /** Minimum interval between two renewals of the subscriptions. */
   readonly minRenewalMs: number
   readonly dedicatedSessions: DedicatedSessions
-  /** Called when `unheard` has grown. */
-  readonly onUnheard?: () => void
+  /** Called when a watcher is added to `awaitingReply`. */
+  readonly onAwaitingReply?: () => void
 }
 
 /** A watcher that waits for a barrier before it joins a shared subscription. */
@@ -33,20 +33,22 @@ interface Joiner {
   readonly feed: Feed<unknown>
 }
 
-/** Opens watchers, and keeps the monitor's subscriptions in line with them. */
+/** Creates watchers, and keeps the subscriptions at the monitor in sync with them. */
 export class Subscriptions {
   readonly #session: MainSession
   readonly #init: SubscriptionsInit
   readonly #renewal: SubscriptionRenewal
   readonly #shared = new Map<string, SharedSubscription>()
   readonly #dedicated = new Map<AnyWatcher, DedicatedSubscription>()
-  /** Watchers by the barrier that they wait for, in the order of the barriers. */
+  /** Watchers grouped by the barrier that they wait for, oldest barrier first. */
   #barriers: Joiner[][] = []
-  /** Watchers whose barrier is sent with the next session. */
+  /** Watchers whose barrier will be sent on the next session. */
   #deferred: Joiner[] = []
-  readonly #unheard = new Set<AnyWatcher>()
+  readonly #awaitingReply = new Set<AnyWatcher>()
   #resets = 0
-  /** Several subscriptions may each detect the same cluster reset. */
+  /**
+   * Whether a cluster reset was already handled in this session, since several subscriptions may detect the same reset.
+   */
   #resetSinceLastSession = false
   #ended = false
 
@@ -62,9 +64,9 @@ export class Subscriptions {
     return [...shared, ...this.#dedicated.keys()].map(({ name }) => name)
   }
 
-  /** Watchers whose subscription has never been answered, perhaps because the client lacks the caps. */
-  get unheard(): ReadonlySet<Pick<AnyWatcher, 'name' | 'end'>> {
-    return this.#unheard
+  /** Watchers whose subscription has never received a reply, possibly because the client lacks the caps. */
+  get awaitingReply(): ReadonlySet<Pick<AnyWatcher, 'name' | 'end'>> {
+    return this.#awaitingReply
   }
 
   /** Number of cluster resets that were detected. */
@@ -93,7 +95,7 @@ export class Subscriptions {
       ended: () => this.#remove(watcher),
       incomplete: () => this.#attach({ watcher, feed })
     })
-    // The client follows the monmap itself, so a watcher starts with `client.monmap`.
+    // The client tracks the monmap itself, so a monmap watcher starts with `client.monmap`.
     const needsBarrier = !feed.dedicated && watcher.wanted === 0n && this.#shared.has(name) && name !== 'monmap'
     if (signal?.aborted === true) watcher.abort(signal.reason)
     else if (this.#ended) watcher.end()
@@ -111,7 +113,7 @@ export class Subscriptions {
   #dedicate(watcher: AnyWatcher, feed: Feed<unknown>): void {
     this.#dedicated.get(watcher)?.close()
     const subscription = new DedicatedSubscription(watcher, feed, this.#init.dedicatedSessions, this.#init.clock, {
-      heard: () => this.#unheard.delete(watcher),
+      replied: () => this.#awaitingReply.delete(watcher),
       satisfied: () => this.#remove(watcher),
       detectedReset: () => {
         this.#clusterWasReset(subscription)
@@ -119,7 +121,7 @@ export class Subscriptions {
       }
     })
     this.#dedicated.set(watcher, subscription)
-    if (needsSecondCap(watcher.name)) this.#addUnheard(watcher)
+    if (needsSecondCap(watcher.name)) this.#awaitReply(watcher)
   }
 
   #share(watcher: AnyWatcher, feed: Feed<unknown>): void {
@@ -127,37 +129,41 @@ export class Subscriptions {
     const subscription = this.#shared.get(name) ?? new SharedSubscription(name, feed)
     this.#shared.set(name, subscription)
     subscription.add(watcher)
-    if (needsCaps(name) && subscription.have === undefined && !watcher.begun) this.#addUnheard(watcher)
+    if (needsCaps(name) && subscription.have === undefined && !watcher.begun) this.#awaitReply(watcher)
     this.#sync()
   }
 
   /**
-   * Delays watchers that want the newest version of a subscription that was in use before them: its cached update, and those
-   * in flight, may be outdated. The barrier is an MMonGetMap, which monitors answer in order and without caps.
+   * Delays watchers that want the latest version of a subscription that is already in use, because its cached update
+   * and those in flight may be stale. The barrier is an MMonGetMap, to which monitors reply in order and without
+   * requiring caps.
    */
   #attachAfterBarrier(joiners: Joiner[]): void {
     if (this.#session.send(encodeMessage(monGetMap, {}))) this.#barriers.push(joiners)
     else this.#deferred = [...this.#deferred.filter(({ watcher }) => !watcher.done), ...joiners]
   }
 
-  /** Takes a monmap as the reply to the oldest barrier. */
+  /** Treats a received monmap as the reply to the oldest barrier, and attaches the watchers behind that barrier. */
   monMapReceived(): void {
     for (const joiner of this.#barriers.shift() ?? []) this.#attach(joiner)
   }
 
-  #addUnheard(watcher: AnyWatcher): void {
-    this.#unheard.add(watcher)
-    this.#init.onUnheard?.()
+  #awaitReply(watcher: AnyWatcher): void {
+    this.#awaitingReply.add(watcher)
+    this.#init.onAwaitingReply?.()
   }
 
   #remove(watcher: AnyWatcher): void {
-    this.#unheard.delete(watcher)
+    this.#awaitingReply.delete(watcher)
     this.#dedicated.get(watcher)?.close()
     this.#dedicated.delete(watcher)
     if (this.#shared.get(watcher.name)?.watchers.delete(watcher) === true) this.#sync()
   }
 
-  /** Sends the monitor the difference between what the watchers need and what it has. */
+  /**
+   * Sends an MMonSubscribe for each subscription whose watchers need something other than what the monitor has
+   * registered.
+   */
   #sync(): void {
     if (this.#session.state !== 'have_session' || this.#ended) return
     const what = new Map<string, MonSubscribeItem>()
@@ -171,9 +177,8 @@ export class Subscriptions {
   }
 
   /**
-   * Takes a message of the main session.
-   *
-   * @returns whether a watcher subscribes to it
+   * Routes a message of the main session to the matching shared subscriptions.
+   * @returns whether the message had a watcher
    * @throws CodecError
    */
   handle(message: Message): boolean {
@@ -188,7 +193,7 @@ export class Subscriptions {
     return watched
   }
 
-  /** Takes an update that is decoded already. */
+  /** Delivers an already decoded update to the shared subscription with the given name. */
   offer(name: string, update: Update<unknown>): void {
     const subscription = this.#shared.get(name)
     if (subscription === undefined) return
@@ -196,12 +201,12 @@ export class Subscriptions {
       subscription.reset()
       this.#clusterWasReset(subscription)
     }
-    for (const watcher of subscription.watchers) this.#unheard.delete(watcher)
+    for (const watcher of subscription.watchers) this.#awaitingReply.delete(watcher)
     subscription.deliver(update)
     this.#sync()
   }
 
-  /** Takes an MMonSubscribeAck: see SubscriptionRenewal. */
+  /** Handles an MMonSubscribeAck. Returns false if none was expected. */
   acknowledged(message: Message): boolean {
     return this.#renewal.acknowledged(message)
   }
@@ -223,7 +228,10 @@ export class Subscriptions {
     }
   }
 
-  /** A request for the newest version has to come second, or the watchers with a position would skip versions. */
+  /**
+   * Defers watchers that want the latest version. If they subscribed first, watchers with a position would skip
+   * versions.
+   */
   #deferNewcomers({ watchers, feed }: SharedSubscription): void {
     const newcomers = [...watchers].filter(({ wanted }) => wanted === 0n)
     if (newcomers.length === watchers.size) return
@@ -233,18 +241,18 @@ export class Subscriptions {
     }
   }
 
-  /** Repeats what has had no reply, after the monitor has lost a message. */
-  syncUnanswered(): void {
-    this.#resend({ onlyUnanswered: true })
+  /** Resends the subscriptions and barriers that have had no reply, after the monitor has dropped a message. */
+  resendUnacknowledged(): void {
+    this.#resend({ onlyWithoutReply: true })
     if (this.#barriers.length > 0) this.#attachAfterBarrier(this.#barriers.splice(0).flat())
   }
 
-  #resend(options?: { readonly onlyUnanswered: boolean }): void {
+  #resend(options?: { readonly onlyWithoutReply: boolean }): void {
     for (const subscription of this.#shared.values()) subscription.resend(options)
     this.#sync()
   }
 
-  /** Ends all watchers without an error, and those that are opened later. */
+  /** Ends all current and future watchers without an error. */
   end(): void {
     this.#ended = true
     const joiners = [...this.#barriers.splice(0).flat(), ...this.#deferred.splice(0)].map(({ watcher }) => watcher)
@@ -252,17 +260,23 @@ export class Subscriptions {
     for (const watcher of [...joiners, ...shared, ...this.#dedicated.keys()]) watcher.end()
   }
 
-  // Cluster reset detection: see Core.#lookForReset.
+  // Cluster reset detection: see Core.#detectReset.
 
-  /** Requests the last known version of each subscription that is silent in this session. Returns whether there is one. */
-  repeatSilent(): boolean {
+  /**
+   * Requests the last known version of each subscription without an update in this session. Returns whether there is
+   * any.
+   */
+  probeLastVersions(): boolean {
     const silent = [...this.#shared.values()].filter(subscription => subscription.probeLastVersion())
     this.#sync()
     return silent.length > 0
   }
 
-  /** Requests the newest version of the silent subscriptions and of `others`. A lower one means a cluster reset. */
-  doubtSilent(...others: readonly string[]): void {
+  /**
+   * Requests the latest version of the unconfirmed subscriptions and of `others`. A lower version indicates a cluster
+   * reset.
+   */
+  probeNewestVersions(...others: readonly string[]): void {
     for (const [name, subscription] of this.#shared) subscription.probeNewestVersion({ force: others.includes(name) })
     this.#sync()
   }
@@ -272,7 +286,7 @@ export class Subscriptions {
     if (this.#resetSinceLastSession) return
     this.#resetSinceLastSession = true
     this.#resets++
-    // Updates without a version are sent anew in each session. MonMapKeeper checks the monmap.
+    // Unversioned updates are resent in each session anyway. MonMapKeeper checks the monmap.
     const versioned = [...this.#shared.values()].filter(({ name, have }) => have !== undefined && name !== 'monmap')
     for (const subscription of [...versioned, ...this.#dedicated.values()]) {
       if (subscription !== detector) subscription.reset()

@@ -6,8 +6,8 @@ try {
   try {
     await mon.command({ prefix: 'config-key get', key: 'app/settings' })
   } catch (error) {
-    if (error instanceof MonCommandError && error.code === 'ENOENT') console.log('not there:', error.status)
-    else if (error instanceof MonTimeoutError) console.log('repeat it?', error.retryable, error.hint)
+    if (error instanceof MonCommandError && error.code === 'ENOENT') console.log('not found:', error.status)
+    else if (error instanceof MonTimeoutError) console.log('safe to retry?', error.retryable, error.hint)
     else throw error
   } finally {
     await mon.close()

@@ -1,7 +1,7 @@
 import { connect } from '@cephwire/mon-client'
 
 const mon = await connect()
-const signal = AbortSignal.timeout(10_000) // without a signal it goes on for ever
+const signal = AbortSignal.timeout(10_000) // without a signal the iterators run until the client closes
 
 async function health(): Promise<void> {
   for await (const { health, changed } of mon.watch.health({ signal })) {
@@ -11,7 +11,7 @@ async function health(): Promise<void> {
 
 async function settings(): Promise<void> {
   for await (const { incremental, data } of mon.watch.kv('app/', { signal })) {
-    console.log(incremental ? 'changed:' : 'all there is:', [...data.keys()])
+    console.log(incremental ? 'changed:' : 'all keys:', [...data.keys()])
   }
 }
 
@@ -21,7 +21,7 @@ async function osds(): Promise<void> {
 
 async function log(): Promise<void> {
   for await (const { stamp, channel, msg, lost } of mon.watch.log('warn', { signal })) {
-    if (lost > 0) console.log(`${lost} lines came faster than they were read`)
+    if (lost > 0) console.log(`${lost} unread entries were dropped`)
     console.log(new Date(stamp.sec * 1000).toISOString(), channel, msg)
   }
 }

@@ -1,0 +1,41 @@
+import type { Clock } from '@cephwire/messenger'
+import type { Calls } from './calls.js'
+import type { ResolvedConfig } from './config/resolve-config.js'
+import type { Requests } from './requests/requests.js'
+import type { TimeoutExplainer } from './requests/timeout-cause.js'
+import type { SessionKeeper } from './session/keeper.js'
+import type { MonSessionInit } from './session/mon-connection.js'
+import type { MonMapKeeper } from './session/monmap.js'
+import type { TicketRenewal } from './session/tickets.js'
+import type { CapsCheck } from './watch/caps.js'
+import type { Subscriptions } from './watch/subscriptions.js'
+
+/**
+ * The services of a client that its operations may use. `Core` implements them, and each module picks the members that it
+ * needs. The session lifecycle (open, dispatch, close) is not among them: only `Core` drives it.
+ */
+export interface ClientContext {
+  readonly config: ResolvedConfig
+  readonly clock: Clock
+  /** Settings shared by all connections of the client: credentials, connection mode, nonce and limits. */
+  readonly sessionInit: MonSessionInit
+  readonly calls: Pick<Calls, 'run'>
+  readonly monmaps: Pick<MonMapKeeper, 'monmap' | 'addresses' | 'find'>
+  readonly keeper: Pick<SessionKeeper, 'session' | 'monitor' | 'globalId' | 'tickets' | 'hasTickets' | 'send'>
+  readonly requests: Pick<
+    Requests,
+    'run' | 'release' | 'withTimeout' | 'keepProcessAlive' | 'fork' | 'closing' | 'throwIfClosed'
+  >
+  readonly explainer: TimeoutExplainer
+  readonly subscriptions: Pick<Subscriptions, 'open' | 'have' | 'resets'>
+  readonly capsCheck: Pick<CapsCheck, 'checkNow'>
+  readonly tickets: Pick<TicketRenewal, 'demand'>
+  /** The service that the client has registered with the manager; undefined once the service is closed. */
+  service: { close(): Promise<void> } | undefined
+  /**
+   * Waits until the options from the monitors' config database have taken effect.
+   *
+   * @throws the signal's reason
+   */
+  loadMonConfig(signal: AbortSignal): Promise<void>
+}

@@ -1,0 +1,46 @@
+/*
+  The options that each method of MonClient accepts, as tables for checkCall()
+*/
+import { requestOptions, waitOptions } from './call-options.js'
+import { monClientOptionKinds } from './options.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { ConnectToOptions } from './daemons/connection.js'
+import type { BlocklistAddOptions } from './requests/blocklist.js'
+import type { CommandOptions, TellOptions } from './requests/command.js'
+import type { GetConfigOptions } from './requests/get-config.js'
+import type { ClusterLogOptions } from './requests/log.js'
+import type { GetOsdMapsOptions } from './requests/osd-maps.js'
+import type { StatfsOptions } from './requests/stats.js'
+
+export { requestOptions, waitOptions }
+export const signalOption = { signal: 'signal' } as const
+export const commandOptions = { ...requestOptions, input: 'any' } as const satisfies OptionKinds<CommandOptions>
+export const tellOptions = { ...commandOptions, waitForAnswer: 'boolean' } as const satisfies OptionKinds<TellOptions>
+export const statfsOptions = { ...requestOptions, pool: 'any' } as const satisfies OptionKinds<StatfsOptions>
+export const osdMapsOptions = {
+  ...waitOptions,
+  kind: ['maps', 'incrementals', 'both']
+} as const satisfies OptionKinds<GetOsdMapsOptions>
+export const logOptions = {
+  ...waitOptions,
+  level: ['debug', 'info', 'sec', 'warn', 'error'],
+  channel: 'string'
+} as const satisfies OptionKinds<ClusterLogOptions>
+export const blocklistOptions = {
+  ...waitOptions,
+  expire: 'number',
+  range: 'boolean'
+} as const satisfies OptionKinds<BlocklistAddOptions>
+export const connectToOptions = {
+  ...waitOptions,
+  limits: monClientOptionKinds.limits,
+  keepalive: monClientOptionKinds.keepalive,
+  osdmap: 'object',
+  background: 'boolean'
+} as const satisfies OptionKinds<ConnectToOptions>
+export const getConfigOptions = {
+  ...waitOptions,
+  entity: 'string',
+  host: 'string',
+  deviceClass: 'string'
+} as const satisfies OptionKinds<GetConfigOptions>

@@ -1,0 +1,106 @@
+import { decodeFront, encodeMessage, ping } from '@cephwire/messages'
+import { MonClientClosedError, MonSessionError } from '../errors.js'
+import { explainTimeout, isInQuorum } from './timeout-cause.js'
+import type { Clock, Message } from '@cephwire/messenger'
+import type { SessionKeeper } from '../session/keeper.js'
+import type { ProbeResult, MonStatus, RequestFacts, TimeoutCause, TimeoutExplainer } from './timeout-cause.js'
+
+type ProbeSession = Pick<SessionKeeper, 'send' | 'monitor' | 'attempts'>
+
+/** Dependencies of a MonitorProbe. */
+interface MonitorProbeInit {
+  readonly clock: Pick<Clock, 'now'>
+  /** Pings every monitor, each on a separate connection. */
+  readonly pingAll: (timeout: number, signal: AbortSignal) => readonly Promise<unknown>[]
+}
+
+/** Timeout for the reply to a probe. */
+const PROBE_TIMEOUT_MS = 1000
+/** Minimum interval between probes. Requests whose deadlines are closer together share one probe. */
+const MIN_PROBE_INTERVAL_MS = 500
+/** Time for which the result of a probe stays valid. */
+const RESULT_TTL_MS = 2 * PROBE_TIMEOUT_MS
+
+/**
+ * Diagnoses timeouts. Shortly before a request's deadline it pings the session's monitor for its status, which needs
+ * neither caps nor a quorum. Without a session it pings all monitors.
+ */
+export class MonitorProbe implements TimeoutExplainer {
+  readonly #session: ProbeSession
+  readonly #init: MonitorProbeInit
+  #status: MonStatus | undefined
+  /** Whether the monitor of the current session has been pinged. */
+  #pingedSession = false
+  #probedAt = -Infinity
+  /** Clock time of the last status reply from the session's monitor. */
+  #seenAt = -Infinity
+  #pinging: AbortController | undefined
+
+  constructor(session: ProbeSession, init: MonitorProbeInit) {
+    this.#session = session
+    this.#init = init
+  }
+
+  /** Returns the most likely cause of a request's timeout, or undefined if there is no evidence. */
+  explain(facts: RequestFacts): TimeoutCause | undefined {
+    const { monitor, attempts } = this.#session
+    return explainTimeout(facts, { monitor, attempts, probeResult: this.probeResult })
+  }
+
+  /** Result of the latest probe; undefined if there is no recent one. */
+  get probeResult(): ProbeResult | undefined {
+    if (!this.#pingedSession && this.#status === undefined) return undefined
+    if (this.#init.clock.now() - this.#probedAt > RESULT_TTL_MS) return undefined
+    return { status: this.#status }
+  }
+
+  /**
+   * Discards the probe result of the ended session, unless it shows a lost quorum, which may be why the session ended.
+   */
+  sessionEnded(): void {
+    this.#pingedSession = false
+    if (this.#status !== undefined && isInQuorum(this.#status)) this.#status = undefined
+  }
+
+  /** Aborts the pings in flight when the client shuts down. */
+  end(): void {
+    this.#pinging?.abort(new MonClientClosedError())
+  }
+
+  probe(): void {
+    const now = this.#init.clock.now()
+    if (now - this.#probedAt <= MIN_PROBE_INTERVAL_MS) return
+    this.#probedAt = now
+    this.#pingedSession = this.#session.send(encodeMessage(ping, { text: '' }))
+    // Keep a recent status for deadlines that expire before the next reply.
+    if (!this.#pingedSession || now - this.#seenAt > PROBE_TIMEOUT_MS) this.#status = undefined
+    if (!this.#pingedSession) void this.#pingAll()
+  }
+
+  /** Records the monitor's reply to a probe. Returns false if the message is not such a reply. */
+  handle(message: Message): boolean {
+    if (message.type !== ping.type || !this.#pingedSession) return false
+    this.#status = statusOf(JSON.parse(decodeFront(ping, message).text))
+    this.#seenAt = this.#init.clock.now()
+    return true
+  }
+
+  /** Records a ping reply. The status of a monitor in the quorum takes precedence over any other. */
+  #record(reply: unknown): void {
+    if (this.#status === undefined || !isInQuorum(this.#status)) this.#status = statusOf(reply)
+  }
+
+  async #pingAll(): Promise<void> {
+    this.#pinging?.abort(new MonSessionError('Superseded by a newer probe'))
+    this.#pinging = new AbortController()
+    const replies = this.#init.pingAll(PROBE_TIMEOUT_MS, this.#pinging.signal)
+    await Promise.all(replies.map(reply => reply.then(reply => this.#record(reply)).catch(() => undefined)))
+  }
+}
+
+function statusOf(reply: unknown): MonStatus {
+  const { mon_status: status } = reply as {
+    readonly mon_status?: { readonly name?: unknown; readonly state?: unknown }
+  }
+  return { name: String(status?.name), state: String(status?.state) }
+}

@@ -1,0 +1,147 @@
+import { isError } from '@cephwire/codec'
+import { FsidMismatchError, MonSessionError, seemsWithoutQuorum } from '../errors.js'
+import { PACKETS_LOST, isHalfAuthenticated, isAuthRejection } from '../session/hunt.js'
+import type { MonHuntAttempt } from '../errors.js'
+import type { TimeoutHints, TimeoutReason } from './request.js'
+
+/** The details of a timed-out request that help to explain the timeout. */
+export interface RequestFacts {
+  readonly operation: string
+  readonly hints: TimeoutHints
+  /** Number of times that the request was sent. */
+  readonly attempts: number
+}
+
+/** The name and state that a monitor reports in `mon_status`. */
+export interface MonStatus {
+  readonly name: string
+  /** Monitor state, such as `probing` or `electing`. A `leader` or `peon` is in the quorum. */
+  readonly state: string
+}
+
+/** Result of pinging the monitors shortly before a timeout. */
+export interface ProbeResult {
+  /** Status of the session's monitor, or of any monitor if there is no session; undefined if no monitor has replied. */
+  readonly status: MonStatus | undefined
+}
+
+const IN_QUORUM: readonly string[] = ['leader', 'peon']
+
+/** Returns whether a monitor's state is `leader` or `peon`. */
+export function isInQuorum({ state }: MonStatus): boolean {
+  return IN_QUORUM.includes(state)
+}
+
+/** The most likely cause of a timeout. */
+export interface TimeoutCause {
+  readonly reason: TimeoutReason
+  /** Human-readable explanation of `reason`. */
+  readonly hint: string
+  /** The underlying error, if there is one. */
+  readonly cause?: Error
+}
+
+/** Diagnoses why a request has received no reply. */
+export interface TimeoutExplainer {
+  /** Starts collecting evidence. Called shortly before a request's deadline. */
+  probe(): void
+  /** Returns the most likely cause of a request's timeout, or undefined if there is no evidence. */
+  explain(facts: RequestFacts): TimeoutCause | undefined
+}
+
+/** The state of the client's session at the time of a timeout. */
+export interface SessionState {
+  /** Name of the session's monitor; undefined while there is no session. */
+  readonly monitor: string | undefined
+  /** The failed connection attempts of the current hunt. */
+  readonly attempts: readonly MonHuntAttempt[]
+  /** Result of the probe that preceded the timeout, if any. */
+  readonly probeResult: ProbeResult | undefined
+}
+
+/** Returns the most likely cause of a request's timeout, or undefined if there is no evidence. */
+export function explainTimeout(
+  request: RequestFacts,
+  { monitor, attempts, probeResult }: SessionState
+): TimeoutCause | undefined {
+  if (monitor === undefined) return explainHunt(attempts, probeResult, { wasSent: request.attempts > 0 })
+  return (
+    (probeResult === undefined ? undefined : explainMonitor(monitor, probeResult)) ??
+    explainRequest(request, probeResult, monitor)
+  )
+}
+
+function explainHunt(
+  attempts: readonly MonHuntAttempt[],
+  probeResult: ProbeResult | undefined,
+  { wasSent }: { readonly wasSent: boolean }
+): TimeoutCause {
+  const other = attempts.find(({ error }) => error instanceof FsidMismatchError)
+  if (other !== undefined) return { reason: 'wrong-fsid', hint: `${other.addr}: ${(other.error as Error).message}` }
+  const refusal = refusalOf(attempts)
+  if (refusal !== undefined) {
+    return { reason: 'refused', hint: `${refusal.addr}: ${refusal.error.message}`, cause: refusal.error }
+  }
+  const noQuorum = explainStatus(probeResult?.status)
+  if (noQuorum !== undefined) return noQuorum
+  const cut = attempts.findLast(({ error }) => error instanceof MonSessionError && isHalfAuthenticated(error.phase))
+  if (cut !== undefined) {
+    return { reason: 'packets-lost', hint: `${cut.addr} stalls in the middle of its replies: perhaps ${PACKETS_LOST}` }
+  }
+  const closed = attempts.findLast(({ error }) => seemsWithoutQuorum(error))
+  if (closed !== undefined) {
+    return {
+      reason: 'no-quorum',
+      hint: `the monitors have no quorum: ${closed.addr} accepts connections but does not authenticate clients`
+    }
+  }
+  const last = attempts.at(-1)
+  const why = last !== undefined && isError(last.error) ? `: ${last.addr}: ${last.error.message}` : ''
+  return wasSent
+    ? { reason: 'session-lost', hint: `its session was lost, and no monitor accepts a new one${why}` }
+    : { reason: 'no-session', hint: `no monitor accepts a session${why}` }
+}
+
+/** Returns a monitor whose latest attempt failed because it rejected the key. */
+function refusalOf(attempts: readonly MonHuntAttempt[]): { readonly addr: string; readonly error: Error } | undefined {
+  const last = new Map(attempts.map(({ addr, error }) => [addr, error]))
+  for (const [addr, error] of last) if (isAuthRejection(error)) return { addr, error }
+  return undefined
+}
+
+function explainStatus(status: MonStatus | undefined): TimeoutCause | undefined {
+  if (status === undefined || isInQuorum(status)) return undefined
+  return { reason: 'no-quorum', hint: `the monitors have no quorum: mon.${status.name} is ${status.state}` }
+}
+
+function explainMonitor(monitor: string, { status }: ProbeResult): TimeoutCause | undefined {
+  if (status === undefined) {
+    const hint = `mon.${monitor} keeps the connection open but does not reply to a ping either: it hangs, or ${PACKETS_LOST}`
+    return { reason: 'stalled', hint }
+  }
+  return explainStatus(status)
+}
+
+function explainRequest(
+  { hints }: RequestFacts,
+  probeResult: ProbeResult | undefined,
+  monitor: string
+): TimeoutCause | undefined {
+  if (hints.unknownName !== undefined) {
+    const { name, known } = hints.unknownName
+    return { reason: 'unknown-name', hint: `monitors do not recognize ${name}, valid names are ${known.join(', ')}` }
+  }
+  if (hints.caps !== undefined) {
+    const otherwise = hints.otherwise === undefined ? '' : `, or ${hints.otherwise}`
+    return {
+      reason: 'caps',
+      hint: `monitors do not reply to a client without the caps "${hints.caps}"${otherwise}`
+    }
+  }
+  if (hints.otherwise !== undefined) return { reason: 'slow', hint: hints.otherwise }
+  if (probeResult === undefined) return undefined
+  return {
+    reason: 'slow',
+    hint: `mon.${monitor} is in the quorum and replies to a ping: the request may need more time`
+  }
+}
