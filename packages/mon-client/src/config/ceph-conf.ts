@@ -1,42 +1,42 @@
 import { ConfScanner } from './conf-scanner.js'
 
-/** One `key = value`. */
+/** A `key = value` line of ceph.conf. */
 interface ConfLine {
-  /** Without quotes, backslashes and surrounding space; metavariables as they are. */
+  /** The value, unquoted, unescaped and trimmed. Metavariables are not expanded. */
   readonly value: string
-  /** From 1. */
+  /** Line number, starting at 1. */
   readonly line: number
 }
 
-type Section = Map<string, ConfLine & { readonly dashed: boolean }>
+type Section = Map<string, ConfLine & { readonly hasDashes: boolean }>
 
-/** A line, and where it was found. */
+/** A ceph.conf line together with the name of its section. */
 interface ConfValue extends ConfLine {
   readonly section: string
 }
 
 /**
- * The option's name as Ceph has it: words joined by `_`.
+ * Returns the canonical form of an option name, with words joined by `_`.
  *
- * Ceph itself joins words at spaces only when it reads a file, and at dashes only on the command line; here all three
- * are equal everywhere.
+ * Ceph accepts spaces only in files and dashes only on the command line. This client treats spaces, dashes and
+ * underscores alike everywhere.
  */
 export function normalizeOptionName(name: string): string {
-  // Names in this package are normal already, and each is looked up in several places.
-  if (NORMAL.test(name)) return name
+  // Fast path: names in this package are already canonical, and each is looked up several times.
+  if (CANONICAL_NAME.test(name)) return name
   return joinWords(name).replaceAll('-', '_')
 }
 
-const NORMAL = /^[a-z0-9_]+$/
+const CANONICAL_NAME = /^[a-z0-9_]+$/
 
 function joinWords(name: string): string {
-  if (NORMAL.test(name)) return name
+  if (CANONICAL_NAME.test(name)) return name
   return name.trim().replaceAll(/\s+/g, '_')
 }
 
 /** A parsed ceph.conf. */
 export class CephConf {
-  /** The file's name, for messages. */
+  /** Path of the file, for error messages. */
   readonly file: string
   readonly #sections = new Map<string, Section>()
 
@@ -44,25 +44,25 @@ export class CephConf {
     this.file = file
   }
 
-  /** Names of the sections, in the order of the file. */
+  /** Section names, in file order. */
   get sections(): readonly string[] {
     return [...this.#sections.keys()]
   }
 
-  /** For the parser: a section may come again, then it goes on. */
+  /** Returns a section for the parser to fill, creating it if needed. Repeated section headers are merged. */
   section(name: string): Section {
     const section = this.#sections.get(name) ?? (new Map() as Section)
     this.#sections.set(name, section)
     return section
   }
 
-  /** The raw value of an option in one section. */
+  /** Returns the unexpanded value of an option in the given section. */
   get(section: string, option: string): ConfLine | undefined {
     const found = this.lookup([section], option)
     return found && { value: found.value, line: found.line }
   }
 
-  /** The raw value in the first of the sections that has it. */
+  /** Returns the unexpanded value of an option from the first of `sections` that sets it. */
   lookup(sections: readonly string[], option: string): ConfValue | undefined {
     const name = normalizeOptionName(option)
     for (const section of sections) {
@@ -73,49 +73,49 @@ export class CephConf {
   }
 }
 
-/** The sections that hold for an entity, the strongest first: `client.admin`, `client`, `global`. */
+/** Returns the ceph.conf sections that apply to an entity, most specific first: `client.admin`, `client`, `global`. */
 export function sectionsOf(entity: string): readonly string[] {
   return [entity, entity.slice(0, entity.indexOf('.')), 'global']
 }
 
 /**
- * Reads the text of a ceph.conf as Ceph does; beyond that, a byte order mark, blank lines with spaces before the first
- * section and a missing end of the last line are accepted. No directive opens another file.
+ * Parses the text of a ceph.conf with Ceph's grammar. Also accepts a byte order mark, whitespace-only lines before the
+ * first section and a missing final newline. Include directives are not supported.
  *
- * @param file for messages
- * @throws ConfigError with file and line
+ * @param file path for error messages
+ * @throws ConfigError with the file and line of a syntax error
  */
 export function parseCephConf(text: string, file: string): CephConf {
   const conf = new CephConf(file)
   const scanner = new ConfScanner(text.startsWith('\ufeff') ? text.slice(1) : text, file)
   const nul = scanner.text.indexOf('\0')
   if (nul !== -1) scanner.fail('NUL byte: this is not a configuration file', nul)
-  scanner.emptyLines()
-  if (scanner.ended()) return conf
+  scanner.skipEmptyLines()
+  if (scanner.atEnd()) return conf
   if (scanner.peek() !== '[') {
     const start = scanner.pos
     keyValue(scanner, conf.section('global'))
-    if (!scanner.ended()) scanner.fail('Expected a section such as [global] before the first option', start)
+    if (!scanner.atEnd()) scanner.fail('Expected a section such as [global] before the first option', start)
   }
-  while (!scanner.ended()) {
-    const section = conf.section(heading(scanner))
-    while (!scanner.ended() && scanner.peek() !== '[') keyValue(scanner, section)
+  while (!scanner.atEnd()) {
+    const section = conf.section(sectionHeader(scanner))
+    while (!scanner.atEnd() && scanner.peek() !== '[') keyValue(scanner, section)
   }
   return conf
 }
 
-function heading(scanner: ConfScanner): string {
+function sectionHeader(scanner: ConfScanner): string {
   const start = scanner.pos
   scanner.pos++
   let name = ''
   for (;;) {
-    scanner.skip()
+    scanner.skipIgnored()
     if (scanner.peek() === ']') break
-    const char = scanner.textChar()
-    if (char === undefined) scanner.fail('Section heading without its closing bracket', start)
+    const char = scanner.readChar()
+    if (char === undefined) scanner.fail('Section header is missing its closing bracket', start)
     name += char
   }
-  if (name === '') scanner.fail('Section heading without a name', start)
+  if (name === '') scanner.fail('Section header has no name', start)
   scanner.pos++
   endOfLine(scanner)
   return name
@@ -124,44 +124,44 @@ function heading(scanner: ConfScanner): string {
 function keyValue(scanner: ConfScanner, section: Section): void {
   const start = scanner.pos
   const line = scanner.line()
-  scanner.blanks()
+  scanner.skipBlanks()
   const name = key(scanner)
-  scanner.skip()
-  scanner.blanks()
-  scanner.skip()
+  scanner.skipIgnored()
+  scanner.skipBlanks()
+  scanner.skipIgnored()
   if (name === '' || scanner.peek() !== '=') {
     const indented = scanner.text.slice(start).trimStart().startsWith('[')
-    scanner.fail(indented ? 'A section heading must not be indented' : 'Expected "key = value" or "[section]"', start)
+    scanner.fail(indented ? 'A section header must not be indented' : 'Expected "key = value" or "[section]"', start)
   }
   scanner.pos++
-  scanner.skip()
-  scanner.blanks()
-  scanner.skip()
+  scanner.skipIgnored()
+  scanner.skipBlanks()
+  scanner.skipIgnored()
   const value = scanner.peek() === '"' || scanner.peek() === "'" ? quoted(scanner) : unquoted(scanner)
   endOfLine(scanner)
   put(section, name, value.trim(), line)
 }
 
-/** The last line of a name wins. */
+/** Stores an option in a section. If the option is repeated, the last line wins. */
 function put(section: Section, name: string, value: string, line: number): void {
   const option = normalizeOptionName(name)
-  // Ceph would not see a name with dashes. So that must not hide one which Ceph sees.
-  const dashed = option !== joinWords(name)
-  if (!dashed || section.get(option)?.dashed !== false) section.set(option, { value, line, dashed })
+  // Ceph ignores a name with dashes, so such a line must not override a line that Ceph does read.
+  const hasDashes = option !== joinWords(name)
+  if (!hasDashes || section.get(option)?.hasDashes !== false) section.set(option, { value, line, hasDashes })
 }
 
-/** The text of a key as it stands there: words with single or more spaces between them. */
+/** Reads an option name verbatim, including any spaces between its words. */
 function key(scanner: ConfScanner): string {
-  scanner.skip()
+  scanner.skipIgnored()
   const start = scanner.pos
-  scanner.plain()
+  scanner.readPlain()
   let end = scanner.pos
   for (;;) {
-    scanner.skip()
+    scanner.skipIgnored()
     const char = scanner.peek()
     if (char === '=' || char === '[') break
-    if (char === ' ') scanner.blanks()
-    else if (scanner.textChar() === undefined) break
+    if (char === ' ') scanner.skipBlanks()
+    else if (scanner.readChar() === undefined) break
     else end = scanner.pos
   }
   scanner.pos = end
@@ -174,8 +174,8 @@ function quoted(scanner: ConfScanner): string {
   scanner.pos++
   let value = ''
   while (scanner.peek() !== quote) {
-    const char = scanner.textChar()
-    if (char === undefined) scanner.fail('Quote without its end: inside quotes, # and ; need a backslash', start)
+    const char = scanner.readChar()
+    if (char === undefined) scanner.fail('Unterminated quote: inside quotes, escape # and ; with a backslash', start)
     value += char
   }
   scanner.pos++
@@ -183,17 +183,17 @@ function quoted(scanner: ConfScanner): string {
 }
 
 function unquoted(scanner: ConfScanner): string {
-  let value = scanner.plain()
+  let value = scanner.readPlain()
   for (;;) {
-    scanner.skip()
-    const char = scanner.textChar()
+    scanner.skipIgnored()
+    const char = scanner.readChar()
     if (char === undefined) return value
     value += char
-    if (char !== ' ') value += scanner.plain()
+    if (char !== ' ') value += scanner.readPlain()
   }
 }
 
 function endOfLine(scanner: ConfScanner): void {
-  if (!scanner.emptyLine() && !scanner.ended()) scanner.fail('Unexpected text before the end of the line')
-  scanner.emptyLines()
+  if (!scanner.skipEmptyLine() && !scanner.atEnd()) scanner.fail('Unexpected text before the end of the line')
+  scanner.skipEmptyLines()
 }

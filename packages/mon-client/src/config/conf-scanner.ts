@@ -1,22 +1,22 @@
 /*
-  The text of ceph.conf                      src/common/ConfUtils.cc
+  Grammar of ceph.conf                        src/common/ConfUtils.cc
 
     file     = *( blank-line | section )     or a single line of "key = value", which belongs to [global]
     section  = "[" name "]" rest *( key "=" value rest )
     value    = '"' text '"' | "'" text "'" | text
     rest     = end of line, and any lines without content
 
-  A backslash takes the special meaning from what follows; before the end of a line it joins the next line. A comment
-  begins at any `#` or `;` that no backslash precedes, even inside quotes, where it is therefore an error.
+  A backslash escapes the next character; at the end of a line it continues the line. Any unescaped `#` or `;` starts a
+  comment, even inside quotes, where it is therefore a syntax error.
 */
 import { ConfigError } from '../errors.js'
 
-/** A cursor over the text: what is a comment, a blank, an end of line. */
+/** Scanner for ceph.conf text. Recognizes comments, blanks, line continuations and line endings. */
 export class ConfScanner {
   readonly text: string
   readonly file: string
   pos = 0
-  /** End of the run of blanks that was looked at last: a long run is not walked again from each of its blanks. */
+  /** Cached end of the last run of blanks, so that a long run is not rescanned from each of its positions. */
   #blanksEnd = 0
   #line = 1
   #lineCounted = 0
@@ -26,7 +26,7 @@ export class ConfScanner {
     this.file = file
   }
 
-  ended(): boolean {
+  atEnd(): boolean {
     return this.pos >= this.text.length
   }
 
@@ -34,7 +34,7 @@ export class ConfScanner {
     return this.text[this.pos]
   }
 
-  /** The line of the cursor, or of a place before it that is asked for in order; from 1. */
+  /** Returns the 1-based line number of an offset, by default the cursor. Offsets must be passed in ascending order. */
   line(pos = this.pos): number {
     for (; this.#lineCounted < pos; this.#lineCounted += this.eolLength(this.#lineCounted) || 1) {
       if (this.eolLength(this.#lineCounted) > 0) this.#line++
@@ -48,7 +48,7 @@ export class ConfScanner {
     throw new ConfigError(message, { file: this.file, line: this.line(pos), column: pos - start + 1 })
   }
 
-  /** Length of the end of line at a place: LF, CR or CR LF; 0 where there is none. */
+  /** Returns the length of the line ending (LF, CR or CRLF) at an offset, or 0 if there is no line ending. */
   eolLength(pos: number): number {
     const char = this.text[pos]
     if (char === '\n') return 1
@@ -56,33 +56,36 @@ export class ConfScanner {
     return this.text[pos + 1] === '\n' ? 2 : 1
   }
 
-  /** Passes joined lines, and comments with the blanks before them. */
-  skip(): void {
+  /** Skips line continuations and comments, including the blanks before a comment. */
+  skipIgnored(): void {
     for (;;) {
       const joined = this.peek() === '\\' ? this.eolLength(this.pos + 1) : 0
       const end = this.#endOfBlanks()
       if (joined > 0) this.pos += 1 + joined
       else if (isCommentStart(this.text[end])) {
         this.pos = end
-        while (!this.ended() && this.eolLength(this.pos) === 0) this.pos++
+        while (!this.atEnd() && this.eolLength(this.pos) === 0) this.pos++
       } else return
     }
   }
 
-  blanks(): void {
+  skipBlanks(): void {
     this.pos = this.#endOfBlanks()
   }
 
-  /** Takes characters without a special meaning, as many as there are. Most names and values have no others. */
-  plain(): string {
+  /** Consumes the longest run of characters that have no special meaning. Fast path for most names and values. */
+  readPlain(): string {
     PLAIN.lastIndex = this.pos
     const text = PLAIN.exec(this.text)![0]
     this.pos += text.length
     return text
   }
 
-  /** Takes one character of a name or value, without its backslash; undefined, and no step, at a comment or line end. */
-  textChar(): string | undefined {
+  /**
+   * Consumes and unescapes one character of a name or value. Returns undefined, without advancing, at a comment or line
+   * ending.
+   */
+  readChar(): string | undefined {
     const char = this.peek()
     if (char === undefined || isCommentStart(char) || this.eolLength(this.pos) > 0) return undefined
     const next = this.text[this.pos + 1]
@@ -91,13 +94,13 @@ export class ConfScanner {
     return escapes ? next : char
   }
 
-  /** Whether the cursor stood before the end of a line without content (or of the text), which it has passed. */
-  emptyLine(): boolean {
+  /** Skips the rest of the line if it contains only blanks or a comment. Returns whether the cursor advanced. */
+  skipEmptyLine(): boolean {
     const start = this.pos
-    this.skip()
-    this.blanks()
+    this.skipIgnored()
+    this.skipBlanks()
     const length = this.eolLength(this.pos)
-    if (length === 0 && !this.ended()) {
+    if (length === 0 && !this.atEnd()) {
       this.pos = start
       return false
     }
@@ -105,8 +108,8 @@ export class ConfScanner {
     return this.pos > start
   }
 
-  emptyLines(): void {
-    while (this.emptyLine());
+  skipEmptyLines(): void {
+    while (this.skipEmptyLine());
   }
 
   #endOfBlanks(): number {

@@ -1,42 +1,43 @@
 import { formatAuthEntity, Keyring, KeyringError, parseAuthEntity, parseKey } from '@cephwire/auth'
 import { ConfigError } from '../errors.js'
-import { didNotOpen, isMissing, readSmallFile } from './files.js'
+import { isInaccessible, isMissing, readSmallFile } from './files.js'
 import { readInlineKey } from './key-source.js'
-import { refuseMisplacedKey } from './values.js'
+import { rejectMisplacedKey } from './values.js'
 import type { AuthEntity, CryptoKey } from '@cephwire/auth'
 import type { AuthMethod, ResolvedConfig } from './resolve-config.js'
 
 const MAX_KEYRING_BYTES = 1024 * 1024
 const MAX_KEYFILE_BYTES = 64 * 1024
 
-/** Who authenticates and how. */
+/** The client's entity name, secret key and permitted authentication methods. */
 export interface Credentials {
   readonly entity: AuthEntity
-  /** Absent when only `none` is left. */
+  /** The cephx secret key. Undefined if `none` is the only authentication method. */
   readonly key: CryptoKey | undefined
-  /** In order of preference; `cephx` only with a key. */
+  /** Authentication methods in order of preference. Includes `cephx` only if there is a key. */
   readonly methods: readonly AuthMethod[]
   /**
-   * Looks for another key when monitors refuse this one.
+   * Reloads the key after the monitors have rejected it.
    *
-   * @param now by the clock, in milliseconds
-   * @returns whether `key` is another now
+   * @param rejected the key that the monitors rejected
+   * @param now current time of the client's clock, in milliseconds
+   * @returns whether `key` now differs from the rejected key
    */
-  renew?(refused: CryptoKey | undefined, now: number): Promise<boolean>
+  renew?(rejected: CryptoKey | undefined, now: number): Promise<boolean>
 }
 
-/** Milliseconds from one reading of a key that is refused to the next (docs/limits.md). */
-const REREAD_PAUSE = 1000
+/** Minimum interval between two reloads of a rejected key (docs/limits.md). */
+const RELOAD_INTERVAL_MS = 1000
 
 /**
- * A key that is read again when monitors refuse it, and not before: somebody may have changed it in the cluster and in its
- * file. What cannot be read, or is the same, changes nothing.
+ * Credentials that reload the key when the monitors reject it, because it may have been rotated in the cluster and in
+ * its file. If the file is unreadable or the key is unchanged, the current key is kept.
  */
 export class RenewedCredentials implements Credentials {
   readonly #read: () => Promise<Credentials>
   #credentials: Credentials
-  #reading: Promise<boolean> | undefined
-  #readAt = -Infinity
+  #pendingReload: Promise<boolean> | undefined
+  #reloadedAt = -Infinity
 
   constructor(credentials: Credentials, read: () => Promise<Credentials>) {
     this.#credentials = credentials
@@ -55,23 +56,23 @@ export class RenewedCredentials implements Credentials {
     return this.#credentials.methods
   }
 
-  /** Attempts side by side share one reading. */
-  async renew(refused: CryptoKey | undefined, now: number): Promise<boolean> {
-    if (this.key !== refused) return true
-    if (this.#reading === undefined) {
-      if (now - this.#readAt < REREAD_PAUSE) return false
-      this.#readAt = now
-      this.#reading = this.#reread().finally(() => (this.#reading = undefined))
+  /** Reloads the key after a rejection. Concurrent connection attempts share one reload. */
+  async renew(rejected: CryptoKey | undefined, now: number): Promise<boolean> {
+    if (this.key !== rejected) return true
+    if (this.#pendingReload === undefined) {
+      if (now - this.#reloadedAt < RELOAD_INTERVAL_MS) return false
+      this.#reloadedAt = now
+      this.#pendingReload = this.#reload().finally(() => (this.#pendingReload = undefined))
     }
-    return this.#reading
+    return this.#pendingReload
   }
 
-  async #reread(): Promise<boolean> {
+  async #reload(): Promise<boolean> {
     let credentials: Credentials
     try {
       credentials = await this.#read()
     } catch {
-      // It may be half written. What is wrong for the caller is that the key is refused.
+      // The file may be partially written. The error to report to the caller is the rejected key.
       return false
     }
     const { key } = credentials
@@ -82,12 +83,13 @@ export class RenewedCredentials implements Credentials {
 }
 
 /**
- * Reads the key from where the configuration says.
+ * Loads the key from the configured keyring, keyfile or inline value.
  *
- * Without a key the method `none` is taken only where the configuration names it: an attempt that proves nothing is no
- * silent substitute for a keyring that was forgotten.
+ * If no keyring exists, falls back to the authentication method `none` only if the configuration lists it explicitly. A
+ * forgotten keyring must not silently lead to an unauthenticated connection.
  *
- * @throws KeyringError naming file and line; ConfigError for a file that cannot be read
+ * @throws KeyringError with the file and line of a syntax error
+ * @throws ConfigError if a file cannot be read
  */
 export function loadCredentials(config: CredentialsConfig): Promise<Credentials> {
   return new Promise(resolve => resolve(readCredentials(config)))
@@ -95,57 +97,60 @@ export function loadCredentials(config: CredentialsConfig): Promise<Credentials>
 
 type CredentialsConfig = Pick<ResolvedConfig, 'entity' | 'keySource' | 'authMethods' | 'sources'>
 
-/** Like {@link loadCredentials}, on the spot. */
+/** Loads the key like {@link loadCredentials}, but synchronously. */
 export function readCredentials(config: CredentialsConfig): Credentials {
   const entity = parseAuthEntity(config.entity.name)
-  const noneIsWanted = config.authMethods.includes('none') && config.sources['authMethods'] !== 'default'
+  const allowsNone = config.authMethods.includes('none') && config.sources['authMethods'] !== 'default'
   if (!config.authMethods.includes('cephx')) return { entity, key: undefined, methods: ['none'] }
   try {
-    return { entity, key: loadKey(config, entity), methods: noneIsWanted ? config.authMethods : ['cephx'] }
+    return { entity, key: loadKey(config, entity), methods: allowsNone ? config.authMethods : ['cephx'] }
   } catch (error) {
-    if (noneIsWanted && isNoKey(error)) return { entity, key: undefined, methods: ['none'] }
+    if (allowsNone && isNoKeyringError(error)) return { entity, key: undefined, methods: ['none'] }
     throw error
   }
 }
 
 class NoKeyringError extends KeyringError {}
 
-const isNoKey = (error: unknown): boolean => error instanceof NoKeyringError
+const isNoKeyringError = (error: unknown): boolean => error instanceof NoKeyringError
 
 function loadKey({ keySource }: Pick<ResolvedConfig, 'keySource'>, entity: AuthEntity): CryptoKey {
   switch (keySource.kind) {
     case 'key':
       return parseKey(readInlineKey(keySource))
     case 'keyfile': {
-      refuseMisplacedKey('keyfile', keySource.path, 'keySource')
-      const bytes = readSmallFile(keySource.path, { what: 'keyfile', maxBytes: MAX_KEYFILE_BYTES })
-      return erasing(bytes, bytes => parseKey(bytes, { file: keySource.path }))
+      rejectMisplacedKey('keyfile', keySource.path, 'keySource')
+      const bytes = readSmallFile(keySource.path, { kind: 'keyfile', maxBytes: MAX_KEYFILE_BYTES })
+      return useAndZero(bytes, bytes => parseKey(bytes, { file: keySource.path }))
     }
     case 'keyring':
-      return keyOfKeyrings(keySource.paths, entity)
+      return keyFromKeyrings(keySource.paths, entity)
   }
 }
 
-/** As Ceph does, the first file that opens is the keyring, whatever it holds: ceph_resolve_file_search() */
-function keyOfKeyrings(paths: readonly string[], entity: AuthEntity): CryptoKey {
-  let refused: ConfigError | undefined
+/**
+ * Returns the entity's key from the first keyring that can be opened, whatever it contains, like
+ * ceph_resolve_file_search().
+ */
+function keyFromKeyrings(paths: readonly string[], entity: AuthEntity): CryptoKey {
+  let accessError: ConfigError | undefined
   for (const file of paths) {
-    refuseMisplacedKey('keyring', file, 'keySource')
+    rejectMisplacedKey('keyring', file, 'keySource')
     try {
-      const bytes = readSmallFile(file, { what: 'keyring', maxBytes: MAX_KEYRING_BYTES })
-      return erasing(bytes, bytes => Keyring.parse(bytes, { file }).require(entity))
+      const bytes = readSmallFile(file, { kind: 'keyring', maxBytes: MAX_KEYRING_BYTES })
+      return useAndZero(bytes, bytes => Keyring.parse(bytes, { file }).require(entity))
     } catch (error) {
-      if (!(error instanceof ConfigError && didNotOpen(error))) throw error
-      if (!isMissing(error)) refused ??= error
+      if (!(error instanceof ConfigError && isInaccessible(error))) throw error
+      if (!isMissing(error)) accessError ??= error
     }
   }
-  if (refused !== undefined) throw refused
+  if (accessError !== undefined) throw accessError
   throw new NoKeyringError(
-    `No keyring for ${formatAuthEntity(entity)}, looked for ${paths.join(', ')}: give its path, or the key`
+    `No keyring for ${formatAuthEntity(entity)}, looked for ${paths.join(', ')}: specify a keyring path or a key`
   )
 }
 
-function erasing<T>(bytes: Uint8Array, use: (bytes: Uint8Array) => T): T {
+function useAndZero<T>(bytes: Uint8Array, use: (bytes: Uint8Array) => T): T {
   try {
     return use(bytes)
   } finally {

@@ -2,21 +2,23 @@ import { isUtf8 } from 'node:buffer'
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
 import { ConfigError } from '../errors.js'
 import { parseCephConf } from './ceph-conf.js'
-import { expandMeta, refuseMisplacedKey } from './values.js'
+import { expandMeta, rejectMisplacedKey } from './values.js'
 import type { CephConf } from './ceph-conf.js'
 import type { MetaVariables } from './values.js'
 
-/** Where Ceph looks for its configuration: CEPH_CONF_FILE_DEFAULT, without the paths of daemons. The first file counts. */
+/**
+ * Default search path for ceph.conf: CEPH_CONF_FILE_DEFAULT without the daemon paths. The first existing file is used.
+ */
 export const DEFAULT_CONF_PATHS = '/etc/ceph/$cluster.conf,$home/.ceph/$cluster.conf,$cluster.conf'
 
 export interface ConfSearch {
-  /** Undefined when none exists and none was asked for. */
+  /** The parsed ceph.conf. Undefined if no path was specified and no default file exists. */
   readonly conf: CephConf | undefined
-  /** The files that were looked for, up to the one that was found. */
+  /** Paths that were tried, up to and including the file that was found. */
   readonly tried: readonly string[]
 }
 
-/** A list of files as Ceph splits it: their names may have spaces. */
+/** Splits a list of paths at commas and semicolons, as Ceph does. Paths may contain spaces. */
 export const splitPaths = (text: string): readonly string[] =>
   text
     .split(/[;,]/)
@@ -24,17 +26,17 @@ export const splitPaths = (text: string): readonly string[] =>
     .filter(path => path !== '')
 
 /**
- * Reads the first file that exists.
+ * Reads the first ceph.conf that exists in a search path.
  *
- * @param paths with commas or semicolons between them
- * @param asked who asked for these paths, for the message; undefined for the default paths, which need not exist
- * @throws ConfigError if a file cannot be read, or if none of the paths that were asked for exists
+ * @param paths paths separated by commas or semicolons
+ * @param source origin of `paths`, for error messages; undefined for the default paths, which need not exist
+ * @throws ConfigError if a file cannot be read, or if none of the explicitly specified paths exists
  */
-export function findCephConf(paths: string, asked: string | undefined, meta: MetaVariables): ConfSearch {
+export function findCephConf(paths: string, source: string | undefined, meta: MetaVariables): ConfSearch {
   const tried: string[] = []
   for (const path of splitPaths(paths)) {
     const file = expandMeta(path, meta)
-    refuseMisplacedKey('conf', file, asked ?? 'default')
+    rejectMisplacedKey('conf', file, source ?? 'default')
     tried.push(file)
     try {
       return { conf: readCephConf(file), tried }
@@ -42,28 +44,31 @@ export function findCephConf(paths: string, asked: string | undefined, meta: Met
       if (!isMissing(error)) throw error
     }
   }
-  if (asked === undefined) return { conf: undefined, tried }
-  throw new ConfigError(`No such configuration file: ${tried.join(', ')} (given by ${asked})`, {
-    ...(tried.length === 1 ? { file: tried[0]! } : {})
-  })
+  if (source === undefined) return { conf: undefined, tried }
+  throw new ConfigError(
+    `No such configuration file: ${tried.join(', ')} (given by ${source})`,
+    tried.length === 1 ? { file: tried[0]! } : {}
+  )
 }
 
-/** `zone1` of `/etc/ceph/zone1.conf`; undefined for a file that is not named so. */
+/**
+ * Returns the cluster name implied by a path: `zone1` for `/etc/ceph/zone1.conf`. Undefined without the `.conf` suffix.
+ */
 export function clusterNameOf(path: string): string | undefined {
   return /(?:^|[\\/])([^\\/]+)\.conf$/.exec(path)?.[1]
 }
 
-/** Bytes of a ceph.conf; a longer one is refused (docs/limits.md). */
+/** Maximum size of a ceph.conf in bytes (docs/limits.md). */
 export const MAX_CONF_BYTES = 1024 * 1024
 
 /**
- * Reads and parses a ceph.conf. A character device such as /dev/null counts as an empty file, as in Ceph.
+ * Reads and parses a ceph.conf. A character device such as /dev/null is treated as an empty file, as in Ceph.
  *
- * @throws ConfigError with the file, and the line where there is one; its `cause` has the `code` of Node, ENOENT for a
- * file that does not exist
+ * @throws ConfigError with the path and, for a syntax error, the line. For an I/O error, `cause` is Node's system
+ *   error, such as ENOENT.
  */
 export function readCephConf(path: string): CephConf {
-  const bytes = readSmallFile(path, { what: 'configuration file', maxBytes: MAX_CONF_BYTES })
+  const bytes = readSmallFile(path, { kind: 'configuration file', maxBytes: MAX_CONF_BYTES })
   return parseCephConf(decode(bytes, path), path)
 }
 
@@ -72,26 +77,26 @@ function decode(bytes: Uint8Array, path: string): string {
   if (isUtf8(text)) return text.toString()
   const lines = text.toString('latin1').split('\n')
   const bad = lines.findIndex(line => !isUtf8(Buffer.from(line, 'latin1')))
-  throw new ConfigError('Not UTF-8', { file: path, line: bad + 1 })
+  throw new ConfigError('Invalid UTF-8', { file: path, line: bad + 1 })
 }
 
-/** Opens without waiting for the other end of a FIFO; Windows has no such flag, and no FIFO. */
+/** Flags for open(2). O_NONBLOCK avoids blocking on a FIFO; Windows has neither the flag nor FIFOs. */
 const OPEN_FLAGS = constants.O_RDONLY | ((constants as { O_NONBLOCK?: number }).O_NONBLOCK ?? 0)
 
 interface SmallFileOptions {
-  /** For messages: `keyring`. */
-  readonly what: string
-  /** A larger file is refused. */
+  /** Kind of file, for error messages, such as `keyring`. */
+  readonly kind: string
+  /** Maximum file size in bytes. A larger file is rejected. */
   readonly maxBytes: number
 }
 
 /**
- * The bytes of a file that a person wrote: never waits, never reads more than `maxBytes`. A character device such as
- * /dev/null counts as an empty file, as in Ceph.
+ * Reads a configuration or key file of at most `maxBytes`, without blocking on a FIFO. A character device such as
+ * /dev/null is treated as an empty file, as in Ceph.
  *
- * It reads on the spot, which takes microseconds. Node's thread pool takes longer to start than the file takes to read.
+ * The read is synchronous: it takes microseconds, less than starting Node's thread pool.
  *
- * @throws ConfigError with the file; its `cause` has the `code` of Node, ENOENT for a file that does not exist
+ * @throws ConfigError with the path. For an I/O error, `cause` is Node's system error, such as ENOENT.
  */
 export function readSmallFile(path: string, options: SmallFileOptions): Uint8Array {
   let file: number | undefined
@@ -100,28 +105,29 @@ export function readSmallFile(path: string, options: SmallFileOptions): Uint8Arr
     return readAll(file, path, options)
   } catch (error) {
     if (error instanceof ConfigError) throw error
-    throw new ConfigError(`Cannot read the ${options.what}: ${reason(error)}`, { file: path, cause: error })
+    throw new ConfigError(`Cannot read the ${options.kind}: ${reason(error)}`, { file: path, cause: error })
   } finally {
     if (file !== undefined) closeSync(file)
   }
 }
 
-function readAll(file: number, path: string, { what, maxBytes }: SmallFileOptions): Uint8Array {
+function readAll(file: number, path: string, { kind, maxBytes }: SmallFileOptions): Uint8Array {
   const stats = fstatSync(file)
   if (stats.isCharacterDevice()) return new Uint8Array(0)
-  if (stats.isDirectory()) throw new ConfigError(`The ${what} is a directory`, { file: path })
-  if (!stats.isFile()) throw new ConfigError(`The ${what} is not a regular file`, { file: path })
-  // The size from stat is not enough: the file may grow, and files of /proc have the size 0.
-  // With a buffer of its own: V8 would copy a small array on its heap, and the caller could not erase the copies.
+  if (stats.isDirectory()) throw new ConfigError(`The ${kind} is a directory`, { file: path })
+  if (!stats.isFile()) throw new ConfigError(`The ${kind} is not a regular file`, { file: path })
+  // The size from stat is only a hint: the file may grow, and files in /proc report size 0.
+  // The explicit ArrayBuffer keeps the bytes off the V8 heap, where the GC would leave copies that the caller cannot
+  // zero.
   let bytes = new Uint8Array(new ArrayBuffer(Math.min(stats.size, maxBytes) + 1))
   let length = 0
   for (;;) {
-    const room = bytes.length - length
-    const bytesRead = readSync(file, bytes, length, room, null)
+    const capacity = bytes.length - length
+    const bytesRead = readSync(file, bytes, length, capacity, null)
     length += bytesRead
-    if (length > maxBytes) throw new ConfigError(`The ${what} is larger than ${maxBytes} bytes`, { file: path })
-    // Less than was asked for is the end of a file on a disk, but not of one in /proc.
-    if (bytesRead === 0 || (bytesRead < room && stats.size > 0)) return bytes.subarray(0, length)
+    if (length > maxBytes) throw new ConfigError(`The ${kind} is larger than ${maxBytes} bytes`, { file: path })
+    // A short read means EOF for a file on disk, but not for a file in /proc.
+    if (bytesRead === 0 || (bytesRead < capacity && stats.size > 0)) return bytes.subarray(0, length)
     if (length === bytes.length) {
       const larger = new Uint8Array(Math.min(bytes.length * 2, maxBytes + 1))
       larger.set(bytes)
@@ -144,12 +150,12 @@ function reason(error: unknown): string {
   return reasons[code] ?? code
 }
 
-/** Whether a file was not read because it does not exist. */
+/** Returns whether an error was caused by a file that does not exist (ENOENT). */
 export function isMissing(error: unknown): boolean {
   return error instanceof ConfigError && (error.cause as NodeJS.ErrnoException | undefined)?.code === 'ENOENT'
 }
 
-/** Whether a file is missing or out of this user's reach. */
-export function didNotOpen({ cause }: ConfigError): boolean {
+/** Returns whether an error was caused by a file that is missing or inaccessible to this user. */
+export function isInaccessible({ cause }: ConfigError): boolean {
   return Object.hasOwn(reasons, (cause as NodeJS.ErrnoException | undefined)?.code ?? '')
 }

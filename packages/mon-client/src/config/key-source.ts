@@ -2,16 +2,19 @@ import { ConfigError } from '../errors.js'
 
 /** The location of the client's key. It never contains the key. */
 export type KeySource =
-  /** The key was given as text. Only `loadCredentials()` can read it, from this very object. */
+  /** An inline key. Only `loadCredentials()` can read the key, and only from this object, not from a copy. */
   | { readonly kind: 'key' }
   | { readonly kind: 'keyfile'; readonly path: string }
-  /** The first file that opens is the keyring. */
+  /** A keyring search path. The first file that can be opened is used. */
   | { readonly kind: 'keyring'; readonly paths: readonly string[] }
 
-/** Keys are kept outside their sources, because `util.inspect()` can show non-enumerable properties and getters. */
+/**
+ * Inline keys, stored outside their `KeySource` because `util.inspect()` can show non-enumerable properties and
+ * getters.
+ */
 const inlineKeys = new WeakMap<KeySource, string>()
 
-/** Returns the source of a key that was given as text. */
+/** Returns a `KeySource` for a key that was passed as a string. */
 export function inlineKey(key: string): KeySource {
   const source = { kind: 'key' } as const
   inlineKeys.set(source, key)
@@ -19,9 +22,9 @@ export function inlineKey(key: string): KeySource {
 }
 
 /**
- * Returns the text that was given to {@link inlineKey}.
+ * Returns the key that was passed to {@link inlineKey}.
  *
- * @throws ConfigError for a copy of the source
+ * @throws ConfigError if `source` is a copy of the original object
  */
 export function readInlineKey(source: KeySource): string {
   const key = inlineKeys.get(source)

@@ -6,66 +6,69 @@ import type { MonClientSettings } from './settings.js'
 type Options = ReadonlyMap<string, string>
 type Settings = Record<string, unknown>
 
-/** What takes effect in a client that runs: src/common/options/global.yaml.in has flags for it. */
-const runtime = ['commandTimeout', 'clientMsMode'] as const satisfies readonly (keyof MonClientSettings)[]
+/** Settings that can change at runtime, according to the option flags in Ceph's src/common/options/global.yaml.in. */
+const runtimeSettings = ['commandTimeout', 'clientMsMode'] as const satisfies readonly (keyof MonClientSettings)[]
 const runtimeGroups = ['hunting', 'keepalive'] as const satisfies readonly (keyof MonClientSettings)[]
 
 /**
- * The configuration of a client that runs. Options of the monitors' configuration database take the place of defaults; the
- * caller's options, CEPH_ARGS and ceph.conf are stronger.
+ * Live configuration of a running client. Values from the monitors' configuration database override the defaults; the
+ * caller's options, CEPH_ARGS and ceph.conf override both.
  *
- * The parts of a client hold `config` and its groups, and read a value when they need it. So a change needs no listeners.
+ * `config` and its nested groups are updated in place. Components read each value when they need it, so no change
+ * listeners are required.
  */
 export class MonConfig implements WatchBuffer<Options, never> {
   readonly config: ResolvedConfig
-  readonly #own: ResolvedConfig
-  /** Nobody reads what was put here. */
+  readonly #local: ResolvedConfig
+  /** Always false: updates are applied immediately, so this buffer never has a waiting reader. */
   readonly waiting = false
-  /** Whether the options of the database have been applied, or the client does not use them. */
+  /** Whether the configuration database has been applied. True from the start with `no_mon_config`. */
   isLoaded: boolean
 
-  /** @param own what the client was started with */
-  constructor(own: ResolvedConfig) {
-    this.#own = own
-    this.isLoaded = !own.monConfig
-    const { hunting, keepalive, sources } = own
-    this.config = { ...own, hunting: { ...hunting }, keepalive: { ...keepalive }, sources: { ...sources } }
+  /** @param local the locally resolved configuration that the client was started with */
+  constructor(local: ResolvedConfig) {
+    this.#local = local
+    this.isLoaded = !local.monConfig
+    const { hunting, keepalive, sources } = local
+    this.config = { ...local, hunting: { ...hunting }, keepalive: { ...keepalive }, sources: { ...sources } }
   }
 
-  /** Takes all options that the database has for this client: without an option, its default holds again. */
+  /**
+   * Applies the full set of options from the configuration database. An option that is absent reverts to its default.
+   */
   put({ value: options }: Update<Options>): boolean {
     this.isLoaded = true
     const { settings, sources } = resolveSettings(
       {},
-      { parsed: (option, _, parse) => parsedOf(options, option, parse) }
+      { parsed: (option, _, parse) => parseOption(options, option, parse) }
     )
-    this.#choose('', runtime, [this.config, this.#own, settings], sources)
+    this.#merge('', runtimeSettings, [this.config, this.#local, settings], sources)
     // ms_mode does not weaken `ms_client_mode = secure`, wherever that is set.
-    if (settings.clientMsMode === 'secure' && this.#own.clientMsModeOption === 'ms_mode') {
+    if (settings.clientMsMode === 'secure' && this.#local.clientMsModeOption === 'ms_mode') {
       Object.assign(this.config, { clientMsMode: 'secure', clientMsModeOption: 'ms_client_mode' })
       Object.assign(this.config.sources, { clientMsMode: MON })
-    } else Object.assign(this.config, { clientMsModeOption: this.#own.clientMsModeOption })
+    } else Object.assign(this.config, { clientMsModeOption: this.#local.clientMsModeOption })
     for (const group of runtimeGroups) {
-      const names = Object.keys(this.#own[group])
-      this.#choose(`${group}.`, names, [this.config[group], this.#own[group], settings[group]], sources)
+      const names = Object.keys(this.#local[group])
+      this.#merge(`${group}.`, names, [this.config[group], this.#local[group], settings[group]], sources)
     }
     return true
   }
 
-  #choose(
+  #merge(
     prefix: string,
     names: readonly string[],
-    [config, own, database]: readonly [config: object, own: object, database: object],
+    [config, local, database]: readonly [config: object, local: object, database: object],
     sources: Readonly<Record<string, string>>
   ): void {
     for (const name of names) {
       const path = prefix + name
-      const source = this.#own.sources[path]
-      // What has no source is no option of Ceph.
+      const source = this.#local.sources[path]
+      // A setting without a source has no corresponding Ceph option.
       if (source === undefined) continue
-      const chosen = source === 'default' && sources[path] === MON
-      ;(config as Settings)[name] = ((chosen ? database : own) as Settings)[name]
-      ;(this.config.sources as Settings)[path] = chosen ? MON : source
+      const usesDatabase = source === 'default' && sources[path] === MON
+      ;(config as Settings)[name] = ((usesDatabase ? database : local) as Settings)[name]
+      ;(this.config.sources as Settings)[path] = usesDatabase ? MON : source
     }
   }
 
@@ -74,12 +77,12 @@ export class MonConfig implements WatchBuffer<Options, never> {
   }
 }
 
-/** As in Ceph, a value that makes no sense is as good as none. */
-function parsedOf<T>(
+/** Parses an option from the configuration database. As in Ceph, an invalid value is treated as unset. */
+function parseOption<T>(
   options: Options,
   option: string,
   parse: (text: string) => T | undefined
-): { value: T; source: string; rank: number } | undefined {
+): { value: T; source: string; precedence: number } | undefined {
   const value = parse(options.get(option) ?? '')
-  return value === undefined ? undefined : { value, source: MON, rank: 0 }
+  return value === undefined ? undefined : { value, source: MON, precedence: 0 }
 }

@@ -1,29 +1,31 @@
 import { formatEntityAddr, isError } from '@cephwire/codec'
-import { within } from '../abort.js'
+import { raceSignal } from '../abort.js'
 import { DnsError } from '../errors.js'
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 
 /*
-  The temporary monmap of a client           src/mon/MonMap.cc, init_with_addrs(), _add_ambiguous_addr()
+  The initial monmap of a client             src/mon/MonMap.cc, init_with_addrs(), _add_ambiguous_addr()
 */
 
-/** Where msgr2 is spoken: CEPH_MON_PORT_IANA */
+/** Default msgr2 port of a monitor (CEPH_MON_PORT_IANA). */
 export const MON_PORT_MSGR2 = 3300
-/** Where msgr1 is spoken: CEPH_MON_PORT_LEGACY */
+/** Default msgr1 port of a monitor (CEPH_MON_PORT_LEGACY). */
 export const MON_PORT_LEGACY = 6789
 
-/** A monitor to try before the first monmap. */
+/** A monitor from the local configuration or DNS, used until the first monmap arrives. */
 export interface NamedMonitor {
-  /** `noname-a`, `noname-a-legacy`, or the name that a `[mon.x]` section or DNS gives. */
+  /**
+   * Monitor name from a `[mon.x]` section or from DNS, or a provisional name such as `noname-a` or `noname-a-legacy`.
+   */
   readonly name: string
   readonly addrs: EntityAddrvec
-  /** Of mons with several priorities only the lowest number is tried first; 0 when nothing is said. */
+  /** Hunting priority. Monitors with the lowest value are tried first. Default: 0. */
   readonly priority: number
-  /** How often to choose it among monitors of the same priority; 0 by default. */
+  /** Relative weight for the random choice among monitors of equal priority. Default: 0. */
   readonly weight: number
 }
 
-/** Collects monitors; an address that is there already is not added again. */
+/** Builder for the initial monitor list. Skips duplicate addresses. */
 export class NamedMonitors {
   readonly #monitors: NamedMonitor[] = []
   readonly #seen = new Set<string>()
@@ -32,7 +34,7 @@ export class NamedMonitors {
     return this.#monitors
   }
 
-  /** One monitor whose addresses are complete. */
+  /** Adds a monitor whose addresses all have a type and a port. */
   add(name: string, addrs: EntityAddrvec, priority = 0, weight = 0): void {
     const texts = addrs.map(formatEntityAddr)
     if (texts.every(text => this.#seen.has(text))) return
@@ -41,8 +43,8 @@ export class NamedMonitors {
   }
 
   /**
-   * Adds an address whose type or port may be missing: type `any`, port 0. The usual ports imply the type. With any
-   * other port it becomes two monitors, msgr2 and msgr1, so that both are tried.
+   * Adds a monitor address that may lack its type (`any`) or port (0). Ports 3300 and 6789 imply the type. With any
+   * other port, an untyped address is added twice, as msgr2 and as msgr1, so that both protocols are tried.
    */
   addAmbiguous(name: string, addr: EntityAddr, priority = 0, weight = 0): void {
     const add = (type: 'msgr2' | 'legacy', port: number, suffix: '' | '-legacy'): void =>
@@ -57,56 +59,58 @@ export class NamedMonitors {
   }
 }
 
-/** Ceph's temporary names: `noname-a` to `noname-z`, then `noname-aa` and on. */
+/** Returns Ceph's provisional monitor name for an index: `noname-a` to `noname-z`, then `noname-aa` and so on. */
 export function nonameAt(index: number): string {
   const letter = String.fromCharCode(97 + (index % 26))
   return index < 26 ? `noname-${letter}` : nonameAt(Math.floor(index / 26) - 1) + letter
 }
 
-/** Gives all IPv4 and IPv6 addresses of a name; rejects, or gives none, when there are none. */
+/**
+ * Resolves a host name to all of its IPv4 and IPv6 addresses. For an unknown name, rejects or returns an empty array.
+ */
 export type Lookup = (name: string) => Promise<readonly { readonly address: string }[]>
 
-/** getaddrinfo(3): /etc/hosts, DNS and what else the system is set up for. */
+/** Resolves a host name with getaddrinfo(3), which uses /etc/hosts, DNS and any other configured source. */
 export const systemLookup: Lookup = async name => {
-  // Most configurations name addresses.
+  // Imported lazily: most configurations list IP addresses.
   const { lookup } = await import('node:dns/promises')
   return lookup(name, { all: true, verbatim: true })
 }
 
-/** Either addresses or an error. */
-interface NameAnswer {
+/** Result of a host name lookup: IP addresses or an error. */
+interface LookupResult {
   readonly hosts: readonly string[]
   readonly error?: DnsError
 }
 
-/** Names asked for at a time: getaddrinfo has four threads, and others want them too. */
-const PARALLEL = 4
+/** Maximum number of concurrent DNS lookups. getaddrinfo runs on libuv's shared pool of four threads. */
+const MAX_CONCURRENT_LOOKUPS = 4
 
 /**
- * Looks up every name once.
+ * Resolves host names concurrently, with one lookup per distinct name.
  *
- * @throws the signal's reason when it is aborted; a lookup that is under way is then left to itself
+ * @throws the signal's reason if it is aborted; lookups in flight are abandoned
  */
 export async function resolveNames(
   names: readonly string[],
   lookup: Lookup,
   signal?: AbortSignal
-): Promise<ReadonlyMap<string, NameAnswer>> {
-  const answers = new Map<string, NameAnswer>()
+): Promise<ReadonlyMap<string, LookupResult>> {
+  const results = new Map<string, LookupResult>()
   const queue = [...new Set(names)]
   const work = async (): Promise<void> => {
     for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
-      answers.set(name, await resolveName(name, lookup, signal))
+      results.set(name, await resolveName(name, lookup, signal))
     }
   }
-  await Promise.all(Array.from({ length: Math.min(PARALLEL, queue.length) }, work))
-  // In the order asked for, not in that of the answers.
-  return new Map([...new Set(names)].map(name => [name, answers.get(name)!]))
+  await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_LOOKUPS, queue.length) }, work))
+  // Return the results in input order, not in completion order.
+  return new Map([...new Set(names)].map(name => [name, results.get(name)!]))
 }
 
-async function resolveName(name: string, lookup: Lookup, signal?: AbortSignal): Promise<NameAnswer> {
+async function resolveName(name: string, lookup: Lookup, signal?: AbortSignal): Promise<LookupResult> {
   try {
-    const found = await within(lookup(name), signal)
+    const found = await raceSignal(lookup(name), signal)
     if (found.length > 0) return { hosts: found.map(({ address }) => address) }
     return { hosts: [], error: dnsError(name, undefined) }
   } catch (error) {

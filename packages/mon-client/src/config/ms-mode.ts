@@ -1,5 +1,5 @@
 import { MsMode } from '../options.js'
-import { FILE, splitList } from './values.js'
+import { CONF_PRECEDENCE, splitList } from './values.js'
 import type { ConfigOverride } from './ceph-args.js'
 import type { ConfigValues } from './values.js'
 
@@ -20,10 +20,10 @@ export interface SelectedMode {
   readonly value: MsMode
   readonly option: ModeOption
   readonly source: string
-  readonly rank: number
+  readonly precedence: number
 }
 
-/** Modes of the two groups of daemons. Undefined stands for the default. */
+/** Connection modes for monitors and managers, and for OSDs and MDS daemons. Undefined means the default. */
 interface SelectedModes {
   readonly monitors: SelectedMode | undefined
   readonly osds: SelectedMode | undefined
@@ -31,7 +31,7 @@ interface SelectedModes {
 
 const MODE_OPTIONS: readonly string[] = ['ms_mode', 'ms_mon_client_mode', 'ms_client_mode'] satisfies ModeOption[]
 
-/** Removes the overrides that would replace an explicit `secure` of the same option. */
+/** Drops any override that would downgrade an explicit `secure` connection mode of the same option. */
 export function keepSecure(overrides: readonly ConfigOverride[]): readonly ConfigOverride[] {
   const isSecure = ({ option, value }: ConfigOverride): boolean =>
     MODE_OPTIONS.includes(option) && parseConModes(value) === 'secure'
@@ -60,7 +60,8 @@ export function selectModes(values: Pick<ConfigValues, 'parsed'>): SelectedModes
   const monitors = read('ms_mon_client_mode', list, parseConModes)
   const osds = read('ms_client_mode', list, parseConModes)
   const forOsds = osds?.value === 'secure' ? osds : select(all, osds, monitors)
-  // `legacy` selects the protocol, so the option that chooses among the modes of msgr2 has no say unless it wants encryption.
+  // `legacy` selects msgr1, so ms_mon_client_mode, which chooses among msgr2 modes, is ignored unless it requires
+  // encryption.
   if (all?.value === 'legacy' && isExplicit(all) && !(isExplicit(monitors) && monitors?.value === 'secure')) {
     return { monitors: all, osds: forOsds }
   }
@@ -79,7 +80,7 @@ function select(
   return all?.value === 'secure' ? all : (own ?? all)
 }
 
-const isExplicit = (mode: SelectedMode | undefined): boolean => mode !== undefined && mode.rank > FILE
+const isExplicit = (mode: SelectedMode | undefined): boolean => mode !== undefined && mode.precedence > CONF_PRECEDENCE
 
 const parseMsMode = (text: string): MsMode | undefined => Object.values(MsMode).find(mode => mode === text)
 

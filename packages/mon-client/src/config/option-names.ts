@@ -1,6 +1,6 @@
 import { nearName } from '@cephwire/internal'
 
-/** How an option is given on a command line: a `boolean` option needs no value. */
+/** Command-line syntax of an option: a `boolean` option needs no value, a `valued` option does. */
 export type OptionType = 'boolean' | 'valued'
 
 /** Prefix that sets only the default of an option: `--default-log-to-stderr=false`. */
@@ -9,8 +9,8 @@ export const DEFAULT_PREFIX = 'default_'
 /** Options of this client that Ceph does not list. `ms_mode` is a mount option of the kernel client. */
 const ownOptions: Readonly<Record<string, OptionType>> = { ms_mode: 'valued', no_mon_config: 'boolean' }
 
-/** Frequent options, which are known without loading the table of all names. */
-const frequentOptions: Readonly<Record<string, OptionType>> = {
+/** Common options, which are recognized without loading the full option table. */
+const commonOptions: Readonly<Record<string, OptionType>> = {
   auth_client_required: 'valued',
   client_mount_timeout: 'valued',
   crush_location: 'valued',
@@ -28,7 +28,10 @@ const frequentOptions: Readonly<Record<string, OptionType>> = {
 
 let allOptions: Promise<ReadonlyMap<string, OptionType>> | undefined
 
-/** Returns all options by name: those of the supported Ceph releases, and this client's own. Loads the table once. */
+/**
+ * Returns the types of all options of the supported Ceph releases and of this client, by name. Loads the table lazily,
+ * once.
+ */
 export function loadOptions(): Promise<ReadonlyMap<string, OptionType>> {
   return (allOptions ??= import('./generated/option-names.js').then(({ optionNames }) => {
     const options = new Map(Object.entries(ownOptions))
@@ -45,14 +48,14 @@ export function loadOptions(): Promise<ReadonlyMap<string, OptionType>> {
 /** Returns the type of an option, or undefined if there is no option of this name. */
 export async function optionType(name: string): Promise<OptionType | undefined> {
   if (Object.hasOwn(ownOptions, name)) return ownOptions[name]
-  if (Object.hasOwn(frequentOptions, name)) return frequentOptions[name]
+  if (Object.hasOwn(commonOptions, name)) return commonOptions[name]
   const options = await loadOptions()
   const setsDefault = name.startsWith(DEFAULT_PREFIX) && options.has(name.slice(DEFAULT_PREFIX.length))
   return setsDefault ? 'valued' : options.get(name)
 }
 
-/** Returns the text that says that an option is unknown, with the name that was probably meant. */
+/** Returns the error text for an unknown option, with a "did you mean" suggestion if a similar name exists. */
 export async function unknownOptionText(name: string): Promise<string> {
-  const meant = nearName(name, [...(await loadOptions()).keys()])
-  return meant === undefined ? 'unknown, Ceph has no option of this name' : `unknown, did you mean ${meant}?`
+  const suggestion = nearName(name, [...(await loadOptions()).keys()])
+  return suggestion === undefined ? 'unknown, Ceph has no option of this name' : `unknown, did you mean ${suggestion}?`
 }

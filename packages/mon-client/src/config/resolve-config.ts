@@ -10,7 +10,7 @@ import { optionType, unknownOptionText } from './option-names.js'
 import { clusterNameOf, DEFAULT_CONF_PATHS, findCephConf, splitPaths } from './files.js'
 import { DEFAULT_DNS_SRV_NAME, monitorsOfSections } from './resolve-monitors.js'
 import { resolveSettings } from './settings.js'
-import { ConfigValues, FILE, refuseMisplacedKey, splitList } from './values.js'
+import { ConfigValues, CONF_PRECEDENCE, rejectMisplacedKey, splitList } from './values.js'
 import type { ConfigEntity, Environment, MonClientOptions } from '../options.js'
 import type { ConfigOverride } from './ceph-args.js'
 import type { CephConf } from './ceph-conf.js'
@@ -22,32 +22,34 @@ import type { Variables } from './values.js'
 
 export type AuthMethod = 'cephx' | 'none'
 
-/** All that a client needs to begin. */
+/** Effective client configuration, merged from the options, the environment, ceph.conf and the defaults. */
 export interface ResolvedConfig extends MonClientSettings {
   readonly entity: ConfigEntity
   readonly cluster: string
-  /** The ceph.conf that was read. */
+  /** Path of the ceph.conf that was read, if any. */
   readonly confFile: string | undefined
   readonly keySource: KeySource
   readonly monitorSource: MonitorSource
-  /** The cluster that is expected; undefined for any. */
+  /** Expected cluster fsid. Undefined accepts any cluster. */
   readonly fsid: string | undefined
-  /** In order of preference: auth_client_required. */
+  /** Authentication methods in order of preference (`auth_client_required`). */
   readonly authMethods: readonly AuthMethod[]
-  /** Whether options of the monitors' configuration database take effect: not with no_mon_config. */
+  /** Whether options from the monitors' configuration database are applied. False with `no_mon_config`. */
   readonly monConfig: boolean
-  /** Where each value came from: `{ monHost: '/etc/ceph/ceph.conf:3 [global]', key: 'CEPH_ARGS' }`. */
+  /** Source of each value, by setting: `{ monitors: '/etc/ceph/ceph.conf:3 [global]', key: 'CEPH_ARGS' }`. */
   readonly sources: Readonly<Record<string, string>>
-  /** What is worth telling a person; never a secret. */
+  /** Configuration warnings to show to the user. They never contain a secret. */
   readonly warnings: readonly string[]
 }
 
 /**
- * Brings together options, CEPH_ARGS, the other variables, ceph.conf and defaults; the first of these that says
- * something about an option decides it. Reads ceph.conf, and no other file.
+ * Resolves the client configuration. In order of precedence, values come from the options, CEPH_ARGS, the other
+ * environment variables, ceph.conf and the defaults. Reads no file other than ceph.conf.
  *
- * @param env the environment variables. Default: the option `env`, else `process.env`
- * @throws TypeError or RangeError for an invalid option; ConfigError for an invalid variable or file; the signal's reason
+ * @param env environment variables. Default: `options.env`, otherwise `process.env`
+ * @throws TypeError or RangeError for an invalid option
+ * @throws ConfigError for an invalid environment variable or ceph.conf
+ * @throws the signal's reason if it is aborted
  */
 export async function resolveConfig(options: MonClientOptions = {}, env?: Environment): Promise<ResolvedConfig> {
   verifyOptions(options)
@@ -89,7 +91,7 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
   }
 }
 
-/** Reads a boolean option as Ceph does: `true` in any case, or an integer other than 0. */
+/** Parses a boolean option as Ceph does: `true` (case-insensitive) or a non-zero integer is true. */
 const isTrue = (value = ''): boolean => /^(true|[+-]?0*[1-9]\d*)$/i.test(value)
 
 interface Sourced<T> {
@@ -97,12 +99,12 @@ interface Sourced<T> {
   readonly source: string
 }
 
-/** With the rank of its source. */
-interface Ranked<T> extends Sourced<T> {
-  readonly rank: number
+/** A configuration value with its source and the precedence of that source. */
+interface WithPrecedence<T> extends Sourced<T> {
+  readonly precedence: number
 }
 
-/** The weakest first: the environment, CEPH_ARGS, then options. */
+/** Returns the overrides of ceph.conf in ascending precedence: environment variables, CEPH_ARGS, then options. */
 async function collectOverrides(options: MonClientOptions, env: Environment): Promise<readonly ConfigOverride[]> {
   const overrides: ConfigOverride[] = []
   const add = (option: string, value: string | undefined, source: string): void => {
@@ -127,14 +129,14 @@ async function collectOverrides(options: MonClientOptions, env: Environment): Pr
   add('mon_host', options.monHost, 'options')
   add('fsid', options.fsid, 'options')
   add('ms_mode', options.msMode, 'options')
-  for (const { option, value, source } of overrides) refuseMisplacedKey(option, value, source)
+  for (const { option, value, source } of overrides) rejectMisplacedKey(option, value, source)
   return keepSecure(overrides)
 }
 
-/** Settings that Ceph takes only on a command line, since they select the file and its sections. */
+/** Settings that Ceph accepts only on the command line, because they select the ceph.conf and its sections. */
 const EARLY_OPTIONS: readonly string[] = ['cluster', 'conf', 'id', 'name']
 
-/** An id changes that part of the name alone. */
+/** Resolves the entity name from `--name` and `--id`. An id replaces only the part after the type. */
 function resolveEntity(overrides: readonly ConfigOverride[]): Sourced<ConfigEntity> {
   let entity: Sourced<ConfigEntity> = {
     value: parseConfigEntity(defaultMonClientOptions.name, 'default'),
@@ -161,7 +163,7 @@ function readConf(
     ? { conf: undefined, tried: [] }
     : findCephConf(given?.value ?? DEFAULT_CONF_PATHS, given?.source, meta)
   if (named !== undefined) return { cluster: { value: named.value, source: named.source }, ...search }
-  // As in Ceph, the name of a file given with -c is the cluster's name. That of a file given by CEPH_CONF is not.
+  // As in Ceph, a file passed with -c implies the cluster name, but a file passed in CEPH_CONF does not.
   const file = given === undefined || given.source === 'CEPH_CONF' ? undefined : search.conf?.file
   const ofFile = file === undefined ? undefined : clusterNameOf(file)
   const cluster = ofFile === undefined ? { value: start, source: 'default' } : { value: ofFile, source: file! }
@@ -182,70 +184,83 @@ function metaVariables({ type, id, name }: ConfigEntity, cluster: string, env: E
   return { get: name => (Object.hasOwn(variables, name) ? variables[name]!() : undefined) }
 }
 
-/** The strongest source counts; within one, a key goes before a keyfile, and that before a keyring, as in Ceph. */
-function resolveKey(values: ConfigValues): Ranked<KeySource> {
-  const { option, value, source, rank } = values.strongest('key', 'keyfile', 'keyring') ?? NO_KEYRING
-  if (option === 'key') return { value: inlineKey(value), source, rank }
-  if (option === 'keyfile') return { value: { kind: 'keyfile', path: value }, source, rank }
-  return { value: { kind: 'keyring', paths: splitPaths(value) }, source, rank }
+/**
+ * Selects the key source with the highest precedence. Within one source, `key` wins over `keyfile` and `keyfile` over
+ * `keyring`, as in Ceph.
+ */
+function resolveKey(values: ConfigValues): WithPrecedence<KeySource> {
+  const { option, value, source, precedence } = values.highestPrecedence('key', 'keyfile', 'keyring') ?? NO_KEYRING
+  if (option === 'key') return { value: inlineKey(value), source, precedence }
+  if (option === 'keyfile') return { value: { kind: 'keyfile', path: value }, source, precedence }
+  return { value: { kind: 'keyring', paths: splitPaths(value) }, source, precedence }
 }
 
-const NO_KEYRING = { option: 'keyring', value: '', source: 'default', rank: 0 } as const
+const NO_KEYRING = { option: 'keyring', value: '', source: 'default', precedence: 0 } as const
 
-/** The strongest source that names monitors; within one the order is that of Ceph. */
+/** Selects the source of monitor addresses with the highest precedence. Within one source, options rank as in Ceph. */
 function resolveMonitorSource(
   values: ConfigValues,
   conf: CephConf | undefined,
   tried: readonly string[]
-): Ranked<MonitorSource> {
-  const named = values.strongest('mon_host_override', 'mon_host', 'monmap')
+): WithPrecedence<MonitorSource> {
+  const named = values.highestPrecedence('mon_host_override', 'mon_host', 'monmap')
   const srv = values.get('mon_dns_srv_name')
-  const { source = 'default', rank = 0 } = srv ?? {}
-  if (named !== undefined && named.rank >= rank) {
+  const { source = 'default', precedence = 0 } = srv ?? {}
+  if (named !== undefined && named.precedence >= precedence) {
     if (named.option !== 'monmap') return { ...named, value: { kind: 'mon_host', text: named.value } }
     throw settingError(
       named.source,
       'monmap',
-      `A monmap file is not supported: give the monitors as mon_host (${named.source})`
+      `A monmap file is not supported: list the monitors in mon_host (${named.source})`
     )
   }
-  const monitors = conf === undefined || rank > FILE ? [] : monitorsOfSections(conf, text => values.expand(text))
+  const monitors =
+    conf === undefined || precedence > CONF_PRECEDENCE ? [] : monitorsOfSections(conf, text => values.expand(text))
   if (monitors.length > 0) {
-    return { value: { kind: 'mon_addr', monitors }, source: `${conf!.file} [mon.x]`, rank: FILE }
+    return { value: { kind: 'mon_addr', monitors }, source: `${conf!.file} [mon.x]`, precedence: CONF_PRECEDENCE }
   }
   const srvName = srv?.value ?? DEFAULT_DNS_SRV_NAME
-  return { value: { kind: 'dns_srv', srvName, advice: noMonitors(conf, tried) }, source, rank }
+  return { value: { kind: 'dns_srv', srvName, advice: noMonitorsAdvice(conf, tried) }, source, precedence }
 }
 
-function noMonitors(conf: CephConf | undefined, tried: readonly string[]): string {
+function noMonitorsAdvice(conf: CephConf | undefined, tried: readonly string[]): string {
   const add = 'mon_host = ADDRESS[,ADDRESS…]'
-  if (conf !== undefined) return `${conf.file} names no monitors: add "${add}" to its section [global]`
+  if (conf !== undefined) return `${conf.file} lists no monitors: add "${add}" to its [global] section`
   const files = tried.length === 0 ? '' : ` (looked for ${tried.join(', ')})`
-  return `There is no configuration file${files}: give the option monHost, or write one with "${add}" in a section [global]`
+  return `No configuration file found${files}: set the option monHost, or create a ceph.conf with "${add}" in its [global] section`
 }
 
-/** Undefined for any cluster: a source that is weaker than that of the monitors may speak of another one. */
-function resolveFsid(values: ConfigValues, monitors: Ranked<unknown>): Sourced<string> | undefined {
-  const { rank = 0 } = values.get('fsid') ?? {}
-  return rank < monitors.rank ? undefined : values.parsed('fsid', 'a UUID of 36 characters', uuid)
+/**
+ * Returns the expected fsid. Ignores an fsid whose source has lower precedence than the monitor addresses, because it
+ * may belong to another cluster.
+ */
+function resolveFsid(values: ConfigValues, monitors: WithPrecedence<unknown>): Sourced<string> | undefined {
+  const { precedence = 0 } = values.get('fsid') ?? {}
+  return precedence < monitors.precedence ? undefined : values.parsed('fsid', 'a UUID of 36 characters', uuid)
 }
 
-/** @throws ConfigError when no method that this client speaks is left */
+/**
+ * Returns the authentication methods in order of preference.
+ *
+ * @throws ConfigError if the configuration lists no supported method
+ */
 function resolveAuthMethods(
   values: ConfigValues,
-  monitors: Ranked<unknown>,
-  key: Ranked<unknown>
+  monitors: WithPrecedence<unknown>,
+  key: WithPrecedence<unknown>
 ): Sourced<readonly AuthMethod[]> {
-  const { option = 'auth_client_required', rank = 0 } = values.strongest('auth_supported', 'auth_client_required') ?? {}
+  const { option = 'auth_client_required', precedence = 0 } =
+    values.highestPrecedence('auth_supported', 'auth_client_required') ?? {}
   const known = (text: string): readonly AuthMethod[] | undefined => {
     const methods = splitList(text).filter(method => method === 'cephx' || method === 'none')
     return methods.length === 0 ? undefined : [...new Set(methods)]
   }
   const methods = values.parsed<readonly AuthMethod[]>(option, 'cephx, none or both', known)
   if (methods === undefined) return { value: ['cephx', 'none'], source: 'default' }
-  // Whoever names monitors and a key means both, also beside the file of a cluster without authentication.
-  const isOfOther = rank < Math.min(monitors.rank, key.rank) && !methods.value.includes('cephx')
-  return isOfOther ? { ...methods, value: ['cephx', ...methods.value] } : methods
+  // Explicit monitors and an explicit key imply cephx, even if ceph.conf belongs to a cluster without authentication.
+  const isForOtherCluster =
+    precedence < Math.min(monitors.precedence, key.precedence) && !methods.value.includes('cephx')
+  return isForOtherCluster ? { ...methods, value: ['cephx', ...methods.value] } : methods
 }
 
 function warningsOf(overrides: readonly ConfigOverride[]): readonly string[] {

@@ -1,6 +1,6 @@
 import { promises as fs } from 'node:fs'
 import { CephError, parseEntityAddr } from '@cephwire/codec'
-import { within } from '../abort.js'
+import { raceSignal } from '../abort.js'
 import { checkCall } from '../call-options.js'
 import { ConfigError, DnsError, invalidArgument } from '../errors.js'
 import { parseMonHost, resolveMonHost } from './mon-host.js'
@@ -10,20 +10,22 @@ import type { CephConf } from './ceph-conf.js'
 import type { MonHostCandidate, ResolvedMonitors } from './mon-host.js'
 import type { Lookup, NamedMonitor } from './monitors.js'
 
-/** Where the monitors are; names are not resolved here. */
+/** Configured source of the monitor addresses, before DNS resolution. */
 export type MonitorSource =
-  /** Text for `parseMonHost`. */
+  /** The `mon_host` option, as input for `parseMonHost()`. */
   | { readonly kind: 'mon_host'; readonly text: string }
-  /** From sections `[mon.x]`. */
+  /** Addresses from the `[mon.x]` sections of ceph.conf. */
   | { readonly kind: 'mon_addr'; readonly monitors: readonly NamedMonitor[] }
-  /** For `resolveDnsSrv`. When DNS has none either, `advice` says what to add, and where. */
+  /** DNS SRV records. `advice` is the configuration hint to report if DNS has no records. */
   | { readonly kind: 'dns_srv'; readonly srvName: string; readonly advice: string }
 
 /**
- * The monitors to try first, with the names of hosts resolved.
+ * Returns the initial monitors of a configuration, with host names resolved.
  *
- * @throws TypeError for an invalid `monHost` option; ConfigError when nothing names a monitor, with what to add where; DnsError when names are given and none can
- * be resolved; the signal's reason when it is aborted
+ * @throws TypeError for an invalid `monHost` option
+ * @throws ConfigError if no monitor is configured; the message explains what to add
+ * @throws DnsError if none of the configured host names can be resolved
+ * @throws the signal's reason if it is aborted
  */
 export async function resolveMonitors(
   config: { readonly monitorSource: MonitorSource; readonly sources: Readonly<Record<string, string>> },
@@ -42,7 +44,7 @@ export async function resolveMonitors(
       try {
         return await resolveDnsSrv(source.srvName, options)
       } catch (error) {
-        // Only if the caller asked for DNS is this an error of DNS.
+        // Report a DnsError only if DNS SRV was configured explicitly. As a fallback, it means missing configuration.
         if (!(error instanceof DnsError) || config.sources['monitors'] !== 'default') throw error
         throw new ConfigError(`${source.advice} (${error.message})`, { option: 'mon_host', cause: error })
       }
@@ -65,10 +67,10 @@ function parseSetting(text: string, source: string | undefined): readonly MonHos
 */
 
 /**
- * The monitors that sections `[mon.x]` name; one without an address is left out, as Ceph does.
+ * Returns the monitors defined by the `[mon.x]` sections of ceph.conf. Like Ceph, skips a section without an address.
  *
- * @param expand replaces metavariables
- * @throws ConfigError when an address cannot be read
+ * @param expand function that expands metavariables
+ * @throws ConfigError if an address is invalid
  */
 export function monitorsOfSections(conf: CephConf, expand: (text: string) => string): readonly NamedMonitor[] {
   const monitors = new NamedMonitors()
@@ -78,7 +80,7 @@ export function monitorsOfSections(conf: CephConf, expand: (text: string) => str
     const line = name === '' ? undefined : conf.lookup(sections, 'mon_addr')
     if (line === undefined) continue
     const addr = parseMonAddr(expand(line.value), conf.file, line.line)
-    // This is an old option: addresses without a type are msgr1.
+    // `mon_addr` is a legacy option: an address without a type is msgr1.
     monitors.addAmbiguous(name, addr, numberOf(conf, sections, 'mon_priority'), numberOf(conf, sections, 'mon_weight'))
   }
   return monitors.list
@@ -110,24 +112,27 @@ function numberOf(conf: CephConf, sections: readonly string[], option: string): 
     _ceph-mon._tcp.example.com. SRV priority weight port target
 */
 
-/** One SRV record. */
+/** A DNS SRV record, as returned by `dns.resolveSrv()`. */
 export interface SrvRecord {
-  /** The target's name. */
+  /** Host name of the SRV target. */
   readonly name: string
   readonly port: number
   readonly priority: number
   readonly weight: number
 }
 
-/** Gives the SRV records of a name; rejects, or gives none, when there are none. */
+/** Resolves the SRV records of a name. If there are no records, rejects or returns an empty array. */
 type ResolveSrv = (name: string) => Promise<readonly SrvRecord[]>
 
 export interface DnsSrvOptions {
-  /** Default: DNS. */
+  /** Function that queries SRV records. Default: `dns.resolveSrv()`. */
   readonly resolveSrv?: ResolveSrv
-  /** All addresses of a record's target. Default: the system's resolver. */
+  /** Function that resolves an SRV target to all of its addresses. Default: `dns.lookup()`. */
   readonly lookup?: Lookup
-  /** Text of resolv.conf, for the domains to search. Errors are ignored. Default: /etc/resolv.conf. */
+  /**
+   * Function that returns the text of resolv.conf, for its search domains. Errors are ignored. Default: reads
+   * /etc/resolv.conf.
+   */
   readonly readResolvConf?: () => Promise<string>
   readonly signal?: AbortSignal
 }
@@ -139,23 +144,26 @@ const dnsSrvOptions = {
   signal: 'signal'
 } as const satisfies OptionKinds<DnsSrvOptions>
 
-/** mon_dns_srv_name, taken apart. */
+/** Service and domain parsed from `mon_dns_srv_name`. */
 interface DnsSrvName {
   readonly service: string
-  /** '' when the search domains of the system are to be tried. */
+  /** DNS domain, or an empty string to use the system's search domains. */
   readonly domain: string
 }
 
 /** Default of mon_dns_srv_name. */
 export const DEFAULT_DNS_SRV_NAME = 'ceph-mon'
 
-/** `ceph-mon_example.com` → service `ceph-mon`, domain `example.com`. */
+/**
+ * Splits `mon_dns_srv_name` at the first underscore: `ceph-mon_example.com` is service `ceph-mon` in domain
+ * `example.com`.
+ */
 export function parseDnsSrvName(text: string): DnsSrvName {
   const cut = text.indexOf('_')
   return cut === -1 ? { service: text, domain: '' } : { service: text.slice(0, cut), domain: text.slice(cut + 1) }
 }
 
-/** The search domains of resolv.conf: the last `search` or `domain` line counts. */
+/** Returns the search domains of a resolv.conf. The last `search` or `domain` line wins. */
 export function searchDomains(resolvConf: string): readonly string[] {
   let domains: string[] = []
   for (const line of resolvConf.split('\n')) {
@@ -167,11 +175,12 @@ export function searchDomains(resolvConf: string): readonly string[] {
 }
 
 /**
- * Asks DNS for monitors. Without a domain, those of resolv.conf are tried in order, then the bare name: Node's resolver
- * does not search.
+ * Discovers monitors through DNS SRV records. Without a domain, tries the search domains of resolv.conf in order and
+ * then the bare name, because Node's resolver does not apply search domains.
  *
- * @param srvName mon_dns_srv_name, such as `ceph-mon` or `ceph-mon_example.com`
- * @throws DnsError when no monitor is found; the signal's reason when it is aborted
+ * @param srvName `mon_dns_srv_name`, such as `ceph-mon` or `ceph-mon_example.com`
+ * @throws DnsError if no monitor is found
+ * @throws the signal's reason if it is aborted
  */
 export async function resolveDnsSrv(
   srvName = DEFAULT_DNS_SRV_NAME,
@@ -179,7 +188,7 @@ export async function resolveDnsSrv(
 ): Promise<ResolvedMonitors> {
   const { lookup = systemLookup, signal } = options
   const records = await findRecords(parseDnsSrvName(srvName), options)
-  const answers = await resolveNames(
+  const results = await resolveNames(
     records.map(record => record.name),
     lookup,
     signal
@@ -187,19 +196,21 @@ export async function resolveDnsSrv(
   const monitors = new NamedMonitors()
   const taken = new Set<string>()
   for (const { name, port, priority, weight } of records) {
-    for (const host of answers.get(name)?.hosts ?? []) {
+    for (const host of results.get(name)?.hosts ?? []) {
       const addr = { type: 'any', nonce: 0, host, port } as const
-      monitors.addAmbiguous(unused(name.split('.', 1)[0]!, taken), addr, priority, weight)
+      monitors.addAmbiguous(uniqueName(name.split('.', 1)[0]!, taken), addr, priority, weight)
     }
   }
-  const errors = [...answers.values()].flatMap(({ error }) => (error === undefined ? [] : [error]))
+  const errors = [...results.values()].flatMap(({ error }) => (error === undefined ? [] : [error]))
   if (monitors.list.length > 0) return { monitors: monitors.list, errors }
   const names = records.map(record => record.name)
-  throw new DnsError('None of the monitors that DNS names has an address: check the records', { names, errors })
+  throw new DnsError("Cannot resolve any target of the monitors' DNS SRV records: check the records", { names, errors })
 }
 
-/** A target may have several addresses, and two records. */
-function unused(label: string, taken: Set<string>): string {
+/**
+ * Returns a unique monitor name by appending a counter. An SRV target may have several addresses or several records.
+ */
+function uniqueName(label: string, taken: Set<string>): string {
   let name = label
   for (let n = 2; taken.has(name); n++) name = `${label}-${n}`
   taken.add(name)
@@ -213,16 +224,17 @@ async function findRecords({ service, domain }: DnsSrvName, options: DnsSrvOptio
   const names = suffixes.map(suffix => (suffix === '' ? bare : `${bare}.${suffix}`))
   const errors: unknown[] = []
   for (const name of names) {
+    /** The target "." means that the service is unavailable (RFC 2782). Node returns it as ''. */
     try {
       // The target "." says that the service is not there (RFC 2782); Node gives it as ''.
-      const found = (await within(resolve(name), signal)).filter(({ name }) => name !== '' && name !== '.')
+      const found = (await raceSignal(resolve(name), signal)).filter(({ name }) => name !== '' && name !== '.')
       if (found.length > 0) return found.toSorted(byPriority)
     } catch (error) {
       signal?.throwIfAborted()
       errors.push(error)
     }
   }
-  throw new DnsError(`DNS has no monitors at ${names.join(', ')}`, { names, errors })
+  throw new DnsError(`No DNS SRV records for monitors at ${names.join(', ')}`, { names, errors })
 }
 
 function byPriority(a: SrvRecord, b: SrvRecord): number {

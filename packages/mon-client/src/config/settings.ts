@@ -5,7 +5,7 @@ import type { HuntingOptions, KeepaliveOptions, MonClientOptions, MsMode } from 
 import type { ModeOption } from './ms-mode.js'
 import type { ConfigValues } from './values.js'
 
-/** Options that have a value in any case. Times are milliseconds. */
+/** Client settings with all defaults applied. Durations are in milliseconds. */
 export interface MonClientSettings {
   /** Connection mode for monitors and managers. */
   readonly msMode: MsMode
@@ -13,21 +13,23 @@ export interface MonClientSettings {
   readonly clientMsMode: MsMode
   /** The option that selected `clientMsMode`. */
   readonly clientMsModeOption: ModeOption
-  /** 0 for no limit. */
+  /** Connect timeout in milliseconds (`client_mount_timeout`). 0 disables it. */
   readonly connectTimeout: number
-  /** 0 for no limit. */
+  /** Command timeout in milliseconds (`rados_mon_op_timeout`). 0 disables it. */
   readonly commandTimeout: number
   readonly hunting: Readonly<Required<HuntingOptions>>
   readonly keepalive: Readonly<Required<KeepaliveOptions>>
-  /** Undefined for any monitor. */
+  /** Rank of the only monitor to connect to (`mon_client_target_rank`). Undefined allows any monitor. */
   readonly targetRank: number | undefined
-  /** rados_replica_read_policy: which copy of an object answers reads. */
+  /**
+   * Replica read policy (`rados_replica_read_policy`): the primary, balanced across replicas, or the nearest replica.
+   */
   readonly replicaReadPolicy: 'default' | 'balance' | 'localize'
-  /** crush_location: where this client is, by types of the CRUSH map. */
+  /** CRUSH location of this client (`crush_location`), as pairs of bucket type and name. */
   readonly crushLocation: readonly (readonly [type: string, name: string])[]
 }
 
-/** The source of values that come from the monitors' configuration database, as `ceph config show` calls it. */
+/** Source name for values from the monitors' configuration database, as printed by `ceph config show`. */
 export const MON = 'mon'
 
 interface ResolvedSettings {
@@ -36,14 +38,14 @@ interface ResolvedSettings {
 }
 
 /**
- * Options first, then the configuration, then defaults.
+ * Resolves each setting from the caller's options, then the Ceph configuration, then the defaults.
  *
- * @throws ConfigError when an option of the configuration makes no sense
+ * @throws ConfigError if a Ceph option has an invalid value
  */
 export function resolveSettings(options: MonClientOptions, values: Pick<ConfigValues, 'parsed'>): ResolvedSettings {
   const sources: Record<string, string> = {}
   const { hunting = {}, keepalive = {} } = options
-  const usual = defaultMonClientOptions
+  const defaults = defaultMonClientOptions
   const pick = <T>(
     name: string,
     [given, fallback]: readonly [T | undefined, T],
@@ -54,30 +56,30 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
   }
   const modes = selectModes(values)
   const time = (name: 'connectTimeout' | 'commandTimeout', option: string): number =>
-    pick(name, [options[name], usual[name]], values.parsed(option, 'a time such as 30 or 5m', parseTimespan))
+    pick(name, [options[name], defaults[name]], values.parsed(option, 'a time such as 30 or 5m', parseTimespan))
   const number = (
     name: string,
     choice: readonly [number | undefined, number],
     option: string,
-    least: number,
+    min: number,
     factor = 1
   ): number => {
     const parse = (text: string): number | undefined => {
       const value = parseDecimal(text)
-      return value === undefined || value < least ? undefined : value * factor
+      return value === undefined || value < min ? undefined : value * factor
     }
-    return pick(name, choice, values.parsed(`mon_client_${option}`, `a number of at least ${least}`, parse))
+    return pick(name, choice, values.parsed(`mon_client_${option}`, `a number of at least ${min}`, parse))
   }
   const hunt = (
     name: 'interval' | 'parallel' | 'backoff' | 'minMultiple' | 'maxMultiple',
     option: string,
-    least: number,
+    min: number,
     factor?: number
-  ): number => number(`hunting.${name}`, [hunting[name], usual.hunting[name]], `hunt_${option}`, least, factor)
+  ): number => number(`hunting.${name}`, [hunting[name], defaults.hunting[name]], `hunt_${option}`, min, factor)
   const ping = (name: 'interval' | 'timeout'): number =>
-    number(`keepalive.${name}`, [keepalive[name], usual.keepalive[name]], `ping_${name}`, 0.001, 1000)
+    number(`keepalive.${name}`, [keepalive[name], defaults.keepalive[name]], `ping_${name}`, 0.001, 1000)
   const settings: MonClientSettings = {
-    msMode: pick<MsMode>('msMode', [undefined, usual.msMode], modes.monitors),
+    msMode: pick<MsMode>('msMode', [undefined, defaults.msMode], modes.monitors),
     clientMsMode: pick<MsMode>('clientMsMode', [undefined, 'prefer-crc'], modes.osds),
     clientMsModeOption: modes.osds?.option ?? 'ms_client_mode',
     connectTimeout: time('connectTimeout', 'client_mount_timeout'),
@@ -88,8 +90,8 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
       backoff: hunt('backoff', 'interval_backoff', 1),
       minMultiple: hunt('minMultiple', 'interval_min_multiple', 0),
       maxMultiple: hunt('maxMultiple', 'interval_max_multiple', 1),
-      jitter: hunting.jitter ?? usual.hunting.jitter,
-      wholeInterval: hunting.wholeInterval ?? usual.hunting.wholeInterval
+      jitter: hunting.jitter ?? defaults.hunting.jitter,
+      wholeInterval: hunting.wholeInterval ?? defaults.hunting.wholeInterval
     },
     keepalive: { interval: ping('interval'), timeout: ping('timeout') },
     targetRank: rankOf(number('targetRank', [options.targetRank, -1], 'target_rank', -1)),
@@ -101,31 +103,29 @@ export function resolveSettings(options: MonClientOptions, values: Pick<ConfigVa
     crushLocation: pick(
       'crushLocation',
       [undefined, hostLocation()],
-      values.parsed('crush_location', 'types with names, such as "datacenter=east host=a"', parseLocation)
+      values.parsed('crush_location', 'type=name pairs, such as "datacenter=east host=a"', parseLocation)
     )
   }
   return { settings, sources }
 }
 
-/*
-  Whoever uses only the monitors needs neither of these. So what is not understood, such as a policy of a later release, is as
-  good as none, as in Ceph.
-*/
+// A client that only uses the monitors needs neither the read policy nor the CRUSH location. As in Ceph, an unrecognized
+// value, such as a policy of a later release, is therefore treated as unset.
 const parseReadPolicy = (text: string): MonClientSettings['replicaReadPolicy'] =>
   (['balance', 'localize'] as const).find(policy => policy === text) ?? 'default'
 
 function parseLocation(text: string): MonClientSettings['crushLocation'] {
-  const places = text.split(/[;, \t]+/).flatMap(item => (item === '' ? [] : [/^([^=]+)=(.+)$/.exec(item)]))
-  return places.includes(null) ? hostLocation() : places.map(place => [place![1]!, place![2]!])
+  const pairs = text.split(/[;, \t]+/).flatMap(item => (item === '' ? [] : [/^([^=]+)=(.+)$/.exec(item)]))
+  return pairs.includes(null) ? hostLocation() : pairs.map(pair => [pair![1]!, pair![2]!])
 }
 
-/** Where a daemon without a crush_location says that it is. */
+/** Returns Ceph's default CRUSH location: `host=<short host name> root=default`. */
 const hostLocation = (): MonClientSettings['crushLocation'] => [
   ['host', hostname().split('.')[0]!],
   ['root', 'default']
 ]
 
-/** -1 stands for any. */
+/** Converts `mon_client_target_rank` to a rank. -1, meaning any monitor, becomes undefined. */
 const rankOf = (rank: number): number | undefined => (rank < 0 ? undefined : rank)
 
 /*
@@ -133,7 +133,7 @@ const rankOf = (rank: number): number | undefined => (rank < 0 ? undefined : ran
     *( digits [ unit ] )                     without a unit: seconds, at the end
 */
 
-const SECONDS: ReadonlyMap<string, number> = new Map(
+const SECONDS_PER_UNIT: ReadonlyMap<string, number> = new Map(
   (
     [
       [1, 's sec second seconds'],
@@ -147,20 +147,20 @@ const SECONDS: ReadonlyMap<string, number> = new Map(
   ).flatMap(([seconds, units]) => units.split(' ').map(unit => [unit, seconds] as const))
 )
 
-/** Milliseconds of `300`, `5m`, `1 hour 30 min`; undefined when it is no time span. */
+/** Parses a time span such as `300`, `5m` or `1 hour 30 min` into milliseconds. Returns undefined if it is invalid. */
 export function parseTimespan(text: string): number | undefined {
   const rest = text.trim()
   if (!/^(\d{1,15}\s*[A-Za-z]+\s*)*(\d{1,15})?$/.test(rest) || rest === '') return undefined
   let seconds = 0
   for (const [, digits, unit] of rest.matchAll(/(\d+)\s*([A-Za-z]*)/g)) {
-    const factor = unit === '' ? 1 : SECONDS.get(unit!)
+    const factor = unit === '' ? 1 : SECONDS_PER_UNIT.get(unit!)
     if (factor === undefined) return undefined
     seconds += Number(digits) * factor
   }
   return seconds * 1000
 }
 
-/** The value of an option of the type "float"; undefined if the text is no number. */
+/** Parses the value of a Ceph option of type "float". Returns undefined if the text is not a number. */
 export function parseDecimal(text: string): number | undefined {
   return /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text.trim()) ? Number(text) : undefined
 }

@@ -5,44 +5,48 @@ import { DEFAULT_PREFIX } from './option-names.js'
 import type { ConfigOverride } from './ceph-args.js'
 import type { CephConf } from './ceph-conf.js'
 
-/** A value, and where it came from. */
+/** The value of a Ceph option, with its source. */
 interface SourcedValue {
   readonly value: string
-  /** `options`, `CEPH_ARGS`, `CEPH_KEYRING`, `/etc/ceph/ceph.conf:12 [global]`, `default`. */
+  /** Source of the value: `options`, `CEPH_ARGS`, `CEPH_KEYRING`, `/etc/ceph/ceph.conf:12 [global]` or `default`. */
   readonly source: string
-  /** Which of the sources: of two values that exclude each other the one with the higher rank counts. */
-  readonly rank: number
+  /** Precedence of the source. If two values conflict, the higher precedence wins. */
+  readonly precedence: number
 }
 
-/** The rank of ceph.conf. That of defaults is 0. */
-export const FILE = 1
+/** Precedence of values from ceph.conf. Defaults have precedence 0. */
+export const CONF_PRECEDENCE = 1
 
-/** CEPH_ARGS and the command line go before the environment, and options of a program before them. */
-function rankOf(source: string): number {
+/**
+ * Returns the precedence of an override: options, then CEPH_ARGS and the command line, then other environment
+ * variables.
+ */
+function precedenceOf(source: string): number {
   return source === 'options' ? 4 : source.startsWith('CEPH_') && source !== 'CEPH_ARGS' ? 2 : 3
 }
 
-/** Splits a list as Ceph does. */
+/** Splits a list-valued option at commas, semicolons, equals signs and blanks, as Ceph does. */
 export function splitList(text: string): string[] {
   return text.split(/[;,= \t]+/).filter(item => item !== '')
 }
 
 /**
- * Refuses a key in any option but `key`. Other values appear in errors, in `client.config` and in DNS queries.
+ * Rejects a secret key in any option other than `key`, because other values appear in errors, `client.config` and DNS
+ * queries.
  *
- * @throws ConfigError that does not contain the value
+ * @throws ConfigError, whose message does not contain the value
  */
-export function refuseMisplacedKey(option: string, value: string, source: string): void {
+export function rejectMisplacedKey(option: string, value: string, source: string): void {
   if (option === 'key' || !containsKey(value)) return
   const expected = PATH_OPTIONS.includes(option)
     ? 'takes a path, not the key or the text of a keyring'
     : 'contains a key'
-  throw settingError(source, option, `The option ${option} ${expected}: give a key alone as the option key (${source})`)
+  throw settingError(source, option, `The option ${option} ${expected}: pass a bare key as the option key (${source})`)
 }
 
 const PATH_OPTIONS: readonly string[] = ['conf', 'keyfile', 'keyring']
 
-/** Options that other options may refer to and that ceph.conf need not hold. */
+/** Defaults of the options that other options may reference even if ceph.conf does not set them. */
 const defaults: ReadonlyMap<string, string> = new Map([
   ['run_dir', '/var/run/ceph'],
   ['keyring', '/etc/ceph/$cluster.$name.keyring,/etc/ceph/$cluster.keyring,/etc/ceph/keyring,/etc/ceph/keyring.bin'],
@@ -51,15 +55,15 @@ const defaults: ReadonlyMap<string, string> = new Map([
 ])
 
 interface ConfigValuesInit {
-  /** The weakest first. */
+  /** Overrides of ceph.conf, in ascending precedence. */
   readonly overrides: readonly ConfigOverride[]
   readonly conf: CephConf | undefined
-  /** Whose sections of the file hold. */
+  /** Entity name that selects the ceph.conf sections, such as `client.admin`. */
   readonly entity: string
   readonly variables: Variables
 }
 
-/** All sources of options as one: overrides, then the file, then the defaults. */
+/** Layered view of the Ceph options: overrides first, then ceph.conf, then the defaults. */
 export class ConfigValues {
   readonly #overrides: ReadonlyMap<string, SourcedValue>
   readonly #conf: CephConf | undefined
@@ -68,39 +72,47 @@ export class ConfigValues {
 
   constructor({ overrides, conf, entity, variables }: ConfigValuesInit) {
     this.#overrides = new Map(
-      overrides.map(({ option, value, source }) => [option, { value, source, rank: rankOf(source) }] as const)
+      overrides.map(
+        ({ option, value, source }) => [option, { value, source, precedence: precedenceOf(source) }] as const
+      )
     )
     this.#conf = conf
     this.#sections = sectionsOf(entity)
     this.#meta = { variables, option: name => this.#raw(name)?.value }
   }
 
-  /** The value with its metavariables replaced; undefined when nothing sets it, or sets it to ''. */
+  /** Returns an option with its metavariables expanded, or undefined if the option is unset or empty. */
   get(option: string): SourcedValue | undefined {
     const raw = this.#raw(option)
     if (raw === undefined || raw.value === '') return undefined
     const value = this.expand(raw.value)
-    refuseMisplacedKey(option, value, raw.source)
+    rejectMisplacedKey(option, value, raw.source)
     return { ...raw, value }
   }
 
-  /** The value of the strongest source, and of the first option among equals; undefined when none of them is set. */
-  strongest<Option extends string>(
+  /**
+   * Returns the option whose source has the highest precedence; on a tie, the first listed. Undefined if all are unset.
+   */
+  highestPrecedence<Option extends string>(
     ...options: readonly Option[]
   ): (SourcedValue & { readonly option: Option }) | undefined {
     const found = options.flatMap(option => {
       const value = this.get(option)
       return value === undefined ? [] : [{ ...value, option }]
     })
-    return found.toSorted((a, b) => b.rank - a.rank)[0]
+    return found.toSorted((a, b) => b.precedence - a.precedence)[0]
   }
 
-  /** The value as `parse` reads it; undefined as for `get`. @throws ConfigError when it makes no sense of it */
+  /**
+   * Returns an option converted by `parse`, or undefined if the option is unset or empty.
+   *
+   * @throws ConfigError if `parse` returns undefined
+   */
   parsed<T>(
     option: string,
     expected: string,
     parse: (text: string) => T | undefined
-  ): { value: T; source: string; rank: number } | undefined {
+  ): { value: T; source: string; precedence: number } | undefined {
     const found = this.get(option)
     if (found === undefined) return undefined
     const value = parse(found.value)
@@ -119,42 +131,51 @@ export class ConfigValues {
     if (override !== undefined) return override
     const line = this.#conf?.lookup(this.#sections, name)
     if (line !== undefined) {
-      return { value: line.value, source: `${this.#conf!.file}:${line.line} [${line.section}]`, rank: FILE }
+      return {
+        value: line.value,
+        source: `${this.#conf!.file}:${line.line} [${line.section}]`,
+        precedence: CONF_PRECEDENCE
+      }
     }
     const value = this.#overrides.get(DEFAULT_PREFIX + name)?.value ?? defaults.get(name)
-    return value === undefined ? undefined : { value, source: 'default', rank: 0 }
+    return value === undefined ? undefined : { value, source: 'default', precedence: 0 }
   }
 }
 
 /*
   Metavariables                              src/common/config.cc, _expand_meta()
-    $name or ${name}, a name being of a-z and _
+    $name or ${name}, where the name consists of a-z and _
 */
 
-/** Values by name. Some are only looked up when a text refers to them. */
+/** Metavariable values by name. Some are computed lazily, when a value references them. */
 export type Variables = Pick<ReadonlyMap<string, string>, 'get'>
 
-/** What `$…` stands for. */
+/** Sources for expanding `$name` references in option values. */
 export interface MetaVariables {
-  /** `$cluster`, `$type`, `$id`, `$name`, `$host`, `$pid`, `$home` … */
+  /** Built-in metavariables, such as `$cluster`, `$type`, `$id`, `$name`, `$host`, `$pid` and `$home`. */
   readonly variables: Variables
-  /** The raw value of another option, for `$run_dir` and such; undefined leaves the reference as it is. */
+  /**
+   * Returns the unexpanded value of a referenced option such as `$run_dir`. Undefined leaves the reference unexpanded.
+   */
   option(name: string): string | undefined
 }
 
-/** References inside the values that references stand for: this deep and no deeper (docs/limits.md). */
-const MAX_META_ROUNDS = 8
-/** Characters that a value may grow to (docs/limits.md): a few lines can ask for gigabytes. */
+/** Maximum nesting depth of metavariable references (docs/limits.md). */
+const MAX_META_DEPTH = 8
+/**
+ * Maximum length of an expanded value in characters (docs/limits.md). A few nested references could expand to
+ * gigabytes.
+ */
 export const MAX_EXPANDED_LENGTH = 64 * 1024
-/** References that one value may lead to, all in all: many empty ones grow nothing, but take time. */
+/** Maximum number of references expanded for one value. Empty references add no length but still cost CPU time. */
 const MAX_REFERENCES = 10_000
 
 const REFERENCE = /\$(?:\{([a-z_]+)\}|([a-z_]+))/g
 
 /**
- * Replaces metavariables. What is unknown, refers to itself or is nested too deeply stays as it is.
+ * Expands the metavariables in a value. Unknown, circular and too deeply nested references are left unexpanded.
  *
- * @throws ConfigError when the result becomes too long
+ * @throws ConfigError if the result exceeds `MAX_EXPANDED_LENGTH`
  */
 export function expandMeta(text: string, meta: MetaVariables): string {
   return expand(text, meta, [], { left: MAX_REFERENCES })
@@ -169,13 +190,13 @@ function expand(text: string, meta: MetaVariables, stack: readonly string[], ref
     out += text.slice(end, match.index)
     end = match.index + match[0].length
     const variable = meta.variables.get(name)
-    const option = variable ?? (stack.length < MAX_META_ROUNDS ? meta.option(name) : undefined)
-    // As Ceph has it, a value that leads back to a reference being replaced is dropped whole.
+    const option = variable ?? (stack.length < MAX_META_DEPTH ? meta.option(name) : undefined)
+    // As in Ceph, a value that contains a circular reference is discarded entirely.
     if (variable === undefined && stack.includes(name)) return `$${name}`
     if (option === undefined) out += match[0]
     else out += variable ?? expand(option, meta, [...stack, name], references)
     if (out.length > MAX_EXPANDED_LENGTH || --references.left < 0) {
-      throw new ConfigError(`A value grows beyond ${MAX_EXPANDED_LENGTH} characters when $${name} is replaced`)
+      throw new ConfigError(`Value exceeds ${MAX_EXPANDED_LENGTH} characters when $${name} is expanded`)
     }
   }
   return out + text.slice(end)

@@ -2,116 +2,132 @@ import { AuthMethodRejectedError, authNoneService, cephxService, ServiceId, Tick
 import { entityTypeName, formatEntityAddrvec } from '@cephwire/codec'
 import { connect } from '@cephwire/messenger'
 import { ConfigError, printable } from '../errors.js'
-import { besides, commonInit, conModesFor } from '../session/mon-connection.js'
+import { withFreshNonce, commonInit, conModesFor } from '../session/mon-connection.js'
 import { addrFor } from '../session/targets.js'
 import { DaemonMaps } from './maps.js'
 import type { Ticket, TicketStore } from '@cephwire/auth'
 import type { OSDMap } from '@cephwire/maps'
 import type { Clock, Connection, Keepalive2Options, MessengerLimits } from '@cephwire/messenger'
 import type { ResolvedConfig } from '../config/resolve-config.js'
-import type { Core } from '../core.js'
+import type { ClientContext } from '../context.js'
 import type { MsMode } from '../options.js'
 import type { WaitOptions } from '../requests/request.js'
 import type { CommonSessionInit, MonSessionInit } from '../session/mon-connection.js'
 import type { Daemon } from './locate.js'
 import type { DaemonCredentials, TellOwner } from './tell-daemon.js'
 
-/** The way to managers, OSDs and MDS daemons: where they are, and how they let this client in. */
+export type DaemonContext = Pick<
+  ClientContext,
+  'config' | 'clock' | 'sessionInit' | 'keeper' | 'tickets' | 'requests' | 'subscriptions'
+>
+
+/** Locates managers, OSDs and MDS daemons and opens authenticated connections to them. */
 export class Daemons implements TellOwner {
   readonly maps: DaemonMaps
   readonly clock: Clock
-  readonly #core: Core
+  readonly #context: DaemonContext
 
-  constructor(core: Core) {
-    this.#core = core
-    this.clock = core.clock
-    this.maps = new DaemonMaps(core)
+  constructor(context: DaemonContext) {
+    this.#context = context
+    this.clock = context.clock
+    this.maps = new DaemonMaps(context)
   }
 
   get globalId(): bigint {
-    return this.#core.keeper.globalId
+    return this.#context.keeper.globalId
   }
 
-  /** A copy of those of the client; undefined without cephx. */
+  /** A copy of the client's cephx tickets. Undefined without cephx. */
   get tickets(): TicketStore | undefined {
-    const { keeper } = this.#core
+    const { keeper } = this.#context
     return keeper.hasTickets ? keeper.tickets : undefined
   }
 
-  /** Asks a monitor for the ticket of a service. @returns whether it has answered */
+  /** Requests a service ticket from the monitor. Resolves to whether the monitor replied. */
   demandTicket(service: ServiceId, signal: AbortSignal): Promise<boolean> {
-    return this.#core.tickets.demand(service, signal)
+    return this.#context.tickets.demand(service, signal)
   }
 
-  credentials(service: ServiceId, refused: Ticket | undefined, signal: AbortSignal): Promise<DaemonCredentials> {
-    return credentialsFor(service, this, refused, signal)
+  credentials(service: ServiceId, rejected: Ticket | undefined, signal: AbortSignal): Promise<DaemonCredentials> {
+    return credentialsFor(service, this, rejected, signal)
   }
 
-  /** For one command: others may be told to the same daemon at the same time. */
+  /**
+   * Opens a connection for a single command. It uses its own nonce, so that concurrent commands to a daemon do not
+   * evict each other.
+   */
   async connect(daemon: Daemon, credentials: DaemonCredentials, signal: AbortSignal): Promise<Connection> {
-    const mode = daemonMode(this.#core.config, daemon.service)
-    return connectToDaemon(daemon, besides(this.#core.sessionInit), mode, credentials, signal)
+    const mode = daemonMode(this.#context.config, daemon.service)
+    return connectToDaemon(daemon, withFreshNonce(this.#context.sessionInit), mode, credentials, signal)
   }
 
-  /** As this client, with its own address unless `session` has another. @throws as connectToDaemon() */
+  /**
+   * Connects to a daemon from the client's own address, unless `session` has another nonce. Retries once with a new
+   * ticket if the daemon rejects the current ticket.
+   *
+   * @throws the errors of connectToDaemon()
+   */
   async connectAsClient(
     daemon: Daemon,
     options: ConnectToOptions,
     signal: AbortSignal,
-    session = this.#core.sessionInit
+    session = this.#context.sessionInit
   ): Promise<Connection> {
-    let refused: Ticket | undefined
+    let rejected: Ticket | undefined
     for (;;) {
-      const credentials = await this.credentials(daemon.service, refused, signal)
+      const credentials = await this.credentials(daemon.service, rejected, signal)
       try {
-        const mode = daemonMode(this.#core.config, daemon.service)
+        const mode = daemonMode(this.#context.config, daemon.service)
         return await connectToDaemon(daemon, session, mode, credentials, signal, options)
       } catch (error) {
-        // A daemon that was away may not know the secret of an old ticket.
+        // A daemon that was down may lack the rotating secret for an old ticket.
         const ticket = credentials.tickets?.get(daemon.service)
-        if (!(error instanceof AuthMethodRejectedError) || ticket === undefined || refused !== undefined) throw error
-        refused = ticket
+        if (!(error instanceof AuthMethodRejectedError) || ticket === undefined || rejected !== undefined) throw error
+        rejected = ticket
       }
     }
   }
 }
 
-const known = new WeakMap<Core, Daemons>()
+const instances = new WeakMap<DaemonContext, Daemons>()
 
-/** The way of one client: made when it first needs it. */
-export function daemonsOf(core: Core): Daemons {
-  const daemons = known.get(core) ?? new Daemons(core)
-  known.set(core, daemons)
+/** Returns the `Daemons` instance of a client, creating it on first use. */
+export function daemonsOf(context: DaemonContext): Daemons {
+  const daemons = instances.get(context) ?? new Daemons(context)
+  instances.set(context, daemons)
   return daemons
 }
 
-/** What all connections to daemons of one client have in common. */
+/** Settings shared by all of a client's connections to daemons. */
 export type DaemonSessionInit = CommonSessionInit & Pick<MonSessionInit, 'credentials'>
 
-/** How to connect to a daemon. */
+/** Options of `MonClient.connectTo()`. */
 export interface ConnectToOptions extends WaitOptions {
-  /** Of the connection. Default: those of the client. */
+  /** Messenger limits for this connection. Default: the client's limits. */
   readonly limits?: Partial<MessengerLimits>
-  /** Default: as for monitors. */
+  /** Keepalive interval and timeout for this connection. Default: the same as for monitor sessions. */
   readonly keepalive?: Keepalive2Options
-  /** Where OSDs are, for who follows the osdmap. Default: the monitors are asked, which answer only with a quorum. */
+  /**
+   * The osdmap in which to look up the OSD, for callers that already track it. Default: fetched from the monitors,
+   * which requires a quorum.
+   */
   readonly osdmap?: OSDMap | undefined
   /** Whether `close()` aborts the attempt instead of waiting for it. Default: false. */
   readonly background?: boolean | undefined
 }
 
-/** How to speak with daemons other than monitors. */
+/** Connection mode for a manager, OSD or MDS, and the option that selected it. */
 export interface DaemonMode {
   readonly msMode: MsMode
-  /** The option that has decided it, for errors. */
+  /** Name of the option that selected the mode, for error messages. */
   readonly option: 'ms_client_mode' | 'ms_mon_client_mode' | 'msMode'
 }
 
 /**
- * Returns the connection mode for a daemon. As in Ceph, managers get the mode of the monitors. A client that speaks msgr1 with
- * the monitors does so with all daemons.
+ * Returns the connection mode for a daemon. As in Ceph, managers use the same mode as monitors. A client that uses
+ * msgr1 for the monitors uses it for all daemons.
  *
- * @throws ConfigError if the configuration requires secure mode, which msgr1 does not have
+ * @throws ConfigError if the configuration requires secure mode, which msgr1 does not support
  */
 export function daemonMode(
   config: Pick<ResolvedConfig, 'msMode' | 'clientMsMode' | 'clientMsModeOption'>,
@@ -122,16 +138,19 @@ export function daemonMode(
   const option = clientMsModeOption === 'ms_mode' ? 'msMode' : clientMsModeOption
   if (msMode !== 'legacy') return { msMode: clientMsMode, option }
   if (clientMsMode !== 'secure') return { msMode, option: 'msMode' }
-  throw new ConfigError('Mode legacy has no secure mode for OSDs and MDS daemons: allow crc, or choose another mode', {
-    option
-  })
+  throw new ConfigError(
+    'Mode legacy does not support secure mode for OSDs and MDS daemons: allow crc, or choose another mode',
+    {
+      option
+    }
+  )
 }
 
 /**
- * Opens an authenticated connection to a daemon. Nothing is sent on it yet.
+ * Opens an authenticated connection to a daemon, without sending any message.
  *
- * @throws ConfigError for a daemon without an address that the mode allows; TicketExpiredError; what messenger and auth
- * throw; the signal's reason
+ * @throws ConfigError if the daemon has no address that the connection mode allows
+ * @throws TicketExpiredError, another messenger or auth error, or the signal's reason
  */
 export async function connectToDaemon(
   daemon: Daemon,
@@ -145,7 +164,7 @@ export async function connectToDaemon(
   const addr = addrFor(daemon.addrs, msMode)
   if (addr === undefined) {
     const found = daemon.addrs.length === 0 ? 'no address' : printable(formatEntityAddrvec(daemon.addrs), 1024)
-    throw new ConfigError(`${daemon.name} has ${found}, which mode ${msMode} has no use for`, { option })
+    throw new ConfigError(`${daemon.name} has ${found}, which mode ${msMode} cannot use`, { option })
   }
   const { entity } = init.credentials
   const common = commonInit(init, signal)
@@ -160,33 +179,35 @@ export async function connectToDaemon(
         : cephxService({ tickets, service, clock: init.clock }),
     preferredModes: conModesFor(msMode, tickets === undefined ? 'none' : 'cephx', option),
     ...(keepalive === undefined ? {} : { keepalive2: keepalive }),
-    // An MDS keeps a client's session for its next connection.
+    // An MDS session is lossless: the MDS keeps it across reconnects.
     acceptLossless: service === ServiceId.Mds
   })
 }
 
-/** Without a session, milliseconds until the next try to get a ticket. */
-const NO_SESSION_WAIT = 500
+/** Delay before a ticket request is retried while there is no monitor session. */
+const NO_SESSION_RETRY_MS = 500
 
 /**
- * The credentials for a daemon: with the present ticket, or with a new one.
+ * Returns the credentials for a daemon, requesting a new service ticket if the current ticket is missing, expired or
+ * rejected.
  *
- * @param refused a ticket that the daemon has refused, to be replaced
- * @throws TicketExpiredError when monitors give none; the signal's reason
+ * @param rejected a ticket that the daemon rejected and that must be replaced
+ * @throws TicketExpiredError if the monitor issues no ticket
+ * @throws the signal's reason if it is aborted
  */
 export async function credentialsFor(
   service: ServiceId,
   owner: Pick<Daemons, 'clock' | 'globalId' | 'tickets' | 'demandTicket'>,
-  refused: Ticket | undefined,
+  rejected: Ticket | undefined,
   signal: AbortSignal
 ): Promise<DaemonCredentials> {
-  for (let answered = false; ;) {
+  for (let replied = false; ;) {
     const { globalId, tickets, clock } = owner
     if (tickets === undefined) return { globalId, tickets }
     const ticket = tickets.valid(service, clock.now())
-    if (ticket !== undefined && ticket !== refused) return { globalId, tickets }
-    if (answered) throw new TicketExpiredError(service, entityTypeName(service))
-    answered = await owner.demandTicket(service, signal)
-    if (!answered) await clock.sleep(NO_SESSION_WAIT, { signal })
+    if (ticket !== undefined && ticket !== rejected) return { globalId, tickets }
+    if (replied) throw new TicketExpiredError(service, entityTypeName(service))
+    replied = await owner.demandTicket(service, signal)
+    if (!replied) await clock.sleep(NO_SESSION_RETRY_MS, { signal })
   }
 }

@@ -7,15 +7,19 @@ import { MonClientClosedError, MonSessionError, printable, TargetError } from '.
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { Filesystem, FSMap, MdsInfo, MgrMap, OSDMap } from '@cephwire/maps'
 
-/** A daemon other than a monitor, and where it is. */
+/** A manager, OSD or MDS, with its addresses. */
 export interface Daemon {
-  /** For people: `osd.3` */
+  /** Display name, such as `osd.3`. */
   readonly name: string
   readonly service: ServiceId
   readonly addrs: EntityAddrvec
 }
 
-/** @throws TargetError with ENOENT for one that does not exist, with ENXIO for one that is down */
+/**
+ * Looks up an OSD in an osdmap.
+ *
+ * @throws TargetError with ENOENT if the OSD does not exist, or ENXIO if it is down
+ */
 export function osdIn(map: OSDMap, osd: number): Daemon {
   const name = `osd.${osd}`
   const state = map.osdState.at(osd) ?? 0
@@ -25,25 +29,24 @@ export function osdIn(map: OSDMap, osd: number): Daemon {
 }
 
 /**
- * The OSD that leads a placement group.
+ * Returns the acting primary of a PG.
  *
- * @param pgid such as `2.1f`
- * @throws TargetError with ENOENT for a pool that does not exist, with ENXIO for a placement group that nobody leads
+ * @param pgid PG id, such as `2.1f`
+ * @throws TargetError with ENOENT if the pool does not exist, or ENXIO if the PG has no primary
  */
 export function primaryIn(map: OSDMap, pgid: string): Daemon {
   const pg = parsePgId(pgid)
-  if (!map.pools.has(pg.pool)) throw new TargetError('ENOENT', pgid, `There is no pool ${pg.pool}`)
+  if (!map.pools.has(pg.pool)) throw new TargetError('ENOENT', pgid, `Pool ${pg.pool} does not exist`)
   const { actingPrimary } = osdMapPgToOsds(map, pg)
-  if (actingPrimary < 0) throw new TargetError('ENXIO', pgid, `No OSD that is up leads ${pgid}`)
+  if (actingPrimary < 0) throw new TargetError('ENXIO', pgid, `PG ${pgid} has no acting primary`)
   return osdIn(map, actingPrimary)
 }
 
 /**
- * The active manager.
+ * Returns the active manager of a mgrmap, or undefined if no manager is available.
  *
- * @param name the manager that is expected; '' for any
- * @returns undefined while there is none
- * @throws TargetError with ENXIO when another is active
+ * @param name name of the expected manager, or an empty string for any
+ * @throws TargetError with ENXIO if a different manager is active
  */
 export function activeMgrIn(map: MgrMap, name = ''): Daemon | undefined {
   if (!map.available) return undefined
@@ -53,22 +56,22 @@ export function activeMgrIn(map: MgrMap, name = ''): Daemon | undefined {
   return { name: printable(`mgr.${map.activeName}`, 128), service: ServiceId.Mgr, addrs: map.activeAddrs }
 }
 
-/** Every MDS of the cluster: those that serve a file system and those that stand by. */
+/** Yields every MDS in an fsmap: the standbys, then the daemons assigned to a file system. */
 export function* allMds(map: FSMap): Iterable<MdsInfo> {
   yield* map.standbyDaemons.values()
   for (const { mdsMap } of map.filesystems.values()) yield* mdsMap.mdsInfo.values()
 }
 
 /**
- * Finds an MDS as libcephfs does: a rank, of the file system that is named or the default one, then a global_id, then a
- * name. src/client/Client.cc, resolve_mds(); src/mds/FSMap.cc, parse_role()
+ * Looks up an MDS in the same order as libcephfs: by rank in the named or default file system, then by global_id, then
+ * by name. See resolve_mds() in src/client/Client.cc and parse_role() in src/mds/FSMap.cc.
  *
- * @param spec the text after `mds.`
- * @throws TargetError with ENOENT if there is none or if it is laggy, with EAGAIN for a rank that is down
+ * @param spec the part of the target after `mds.`
+ * @throws TargetError with ENOENT if the MDS does not exist or is laggy, or EAGAIN if the rank is down
  */
 export function mdsIn(map: FSMap, spec: string): Daemon {
   const info = byRole(map, spec) ?? byGidOrName(map, spec)
-  if (info === undefined) throw new TargetError('ENOENT', `mds.${spec}`, `There is no mds.${spec}`)
+  if (info === undefined) throw new TargetError('ENOENT', `mds.${spec}`, `mds.${spec} does not exist`)
   if (info.laggySince.sec !== 0 || info.laggySince.nsec !== 0) {
     throw new TargetError('ENOENT', `mds.${spec}`, `mds.${info.name} is laggy`)
   }
@@ -87,7 +90,7 @@ function byRole(map: FSMap, spec: string): MdsInfo | undefined {
   return info
 }
 
-/** By number, or by name. */
+/** Looks up a file system by fscid or by name. */
 function filesystemOf(map: FSMap, fs: string): Filesystem | undefined {
   const byNumber = /^\d{1,9}$/.test(fs) ? map.filesystems.get(Number(fs)) : undefined
   return byNumber ?? [...map.filesystems.values()].find(({ mdsMap }) => mdsMap.fsName === fs)
@@ -99,48 +102,49 @@ function byGidOrName(map: FSMap, spec: string): MdsInfo | undefined {
   return undefined
 }
 
-/** Where the maps come from, the newest first. */
+/** A stream of mgrmaps that starts with the current map. */
 interface MgrMaps extends AsyncIterable<MgrMap> {
   end(): void
 }
 
-/** Follows the mgrmap to know the active manager. */
+/** Tracks the active manager by following the mgrmap. */
 export class ActiveMgr {
   readonly #name: string
   readonly #waiters = new Waiters()
   #map: MgrMap | undefined
-  /** The map that locate() used last. */
+  /** The mgrmap from which locate() last returned a manager. */
   #located: MgrMap | undefined
-  #over: { readonly error: unknown } | undefined
+  #ended: { readonly error: unknown } | undefined
 
-  /** @param name the manager that is expected; '' for any */
+  /** @param name name of the expected manager, or an empty string for any */
   constructor(name: string) {
     this.#name = name
   }
 
-  /** Takes each map as it comes, whether somebody waits for it or not, until there are no more. */
+  /** Consumes the mgrmap stream until it ends, whether or not a caller is waiting for a map. */
   async follow(maps: MgrMaps): Promise<void> {
     try {
       for await (const map of maps) {
         this.#map = map
         this.#waiters.wake()
       }
-      this.#over = { error: new MonClientClosedError() }
+      this.#ended = { error: new MonClientClosedError() }
     } catch (error) {
-      this.#over = { error }
+      this.#ended = { error }
     }
     this.#waiters.wake()
   }
 
-  /** The newest that has come. */
+  /** The latest mgrmap received. Undefined before the first map. */
   get map(): MgrMap | undefined {
     return this.#map
   }
 
   /**
-   * Waits until there is one.
+   * Waits until a manager is active and returns it.
    *
-   * @throws TargetError with ENXIO when it is another; CodecError; MonClientClosedError; the signal's reason
+   * @throws TargetError with ENXIO if the active manager is not the expected manager
+   * @throws CodecError, MonClientClosedError or the signal's reason
    */
   async locate(signal: AbortSignal): Promise<Daemon> {
     for (;;) {
@@ -149,62 +153,67 @@ export class ActiveMgr {
         this.#located = this.#map
         return daemon
       }
-      await this.#change(signal)
+      await this.#nextMap(signal)
     }
   }
 
-  /** Resolves when another than the one that was located last is active, or none. @throws as locate() */
-  async left(signal: AbortSignal): Promise<void> {
+  /**
+   * Resolves when the manager last returned by locate() is no longer active.
+   *
+   * @throws the errors of locate()
+   */
+  async replaced(signal: AbortSignal): Promise<void> {
     const gid = this.#located?.activeGid
-    while (this.#map?.activeGid === gid) await this.#change(signal)
+    while (this.#map?.activeGid === gid) await this.#nextMap(signal)
   }
 
-  async #change(signal: AbortSignal): Promise<void> {
-    if (this.#over !== undefined) throw this.#over.error
+  async #nextMap(signal: AbortSignal): Promise<void> {
+    if (this.#ended !== undefined) throw this.#ended.error
     await this.#waiters.next(signal)
   }
 }
 
-/** Follows the active manager while `run` needs it. */
+/** Calls `run` with a tracker of the active manager, and unsubscribes from the mgrmap when `run` settles. */
 export async function withActiveMgr<T>(
   maps: MgrMaps,
   name: string,
   signal: AbortSignal,
   run: (mgr: ActiveMgr) => Promise<T>
 ): Promise<T> {
-  const letGo = onAbort(signal, () => maps.end())
+  const unsubscribe = onAbort(signal, () => maps.end())
   const mgr = new ActiveMgr(name)
   void mgr.follow(maps)
   try {
     return await run(mgr)
   } finally {
-    letGo()
+    unsubscribe()
     maps.end()
   }
 }
 
 /**
- * Runs something with a signal that is also aborted when another daemon takes the place of this one, and at the end.
+ * Calls `run` with a signal that is aborted when the daemon is replaced, when `signal` is aborted, or when `run`
+ * settles.
  *
- * @param left resolves when that happens
+ * @param replaced function that resolves when another daemon takes over
  */
-export async function untilLeft<T>(
+export async function untilReplaced<T>(
   { name }: Pick<Daemon, 'name'>,
-  left: ((signal: AbortSignal) => Promise<void>) | undefined,
+  replaced: ((signal: AbortSignal) => Promise<void>) | undefined,
   signal: AbortSignal,
   run: (signal: AbortSignal) => Promise<T>
 ): Promise<T> {
   signal.throwIfAborted()
-  const over = new AbortController()
-  const letGo = onAbort(signal, () => over.abort(signal.reason))
-  left?.(over.signal).then(
-    () => over.abort(new MonSessionError(`${name} is not the one to speak with any more`)),
+  const controller = new AbortController()
+  const unsubscribe = onAbort(signal, () => controller.abort(signal.reason))
+  replaced?.(controller.signal).then(
+    () => controller.abort(new MonSessionError(`${name} is no longer active`)),
     () => undefined
   )
   try {
-    return await run(over.signal)
+    return await run(controller.signal)
   } finally {
-    letGo()
-    over.abort()
+    unsubscribe()
+    controller.abort()
   }
 }

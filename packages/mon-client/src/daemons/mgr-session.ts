@@ -1,98 +1,103 @@
 import { CephFeature, haveFeature, NIL_UUID, toBytes } from '@cephwire/codec'
 import { command, commandReply, decodeFront, encodeMessage, mgrCommand, mgrCommandReply } from '@cephwire/messages'
 import { onAbort, setTimer } from '@cephwire/internal'
-import { destroyedBy } from '../abort.js'
+import { destroyOnAbort } from '../abort.js'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
 import { commandReplyOf, commandRequest, prepareCommand } from '../requests/command.js'
-import { besides } from '../session/mon-connection.js'
+import { withFreshNonce } from '../session/mon-connection.js'
 import { daemonsOf } from './connection.js'
-import { untilLeft, withActiveMgr } from './locate.js'
+import { untilReplaced, withActiveMgr } from './locate.js'
 import { isRetryable, NO_MGR, TellProgress } from './tell-daemon.js'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
-import type { Core } from '../core.js'
+import type { ClientContext } from '../context.js'
+import type { DaemonContext } from './connection.js'
 import type { CommandOptions, CommandReply, MonCommand } from '../requests/command.js'
 import type { Request } from '../requests/request.js'
 import type { Requests } from '../requests/requests.js'
-import type { RequestFacts, TimeoutCause } from '../requests/silence.js'
+import type { RequestFacts, TimeoutCause } from '../requests/timeout-cause.js'
 import type { ActiveMgr } from './locate.js'
 
-/** Milliseconds from one attempt to the next: mgr_connect_retry_interval */
-const INTERVAL = 1000
-/** Milliseconds after the last command until the connection is closed. */
-const IDLE = 10_000
-/** Milliseconds to wait for the mgrmap, before the caps for it are checked. */
-const PATIENCE = 1000
+export type MgrContext = DaemonContext & Pick<ClientContext, 'monmaps' | 'explainer' | 'capsCheck'>
 
-/** Commands for whichever manager is active, on one connection for all: MgrClient. */
+/** Interval between connection attempts to the manager (mgr_connect_retry_interval). */
+const RETRY_INTERVAL_MS = 1000
+/** Idle time after the last command before the manager connection is closed. */
+const IDLE_TIMEOUT_MS = 10_000
+/** Time to wait for the mgrmap before checking whether the client's caps allow reading it. */
+const CAPS_CHECK_DELAY_MS = 1000
+
+/** Sends commands to the active manager over one shared connection. Counterpart of Ceph's MgrClient. */
 class MgrSession {
-  readonly #core: Core
+  readonly #context: MgrContext
   readonly #requests: Requests
   readonly #progress = new TellProgress()
   #mgr: ActiveMgr | undefined
   #connection: Connection | undefined
-  /** Ends the search for a manager and the connection; undefined while there is neither. */
+  /** Aborts the manager lookup and the connection. Undefined while the session is idle. */
   #running: AbortController | undefined
   #cancelIdle = (): void => undefined
-  /** The session in which the monitors do not show the mgrmap, and their refusal. */
-  #hidden: { readonly session: unknown; readonly refusal: unknown } | undefined
+  /** The monitor session in which access to the mgrmap was denied, and the resulting error. */
+  #mgrMapDenied: { readonly session: unknown; readonly error: unknown } | undefined
 
-  constructor(core: Core) {
-    this.#core = core
-    this.#requests = core.requests.beside(
+  constructor(context: MgrContext) {
+    this.#context = context
+    this.#requests = context.requests.fork(
       { send: message => this.#send(message) },
-      { inquire: () => core.inquiry.inquire(), explain: facts => this.#explain(facts) }
+      { probe: () => context.explainer.probe(), explain: facts => this.#explain(facts) }
     )
-    onAbort(core.requests.closing, () => {
+    onAbort(context.requests.closing, () => {
       this.#requests.end(new MonClientClosedError())
       this.#end()
     })
   }
 
   /**
-   * @param since when the caller has begun to wait
-   * @throws as MonClient.command()
+   * Sends a command to the active manager and returns its reply.
+   *
+   * @param since clock time at which the caller started waiting; the timeout counts from then
+   * @throws the errors of MonClient.command()
    */
-  async run(cmd: MonCommand, options: CommandOptions, since = this.#core.clock.now()): Promise<CommandReply> {
-    const { keeper, requests, monmaps } = this.#core
+  async run(cmd: MonCommand, options: CommandOptions, since = this.#context.clock.now()): Promise<CommandReply> {
+    const { keeper, requests, monmaps } = this.#context
     requests.throwIfClosed()
-    // Monitors hand commands on to the manager, if the client has the caps for that.
+    // Monitors forward commands to the manager if the client's caps allow it.
     const throughMonitors = (): Promise<CommandReply> =>
       requests.run({ ...commandRequest(monmaps.monmap.fsid, cmd, options), since })
-    if (this.#hidden !== undefined && this.#hidden.session === keeper.session) return throughMonitors()
+    if (this.#mgrMapDenied !== undefined && this.#mgrMapDenied.session === keeper.session) return throughMonitors()
     try {
-      const answer = this.#requests.run({ ...this.#requestOf(cmd, options), since })
+      const reply = this.#requests.run({ ...this.#requestOf(cmd, options), since })
       this.#cancelIdle()
       if (this.#requests.size > 0 && this.#running === undefined) {
         this.#running = new AbortController()
         void this.#serve(this.#running.signal)
       }
-      return await answer
+      return await reply
     } catch (error) {
-      if (error === this.#hidden?.refusal) return await throughMonitors()
+      if (error === this.#mgrMapDenied?.error) return await throughMonitors()
       throw error
     } finally {
       this.#cancelIdle()
       const isIdle = this.#running !== undefined && this.#requests.size === 0
-      if (isIdle) this.#cancelIdle = setTimer(this.#core.clock, IDLE, () => this.#end())
+      if (isIdle) this.#cancelIdle = setTimer(this.#context.clock, IDLE_TIMEOUT_MS, () => this.#end())
     }
   }
 
   #requestOf(cmd: MonCommand, options: CommandOptions): Request<CommandReply> {
-    const { json, prefix } = prepareCommand(cmd, options.input)
+    const { json, prefix, line } = prepareCommand(cmd, options.input)
     const input = options.input === undefined ? undefined : toBytes(options.input)
     return {
       ...options,
-      what: `mgr command ${prefix}`,
+      operation: `mgr command ${prefix}`,
       inputBytes: input?.length ?? 0,
       encode: tid => {
-        // Without an fsid it is not a "tell". Managers before Octopus know only MCommand.
+        // A nil fsid marks a cluster command rather than a "tell". Managers before Octopus support only MCommand.
         const isNew = haveFeature(this.#mgr?.map?.activeMgrFeatures ?? 0n, CephFeature.SERVER_OCTOPUS)
         const message = { ...encodeMessage(isNew ? mgrCommand : command, { fsid: NIL_UUID, cmd: [json] }), tid }
         return input === undefined ? message : { ...message, data: input }
       },
       replyType: mgrCommandReply.type,
-      silence: {},
-      decode: reply => commandReplyOf(decodeFront(mgrCommandReply, reply), reply.data, prefix)
+      timeoutHints: {},
+      decode: reply => commandReplyOf(decodeFront(mgrCommandReply, reply), reply.data, prefix, line)
     }
   }
 
@@ -104,7 +109,7 @@ class MgrSession {
 
   #explain(facts: RequestFacts): TimeoutCause | undefined {
     if (this.#mgr?.map?.available === false) return NO_MGR
-    return this.#progress.silence(() => this.#core.inquiry.explain({ ...facts, hints: { caps: 'mon r' } }))
+    return this.#progress.timeoutCause(() => this.#context.explainer.explain({ ...facts, hints: { caps: 'mon r' } }))
   }
 
   #end(): void {
@@ -114,13 +119,13 @@ class MgrSession {
     running?.abort(new MonClientClosedError())
   }
 
-  /** One connection after the other, for as long as somebody waits. */
+  /** Connects and reconnects to the active manager while requests are pending. */
   async #serve(signal: AbortSignal): Promise<void> {
-    const { clock, capsCheck, keeper } = this.#core
+    const { clock, capsCheck, keeper } = this.#context
     const serve = async (mgr: ActiveMgr): Promise<void> => {
       this.#mgr = mgr
-      const checkCaps = (): void => (mgr.map === undefined ? capsCheck.look() : undefined)
-      clock.sleep(PATIENCE, { signal }).then(checkCaps, () => undefined)
+      const checkCaps = (): void => (mgr.map === undefined ? capsCheck.checkNow() : undefined)
+      clock.sleep(CAPS_CHECK_DELAY_MS, { signal }).then(checkCaps, () => undefined)
       while (this.#requests.size > 0) {
         const started = clock.now()
         try {
@@ -128,28 +133,28 @@ class MgrSession {
         } catch (error) {
           if (signal.aborted) return
           this.#progress.failed(error)
-          if (mgr.map === undefined) this.#hidden = { session: keeper.session, refusal: error }
+          if (mgr.map === undefined) this.#mgrMapDenied = { session: keeper.session, error }
           if (!isRetryable(error)) this.#requests.rejectAll(error as Error)
         }
-        if (this.#requests.size > 0) await clock.sleep(started + INTERVAL - clock.now(), { signal })
+        if (this.#requests.size > 0) await clock.sleep(started + RETRY_INTERVAL_MS - clock.now(), { signal })
       }
       if (!signal.aborted) this.#end()
     }
-    await withActiveMgr(daemonsOf(this.#core).maps.mgrMaps(), '', signal, serve).catch(() => undefined)
+    await withActiveMgr(daemonsOf(this.#context).maps.mgrMaps(), '', signal, serve).catch(() => undefined)
   }
 
-  /** Resolves when the connection has ended. @throws what keeps it from being opened */
+  /** Connects to the active manager and serves requests until the connection closes. Rejects if connecting fails. */
   async #connect(mgr: ActiveMgr, signal: AbortSignal): Promise<void> {
     this.#progress.stage = 'locating'
     const daemon = await mgr.locate(signal)
     this.#progress.daemon = daemon.name
     this.#progress.stage = 'connecting'
-    const left = (signal: AbortSignal): Promise<void> => mgr.left(signal)
-    await untilLeft(daemon, left, signal, async signal => {
-      const { sessionInit } = this.#core
-      const connection = await daemonsOf(this.#core).connectAsClient(daemon, {}, signal, besides(sessionInit))
+    const replaced = (signal: AbortSignal): Promise<void> => mgr.replaced(signal)
+    await untilReplaced(daemon, replaced, signal, async signal => {
+      const { sessionInit } = this.#context
+      const connection = await daemonsOf(this.#context).connectAsClient(daemon, {}, signal, withFreshNonce(sessionInit))
       this.#progress.stage = 'sent'
-      const lost = await destroyedBy(signal, connection, () => this.#converse(connection)).catch(
+      const lost = await destroyOnAbort(signal, connection, () => this.#runSession(connection)).catch(
         (error: unknown) => error
       )
       this.#progress.failed(lost)
@@ -158,24 +163,24 @@ class MgrSession {
     })
   }
 
-  async #converse(connection: Connection): Promise<never> {
+  async #runSession(connection: Connection): Promise<never> {
     this.#connection = connection
     this.#requests.sessionOpened()
     for await (const message of connection) {
       const { type, tid } = message
-      // The two have the same fields.
+      // MCommandReply and MMgrCommandReply have the same fields.
       const reply = type === commandReply.type ? { ...message, type: mgrCommandReply.type } : message
-      this.#requests.answer(tid, reply)
+      this.#requests.handleReply(tid, reply)
     }
     throw new MonSessionError('The manager closed the connection')
   }
 }
 
-const known = new WeakMap<Core, MgrSession>()
+const sessions = new WeakMap<MgrContext, MgrSession>()
 
-/** That of one client: made with its first command for the manager. */
-export function mgrSessionOf(core: Core): MgrSession {
-  const session = known.get(core) ?? new MgrSession(core)
-  known.set(core, session)
+/** Returns the manager session of a client, creating it on the first manager command. */
+export function mgrSessionOf(context: MgrContext): MgrSession {
+  const session = sessions.get(context) ?? new MgrSession(context)
+  sessions.set(context, session)
   return session
 }

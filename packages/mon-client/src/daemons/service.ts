@@ -2,67 +2,79 @@ import { arch, cpus, hostname, release, totalmem, version } from 'node:os'
 import { Errno } from '@cephwire/codec'
 import { decodeFront, encodeMessage, mgrClose, mgrConfigure, mgrOpen, mgrReport } from '@cephwire/messages'
 import { checkOptions, setTimer } from '@cephwire/internal'
-import { destroyedBy, inTime, Waiters } from '../abort.js'
+import { destroyOnAbort, withTimeout, Waiters } from '../abort.js'
 import { checkCall, checkString, waitOptions } from '../call-options.js'
 import { invalidArgument, MonClientClosedError, MonCommandError, printable } from '../errors.js'
 import { daemonsOf } from './connection.js'
-import { untilLeft, withActiveMgr } from './locate.js'
+import { untilReplaced, withActiveMgr } from './locate.js'
 import { NO_MGR, TellProgress } from './tell-daemon.js'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
-import type { Core } from '../core.js'
+import type { ClientContext } from '../context.js'
+import type { DaemonContext } from './connection.js'
 import type { WaitOptions } from '../requests/request.js'
-import type { TimeoutCause } from '../requests/silence.js'
+import type { TimeoutCause } from '../requests/timeout-cause.js'
 import type { ActiveMgr } from './locate.js'
 
-/** A service that is not part of Ceph, such as a gateway. */
+type ServiceContext = DaemonContext & Pick<ClientContext, 'explainer' | 'service'>
+
+/** Identity and metadata of a service daemon, such as a gateway. The arguments of rados_service_register(). */
 export interface ServiceInit {
-  /** The kind of service. It gets a line of its own in `ceph -s`. */
+  /** Service type. Each type gets its own line in `ceph -s`. */
   readonly service: string
-  /** Which one of its kind: no other may have this name. */
+  /** Daemon name. Must be unique within the service type. */
   readonly daemon: string
   /**
-   * What does not change while it runs: `ceph service dump` shows it. The client adds `hostname`, `arch`, `cpu`,
-   * `kernel_version`, `kernel_description` and `mem_total_kb`; yours take their place.
+   * Static metadata, shown by `ceph service dump`. The client adds `hostname`, `arch`, `cpu`, `kernel_version`,
+   * `kernel_description` and `mem_total_kb`; keys given here override them.
    */
   readonly metadata?: Readonly<Record<string, string>>
-  /** The first status. Default: none. */
+  /** Initial status, shown by `ceph service status`. Default: empty. */
   readonly status?: Readonly<Record<string, string>>
 }
 
-/** A service that the cluster shows for as long as this client lives, or until it is closed. */
+/** A registration in the manager's service map. It lasts until it is closed or the client is closed. */
 export interface RegisteredService extends AsyncDisposable {
-  /** Replaces the whole status, which `ceph service status` shows. It is sent with the next report: every 5 seconds. */
+  /**
+   * Replaces the status shown by `ceph service status`. The status is sent with the next report, every 5 seconds by
+   * default. Implements rados_service_update_status().
+   */
   setStatus(status: Readonly<Record<string, string>>): void
   /**
-   * Waits until a manager has taken the registration. `ceph -s` shows it a little later.
+   * Waits until the active manager has accepted the registration. `ceph -s` shows the service shortly afterwards.
    *
-   * @throws MonTimeoutError, which says why; MonClientClosedError; the signal's reason
+   * @throws MonTimeoutError with the cause of the timeout
+   * @throws MonClientClosedError or the signal's reason
    */
   waitUntilReady(options?: WaitOptions): Promise<void>
-  /** Takes the service out of the cluster's list. Waits for the manager, but not for longer than a second. Idempotent. */
+  /** Removes the service from the service map. Waits up to one second for the manager to confirm. Idempotent. */
   close(): Promise<void>
 }
 
-/** Entities of Ceph itself: librados refuses these names too. */
-const RESERVED = new Set(['osd', 'mds', 'client', 'mon', 'mgr'])
+/** Ceph's own entity types, which are reserved as service names, as in librados. */
+const RESERVED_SERVICES = new Set(['osd', 'mds', 'client', 'mon', 'mgr'])
 
-/** Milliseconds from one attempt to the next: mgr_connect_retry_interval. They double up to the longest. */
-const INTERVAL = 1000
-const MAX_INTERVAL = 30_000
-/** Milliseconds to wait for the answer to MMgrClose: mgr_client_service_daemon_unregister_timeout */
-const GOODBYE = 1000
+/**
+ * Initial interval between registration attempts (mgr_connect_retry_interval). Doubles after each failure, up to the
+ * maximum.
+ */
+const RETRY_INTERVAL_MS = 1000
+const MAX_RETRY_INTERVAL_MS = 30_000
+/** Time to wait for the reply to MMgrClose (mgr_client_service_daemon_unregister_timeout). */
+const UNREGISTER_TIMEOUT_MS = 1000
 
-const NOTHING = new Uint8Array(0)
-/** A struct of version 1 with no values. */
+const EMPTY = new Uint8Array(0)
+/** Encoding of an empty set of perf counters: a version 1 struct of length 0. */
 const NO_COUNTERS = Uint8Array.of(1, 1, 0, 0, 0, 0)
 
 /**
- * Registers a service with the active manager, and with each one that follows it.
+ * Registers a service daemon with the active manager, and again after each manager failover. Implements
+ * rados_service_register().
  *
- * @throws TypeError for an invalid name; MonCommandError with EEXIST for a second service of one client, as librados
+ * @throws TypeError for an invalid name
+ * @throws MonCommandError with EEXIST if the client has already registered a service, as in librados
  */
-export function registerService(core: Core, init: ServiceInit): RegisteredService {
-  core.requests.throwIfClosed()
+export function registerService(context: ServiceContext, init: ServiceInit): RegisteredService {
+  context.requests.throwIfClosed()
   checkOptions(
     init,
     { service: 'string', daemon: 'string', metadata: 'object', status: 'object' },
@@ -73,48 +85,51 @@ export function registerService(core: Core, init: ServiceInit): RegisteredServic
   checkString(daemon, 'daemon')
   checkStrings(metadata, 'metadata')
   checkStrings(status, 'status')
-  if (service === '' || daemon === '' || RESERVED.has(service)) {
-    const message = `Not a service that can register: ${JSON.stringify(printable(`${service}.${daemon}`, 128))}`
-    throw invalidArgument('service', `${message}, expected two names, the first none of ${[...RESERVED].join(', ')}`)
+  if (service === '' || daemon === '' || RESERVED_SERVICES.has(service)) {
+    const message = `Invalid service name: ${JSON.stringify(printable(`${service}.${daemon}`, 128))}`
+    throw invalidArgument(
+      'service',
+      `${message}, expected non-empty service and daemon names, and a service other than ${[...RESERVED_SERVICES].join(', ')}`
+    )
   }
-  if (core.service !== undefined) {
-    const status = 'this client has registered a service: close that first, or use another client'
+  if (context.service !== undefined) {
+    const status = 'this client has already registered a service: close it first, or use another client'
     throw new MonCommandError({ code: -Errno.EEXIST, status }, 'service register')
   }
-  return (core.service = new Registration(core, init))
+  return (context.service = new Registration(context, init))
 }
 
-/** @throws TypeError unless the value is an object whose values are strings */
+/** Throws a TypeError unless the value is an object whose values are all strings. */
 function checkStrings(record: unknown, argument: string): void {
   if (typeof record === 'object' && record !== null && Object.values(record).every(value => typeof value === 'string'))
     return
   throw invalidArgument(argument, `The ${argument} must be an object whose values are strings`)
 }
 
-/** Keeps a session with the active manager. */
+/** Keeps a service registered by maintaining a session with the active manager. */
 class Registration implements RegisteredService {
-  readonly #core: Core
+  readonly #context: ServiceContext
   readonly #name: { readonly serviceName: string; readonly daemonName: string }
   readonly #metadata: ReadonlyMap<string, string>
   #status: ReadonlyMap<string, string>
-  /** The status that the present manager knows; undefined until one has taken the registration. */
+  /** The status last reported to the current manager. Undefined until a manager has accepted the registration. */
   #reported: ReadonlyMap<string, string> | undefined
-  /** To the manager that has taken the registration. */
+  /** Connection to the manager that accepted the registration. */
   #session: Connection | undefined
-  /** Woken when there is such a manager, and when there is none any more. */
+  /** Waiters that are woken when the manager session opens or closes. */
   readonly #changes = new Waiters()
   readonly #progress = new TellProgress()
   #mgr: ActiveMgr | undefined
-  readonly #over = new AbortController()
+  readonly #controller = new AbortController()
   readonly #running: Promise<void>
   #closed: Promise<void> | undefined
 
-  constructor(core: Core, { service, daemon, metadata, status = {} }: ServiceInit) {
-    this.#core = core
+  constructor(context: ServiceContext, { service, daemon, metadata, status = {} }: ServiceInit) {
+    this.#context = context
     this.#name = { serviceName: service, daemonName: daemon }
-    this.#metadata = new Map(Object.entries({ ...ofThisHost(), ...metadata }))
+    this.#metadata = new Map(Object.entries({ ...hostMetadata(), ...metadata }))
     this.#status = new Map(Object.entries(status))
-    this.#running = this.#run(this.#over.signal)
+    this.#running = this.#run(this.#controller.signal)
   }
 
   setStatus(status: Readonly<Record<string, string>>): void {
@@ -124,22 +139,22 @@ class Registration implements RegisteredService {
 
   async waitUntilReady(options: WaitOptions = {}): Promise<void> {
     checkCall(options, waitOptions, 'service.waitUntilReady')
-    const what = `registration of ${this.#name.serviceName}.${this.#name.daemonName}`
+    const operation = `registration of ${this.#name.serviceName}.${this.#name.daemonName}`
     const explain = (): TimeoutCause | undefined =>
       this.#mgr?.map?.available === false
         ? NO_MGR
-        : this.#core.inquiry.explain({ what, hints: { caps: 'mon r' }, attempts: 0 })
+        : this.#context.explainer.explain({ operation, hints: { caps: 'mon r' }, attempts: 0 })
     const run = async (signal: AbortSignal): Promise<void> => {
       while (this.#session === undefined) {
         if (this.#closed !== undefined) throw new MonClientClosedError('The service is closed: register it again')
         await this.#changes.next(signal)
       }
     }
-    return this.#core.requests.inTime(what, options, run, () => this.#progress.facts(explain))
+    return this.#context.requests.withTimeout(operation, options, run, () => this.#progress.timeoutDetails(explain))
   }
 
   close(): Promise<void> {
-    return (this.#closed ??= this.#core.requests.holding(() => this.#close()))
+    return (this.#closed ??= this.#context.requests.keepProcessAlive(() => this.#close()))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -149,31 +164,36 @@ class Registration implements RegisteredService {
   async #close(): Promise<void> {
     if (this.#session?.state === 'ready') {
       this.#session.send(encodeMessage(mgrClose, this.#name))
-      const goodbye = async (signal: AbortSignal): Promise<void> => {
+      const confirmation = async (signal: AbortSignal): Promise<void> => {
         while (this.#session !== undefined) await this.#changes.next(signal)
       }
-      // Without an answer the manager drops the service when it has not reported for a minute.
-      await inTime('goodbye', { timeout: GOODBYE }, this.#core.clock, goodbye).catch(() => undefined)
+      // Without a reply, the manager drops the service after a minute without reports.
+      await withTimeout(
+        'service unregister',
+        { timeout: UNREGISTER_TIMEOUT_MS },
+        this.#context.clock,
+        confirmation
+      ).catch(() => undefined)
     }
-    this.#over.abort(new MonClientClosedError())
+    this.#controller.abort(new MonClientClosedError())
     this.#changes.wake()
     await this.#running
-    this.#core.service = undefined
+    this.#context.service = undefined
   }
 
-  /** One session after the other. */
+  /** Registers with the active manager and registers again whenever the session ends, with exponential backoff. */
   async #run(signal: AbortSignal): Promise<void> {
-    const { maps, clock } = daemonsOf(this.#core)
-    for (let wait = INTERVAL; !signal.aborted; wait = Math.min(2 * wait, MAX_INTERVAL)) {
+    const { maps, clock } = daemonsOf(this.#context)
+    for (let wait = RETRY_INTERVAL_MS; !signal.aborted; wait = Math.min(2 * wait, MAX_RETRY_INTERVAL_MS)) {
       const started = clock.now()
       await withActiveMgr(maps.mgrMaps(), '', signal, async mgr => {
         await this.#register(mgr, signal).catch((error: unknown) => this.#progress.failed(error))
-        if (this.#reported !== undefined) wait = INTERVAL
+        if (this.#reported !== undefined) wait = RETRY_INTERVAL_MS
         this.#reported = undefined
-        await clock.sleep(started + INTERVAL - clock.now(), { signal })
-        // Another manager has not refused anything yet.
-        const left = (signal: AbortSignal): Promise<void> => mgr.left(signal)
-        await untilLeft({ name: 'The manager' }, left, signal, signal =>
+        await clock.sleep(started + RETRY_INTERVAL_MS - clock.now(), { signal })
+        // A manager failover ends the backoff early: the new manager has not rejected anything yet.
+        const replaced = (signal: AbortSignal): Promise<void> => mgr.replaced(signal)
+        await untilReplaced({ name: 'The manager' }, replaced, signal, signal =>
           clock.sleep(started + wait - clock.now(), { signal })
         )
       }).catch(() => undefined)
@@ -186,16 +206,19 @@ class Registration implements RegisteredService {
     const daemon = await mgr.locate(signal)
     this.#progress.daemon = daemon.name
     this.#progress.stage = 'connecting'
-    const left = (signal: AbortSignal): Promise<void> => mgr.left(signal)
-    await untilLeft(daemon, left, signal, async signal => {
-      const connection = await daemonsOf(this.#core).connectAsClient(daemon, {}, signal)
-      await destroyedBy(signal, connection, () => this.#converse(connection))
+    const replaced = (signal: AbortSignal): Promise<void> => mgr.replaced(signal)
+    await untilReplaced(daemon, replaced, signal, async signal => {
+      const connection = await daemonsOf(this.#context).connectAsClient(daemon, {}, signal)
+      await destroyOnAbort(signal, connection, () => this.#runSession(connection))
       await connection.close()
     })
   }
 
-  /** Resolves when the manager has let go of the service. @throws what ends the connection */
-  async #converse(connection: Connection): Promise<void> {
+  /**
+   * Sends MMgrOpen and then periodic reports. Resolves when the manager confirms MMgrClose, and rejects if the
+   * connection fails.
+   */
+  async #runSession(connection: Connection): Promise<void> {
     let cancel = (): void => undefined
     connection.send(this.#open())
     this.#progress.stage = 'sent'
@@ -207,7 +230,7 @@ class Registration implements RegisteredService {
         const report = (): void => {
           if (connection.state !== 'ready') return
           connection.send(this.#report())
-          if (statsPeriod > 0) cancel = setTimer(this.#core.clock, statsPeriod * 1000, report)
+          if (statsPeriod > 0) cancel = setTimer(this.#context.clock, statsPeriod * 1000, report)
         }
         cancel()
         report()
@@ -223,10 +246,10 @@ class Registration implements RegisteredService {
 
   #open(): OutgoingMessage {
     const serviceDaemon = { daemonMetadata: this.#metadata, daemonStatus: this.#status }
-    return encodeMessage(mgrOpen, { ...this.#name, serviceDaemon, configBl: NOTHING, configDefaultsBl: NOTHING })
+    return encodeMessage(mgrOpen, { ...this.#name, serviceDaemon, configBl: EMPTY, configDefaultsBl: EMPTY })
   }
 
-  /** A sign of life, with the status if it has changed. */
+  /** Encodes an MMgrReport, which acts as a heartbeat and includes the status only if it has changed. */
   #report(): OutgoingMessage {
     const daemonStatus = this.#status === this.#reported ? undefined : this.#status
     this.#reported = this.#status
@@ -237,13 +260,13 @@ class Registration implements RegisteredService {
       packed: NO_COUNTERS,
       undeclareTypes: [],
       daemonHealthMetrics: [],
-      configBl: NOTHING
+      configBl: EMPTY
     })
   }
 }
 
-/** As Ceph names what it knows of a host: src/common/util.cc, collect_sys_info() */
-function ofThisHost(): Readonly<Record<string, string>> {
+/** Returns host metadata under the keys that Ceph's collect_sys_info() uses (src/common/util.cc). */
+function hostMetadata(): Readonly<Record<string, string>> {
   return {
     hostname: process.env['NODE_NAME'] ?? hostname(),
     arch: arch(),

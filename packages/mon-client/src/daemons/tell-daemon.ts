@@ -1,59 +1,62 @@
 import { AuthMethodRejectedError, ServiceId } from '@cephwire/auth'
-import { CephError, errnoNumber, isError } from '@cephwire/codec'
+import { CephError, Errno, isError } from '@cephwire/codec'
 import { commandReply, decodeFront, mgrCommandReply } from '@cephwire/messages'
 import { FrameIntegrityError, PeerMismatchError } from '@cephwire/messenger'
-import { destroyedBy } from '../abort.js'
+import { destroyOnAbort } from '../abort.js'
 import { MonOutcomeUnknownError, MonSessionError, printable, TargetError } from '../errors.js'
 import { commandReplyOf } from '../requests/command.js'
-import { answerOn } from '../session/mon-connection.js'
-import { untilLeft } from './locate.js'
+import { readReply } from '../session/mon-connection.js'
+import { untilReplaced } from './locate.js'
 import type { Ticket, TicketStore } from '@cephwire/auth'
 import type { Clock, Connection, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { MonTimeoutInit } from '../errors.js'
 import type { CommandReply } from '../requests/command.js'
-import type { TimeoutCause } from '../requests/silence.js'
+import type { TimeoutCause } from '../requests/timeout-cause.js'
 import type { Daemon } from './locate.js'
 
-/** A command for one daemon. */
+/** A `tell` command for a manager, OSD or MDS. */
 export interface DaemonCommand {
-  /** For errors: `tell osd.0 version`. */
-  readonly what: string
+  /** Description of the command for error messages, such as `tell osd.0 version`. */
+  readonly operation: string
   readonly prefix: string
-  /** Finds the daemon; called for each attempt. */
+  /** The command line, if it is longer than `prefix`: see PreparedCommand. */
+  readonly line?: string | undefined
+  /** Looks up the daemon's addresses. Called again for each attempt. */
   readonly locate: (signal: AbortSignal) => Promise<Daemon>
-  /** Without a tid. */
+  /** Encodes the command message, without a tid. */
   readonly encode: () => OutgoingMessage
-  /** Resolves when another daemon takes the place of that one. */
-  readonly left?: ((signal: AbortSignal) => Promise<void>) | undefined
-  /** Whether to send it again when the connection is lost before the answer. Default: true. */
+  /** Resolves when the located daemon is replaced, as in a manager failover. */
+  readonly replaced?: ((signal: AbortSignal) => Promise<void>) | undefined
+  /** Whether to resend the command if the connection drops before the reply. Default: true. */
   readonly resend?: boolean | undefined
 }
 
-/** What authenticates this client to a daemon. It comes from the monitors. */
+/** The global_id and tickets, issued by the monitors, that authenticate this client to a daemon. */
 export interface DaemonCredentials {
   readonly globalId: bigint
-  /** With a valid ticket for the daemon; undefined without cephx. */
+  /** Ticket store that contains a valid ticket for the daemon. Undefined without cephx. */
   readonly tickets: TicketStore | undefined
 }
 
-/** What telling needs of the client. */
+/** The client methods that tellDaemon() depends on. */
 export interface TellOwner {
   readonly clock: Clock
-  credentials(service: ServiceId, refused: Ticket | undefined, signal: AbortSignal): Promise<DaemonCredentials>
+  credentials(service: ServiceId, rejected: Ticket | undefined, signal: AbortSignal): Promise<DaemonCredentials>
   connect(daemon: Daemon, credentials: DaemonCredentials, signal: AbortSignal): Promise<Connection>
 }
 
 const TID = 1n
-/** Milliseconds from one attempt to the next: mgr_connect_retry_interval */
-const INTERVAL = 1000
-const EAGAIN = errnoNumber('EAGAIN')!
+/** Interval between attempts to deliver a command (mgr_connect_retry_interval). */
+const RETRY_INTERVAL_MS = 1000
 
 /**
- * Gives a daemon a command, on a connection for that alone. What fails on the way is tried again for as long as the
- * signal lets it, and the maps have such a daemon.
+ * Sends a command to a daemon over a dedicated connection. Retries transient failures until the signal is aborted or
+ * the daemon disappears from the maps.
  *
- * @throws MonCommandError when the daemon refuses; TargetError; MonOutcomeUnknownError with `resend: false`, and for
- * an answer that does not verify; AuthError; the signal's reason
+ * @throws MonCommandError if the daemon returns an error
+ * @throws MonOutcomeUnknownError if the connection drops with `resend: false`, or if the reply fails its integrity
+ *   check
+ * @throws TargetError, AuthError or the signal's reason
  */
 export async function tellDaemon(
   command: DaemonCommand,
@@ -61,28 +64,28 @@ export async function tellDaemon(
   progress: TellProgress,
   signal: AbortSignal
 ): Promise<CommandReply> {
-  let refused: Ticket | undefined
+  let rejected: Ticket | undefined
   for (;;) {
     const started = owner.clock.now()
     try {
-      return await attempt(command, owner, progress, refused, signal)
+      return await attempt(command, owner, progress, rejected, signal)
     } catch (error) {
       signal.throwIfAborted()
       progress.failed(error)
-      // Try once with a new ticket: a daemon that was away may not know the secret of the old one.
-      if (error instanceof RefusedTicket && refused === undefined) {
-        refused = error.ticket
+      // Retry once with a new ticket: a daemon that was down may lack the rotating secret for the old ticket.
+      if (error instanceof TicketRejectedError && rejected === undefined) {
+        rejected = error.ticket
         continue
       }
-      if (error instanceof RefusedTicket) throw error.cause
+      if (error instanceof TicketRejectedError) throw error.cause
       if (!isRetryable(error)) throw error
     }
-    await owner.clock.sleep(started + INTERVAL - owner.clock.now(), { signal })
+    await owner.clock.sleep(started + RETRY_INTERVAL_MS - owner.clock.now(), { signal })
   }
 }
 
-/** Used only in this module. */
-class RefusedTicket extends Error {
+/** Internal error that carries the ticket that a daemon rejected. Never reaches the caller. */
+class TicketRejectedError extends Error {
   readonly ticket: Ticket
 
   constructor(cause: AuthMethodRejectedError, ticket: Ticket) {
@@ -91,7 +94,10 @@ class RefusedTicket extends Error {
   }
 }
 
-/** A daemon that was restarted is another peer. The next map has its new address. */
+/**
+ * Returns whether an attempt may be retried. A PeerMismatchError means that the daemon restarted; the next map has its
+ * new address.
+ */
 export const isRetryable = (error: unknown): boolean =>
   error instanceof PeerMismatchError ||
   (CephError.isCephError(error) &&
@@ -102,90 +108,100 @@ async function attempt(
   command: DaemonCommand,
   owner: TellOwner,
   progress: TellProgress,
-  refused: Ticket | undefined,
+  rejected: Ticket | undefined,
   signal: AbortSignal
 ): Promise<CommandReply> {
   progress.stage = 'locating'
   const daemon = await command.locate(signal)
   progress.daemon = daemon.name
-  return untilLeft(daemon, command.left, signal, signal => told(daemon, command, owner, progress, refused, signal))
+  return untilReplaced(daemon, command.replaced, signal, signal =>
+    sendCommand(daemon, command, owner, progress, rejected, signal)
+  )
 }
 
-async function told(
+async function sendCommand(
   daemon: Daemon,
   command: DaemonCommand,
   owner: TellOwner,
   progress: TellProgress,
-  refused: Ticket | undefined,
+  rejected: Ticket | undefined,
   signal: AbortSignal
 ): Promise<CommandReply> {
   progress.stage = 'authorizing'
-  const credentials = await owner.credentials(daemon.service, refused, signal)
+  const credentials = await owner.credentials(daemon.service, rejected, signal)
   progress.stage = 'connecting'
   const connection = await owner.connect(daemon, credentials, signal).catch((error: unknown) => {
     const ticket = credentials.tickets?.get(daemon.service)
     if (!(error instanceof AuthMethodRejectedError) || ticket === undefined) throw error
-    throw new RefusedTicket(error, ticket)
+    throw new TicketRejectedError(error, ticket)
   })
-  const answered = destroyedBy(signal, connection, async () => {
+  const replied = destroyOnAbort(signal, connection, async () => {
     connection.send({ ...command.encode(), tid: TID })
     progress.stage = 'sent'
     progress.mayHaveExecuted = true
-    return answerOn(connection[Symbol.asyncIterator](), isAnswer, daemon.name)
+    return readReply(connection[Symbol.asyncIterator](), isReply, daemon.name)
   })
-  const reply = await answered.catch((cause: unknown) => {
-    // After a corrupt answer the command must not be executed again: the next answer would be no better.
+  const reply = await replied.catch((cause: unknown) => {
+    // Do not execute the command again after a corrupt reply: the next reply would be no better.
     const once = command.resend === false || cause instanceof FrameIntegrityError
-    throw once && progress.stage === 'sent' ? new MonOutcomeUnknownError(command.what, { cause }) : cause
+    throw once && progress.stage === 'sent' ? new MonOutcomeUnknownError(command.operation, { cause }) : cause
   })
   await connection.close()
-  return replyOf(reply, daemon, command.prefix)
+  return replyOf(reply, daemon, command.prefix, command.line)
 }
 
-const isAnswer = ({ type, tid }: Message): boolean =>
+const isReply = ({ type, tid }: Message): boolean =>
   tid === TID && (type === commandReply.type || type === mgrCommandReply.type)
 
-/** @throws MonSessionError if the caller has to try again; MonCommandError for a negative code; CodecError */
-function replyOf(message: Message, { name, service }: Daemon, prefix: string): CommandReply {
+/**
+ * Decodes a daemon's reply to a command.
+ *
+ * @throws MonSessionError if the command must be retried
+ * @throws MonCommandError for a negative result code
+ * @throws CodecError if the reply is malformed
+ */
+function replyOf(message: Message, { name, service }: Daemon, prefix: string, line?: string): CommandReply {
   const reply = decodeFront(message.type === commandReply.type ? commandReply : mgrCommandReply, message)
-  // The OSD does not lead the placement group any more: Objecter::handle_command_reply
-  if (reply.r === -EAGAIN && service === ServiceId.Osd)
-    throw new MonSessionError(`${name} says: ${printable(reply.rs, 1024)}`)
-  return commandReplyOf(reply, message.data, prefix)
+  // The OSD is no longer the PG's primary: see Objecter::handle_command_reply.
+  if (reply.r === -Errno.EAGAIN && service === ServiceId.Osd)
+    throw new MonSessionError(`${name} returned EAGAIN: ${printable(reply.rs, 1024)}`)
+  return commandReplyOf(reply, message.data, prefix, line)
 }
 
-/** Why a manager is waited for. */
+/** Timeout cause reported when the cluster has no active manager. */
 export const NO_MGR: TimeoutCause = { reason: 'no-mgr', hint: 'no manager is active: start ceph-mgr' }
 
-/** How far a command for a daemon has come, to explain a timeout. */
+/** Records the progress of a command to a daemon, so that a timeout can report its cause. */
 export class TellProgress {
-  /** `lost`: it was sent, and the connection ended without a valid answer. */
+  /** Current stage of the command. `lost` means that it was sent, but the connection closed without a valid reply. */
   stage: 'locating' | 'authorizing' | 'connecting' | 'sent' | 'lost' = 'locating'
-  /** `osd.3`, once it is known. */
+  /** Name of the daemon, such as `osd.3`. Empty until the daemon has been located. */
   daemon = ''
   mayHaveExecuted = false
-  #last: unknown
+  #lastError: unknown
 
-  /** An attempt has failed with this. */
+  /** Records the error of a failed attempt. */
   failed(error: unknown): void {
-    this.#last = error
+    this.#lastError = error
     if (this.stage === 'sent') this.stage = 'lost'
   }
 
   /**
-   * @param explain explains the silence of the monitors, while the daemon is not known yet
+   * Returns the details for a MonTimeoutError.
+   *
+   * @param explain returns the timeout cause while the command is still waiting for the monitors
    */
-  facts(explain: () => TimeoutCause | undefined): Partial<MonTimeoutInit> {
-    return { mayHaveExecuted: this.mayHaveExecuted, ...this.silence(explain) }
+  timeoutDetails(explain: () => TimeoutCause | undefined): Partial<MonTimeoutInit> {
+    return { mayHaveExecuted: this.mayHaveExecuted, ...this.timeoutCause(explain) }
   }
 
-  silence(explain: () => TimeoutCause | undefined): TimeoutCause | undefined {
+  timeoutCause(explain: () => TimeoutCause | undefined): TimeoutCause | undefined {
     if (this.stage === 'locating' || this.stage === 'authorizing') return explain()
     if (this.stage === 'sent') {
-      return { reason: 'slow', hint: `${this.daemon} keeps the connection and has not answered: it may need longer` }
+      return { reason: 'slow', hint: `${this.daemon} is connected but has not replied: it may need more time` }
     }
-    const why = isError(this.#last) ? `: ${printable(this.#last.message, 1024)}` : ''
-    const trouble = this.stage === 'lost' ? 'has given no answer that counts' : 'cannot be reached'
-    return { reason: 'unreachable', hint: `${this.daemon} ${trouble}${why}` }
+    const why = isError(this.#lastError) ? `: ${printable(this.#lastError.message, 1024)}` : ''
+    const problem = this.stage === 'lost' ? 'sent no valid reply' : 'cannot be reached'
+    return { reason: 'unreachable', hint: `${this.daemon} ${problem}${why}` }
   }
 }

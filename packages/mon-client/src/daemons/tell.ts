@@ -2,7 +2,7 @@ import { toBytes } from '@cephwire/codec'
 import { OsdState } from '@cephwire/maps'
 import { command as tellMessage, encodeMessage } from '@cephwire/messages'
 import { prepareCommand } from '../requests/command.js'
-import { besides, openOwnConnection } from '../session/mon-connection.js'
+import { withFreshNonce, openDedicatedConnection } from '../session/mon-connection.js'
 import { nextOf } from '../watch/watcher.js'
 import { daemonsOf } from './connection.js'
 import { allMds, mdsIn, osdIn, primaryIn, withActiveMgr } from './locate.js'
@@ -13,100 +13,113 @@ import { NO_MGR, tellDaemon, TellProgress } from './tell-daemon.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OSDMap } from '@cephwire/maps'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
-import type { Core } from '../core.js'
+import type { ClientContext } from '../context.js'
+import type { MgrContext } from './mgr-session.js'
 import type { MonTimeoutInit } from '../errors.js'
-import type { CommandOptions, CommandReply, MonCommand, PreparedCommand } from '../requests/command.js'
-import type { TellOptions } from '../requests/tell.js'
+import type { CommandOptions, CommandReply, MonCommand, PreparedCommand, TellOptions } from '../requests/command.js'
 import type { WaitOptions } from '../requests/request.js'
-import type { TimeoutCause } from '../requests/silence.js'
+import type { TimeoutCause } from '../requests/timeout-cause.js'
 import type { ConnectToOptions } from './connection.js'
 import type { ActiveMgr, Daemon } from './locate.js'
 import type { TellTarget, TellWildcard } from './target.js'
 
-type Elsewhere = Exclude<TellTarget, { readonly type: 'mon' }>
+export type TellContext = MgrContext & Pick<ClientContext, 'service' | 'loadMonConfig'>
+
+type DaemonTarget = Exclude<TellTarget, { readonly type: 'mon' }>
 
 /** Sends MCommand to a manager, an OSD or an MDS. */
-export async function tellElsewhere(
-  core: Core,
-  target: Elsewhere,
+export async function tellOtherDaemon(
+  context: TellContext,
+  target: DaemonTarget,
   cmd: MonCommand,
   options: TellOptions
 ): Promise<CommandReply> {
   const prepared = prepareCommand(cmd, options.input)
   const command = target.type === 'pg' ? withPgid(prepared, target.id) : prepared
-  const what = `tell ${nameOf(target)} ${command.prefix}`
-  const encode = (): OutgoingMessage => encodeTold(core.monmaps.monmap.fsid, command, options.input)
-  if (target.type === 'mgr') return toActiveMgr(core, target.id, what, command, encode, options)
+  const operation = `tell ${nameOf(target)} ${command.prefix}`
+  const encode = (): OutgoingMessage => encodeTell(context.monmaps.monmap.fsid, command, options.input)
+  if (target.type === 'mgr') return toActiveMgr(context, target.id, operation, command, encode, options)
   const caps = target.type === 'mds' ? 'mds r' : 'osd r'
   const progress = new TellProgress()
-  const explain = (): TimeoutCause | undefined => core.inquiry.explain({ what, hints: { caps }, attempts: 0 })
-  const locate = (signal: AbortSignal): Promise<Daemon> => locateIn(core, target, signal)
-  const { prefix } = command
+  const explain = (): TimeoutCause | undefined => context.explainer.explain({ operation, hints: { caps }, attempts: 0 })
+  const locate = (signal: AbortSignal): Promise<Daemon> => locateIn(context, target, signal)
+  const { prefix, line } = command
   const run = (signal: AbortSignal): Promise<CommandReply> =>
-    tellDaemon({ what, prefix, locate, encode, resend: options.resend }, daemonsOf(core), progress, signal)
-  return core.requests.inTime(what, options, run, factsOf(options, progress, explain))
+    tellDaemon(
+      { operation, prefix, line, locate, encode, resend: options.resend },
+      daemonsOf(context),
+      progress,
+      signal
+    )
+  return context.requests.withTimeout(operation, options, run, timeoutHandler(options, progress, explain))
 }
 
-/** What rados_mgr_command does: a command of the cluster, to the active manager. */
+/** Sends a cluster command to the active manager. Implements rados_mgr_command(). */
 export function commandMgr(
-  core: Core,
+  context: TellContext,
   cmd: MonCommand,
   options: CommandOptions,
   since?: number
 ): Promise<CommandReply> {
-  return mgrSessionOf(core).run(cmd, options, since)
+  return mgrSessionOf(context).run(cmd, options, since)
 }
 
 async function toActiveMgr(
-  core: Core,
+  context: TellContext,
   name: string,
-  what: string,
-  { prefix }: PreparedCommand,
+  operation: string,
+  { prefix, line }: PreparedCommand,
   encode: () => OutgoingMessage,
   options: TellOptions
 ): Promise<CommandReply> {
   const progress = new TellProgress()
   let known: ActiveMgr | undefined
   const explain = (): TimeoutCause | undefined =>
-    known?.map?.available === false ? NO_MGR : core.inquiry.explain({ what, hints: { caps: 'mon r' }, attempts: 0 })
+    known?.map?.available === false
+      ? NO_MGR
+      : context.explainer.explain({ operation, hints: { caps: 'mon r' }, attempts: 0 })
   const run = (signal: AbortSignal): Promise<CommandReply> =>
-    withActiveMgr(daemonsOf(core).maps.mgrMaps(), name, signal, mgr => {
+    withActiveMgr(daemonsOf(context).maps.mgrMaps(), name, signal, mgr => {
       known = mgr
       const command = {
-        what,
+        operation,
         prefix,
+        line,
         locate: (signal: AbortSignal) => mgr.locate(signal),
         encode,
-        left: (signal: AbortSignal) => mgr.left(signal),
+        replaced: (signal: AbortSignal) => mgr.replaced(signal),
         resend: options.resend
       }
-      return tellDaemon(command, daemonsOf(core), progress, signal)
+      return tellDaemon(command, daemonsOf(context), progress, signal)
     })
-  return core.requests.inTime(what, options, run, factsOf(options, progress, explain))
+  return context.requests.withTimeout(operation, options, run, timeoutHandler(options, progress, explain))
 }
 
-/** Says what is known when the time is over. */
-function factsOf(
+/**
+ * Returns the timeout handler of a tell command. The handler returns the error details, or `wait` to extend the
+ * timeout.
+ */
+function timeoutHandler(
   { waitForAnswer = false }: TellOptions,
   progress: TellProgress,
   explain: () => TimeoutCause | undefined
 ): () => Partial<MonTimeoutInit> | 'wait' {
-  let hadIt = false
+  let wasAwaitingReply = false
   return () => {
-    const hasIt = waitForAnswer && progress.stage === 'sent'
-    // A daemon that has lost the command meanwhile has a whole time to get it again.
-    const waits = hasIt || hadIt
-    hadIt = hasIt
-    return waits ? 'wait' : progress.facts(explain)
+    const isAwaitingReply = waitForAnswer && progress.stage === 'sent'
+    // If the connection dropped in the meantime, allow one more full timeout to deliver the command again.
+    const waits = isAwaitingReply || wasAwaitingReply
+    wasAwaitingReply = isAwaitingReply
+    return waits ? 'wait' : progress.timeoutDetails(explain)
   }
 }
 
 async function locateIn(
-  core: Core,
-  target: Exclude<Elsewhere, { readonly type: 'mgr' }>,
+  context: TellContext,
+  target: Exclude<DaemonTarget, { readonly type: 'mgr' }>,
   signal: AbortSignal
 ): Promise<Daemon> {
-  const { maps } = daemonsOf(core)
+  const { maps } = daemonsOf(context)
   switch (target.type) {
     case 'osd':
       return osdIn(await maps.osdMap(signal), target.id)
@@ -117,77 +130,87 @@ async function locateIn(
   }
 }
 
-function nameOf({ type, id }: Elsewhere): string {
+function nameOf({ type, id }: DaemonTarget): string {
   if (type === 'pg') return id
   return id === '' ? type : `${type}.${id}`
 }
 
-function encodeTold(fsid: string, { json }: PreparedCommand, input: BytesLike | undefined): OutgoingMessage {
+function encodeTell(fsid: string, { json }: PreparedCommand, input: BytesLike | undefined): OutgoingMessage {
   const message = encodeMessage(tellMessage, { fsid, cmd: [json] })
   return input === undefined ? message : { ...message, data: toBytes(input) }
 }
 
-/** An authenticated connection to a daemon, for whoever speaks with it. */
-export async function connectTo(core: Core, to: string, options: ConnectToOptions): Promise<Connection> {
+/** Opens an authenticated connection to a daemon, for callers that implement the daemon's protocol themselves. */
+export async function connectTo(context: TellContext, to: string, options: ConnectToOptions): Promise<Connection> {
   const target = parseTellTarget(to)
-  const what = `connect to ${to}`
+  const operation = `connect to ${to}`
   const progress = new TellProgress()
-  const explain = (): TimeoutCause | undefined => core.inquiry.explain({ what, hints: {}, attempts: 0 })
+  const explain = (): TimeoutCause | undefined => context.explainer.explain({ operation, hints: {}, attempts: 0 })
   const run = async (signal: AbortSignal): Promise<Connection> => {
     if (target.type === 'mon') {
-      const name = target.id === '' ? core.keeper.monitor : target.id
-      if (name === undefined) throw new MonSessionError('There is no session at present')
-      const { limits = core.sessionInit.limits, keepalive } = options
-      const session = { ...core.sessionInit, limits, keepalive: { ...core.sessionInit.keepalive, ...keepalive } }
-      return (await openOwnConnection(core.monmaps.find(name), session, signal)).connection
+      const name = target.id === '' ? context.keeper.monitor : target.id
+      if (name === undefined) throw new MonSessionError('There is no monitor session')
+      const { limits = context.sessionInit.limits, keepalive } = options
+      const session = { ...context.sessionInit, limits, keepalive: { ...context.sessionInit.keepalive, ...keepalive } }
+      return (await openDedicatedConnection(context.monmaps.find(name), session, signal)).connection
     }
-    // The database may require secure mode. A map that is fetched from the monitors arrives after it anyway.
-    if (options.osdmap !== undefined) await core.loadMonConfig(signal)
-    const daemons = daemonsOf(core)
+    // The configuration database may require secure mode. When the osdmap is fetched from the monitors, the database
+    // arrives first anyway.
+    if (options.osdmap !== undefined) await context.loadMonConfig(signal)
+    const daemons = daemonsOf(context)
     const daemon =
       target.type === 'mgr'
         ? await withActiveMgr(daemons.maps.mgrMaps(), target.id, signal, mgr => mgr.locate(signal))
         : target.type === 'osd' && options.osdmap !== undefined
           ? osdIn(options.osdmap, target.id)
-          : await locateIn(core, target, signal)
+          : await locateIn(context, target, signal)
     progress.daemon = daemon.name
     progress.stage = 'connecting'
-    // The client's address belongs to the connection of its service, which this one would end.
-    const own = target.type === 'mgr' && core.service !== undefined
-    return daemons.connectAsClient(daemon, options, signal, own ? besides(core.sessionInit) : core.sessionInit)
+    // The service registration uses the client's address, and a second connection from that address would evict it.
+    const own = target.type === 'mgr' && context.service !== undefined
+    return daemons.connectAsClient(
+      daemon,
+      options,
+      signal,
+      own ? withFreshNonce(context.sessionInit) : context.sessionInit
+    )
   }
-  return core.requests.inTime(what, options, run, () => progress.facts(explain))
+  return context.requests.withTimeout(operation, options, run, () => progress.timeoutDetails(explain))
 }
 
-/** The daemons that a target of `ceph tell` stands for. */
-export async function listTellTargets(core: Core, target: string, options: WaitOptions): Promise<readonly string[]> {
-  core.requests.throwIfClosed()
+/** Expands a `ceph tell` target, which may be a wildcard such as `osd.*`, to a list of daemon names. */
+export async function listTellTargets(
+  context: TellContext,
+  target: string,
+  options: WaitOptions
+): Promise<readonly string[]> {
+  context.requests.throwIfClosed()
   const wildcard = parseTellWildcard(target)
   if (wildcard === undefined) {
     parseTellTarget(target)
     return [target]
   }
   const caps = { mon: 'mon r', mgr: 'mon r', osd: 'osd r', mds: 'mds r' }[wildcard.type]
-  const what = `targets ${target}`
-  return core.requests.inTime(
-    what,
+  const operation = `targets ${target}`
+  return context.requests.withTimeout(
+    operation,
     options,
-    signal => namesOf(core, wildcard, signal),
-    () => core.inquiry.explain({ what, hints: { caps }, attempts: 0 })
+    signal => namesOf(context, wildcard, signal),
+    () => context.explainer.explain({ operation, hints: { caps }, attempts: 0 })
   )
 }
 
-async function namesOf(core: Core, { type }: TellWildcard, signal: AbortSignal): Promise<readonly string[]> {
-  const { maps } = daemonsOf(core)
+async function namesOf(context: TellContext, { type }: TellWildcard, signal: AbortSignal): Promise<readonly string[]> {
+  const { maps } = daemonsOf(context)
   switch (type) {
     case 'mon':
-      return core.monmaps.monmap.ranks.map(name => `mon.${name}`)
+      return context.monmaps.monmap.ranks.map(name => `mon.${name}`)
     case 'osd':
       return existing(await maps.osdMap(signal)).map(osd => `osd.${osd}`)
     case 'mds':
       return Array.from(allMds(await maps.fsMap(signal)), ({ name }) => `mds.${name}`)
     case 'mgr': {
-      // Standby managers take no commands.
+      // Standby managers do not accept commands.
       const { activeName } = await nextOf(maps.mgrMaps({ onetime: true }), signal)
       return activeName === '' ? [] : [`mgr.${activeName}`]
     }

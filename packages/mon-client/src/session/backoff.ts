@@ -2,144 +2,159 @@ import type { Clock } from '@cephwire/messenger'
 import type { HuntingOptions } from '../options.js'
 import type { RandomNumber } from './targets.js'
 
-/** Below, rounds would follow each other without a pause. */
-const LEAST_MULTIPLE = 0.1
-/** Milliseconds after a broken connection in which others are likely to break, too. */
-const UNREST = 30_000
+/** Lower bound of the hunt interval multiplier. With less, rounds would follow each other without a pause. */
+const MIN_MULTIPLIER = 0.1
+/** Period after a dropped connection during which the network is considered unstable. */
+const UNSTABLE_PERIOD_MS = 30_000
 /**
- * Between tries the client waits for this part of the time that has passed since a session did any good. So it tries
- * often while a short fault may be over at any moment (40 times in the first five seconds), and seldom in a long one.
+ * Retry delay as a fraction of the time since a session last made progress. The client retries often during a short
+ * outage (40 times in the first five seconds) and rarely during a long outage.
  */
-const PART = 1 / 10
-/** Short sessions in a row that have brought answers, and that no rest follows. */
-const ANSWERED = 20
-/** The rest after more of them, if connections do not break otherwise: then it is the monitor that ends them. */
-const REST = 50
-/** The same after two sessions in a row without an answer: one may be bad luck. Each rest is twice as long as the last. */
-const REST_IN_VAIN = 200
-/** The shortest pause before monitors are tried again whose connections broke. */
-const SHORTEST_PAUSE = 25
-/** The same before the first session: a host that hangs up may be no monitor at all. */
-const SHORTEST_PAUSE_WITH_STRANGERS = 250
-const LONGEST_PAUSE = 500
-/** However long monitors are away, this is how soon their return is noticed. */
-const LONGEST_ABSENCE = 4500
+const OUTAGE_FRACTION = 1 / 10
+/** Number of consecutive short sessions with replies that are tolerated before reconnects are delayed. */
+const MAX_SHORT_SESSIONS = 20
+/**
+ * Reconnect delay after too many short sessions with replies on a stable network, where the monitor must be closing
+ * them.
+ */
+const FLAPPING_DELAY_MS = 50
+/**
+ * Initial reconnect delay after two consecutive sessions without a reply; a single failure may be bad luck. Doubles
+ * each time.
+ */
+const NO_REPLY_DELAY_MS = 200
+/** Minimum delay before retrying a monitor whose connection dropped. */
+const MIN_RETRY_DELAY_MS = 25
+/** Minimum retry delay before the first session, when a host that closes the connection may not be a monitor at all. */
+const MIN_INITIAL_RETRY_DELAY_MS = 250
+const MAX_RETRY_DELAY_MS = 500
+/** Maximum delay before retrying unreachable monitors, which bounds the time to notice their return. */
+const MAX_UNREACHABLE_DELAY_MS = 4500
 
 /**
- * How long to wait while hunting. For silent monitors that is the hunting interval times a multiple, which grows with each
- * round, from the second hunt on, and shrinks with the time that a session lasts, once and then once in each interval of
- * keepalives. What breaks or is away is tried again sooner.
+ * Computes the delays used while hunting.
+ *
+ * Unresponsive monitors get the hunt interval times a multiplier. From the second hunt on, the multiplier grows with
+ * each round. It shrinks by one step per session, plus one step per keepalive interval that the session lasted.
+ * Monitors that drop the connection or are unreachable are retried sooner.
  */
 export class Backoff {
   readonly #options: Readonly<Required<HuntingOptions>>
   readonly #clock: Pick<Clock, 'now'>
-  readonly #healthy: number
-  readonly #least: number
+  readonly #decayInterval: number
+  readonly #minMultiplier: number
   readonly #random: RandomNumber
   #jitter = 1
-  #multiple: number
-  #opened: number | undefined
+  #multiplier: number
+  #openedAt: number | undefined
   #hadSession = false
-  /** When a session was lost that had answered something, or had lasted. */
-  #goodUntil: number
-  #brokeAt = -Infinity
+  /** Time of the last loss of a session that had delivered a reply or outlasted the hunt interval. */
+  #lastProgressAt: number
+  #lastDropAt = -Infinity
   #shortSessions = 0
-  /** Whether the last session that was lost had brought answers. */
-  #wasAnswered = false
-  #rest = 0
+  /** Whether the last lost session had delivered any reply. */
+  #lastHadReplies = false
+  #reconnectDelay = 0
 
-  /** @param healthy milliseconds of a session that make up for one round: mon_client_ping_interval */
+  /** @param decayInterval session time in milliseconds that undoes one round of backoff (mon_client_ping_interval) */
   constructor(
     options: Readonly<Required<HuntingOptions>>,
     clock: Pick<Clock, 'now'>,
-    healthy: number,
+    decayInterval: number,
     random: RandomNumber = () => 0.5
   ) {
     this.#options = options
     this.#random = random
     this.#clock = clock
-    this.#goodUntil = clock.now()
-    this.#healthy = healthy
-    this.#least = Math.max(options.minMultiple, LEAST_MULTIPLE)
-    this.#multiple = this.#least
+    this.#lastProgressAt = clock.now()
+    this.#decayInterval = decayInterval
+    this.#minMultiplier = Math.max(options.minMultiple, MIN_MULTIPLIER)
+    this.#multiplier = this.#minMultiplier
   }
 
-  /** Milliseconds of a round. */
+  /** Duration of the current hunting round in milliseconds, including backoff and jitter. */
   get interval(): number {
-    return this.#options.interval * this.#multiple * this.#jitter
+    return this.#options.interval * this.#multiplier * this.#jitter
   }
 
   /**
-   * Milliseconds to wait before a hunt: none, unless sessions come and go. A request that makes a monitor close the
-   * session is sent again with the next one, which must not turn into a loop at full speed.
+   * Delay in milliseconds before a new hunt: 0 unless sessions are flapping. A request that makes the monitor close the
+   * session is resent on the next session, which must not become a busy loop.
    */
-  get rest(): number {
-    return this.#spread(this.#rest)
+  get reconnectDelay(): number {
+    return this.#withJitter(this.#reconnectDelay)
   }
 
-  /** Milliseconds until a monitor is tried again whose connection broke. */
-  get pause(): number {
-    const shortest = this.#hadSession ? SHORTEST_PAUSE : SHORTEST_PAUSE_WITH_STRANGERS
-    return this.#spread(Math.min(Math.max(this.#trouble * PART, shortest), LONGEST_PAUSE))
+  /** Delay in milliseconds before retrying a monitor whose connection dropped. */
+  get retryDelay(): number {
+    const min = this.#hadSession ? MIN_RETRY_DELAY_MS : MIN_INITIAL_RETRY_DELAY_MS
+    return this.#withJitter(Math.min(Math.max(this.#outageDuration * OUTAGE_FRACTION, min), MAX_RETRY_DELAY_MS))
   }
 
-  /** Milliseconds after which monitors that were not there are tried again, at the latest. */
-  get absence(): number {
-    return LONGEST_ABSENCE * (0.9 + this.#random() / 10)
+  /** Maximum delay in milliseconds before retrying monitors that were unreachable. */
+  get unreachableDelay(): number {
+    return MAX_UNREACHABLE_DELAY_MS * (0.9 + this.#random() / 10)
   }
 
-  /** So that clients that have lost the same monitor do not come back all at once. */
-  #spread(millis: number): number {
+  /** Adds ±50% jitter to a delay, so that clients that lost the same monitor do not all reconnect at once. */
+  #withJitter(millis: number): number {
     return millis === 0 ? 0 : millis * (0.5 + this.#random())
   }
 
   /**
-   * Before the first round, and after each wait: rounds that follow at once keep the interval. The first hunt of all does not
-   * back off.
+   * Starts a new hunt interval. Called before the first round and after each wait; back-to-back rounds share an
+   * interval. The very first hunt does not back off.
    *
-   * @param grow false if no monitor of the last round was silent: they were away, or their connections broke
+   * @param options.grow false if no monitor timed out in the last round, because all were unreachable or dropped the
+   *   connection
    */
-  round(grow = true): void {
+  startInterval({ grow = true } = {}): void {
     const { backoff, maxMultiple, jitter } = this.#options
     this.#jitter = 1 + jitter * (2 * this.#random() - 1)
     if (!this.#hadSession || !grow) return
-    this.#multiple = Math.min(this.#multiple * backoff, Math.max(maxMultiple, this.#least))
-  }
-
-  /** @param smoothly false if connections broke before this session: then sessions end by themselves, too */
-  sessionOpened(smoothly = true): void {
-    if (!smoothly) this.#brokeAt = this.#clock.now()
-    this.#hadSession = true
-    this.#opened = this.#clock.now()
+    this.#multiplier = Math.min(this.#multiplier * backoff, Math.max(maxMultiple, this.#minMultiplier))
   }
 
   /**
-   * The time that it lasted makes the next hunt quicker.
+   * Records that a session has opened.
    *
-   * @param answered whether it has brought answers
+   * @param options.hadConnectionFaults whether connections dropped during the hunt, in which case short sessions are blamed on
+   *   the network
    */
-  sessionLost(answered = false): void {
+  sessionOpened({ hadConnectionFaults = false } = {}): void {
+    if (hadConnectionFaults) this.#lastDropAt = this.#clock.now()
+    this.#hadSession = true
+    this.#openedAt = this.#clock.now()
+  }
+
+  /**
+   * Records that the session was lost. The longer it lasted, the more the multiplier decays.
+   *
+   * @param options.hadReplies whether the session delivered any reply
+   */
+  sessionLost({ hadReplies = false } = {}): void {
     const { interval, backoff } = this.#options
     const now = this.#clock.now()
-    const lasted = now - (this.#opened ?? now)
-    this.#opened = undefined
-    const short = lasted < interval
-    if (!short || answered) this.#goodUntil = now
-    this.#shortSessions = short ? this.#shortSessions + 1 : 0
-    this.#rest = this.#shortSessions < 2 ? 0 : Math.min(this.#restAfter(answered || this.#wasAnswered), interval)
-    this.#wasAnswered = answered
-    const times = 1 + Math.floor(lasted / this.#healthy)
-    this.#multiple = Math.max(this.#multiple / backoff ** times, this.#least)
+    const lasted = now - (this.#openedAt ?? now)
+    this.#openedAt = undefined
+    const isShort = lasted < interval
+    if (!isShort || hadReplies) this.#lastProgressAt = now
+    this.#shortSessions = isShort ? this.#shortSessions + 1 : 0
+    this.#reconnectDelay =
+      this.#shortSessions < 2 ? 0 : Math.min(this.#flappingDelay(hadReplies || this.#lastHadReplies), interval)
+    this.#lastHadReplies = hadReplies
+    const times = 1 + Math.floor(lasted / this.#decayInterval)
+    this.#multiplier = Math.max(this.#multiplier / backoff ** times, this.#minMultiplier)
   }
 
-  #restAfter(answered: boolean): number {
-    if (this.#clock.now() - this.#brokeAt <= UNREST) return this.#trouble * PART
-    if (answered) return this.#shortSessions > ANSWERED ? REST : 0
-    return Math.max(this.#trouble, REST_IN_VAIN)
+  #flappingDelay(hadReplies: boolean): number {
+    if (this.#clock.now() - this.#lastDropAt <= UNSTABLE_PERIOD_MS) return this.#outageDuration * OUTAGE_FRACTION
+    if (hadReplies) return this.#shortSessions > MAX_SHORT_SESSIONS ? FLAPPING_DELAY_MS : 0
+    return Math.max(this.#outageDuration, NO_REPLY_DELAY_MS)
   }
 
-  /** Milliseconds since a session did any good. */
-  get #trouble(): number {
-    return this.#clock.now() - this.#goodUntil
+  /** Milliseconds since a session last made progress. */
+  get #outageDuration(): number {
+    return this.#clock.now() - this.#lastProgressAt
   }
 }

@@ -1,4 +1,4 @@
-import { inTime, within } from '../abort.js'
+import { withTimeout, raceSignal } from '../abort.js'
 import { unionOfTargets } from './targets.js'
 import type { Clock } from '@cephwire/messenger'
 import type { MonMapKeeper } from './monmap.js'
@@ -6,32 +6,38 @@ import type { MonTarget } from './targets.js'
 
 type Monitors = Pick<MonMapKeeper, 'configured' | 'targets' | 'nameOf' | 'isDowngrade'>
 
-/** Milliseconds to wait for names of hosts when the monitors of a monmap can be tried. */
-const PATIENCE = 250
+/** Maximum time to wait for DNS resolution of `mon_host` when a monmap already provides monitors to try. */
+const DNS_WAIT_MS = 250
 
-/** Whom to try next: the monitors of the monmap, and those of the configuration, as the map may be out of date. */
+/**
+ * Lists the monitors to hunt for: the monitors in the monmap, plus the configured monitors in case the monmap is stale.
+ */
 export class Candidates {
   readonly #monitors: Monitors
   readonly #clock: Clock
   #configured: readonly MonTarget[] = []
-  /** Names that are being looked up: there is never a second question beside it. */
-  #asked: Promise<void> | undefined
+  /** The DNS resolution in flight, if any. At most one runs at a time. */
+  #pendingLookup: Promise<void> | undefined
 
   constructor(monitors: Monitors, clock: Clock) {
     this.#monitors = monitors
     this.#clock = clock
   }
 
-  /** @throws the signal's reason; without a monmap as resolveMonitors() */
+  /**
+   * Returns the monitors for the next hunting pass.
+   *
+   * @throws the signal's reason, or the errors of resolveMonitors() if there is no monmap yet
+   */
   async next(signal: AbortSignal): Promise<readonly MonTarget[]> {
     const known = this.#monitors.targets
     if (known.length === 0) return this.#monitors.configured(signal)
     try {
-      this.#asked ??= this.#ask(signal)
-      const asked = this.#asked
-      await inTime('mon_host', { timeout: PATIENCE, signal }, this.#clock, signal => within(asked, signal))
+      this.#pendingLookup ??= this.#resolve(signal)
+      const lookup = this.#pendingLookup
+      await withTimeout('mon_host', { timeout: DNS_WAIT_MS, signal }, this.#clock, signal => raceSignal(lookup, signal))
     } catch (error) {
-      // Names that do not resolve, or not yet, do not matter.
+      // Ignore failed or slow DNS lookups: the monmap provides candidates.
       if (signal.aborted) throw error
     }
     // Falling back to msgr1 would let anything that blocks the msgr2 port turn encryption off. An address that the monmap
@@ -44,11 +50,11 @@ export class Candidates {
     )
   }
 
-  async #ask(signal: AbortSignal): Promise<void> {
+  async #resolve(signal: AbortSignal): Promise<void> {
     try {
       this.#configured = await this.#monitors.configured(signal)
     } finally {
-      this.#asked = undefined
+      this.#pendingLookup = undefined
     }
   }
 }

@@ -1,6 +1,6 @@
 /*
   Authentication on msgr1                    src/mon/MonClient.cc, MonConnection::start; src/mon/AuthMonitor.cc
-    →  MAuth protocol 0: the methods that the client knows, who it is
+    →  MAuth protocol 0: the client's supported methods and entity name
     ←  MAuthReply: the method that the monitor chose; cephx: its challenge
     →  MAuth protocol 2: the proof                                            cephx only
     ←  MAuthReply: tickets                                                    cephx only
@@ -14,24 +14,27 @@ import type { MonAuthenticator } from '@cephwire/auth'
 import type { MAuthReply } from '@cephwire/messages'
 import type { Connection, Message } from '@cephwire/messenger'
 
-/** What authentication over messages has settled. */
+/** Result of authentication on msgr1. */
 export interface LegacyAuthenticated {
   readonly globalId: bigint
-  /** Messages that came in between, in order. */
+  /** Other messages received during authentication, in order. */
   readonly early: readonly Message[]
 }
 
 export interface LegacyAuthOptions {
-  /** Messages that may come before the answers. */
+  /** Maximum number of other messages accepted during authentication. */
   readonly maxEarly: number
-  /** Of the monmap that is known; 0 for none. A newer one comes by itself. */
+  /** Epoch of the client's monmap, or 0 if it has no monmap. The monitor sends a newer monmap unsolicited. */
   readonly monmapEpoch: number
-  /** Reports progress: MAUTH, then MAUTH_MORE when the monitor has the proof of the key. */
+  /** Progress callback. Called with MAUTH, then with MAUTH_MORE once the proof of the key has been sent. */
   readonly onPhase?: ((phase: string) => void) | undefined
 }
 
 /**
- * @throws AuthError when the monitor refuses or its answer is invalid; the error that ends the connection
+ * Authenticates to a monitor on a msgr1 connection by exchanging MAuth and MAuthReply messages.
+ *
+ * @throws AuthError if the monitor rejects the client or its reply is invalid
+ * @throws the connection's error if it fails
  */
 export async function authenticateLegacy(
   connection: Connection,
@@ -42,7 +45,7 @@ export async function authenticateLegacy(
   checkOptions(options, { maxEarly: 'size', monmapEpoch: 'size', onPhase: 'function' }, 'authenticateLegacy')
   const { maxEarly, monmapEpoch, onPhase } = options
   const early: Message[] = []
-  // The messenger cannot apply its limit: on msgr1 it does not know when the peer has proved that it knows the key.
+  // The messenger cannot enforce its pre-auth limit: on msgr1 it cannot tell when the peer has authenticated.
   const { maxPreAuthBytes } = defaultMessengerLimits
   let receivedBytes = 0
   const send = (protocol: number, authPayload: Uint8Array): void =>
@@ -57,38 +60,39 @@ export async function authenticateLegacy(
         throw new AuthError(`The monitor sent more than ${maxPreAuthBytes} bytes before authentication`)
       }
       if (message.type === authReply.type) return checkReply(decodeReply(message), authenticator)
-      if (early.push(message) > maxEarly) throw new AuthError('The monitor sends everything but an answer to MAuth')
+      if (early.push(message) > maxEarly)
+        throw new AuthError('The monitor sent too many messages without replying to MAuth')
     }
   }
   onPhase?.('MAUTH')
   send(AuthMethod.Unknown, authenticator.hello())
-  let answer = await reply()
+  let lastReply = await reply()
   if (authenticator.method === AuthMethod.Cephx) {
-    send(AuthMethod.Cephx, authenticator.more(answer.resultBl))
+    send(AuthMethod.Cephx, authenticator.more(lastReply.resultBl))
     onPhase?.('MAUTH_MORE')
-    answer = await reply()
+    lastReply = await reply()
   }
-  authenticator.done(answer.resultBl, { globalId: answer.globalId, conMode: ConMode.Crc })
-  return { globalId: answer.globalId, early }
+  authenticator.done(lastReply.resultBl, { globalId: lastReply.globalId, conMode: ConMode.Crc })
+  return { globalId: lastReply.globalId, early }
 }
 
 function decodeReply(message: Message): MAuthReply {
   try {
     return decodeFront(authReply, message)
   } catch (cause) {
-    if (cause instanceof CodecError) throw new AuthError('The answer to MAuth does not decode', { cause })
+    if (cause instanceof CodecError) throw new AuthError('Cannot decode the reply to MAuth', { cause })
     throw cause
   }
 }
 
 function checkReply(reply: MAuthReply, authenticator: MonAuthenticator): MAuthReply {
-  // A refusal that comes with an answer to the key means that the key is right.
+  // A rejection that carries a cephx payload means that the key itself was correct.
   const keyProven = reply.resultBl.length > 0
   if (reply.result < 0) throw authenticator.refused({ method: authenticator.method, result: reply.result, keyProven })
-  // Other clients took a positive result for a length (CVE-2026-46119).
-  if (reply.result > 0) throw new AuthError(`The monitor answers MAuth with result ${reply.result}`)
+  // Other clients mistook a positive result for a length (CVE-2026-46119).
+  if (reply.result > 0) throw new AuthError(`The monitor replied to MAuth with result ${reply.result}`)
   if (reply.protocol !== authenticator.method) {
-    throw new AuthError(`The monitor answers MAuth with method ${reply.protocol}, asked was ${authenticator.method}`)
+    throw new AuthError(`The monitor replied to MAuth with method ${reply.protocol}, expected ${authenticator.method}`)
   }
   return reply
 }

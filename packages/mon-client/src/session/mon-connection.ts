@@ -1,7 +1,7 @@
 import { authNone, AuthMethodRejectedError, cephx, TicketStore } from '@cephwire/auth'
-import { EntityType } from '@cephwire/codec'
+import { EntityType, Errno } from '@cephwire/codec'
 import { ConMode, connect } from '@cephwire/messenger'
-import { destroyedBy } from '../abort.js'
+import { destroyOnAbort } from '../abort.js'
 import { ConfigError, MonSessionError } from '../errors.js'
 import { authenticateLegacy } from './legacy-auth.js'
 import type { CryptoKey, MonAuthenticator } from '@cephwire/auth'
@@ -12,18 +12,21 @@ import type { AuthMethod } from '../config/resolve-config.js'
 import type { KeepaliveOptions, MsMode } from '../options.js'
 import type { MonTarget } from './targets.js'
 
-/** What all sessions of one client have in common. */
+/** Settings shared by all monitor sessions of a client. */
 export interface MonSessionInit {
   readonly credentials: Credentials
   readonly msMode: MsMode
   readonly keepalive: Readonly<Required<KeepaliveOptions>>
   readonly clock: Clock
   readonly dial: Dial | undefined
-  /** Nonce of our address, the same for the life of a client: whoever blocks the client blocks all its connections. */
+  /**
+   * Nonce of the client's address. It is fixed for the client's lifetime, so one blocklist entry covers all of its
+   * connections.
+   */
   readonly nonce?: number
   /**
-   * Gives nonces for connections beside those, which may be several to one daemon: of two from the same address, daemons
-   * end the older one.
+   * Returns a fresh nonce for an auxiliary connection. A daemon that gets two connections from the same address closes
+   * the older connection.
    */
   readonly otherNonce?: () => number
   /**
@@ -31,59 +34,60 @@ export interface MonSessionInit {
    * whatever its source address is, so one blocklist entry fences the client at every daemon: AsyncMessenger::learned_addr.
    */
   readonly learnedHost?: () => string | undefined
-  /** Undefined for all. */
+  /** Feature bits to advertise. Undefined means all supported features. */
   readonly features?: Features | undefined
-  /** What peers may send, where it is not the default. */
+  /** Overrides of the default messenger limits on incoming data. */
   readonly limits?: Partial<MessengerLimits> | undefined
-  /** The cluster that is expected; undefined for any. */
+  /** Expected cluster fsid. Undefined accepts any cluster. */
   readonly fsid: string | undefined
-  /** Epoch of the known monmap. On msgr1 monitors send a newer one unasked. Default: 0. */
+  /** Epoch of the client's monmap. On msgr1, monitors send a newer monmap unsolicited. Default: 0. */
   readonly monmapEpoch?: number
   /** Reports the progress of an attempt: the messenger's phases, then MAUTH on msgr1, then MONMAP. */
   readonly onPhase?: ((phase: string) => void) | undefined
 }
 
 /** An authenticated connection to a monitor. */
-export interface MonConnection extends OwnConnection {
+export interface MonConnection extends DedicatedConnection {
   readonly method: AuthMethod
   readonly authenticator: MonAuthenticator
   readonly globalId: bigint
-  /** Messages that came during authentication, in order. */
+  /** Other messages received during authentication, in order. */
   readonly early: readonly Message[]
 }
 
-/** An authenticated connection beside the client's session. */
-export interface OwnConnection {
+/** An authenticated monitor connection and its incoming messages, separate from the client's main session. */
+export interface DedicatedConnection {
   readonly connection: Connection
   readonly messages: AsyncIterableIterator<Message>
 }
 
-/** How a connection is opened: connectToMonitor, unless a test plays the monitor. */
+/** Function that connects to a monitor: connectToMonitor(), or a stub in tests. */
 export type ConnectToMonitor = typeof connectToMonitor
 
-/** For a connection that is not the only one to its daemon. */
-export function besides<T extends Pick<MonSessionInit, 'nonce' | 'otherNonce'>>(init: T): T {
+/** Returns a copy of the settings with a fresh nonce, for an additional connection to a daemon. */
+export function withFreshNonce<T extends Pick<MonSessionInit, 'nonce' | 'otherNonce'>>(init: T): T {
   return init.otherNonce === undefined ? init : { ...init, nonce: init.otherNonce() }
 }
 
 /**
- * Opens a separate connection to one monitor. It has its own global_id, since that of the client belongs to its session.
+ * Opens a dedicated connection to one monitor. It gets its own global_id, because the client's global_id belongs to the
+ * main session.
  *
- * @throws as openConnection()
+ * @throws the errors of openConnection()
  */
-export function openOwnConnection(
+export function openDedicatedConnection(
   target: MonTarget,
   init: MonSessionInit,
   signal: AbortSignal,
   connectTo?: ConnectToMonitor
-): Promise<OwnConnection> {
-  return openConnection(target, besides(init), new TicketStore(), signal, connectTo)
+): Promise<DedicatedConnection> {
+  return openConnection(target, withFreshNonce(init), new TicketStore(), signal, connectTo)
 }
 
 /**
- * Connects to a monitor and authenticates, with the first method that it supports.
+ * Connects to a monitor and authenticates with the first configured method that the monitor supports.
  *
- * @throws what messenger and auth throw; the signal's reason
+ * @throws messenger and auth errors, or the signal's reason
  */
 export async function openConnection(
   target: MonTarget,
@@ -100,32 +104,29 @@ export async function openConnection(
       return await authenticateIfLegacy(method, await connectTo(method, target, init, tickets, signal), init, signal)
     } catch (error) {
       if (!(error instanceof AuthMethodRejectedError) || signal.aborted) throw error
-      // The monitors refused old tickets, which are dropped now: try again as a new client.
+      // The monitor rejected the old tickets, which have now been dropped: retry as a new client.
       if (error.reclaim && !reclaimed) reclaimed = true
       // Without cephx there is no ticket to drop, only the old global_id.
-      else if (method === 'none' && error.errno === EACCES && tickets.globalId !== 0n) tickets.clear()
-      else if (methods.length > 1 && error.errno === ENOTSUP) methods.shift()
-      else if (!(await hasAnotherKey(error, key, init))) throw error
+      else if (method === 'none' && error.errno === -Errno.EACCES && tickets.globalId !== 0n) tickets.clear()
+      else if (methods.length > 1 && error.errno === -Errno.EOPNOTSUPP) methods.shift()
+      else if (!(await reloadKey(error, key, init))) throw error
     }
   }
 }
 
-const EACCES = -13
-const ENOTSUP = -95
-
-/** Whether the keyring has another key by now, so that another attempt makes sense. */
-async function hasAnotherKey(
+/** Reloads the key after EACCES, and returns whether it has changed so that a retry is worthwhile. */
+async function reloadKey(
   { errno }: AuthMethodRejectedError,
-  refused: CryptoKey | undefined,
+  rejected: CryptoKey | undefined,
   { credentials, clock }: MonSessionInit
 ): Promise<boolean> {
-  return errno === EACCES && (await credentials.renew?.(refused, clock.now())) === true
+  return errno === -Errno.EACCES && (await credentials.renew?.(rejected, clock.now())) === true
 }
 
-/** Messages that may come during authentication on msgr1: a monmap. */
-const MAX_EARLY = 64
+/** Maximum number of other messages accepted during msgr1 authentication. Normally only a monmap arrives. */
+const MAX_EARLY_MESSAGES = 64
 
-/** On msgr2 the connection has authenticated already. */
+/** Authenticates a msgr1 connection. A msgr2 connection has already authenticated in its handshake. */
 async function authenticateIfLegacy(
   method: AuthMethod,
   { connection, authenticator }: Connected,
@@ -134,8 +135,8 @@ async function authenticateIfLegacy(
 ): Promise<MonConnection> {
   const opened = { connection, messages: connection[Symbol.asyncIterator](), method, authenticator }
   if (connection.protocol !== 'msgr1') return { globalId: connection.globalId, early: [], ...opened }
-  const options = { maxEarly: MAX_EARLY, monmapEpoch: init.monmapEpoch ?? 0, onPhase: init.onPhase }
-  return destroyedBy(signal, connection, async () => ({
+  const options = { maxEarly: MAX_EARLY_MESSAGES, monmapEpoch: init.monmapEpoch ?? 0, onPhase: init.onPhase }
+  return destroyOnAbort(signal, connection, async () => ({
     ...opened,
     ...(await authenticateLegacy(connection, opened.messages, authenticator, options))
   }))
@@ -146,7 +147,7 @@ interface Connected {
   readonly authenticator: MonAuthenticator
 }
 
-/** Connects to a monitor. Only on msgr2 this authenticates as well. */
+/** Connects to a monitor. On msgr2 the handshake also authenticates; on msgr1 it does not. */
 export async function connectToMonitor(
   method: AuthMethod,
   target: MonTarget,
@@ -166,8 +167,8 @@ export async function connectToMonitor(
   return { connection, authenticator }
 }
 
-/** `pg dump` of a large cluster has more than the messenger allows (docs/limits.md). */
-const MAX_ANSWER_BYTES = 256 * 1024 * 1024
+/** Maximum data size of a reply. `pg dump` on a large cluster exceeds the messenger's default (docs/limits.md). */
+const MAX_REPLY_BYTES = 256 * 1024 * 1024
 
 /** The settings that connections to monitors and to other daemons share. */
 export type CommonSessionInit = Pick<
@@ -175,7 +176,7 @@ export type CommonSessionInit = Pick<
   'keepalive' | 'clock' | 'nonce' | 'learnedHost' | 'dial' | 'features' | 'limits'
 >
 
-/** How every connection of a client is opened, to monitors and to other daemons. */
+/** Returns the messenger options shared by all of a client's connections, to monitors and to other daemons. */
 export function commonInit(
   { keepalive, clock, nonce, learnedHost, dial, features, limits }: CommonSessionInit,
   signal: AbortSignal
@@ -184,7 +185,7 @@ export function commonInit(
     keepalive2: keepalive,
     clock,
     signal,
-    limits: { maxDataBytes: MAX_ANSWER_BYTES, ...limits },
+    limits: { maxDataBytes: MAX_REPLY_BYTES, ...limits },
     ...(nonce === undefined ? {} : { self: selfOf(nonce, learnedHost?.()) }),
     ...(dial === undefined ? {} : { dial }),
     ...(features === undefined ? {} : { features })
@@ -208,7 +209,11 @@ const conModes: Readonly<Record<MsMode, readonly ConMode[]>> = {
   'prefer-secure': [ConMode.Secure, ConMode.Crc]
 }
 
-/** @throws ConfigError where only secure mode is allowed and the method has none */
+/**
+ * Returns the msgr2 connection modes to offer, in order of preference.
+ *
+ * @throws ConfigError if secure mode is required but the authentication method is `none`
+ */
 export function conModesFor(msMode: MsMode, method: AuthMethod, option = 'msMode'): readonly ConMode[] {
   return method === 'none' ? withoutSecure(msMode, option) : conModes[msMode]
 }
@@ -220,15 +225,19 @@ function withoutSecure(msMode: MsMode, option: string): readonly ConMode[] {
   })
 }
 
-/** The first message that is the answer. @throws MonSessionError when the connection ends without it */
-export async function answerOn(
+/**
+ * Reads messages until one matches the predicate, and returns that reply.
+ *
+ * @throws MonSessionError if the connection closes first
+ */
+export async function readReply(
   messages: AsyncIterator<Message>,
-  isAnswer: (message: Message) => boolean,
-  who = 'The monitor'
+  isReply: (message: Message) => boolean,
+  peer = 'The monitor'
 ): Promise<Message> {
   for (;;) {
     const next = await messages.next()
-    if (next.done === true) throw new MonSessionError(`${who} closed the connection instead of answering`)
-    if (isAnswer(next.value)) return next.value
+    if (next.done === true) throw new MonSessionError(`${peer} closed the connection without replying`)
+    if (isReply(next.value)) return next.value
   }
 }

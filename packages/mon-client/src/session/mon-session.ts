@@ -1,7 +1,7 @@
 import { CodecError, decode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps/monmap'
 import { decodeFront, encodeMessage, monMap, monSubscribe, SubscribeFlag } from '@cephwire/messages'
-import { destroyedBy } from '../abort.js'
+import { destroyOnAbort } from '../abort.js'
 import { FsidMismatchError, MonSessionError } from '../errors.js'
 import { openConnection } from './mon-connection.js'
 import type { CephxAuthenticator, MonAuthenticator, TicketStore } from '@cephwire/auth'
@@ -10,28 +10,29 @@ import type { Connection, Message } from '@cephwire/messenger'
 import type { MonSessionInit } from './mon-connection.js'
 import type { MonTarget } from './targets.js'
 
-/** An authenticated session with one monitor, which has shown that it serves by handing out its monmap. */
+/** An authenticated session with a monitor that has proved to be in service by sending its monmap. */
 export interface MonSession {
   readonly target: MonTarget
   readonly connection: Connection
   readonly messages: AsyncIterableIterator<Message>
-  /** Messages that came before the monmap, in order. */
+  /** Messages received before the first monmap, in order. */
   readonly early: readonly Message[]
   readonly authenticator: MonAuthenticator | CephxAuthenticator
   readonly globalId: bigint
-  /** Tickets and global_id to keep; undefined without cephx. */
+  /** Tickets and global_id to carry over to the next session. Undefined without cephx. */
   readonly tickets: TicketStore | undefined
   readonly monmap: MonMap
-  /** Which brought the monmap. */
+  /** The MMonMap message that carried `monmap`. */
   readonly monmapMessage: Message
 }
 
 /**
  * Connects to a monitor, authenticates and waits for its monmap.
  *
- * @param tickets of earlier sessions, which are updated
- * @param signal gives up
- * @throws what messenger and auth throw; FsidMismatchError; the signal's reason
+ * @param tickets ticket store from earlier sessions; updated in place
+ * @param signal cancels the attempt
+ * @throws FsidMismatchError if the monitor belongs to another cluster
+ * @throws messenger and auth errors, or the signal's reason
  */
 export async function openMonSession(
   target: MonTarget,
@@ -41,7 +42,7 @@ export async function openMonSession(
 ): Promise<MonSession> {
   const { method, early, ...opened } = await openConnection(target, init, tickets, signal)
   const { connection, messages } = opened
-  return destroyedBy(signal, connection, async () => {
+  return destroyOnAbort(signal, connection, async () => {
     init.onPhase?.('MONMAP')
     const first = await firstMonMap(connection, messages)
     const { monmap, message } = first
@@ -57,10 +58,10 @@ export async function openMonSession(
   })
 }
 
-/** Messages before the first monmap: a monitor sends a handful at most. */
-const MAX_EARLY = 64
+/** Maximum number of messages accepted before the first monmap. A monitor sends only a few. */
+const MAX_EARLY_MESSAGES = 64
 
-/** Asks for the monmap: a monitor that does not hand it out does not serve. */
+/** Requests the monmap and waits for it. A monitor that does not send a monmap is not in service. */
 async function firstMonMap(
   connection: Connection,
   messages: AsyncIterator<Message>
@@ -73,7 +74,8 @@ async function firstMonMap(
     if (next.done === true) throw new MonSessionError('The connection was closed before the first monmap')
     const message = next.value
     if (message.type !== monMap.type) {
-      if (early.push(message) > MAX_EARLY) throw new MonSessionError('The monitor sends everything but its monmap')
+      if (early.push(message) > MAX_EARLY_MESSAGES)
+        throw new MonSessionError('The monitor sent too many messages before its monmap')
       continue
     }
     const monmap = decodeMonMap(message)
@@ -82,10 +84,14 @@ async function firstMonMap(
   }
 }
 
-/** The first monmap of a session is looked at twice: by the session, then by the client. */
+/** Cache of decoded monmaps. A session's first monmap is read twice: by the session and then by the client. */
 const decoded = new WeakMap<Message, MonMap>()
 
-/** @throws MonSessionError for a map without monitors (CVE-2026-68155), and around a CodecError */
+/**
+ * Decodes an MMonMap message.
+ *
+ * @throws MonSessionError if the monmap is malformed or has no monitors (CVE-2026-68155)
+ */
 export function decodeMonMap(message: Message): MonMap {
   const known = decoded.get(message)
   if (known !== undefined) return known
@@ -100,6 +106,6 @@ function readMonMap(message: Message): MonMap {
     return decode(monMapCodec, decodeFront(monMap, message).monmapBl)
   } catch (cause) {
     if (!(cause instanceof CodecError)) throw cause
-    throw new MonSessionError(`The monmap does not decode: ${cause.message}`, { cause })
+    throw new MonSessionError(`Cannot decode the monmap: ${cause.message}`, { cause })
   }
 }

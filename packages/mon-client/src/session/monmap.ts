@@ -11,49 +11,57 @@ import type { MonMapUpdate } from '../watch/maps.js'
 import type { Update } from '../watch/watcher.js'
 import type { MonTarget } from './targets.js'
 
-/** After every priority that a monmap can have. */
-const LAST = 0x1_0000
+/** Offset that sorts a monitor after every priority that a monmap can contain. */
+const LOWEST_PRIORITY_OFFSET = 0x1_0000
 
-/** @throws CodecError */
+/**
+ * Decodes an MMonMap message into a watch update.
+ *
+ * @throws CodecError if the message is malformed
+ */
 function readUpdate(message: Message): Update<MonMapUpdate> {
   return { message, ...monMapFeed.read(message, 'monmap')! }
 }
 
 type MonMapConfig = Pick<ResolvedConfig, 'msMode' | 'targetRank' | 'monitorSource' | 'sources'>
 
-/** Keeps the newest monmap, and decides by it which monitors a session may be with. */
+/** Tracks the latest monmap and uses it to decide which monitors are eligible for a session. */
 export class MonMapKeeper {
   readonly #config: MonMapConfig
   readonly #changed: (update: Update<MonMapUpdate>, before: MonMap | undefined) => void
   #monmap: MonMap | undefined
-  /** The monitor of the session has an older map. */
+  /** Whether the session's monitor sent a monmap older than the client's. */
   #isOlder = false
-  /** Whether an older one counts. */
-  #doubting = false
+  /** Whether a cluster reset is suspected, in which case an older monmap is accepted. */
+  #isResetSuspected = false
 
-  /** @param changed called with each newer map, and the one before */
+  /** @param changed callback that receives each new monmap and the previous monmap */
   constructor(config: MonMapConfig, changed: (update: Update<MonMapUpdate>, before: MonMap | undefined) => void) {
     this.#config = config
     this.#changed = changed
   }
 
-  /** @throws MonSessionError before the first */
+  /**
+   * The latest monmap.
+   *
+   * @throws MonSessionError before the first monmap has arrived
+   */
   get monmap(): MonMap {
     if (this.#monmap === undefined) throw new MonSessionError('There is no monmap before the first session')
     return this.#monmap
   }
 
-  /** 0 before the first. */
+  /** Epoch of the latest monmap, or 0 before the first monmap. */
   get epoch(): number {
     return this.#monmap?.epoch ?? 0
   }
 
-  /** Whom a session may be with: none before the first map. */
+  /** Monitors that are eligible for a session. Empty before the first monmap. */
   get targets(): readonly MonTarget[] {
     return this.#monmap === undefined ? [] : this.#targetsOf(this.#monmap)
   }
 
-  /** An address of each monitor that the mode allows. */
+  /** One address per monitor that the connection mode allows, regardless of `targetRank`. */
   get addresses(): readonly MonTarget[] {
     return targetsOf(monitorsOfMonMap(this.monmap), this.#config.msMode)
   }
@@ -65,9 +73,9 @@ export class MonMapKeeper {
   }
 
   /**
-   * One monitor by its name or rank, with or without `mon.`: a number is a rank.
+   * Looks up a monitor by name or rank, with or without the `mon.` prefix.
    *
-   * @throws TargetError with ENOENT
+   * @throws TargetError with ENOENT if the monitor does not exist or the connection mode allows none of its addresses
    */
   find(monitor: string): MonTarget {
     const { mons, ranks } = this.monmap
@@ -75,16 +83,16 @@ export class MonMapKeeper {
     const name = /^\d+$/.test(id) && !mons.has(id) ? ranks[Number(id)] : id
     const target = this.addresses.find(target => target.name === name)
     if (target !== undefined) return target
-    const known = `there are ${ranks.join(', ')}`
-    throw new TargetError('ENOENT', `mon.${id}`, `No monitor ${id} that this mode may use, ${known}`)
+    const known = `the monitors are ${ranks.join(', ')}`
+    throw new TargetError('ENOENT', `mon.${id}`, `No monitor ${id} is available in this connection mode, ${known}`)
   }
 
   nameOf(target: MonTarget): string {
     return nameInMonMap(this.monmap, target)
   }
 
-  /** Returns whether a session may stay at this address. Any other address is only good for fetching the monmap. */
-  suits(target: MonTarget): boolean {
+  /** Returns whether a session may stay at this address. An ineligible address is only used to fetch the monmap. */
+  isEligible(target: MonTarget): boolean {
     return this.#hasTargetRank(target) && !this.isDowngrade(target)
   }
 
@@ -94,8 +102,8 @@ export class MonMapKeeper {
   }
 
   /**
-   * Returns whether the address is the msgr1 address of a monitor that has msgr2, unless the mode is `legacy`. A session there
-   * would be unencrypted without need: MonClient::handle_monmap.
+   * Returns whether the target is the msgr1 address of a monitor that also supports msgr2, unless the mode is `legacy`.
+   * Such a session would be needlessly unencrypted: see MonClient::handle_monmap().
    */
   isDowngrade(target: MonTarget): boolean {
     if (target.addr.type !== 'legacy' || this.#config.msMode === 'legacy') return false
@@ -105,66 +113,81 @@ export class MonMapKeeper {
     return (own.length > 0 ? own : monitors).some(({ addrs }) => msgr2Addr(addrs) !== undefined)
   }
 
-  /** Monitors of the configuration. @throws as resolveMonitors(); ConfigError when the mode allows none of their addresses */
+  /**
+   * Resolves the monitors listed in the configuration.
+   *
+   * @throws ConfigError if the connection mode allows none of their addresses
+   * @throws the errors of resolveMonitors()
+   */
   async configured(signal: AbortSignal): Promise<readonly MonTarget[]> {
     const { msMode, sources } = this.#config
     const { monitors } = await resolveMonitors(this.#config, { signal })
     const targets = targetsOf(monitors, msMode)
-    if (targets.length > 0) return this.inOrder(targets)
+    if (targets.length > 0) return this.prioritize(targets)
     const found = monitors.map(({ addrs }) => formatEntityAddrvec(addrs)).join(', ')
-    const unused = `which mode ${msMode} (${sources['msMode']!}) has no use for`
+    const problem = `which mode ${msMode} (${sources['msMode']!}) cannot use`
     // Another mode would give up the encryption that was requested.
-    const advice = msMode === 'secure' ? 'give their msgr2 addresses (port 3300)' : 'give another as the option msMode'
-    throw new ConfigError(`The monitors have only ${found}, ${unused}: ${advice}`)
+    const advice =
+      msMode === 'secure' ? 'specify their msgr2 addresses (port 3300)' : 'select another mode with the option msMode'
+    throw new ConfigError(`The monitors have only ${found}, ${problem}: ${advice}`)
   }
 
-  /** Monitors that may be tried; those that do not suit after all that may, for a newer map. */
-  inOrder(targets: readonly MonTarget[]): readonly MonTarget[] {
+  /**
+   * Gives known monitors other than `targetRank` the lowest priority. They remain candidates because they may have a
+   * newer monmap.
+   */
+  prioritize(targets: readonly MonTarget[]): readonly MonTarget[] {
     const { targetRank } = this.#config
     if (targetRank === undefined || this.#monmap === undefined) return targets
     const known = monitorsOfMonMap(this.#monmap).flatMap(({ addrs }) => addrs)
-    const knows = ({ addr }: MonTarget): boolean => known.some(other => sameEntityAddr(other, addr))
+    const isKnown = ({ addr }: MonTarget): boolean => known.some(other => sameEntityAddr(other, addr))
     return targets.map(target =>
-      knows(target) && !this.#hasTargetRank(target) ? { ...target, priority: target.priority + LAST } : target
+      isKnown(target) && !this.#hasTargetRank(target)
+        ? { ...target, priority: target.priority + LOWEST_PRIORITY_OFFSET }
+        : target
     )
   }
 
-  /** Takes the map that a session began with. @throws CodecError, MonSessionError */
-  got(message: Message): void {
-    this.#doubting = false
-    this.#take(readUpdate(message))
+  /**
+   * Applies the first monmap of a new session.
+   *
+   * @throws CodecError or MonSessionError for an invalid monmap
+   */
+  sessionOpened(message: Message): void {
+    this.#isResetSuspected = false
+    this.#apply(readUpdate(message))
   }
 
-  /** Whether the monitor of the session has an older map: it lags, or the cluster was reset. */
+  /** Whether the session's monitor has an older monmap, because it lags or the cluster was reset. */
   get isOlder(): boolean {
     return this.#isOlder
   }
 
-  /** From now on an older map counts: see Core.#lookForReset. */
-  doubt(): void {
-    this.#doubting = true
+  /** Marks a cluster reset as suspected, so that an older monmap is accepted from now on. */
+  suspectReset(): void {
+    this.#isResetSuspected = true
   }
 
   /**
-   * Takes a map that came while there is a session.
+   * Applies a monmap that arrived during a session.
    *
-   * @param target the monitor of the session
-   * @returns why the session has to move to another monitor, if it has to
-   * @throws CodecError, MonSessionError
+   * @param target the session's monitor
+   * @returns the reason to move the session to another monitor, or undefined to stay
+   * @throws CodecError or MonSessionError for an invalid monmap
    */
   follow(message: Message, target: MonTarget | undefined): Error | undefined {
     const before = this.monmap
     const update = readUpdate(message)
     const { map } = update.value
     if (map.fsid !== before.fsid) return new FsidMismatchError(before.fsid, map.fsid)
-    if (!this.#take(update) || target === undefined) return undefined
+    if (!this.#apply(update) || target === undefined) return undefined
     const has = (map: MonMap): boolean => this.#targetsOf(map).some(({ addr }) => sameEntityAddr(addr, target.addr))
-    // An address that was in no map may belong to a forwarded port. Then its absence means nothing.
+    // An address that no monmap ever listed may be a forwarded port, so its absence means nothing.
     if (!has(before) || has(map)) return undefined
-    return new MonSessionError(this.#whyLeave(map, before, target))
+    return new MonSessionError(this.#reasonToLeave(map, before, target))
   }
 
-  #whyLeave(map: MonMap, before: MonMap, target: MonTarget): string {
+  #reasonToLeave(map: MonMap, before: MonMap, target: MonTarget): string {
     const info = map.mons.get(nameInMonMap(before, target))
     if (info === undefined) return 'The monitor has left the monmap'
     const { publicAddrs } = info
@@ -173,14 +196,14 @@ export class MonMapKeeper {
     return `Another monitor has rank ${this.#config.targetRank}`
   }
 
-  /** @returns whether it takes the place of the one before */
-  #take(update: Update<MonMapUpdate>): boolean {
+  /** Stores the monmap if it is newer or follows a cluster reset, and returns whether it was stored. */
+  #apply(update: Update<MonMapUpdate>): boolean {
     const { map } = update.value
     const isOlder = map.epoch < this.epoch
-    const reset = (isOlder && this.#doubting) || (this.#monmap !== undefined && isOfAnother(map, this.#monmap))
+    const reset = (isOlder && this.#isResetSuspected) || (this.#monmap !== undefined && isRecreated(map, this.#monmap))
     this.#isOlder = isOlder && !reset
     if (map.epoch <= this.epoch && !reset) return false
-    this.#doubting = false
+    this.#isResetSuspected = false
     const before = this.#monmap
     this.#monmap = map
     this.#changed(reset ? { ...update, reset } : update, before)
@@ -188,8 +211,10 @@ export class MonMapKeeper {
   }
 }
 
-/** Whether it is the map of another cluster with the same fsid: the time at which a cluster was made never changes. */
-function isOfAnother(map: MonMap, before: MonMap): boolean {
+/**
+ * Returns whether a monmap belongs to a recreated cluster with the same fsid. A cluster's creation time never changes.
+ */
+function isRecreated(map: MonMap, before: MonMap): boolean {
   const same = (a: Utime, b: Utime): boolean => a.sec === b.sec && a.nsec === b.nsec
   return (
     !same(map.created, before.created) || (map.epoch === before.epoch && !same(map.lastChanged, before.lastChanged))

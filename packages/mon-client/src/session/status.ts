@@ -4,7 +4,7 @@ import { Queue } from '../queue.js'
 import type { Transitions } from '@cephwire/internal'
 import type { MonClientStatus } from '../diagnostics.js'
 
-/** Where a client stands: looking for a monitor, served by one, or ended. */
+/** Connection state of a MonClient: hunting for a monitor, connected to a monitor, or closed. */
 export type MonClientState = 'hunting' | 'have_session' | 'closed'
 
 export const monClientTransitions: Transitions<MonClientState> = {
@@ -13,16 +13,16 @@ export const monClientTransitions: Transitions<MonClientState> = {
   closed: []
 }
 
-/** Changes that wait for one reader; a slow one loses the oldest. */
-const MAX_WAITING = 256
+/** Maximum number of state changes queued per reader. A slow reader loses the oldest changes. */
+const MAX_QUEUED_CHANGES = 256
 
-/** Tells every reader of each change of state, in order. */
+/** Broadcasts the client's state changes to every reader, in order. */
 export class StatusStream {
   readonly #client: object
   readonly #readers = new Set<Queue<MonClientStatus>>()
   #last: MonClientStatus = { state: 'hunting' }
 
-  /** @param client whose state it is, for diagnostics */
+  /** @param client the client to name in diagnostics channel events */
   constructor(client: object) {
     this.#client = client
   }
@@ -30,26 +30,30 @@ export class StatusStream {
   publish(status: MonClientStatus): void {
     this.#last = status
     publishState(this.#client, status)
-    for (const reader of this.#readers) tell(reader, status)
+    for (const reader of this.#readers) deliver(reader, status)
   }
 
-  /** Yields the current state, then each change, and ends after `closed`. @throws the signal's reason */
+  /**
+   * Yields the current state and then each change, and ends after `closed`.
+   *
+   * @throws the signal's reason if it is aborted
+   */
   async *read(signal?: AbortSignal): AsyncGenerator<MonClientStatus, void, undefined> {
     signal?.throwIfAborted()
-    const reader = new Queue<MonClientStatus>(MAX_WAITING)
-    const letGo = onAbort(signal, () => reader.abort(signal!.reason))
+    const reader = new Queue<MonClientStatus>(MAX_QUEUED_CHANGES)
+    const unsubscribe = onAbort(signal, () => reader.abort(signal!.reason))
     this.#readers.add(reader)
-    tell(reader, this.#last)
+    deliver(reader, this.#last)
     try {
       yield* reader
     } finally {
-      letGo()
+      unsubscribe()
       this.#readers.delete(reader)
     }
   }
 }
 
-function tell(reader: Queue<MonClientStatus>, status: MonClientStatus): void {
+function deliver(reader: Queue<MonClientStatus>, status: MonClientStatus): void {
   reader.put(status)
   if (status.state === 'closed') reader.end()
 }

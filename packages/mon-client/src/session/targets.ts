@@ -4,20 +4,23 @@ import type { MonMap } from '@cephwire/maps'
 import type { NamedMonitor } from '../config/monitors.js'
 import type { MsMode } from '../options.js'
 
-/** One address of one monitor to try. */
+/** A monitor address that a hunt can try. */
 export interface MonTarget {
-  /** Of the monitor; temporary before the first monmap. */
+  /** Monitor name. Provisional, such as `noname-a`, before the first monmap. */
   readonly name: string
   readonly addr: EntityAddr
-  /** Lower ones are tried first. */
+  /** Hunting priority. Lower values are tried first. */
   readonly priority: number
-  /** How often to choose it among monitors of its priority; 0 if all are alike. */
+  /**
+   * Relative weight for the random choice among monitors of equal priority. If all weights are 0, the choice is
+   * uniform.
+   */
   readonly weight: number
 }
 
 /**
- * The address of each monitor that the mode allows. `legacy` takes msgr1 alone, `crc` and `secure` msgr2 alone; where
- * both are allowed, msgr1 serves the monitors that have no msgr2.
+ * Returns one address per monitor, as the connection mode allows. `legacy` uses only msgr1, and `crc` and `secure` only
+ * msgr2. The `prefer-*` modes use msgr1 only for monitors without a msgr2 address.
  */
 export function targetsOf(monitors: Iterable<NamedMonitor>, msMode: MsMode): readonly MonTarget[] {
   const targets: MonTarget[] = []
@@ -28,14 +31,14 @@ export function targetsOf(monitors: Iterable<NamedMonitor>, msMode: MsMode): rea
   return targets
 }
 
-/** The address to dial; undefined when the mode allows none of them. */
+/** Returns the address to connect to, or undefined if the connection mode allows none of the addresses. */
 export function addrFor(addrs: EntityAddrvec, msMode: MsMode): EntityAddr | undefined {
   const legacy = msMode === 'crc' || msMode === 'secure' ? undefined : legacyAddr(addrs)
   const addr = msMode === 'legacy' ? legacy : (msgr2Addr(addrs) ?? legacy)
   return addr?.host === '' ? undefined : addr
 }
 
-/** The monitors of a monmap, in the form of those of the configuration. */
+/** Returns the monitors of a monmap as `NamedMonitor` objects, in rank order. */
 export function monitorsOfMonMap(monmap: MonMap): readonly NamedMonitor[] {
   return monmap.ranks.map(name => {
     const { publicAddrs, priority, weight } = monmap.mons.get(name)!
@@ -43,14 +46,17 @@ export function monitorsOfMonMap(monmap: MonMap): readonly NamedMonitor[] {
   })
 }
 
-/** `a` and those of `b` whose address is not in `a`. */
+/** Returns the targets of `a`, followed by the targets of `b` whose address is not in `a`. */
 export function unionOfTargets(a: readonly MonTarget[], b: readonly MonTarget[]): readonly MonTarget[] {
   return [...a, ...b.filter(({ addr }) => !a.some(other => sameEntityAddr(other.addr, addr)))]
 }
 
 export const formatTarget = ({ addr }: MonTarget): string => formatEntityAddr(addr)
 
-/** The monitor's name in the monmap, where its address is known there. */
+/**
+ * Returns the name that the monmap gives to the target's address, or the target's own name if the address is not
+ * listed.
+ */
 export function nameInMonMap(monmap: MonMap, target: MonTarget): string {
   for (const [name, { publicAddrs }] of monmap.mons) {
     if (publicAddrs.some(addr => sameEntityAddr(addr, target.addr))) return name
@@ -58,12 +64,12 @@ export function nameInMonMap(monmap: MonMap, target: MonTarget): string {
   return target.name
 }
 
-/** Numbers from 0 to 1, 1 excluded. */
+/** Source of random numbers in the range [0, 1), like `Math.random`. */
 export type RandomNumber = () => number
 
 /**
- * Targets in the order in which to try them, as in MonClient::_add_conns. msgr2 goes before msgr1, then the lowest priority
- * goes first. Within a priority the order is random, by weight if there are weights. `avoid` goes last.
+ * Sorts targets into hunting order, as in MonClient::_add_conns(): msgr2 before msgr1, then by ascending priority.
+ * Within a priority the order is random, weighted if weights are set. The address `avoid` comes last.
  */
 export function tryOrder(
   targets: readonly MonTarget[],
@@ -81,25 +87,30 @@ export function tryOrder(
   return [...order.filter(target => !avoided(target)), ...order.filter(avoided)]
 }
 
-/** Draws without putting back: where all weights are 0, or only such are left, each order is equally likely. */
+/**
+ * Shuffles targets by weighted sampling without replacement. Targets of weight 0 come last, in uniformly random order.
+ */
 function shuffled(targets: readonly MonTarget[], random: RandomNumber): MonTarget[] {
   const weighted = targets.some(({ weight }) => weight > 0)
-  const left = targets.map(target => ({ target, weight: weighted ? target.weight : 1 }))
+  const remaining = targets.map(target => ({ target, weight: weighted ? target.weight : 1 }))
   const order: MonTarget[] = []
-  while (left.length > 0) {
-    const total = left.reduce((sum, { weight }) => sum + weight, 0)
+  while (remaining.length > 0) {
+    const total = remaining.reduce((sum, { weight }) => sum + weight, 0)
     order.push(
-      left.splice(total > 0 ? drawn(left, random() * total) : Math.floor(random() * left.length), 1)[0]!.target
+      remaining.splice(
+        total > 0 ? weightedIndex(remaining, random() * total) : Math.floor(random() * remaining.length),
+        1
+      )[0]!.target
     )
   }
   return order
 }
 
-function drawn(left: readonly { readonly weight: number }[], at: number): number {
+function weightedIndex(remaining: readonly { readonly weight: number }[], at: number): number {
   let sum = 0
-  for (const [i, { weight }] of left.entries()) {
+  for (const [i, { weight }] of remaining.entries()) {
     sum += weight
     if (at < sum) return i
   }
-  return left.length - 1
+  return remaining.length - 1
 }

@@ -1,4 +1,5 @@
 import { AuthError, AuthMethod, ServiceId } from '@cephwire/auth'
+import { Errno } from '@cephwire/codec'
 import { setTimer } from '@cephwire/internal'
 import { auth, authReply, decodeFront, encodeMessage } from '@cephwire/messages'
 import { Waiters } from '../abort.js'
@@ -11,50 +12,52 @@ import type { SessionKeeper } from './keeper.js'
 import type { MonSession } from './mon-session.js'
 import type { MonMapKeeper } from './monmap.js'
 
-interface Renewing {
+interface RenewalState {
   readonly authenticator: CephxAuthenticator
   readonly tickets: TicketStore
-  /** With which the session was authenticated. */
+  /** The key that authenticated the session. */
   readonly key: CryptoKey | undefined
-  /** Forgets when the next ticket is due. */
-  cancel: () => void
-  /** One MAuth is under way: there is never a second, unless its answer was lost. */
+  /** Cancels the timer for the next ticket renewal. */
+  cancelRenewalTimer: () => void
+  /** Whether an MAuth is in flight. A second MAuth is sent only if the reply to the first times out. */
   pending: boolean
-  /** Forgets that its answer may be lost. */
-  giveUp: () => void
-  /** Services got new keys since it was sent: its answer may bring tickets for the old ones. */
+  /** Cancels the reply timeout of the MAuth in flight. */
+  cancelReplyTimeout: () => void
+  /**
+   * Whether the service keys rotated after the MAuth was sent, so that its reply may carry tickets for the old keys.
+   */
   outdated: boolean
-  /** Woken by the answer to it, and by the end of the session. */
+  /** Waiters that are woken by the MAuth reply and by the end of the session. */
   readonly waiters: Waiters
-  /** Services whose tickets the MAuth under way demands. */
+  /** Services whose tickets the MAuth in flight explicitly requests. */
   demanded: readonly ServiceId[]
-  /** Those that the next has to demand. */
+  /** Services whose tickets the next MAuth must request. */
   readonly wanted: Set<ServiceId>
-  /** How often a demand for each has been answered. */
-  readonly answers: Map<ServiceId, number>
-  /** Milliseconds, by the clock: when the next may be sent that demands something. */
+  /** Number of replies to on-demand ticket requests, by service. */
+  readonly replyCounts: Map<ServiceId, number>
+  /** Earliest clock time for the next on-demand ticket request, in milliseconds. */
   nextDemand: number
 }
 
-/** Milliseconds from one MAuth that demands something to the next. */
-const DEMAND_INTERVAL = 1000
-/** Milliseconds after which an answer is taken for lost. */
-const PATIENCE = 10_000
+/** Minimum interval between on-demand ticket requests. */
+const DEMAND_INTERVAL_MS = 1000
+/** Time after which the reply to an MAuth is considered lost. */
+const REPLY_TIMEOUT_MS = 10_000
 
 /**
- * Renews tickets on the live session after 3/4 of their lives, and gets tickets on demand. It asks one question at a time,
- * and demands something once a second at most.
+ * Renews cephx tickets on the open session after 3/4 of their lifetime, and fetches service tickets on demand. Keeps at
+ * most one MAuth in flight and sends at most one on-demand request per second.
  */
 export class TicketRenewal {
   readonly #session: Pick<SessionKeeper, 'send' | 'reopen'>
   readonly #monmap: Pick<MonMapKeeper, 'epoch'>
   readonly #clock: Clock
   readonly #credentials: Pick<Credentials, 'key' | 'renew'> | undefined
-  #renewing: Renewing | undefined
+  #renewing: RenewalState | undefined
 
   /**
-   * @param monmap a monitor with a newer one sends it along
-   * @param credentials which may have another key by the time that monitors refuse the one of the session
+   * @param monmap source of the monmap epoch to put in MAuth; a monitor with a newer monmap sends it along
+   * @param credentials credentials to reload if the monitor rejects the session's key
    */
   constructor(
     session: Pick<SessionKeeper, 'send' | 'reopen'>,
@@ -71,18 +74,18 @@ export class TicketRenewal {
   sessionOpened({ authenticator, tickets }: Pick<MonSession, 'authenticator' | 'tickets'>): void {
     this.sessionEnded()
     if (tickets === undefined || !('renewal' in authenticator)) return
-    const renewing: Renewing = {
+    const renewing: RenewalState = {
       authenticator,
       tickets,
       key: this.#credentials?.key,
-      cancel: () => undefined,
+      cancelRenewalTimer: () => undefined,
       pending: false,
-      giveUp: () => undefined,
+      cancelReplyTimeout: () => undefined,
       outdated: false,
       waiters: new Waiters(),
       demanded: [],
       wanted: new Set(),
-      answers: new Map(),
+      replyCounts: new Map(),
       nextDemand: -Infinity
     }
     this.#renewing = renewing
@@ -93,36 +96,40 @@ export class TicketRenewal {
     const ended = this.#renewing
     this.#renewing = undefined
     if (ended === undefined) return
-    ended.cancel()
-    ended.giveUp()
+    ended.cancelRenewalTimer()
+    ended.cancelReplyTimeout()
     ended.pending = false
     ended.waiters.wake()
   }
 
-  #schedule(renewing: Renewing): void {
-    renewing.cancel()
+  #schedule(renewing: RenewalState): void {
+    renewing.cancelRenewalTimer()
     const wait = renewing.tickets.nextRenewal(this.#clock.now())
     if (wait === undefined) return
-    renewing.cancel = setTimer(this.#clock, wait, () => {
+    renewing.cancelRenewalTimer = setTimer(this.#clock, wait, () => {
       this.validate()
       if (this.#renewing === renewing) this.#schedule(renewing)
     })
   }
 
-  /** Asks for what is due, unless an answer is still to come. @returns whether something was sent */
+  /**
+   * Requests the tickets that are due for renewal, unless an MAuth is in flight. Returns whether a request was sent.
+   */
   validate(): boolean {
     const renewing = this.#renewing
     if (renewing === undefined) return false
-    // An expired ticket cannot renew anything. This happens after the process was stopped for a long time.
+    // An expired AUTH ticket cannot renew anything. This happens after the process was suspended for a long time.
     if (renewing.tickets.valid(ServiceId.Auth, this.#clock.now()) === undefined) {
       this.#session.reopen(new MonSessionError('The ticket has expired'))
       return false
     }
-    return this.#ask(renewing, [])
+    return this.#request(renewing, [])
   }
 
-  /** The monitors have made new keys for all services: MonMap.authEpoch has grown. */
-  servicesHaveNewKeys(): void {
+  /**
+   * Drops and refetches the service tickets after a service key rotation, which shows as a higher `MonMap.authEpoch`.
+   */
+  serviceKeysRotated(): void {
     const renewing = this.#renewing
     if (renewing === undefined) return
     renewing.tickets.forgetServices()
@@ -130,16 +137,16 @@ export class TicketRenewal {
     this.validate()
   }
 
-  #ask(renewing: Renewing, demanded: readonly ServiceId[]): boolean {
+  #request(renewing: RenewalState, demanded: readonly ServiceId[]): boolean {
     if (renewing.pending) return false
     const authPayload = renewing.authenticator.renewal(demanded)
     if (authPayload === undefined) return false
     const { epoch: monmapEpoch } = this.#monmap
-    const question = encodeMessage(auth, { version: 0n, protocol: AuthMethod.Cephx, authPayload, monmapEpoch })
-    renewing.pending = this.#session.send(question)
+    const request = encodeMessage(auth, { version: 0n, protocol: AuthMethod.Cephx, authPayload, monmapEpoch })
+    renewing.pending = this.#session.send(request)
     if (!renewing.pending) return false
     renewing.demanded = demanded
-    renewing.giveUp = setTimer(this.#clock, PATIENCE, () => {
+    renewing.cancelReplyTimeout = setTimer(this.#clock, REPLY_TIMEOUT_MS, () => {
       renewing.pending = false
       renewing.waiters.wake()
       this.validate()
@@ -148,79 +155,81 @@ export class TicketRenewal {
   }
 
   /**
-   * Asks for the ticket of a service, due or not, and waits for the answer. Calls for the same ticket share one question.
+   * Requests a service ticket even if it is not due, and waits for the reply. Concurrent calls for the same service
+   * share one request.
    *
-   * @returns whether an answer has come; false when the session has ended, or there is none
-   * @throws the signal's reason
+   * @returns true if a reply arrived, false if there is no session or the session ended first
+   * @throws the signal's reason if it is aborted
    */
   async demand(service: ServiceId, signal: AbortSignal): Promise<boolean> {
     signal.throwIfAborted()
     const renewing = this.#renewing
     if (renewing === undefined) return false
-    const { tickets, answers, waiters } = renewing
+    const { tickets, replyCounts, waiters } = renewing
     const ticket = tickets.get(service)
-    const answer = answers.get(service)
+    const replyCount = replyCounts.get(service)
     if (!renewing.pending || !renewing.demanded.includes(service)) renewing.wanted.add(service)
     while (this.#renewing === renewing) {
-      // The answer to another question may have brought it as well.
+      // The reply to another request may have carried the ticket too.
       const present = tickets.get(service)
-      if (answers.get(service) !== answer || (present !== undefined && present !== ticket)) return true
-      const pause = renewing.nextDemand - this.#clock.now()
+      if (replyCounts.get(service) !== replyCount || (present !== undefined && present !== ticket)) return true
+      const delay = renewing.nextDemand - this.#clock.now()
       if (renewing.pending) await waiters.next(signal)
-      else if (pause > 0) await this.#clock.sleep(pause, { signal })
-      else if (!this.#askForWanted(renewing, service)) return false
+      else if (delay > 0) await this.#clock.sleep(delay, { signal })
+      else if (!this.#requestWanted(renewing, service)) return false
     }
     return false
   }
 
-  #askForWanted(renewing: Renewing, service: ServiceId): boolean {
+  #requestWanted(renewing: RenewalState, service: ServiceId): boolean {
     const demanded = [...renewing.wanted.add(service)]
     renewing.wanted.clear()
-    renewing.nextDemand = this.#clock.now() + DEMAND_INTERVAL
-    return this.#ask(renewing, demanded)
+    renewing.nextDemand = this.#clock.now() + DEMAND_INTERVAL_MS
+    return this.#request(renewing, demanded)
   }
 
-  /** @returns whether it is the answer that was waited for */
+  /** Handles an MAuthReply. Returns false if the message is not the reply to the MAuth in flight. */
   handle(message: Message): boolean {
     const renewing = this.#renewing
     if (message.type !== authReply.type || renewing?.pending !== true) return false
     renewing.pending = false
-    renewing.giveUp()
+    renewing.cancelReplyTimeout()
     const { demanded, outdated } = renewing
     const error = renew(renewing.authenticator, message)
-    if (error instanceof RefusedRenewal) void this.#reopenWithOtherKey(renewing)
+    if (error instanceof KeyRejectedError) void this.#reopenWithNewKey(renewing)
     if (outdated) {
       renewing.outdated = false
       renewing.tickets.forgetServices()
-      if (this.#ask(renewing, demanded)) return true
+      if (this.#request(renewing, demanded)) return true
     }
-    for (const service of demanded) renewing.answers.set(service, (renewing.answers.get(service) ?? 0) + 1)
+    for (const service of demanded) renewing.replyCounts.set(service, (renewing.replyCounts.get(service) ?? 0) + 1)
     publishTickets(error)
-    // The new tickets are due at another time.
+    // The new tickets have a new renewal time.
     this.#schedule(renewing)
     renewing.waiters.wake()
     return true
   }
 
-  /** The key may have been changed: a session with the new one gets tickets again. */
-  async #reopenWithOtherKey(renewing: Renewing): Promise<void> {
-    const hasOther = await this.#credentials?.renew?.(renewing.key, this.#clock.now())
-    if (hasOther !== true || this.#renewing !== renewing) return
+  /** Reloads the key and, if it was rotated, reopens the session to obtain tickets with the new key. */
+  async #reopenWithNewKey(renewing: RenewalState): Promise<void> {
+    const hasNewKey = await this.#credentials?.renew?.(renewing.key, this.#clock.now())
+    if (hasNewKey !== true || this.#renewing !== renewing) return
     this.#session.reopen(new MonSessionError('The key has been changed'))
   }
 }
 
-const EACCES = -13
+/** Error for a ticket renewal that failed because the monitor no longer accepts the key. */
+class KeyRejectedError extends AuthError {}
 
-/** The monitor does not accept the key any more. */
-class RefusedRenewal extends AuthError {}
-
-/** @returns the error, if there is one. The session goes on until the ticket expires: the next answer may be better */
+/**
+ * Applies the reply to a ticket renewal and returns its error, if any. After an error the session continues until the
+ * ticket expires, because a later renewal may succeed.
+ */
 function renew(authenticator: CephxAuthenticator, message: Message): unknown {
   try {
     const { result, resultBl } = decodeFront(authReply, message)
-    const text = `The monitor answers the renewal of tickets with ${result}`
-    if (result !== 0) return result === EACCES ? new RefusedRenewal(text) : new AuthError(text)
+    const text = `Ticket renewal failed with result ${result}`
+    if (result !== 0) return result === -Errno.EACCES ? new KeyRejectedError(text) : new AuthError(text)
     authenticator.renewed(resultBl)
     return undefined
   } catch (error) {

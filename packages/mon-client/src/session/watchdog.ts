@@ -1,112 +1,118 @@
 import { setTimer } from '@cephwire/internal'
 import type { Clock, Connection } from '@cephwire/messenger'
 
-/** Milliseconds without a sign of life, while somebody waits for an answer, after which the monitor is asked for one. */
-const SILENCE = 750
-/** The same for one that answers such questions, and still owes the answer: each silence is twice as long as the last. */
-const LONGEST_SILENCE = 6000
-/** Milliseconds that it has to give one. Its messenger answers even while the monitor itself is busy. */
-const PATIENCE = 750
-/** A message from this size on may be on its way for some time, in which no answer can come. */
-const LARGE_BYTES = 8192
-/** Bytes that go out in a millisecond on the slowest line that is expected. */
-const SLOWEST = 16
+/** Inactivity with requests pending after which the monitor is probed with a keepalive. */
+const PROBE_INTERVAL_MS = 750
+/** Upper bound of the probe interval, which doubles while the monitor acks keepalives but requests stay pending. */
+const MAX_PROBE_INTERVAL_MS = 6000
+/** Time allowed for the keepalive ack. The monitor's messenger acks even while the monitor itself is busy. */
+const ACK_TIMEOUT_MS = 750
+/** Message size from which the transmission time is added to the deadline, since no reply can arrive meanwhile. */
+const LARGE_MESSAGE_BYTES = 8192
+/** Lowest expected link throughput, in bytes per millisecond. */
+const MIN_BYTES_PER_MS = 16
 
-/** Milliseconds without a message after which the monitor is asked for one. */
-const QUIET = 20_000
-/** Milliseconds that it has to send it. */
-const HANGING = 15_000
+/** Time without any message after which the monitor is probed with a request. */
+const IDLE_PROBE_DELAY_MS = 20_000
+/** Time allowed for the reply to a probe request before the monitor is considered hung. */
+const HANG_TIMEOUT_MS = 15_000
 
-/** The connection of a session. */
-type Watched = Pick<Connection, 'lastSignOfLife' | 'keepalive2'>
+/** The members of the session's connection that the watchdog uses. */
+type WatchedConnection = Pick<Connection, 'lastActivity' | 'keepalive2'>
 
 interface WatchdogOwner {
   readonly clock: Clock
-  /** Whether somebody waits for an answer. */
-  readonly waits: () => boolean
-  /** Looks for another monitor, until the signal, and ends the present session when there is one. */
-  readonly replace: (signal: AbortSignal) => Promise<void>
+  /** Returns whether any request is waiting for a reply. */
+  readonly hasPendingRequests: () => boolean
+  /** Hunts for another monitor until the signal is aborted, and fails over if a session opens. */
+  readonly failOver: (signal: AbortSignal) => Promise<void>
 }
 
-/** Nobody sees it. */
-export const OVER = new Error('The monitor has answered, or its session has ended')
+/** Internal abort reason for cancelling a failover. Never reaches the caller. */
+export const FAILOVER_CANCELLED = new Error('The monitor replied, or its session ended')
 
 /**
- * Notices within two seconds that a monitor is dead though its connection lives: it was stopped, or cut off without a word.
- * Where somebody has waited longer for it, that takes as long again, and eight seconds at most.
- * Only monitors that owe an answer are watched. For the others the keepalive of the connection is enough, and untilHung().
+ * Detects a dead monitor whose TCP connection is still open, because its process was stopped or the network was
+ * partitioned. Detection takes under two seconds, or as long as the request has already waited, up to eight seconds.
+ *
+ * The watchdog runs only while requests are pending. An idle session relies on the connection's keepalive and on
+ * untilHung().
  */
 export class Watchdog {
   readonly #owner: WatchdogOwner
-  /** Whose signs of life are looked for at present. */
-  #connection: Watched | undefined
+  /** The connection being watched. Undefined while the watchdog is idle. */
+  #connection: WatchedConnection | undefined
   #cancel = (): void => undefined
-  #search: AbortController | undefined
-  /** By the clock: when all large messages have arrived, on the slowest line. */
-  #arrived = 0
+  #failover: AbortController | undefined
+  /** Clock time by which all large messages will have been transmitted, at the lowest expected throughput. */
+  #transmittedBy = 0
 
   constructor(owner: WatchdogOwner) {
     this.#owner = owner
   }
 
-  /** Something was sent that may have an answer. */
-  sent(connection: Watched, bytes = 0): void {
+  /** Starts watching the connection after a message of `bytes` bytes was sent that may get a reply. */
+  sent(connection: WatchedConnection, bytes = 0): void {
     const now = this.#owner.clock.now()
     if (this.#connection !== connection) {
       this.sessionEnded()
       this.#connection = connection
       this.#watch(connection, now)
     }
-    if (bytes < LARGE_BYTES) return
-    const arrived = Math.max(this.#arrived, now) + bytes / SLOWEST
-    this.#arrived = arrived
-    // Its answer says that everything in front of it has arrived.
-    const answered = (): void => {
-      if (this.#arrived === arrived) this.#arrived = 0
+    if (bytes < LARGE_MESSAGE_BYTES) return
+    const transmittedBy = Math.max(this.#transmittedBy, now) + bytes / MIN_BYTES_PER_MS
+    this.#transmittedBy = transmittedBy
+    // The keepalive ack confirms that everything sent before it has arrived.
+    const acked = (): void => {
+      if (this.#transmittedBy === transmittedBy) this.#transmittedBy = 0
     }
-    connection.keepalive2().then(answered, () => undefined)
+    connection.keepalive2().then(acked, () => undefined)
   }
 
   sessionEnded(): void {
     this.#connection = undefined
     this.#cancel()
-    this.#search?.abort(OVER)
-    this.#search = undefined
-    this.#arrived = 0
+    this.#failover?.abort(FAILOVER_CANCELLED)
+    this.#failover = undefined
+    this.#transmittedBy = 0
   }
 
-  /** @param since when the monitor began to owe an answer, or was last asked: a silence before that means nothing */
-  #watch(connection: Watched, since: number, silence = SILENCE): void {
+  /**
+   * Schedules the next inactivity check.
+   *
+   * @param since time of the request or of the last probe; earlier inactivity is ignored
+   */
+  #watch(connection: WatchedConnection, since: number, interval = PROBE_INTERVAL_MS): void {
     const { clock } = this.#owner
-    const due = (): number => Math.max(connection.lastSignOfLife, since, this.#arrived) + silence
-    this.#after(Math.min(SILENCE, due() - clock.now()), () => {
-      if (!this.#owner.waits()) this.#connection = undefined
-      else if (connection.lastSignOfLife > since) this.#watch(connection, connection.lastSignOfLife)
-      else if (due() > clock.now()) this.#watch(connection, since, silence)
-      else this.#ask(connection, silence)
+    const due = (): number => Math.max(connection.lastActivity, since, this.#transmittedBy) + interval
+    this.#after(Math.min(PROBE_INTERVAL_MS, due() - clock.now()), () => {
+      if (!this.#owner.hasPendingRequests()) this.#connection = undefined
+      else if (connection.lastActivity > since) this.#watch(connection, connection.lastActivity)
+      else if (due() > clock.now()) this.#watch(connection, since, interval)
+      else this.#probe(connection, interval)
     })
   }
 
-  #ask(connection: Watched, silence: number): void {
-    const asked = this.#owner.clock.now()
-    let answered = false
+  #probe(connection: WatchedConnection, interval: number): void {
+    const probedAt = this.#owner.clock.now()
+    let acked = false
     connection.keepalive2().then(
       () => {
-        answered = true
-        this.#search?.abort(OVER)
+        acked = true
+        this.#failover?.abort(FAILOVER_CANCELLED)
       },
       () => undefined
     )
-    this.#after(PATIENCE, () => {
-      const lives = answered || Math.max(connection.lastSignOfLife, this.#arrived) >= asked
-      if (lives) this.#watch(connection, this.#owner.clock.now(), Math.min(2 * silence, LONGEST_SILENCE))
-      else void this.#replace(connection)
+    this.#after(ACK_TIMEOUT_MS, () => {
+      const isAlive = acked || Math.max(connection.lastActivity, this.#transmittedBy) >= probedAt
+      if (isAlive) this.#watch(connection, this.#owner.clock.now(), Math.min(2 * interval, MAX_PROBE_INTERVAL_MS))
+      else void this.#startFailover(connection)
     })
   }
 
-  async #replace(connection: Watched): Promise<void> {
-    this.#search = new AbortController()
-    await this.#owner.replace(this.#search.signal).catch(() => undefined)
+  async #startFailover(connection: WatchedConnection): Promise<void> {
+    this.#failover = new AbortController()
+    await this.#owner.failOver(this.#failover.signal).catch(() => undefined)
     if (this.#connection === connection) this.#watch(connection, this.#owner.clock.now())
   }
 
@@ -114,35 +120,36 @@ export class Watchdog {
     const { clock } = this.#owner
     const due = clock.now() + millis
     this.#cancel = setTimer(clock, millis, () => {
-      // A process that was stopped or busy has not yet read what came in the meantime.
-      if (clock.now() - due > PATIENCE / 2) this.#after(PATIENCE, then)
+      // The timer fired late: a suspended or busy process has not yet read the data that arrived meanwhile.
+      if (clock.now() - due > ACK_TIMEOUT_MS / 2) this.#after(ACK_TIMEOUT_MS, then)
       else then()
     })
   }
 }
 
 /**
- * Resolves when a monitor answers nothing any more though its messenger lives, which answers keepalives: its disk hangs, say.
+ * Resolves when a monitor has stopped replying although its messenger still acks keepalives, for example because its
+ * disk hangs.
  *
- * @param lastMessage when the last message came, by the clock
- * @param ask for a message that every monitor sends to every client
- * @throws the signal's reason
+ * @param lastMessage returns the clock time of the last message received
+ * @param probe sends a request that every monitor replies to, regardless of caps
+ * @throws the signal's reason if it is aborted
  */
 export async function untilHung(
   clock: Clock,
   lastMessage: () => number,
-  ask: () => void,
+  probe: () => void,
   signal: AbortSignal
 ): Promise<void> {
   for (;;) {
     const last = lastMessage()
-    await clock.sleep(last + QUIET - clock.now(), { signal })
+    await clock.sleep(last + IDLE_PROBE_DELAY_MS - clock.now(), { signal })
     if (lastMessage() > last) continue
-    const asked = clock.now()
-    ask()
-    await clock.sleep(HANGING, { signal })
-    // A process that was stopped or busy has not yet read what came in the meantime.
-    const isLate = clock.now() - asked > HANGING + PATIENCE / 2
-    if (lastMessage() < asked && !isLate) return
+    const probedAt = clock.now()
+    probe()
+    await clock.sleep(HANG_TIMEOUT_MS, { signal })
+    // The timer fired late: a suspended or busy process has not yet read the data that arrived meanwhile.
+    const isLate = clock.now() - probedAt > HANG_TIMEOUT_MS + ACK_TIMEOUT_MS / 2
+    if (lastMessage() < probedAt && !isLate) return
   }
 }

@@ -12,13 +12,13 @@ async function parse(text: string): Promise<{ set: readonly string[]; rest: stri
 }
 
 describe('splitCephArgs()', () => {
-  it('splits at space and knows no quotes', () => {
+  it('splits CEPH_ARGS at whitespace and does not interpret quotes', () => {
     expect(splitCephArgs('  -n  client.x\t--a="b c" ')).to.deep.equal(['-n', 'client.x', '--a="b', 'c"'])
   })
 })
 
 describe('parseCephArgs()', () => {
-  it('takes short and long options, with = or a word behind', async () => {
+  it('parses short and long options with the value after = or in the next argument', async () => {
     expect((await parse('-c /a -c=/b --conf /c --conf=/d')).set).to.deep.equal([
       'conf=/a',
       'conf=/b',
@@ -46,14 +46,14 @@ describe('parseCephArgs()', () => {
     ])
   })
 
-  it('takes dashes and underscores in names as equal, and leaves values alone', async () => {
+  it('treats dashes and underscores alike in option names, but not in values', async () => {
     expect((await parse('--rados-mon_op-timeout=5-m --debug-ms 1/5')).set).to.deep.equal([
       'rados_mon_op_timeout=5-m',
       'debug_ms=1/5'
     ])
   })
 
-  it('leaves words and arguments of commands', async () => {
+  it('returns command words and command arguments unparsed in `rest`', async () => {
     for (const text of [
       'osd pool create foo --pg_num=8 --yes-i-really-mean-it',
       '-s -i in -o out -f json --format=json-pretty',
@@ -64,7 +64,7 @@ describe('parseCephArgs()', () => {
     }
   })
 
-  it('leaves each argument that a release describes, but for those that are options to ceph, too', async () => {
+  it('does not consume the command arguments of any release, except those that are also Ceph options', async () => {
     const folder = new URL('../../../commands/descriptions/', import.meta.url)
     const names = new Set<string>()
     for (const file of readdirSync(folder)) {
@@ -79,11 +79,11 @@ describe('parseCephArgs()', () => {
     expect(taken).to.have.members(['host', 'key'])
   })
 
-  it('stops at --', async () => {
+  it('stops parsing options at --', async () => {
     expect(await parse('-n client.a -- -n client.b')).to.deep.equal({ set: ['name=client.a'], rest: '-- -n client.b' })
   })
 
-  it('needs no value for what is true or false', async () => {
+  it('accepts a boolean option without a value', async () => {
     expect((await parse('--log-to-stderr status --no-err-to-stderr')).set).to.deep.equal([
       'log_to_stderr=true',
       'err_to_stderr=false'
@@ -95,13 +95,13 @@ describe('parseCephArgs()', () => {
     ])
   })
 
-  it('asks for a value that is missing', async () => {
+  it('rejects with ConfigError when an option has no value', async () => {
     const error = await rejection(parse('status --keyring'))
     expect(error).to.be.instanceOf(ConfigError)
     expect(error.message).to.include('Option --keyring needs a value (command line)')
   })
 
-  it('recognizes an option by its name, not by its prefix', async () => {
+  it('recognizes an option by its full name, not by a prefix', async () => {
     const text = '--ms_mod secure --osd-nothing=1 --rbd_cach --no-ms-tcp-delay'
     expect(await parse(text)).to.deep.equal({ set: [], rest: text })
     expect(await parse('--rbd-cache status --fuse-debug --ms_mode secure --tmp-dir /t')).to.deep.equal({
@@ -110,12 +110,12 @@ describe('parseCephArgs()', () => {
     })
   })
 
-  it('reports the source that the caller names', async () => {
+  it('labels each override with the value of the `source` option', async () => {
     const { overrides } = await parseCephArgs(['--fsid=1'], { source: 'CEPH_ARGS' })
     expect(overrides).to.deep.equal([{ option: 'fsid', value: '1', source: 'CEPH_ARGS' }])
   })
 
-  it('knows no options that objects inherit', async () => {
+  it('does not treat Object.prototype properties as options', async () => {
     expect(await parse('--__proto__=1 --constructor toString')).to.deep.equal({
       set: [],
       rest: '--__proto__=1 --constructor toString'
@@ -123,7 +123,7 @@ describe('parseCephArgs()', () => {
   })
 })
 
-describeWithTool('ceph-conf', 'ceph-conf(8) on the same words', run => {
+describeWithTool('ceph-conf', 'ceph-conf(8) with the same arguments', run => {
   const cases: readonly (readonly [text: string, option: string])[] = [
     ['--mon-host 9.9.9.9', 'mon_host'],
     ['-m 9.9.9.9', 'mon_host'],
@@ -136,20 +136,20 @@ describeWithTool('ceph-conf', 'ceph-conf(8) on the same words', run => {
     ['--log-to-stderr', 'log_to_stderr']
   ]
   for (const [text, option] of cases) {
-    it(`sets ${option} by ${text}`, async () => {
+    it(`parses ${text} to the same ${option} as ceph-conf`, async () => {
       const { stdout } = run(['-c', '/dev/null', ...splitCephArgs(text), '--show-config-value', option])
       const ours = (await parseCephArgs(splitCephArgs(text))).overrides.findLast(override => override.option === option)
       expect(ours?.value).to.equal(stdout.trim())
     })
   }
 
-  it('knows each option that it dumps', async () => {
+  it('recognizes every option listed by ceph-conf --show-config', async () => {
     const names = [...run(['-c', '/dev/null', '--show-config']).stdout.matchAll(/^(\w+) =/gm)].map(([, name]) => name!)
     expect(names.length).to.be.greaterThan(1000)
     expect((await parse(names.map(name => `--${name}=1`).join(' '))).rest).to.equal('')
   })
 
-  it('takes CEPH_ARGS for weaker than the command line', () => {
+  it('ceph-conf gives the command line precedence over CEPH_ARGS', () => {
     const { stdout } = run(['-c', '/dev/null', '-m', '2.2.2.2', '--show-config-value', 'mon_host'], {
       CEPH_ARGS: '-m 1.1.1.1'
     })

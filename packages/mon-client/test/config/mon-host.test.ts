@@ -30,7 +30,7 @@ function failure(text: string): ConfigError {
   throw new Error('The text was accepted')
 }
 
-/** What Ceph's client makes of mon_host: its log says so with --debug-monc 20. */
+/** Monitors that Ceph's client derives from each `mon_host` value, as logged with `--debug-monc 20`. */
 const addresses: Readonly<Record<string, readonly string[]>> = {
   '1.2.3.4': ['a v2:1.2.3.4:3300/0', 'a-legacy v1:1.2.3.4:6789/0'],
   '1.2.3.4:6789': ['a-legacy v1:1.2.3.4:6789/0'],
@@ -66,64 +66,65 @@ const addresses: Readonly<Record<string, readonly string[]>> = {
 
 describe('parseMonHost() and resolveMonHost()', () => {
   for (const [text, expected] of Object.entries(addresses)) {
-    it(`read ${text}`, async () => expect(await monitors(text)).to.deep.equal(expected))
+    it(`derives the same monitors as Ceph from mon_host = ${text}`, async () =>
+      expect(await monitors(text)).to.deep.equal(expected))
   }
 
-  it('complete the ports of an addrvec', async () => {
+  it('fills in the default ports of an addrvec', async () => {
     expect(await monitors('[v2:1.2.3.4,v1:1.2.3.4]')).to.deep.equal(['a [v2:1.2.3.4:3300/0,v1:1.2.3.4:6789/0]'])
   })
 })
 
 describe('parseMonHost()', () => {
-  const mistakes: readonly (readonly [text: string, column: number, message: string])[] = [
-    ['', 1, 'names no monitor'],
-    [',,,', 1, 'names no monitor'],
-    [' ; ', 1, 'names no monitor'],
-    ['[v2:1.2.3.4:3300', 1, '"[" without its "]"'],
-    ['1.1.1.1,[v2:1.2.3.4:3300', 9, '"[" without its "]"'],
-    ['[v2:1.2.3.4:3300/0 v1:1.2.3.4:6789/0]', 19, 'Only commas stand between the addresses of one monitor'],
-    ['1.1.1.1]', 8, '"]" without its "["'],
+  const syntaxErrors: readonly (readonly [text: string, column: number, message: string])[] = [
+    ['', 1, 'mon_host is empty'],
+    [',,,', 1, 'mon_host is empty'],
+    [' ; ', 1, 'mon_host is empty'],
+    ['[v2:1.2.3.4:3300', 1, 'Unmatched "["'],
+    ['1.1.1.1,[v2:1.2.3.4:3300', 9, 'Unmatched "["'],
+    ['[v2:1.2.3.4:3300/0 v1:1.2.3.4:6789/0]', 19, 'Separate the addresses of a monitor with commas only'],
+    ['1.1.1.1]', 8, 'Unmatched "]"'],
     ['1.1.1.1, 1.2.3.4:99999', 18, 'expected a number up to 65535'],
-    ['1.2.3.4:0', 9, 'Port 0'],
-    ['1.2.3.4:x', 9, 'Not a port'],
-    ['[fd00::1]:70000', 11, 'Not a port'],
-    ['v2:1.2.3.4:3300/x', 17, 'Not a nonce'],
-    ['v2:1.2.3.4:3300/4294967296', 17, 'Not a nonce'],
-    ['1.2.3', 1, 'Not an IP address'],
-    ['v2:256.1.1.1', 4, 'Not an IP address'],
-    ['[fd00::g]', 2, 'Not an IP address'],
-    ['[v2:1.2.3.4:3300,v1:mon1]', 18, 'no names'],
-    ['[v2:1.2.3.4:3300]x', 18, 'Unexpected text behind'],
-    ['-', 1, 'Neither an IP address nor the name of a host'],
-    ['a,b@c', 3, 'Neither an IP address nor the name of a host'],
-    ['mon1/5', 5, 'A name has no nonce'],
-    ['http://1.2.3.4:3300', 1, 'A monitor has an address, not a URL: leave out http://'],
-    ['[]', 2, 'Not an IP address'],
-    ['[v2:1.2.3.4:3300, v1:1.2.3.4:6789]', 18, 'Only commas stand between the addresses of one monitor'],
-    ['fd00::1:3300', 1, 'with a port, one of IPv6 stands in brackets, [fd00::1]:3300'],
-    ['v1:fd00::1:6789', 4, 'stands in brackets'],
-    ['fd00:0:0:0:0:0:0:1:4000', 1, 'stands in brackets']
+    ['1.2.3.4:0', 9, 'Invalid port 0'],
+    ['1.2.3.4:x', 9, 'Invalid port:'],
+    ['[fd00::1]:70000', 11, 'Invalid port:'],
+    ['v2:1.2.3.4:3300/x', 17, 'Invalid nonce'],
+    ['v2:1.2.3.4:3300/4294967296', 17, 'Invalid nonce'],
+    ['1.2.3', 1, 'Invalid IP address'],
+    ['v2:256.1.1.1', 4, 'Invalid IP address'],
+    ['[fd00::g]', 2, 'Invalid IP address'],
+    ['[v2:1.2.3.4:3300,v1:mon1]', 18, 'not host names'],
+    ['[v2:1.2.3.4:3300]x', 18, 'Unexpected text after'],
+    ['-', 1, 'Invalid host name'],
+    ['a,b@c', 3, 'Invalid host name'],
+    ['mon1/5', 5, 'A host name cannot have a nonce'],
+    ['http://1.2.3.4:3300', 1, 'Expected a monitor address, not a URL: remove http://'],
+    ['[]', 2, 'Invalid IP address'],
+    ['[v2:1.2.3.4:3300, v1:1.2.3.4:6789]', 18, 'Separate the addresses of a monitor with commas only'],
+    ['fd00::1:3300', 1, 'an IPv6 address with a port must be in brackets, as in [fd00::1]:3300'],
+    ['v1:fd00::1:6789', 4, 'must be in brackets'],
+    ['fd00:0:0:0:0:0:0:1:4000', 1, 'must be in brackets']
   ]
-  for (const [text, column, message] of mistakes) {
-    it(`points to the mistake in ${JSON.stringify(text)}`, () => {
+  for (const [text, column, message] of syntaxErrors) {
+    it(`reports the column of the syntax error in mon_host ${JSON.stringify(text)}`, () => {
       const error = failure(text)
       expect(error.message).to.contain(message)
       expect({ column: error.column, option: error.option }).to.deep.equal({ column, option: 'mon_host' })
     })
   }
 
-  it('takes ten thousand entries in no time, and refuses millions', async () => {
+  it('parses 10,000 mon_host entries within a second and rejects a value over 1 MiB', async () => {
     const many = Array.from({ length: 10_000 }, (_, i) => `10.0.${i >> 8}.${i & 255}`).join(',')
-    const taken = ownTime()
+    const elapsed = ownTime()
     const { monitors } = await resolveMonHost(parseMonHost(many), { lookup })
-    expect(taken()).to.be.below(1000)
+    expect(elapsed()).to.be.below(1000)
     expect(monitors.length).to.equal(20_000)
     expect(new Set(monitors.map(({ name }) => name)).size).to.equal(20_000)
     expect(failure('1.2.3.4,'.repeat(200_000)).message).to.contain('longer than')
   })
 
-  it('takes hostile texts in linear time', () => {
-    const taken = ownTime()
+  it('rejects pathological mon_host values in linear time', () => {
+    const elapsed = ownTime()
     for (const text of [
       '['.repeat(500_000),
       `${'a-'.repeat(250_000)}!`,
@@ -133,12 +134,12 @@ describe('parseMonHost()', () => {
     ]) {
       failure(text)
     }
-    expect(taken()).to.be.below(1000)
+    expect(elapsed()).to.be.below(1000)
   })
 })
 
 describe('resolveMonHost()', () => {
-  it('takes all addresses of a name, and its port', async () => {
+  it('expands a host name to all of its addresses and applies its port', async () => {
     expect(await monitors('two:3300 one 10.0.0.9:3300')).to.deep.equal([
       'a v2:10.0.0.2:3300/0',
       'b v2:[fd00::2]:3300/0',
@@ -148,11 +149,11 @@ describe('resolveMonHost()', () => {
     ])
   })
 
-  it('takes a name with its protocol', async () => {
+  it('applies a v1: or v2: prefix to a host name', async () => {
     expect(await monitors('v1:one,v2:one:4000')).to.deep.equal(['a v1:10.0.0.1:6789/0', 'b v2:10.0.0.1:4000/0'])
   })
 
-  it('goes on without a name that cannot be resolved, and tells', async () => {
+  it('skips a host name that cannot be resolved and reports it in `errors`', async () => {
     const { monitors, errors } = await resolveMonHost(parseMonHost('nosuch.invalid,none,one:3300'), { lookup })
     expect(monitors.map(({ name }) => name)).to.deep.equal(['noname-a'])
     expect(errors.map(({ message }) => message)).to.deep.equal([
@@ -161,7 +162,7 @@ describe('resolveMonHost()', () => {
     ])
   })
 
-  it('throws what the resolver says when nothing remains', async () => {
+  it('rejects with a retryable DnsError when no host name can be resolved', async () => {
     for (const [text, names] of [
       ['nosuch.invalid', ['nosuch.invalid']],
       ['nosuch.invalid,other', ['nosuch.invalid', 'other']]
@@ -173,13 +174,13 @@ describe('resolveMonHost()', () => {
     }
   })
 
-  it('looks a name up once', async () => {
-    const asked: string[] = []
-    await resolveMonHost(parseMonHost('one:1,one:2,two'), { lookup: name => (asked.push(name), lookup(name)) })
-    expect(asked).to.deep.equal(['one', 'two'])
+  it('looks up a repeated host name only once', async () => {
+    const queried: string[] = []
+    await resolveMonHost(parseMonHost('one:1,one:2,two'), { lookup: name => (queried.push(name), lookup(name)) })
+    expect(queried).to.deep.equal(['one', 'two'])
   })
 
-  it('ends with the signal, even while the resolver hangs', async () => {
+  it('rejects with the abort reason while a DNS lookup hangs', async () => {
     const controller = new AbortController()
     const resolving = resolveMonHost(parseMonHost('one'), {
       lookup: () => new Promise(() => undefined),
@@ -192,7 +193,8 @@ describe('resolveMonHost()', () => {
 
 describeWithTool('monmaptool', 'monmaptool(8) on the same mon_host', run => {
   const temporary = temporaryDirectory()
-  // It writes the map for a new cluster: there, both kinds of one address make one monitor, and an unusual port is msgr2.
+  // monmaptool writes a monmap for mkfs: it merges the msgr2 and msgr1 addresses of a host, and treats a non-standard
+  // port as msgr2.
   const forMkfs = (expected: readonly string[]): readonly string[] =>
     expected.flatMap(monitor => {
       const [name, addr] = monitor.split(' ') as [string, string]
@@ -204,7 +206,7 @@ describeWithTool('monmaptool', 'monmaptool(8) on the same mon_host', run => {
       return expected.some(other => other.startsWith(`${base} `)) ? [] : [`${base} ${addr}`]
     })
   for (const [text, expected] of Object.entries(addresses)) {
-    it(`reads ${text}`, () => {
+    it(`monmaptool derives the expected monitors from mon_host = ${text}`, () => {
       const file = temporary('monmap')
       run(['--create', '--clobber', '--generate', '-c', '/dev/null', '-m', text, file])
       const printed = run(['--print', file]).stdout

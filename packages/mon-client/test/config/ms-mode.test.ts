@@ -7,7 +7,7 @@ import type { MonClientOptions, MsMode } from '../../src/options.js'
 
 interface Settings extends Pick<MonClientOptions, 'msMode' | 'config'> {
   readonly cephArgs?: string
-  /** Lines of the section [global]. */
+  /** Lines of the [global] section of ceph.conf. */
   readonly file?: string
 }
 
@@ -37,7 +37,7 @@ describe('Connection modes', () => {
   const temporary = temporaryDirectory()
 
   for (const [settings, msMode, clientMsMode] of cases) {
-    it(`are ${msMode} for monitors and ${clientMsMode} for OSDs with ${JSON.stringify(settings)}`, async () => {
+    it(`selects ${msMode} for monitors and ${clientMsMode} for OSDs given ${JSON.stringify(settings)}`, async () => {
       const { cephArgs, file = '', ...options } = settings
       const conf = temporary('ceph.conf')
       writeFileSync(conf, `[global]\n${file}\n`)
@@ -45,7 +45,7 @@ describe('Connection modes', () => {
     })
   }
 
-  it('are refused if ms_mode is not a mode', async () => {
+  it('rejects an invalid ms_mode with ERR_CEPH_CONFIG', async () => {
     const error = await rejection(resolveConfig({ conf: '/dev/null' }, { CEPH_ARGS: '--ms_mode secur' }))
     expect(error).to.include({ code: 'ERR_CEPH_CONFIG', option: 'ms_mode' })
   })

@@ -28,13 +28,13 @@ describe('resolveConfig()', () => {
   }
   const conf = '/dev/null'
 
-  it('shuts nobody out for a place or a way to read that only clients of objects need', async () => {
+  it('falls back to defaults for an invalid rados_replica_read_policy or crush_location', async () => {
     const settings = { rados_replica_read_policy: 'of a later release', crush_location: 'nowhere' }
     const { replicaReadPolicy, crushLocation } = await resolveConfig({ conf, config: settings }, {})
     expect([replicaReadPolicy, crushLocation.map(([type]) => type)]).to.deep.equal(['default', ['host', 'root']])
   })
 
-  it("gives Ceph's defaults when nothing is said", async () => {
+  it('returns the defaults for an empty configuration', async () => {
     const config = await resolveConfig({ conf }, {})
     expect(config).to.deep.include({
       entity: { type: 'client', id: 'admin', name: 'client.admin' },
@@ -72,7 +72,7 @@ describe('resolveConfig()', () => {
     expect(new Set(Object.values(config.sources))).to.deep.equal(new Set(['default']))
   })
 
-  it('reads everything from ceph.conf and tells the lines', async () => {
+  it('reads all settings from ceph.conf and records the line of each in `sources`', async () => {
     const file = write(
       'zone.conf',
       `[global]
@@ -114,7 +114,7 @@ mon host = 10.0.0.2
     })
   })
 
-  it('prefers options to CEPH_ARGS, that to other variables, those to the file', async () => {
+  it('applies the precedence options > CEPH_ARGS > other environment variables > ceph.conf', async () => {
     const file = write('order.conf', '[global]\nkeyring = /file\nmon host = 1.1.1.1\n')
     const env = { CEPH_CONF: file }
     const keyring = async (options: MonClientOptions, more: Environment = {}): Promise<unknown> => {
@@ -134,12 +134,12 @@ mon host = 10.0.0.2
     })
   })
 
-  it('takes a keyring whose name has spaces, as Ceph does', async () => {
+  it('accepts a keyring path that contains spaces, as Ceph does', async () => {
     const { keySource } = await resolveConfig({ conf, keyring: '/My Project/a=b.keyring, /other' }, {})
     expect(keySource).to.deep.include({ paths: ['/My Project/a=b.keyring', '/other'] })
   })
 
-  it('prefers a key to a keyfile and that to a keyring within one source', async () => {
+  it('prefers key to keyfile, and keyfile to keyring, within one source', async () => {
     const both = write('both.conf', '[global]\nkeyring = /k\nkeyfile = /f\n')
     const all = write('all.conf', '[global]\nkeyring = /k\nkeyfile = /f\nkey = AQ==\n')
     expect((await resolveConfig({ conf: both }, {})).keySource).to.deep.equal({ kind: 'keyfile', path: '/f' })
@@ -148,7 +148,7 @@ mon host = 10.0.0.2
     expect((await resolveConfig({ conf: all, keyring: '/o' }, {})).keySource).to.deep.equal(keyring)
   })
 
-  it('refuses an option that Ceph does not have, in config and in CEPH_ARGS', async () => {
+  it('rejects an unknown Ceph option in `config` or CEPH_ARGS and suggests a similar name', async () => {
     const inConfig = await rejection(resolveConfig({ conf, config: { ms_clinet_mode: 'secure' } }, {}))
     expect(inConfig.message).to.equal('connect(): option config.ms_clinet_mode: unknown, did you mean ms_client_mode?')
     expect((await rejection(resolveConfig({ conf, config: { monHost: 'a' } }, {}))).message).to.include(
@@ -158,7 +158,7 @@ mon host = 10.0.0.2
     expect(inVariable.message).to.equal('Option ms_mod: unknown, did you mean ms_mode? (CEPH_ARGS)')
   })
 
-  it('refuses a connection mode in CEPH_ARGS that would have no effect', async () => {
+  it('rejects a connection mode in CEPH_ARGS that would have no effect', async () => {
     const ignored = ['-ms-mode secure', 'ms_mode=secure', '"--ms-mode secure"', '-- --ms_client_mode=secure']
     for (const CEPH_ARGS of ignored) {
       expect((await rejection(resolveConfig({ conf }, { CEPH_ARGS }))).message).to.include('would have no effect')
@@ -167,12 +167,12 @@ mon host = 10.0.0.2
     expect(swallowed.message).to.include('--log-file needs a value')
   })
 
-  it("accepts in CEPH_ARGS the options that it does not use, and the flags of Ceph's programs", async () => {
+  it('accepts unused Ceph options and flags of the Ceph tools in CEPH_ARGS', async () => {
     const CEPH_ARGS = '--rbd-cache --debug-ms 1 --default-log-to-stderr=false --format json -f json --id x'
     expect((await resolveConfig({ conf }, { CEPH_ARGS })).entity.name).to.equal('client.x')
   })
 
-  it('reads the variables of the option env instead of those of the process', async () => {
+  it('reads environment variables from the `env` option instead of process.env', async () => {
     expect((await resolveConfig({ conf, env: { CEPH_ARGS: '--id x' } })).entity.name).to.equal('client.x')
   })
 
@@ -190,7 +190,7 @@ mon host = 10.0.0.2
     expect(config).to.include({ confFile: undefined, monConfig: false })
   })
 
-  it('does not print a key', async () => {
+  it('hides an inline key from util.inspect() and JSON.stringify()', async () => {
     const config = await resolveConfig({ conf, key: 'AQSECRET==' }, {})
     expect(config.keySource).to.deep.equal({ kind: 'key' })
     expect(inspect(config, { depth: 9, showHidden: true, getters: true }) + JSON.stringify(config)).not.to.contain(
@@ -198,14 +198,14 @@ mon host = 10.0.0.2
     )
   })
 
-  it('warns of a key that other processes can see', async () => {
+  it('warns that a key in CEPH_ARGS is visible to other processes', async () => {
     const { warnings } = await resolveConfig({ conf }, { CEPH_ARGS: '--key AQSECRET==' })
     expect(warnings).to.deep.equal([
       'The key is given in CEPH_ARGS, where other processes can see it: use a keyring or a keyfile'
     ])
   })
 
-  it('takes the entity from CEPH_ARGS, an id alone too', async () => {
+  it('reads the entity name from -n or --id in CEPH_ARGS', async () => {
     const name = async (args: string): Promise<string> =>
       (await resolveConfig({ conf }, { CEPH_ARGS: args })).entity.name
     expect(await name('-n client.a --id b')).to.equal('client.b')
@@ -213,7 +213,7 @@ mon host = 10.0.0.2
     expect((await failure({ conf }, { CEPH_ARGS: '-n admin' })).message).to.contain('(CEPH_ARGS)')
   })
 
-  it('looks for files in order, and takes the cluster for their name', async () => {
+  it('searches the ceph.conf paths in order, with $cluster expanded', async () => {
     mkdirSync(temporary('.ceph'))
     const file = write('.ceph/blue.conf', '[global]\nmon host = 1.1.1.1\n')
     const env = { HOME: temporary('.').replace(/\/\.$/, '') }
@@ -224,14 +224,14 @@ mon host = 10.0.0.2
     expect((await resolveConfig({ config: { no_config_file: 'true' } }, env)).confFile).to.equal(undefined)
   })
 
-  it('refuses a file that was asked for and is not there', async () => {
+  it('rejects with ConfigError when an explicitly specified ceph.conf does not exist', async () => {
     const error = await failure({ conf: temporary('no.conf') })
     expect(error).to.be.instanceOf(ConfigError)
     expect(error.message).to.contain(`No such configuration file: ${temporary('no.conf')} (given by options)`)
     expect((await failure({}, { CEPH_CONF: temporary('no.conf') })).message).to.contain('(given by CEPH_CONF)')
   })
 
-  it('names option, file and line of values that make no sense', async () => {
+  it('reports the option, file and line of an invalid value', async () => {
     for (const line of [
       'fsid = x',
       'ms_mon_client_mode = fast',
@@ -245,7 +245,7 @@ mon host = 10.0.0.2
     expect((await failure({ config: { monmap: '/m' }, conf })).message).to.contain('A monmap file is not supported')
   })
 
-  it('uses a path as it stands, and takes nothing from objects', async () => {
+  it('does not normalize keyring paths, and rejects Object.prototype properties as option names', async () => {
     const file = write('path.conf', '[global]\nkeyring = /x/$name/../../../etc/shadow\n')
     for (const name of ['__proto__', 'toString']) {
       const config = JSON.parse(`{"${name}":"x"}`) as Record<string, string>
@@ -260,7 +260,7 @@ describe('resolveMonitors()', () => {
   const temporary = temporaryDirectory()
   const dns = { lookup: noDns, resolveSrv: noDns, readResolvConf: () => Promise.resolve('') }
 
-  it('takes the addresses of sections of monitors', async () => {
+  it('reads monitor addresses, priorities and weights from [mon.x] sections', async () => {
     const file = temporary('old.conf')
     writeFileSync(
       file,
@@ -275,7 +275,7 @@ describe('resolveMonitors()', () => {
     expect((await failure({ conf: file })).message).to.contain(`(${file}:3, mon_addr)`)
   })
 
-  it('says what to add to which file when nothing names a monitor', async () => {
+  it('explains which line to add to ceph.conf when no monitor is configured', async () => {
     const file = temporary('empty.conf')
     writeFileSync(file, '[global]\n')
     const error: unknown = await resolveMonitors(await resolveConfig({ conf: file }, {}), dns).catch(
@@ -283,18 +283,18 @@ describe('resolveMonitors()', () => {
     )
     expect(error).to.be.instanceOf(ConfigError)
     expect((error as Error).message).to.equal(
-      `${file} names no monitors: add "mon_host = ADDRESS[,ADDRESS…]" to its section [global] (DNS has no monitors at _ceph-mon._tcp)`
+      `${file} lists no monitors: add "mon_host = ADDRESS[,ADDRESS…]" to its [global] section (No DNS SRV records for monitors at _ceph-mon._tcp)`
     )
   })
 
-  it('leaves it to DNS when a name there was given', async () => {
+  it('rejects with DnsError when an explicit mon_dns_srv_name has no records', async () => {
     const config = await resolveConfig({ conf: '/dev/null', config: { mon_dns_srv_name: 'mons_example.com' } }, {})
     const error: unknown = await resolveMonitors(config, dns).catch((error: unknown) => error)
     expect(error).to.be.instanceOf(DnsError)
     expect((error as DnsError).names).to.deep.equal(['_mons._tcp.example.com'])
   })
 
-  it('reads mon_host', async () => {
+  it('returns the monitors listed in mon_host', async () => {
     const { monitors } = await resolveMonitors(
       await resolveConfig({ conf: '/dev/null', monHost: '10.0.0.1:3300' }, {}),
       dns
@@ -309,7 +309,7 @@ function noDns(): Promise<never> {
 
 describeWithTool('ceph-conf', 'ceph-conf(8) on the same keyring', run => {
   const temporary = temporaryDirectory()
-  it('chooses the same paths', async () => {
+  it('resolves the same keyring paths as ceph-conf', async () => {
     const file = temporary('blue.conf')
     writeFileSync(file, '[client.x]\nkeyring = /k/$cluster.$name,/k/$type-$id\n')
     const cases: readonly (readonly [args: string, env: Record<string, string>])[] = [
@@ -323,7 +323,7 @@ describeWithTool('ceph-conf', 'ceph-conf(8) on the same keyring', run => {
     ]
     for (const [args, env] of cases) {
       const { stdout } = run([...args.split(' '), '--show-config-value', 'keyring'], env)
-      const { keySource } = await resolveConfig({}, { HOME: '/home/nobody', ...env, CEPH_ARGS: args })
+      const { keySource } = await resolveConfig({}, { HOME: '/home/user', ...env, CEPH_ARGS: args })
       const paths = stdout
         .trim()
         .split(',')

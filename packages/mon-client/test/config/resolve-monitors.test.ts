@@ -12,12 +12,12 @@ function dns(
   records: Readonly<Record<string, readonly SrvRecord[]>>,
   hosts: Readonly<Record<string, readonly string[]>>,
   resolvConf = ''
-): DnsSrvOptions & { readonly asked: string[] } {
-  const asked: string[] = []
+): DnsSrvOptions & { readonly queried: string[] } {
+  const queried: string[] = []
   return {
-    asked,
+    queried,
     resolveSrv: name => {
-      asked.push(name)
+      queried.push(name)
       const found = records[name]
       return found === undefined ? Promise.reject(notFound()) : Promise.resolve(found)
     },
@@ -36,7 +36,7 @@ function record(name: string, port: number, priority = 0, weight = 0): SrvRecord
 }
 
 describe('parseDnsSrvName()', () => {
-  it('splits at the first underscore', () => {
+  it('splits mon_dns_srv_name into service and domain at the first underscore', () => {
     expect(parseDnsSrvName('ceph-mon')).to.deep.equal({ service: 'ceph-mon', domain: '' })
     expect(parseDnsSrvName('ceph-mon_example.com')).to.deep.equal({ service: 'ceph-mon', domain: 'example.com' })
     expect(parseDnsSrvName('a_b_c')).to.deep.equal({ service: 'a', domain: 'b_c' })
@@ -44,7 +44,7 @@ describe('parseDnsSrvName()', () => {
 })
 
 describe('searchDomains()', () => {
-  it('takes the last search or domain line', () => {
+  it('uses the last search or domain line of resolv.conf', () => {
     expect(searchDomains('nameserver 1.1.1.1\ndomain a.org\nsearch b.org c.org. # x\r\n')).to.deep.equal([
       'b.org',
       'c.org'
@@ -55,7 +55,7 @@ describe('searchDomains()', () => {
 })
 
 describe('resolveDnsSrv()', () => {
-  it('takes priority, weight and names over, and guesses the protocol from the port', async () => {
+  it('copies priority, weight and name from SRV records and infers the protocol from the port', async () => {
     const options = dns(
       {
         '_ceph-mon._tcp.example.com': [
@@ -74,33 +74,33 @@ describe('resolveDnsSrv()', () => {
       ['mon2', 'v2:10.0.0.2:3300/0', 20, 5],
       ['mon2-2', 'v2:[fd00::2]:3300/0', 20, 5]
     ])
-    expect(options.asked).to.deep.equal(['_ceph-mon._tcp.example.com'])
+    expect(options.queried).to.deep.equal(['_ceph-mon._tcp.example.com'])
   })
 
-  it('searches the domains of resolv.conf, then asks for the bare name', async () => {
+  it('queries each search domain of resolv.conf, then the bare service name', async () => {
     const records = { '_ceph-mon._tcp.b.org': [record('mon1.example.com', 3300)] }
     const found = dns(records, hosts, 'search a.org b.org c.org')
     expect((await resolveDnsSrv(undefined, found)).monitors.length).to.equal(1)
-    expect(found.asked).to.deep.equal(['_ceph-mon._tcp.a.org', '_ceph-mon._tcp.b.org'])
+    expect(found.queried).to.deep.equal(['_ceph-mon._tcp.a.org', '_ceph-mon._tcp.b.org'])
     const missing = dns({}, hosts, 'search a.org')
     const error: unknown = await resolveDnsSrv('ceph-mon', missing).catch((error: unknown) => error)
-    expect((error as Error).message).to.equal('DNS has no monitors at _ceph-mon._tcp.a.org, _ceph-mon._tcp')
-    expect(missing.asked).to.deep.equal(['_ceph-mon._tcp.a.org', '_ceph-mon._tcp'])
+    expect((error as Error).message).to.equal('No DNS SRV records for monitors at _ceph-mon._tcp.a.org, _ceph-mon._tcp')
+    expect(missing.queried).to.deep.equal(['_ceph-mon._tcp.a.org', '_ceph-mon._tcp'])
   })
 
-  it('does without resolv.conf', async () => {
+  it('queries the bare service name when resolv.conf is unreadable', async () => {
     const options = dns({ '_ceph-mon._tcp': [record('mon1.example.com', 3300)] }, hosts)
     expect((await resolveDnsSrv('ceph-mon', options)).monitors.length).to.equal(1)
   })
 
-  it('goes on without a target that has no address', async () => {
+  it('skips an SRV target that cannot be resolved', async () => {
     const records = { '_ceph-mon._tcp.x': [record('gone.example.com', 3300), record('mon1.example.com', 3300)] }
     const { monitors, errors } = await resolveDnsSrv('ceph-mon_x', dns(records, hosts))
     expect(monitors.map(({ name }) => name)).to.deep.equal(['mon1'])
     expect(errors.map(({ names }) => names)).to.deep.equal([['gone.example.com']])
   })
 
-  it('throws when no target has an address, or DNS says that there is no such service', async () => {
+  it('rejects with DnsError when no SRV target resolves or the target is "."', async () => {
     const gone = dns({ '_ceph-mon._tcp.x': [record('gone.example.com', 3300)] }, hosts)
     const none = dns({ '_ceph-mon._tcp.x': [record('', 0)] }, hosts)
     for (const options of [gone, none]) {
@@ -108,9 +108,9 @@ describe('resolveDnsSrv()', () => {
     }
   })
 
-  it('ends with the signal', async () => {
+  it('rejects with the abort reason when the signal is already aborted', async () => {
     const signal = AbortSignal.abort(new Error('enough'))
-    const ended = await resolveDnsSrv('ceph-mon_x', { ...dns({}, hosts), signal }).catch((error: unknown) => error)
-    expect((ended as Error).message).to.equal('enough')
+    const error = await resolveDnsSrv('ceph-mon_x', { ...dns({}, hosts), signal }).catch((error: unknown) => error)
+    expect((error as Error).message).to.equal('enough')
   })
 })

@@ -16,14 +16,14 @@ const spans: Readonly<Record<string, number | undefined>> = {
 
 describe('parseTimespan()', () => {
   for (const [text, seconds] of Object.entries(spans)) {
-    it(`${seconds === undefined ? 'refuses' : 'reads'} ${JSON.stringify(text)}`, () => {
+    it(`${seconds === undefined ? 'rejects' : 'parses'} the time span ${JSON.stringify(text)}`, () => {
       expect(parseTimespan(text)).to.equal(seconds === undefined ? undefined : seconds * 1000)
     })
   }
 })
 
 describe('parseDecimal()', () => {
-  it('reads decimal numbers and nothing else', () => {
+  it('parses decimal numbers and rejects hexadecimal, Infinity and other text', () => {
     expect(['3', '0.5', '1e2', ' 7 '].map(parseDecimal)).to.deep.equal([3, 0.5, 100, 7])
     expect(['', 'x', '0x10', 'Infinity', '1 2'].map(parseDecimal)).to.deep.equal(Array(5).fill(undefined))
   })
@@ -31,7 +31,7 @@ describe('parseDecimal()', () => {
 
 describeWithTool('ceph-conf', 'ceph-conf(8) on the same time spans', run => {
   for (const [text, seconds] of Object.entries(spans)) {
-    it(`${seconds === undefined ? 'refuses' : 'reads'} ${JSON.stringify(text)}`, () => {
+    it(`ceph-conf ${seconds === undefined ? 'rejects' : 'parses'} the time span ${JSON.stringify(text)}`, () => {
       const args = ['-c', '/dev/null', `--client-mount-timeout=${text}`, '--show-config-value', 'client_mount_timeout']
       const { stdout, stderr } = run(args)
       if (seconds === undefined) expect(stderr).to.contain('parse error')

@@ -33,7 +33,7 @@ const init: DaemonSessionInit = {
 const never = new AbortController().signal
 const modeOf = (msMode: MsMode): DaemonMode => ({ msMode, option: 'msMode' })
 
-/** What a client has after it has authenticated with a monitor. */
+/** Runs the cephx handshake against an in-memory monitor and returns the client's tickets. */
 function authenticated(keyType: CryptoKeyType, keyServer: KeyServer): TicketStore {
   const key = CryptoKey.generate(keyType)
   const caps = new Map(['mon', 'osd'].map(service => [service, 'allow *']))
@@ -41,9 +41,9 @@ function authenticated(keyType: CryptoKeyType, keyServer: KeyServer): TicketStor
   const tickets = new TicketStore()
   const client = cephx({ entity, key, tickets })
   const first = session.begin({ method: 2, preferredModes: [1], payload: client.start(), peerType: 8 })
-  if (first.kind !== 'more') throw new Error('The monitor does not challenge')
+  if (first.kind !== 'more') throw new Error('Expected a challenge from the monitor')
   const done = session.more(client.more(first.payload))
-  if (done.kind !== 'done') throw new Error('The monitor refuses')
+  if (done.kind !== 'done') throw new Error('The monitor rejected the client')
   client.done(done.payload, done)
   return tickets
 }
@@ -57,7 +57,7 @@ describe('connectToDaemon()', () => {
       ['crc', 'msgr2.1', ConMode.Crc],
       ['secure', 'msgr2.1', ConMode.Secure]
     ] as const) {
-      it(`shows a ticket that the daemon verifies (${msMode}, key type ${keyType})`, async () => {
+      it(`authenticates to an OSD with a cephx service ticket (${msMode}, key type ${keyType})`, async () => {
         const keyServer = new KeyServer({ keyType })
         const tickets = authenticated(keyType, keyServer)
         const sessions: AuthorizerSession[] = []
@@ -83,19 +83,19 @@ describe('connectToDaemon()', () => {
     }
   }
 
-  it('says who it is without cephx, and has no secure mode then', async () => {
+  it('connects with auth method none in crc mode, and rejects with ConfigError if secure mode is required', async () => {
     const osd = await start({ type: ServiceId.Osd })
     const daemon = { name: 'osd.0', service: ServiceId.Osd, addrs: [osd.addr] }
-    const nobody = { globalId: 4242n, tickets: undefined }
-    const connection = await connectToDaemon(daemon, init, modeOf('prefer-secure'), nobody, never)
+    const noTickets = { globalId: 4242n, tickets: undefined }
+    const connection = await connectToDaemon(daemon, init, modeOf('prefer-secure'), noTickets, never)
     expect(connection).to.include({ protocol: 'msgr2.1', conMode: ConMode.Crc, globalId: 4242n })
     await connection.close()
     const secure = { msMode: 'secure', option: 'ms_client_mode' } as const
-    const error = await rejection(connectToDaemon(daemon, init, secure, nobody, never), ConfigError)
+    const error = await rejection(connectToDaemon(daemon, init, secure, noTickets, never), ConfigError)
     expect(error.option).to.equal('ms_client_mode')
   })
 
-  it('has no use for addresses that the mode does not allow, or none', async () => {
+  it('rejects with ConfigError when the daemon has no address that the connection mode allows', async () => {
     const v1 = parseEntityAddr('v1:10.0.0.1:6800/1')
     for (const [addrs, msMode] of [
       [[v1], 'secure'],
@@ -114,17 +114,17 @@ describe('daemonMode()', () => {
   const mode = (msMode: MsMode, clientMsMode: MsMode, service: ServiceId): DaemonMode =>
     daemonMode({ msMode, clientMsMode, clientMsModeOption: 'ms_client_mode' }, service)
 
-  it('is ms_client_mode for OSDs and MDS daemons', () => {
+  it('returns ms_client_mode for OSDs and MDS daemons', () => {
     for (const service of [ServiceId.Osd, ServiceId.Mds]) {
       expect(mode('prefer-secure', 'crc', service)).to.deep.equal({ msMode: 'crc', option: 'ms_client_mode' })
     }
   })
 
-  it('is the mode of the monitors for managers', () => {
+  it("returns the monitors' connection mode for managers", () => {
     expect(mode('prefer-secure', 'prefer-crc', ServiceId.Mgr).msMode).to.equal('prefer-secure')
   })
 
-  it('is msgr1 where that is spoken with monitors, unless the configuration wants secure mode', () => {
+  it('uses msgr1 for OSDs when msMode is legacy, and throws if ms_client_mode is secure', () => {
     expect(mode('legacy', 'crc', ServiceId.Osd)).to.deep.equal({ msMode: 'legacy', option: 'msMode' })
     expect(thrown(() => mode('legacy', 'secure', ServiceId.Osd), ConfigError).option).to.equal('ms_client_mode')
   })
@@ -132,9 +132,9 @@ describe('daemonMode()', () => {
 
 const ticket = (expires = Infinity): Ticket => ({ service: ServiceId.Osd, expires }) as unknown as Ticket
 
-/** A client that gets tickets as a test says. */
-function owner(tickets: TicketStore | undefined, answers: readonly (Ticket | boolean)[] = []) {
-  const left = [...answers]
+/** Creates a stub client whose ticket requests get the scripted results, in order. */
+function owner(tickets: TicketStore | undefined, results: readonly (Ticket | boolean)[] = []) {
+  const left = [...results]
   const clock = createFakeClock()
   const demanded: ServiceId[] = []
   return {
@@ -144,10 +144,10 @@ function owner(tickets: TicketStore | undefined, answers: readonly (Ticket | boo
     tickets,
     demandTicket: (service: ServiceId) => {
       demanded.push(service)
-      const answer = left.shift()
-      if (answer === undefined) throw new Error('Nobody expected another question')
-      if (typeof answer !== 'boolean') tickets!.add([answer])
-      return Promise.resolve(answer !== false)
+      const result = left.shift()
+      if (result === undefined) throw new Error('Unexpected ticket request')
+      if (typeof result !== 'boolean') tickets!.add([result])
+      return Promise.resolve(result !== false)
     }
   }
 }
@@ -155,20 +155,23 @@ function owner(tickets: TicketStore | undefined, answers: readonly (Ticket | boo
 const signal = new AbortController().signal
 
 describe('credentialsFor()', () => {
-  it('takes the ticket that there is, and none without cephx', async () => {
+  it('returns a valid cached ticket, or no tickets without cephx, without contacting the monitor', async () => {
     const tickets = new TicketStore()
     tickets.add([ticket()])
-    const rich = owner(tickets)
-    expect(await credentialsFor(ServiceId.Osd, rich, undefined, signal)).to.deep.equal({ globalId: 4242n, tickets })
-    const poor = owner(undefined)
-    expect(await credentialsFor(ServiceId.Osd, poor, undefined, signal)).to.deep.equal({
+    const withCephx = owner(tickets)
+    expect(await credentialsFor(ServiceId.Osd, withCephx, undefined, signal)).to.deep.equal({
+      globalId: 4242n,
+      tickets
+    })
+    const withoutCephx = owner(undefined)
+    expect(await credentialsFor(ServiceId.Osd, withoutCephx, undefined, signal)).to.deep.equal({
       globalId: 4242n,
       tickets: undefined
     })
-    expect([rich.demanded, poor.demanded]).to.deep.equal([[], []])
+    expect([withCephx.demanded, withoutCephx.demanded]).to.deep.equal([[], []])
   })
 
-  it('demands one that is missing, has expired, or was refused', async () => {
+  it('requests a new service ticket when the cached ticket is missing, expired or rejected', async () => {
     const refused = ticket()
     for (const [before, given] of [
       [undefined, undefined],
@@ -185,7 +188,7 @@ describe('credentialsFor()', () => {
     }
   })
 
-  it('gives up when monitors have answered and given none', async () => {
+  it('rejects with TicketExpiredError when the monitor replies without a ticket', async () => {
     const error = await rejection(
       credentialsFor(ServiceId.Osd, owner(new TicketStore(), [true]), undefined, signal),
       TicketExpiredError
@@ -193,19 +196,19 @@ describe('credentialsFor()', () => {
     expect(error.message).to.equal('No valid ticket for osd')
   })
 
-  it('waits for a session to ask on, until the signal', async () => {
+  it('retries the ticket request until a monitor session exists or the signal is aborted', async () => {
     const tickets = new TicketStore()
     const fresh = ticket()
     const client = owner(tickets, [false, false, fresh])
     const credentials = credentialsFor(ServiceId.Osd, client, undefined, signal)
     await client.clock.advance(1000)
     expect((await credentials).tickets).to.equal(tickets)
-    const giveUp = new AbortController()
+    const controller = new AbortController()
     const waiting = owner(new TicketStore(), [false])
-    const error = rejection(credentialsFor(ServiceId.Osd, waiting, undefined, giveUp.signal))
+    const error = rejection(credentialsFor(ServiceId.Osd, waiting, undefined, controller.signal))
     await waiting.clock.advance(0)
     const reason = new Error('enough')
-    giveUp.abort(reason)
+    controller.abort(reason)
     expect(await error).to.equal(reason)
     expect(waiting.clock.sleepers).to.equal(0)
   })

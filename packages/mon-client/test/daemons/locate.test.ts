@@ -17,11 +17,11 @@ const addrs = [parseEntityAddr('v2:10.0.0.3:6800/77')]
 describe('osdIn()', () => {
   const map = createOsdMap({ fsid: FSID, epoch: 4, maxOsd: 3, osdState: [3, 1, 0], clientAddrs: [addrs, [], []] })
 
-  it('finds an OSD that is up', () => {
+  it('returns the addresses of an OSD that is up', () => {
     expect(osdIn(map, 0)).to.deep.equal({ name: 'osd.0', service: ServiceId.Osd, addrs })
   })
 
-  it('tells one that is down from those that do not exist', () => {
+  it('throws ENXIO for an OSD that is down and ENOENT for an OSD that does not exist', () => {
     expect(thrown(() => osdIn(map, 1), TargetError)).to.include({
       code: 'ENXIO',
       errno: -6,
@@ -35,7 +35,7 @@ describe('osdIn()', () => {
     }
   })
 
-  it('knows no placement group of a pool that there is not', () => {
+  it('primaryIn() throws ENOENT for a PG whose pool does not exist', () => {
     expect(thrown(() => primaryIn(map, '9.0'), TargetError)).to.include({ code: 'ENOENT', target: '9.0' })
   })
 })
@@ -43,16 +43,16 @@ describe('osdIn()', () => {
 describe('activeMgrIn()', () => {
   const map = { available: true, activeName: 'x', activeAddrs: addrs } as unknown as MgrMap
 
-  it('is the active manager, named or not', () => {
+  it('returns the active manager, with or without its name', () => {
     const mgr = { name: 'mgr.x', service: ServiceId.Mgr, addrs }
     expect([activeMgrIn(map), activeMgrIn(map, 'x')]).to.deep.equal([mgr, mgr])
   })
 
-  it('is nobody while none is ready', () => {
+  it('returns undefined while no manager is available', () => {
     expect(activeMgrIn({ ...map, available: false }, 'y')).to.equal(undefined)
   })
 
-  it('is not another', () => {
+  it('throws ENXIO when the named manager is not the active manager', () => {
     expect(thrown(() => activeMgrIn(map, 'y'), TargetError)).to.include({ code: 'ENXIO', target: 'mgr.y' })
   })
 })
@@ -88,7 +88,7 @@ describe('mdsIn()', () => {
     ['7', 's'],
     ['s', 's']
   ] as const) {
-    it(`finds ${spec}`, () => {
+    it(`resolves the target mds.${spec} to mds.${name}`, () => {
       expect(mdsIn(map, spec)).to.deep.equal({ name: `mds.${name}`, service: ServiceId.Mds, addrs })
     })
   }
@@ -103,27 +103,27 @@ describe('mdsIn()', () => {
     ['two:0', 'ENOENT'],
     ['b', 'ENOENT']
   ] as const) {
-    it(`has ${code} for ${spec}`, () => {
+    it(`throws TargetError with ${code} for the target mds.${spec}`, () => {
       expect(thrown(() => mdsIn(map, spec), TargetError)).to.include({ code, target: `mds.${spec}` })
     })
   }
 
-  it('has no default rank without a default file system', () => {
+  it('throws ENOENT for a bare MDS rank when there is no default file system', () => {
     expect(thrown(() => mdsIn({ ...map, legacyClientFscid: -1 }, '0'), TargetError).code).to.equal('ENOENT')
   })
 
-  it('has a name that people can be shown', () => {
+  it('escapes control characters in an MDS name and truncates it', () => {
     const odd = { ...map, standbyDaemons: new Map([[9n, mds(`\u0007${'x'.repeat(500)}`, 9n)]]) }
     expect(mdsIn(odd, '9').name).to.equal(`mds.\\u{7}${'x'.repeat(123)}…`)
   })
 
-  it('is one of all', () => {
+  it('allMds() lists the standby daemons and the daemons of every file system', () => {
     expect(Array.from(allMds(map), ({ name }) => name)).to.deep.equal(['s', 'a', 'b', 'c'])
   })
 })
 
 const ADDR = parseEntityAddr('v2:10.0.0.1:6800/1')
-/** With one that is active; 0n: nobody. */
+/** Creates a mgrmap whose active manager has the given gid. With gid 0, no manager is active. */
 const mgrMap = (gid: bigint): MgrMap =>
   ({
     available: gid !== 0n,
@@ -134,28 +134,28 @@ const mgrMap = (gid: bigint): MgrMap =>
   }) as unknown as MgrMap
 const daemon = (gid: bigint) => ({ name: `m${gid}`, service: ServiceId.Mgr, addrs: [ADDR] })
 
-/** Maps that a test hands in. */
+/** A mgrmap stream that the test feeds by hand. */
 class Maps implements AsyncIterableIterator<MgrMap> {
   ended = false
-  #taker: ReturnType<typeof deferred<IteratorResult<MgrMap>>> | undefined
+  #pending: ReturnType<typeof deferred<IteratorResult<MgrMap>>> | undefined
 
   next(): Promise<IteratorResult<MgrMap>> {
-    this.#taker = deferred()
-    return this.#taker.promise
+    this.#pending = deferred()
+    return this.#pending.promise
   }
 
   async put(gid: bigint): Promise<void> {
-    this.#taker!.resolve({ value: mgrMap(gid), done: false })
+    this.#pending!.resolve({ value: mgrMap(gid), done: false })
     await settle()
   }
 
   fail(error: Error): void {
-    this.#taker!.reject(error)
+    this.#pending!.reject(error)
   }
 
   end(): void {
     this.ended = true
-    this.#taker?.resolve({ value: undefined, done: true })
+    this.#pending?.resolve({ value: undefined, done: true })
   }
 
   [Symbol.asyncIterator](): this {
@@ -165,31 +165,31 @@ class Maps implements AsyncIterableIterator<MgrMap> {
 
 describe('ActiveMgr', () => {
   let maps: Maps
-  let giveUp: AbortController
+  let controller: AbortController
   const { signal: never } = new AbortController()
 
   beforeEach(() => {
     maps = new Maps()
-    giveUp = new AbortController()
+    controller = new AbortController()
   })
   afterEach(() => {
-    expect([never, giveUp.signal].map(signal => getEventListeners(signal, 'abort').length)).to.deep.equal([0, 0])
+    expect([never, controller.signal].map(signal => getEventListeners(signal, 'abort').length)).to.deep.equal([0, 0])
   })
 
-  /** What something comes to that runs beside the maps. */
-  const beside = <T>(run: (mgr: ActiveMgr) => Promise<T>, name = ''): Promise<T> =>
-    withActiveMgr(maps, name, giveUp.signal, run)
+  /** Runs a callback with an ActiveMgr that follows `maps`. */
+  const withMgr = <T>(run: (mgr: ActiveMgr) => Promise<T>, name = ''): Promise<T> =>
+    withActiveMgr(maps, name, controller.signal, run)
 
-  it('waits for the first that is active', async () => {
-    const located = beside(mgr => mgr.locate(never))
+  it('locate() waits until a mgrmap has an active manager', async () => {
+    const located = withMgr(mgr => mgr.locate(never))
     await maps.put(0n)
     await maps.put(7n)
     expect(await located).to.deep.equal({ ...daemon(7n), name: 'mgr.m7' })
     expect(maps.ended).to.equal(true)
   })
 
-  it('takes a map that nobody waits for', async () => {
-    const names = await beside(async mgr => {
+  it('applies mgrmap updates even while no locate() call is pending', async () => {
+    const names = await withMgr(async mgr => {
       await maps.put(7n)
       const first = await mgr.locate(never)
       await maps.put(8n)
@@ -200,26 +200,26 @@ describe('ActiveMgr', () => {
     expect(names).to.deep.equal(['mgr.m7', 'mgr.m8'])
   })
 
-  it('tells when the one that was located has left, also before somebody asks', async () => {
-    await beside(async mgr => {
+  it('replaced() resolves once the located manager is no longer active, even if called afterwards', async () => {
+    await withMgr(async mgr => {
       await maps.put(7n)
       await mgr.locate(never)
-      let left = false
-      const leaving = mgr.left(never).then(() => (left = true))
+      let replaced = false
+      const leaving = mgr.replaced(never).then(() => (replaced = true))
       await maps.put(7n)
-      expect(left).to.equal(false)
+      expect(replaced).to.equal(false)
       await maps.put(0n)
       await leaving
-      await mgr.left(never)
-      expect(left).to.equal(true)
+      await mgr.replaced(never)
+      expect(replaced).to.equal(true)
     })
   })
 
-  it('waits no longer than a signal, and goes on for others', async () => {
+  it('aborting one locate() or replaced() call does not affect other pending calls', async () => {
     const reason = new Error('enough')
-    await beside(async mgr => {
+    await withMgr(async mgr => {
       const attempt = new AbortController()
-      const errors = [rejection(mgr.locate(attempt.signal)), rejection(mgr.left(attempt.signal))]
+      const errors = [rejection(mgr.locate(attempt.signal)), rejection(mgr.replaced(attempt.signal))]
       const located = mgr.locate(never)
       attempt.abort(reason)
       expect(await Promise.all(errors)).to.deep.equal([reason, reason])
@@ -228,33 +228,33 @@ describe('ActiveMgr', () => {
     })
   })
 
-  it('has to be the one that is named', async () => {
+  it('locate() rejects with ENXIO when a different manager than the named one is active', async () => {
     const error = rejection(
-      beside(mgr => mgr.locate(never), 'm8'),
+      withMgr(mgr => mgr.locate(never), 'm8'),
       TargetError
     )
     await maps.put(7n)
     expect(await error).to.include({ code: 'ENXIO', target: 'mgr.m8' })
   })
 
-  it('ends with the maps: with the client, with their signal, or with a map that does not decode', async () => {
+  it('locate() rejects when the mgrmap stream ends, fails or is aborted', async () => {
     const closed = rejection(
-      beside(mgr => mgr.locate(never)),
+      withMgr(mgr => mgr.locate(never)),
       MonClientClosedError
     )
     maps.end()
     await closed
     maps = new Maps()
     const wrong = new Error('does not decode')
-    const failed = rejection(beside(mgr => mgr.locate(never)))
+    const failed = rejection(withMgr(mgr => mgr.locate(never)))
     maps.fail(wrong)
     expect(await failed).to.equal(wrong)
     maps = new Maps()
     const aborted = rejection(
-      beside(mgr => mgr.locate(never)),
+      withMgr(mgr => mgr.locate(never)),
       MonClientClosedError
     )
-    giveUp.abort()
+    controller.abort()
     await aborted
     expect(maps.ended).to.equal(true)
   })

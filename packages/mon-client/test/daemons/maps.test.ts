@@ -24,43 +24,43 @@ describe('DaemonMaps', () => {
     } as never)
   })
 
-  const bring = (fetch: number, epoch: number): void =>
+  const deliver = (fetch: number, epoch: number): void =>
     opened[fetch]!.resolve({ value: { map: { epoch } }, done: false })
 
-  it('asks for an osdmap once for all who want it, and keeps it while it is the newest', async () => {
+  it('fetches the osdmap once for concurrent callers and caches it while its epoch is current', async () => {
     const both = [maps.osdMap(signal), maps.osdMap(signal)]
     await settle()
     expect(opened).to.have.lengthOf(1)
-    bring(0, 7)
+    deliver(0, 7)
     const [first, second] = await Promise.all(both)
     expect(second).to.equal(first)
     expect(await maps.osdMap(signal)).to.equal(first)
     expect(opened).to.have.lengthOf(1)
   })
 
-  it('asks again when the one that others have asked for is older', async () => {
+  it('fetches the osdmap again when the shared fetch returns a stale epoch', async () => {
     const before = maps.osdMap(signal)
     await settle()
     newest = 8n
     const after = maps.osdMap(signal)
     await settle()
-    bring(0, 7)
+    deliver(0, 7)
     expect((await before).epoch).to.equal(7)
     await settle()
-    bring(1, 8)
+    deliver(1, 8)
     expect((await after).epoch).to.equal(8)
     expect(opened).to.have.lengthOf(2)
   })
 
-  it('asks again when the cluster has an older one: it has begun anew', async () => {
+  it("fetches the osdmap again when the cluster's epoch goes backwards after a reset", async () => {
     const before = maps.osdMap(signal)
     await settle()
-    bring(0, 7)
+    deliver(0, 7)
     await before
     newest = 3n
     const after = maps.osdMap(signal)
     await settle()
-    bring(1, 3)
+    deliver(1, 3)
     expect((await after).epoch).to.equal(3)
   })
 })
@@ -79,35 +79,35 @@ describe('SharedFetch', () => {
     })
   })
 
-  it('fetches once for all who want it at the same time, and again for the next', async () => {
+  it('shares one fetch among concurrent callers and starts a new fetch for a later caller', async () => {
     const both = [shared.get(never), shared.get(never)]
-    expect(shared.underWay).to.equal(true)
+    expect(shared.inFlight).to.equal(true)
     fetches[0]!.resolve('first')
     expect(await Promise.all(both)).to.deep.equal(['first', 'first'])
-    expect(shared.underWay).to.equal(false)
+    expect(shared.inFlight).to.equal(false)
     const next = shared.get(never)
     fetches[1]!.resolve('second')
     expect(await next).to.equal('second')
     expect(fetches).to.have.lengthOf(2)
   })
 
-  it('tells all what it has failed with', async () => {
+  it('rejects all concurrent callers with the error of the shared fetch', async () => {
     const wrong = new Error('wrong')
     const both = [shared.get(never), shared.get(never)].map(result => rejection(result))
     fetches[0]!.reject(wrong)
     expect(await Promise.all(both)).to.deep.equal([wrong, wrong])
   })
 
-  it('goes on while one waits, and ends with the last', async () => {
+  it('aborts the shared fetch only when its last caller has aborted', async () => {
     const [first, last] = [new AbortController(), new AbortController()]
     const errors = [first, last].map(({ signal }) => rejection(shared.get(signal)))
     const reasons = [new Error('first'), new Error('last')]
     first.abort(reasons[0])
     expect(await errors[0]).to.equal(reasons[0])
-    expect([shared.underWay, fetches[0]!.signal.aborted]).to.deep.equal([true, false])
+    expect([shared.inFlight, fetches[0]!.signal.aborted]).to.deep.equal([true, false])
     last.abort(reasons[1])
     expect(await errors[1]).to.equal(reasons[1])
-    expect(shared.underWay).to.equal(false)
+    expect(shared.inFlight).to.equal(false)
     expect(fetches[0]!.signal.reason).to.equal(reasons[1])
     expect(await rejection(shared.get(last.signal))).to.equal(reasons[1])
     fetches[0]!.reject(reasons[1])

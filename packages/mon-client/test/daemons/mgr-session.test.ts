@@ -9,7 +9,7 @@ import { rejection } from '../support/canary.js'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { CommandContext, TestCluster } from '@cephwire/test-monitor'
 
-describe('A command of the manager', () => {
+describe('Manager commands', () => {
   let cluster: TestCluster
   const clients: MonClient[] = []
 
@@ -23,7 +23,7 @@ describe('A command of the manager', () => {
   }
   const all = { mon: 'allow *', mgr: 'allow *' }
 
-  /** Registers a command as the manager's, which counts how often it runs. */
+  /** Registers a manager command whose handler receives its invocation count. */
   const register = (
     signature: string,
     run: (context: CommandContext, times: number) => unknown = () => 'done'
@@ -46,7 +46,7 @@ describe('A command of the manager', () => {
     await cluster.destroy()
   })
 
-  it('goes to the manager in each form, also for a key that may do little at the monitors', async () => {
+  it('sends a manager command in every input form directly to the manager, even with minimal mon caps', async () => {
     register('osd purge name=id,type=CephInt', ({ args }) => `purged osd.${args.number('id')}`)
     const few = await open({ mon: 'profile rbd', mgr: 'allow *' })
     const forms = [
@@ -64,13 +64,13 @@ describe('A command of the manager', () => {
     })
   })
 
-  it('goes to the monitors if the cluster does not describe it as the manager’s', async () => {
+  it('sends a command to the monitors when its description lacks the mgr flag', async () => {
     cluster.commands.register({ signature: 'osd df', handler: () => ({ output: 'of a monitor' }) })
     const client = await open({ mon: 'allow r' })
     expect((await client.command({ prefix: 'osd df' })).text()).to.equal('of a monitor')
   })
 
-  it('shares one connection with all others, which ends with the client', async () => {
+  it('shares one manager connection among all commands and closes it with the client', async () => {
     register('osd df')
     register('osd echo', ({ input }) => Buffer.from(input).toString())
     const client = await open(all)
@@ -82,7 +82,7 @@ describe('A command of the manager', () => {
     while (manager!.connections.length > 0) await new Promise(resolve => setImmediate(resolve))
   })
 
-  it('keeps that connection for those who ask again soon, or wait for long', async () => {
+  it('keeps the manager connection open while a command is pending and closes it after 10 s idle', async () => {
     let begin!: (answer: (text: string) => void) => void
     const begun = new Promise<(text: string) => void>(resolve => (begin = resolve))
     register('osd df', (_, times) => (times === 1 ? 'at once' : new Promise(begin)))
@@ -102,7 +102,7 @@ describe('A command of the manager', () => {
     while (manager!.connections.length > 0) await turn()
   })
 
-  it('waits with no more than as many others as one of the monitors', async () => {
+  it('rejects with MonClientFullError when 16,384 manager commands are already pending', async () => {
     const client = await open(all)
     await cluster.managers[0]!.stop()
     const end = new AbortController()
@@ -114,7 +114,7 @@ describe('A command of the manager', () => {
     expect(new Set(await Promise.all(outcomes.slice(0, -1)))).to.deep.equal(new Set(['enough']))
   })
 
-  it('is run by the next manager if the one that has it fails over, unless it must not run twice', async () => {
+  it('resends a command to the new manager after a failover, unless resend is false', async () => {
     const second = await cluster.addManager()
     let begun = (): void => undefined
     const both = new Promise<void>(resolve => (begun = resolve))
@@ -132,7 +132,7 @@ describe('A command of the manager', () => {
     expect(second.connections).to.have.length(1)
   })
 
-  it('waits for a manager, and says within its time that there is none', async () => {
+  it('times out with reason no-mgr while no manager is active, and succeeds once a manager starts', async () => {
     register('osd df')
     const client = await open(all)
     await cluster.managers[0]!.stop()
@@ -144,7 +144,7 @@ describe('A command of the manager', () => {
     expect((await waiting).text()).to.equal('done')
   })
 
-  it('goes through the monitors for a client to which they do not show the managers', async () => {
+  it('routes manager commands through the monitors when the caps do not allow reading the mgrmap', async () => {
     register('osd df')
     const client = await open({ mon: 'allow command "osd df"', mgr: 'allow *' })
     expect((await client.command('osd df')).text()).to.equal('done')
@@ -154,15 +154,15 @@ describe('A command of the manager', () => {
     expect(cluster.managers[0]!.connections).to.have.length(0)
   })
 
-  it('ends with the signal, and with the client', async () => {
+  it('rejects a pending manager command when its signal is aborted or the client is destroyed', async () => {
     register('osd df', ({ signal }) => once(signal, 'abort'))
     const client = await open(all)
     const reason = new Error('enough')
-    const giveUp = new AbortController()
-    const given = rejection(client.command('osd df', { signal: giveUp.signal }))
+    const controller = new AbortController()
+    const given = rejection(client.command('osd df', { signal: controller.signal }))
     const closed = rejection(client.command('osd df'))
     while (cluster.managers[0]!.connections.length === 0) await new Promise(resolve => setImmediate(resolve))
-    giveUp.abort(reason)
+    controller.abort(reason)
     expect(await given).to.equal(reason)
     await client.destroy()
     expect(await closed).to.include({ code: 'ERR_CEPH_MON_CLIENT_CLOSED' })

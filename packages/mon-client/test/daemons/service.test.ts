@@ -29,14 +29,14 @@ describe('MonClient#registerService()', () => {
     await cluster.destroy()
   })
 
-  /** A manager that wants a report each second. */
-  const startMgr = async ({ polite = true } = {}): Promise<FakeDaemon> => {
+  /** Starts a fake manager that requests a report every second. */
+  const startMgr = async ({ confirmsClose = true } = {}): Promise<FakeDaemon> => {
     const mgr = await start({
       type: ServiceId.Mgr,
-      answer({ type, front, version, compatVersion }) {
+      respond({ type, front, version, compatVersion }) {
         const connection = mgr.connections.at(-1)!
         if (type === mgrOpen.type) connection.send(encodeMessage(mgrConfigure, { statsPeriod: 1, statsThreshold: 5 }))
-        if (type === mgrClose.type && polite) connection.send({ type, front, version, compatVersion })
+        if (type === mgrClose.type && confirmsClose) connection.send({ type, front, version, compatVersion })
         return type === mgrCommand.type ? {} : 'silence'
       }
     })
@@ -50,7 +50,7 @@ describe('MonClient#registerService()', () => {
       return daemonStatus && Object.fromEntries(daemonStatus)
     })
 
-  it('tells the active manager what the service is, then its status when that has changed', async () => {
+  it('sends the service metadata to the active manager and reports the status only when it changes', async () => {
     const mgr = await startMgr()
     setActiveMgr(cluster, mgr.addr, 7n)
     const metadata = { url: 'http://a', arch: 'mine' }
@@ -58,12 +58,12 @@ describe('MonClient#registerService()', () => {
     await service.waitUntilReady()
     const open = decodeFront(mgrOpen, sent(mgr, mgrOpen.type)[0]!)
     expect(open).to.include({ serviceName: 'gw', daemonName: 'a' })
-    const said = Object.fromEntries(open.serviceDaemon!.daemonMetadata)
-    expect(said).to.include({ ...metadata, hostname: hostname() })
+    const reported = Object.fromEntries(open.serviceDaemon!.daemonMetadata)
+    expect(reported).to.include({ ...metadata, hostname: hostname() })
     service.setStatus({ sessions: '1' })
     while (statuses(mgr).length < 3) await tick()
     expect(statuses(mgr).slice(0, 3)).to.deep.equal([{ sessions: '0' }, { sessions: '1' }, undefined])
-    // The address is that of the client: whoever blocks what the servicemap shows blocks the client.
+    // The service uses the client's address, so blocklisting the address in the service map fences the client.
     expect(`${mgr.connections[0]!.peer.addrs[0]!.host}:0/${mgr.connections[0]!.peer.addrs[0]!.nonce}`).to.equal(
       client.addr
     )
@@ -72,7 +72,7 @@ describe('MonClient#registerService()', () => {
     while (mgr.connections[0]!.state !== 'closed') await tick()
   })
 
-  it('waits for a manager, and registers with the next one after a failover', async () => {
+  it('waits for an active manager and registers the service again after a manager failover', async () => {
     const service = await client.registerService({ service: 'gw', daemon: 'a', status: { x: '1' } })
     const error = await rejection(service.waitUntilReady({ timeout: 100 }), MonTimeoutError)
     expect(error).to.include({ reason: 'no-mgr', operation: 'registration of gw.a' })
@@ -85,14 +85,14 @@ describe('MonClient#registerService()', () => {
     expect(statuses(second)[0]).to.deep.equal({ x: '1' })
   })
 
-  it('does not let the next manager wait for what the last one has refused', async () => {
+  it('skips the retry backoff when a new manager becomes active', async () => {
     const clock = createFakeClock()
     const options = { monHost: cluster.monHost, config: { auth_client_required: 'none' }, clock }
-    const patient = await connect(options)
+    const other = await connect(options)
     const [dead, next] = [await startMgr(), await startMgr()]
     await dead.stop()
     setActiveMgr(cluster, dead.addr, 7n)
-    await patient.registerService({ service: 'gw', daemon: 'b' })
+    await other.registerService({ service: 'gw', daemon: 'b' })
     // Attempts are one, two, four seconds apart.
     for (let second = 0; second < 4; second++) {
       await tick()
@@ -103,10 +103,10 @@ describe('MonClient#registerService()', () => {
     await tick()
     await clock.advance(1000)
     while (sent(next, mgrOpen.type).length === 0) await tick()
-    await patient.close()
+    await other.close()
   })
 
-  it('registers again when the connection is lost', async () => {
+  it('registers the service again when the manager connection drops', async () => {
     const mgr = await startMgr()
     setActiveMgr(cluster, mgr.addr, 7n)
     await (await client.registerService({ service: 'gw', daemon: 'a' })).waitUntilReady()
@@ -114,23 +114,23 @@ describe('MonClient#registerService()', () => {
     while (sent(mgr, mgrOpen.type).length < 2) await tick()
   })
 
-  it('takes its leave when the client is closed, and does not wait long for an answer', async () => {
-    for (const polite of [true, false]) {
-      const mgr = await startMgr({ polite })
-      setActiveMgr(cluster, mgr.addr, polite ? 7n : 8n)
+  it('sends MMgrClose when the client closes and waits at most one second for the reply', async () => {
+    for (const confirmsClose of [true, false]) {
+      const mgr = await startMgr({ confirmsClose })
+      setActiveMgr(cluster, mgr.addr, confirmsClose ? 7n : 8n)
       const other = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' } })
       const service = await other.registerService({ service: 'gw', daemon: 'a' })
       await service.waitUntilReady()
       const started = performance.now()
       await other.close()
-      expect(performance.now() - started).to.be.within(polite ? 0 : 950, polite ? 900 : 3000)
+      expect(performance.now() - started).to.be.within(confirmsClose ? 0 : 950, confirmsClose ? 900 : 3000)
       expect(sent(mgr, mgrClose.type)).to.have.lengthOf(1)
       await rejection(service.waitUntilReady(), MonClientClosedError)
       await rejection(other.registerService({ service: 'gw', daemon: 'a' }), MonClientClosedError)
     }
   })
 
-  it('leaves the connection of the service alone when somebody else speaks with the manager', async () => {
+  it('uses different nonces for other manager connections so that the service connection is not evicted', async () => {
     const mgr = await startMgr()
     setActiveMgr(cluster, mgr.addr, 7n)
     await (await client.registerService({ service: 'gw', daemon: 'a' })).waitUntilReady()
@@ -141,7 +141,7 @@ describe('MonClient#registerService()', () => {
     await connection.close()
   })
 
-  it('refuses names of Ceph itself, missing names and a second service', async () => {
+  it('rejects reserved or empty service names and a second service on the same client', async () => {
     for (const [service, daemon] of [
       ['osd', 'a'],
       ['', 'a'],

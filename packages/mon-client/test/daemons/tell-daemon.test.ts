@@ -22,7 +22,7 @@ const reply = (r: number, rs = '', output = '', codec = commandReply, tid = 1n):
 
 type Attempt = Error | 'silence' | ((connection: FakeConnection) => void)
 
-const answers =
+const replies =
   (...messages: Message[]): Attempt =>
   connection =>
     connection.receive(...messages)
@@ -30,14 +30,14 @@ const answers =
 const aborted = (signal: AbortSignal): Promise<never> =>
   new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)))
 
-/** A daemon that does one thing after the other, one for each connection. */
+/** A scripted daemon that plays one step per connection attempt. */
 class Script {
   readonly clock = createFakeClock()
   readonly connections: FakeConnection[] = []
   readonly opened: number[] = []
   readonly refused: (Ticket | undefined)[] = []
   readonly progress = new TellProgress()
-  readonly giveUp = new AbortController()
+  readonly controller = new AbortController()
   readonly tickets = new TicketStore()
   daemon: Daemon = { name: 'osd.0', service: ServiceId.Osd, addrs: [] }
   readonly #attempts: Attempt[]
@@ -56,20 +56,20 @@ class Script {
       connect: (_daemon: Daemon, _credentials: unknown, signal: AbortSignal) => this.#connect(signal)
     }
     const whole = {
-      what: 'tell osd.0 version',
+      operation: 'tell osd.0 version',
       prefix: 'version',
       locate: () => Promise.resolve(this.daemon),
       encode: () => ({ type: 97, front: new Uint8Array(0) }),
       ...command
     }
-    return tellDaemon(whole, owner as never, this.progress, this.giveUp.signal)
+    return tellDaemon(whole, owner as never, this.progress, this.controller.signal)
   }
 
   async #connect(signal: AbortSignal): Promise<unknown> {
     await Promise.resolve()
     this.opened.push(this.clock.now())
     const attempt = this.#attempts.shift()
-    if (attempt === undefined) throw new Error('Nobody expected another attempt')
+    if (attempt === undefined) throw new Error('Unexpected connection attempt')
     if (attempt instanceof Error) throw attempt
     if (attempt === 'silence') return aborted(signal)
     const connection = new FakeConnection()
@@ -83,9 +83,9 @@ const failed = new MonSessionError('reset')
 const forbidden = new AuthMethodRejectedError({ method: 2, result: -13, service: 'osd' })
 
 describe('tellDaemon()', () => {
-  it('sends the command on a connection of its own, which it closes', async () => {
+  it('sends the command on a dedicated connection and closes it after the reply', async () => {
     const other = received({ type: 41, front: new Uint8Array(0) })
-    const script = new Script(answers(other, reply(3, 'fine', 'output')))
+    const script = new Script(replies(other, reply(3, 'fine', 'output')))
     const { code, status, output } = await script.tell()
     expect({ code, status, output: Buffer.from(output).toString() }).to.deep.equal({
       code: 3,
@@ -98,24 +98,24 @@ describe('tellDaemon()', () => {
     expect(script.clock.sleepers).to.equal(0)
   })
 
-  it('takes the answer of a manager to its own message', async () => {
-    expect((await new Script(answers(reply(0, 'ok', '', mgrCommandReply as never))).tell()).status).to.equal('ok')
+  it('accepts MMgrCommandReply as the reply to a tell command', async () => {
+    expect((await new Script(replies(reply(0, 'ok', '', mgrCommandReply as never))).tell()).status).to.equal('ok')
   })
 
-  it('takes no answer to another question', async () => {
+  it('ignores command replies with a different tid', async () => {
     const foreign = [0n, 2n, 2n ** 64n - 1n].map(tid => reply(0, `to ${tid}`, '', commandReply, tid))
-    expect((await new Script(answers(...foreign, reply(0, 'mine'))).tell()).status).to.equal('mine')
+    expect((await new Script(replies(...foreign, reply(0, 'mine'))).tell()).status).to.equal('mine')
   })
 
-  it('throws what the daemon refuses, with its output', async () => {
-    const error = await rejection(new Script(answers(reply(-22, 'no', 'why'))).tell(), MonCommandError)
+  it('rejects with MonCommandError, including the output, when the daemon returns an error', async () => {
+    const error = await rejection(new Script(replies(reply(-22, 'no', 'why'))).tell(), MonCommandError)
     expect(error).to.include({ code: 'EINVAL', status: 'no', prefix: 'version' })
     expect(Buffer.from(error.output).toString()).to.equal('why')
   })
 
-  it('throws what does not decode, what the maps do not have, and what another attempt would not change', async () => {
+  it('does not retry after a CodecError, an AuthError or a TargetError', async () => {
     const cut = received({ type: commandReply.type, front: new Uint8Array(3), tid: 1n })
-    expect(await rejection(new Script(answers(cut)).tell())).to.be.instanceOf(CodecError)
+    expect(await rejection(new Script(replies(cut)).tell())).to.be.instanceOf(CodecError)
     const error = new AuthError('no')
     expect(await rejection(new Script(error).tell())).to.equal(error)
     for (const code of ['ENOENT', 'ENXIO'] as const) {
@@ -124,13 +124,13 @@ describe('tellDaemon()', () => {
     }
   })
 
-  it('tries again each second, whoever is the one to tell by then', async () => {
+  it('retries once per second after a connection failure and looks up the daemon each time', async () => {
     const moved = new PeerMismatchError('another')
     const lost = (connection: FakeConnection): void => void settle().then(() => connection.destroy(failed))
     const ended = (connection: FakeConnection): void => void settle().then(() => connection.destroy())
-    const script = new Script(failed, moved, lost, ended, answers(reply(0, 'at last')))
+    const script = new Script(failed, moved, lost, ended, replies(reply(0, 'at last')))
     const located: number[] = []
-    const answer = script.tell({
+    const result = script.tell({
       locate: () => {
         located.push(script.clock.now())
         return Promise.resolve(script.daemon)
@@ -141,29 +141,29 @@ describe('tellDaemon()', () => {
       await settle()
       await script.clock.advance(1000)
     }
-    expect((await answer).status).to.equal('at last')
+    expect((await result).status).to.equal('at last')
     expect(script.opened).to.deep.equal([0, 1000, 2000, 3000, 4000])
     expect(located).to.deep.equal(script.opened)
   })
 
-  it('asks again whoever does not lead a placement group any more, though it must not be executed twice', async () => {
-    const script = new Script(answers(reply(-11, 'not primary')), answers(reply(0, 'primary')))
-    const answer = script.tell({ resend: false })
+  it('retries when an OSD returns EAGAIN even with resend: false, but not when an MDS does', async () => {
+    const script = new Script(replies(reply(-11, 'not primary')), replies(reply(0, 'primary')))
+    const result = script.tell({ resend: false })
     await script.clock.advance(1000)
-    expect((await answer).status).to.equal('primary')
-    const mds = new Script(answers(reply(-11, 'busy')))
+    expect((await result).status).to.equal('primary')
+    const mds = new Script(replies(reply(-11, 'busy')))
     mds.daemon = { ...mds.daemon, service: ServiceId.Mds }
     expect(await rejection(mds.tell(), MonCommandError)).to.include({ code: 'EAGAIN' })
   })
 
-  it('does not send it twice when it must not be, once it was sent', async () => {
+  it('rejects with MonOutcomeUnknownError when the connection drops after sending with resend: false', async () => {
     const script = new Script(failed, connection => void settle().then(() => connection.destroy(failed)))
     const error = rejection(script.tell({ resend: false }), MonOutcomeUnknownError)
     await script.clock.advance(1000)
     expect(await error).to.include({ operation: 'tell osd.0 version', cause: failed })
   })
 
-  it('does not send it again when an answer has come that cannot be believed', async () => {
+  it('does not resend a command whose reply failed its integrity check', async () => {
     const forged = new FrameIntegrityError('signature')
     const script = new Script(forged, connection => void settle().then(() => connection.destroy(forged)))
     const error = rejection(script.tell(), MonOutcomeUnknownError)
@@ -172,34 +172,34 @@ describe('tellDaemon()', () => {
     expect(script.opened, 'again where nothing was sent').to.deep.equal([0, 1000])
   })
 
-  it('tells while it waits that the daemon has closed the connection', async () => {
+  it('reports a connection that the daemon closed as the timeout cause', async () => {
     const script = new Script(connection => void settle().then(() => connection.destroy()))
     const error = rejection(script.tell())
     await script.clock.advance(500)
-    expect(script.progress.facts(() => undefined)).to.deep.equal({
+    expect(script.progress.timeoutDetails(() => undefined)).to.deep.equal({
       mayHaveExecuted: true,
       reason: 'unreachable',
-      hint: 'osd.0 has given no answer that counts: osd.0 closed the connection instead of answering'
+      hint: 'osd.0 sent no valid reply: osd.0 closed the connection without replying'
     })
-    script.giveUp.abort(new Error('enough'))
+    script.controller.abort(new Error('enough'))
     await error
   })
 
-  it('quotes no more of what a daemon says than a message can hold, and nothing that a terminal acts on', async () => {
-    const script = new Script(answers(reply(-11, `\u001b[2J${'x'.repeat(5000)}`)))
+  it("truncates the daemon's status text and escapes control characters in the timeout hint", async () => {
+    const script = new Script(replies(reply(-11, `\u001b[2J${'x'.repeat(5000)}`)))
     const error = rejection(script.tell())
     await script.clock.advance(500)
-    const said = script.progress.facts(() => undefined).hint!
-    expect(said)
-      .to.include('osd.0 says: \\u{1b}[2Jxxx')
+    const hint = script.progress.timeoutDetails(() => undefined).hint!
+    expect(hint)
+      .to.include('osd.0 returned EAGAIN: \\u{1b}[2Jxxx')
       .and.satisfy((text: string) => text.length < 1200)
-    script.giveUp.abort(new Error('enough'))
+    script.controller.abort(new Error('enough'))
     await error
   })
 
-  it('comes back once with another ticket, at once', async () => {
+  it('retries once, immediately, with a new ticket when the daemon rejects the ticket', async () => {
     const ticket = { service: ServiceId.Osd } as unknown as Ticket
-    const script = new Script(forbidden, answers(reply(0)))
+    const script = new Script(forbidden, replies(reply(0)))
     script.tickets.add([ticket])
     await script.tell()
     expect(script.refused).to.deep.equal([undefined, ticket])
@@ -210,43 +210,43 @@ describe('tellDaemon()', () => {
     expect(await rejection(new Script(forbidden).tell()), 'without tickets').to.equal(forbidden)
   })
 
-  it('lets go of a daemon that is not the one to tell any more', async () => {
-    const left = deferred<undefined>()
-    const script = new Script(() => undefined, answers(reply(0, 'of the next')))
+  it('resends the command to the successor when the daemon is replaced before replying', async () => {
+    const replaced = deferred<undefined>()
+    const script = new Script(() => undefined, replies(reply(0, 'of the next')))
     let first = true
-    const answer = script.tell({
-      left: () => {
+    const result = script.tell({
+      replaced: () => {
         if (!first) return new Promise(() => undefined)
         first = false
-        return left.promise
+        return replaced.promise
       }
     })
     await script.clock.advance(0)
     expect(script.connections).to.have.lengthOf(1)
-    left.resolve(undefined)
+    replaced.resolve(undefined)
     await script.clock.advance(1000)
-    expect((await answer).status).to.equal('of the next')
+    expect((await result).status).to.equal('of the next')
   })
 
-  it('lets go of one that has left before it could be reached, and forgets those it has left itself', async () => {
-    const left = deferred<undefined>()
+  it('aborts the connection attempt when the daemon is replaced, and stops watching for failover afterwards', async () => {
+    const replaced = deferred<undefined>()
     const signals: AbortSignal[] = []
-    const script = new Script('silence', answers(reply(0, 'of the next')))
-    const answer = script.tell({
-      left: signal => {
+    const script = new Script('silence', replies(reply(0, 'of the next')))
+    const result = script.tell({
+      replaced: signal => {
         signals.push(signal)
-        return signals.length === 1 ? left.promise : new Promise(() => undefined)
+        return signals.length === 1 ? replaced.promise : new Promise(() => undefined)
       }
     })
     await script.clock.advance(500)
     expect(script.connections).to.deep.equal([])
-    left.resolve(undefined)
+    replaced.resolve(undefined)
     await script.clock.advance(500)
-    expect((await answer).status).to.equal('of the next')
+    expect((await result).status).to.equal('of the next')
     expect(signals.map(({ aborted }) => aborted)).to.deep.equal([true, true])
   })
 
-  it('ends with its signal: while it looks, connects, waits for the answer or for the next attempt', async () => {
+  it('rejects with the abort reason while waiting for the reply or for the next retry', async () => {
     const reason = new Error('enough')
     for (const [attempt, stage] of [
       [() => undefined, 'sent'],
@@ -256,7 +256,7 @@ describe('tellDaemon()', () => {
       const error = rejection(script.tell())
       await script.clock.advance(500)
       expect(script.progress.stage).to.equal(stage)
-      script.giveUp.abort(reason)
+      script.controller.abort(reason)
       expect(await error).to.equal(reason)
       expect(script.connections.every(({ state }) => state === 'closed')).to.equal(true)
       expect(script.clock.sleepers).to.equal(0)
@@ -267,28 +267,28 @@ describe('tellDaemon()', () => {
 describe('TellProgress', () => {
   const explain = () => ({ reason: 'caps', hint: 'no caps' }) as const
 
-  it('leaves it to the monitors while nobody is found', () => {
-    expect(new TellProgress().facts(explain)).to.deep.equal({ mayHaveExecuted: false, ...explain() })
+  it("uses the monitor session's timeout cause while the daemon is still being located", () => {
+    expect(new TellProgress().timeoutDetails(explain)).to.deep.equal({ mayHaveExecuted: false, ...explain() })
   })
 
-  it('tells why a daemon cannot be reached', () => {
+  it('includes the last connection error in the hint for an unreachable daemon', () => {
     const progress = new TellProgress()
     progress.daemon = 'osd.0'
     progress.stage = 'connecting'
-    expect(progress.facts(explain).hint).to.equal('osd.0 cannot be reached')
+    expect(progress.timeoutDetails(explain).hint).to.equal('osd.0 cannot be reached')
     progress.failed(new Error('ECONNREFUSED'))
-    expect(progress.facts(explain)).to.deep.equal({
+    expect(progress.timeoutDetails(explain)).to.deep.equal({
       mayHaveExecuted: false,
       reason: 'unreachable',
       hint: 'osd.0 cannot be reached: ECONNREFUSED'
     })
     progress.failed(new Error('\u0007'.repeat(2000)))
-    expect(progress.facts(explain).hint).to.equal(`osd.0 cannot be reached: ${'\\u{7}'.repeat(1024)}…`)
+    expect(progress.timeoutDetails(explain).hint).to.equal(`osd.0 cannot be reached: ${'\\u{7}'.repeat(1024)}…`)
   })
 
-  it('tells of a daemon that has not answered', () => {
+  it('reports reason slow when the daemon has received the command but not replied', () => {
     const progress = new TellProgress()
     Object.assign(progress, { daemon: 'osd.0', stage: 'sent', mayHaveExecuted: true })
-    expect(progress.facts(explain)).to.include({ mayHaveExecuted: true, reason: 'slow' })
+    expect(progress.timeoutDetails(explain)).to.include({ mayHaveExecuted: true, reason: 'slow' })
   })
 })

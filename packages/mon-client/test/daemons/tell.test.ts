@@ -4,6 +4,8 @@ import { ServiceId } from '@cephwire/auth'
 import { NIL_UUID, decode, encode } from '@cephwire/codec'
 import { createOsdMap, fsMapCodec, osdMapCodec } from '@cephwire/maps'
 import { command, decodeFront, mgrCommand } from '@cephwire/messages'
+import { dialTcp } from '@cephwire/messenger'
+import { createFakeClock } from '@cephwire/messenger/testing'
 import { connect } from '@cephwire/mon-client'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -11,6 +13,7 @@ import { MonCommandError, MonOutcomeUnknownError, MonTimeoutError, TargetError }
 import { rejection } from '../support/canary.js'
 import { setActiveMgr } from './support/active-mgr.js'
 import { fakeDaemons } from './support/fake-daemon.js'
+import type { Dial } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { EntityAddr } from '@cephwire/codec'
@@ -30,7 +33,9 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     await cluster.destroy()
   })
 
-  /** OSDs by number; null for one that is down. */
+  /**
+   * Publishes an osdmap with these OSD addresses, indexed by id. Null marks an OSD as down, undefined as nonexistent.
+   */
   const setOsds = (...osds: (EntityAddr | null | undefined)[]): void => {
     const { osdmap } = cluster.state
     const epoch = osdmap.epoch + 1
@@ -47,7 +52,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
   const setMgr = (addr: EntityAddr | undefined, gid: bigint, features?: bigint): void =>
     setActiveMgr(cluster, addr, gid, features)
 
-  it('tells an OSD what it is told, and asks for the osdmap when it has changed', async () => {
+  it('tell() sends MCommand to an OSD and refetches the osdmap after it changes', async () => {
     const osd = await start({ type: ServiceId.Osd })
     setOsds(osd.addr)
     for (const n of [1, 2]) {
@@ -68,33 +73,46 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(osd.connections.every(({ state }) => state === 'closed')).to.equal(true)
   })
 
-  it('throws what a daemon refuses', async () => {
+  it('tell() rejects with MonCommandError when an OSD returns an error', async () => {
     const osd = await start({
       type: ServiceId.Osd,
-      answer: () => ({ r: -22, rs: 'no', output: 'why' })
+      respond: () => ({ r: -22, rs: 'no', output: 'why' })
     })
     setOsds(osd.addr)
     const error = await rejection(client.tell('osd.0', 'nosuch'), MonCommandError)
     expect(error).to.include({ code: 'EINVAL', status: 'no', prefix: 'nosuch' })
   })
 
-  it('waits for the answer of an OSD that works for long, if it is asked to', async () => {
-    const osd = await start({ type: ServiceId.Osd, answer: () => 'silence' })
+  it('tell() with waitForAnswer outlasts its timeout while the OSD has the command, but not if the OSD is unreachable', async () => {
+    const osd = await start({ type: ServiceId.Osd, respond: () => 'silence' })
     setOsds(osd.addr)
-    const giveUp = new AbortController()
-    const told = client.tell('osd.0', 'compact', { timeout: 50, waitForAnswer: true, signal: giveUp.signal })
-    const first = await Promise.race([told.catch(() => 'rejected'), new Promise(resolve => setTimeout(resolve, 300))])
-    expect(first).to.equal(undefined)
-    giveUp.abort(new Error('enough'))
-    expect((await rejection(told)).message).to.equal('enough')
+    // Time advances only once the command has reached the stage under test, so machine load cannot affect the result.
+    const clock = createFakeClock()
+    let osdDials = 0
+    const dial: Dial = (addr, options) => {
+      if (addr.port === osd.addr.port) osdDials++
+      return dialTcp(addr, options)
+    }
+    await client.destroy()
+    client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, clock, dial })
+    const controller = new AbortController()
+    const pending = client.tell('osd.0', 'compact', { timeout: 50, waitForAnswer: true, signal: controller.signal })
+    const outcome = pending.catch(() => 'rejected')
+    while (osd.messages.length === 0) await new Promise(resolve => setImmediate(resolve))
+    await clock.advance(300)
+    expect(await Promise.race([outcome, new Promise(resolve => setImmediate(resolve))])).to.equal(undefined)
+    controller.abort(new Error('enough'))
+    expect((await rejection(pending)).message).to.equal('enough')
     expect(osd.messages).to.have.length(1)
     await osd.stop()
-    const gone = client.tell('osd.0', 'compact', { timeout: 50, waitForAnswer: true })
-    expect(await rejection(gone, MonTimeoutError)).to.include({ reason: 'unreachable' })
+    const gone = rejection(client.tell('osd.0', 'compact', { timeout: 50, waitForAnswer: true }), MonTimeoutError)
+    while (osdDials < 2) await new Promise(resolve => setImmediate(resolve))
+    await clock.advance(50)
+    expect(await gone).to.include({ reason: 'unreachable' })
   })
 
-  it('explains the silence of an OSD, and of one that cannot be reached', async () => {
-    const osd = await start({ type: ServiceId.Osd, answer: () => 'silence' })
+  it('tell() times out with reason slow for an unresponsive OSD and unreachable for a stopped OSD', async () => {
+    const osd = await start({ type: ServiceId.Osd, respond: () => 'silence' })
     setOsds(osd.addr)
     const silent = await rejection(client.tell('osd.0', 'version', { timeout: 300 }), MonTimeoutError)
     expect(silent).to.include({ reason: 'slow', mayHaveExecuted: true, operation: 'tell osd.0 version' })
@@ -106,13 +124,13 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(unreachable.hint).to.include('ECONNREFUSED')
   })
 
-  it('ends with the signal, and with the client', async () => {
-    const osd = await start({ type: ServiceId.Osd, answer: () => 'silence' })
+  it('tell() rejects when its signal is aborted or the client is destroyed', async () => {
+    const osd = await start({ type: ServiceId.Osd, respond: () => 'silence' })
     setOsds(osd.addr)
     const reason = new Error('enough')
-    const giveUp = new AbortController()
-    const error = rejection(client.tell('osd.0', 'version', { signal: giveUp.signal }))
-    setTimeout(() => giveUp.abort(reason), 20)
+    const controller = new AbortController()
+    const error = rejection(client.tell('osd.0', 'version', { signal: controller.signal }))
+    setTimeout(() => controller.abort(reason), 20)
     expect(await error).to.equal(reason)
     const closed = rejection(client.tell('osd.0', 'version'))
     await client.destroy()
@@ -120,7 +138,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(await rejection(client.tell('osd.0', 'version'))).to.include({ code: 'ERR_CEPH_MON_CLIENT_CLOSED' })
   })
 
-  it('waits for a manager, and says that there is none', async () => {
+  it('manager commands time out with reason no-mgr until a manager becomes active', async () => {
     const error = await rejection(client.mgrCommand('pg stat', { timeout: 200 }), MonTimeoutError)
     expect(error).to.include({ reason: 'no-mgr', mayHaveExecuted: false, operation: 'mgr command pg stat' })
     const mgr = await start({ type: ServiceId.Mgr })
@@ -132,7 +150,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(await client.listTellTargets('mgr.*')).to.deep.equal(['mgr.m7'])
   })
 
-  it('sends MMgrCommand to a manager that knows it, MCommand without an fsid to others', async () => {
+  it('mgrCommand() sends MMgrCommand, or MCommand with a nil fsid to a pre-Octopus manager', async () => {
     const [mgr, old] = [await start({ type: ServiceId.Mgr }), await start({ type: ServiceId.Mgr })]
     setMgr(mgr.addr, 7n)
     await client.mgrCommand('pg stat')
@@ -146,9 +164,9 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(fsids).to.deep.equal([NIL_UUID, cluster.fsid])
   })
 
-  it('asks the next manager when the one that was asked fails over, unless it must not be asked twice', async () => {
-    const first = await start({ type: ServiceId.Mgr, answer: () => 'silence' })
-    const second = await start({ type: ServiceId.Mgr, answer: () => ({ rs: 'second' }) })
+  it('mgrCommand() resends to the new manager after a failover, unless resend is false', async () => {
+    const first = await start({ type: ServiceId.Mgr, respond: () => 'silence' })
+    const second = await start({ type: ServiceId.Mgr, respond: () => ({ rs: 'second' }) })
     setMgr(first.addr, 7n)
     const again = client.mgrCommand('pg stat')
     const once = rejection(client.mgrCommand('pg stat', { resend: false }), MonOutcomeUnknownError)
@@ -159,14 +177,14 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(second.messages).to.have.length(1)
   })
 
-  it('asks the next manager when the one before cannot be reached any more', async () => {
+  it('mgrCommand() switches to the new manager when the old manager is unreachable', async () => {
     const dead = createServer(socket => socket.destroy())
     dead.listen(0, '127.0.0.1')
     await once(dead, 'listening')
     try {
       const { port } = dead.address() as AddressInfo
       setMgr({ type: 'msgr2', nonce: 1, host: '127.0.0.1', port }, 7n)
-      const second = await start({ type: ServiceId.Mgr, answer: () => ({ rs: 'second' }) })
+      const second = await start({ type: ServiceId.Mgr, respond: () => ({ rs: 'second' }) })
       const dialled = once(dead, 'connection')
       const answer = client.mgrCommand('pg stat')
       await dialled
@@ -177,7 +195,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     }
   })
 
-  it('says whether a monitor may have done a command that it has not answered', async () => {
+  it('tell() to a monitor sets mayHaveExecuted on a timeout only for a mutating command', async () => {
     cluster.monitor('a').faults.set({ silentTypes: [command.type] })
     const errors = ['compact', 'version'].map(async prefix => {
       return (await rejection(client.tell('mon.a', prefix, { timeout: 300 }), MonTimeoutError)).mayHaveExecuted
@@ -185,7 +203,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(await Promise.all(errors)).to.deep.equal([true, false])
   })
 
-  it('finds no MDS where there is none, and knows what is no target', async () => {
+  it('tell() rejects with ENOENT for an unknown MDS, PG or monitor and with TypeError for an invalid target', async () => {
     expect(decode(fsMapCodec, cluster.state.fsmap.bytes).standbyDaemons.size).to.equal(0)
     expect(await client.listTellTargets('mds.*')).to.deep.equal([])
     expect(await rejection(client.tell('mds.a', 'version'), TargetError)).to.include({ code: 'ENOENT' })

@@ -8,8 +8,8 @@ import { rejection } from '../support/canary.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
-/** Bytes of one value; five of them are more than a client takes in one answer. */
-const LARGE = 15 * 1024 * 1024
+/** Size of one config-key value. Five such values exceed the client's limit for a single reply. */
+const LARGE_VALUE_BYTES = 15 * 1024 * 1024
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`a client of a single monitor (${release})`, { release }, () => {
@@ -20,21 +20,23 @@ for (const release of releasesUnderTest()) {
       cluster = await startCluster({
         release,
         monitors: 1,
-        settings: { mon_config_key_max_entry_size: String(2 * LARGE) }
+        settings: { mon_config_key_max_entry_size: String(2 * LARGE_VALUE_BYTES) }
       })
     })
     beforeEach(async () => {
-      // A smaller limit than usual: for the answer that is too large.
+      // Lower the limit so that the oversized-reply test needs less data.
       client = await connect({ conf: cluster.conf, limits: { maxDataBytes: 64 * 1024 * 1024 } })
     })
     afterEach(() => client.close())
     after(() => cluster.stop())
 
-    /** One in so many reads and writes of the monitor ends a connection; 0 for none. */
+    /**
+     * Makes one in `count` socket operations of the monitor fail (ms_inject_socket_failures). 0 disables the injection.
+     */
     const failEvery = (count: number): Promise<unknown> =>
       cluster.monitors[0]!.admin('config set', { var: 'ms_inject_socket_failures', val: [String(count)] })
 
-    /** @returns how long the slowest of a hundred commands of ten callers took */
+    /** Runs 100 commands from 10 concurrent callers and returns the highest latency in milliseconds. */
     async function slowest(): Promise<number> {
       const millis: number[] = []
       const callers = Array.from({ length: 10 }, async (_, caller) => {
@@ -49,7 +51,7 @@ for (const release of releasesUnderTest()) {
       return Math.max(...millis)
     }
 
-    it('has a hundred commands of ten callers answered while one socket operation in thirty fails', async () => {
+    it('completes 100 commands from 10 callers while one in 30 socket operations of the monitor fails', async () => {
       await failEvery(30)
       try {
         expect(await slowest()).to.be.lessThan(patience(5000))
@@ -58,7 +60,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('has a command answered within five seconds when the monitor was away for a while', async () => {
+    it('completes a pending command within five seconds after the only monitor restarts', async () => {
       const [monitor] = cluster.monitors
       await monitor!.kill()
       const command = client.command('fsid', { timeout: 0 })
@@ -67,28 +69,30 @@ for (const release of releasesUnderTest()) {
       const began = performance.now()
       await command
       const millis = performance.now() - began
+      /**
+       */
       measured(`answered ${Math.round(millis)} ms after the monitor was back`)
       expect(millis).to.be.lessThan(patience(5000))
     })
 
-    it('asks once more when a monitor has lost a question, on the same session', async () => {
+    it('resends a request and a subscription on the same session when the monitor has dropped them', async () => {
       const { globalId } = client
       const lose = (value: boolean): Promise<unknown> =>
         cluster.monitors[0]!.admin('config set', { var: 'ms_blackhole_client', val: [String(value)] })
       await lose(true)
-      const answer = client.command('fsid')
-      // Nobody says that a subscription has come. It is sent again when a question was lost.
+      const result = client.command('fsid')
+      // Subscriptions are not acknowledged, so the client resends them whenever it detects a lost request.
       const health = client.watch.health().next()
       await new Promise(resolve => setTimeout(resolve, 1000))
       await lose(false)
       const began = performance.now()
-      expect((await answer).text().trim()).to.equal(cluster.fsid)
+      expect((await result).text().trim()).to.equal(cluster.fsid)
       expect(performance.now() - began).to.be.lessThan(patience(6000))
       expect(client.globalId).to.equal(globalId)
       expect((await health).done).to.equal(false)
     })
 
-    it('writes each of three hundred lines once into a log that keeps fifty', async () => {
+    it("log() writes 300 lines without duplicates although the monitor's log summary keeps only 50", async () => {
       const written: string[] = []
       const reading = (async () => {
         for await (const { msg } of client.watch.log('info', { channel: 'cluster' })) {
@@ -103,8 +107,8 @@ for (const release of releasesUnderTest()) {
       expect(written.length - new Set(written).size, 'written twice').to.equal(0)
     })
 
-    it('rejects a command whose answer is too large with its first session, and has others answered', async () => {
-      const input = new Uint8Array(LARGE).fill(97)
+    it('rejects a command with an oversized reply without resending it, and completes the other commands', async () => {
+      const input = new Uint8Array(LARGE_VALUE_BYTES).fill(97)
       for (let i = 0; i < 5; i++) await client.command({ prefix: 'config-key set', key: `large/${i}` }, { input })
       const dump = rejection(client.command({ prefix: 'config-key dump', key: 'large/' }), MonOutcomeUnknownError)
       const others = Array.from({ length: 9 }, () => client.command('fsid'))

@@ -7,7 +7,10 @@ import { rejection } from '../support/canary.js'
 import type { Cluster, Monitor } from '@cephwire/tools/ceph'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 
-/** Without these a dead leader is noticed by the other monitors after ten seconds, in which none of them serves. */
+/**
+ * Short monitor timeouts. By default, the peons take ten seconds to notice a dead leader and serve no clients
+ * meanwhile.
+ */
 const FAST = { mon_lease: '1', mon_election_timeout: '1', mon_probe_timeout: '1', mon_tick_interval: '1' }
 
 for (const release of releasesUnderTest()) {
@@ -32,9 +35,9 @@ for (const release of releasesUnderTest()) {
     const monitorInUse = (): Monitor => cluster.monitors.find(({ name }) => name === client!.session!.monitor)!
 
     for (const msMode of ['legacy', 'secure'] as const) {
-      it(`connects within four seconds when one of three is dead (${msMode})`, async () => {
+      it(`connects within four seconds when one of three monitors is dead (${msMode})`, async () => {
         await cluster.monitors[0]!.kill()
-        // Until the others have elected a leader they let nobody in, however quick the client is.
+        // The remaining monitors accept no clients until they have elected a leader.
         await cluster.waitForQuorum(['b', 'c'])
         const started = performance.now()
         client = await connect({ conf: cluster.conf, msMode })
@@ -42,17 +45,17 @@ for (const release of releasesUnderTest()) {
         expect(client.session!.monitor).to.be.oneOf(['b', 'c'])
       })
 
-      it(`connects at once when one of three is stopped (${msMode})`, async () => {
+      it(`connects within four seconds when one of three monitors is frozen by SIGSTOP (${msMode})`, async () => {
         cluster.monitors[2]!.pause()
         const started = performance.now()
-        // When the others notice it, they elect a leader, and meanwhile let nobody in.
+        // Once the other monitors notice, they hold an election and accept no clients meanwhile.
         const elected = cluster.waitForQuorum(['a', 'b']).then(() => performance.now())
         client = await connect({ conf: cluster.conf, msMode })
         const done = performance.now()
         expect(Math.min(done - started, done - (await elected))).to.be.lessThan(patience(4000))
       })
 
-      it(`has every command answered when the monitor in use is killed (${msMode})`, async () => {
+      it(`completes all pending commands when the session's monitor is killed (${msMode})`, async () => {
         client = await connect({ conf: cluster.conf, msMode })
         const { globalId } = client
         const states: MonClientStatus[] = []
@@ -64,12 +67,12 @@ for (const release of releasesUnderTest()) {
           client!.command({ prefix: 'config-key set', key: `killed/${i}` }, { input: Buffer.from([i]) })
         )
         await killed.kill('SIGKILL')
-        const question = client.command('fsid')
-        // How long the others need to elect a leader, and to write a hundred values, is not the client's time.
+        const probe = client.command('fsid')
+        // Do not count the time for the election and for committing 100 values against the client.
         const others = cluster.monitors.filter(monitor => monitor !== killed)
-        const taken = cluster.waitForQuorum(others.map(({ name }) => name)).then(ownTime)
-        await question
-        const millis = (await taken)()
+        const elapsed = cluster.waitForQuorum(others.map(({ name }) => name)).then(ownTime)
+        await probe
+        const millis = (await elapsed)()
         const replies = await Promise.all(commands)
         expect(replies.map(({ code }) => code)).to.deep.equal(Array.from({ length: 100 }, () => 0))
         expect(millis).to.be.lessThan(patience(5000))
@@ -81,7 +84,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('does not send again what must not be sent twice', async () => {
+    it('rejects a command with resend: false, but resends other commands, when the monitor is killed', async () => {
       client = await connect({ conf: cluster.conf })
       const killed = monitorInUse()
       killed.pause()
@@ -93,14 +96,14 @@ for (const release of releasesUnderTest()) {
       expect((await again).code).to.equal(0)
     })
 
-    it('says why a command has no answer when no monitor is left', async () => {
+    it('reports the failed connection attempts in the timeout error when all monitors are dead', async () => {
       client = await connect({ conf: cluster.conf })
       await Promise.all(cluster.monitors.map(monitor => monitor.kill('SIGKILL')))
       while (client.state !== 'hunting') await sleep(5)
       const error = await rejection(client.command('fsid', { timeout: 1500 }), MonTimeoutError)
       expect(error).to.include({ mayHaveExecuted: false, operation: 'command fsid', retryable: true })
-      // The last to be tried may still have been dying.
-      expect(error.hint).to.match(/^no monitor gives a session: v2:127\.0\.0\.1:\d+\/0: ./)
+      // The last monitor tried may still have been exiting, so its error varies.
+      expect(error.hint).to.match(/^no monitor accepts a session: v2:127\.0\.0\.1:\d+\/0: ./)
       expect(client.state).to.equal('hunting')
       const started = performance.now()
       await client.close()
@@ -109,7 +112,7 @@ for (const release of releasesUnderTest()) {
   })
 
   describeWithCeph(`a client whose monitor is removed (${release})`, { release }, () => {
-    it('follows the monmap to another monitor', async () => {
+    it("moves to another monitor when the session's monitor is removed from the monmap", async () => {
       const cluster = await startCluster({ release, settings: FAST })
       try {
         const client = await connect({ conf: cluster.conf })

@@ -2,13 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { QUICK } from './support/quick.js'
+import { FAST_ELECTIONS } from './support/fast-elections.js'
 import type { MonClient } from '@cephwire/mon-client'
 
 for (const release of releasesUnderTest().filter(release => release === 'pacific')) {
-  describeWithCeph(`monitors that come and go (${release})`, { release }, () => {
-    it('are followed until none of those is left that ceph.conf names', async () => {
-      const cluster = await startCluster({ release, settings: QUICK })
+  describeWithCeph(`monitor membership changes (${release})`, { release }, () => {
+    it('follows the monmap until every monitor listed in ceph.conf has been removed', async () => {
+      const cluster = await startCluster({ release, settings: FAST_ELECTIONS })
       let client: MonClient | undefined
       try {
         client = await connect({ conf: cluster.conf })
@@ -26,13 +26,13 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
 
         const left = [a!, b!, c!, d]
         while (left.length > 1) {
-          // The one in use first, and last of all the one that ceph.conf does not know.
+          // Remove the session's monitor first, and keep mon.d, which ceph.conf does not list.
           const inUse = left.find(({ name }) => name === client!.session?.monitor && name !== 'd')
           const removed = inUse ?? left[0]!
           await client.command({ prefix: 'mon rm', name: removed.name })
           left.splice(left.indexOf(removed), 1)
-          // A monitor that was removed ends by itself, and takes new sessions until then. Soon after an election, monitors may say
-          // yes and remove nobody: so they are asked until it is gone.
+          // A removed monitor accepts new sessions until it exits. Shortly after an election, `mon rm` may succeed
+          // without removing anything, so repeat it until the monitor is gone.
           const names = left.map(({ name }) => name)
           while (client.monmap.mons.has(removed.name) || !names.includes(client.session?.monitor ?? '')) {
             await client.command({ prefix: 'mon rm', name: removed.name })

@@ -4,12 +4,12 @@ import { runProgram } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** How many names two processes want at the same time. */
+/** Number of names that the two processes race to create. */
 const NAMES = 6
 
 /**
- * Creates one thing after the other, and prints of each whether it was the one to do so. Who comes too late goes on at once:
- * so two processes always want the same thing.
+ * Program that creates a series of pools or snapshots and prints `created` or the error code for each. The loser of a
+ * race moves on immediately, so two instances keep competing for the same name.
  */
 const program = `
 import { connect } from '@cephwire/mon-client'
@@ -35,7 +35,7 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    /** @returns by name, what two processes have printed of it */
+    /** Runs two instances of the program concurrently and returns their sorted results for each name. */
     async function createTwice(kind: string): Promise<readonly (readonly string[])[]> {
       const env = { CEPH_CONF: cluster.conf }
       const running = [1, 2].map(() => runProgram(program, { args: [kind, String(NAMES)], env }).ended)
@@ -46,8 +46,10 @@ for (const release of releasesUnderTest()) {
       return Array.from({ length: NAMES }, (_, i) => [first![i]!, second![i]!].sort())
     }
 
-    /** Right after an election nobody can tell who took a snapshot. */
-    async function waitForCalm(): Promise<void> {
+    /**
+     * Waits until the quorum is five seconds old. Right after an election, a snapshot's creator cannot be determined.
+     */
+    async function waitForStableQuorum(): Promise<void> {
       const seconds = 5
       for (let age = 0; age < seconds; await sleep(500)) {
         const { stdout } = await cluster.ceph(['quorum_status', '--format', 'json'])
@@ -56,13 +58,13 @@ for (const release of releasesUnderTest()) {
     }
 
     for (const kind of ['pool', 'snap']) {
-      it(`are created by one of two processes that want the same ${kind}`, async () => {
-        await waitForCalm()
+      it(`exactly one of two processes that race to create the same ${kind} succeeds, and the other gets EEXIST`, async () => {
+        await waitForStableQuorum()
         const each = await createTwice(kind)
         expect(each).to.deep.equal(each.map(() => ['EEXIST', 'created']))
       })
 
-      it(`are created by somebody when sessions are lost (${kind})`, async () => {
+      it(`at least one of two processes that race to create the same ${kind} succeeds despite socket failures`, async () => {
         const failEvery = (count: number): Promise<unknown> =>
           Promise.all(
             cluster.monitors.map(monitor =>
@@ -72,7 +74,7 @@ for (const release of releasesUnderTest()) {
         await failEvery(60)
         try {
           const each = await createTwice(`${kind}-lost`)
-          // Nobody can tell who took a snapshot if both have lost their sessions.
+          // If both processes lost their sessions, neither can tell which of them created the snapshot.
           expect(each.filter(results => !results.includes('created'))).to.deep.equal([])
           if (kind === 'pool') expect(each).to.deep.equal(each.map(() => ['EEXIST', 'created']))
         } finally {
@@ -81,7 +83,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('leave nothing of how it was found out', async () => {
+    it('pools.create() leaves no target_size_bytes marker on the pool', async () => {
       const pools = (await cluster.ceph(['osd', 'pool', 'ls', 'detail'])).stdout.toString()
       expect(pools).to.include("'pool0'").and.not.include('target_size_bytes')
     })

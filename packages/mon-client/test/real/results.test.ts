@@ -1,4 +1,4 @@
-/* What monitors answer to the most used commands, compiled against the types of @cephwire/commands. */
+// Type-checks real replies to the most common commands against the result types of @cephwire/commands.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,7 +9,7 @@ import type { CommandResults } from '@cephwire/commands'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** The arguments that each command is tried with. */
+/** Argument sets with which each command is run. */
 const calls: Readonly<Record<keyof CommandResults, readonly object[]>> = {
   'auth ls': [{}],
   'config dump': [{}],
@@ -61,9 +61,9 @@ const calls: Readonly<Record<keyof CommandResults, readonly object[]>> = {
 
 const directory = join(import.meta.dirname, '../..')
 
-/** The errors of a program that exists only here. */
+/** Type-checks an in-memory TypeScript source file and returns its error messages. */
 async function errorsIn(text: string): Promise<readonly string[]> {
-  // To load it takes a second.
+  // Imported lazily: loading TypeScript takes a second.
   const { default: ts } = await import('typescript')
   const path = join(directory, 'test/real/replies.ts')
   const base = join(directory, '../../tsconfig.base.json')
@@ -80,12 +80,12 @@ async function errorsIn(text: string): Promise<readonly string[]> {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`typed answers (${release})`, { release, programs: ['ceph-mgr', 'ceph-osd'] }, function () {
+  describeWithCeph(`command result types (${release})`, { release, programs: ['ceph-mgr', 'ceph-osd'] }, function () {
     this.slow(120_000)
     let cluster: Cluster
     let mon: MonClient
 
-    /** Whether the manager has heard of all placement groups. */
+    /** Returns whether the manager reports all PGs as active. */
     async function settled(): Promise<boolean> {
       const { num_pgs, num_pg_by_state: states } = (await mon.command({ prefix: 'pg stat' })).json().pg_summary
       return num_pgs >= 12 && states.every(({ name }) => name.startsWith('active'))
@@ -110,7 +110,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it(`have the fields that the types of ${Object.keys(calls).length} commands say, and no others`, async () => {
+    it(`the JSON replies of ${Object.keys(calls).length} commands match their TypeScript result types exactly`, async () => {
       const lines = ["import type { CommandResult } from '@cephwire/commands'"]
       for (const [prefix, tries] of Object.entries(calls)) {
         for (const args of tries) {

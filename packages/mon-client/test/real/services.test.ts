@@ -12,82 +12,78 @@ interface Daemon {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(
-    `a service that registers itself (${release})`,
-    { release, programs: ['ceph-mon', 'ceph-mgr'] },
-    () => {
-      let cluster: Cluster
-      let client: MonClient
+  describeWithCeph(`service registration (${release})`, { release, programs: ['ceph-mon', 'ceph-mgr'] }, () => {
+    let cluster: Cluster
+    let client: MonClient
 
-      before(async () => {
-        cluster = await startCluster({ release, monitors: 1, mgr: true })
-      })
-      after(() => cluster.stop())
-      beforeEach(async () => {
-        client = await connect({ conf: cluster.conf })
-      })
-      afterEach(() => client.close())
+    before(async () => {
+      cluster = await startCluster({ release, monitors: 1, mgr: true })
+    })
+    after(() => cluster.stop())
+    beforeEach(async () => {
+      client = await connect({ conf: cluster.conf })
+    })
+    afterEach(() => client.close())
 
-      const dump = async (): Promise<Daemon | undefined> => {
-        const { services } = JSON.parse(await ceph(cluster, 'service', 'dump', '-f', 'json')) as {
-          readonly services: Readonly<Record<string, { readonly daemons: Readonly<Record<string, Daemon>> }>>
-        }
-        return services['my-gateway']?.daemons['a']
+    const dump = async (): Promise<Daemon | undefined> => {
+      const { services } = JSON.parse(await ceph(cluster, 'service', 'dump', '-f', 'json')) as {
+        readonly services: Readonly<Record<string, { readonly daemons: Readonly<Record<string, Daemon>> }>>
       }
-      const status = async (): Promise<unknown> => {
-        const all = JSON.parse(await ceph(cluster, 'service', 'status', '-f', 'json')) as {
-          readonly 'my-gateway'?: { readonly a: { readonly status: unknown } }
-        }
-        return all['my-gateway']?.a.status
-      }
-
-      it('is in ceph -s with its metadata and status, and is gone after close()', async () => {
-        const service = await client.registerService({
-          service: 'my-gateway',
-          daemon: 'a',
-          metadata: { url: 'http://a:80' },
-          status: { sessions: '0' }
-        })
-        await service.waitUntilReady()
-        await waitUntil(async () => (await dump()) !== undefined)
-        const { gid, addr, metadata } = (await dump())!
-        expect({ gid, addr, url: metadata['url'] }).to.deep.equal({
-          gid: Number(client.globalId),
-          addr: client.addr,
-          url: 'http://a:80'
-        })
-        expect(await ceph(cluster, '-s')).to.match(/my-gateway: 1 daemon active/)
-        expect(await status()).to.deep.equal({ sessions: '0' })
-        service.setStatus({ sessions: '3' })
-        await waitUntil(async () => JSON.stringify(await status()) === '{"sessions":"3"}')
-        await service.close()
-        await waitUntil(async () => (await dump()) === undefined)
-        expect(await ceph(cluster, '-s')).not.to.include('my-gateway')
-      })
-
-      it('is there again after a failover of the manager, and is gone when the client is closed', async () => {
-        const service = await client.registerService({ service: 'my-gateway', daemon: 'a', status: { sessions: '1' } })
-        await service.waitUntilReady()
-        await waitUntil(async () => (await dump()) !== undefined)
-        await client.command({ prefix: 'mgr fail', who: 'x' })
-        await waitUntil(async () => JSON.stringify(await status()) === '{"sessions":"1"}')
-        await client.close()
-        await waitUntil(async () => (await dump()) === undefined)
-      })
-
-      it('needs no more caps than to read the maps', async () => {
-        const inner = cluster.dir.slice(cluster.dir.lastIndexOf('/tmp/'))
-        const caps = ['mon', 'allow r', 'mgr', 'allow r']
-        await ceph(cluster, 'auth', 'get-or-create', 'client.gw', ...caps, '-o', `${inner}/gw.keyring`)
-        const weak = await connect({ conf: cluster.conf, name: 'client.gw', keyring: `${cluster.dir}/gw.keyring` })
-        try {
-          await (await weak.registerService({ service: 'my-gateway', daemon: 'a' })).waitUntilReady()
-          await waitUntil(async () => (await dump()) !== undefined)
-        } finally {
-          await weak.close()
-        }
-        await waitUntil(async () => (await dump()) === undefined)
-      })
+      return services['my-gateway']?.daemons['a']
     }
-  )
+    const status = async (): Promise<unknown> => {
+      const all = JSON.parse(await ceph(cluster, 'service', 'status', '-f', 'json')) as {
+        readonly 'my-gateway'?: { readonly a: { readonly status: unknown } }
+      }
+      return all['my-gateway']?.a.status
+    }
+
+    it('a registered service appears in ceph -s with its metadata and status, and disappears after close()', async () => {
+      const service = await client.registerService({
+        service: 'my-gateway',
+        daemon: 'a',
+        metadata: { url: 'http://a:80' },
+        status: { sessions: '0' }
+      })
+      await service.waitUntilReady()
+      await waitUntil(async () => (await dump()) !== undefined)
+      const { gid, addr, metadata } = (await dump())!
+      expect({ gid, addr, url: metadata['url'] }).to.deep.equal({
+        gid: Number(client.globalId),
+        addr: client.addr,
+        url: 'http://a:80'
+      })
+      expect(await ceph(cluster, '-s')).to.match(/my-gateway: 1 daemon active/)
+      expect(await status()).to.deep.equal({ sessions: '0' })
+      service.setStatus({ sessions: '3' })
+      await waitUntil(async () => JSON.stringify(await status()) === '{"sessions":"3"}')
+      await service.close()
+      await waitUntil(async () => (await dump()) === undefined)
+      expect(await ceph(cluster, '-s')).not.to.include('my-gateway')
+    })
+
+    it('a service registers again after a manager failover and is removed when the client closes', async () => {
+      const service = await client.registerService({ service: 'my-gateway', daemon: 'a', status: { sessions: '1' } })
+      await service.waitUntilReady()
+      await waitUntil(async () => (await dump()) !== undefined)
+      await client.command({ prefix: 'mgr fail', who: 'x' })
+      await waitUntil(async () => JSON.stringify(await status()) === '{"sessions":"1"}')
+      await client.close()
+      await waitUntil(async () => (await dump()) === undefined)
+    })
+
+    it('registerService() works with read-only mon and mgr caps', async () => {
+      const inner = cluster.dir.slice(cluster.dir.lastIndexOf('/tmp/'))
+      const caps = ['mon', 'allow r', 'mgr', 'allow r']
+      await ceph(cluster, 'auth', 'get-or-create', 'client.gw', ...caps, '-o', `${inner}/gw.keyring`)
+      const weak = await connect({ conf: cluster.conf, name: 'client.gw', keyring: `${cluster.dir}/gw.keyring` })
+      try {
+        await (await weak.registerService({ service: 'my-gateway', daemon: 'a' })).waitUntilReady()
+        await waitUntil(async () => (await dump()) !== undefined)
+      } finally {
+        await weak.close()
+      }
+      await waitUntil(async () => (await dump()) === undefined)
+    })
+  })
 }

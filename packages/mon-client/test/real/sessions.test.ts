@@ -9,7 +9,7 @@ import { tap } from './support/tap.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
-const spoken: Readonly<Record<MsMode, { readonly protocol: string; readonly conMode: ConMode }>> = {
+const negotiated: Readonly<Record<MsMode, { readonly protocol: string; readonly conMode: ConMode }>> = {
   legacy: { protocol: 'msgr1', conMode: ConMode.Crc },
   crc: { protocol: 'msgr2.1', conMode: ConMode.Crc },
   secure: { protocol: 'msgr2.1', conMode: ConMode.Secure },
@@ -35,9 +35,9 @@ for (const release of releasesUnderTest()) {
         })
         after(() => client.close())
 
-        it('has a session as asked for, with the monmap', () => {
+        it('opens a session with the requested protocol and connection mode, and receives the monmap', () => {
           const { protocol, conMode } = client.session!
-          expect({ protocol, conMode }).to.deep.equal(spoken[msMode])
+          expect({ protocol, conMode }).to.deep.equal(negotiated[msMode])
           expect(client.state).to.equal('have_session')
           expect(client.fsid).to.equal(cluster.fsid)
           expect([...client.monmap.ranks]).to.deep.equal(['a', 'b', 'c'])
@@ -45,17 +45,17 @@ for (const release of releasesUnderTest()) {
           expect(client.globalId > 0n).to.equal(true)
         })
 
-        it('runs a command and gives code, status and output', async () => {
-          const answer = await client.command('fsid')
-          expect(answer).to.include({ code: 0, status: '' })
-          expect(Buffer.from(answer.output).toString()).to.equal(`${cluster.fsid}\n`)
-          expect(answer.text()).to.equal(`${cluster.fsid}\n`)
+        it('command() resolves with the result code, status text and output', async () => {
+          const result = await client.command('fsid')
+          expect(result).to.include({ code: 0, status: '' })
+          expect(Buffer.from(result.output).toString()).to.equal(`${cluster.fsid}\n`)
+          expect(result.text()).to.equal(`${cluster.fsid}\n`)
           const reply = await client.command({ prefix: 'quorum_status', format: 'json' })
           const { monmap } = reply.json<{ monmap: { mons: { name: string }[] } }>()
           expect(monmap.mons.map(({ name }) => name)).to.deep.equal(['a', 'b', 'c'])
         })
 
-        it('rejects with what the monitors say of a wrong command', async () => {
+        it("command() rejects with the monitor's errno and status for an invalid command", async () => {
           const error = await rejection(client.command(custom({ prefix: 'no such command' })))
           expect(error).to.be.instanceOf(MonCommandError)
           expect(error).to.include({ errno: -22, code: 'EINVAL', status: 'command not known' })
@@ -63,7 +63,7 @@ for (const release of releasesUnderTest()) {
           expect(missing).to.include({ errno: -2, code: 'ENOENT' })
         })
 
-        it('stores and gives back bytes, from none to 64 KiB', async () => {
+        it('round-trips binary config-key values from 0 bytes to 64 KiB', async () => {
           for (const bytes of [new Uint8Array(0), Uint8Array.of(0, 255, 10, 13, 0), randomBytes(65_536)]) {
             const key = `test/${msMode}/${bytes.length}`
             await client.command({ prefix: 'config-key set', key }, { input: bytes })
@@ -72,14 +72,14 @@ for (const release of releasesUnderTest()) {
           }
         })
 
-        it('rejects with EFBIG beyond the 64 KiB of config-key, and takes 1 MiB in its stride', async () => {
+        it('rejects a 1 MiB config-key value with EFBIG and keeps the session usable', async () => {
           const input = randomBytes(1024 * 1024)
           const error = await rejection(client.command({ prefix: 'config-key set', key: 'large' }, { input }))
           expect(error).to.include({ code: 'EFBIG' })
           expect((await client.command('fsid')).code).to.equal(0)
         })
 
-        it('tells the versions of each map', async () => {
+        it('getVersion() returns the oldest and newest version of each map', async () => {
           for (const map of ['monmap', 'osdmap', 'mdsmap', 'fsmap'] as const) {
             const { newest, oldest } = await client.getVersion(map)
             expect(newest >= oldest && newest > 0n, `${map} ${oldest} to ${newest}`).to.equal(true)
@@ -87,31 +87,31 @@ for (const release of releasesUnderTest()) {
           expect((await client.getVersion('monmap')).newest).to.equal(BigInt(client.monmap.epoch))
         })
 
-        it('runs a hundred commands at once over one session', async () => {
+        it('runs 100 concurrent requests over one session', async () => {
           const { globalId } = client
           const replies = await Promise.all(
             Array.from({ length: 100 }, async (_, i) => {
               if (i % 4 === 0) return client.getVersion('osdmap').then(() => i)
               const input = Buffer.from(`value ${i}`)
               await client.command({ prefix: 'config-key set', key: `many/${i}` }, { input })
-              const answer = await client.command({ prefix: 'config-key get', key: `many/${i}` })
-              return answer.text() === `value ${i}` ? i : -1
+              const result = await client.command({ prefix: 'config-key get', key: `many/${i}` })
+              return result.text() === `value ${i}` ? i : -1
             })
           )
           expect(replies).to.deep.equal(Array.from({ length: 100 }, (_, i) => i))
           expect(client.globalId).to.equal(globalId)
         })
 
-        it('asks each monitor how it is', async () => {
+        it('ping() returns the status of each monitor', async () => {
           for (const name of ['a', 'mon.b', 'c']) {
-            const answer = (await client.ping(name)) as { mon_status: { name: string } }
-            expect(answer.mon_status.name).to.equal(name.replace('mon.', ''))
+            const result = (await client.ping(name)) as { mon_status: { name: string } }
+            expect(result.mon_status.name).to.equal(name.replace('mon.', ''))
           }
         })
       })
     }
 
-    it('sees the monmap change, each epoch once and in order', async () => {
+    it('watch.monmap() yields each new epoch once and in order', async () => {
       const client = await connect({ conf: cluster.conf })
       const seen: number[] = []
       const first = client.monmap.epoch
@@ -123,10 +123,10 @@ for (const release of releasesUnderTest()) {
       })()
       const isSet = (weight: number): boolean => client.monmap.mons.get('a')?.weight === weight
       for (const weight of [10, 20, 30]) {
-        // A busy monitor may do an earlier command once more, later: then it takes another one.
+        // A busy monitor may re-execute an earlier command later, so repeat this command until it takes effect.
         while (!isSet(weight)) {
           await client.command({ prefix: 'mon set-weight', name: 'a', weight })
-          // Each change in an epoch of its own.
+          // Wait, so that each change gets its own epoch.
           for (let i = 0; i < 250 && !isSet(weight); i++) await new Promise(resolve => setTimeout(resolve, 20))
         }
       }
@@ -137,7 +137,7 @@ for (const release of releasesUnderTest()) {
       await client.close()
     })
 
-    it('takes the key, the monitors and the mode as options, with no file at all', async () => {
+    it('connects with only the monHost, key and fsid options and no ceph.conf', async () => {
       const client = await connect({
         monHost: cluster.monHost,
         key: cluster.adminKey,
@@ -173,19 +173,19 @@ for (const release of releasesUnderTest()) {
       const monHost = (): string => cluster.monitors.map(({ v1 }) => `v1:${v1.host}:${v1.port}`).join()
       const getKey = { prefix: 'auth get-key', entity: 'client.admin' } as const
 
-      it('moves to encrypted msgr2 before the first command, and stays there after a lost session', async () => {
+      it('upgrades from msgr1 to encrypted msgr2 before the first command, and stays on msgr2 after a reconnect', async () => {
         const wire = tap()
         const client = await connect({ conf: cluster.conf, monHost: monHost(), dial: wire.dial })
         for (let session = 0; session < 2; session++) {
           expect((await client.command(getKey)).text()).to.equal(cluster.adminKey)
-          expect(client.session).to.include(spoken.secure)
+          expect(client.session).to.include(negotiated.secure)
           wire.cut()
         }
         await client.close()
         expect(wire.received().includes(cluster.adminKey)).to.equal(false)
       })
 
-      it('stays on msgr1, where the reply is readable, if the mode is legacy', async () => {
+      it('stays on unencrypted msgr1 when msMode is legacy', async () => {
         const wire = tap()
         const client = await connect({ conf: cluster.conf, monHost: monHost(), msMode: 'legacy', dial: wire.dial })
         await client.command(getKey)
@@ -194,7 +194,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('ends what waits when it is destroyed, at once, and takes nothing more', async () => {
+    it('destroy() immediately rejects pending and later requests with MonClientClosedError', async () => {
       const client = await connect({ conf: cluster.conf })
       const waiting = Array.from({ length: 20 }, () => rejection(client.command('quorum_status')))
       const states: string[] = []
@@ -212,7 +212,7 @@ for (const release of releasesUnderTest()) {
       expect(states).to.deep.equal(['have_session', 'closed'])
     })
 
-    it('ends with its signal, and lets go of the signal when it is closed first', async () => {
+    it('closes the client when its signal is aborted, and removes the abort listener on close()', async () => {
       const controller = new AbortController()
       const listeners = new Set<unknown>()
       const { signal } = controller

@@ -5,7 +5,7 @@ import { MonCommandError, TargetError, connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { rejection } from '../support/canary.js'
-import { ceph, cephAgain, endProcess, startMds, waitUntil } from './support/mds.js'
+import { ceph, cephWithRetry, endProcess, startMds, waitUntil } from './support/mds.js'
 import type { ChildProcess } from 'node:child_process'
 import type { MonClient, MonClientOptions, MonCommand } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/tools/ceph'
@@ -21,8 +21,8 @@ interface PgQuery {
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'ceph-mds'] as const
 
-/** What `ceph tell` is given, and the same as a command. */
-const questions: readonly (readonly [target: string, words: readonly string[], cmd: MonCommand])[] = [
+/** Test cases: the target, the arguments for `ceph tell`, and the equivalent command for `tell()`. */
+const cases: readonly (readonly [target: string, words: readonly string[], cmd: MonCommand])[] = [
   ['mon.a', ['version'], 'version'],
   ['osd.0', ['version'], 'version'],
   ['osd.1', ['config', 'get', 'osd_max_backfills'], { prefix: 'config get', var: 'osd_max_backfills' }],
@@ -34,19 +34,19 @@ const questions: readonly (readonly [target: string, words: readonly string[], c
   ['mds.b', ['version'], 'version']
 ]
 
-const nobody = ['osd.99', '999.0', 'mds.zz', 'mds.7', 'mds.two:0', 'mon.zz', 'mon.9']
+const missingTargets = ['osd.99', '999.0', 'mds.zz', 'mds.7', 'mds.two:0', 'mon.zz', 'mon.9']
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`telling daemons (${release})`, { release, programs }, () => {
-    // Five daemons to start, and an interpreter for each of a few dozen questions to ceph.
+  describeWithCeph(`tell() to real daemons (${release})`, { release, programs }, () => {
+    // Setup is slow: it starts five daemons, and a Python interpreter for each of a few dozen `ceph` calls.
     const daemons: ChildProcess[] = []
-    const told = new Map<string, unknown>()
+    const cephOutputs = new Map<string, unknown>()
     let cluster: Cluster
     let pgid = ''
     let gid = 0
 
     before(async () => {
-      // Signatures are for msgr1; whoever has no key for them is not let in.
+      // Require msgr1 message signatures, so that a client without the session key is rejected.
       const settings = { cephx_service_require_signatures: 'true' }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 2, settings })
       for (const pool of ['meta', 'data']) await ceph(cluster, 'osd', 'pool', 'create', pool, '1')
@@ -62,8 +62,8 @@ for (const release of releasesUnderTest()) {
       }[]
       pgid = `${pools.find(({ poolname }) => poolname === 'data')!.poolnum}.0`
       await waitUntil(async () => (await ceph(cluster, 'pg', 'ls-by-pool', 'data')).includes('active'))
-      for (const [target, words] of questions) {
-        told.set(target, JSON.parse(await cephAgain(cluster, 'tell', target, ...words, '-f', 'json')))
+      for (const [target, words] of cases) {
+        cephOutputs.set(target, JSON.parse(await cephWithRetry(cluster, 'tell', target, ...words, '-f', 'json')))
       }
     })
     after(async () => {
@@ -80,7 +80,7 @@ for (const release of releasesUnderTest()) {
       }
     }
 
-    /** The connections that are made meanwhile. */
+    /** Runs a callback and returns the protocol and mode of each connection opened meanwhile. */
     const connections = async (use: () => Promise<unknown>): Promise<unknown[]> => {
       const seen: unknown[] = []
       const listen = (message: unknown): void => {
@@ -96,7 +96,7 @@ for (const release of releasesUnderTest()) {
       return seen
     }
 
-    it('opens connections to daemons for those who speak with them, from the one address that the client has', async () => {
+    it("connectTo() opens a working connection to each daemon type from the client's own address", async () => {
       await withClient({}, async client => {
         for (const target of ['osd.0', 'mgr', 'mds.a', 'mon.a']) {
           const connection = await client.connectTo(target)
@@ -124,23 +124,23 @@ for (const release of releasesUnderTest()) {
       ['crc', { protocol: 'msgr2.1', conMode: ConMode.Crc }],
       ['secure', { protocol: 'msgr2.1', conMode: ConMode.Secure }]
     ] as const
-    for (const [msMode, spoken] of modes) {
-      it(`says what ceph says, to every kind of daemon (${msMode})`, async () => {
+    for (const [msMode, negotiated] of modes) {
+      it(`tell() returns the same output as ceph tell for every daemon type (${msMode})`, async () => {
         await withClient({ msMode }, async client => {
-          for (const [target, , cmd] of questions) {
+          for (const [target, , cmd] of cases) {
             const json = typeof cmd === 'string' ? { prefix: cmd, format: 'json' } : { ...cmd, format: 'json' }
             const seen = await connections(async () => {
-              expect((await client.tell(target, json)).json(), target).to.deep.equal(told.get(target))
+              expect((await client.tell(target, json)).json(), target).to.deep.equal(cephOutputs.get(target))
             })
-            expect(seen, target).to.deep.equal([spoken])
+            expect(seen, target).to.deep.equal([negotiated])
           }
           expect((await client.tell(`mds.${gid}`, { prefix: 'version', format: 'json' })).json()).to.deep.equal(
-            told.get('mds.a')
+            cephOutputs.get('mds.a')
           )
         })
       })
 
-      it(`asks the OSD that leads a placement group, and has descriptions of everybody's commands (${msMode})`, async () => {
+      it(`tell() reaches the primary of a PG and fetches command descriptions from every daemon type (${msMode})`, async () => {
         const real = JSON.parse(await ceph(cluster, 'tell', pgid, 'query')) as PgQuery
         await withClient({ msMode }, async client => {
           for (const cmd of ['query', '{"prefix":"query"}', { prefix: 'query', pgid }]) {
@@ -157,7 +157,7 @@ for (const release of releasesUnderTest()) {
         })
       })
 
-      it(`refuses what a daemon refuses, and runs commands of the manager (${msMode})`, async () => {
+      it(`tell() and mgrCommand() reject an unknown command with EINVAL (${msMode})`, async () => {
         await withClient({ msMode }, async client => {
           for (const target of ['osd.0', 'mgr', 'mds.a', pgid]) {
             const error = await rejection(client.tell(target, 'no such command'), MonCommandError)
@@ -171,14 +171,14 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('has the exit status of ceph for daemons that there are not', async () => {
+    it('tell() to a nonexistent daemon fails with the errno that ceph tell exits with', async () => {
       await withClient({}, async client => {
-        // For this one ceph waits until another manager is active, and then says so too.
+        // For this target, ceph waits until another manager is active and then reports the same error.
         expect(await rejection(client.tell('mgr.y', 'version'), TargetError)).to.include({
           code: 'ENXIO',
           errno: -6
         })
-        for (const target of nobody) {
+        for (const target of missingTargets) {
           const error = await rejection(client.tell(target, 'version'), TargetError)
           expect(error).to.include({ code: 'ENOENT', target })
           const real = await cluster.ceph(['tell', target, 'version'])
@@ -191,7 +191,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('knows whom a wildcard stands for', async () => {
+    it('listTellTargets() expands mon.*, osd.*, mgr.* and mds.* to daemon names', async () => {
       await withClient({}, async client => {
         expect(await client.listTellTargets('mon.*')).to.deep.equal(['mon.a'])
         expect(await client.listTellTargets('osd.*')).to.deep.equal(['osd.0', 'osd.1'])
@@ -201,7 +201,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('does what the caps of the client let it do', async () => {
+    it("tell() rejects with EACCES when the client's caps are insufficient", async () => {
       const keyring = `${cluster.dir}/weak.keyring`
       const inner = cluster.dir.slice(cluster.dir.lastIndexOf('/tmp/'))
       await ceph(
@@ -228,14 +228,14 @@ for (const release of releasesUnderTest()) {
           'version'
         ])
         expect(real.code).to.equal(13)
-        // Since Quincy an MDS does not let such a client in, on which ceph tries again and again.
+        // Since Quincy an MDS rejects the connection of such a client, and ceph then retries forever.
         for (const target of ['mds.a', 'mgr']) {
           expect(await rejection(client.tell(target, 'version')), target).to.include({ code: 'EACCES' })
         }
       })
     })
 
-    it('tells an OSD that is down as ceph does, and finds it again when it is up', async () => {
+    it('tell() rejects with ENXIO like ceph while an OSD is down, and succeeds once it is up', async () => {
       await ceph(cluster, 'osd', 'set', 'noup')
       await ceph(cluster, 'osd', 'down', '1')
       await withClient({}, async client => {
@@ -248,17 +248,19 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('waits for a manager that fails over', async () => {
+    it('mgrCommand() and tell() wait for the manager to come back after "mgr fail"', async () => {
       await withClient({}, async client => {
         await client.command({ prefix: 'mgr fail', who: 'x' })
         expect((await client.mgrCommand({ prefix: 'pg stat', format: 'json' })).code).to.equal(0)
-        expect((await client.tell('mgr', { prefix: 'version', format: 'json' })).json()).to.deep.equal(told.get('mgr'))
+        expect((await client.tell('mgr', { prefix: 'version', format: 'json' })).json()).to.deep.equal(
+          cephOutputs.get('mgr')
+        )
       })
     })
   })
 
-  describeWithCeph(`telling daemons without authentication (${release})`, { release, programs }, () => {
-    it('needs no ticket', async () => {
+  describeWithCeph(`tell() without authentication (${release})`, { release, programs }, () => {
+    it('tell() reaches an OSD and the manager on a cluster without cephx', async () => {
       const cluster = await startCluster({ release, monitors: 1, auth: 'none', mgr: true, osds: 1 })
       try {
         for (const msMode of ['legacy', 'crc', 'prefer-secure'] as const) {

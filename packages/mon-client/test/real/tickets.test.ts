@@ -7,12 +7,12 @@ import { ceph, waitUntil } from './support/mds.js'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** Seconds. The keys behind tickets are replaced in the rhythm of mon_tick_interval, which may not be slower. */
+/** Ticket lifetimes in seconds. The monitor rotates keys once per mon_tick_interval, which must not be longer. */
 const TTL = { auth_mon_ticket_ttl: '8', auth_service_ticket_ttl: '1.4', mon_tick_interval: '1' }
 const TICKETS = 'ceph:mon:tickets'
 
 for (const release of releasesUnderTest().filter(release => release === 'pacific')) {
-  describeWithCeph(`tickets that last for seconds (${release})`, { release }, () => {
+  describeWithCeph(`short-lived tickets (${release})`, { release }, () => {
     let cluster: Cluster
     let client: MonClient
     let states: MonClientStatus[]
@@ -31,7 +31,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     afterEach(() => client.close())
     after(() => cluster.stop())
 
-    it('are renewed ten times on one session under the same global_id', async () => {
+    it('renews tickets ten times on one session and keeps the global_id', async () => {
       const { globalId } = client
       const renewals: unknown[] = []
       const renewed = (message: unknown): void => void renewals.push((message as { error: unknown }).error)
@@ -45,7 +45,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       } finally {
         unsubscribe(TICKETS, renewed)
       }
-      // At most one in a second: without that of AUTH among them the session would have been given up after eight.
+      // Renewals are at least a second apart, so this outlasts the 8 s AUTH ticket and proves that it was renewed too.
       expect(performance.now() - started).to.be.greaterThan(9_000)
       expect(renewals).to.deep.equal(Array.from({ length: 10 }, () => undefined))
       expect(client.globalId).to.equal(globalId)
@@ -54,13 +54,13 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       expect(states.map(({ state }) => state)).to.deep.equal(['have_session', 'closed'])
     })
 
-    it('are replaced with a new session when the process was asleep for longer than they last', async () => {
+    it('opens a new session when the tickets expired while the process was suspended', async () => {
       const { globalId } = client
       await client.command('fsid')
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8500)
-      const answer = client.command('fsid')
+      const result = client.command('fsid')
       while (states.length < 3) await sleep(10)
-      expect((await answer).code).to.equal(0)
+      expect((await result).code).to.equal(0)
       expect((await client.command('fsid')).code).to.equal(0)
       expect(client.globalId).not.to.equal(globalId)
       const [, lost, regained] = states
@@ -70,12 +70,12 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
   })
 }
 
-/** Only these have the command, and auth_epoch in the monmap. */
+/** Releases that have `auth wipe-rotating-service-keys` and auth_epoch in the monmap. */
 const releases = releasesUnderTest().filter(release => release === 'tentacle')
 
 for (const release of releases) {
-  describeWithCeph(`new keys for all services (${release})`, { release, programs: ['ceph-mon', 'ceph-mgr'] }, () => {
-    it('make the client get new tickets at once, on the same session', async () => {
+  describeWithCeph(`service key rotation (${release})`, { release, programs: ['ceph-mon', 'ceph-mgr'] }, () => {
+    it('refetches tickets on the same session after "ceph auth wipe-rotating-service-keys"', async () => {
       const cluster = await startCluster({ release, monitors: 1, mgr: true })
       const client = await connect({ conf: cluster.conf })
       const renewals: unknown[] = []
@@ -91,7 +91,7 @@ for (const release of releases) {
           await waitUntil(() => Promise.resolve(renewals.length > 0))
           expect(renewals).to.deep.equal([{ error: undefined }])
           expect(client.monmap.authEpoch).to.be.greaterThan(before)
-          // The manager refuses everybody until it has its own new keys.
+          // The manager rejects all clients until it has fetched the new rotating keys itself.
           await waitUntil(() =>
             client.tell('mgr', 'version').then(
               ({ code }) => code === 0,

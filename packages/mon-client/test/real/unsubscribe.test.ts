@@ -6,11 +6,11 @@ import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`subscriptions that end (${release})`, { release }, () => {
+  describeWithCeph(`unsubscribing (${release})`, { release }, () => {
     let cluster: Cluster
     let client: MonClient
     let pid: number
-    /** Types of what comes that nobody watches any more. */
+    /** Types of the messages that arrived without a watcher. */
     let late: number[]
 
     before(async () => {
@@ -22,7 +22,7 @@ for (const release of releasesUnderTest()) {
       client = await connect({ conf: cluster.conf })
       client.onMessage(({ type }) => late.push(type) > 0)
     })
-    // The monitor has gone through all its subscribers and is still there.
+    // Check that the monitor has survived notifying its subscribers.
     afterEach(async () => {
       await client.command('fsid')
       await client.close()
@@ -41,7 +41,7 @@ for (const release of releasesUnderTest()) {
     }
 
     for (const [name, make] of Object.entries(change)) {
-      it(`do not harm the monitor (${name})`, async () => {
+      it(`unsubscribing from ${name} does not crash the monitor`, async () => {
         const watching = client.watch.raw(name)
         await make()
         await watching.next()
@@ -50,7 +50,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('and those to be answered once, later, do not either', async () => {
+    it('a onetime subscription to a future version does not crash the monitor', async () => {
       const first = await client.watch.raw('mgrmap', { onetime: true }).next()
       const epoch = Number((first.value as { readonly version: bigint }).version)
       const waiting = client.waitForMap('mgrmap', epoch + 2)
@@ -61,7 +61,7 @@ for (const release of releasesUnderTest()) {
       expect((await logged).done).to.equal(false)
     })
 
-    it('bring nothing more, but the one message that ends them', async () => {
+    it('receives no updates after unsubscribing, except the one message that ends the subscription', async () => {
       const watching = [client.watch.raw('kv:app/'), client.watch.raw('mgrmap')]
       for (const each of watching) {
         await each.next()

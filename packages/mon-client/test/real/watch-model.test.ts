@@ -5,7 +5,7 @@ import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { createRandom } from '../sim/random.js'
-import { QUICK } from './support/quick.js'
+import { FAST_ELECTIONS } from './support/fast-elections.js'
 import { History } from './watch-model/history.js'
 import { OutdatedError, randomModel } from './watch-model/models.js'
 import type { Dial, Transport } from '@cephwire/messenger'
@@ -19,7 +19,7 @@ const SEED = Number(process.env['CEPHWIRE_WATCH_MODEL_SEED'] ?? randomInt(2 ** 3
 const MAX_WATCHERS = 24
 const CATCH_UP_MS = 60_000
 
-/** TCP whose connections the test can cut. */
+/** A TCP dialer whose connections the test can reset. */
 class Network {
   readonly #transports = new Set<Transport>()
   down = false
@@ -77,9 +77,12 @@ class Round {
   }
 
   async step(): Promise<void> {
-    const room = this.#running.size < MAX_WATCHERS
+    const hasCapacity = this.#running.size < MAX_WATCHERS
     const step = this.#random.weighted<() => Promise<void> | void>([
-      [room ? 30 : 0, () => this.#open(randomModel(this.#history, this.#random), this.#random.oneOf(this.#clients))],
+      [
+        hasCapacity ? 30 : 0,
+        () => this.#open(randomModel(this.#history, this.#random), this.#random.oneOf(this.#clients))
+      ],
       [25, () => this.#closeOne()],
       [40, () => this.#change()],
       [4, () => this.#cut(() => this.#random.chance(0.3))],
@@ -115,7 +118,7 @@ class Round {
       // Only state is merged for a slow reader: log entries would pile up.
       if (pauseMs > 0 && !running.model.name.startsWith('log')) await sleep(pauseMs)
     }
-    if (!running.closed && !(running.onetime && running.updates === 1)) throw new Error('has ended by itself')
+    if (!running.closed && !(running.onetime && running.updates === 1)) throw new Error('ended unexpectedly')
   }
 
   async #closeOne(): Promise<void> {
@@ -145,16 +148,16 @@ class Round {
     const { model, onetime } = running
     const missing = (): string | undefined => {
       if (running.closed || (onetime && running.updates > 0)) return undefined
-      return onetime && model.answersAtOnce ? 'its update' : model.missing()
+      return onetime && model.yieldsImmediately ? 'its update' : model.missing()
     }
     for (const deadline = performance.now() + CATCH_UP_MS; missing() !== undefined; await sleep(5)) {
       if (this.#failure !== undefined) throw this.#failure
-      if (performance.now() > deadline) throw new Error(`${model.name}: ${missing()} has not come`)
+      if (performance.now() > deadline) throw new Error(`${model.name}: ${missing()} did not arrive`)
     }
   }
 
   async #change(): Promise<void> {
-    // The log is only defined from the moment at which a monitor has learned of the watcher.
+    // A log watcher's position is defined only once a monitor has registered its subscription.
     const writesLine = this.#random.chance(0.35)
     if (writesLine) await this.#confirmLogWatchers()
     this.events.push(await (writesLine ? this.#history.writeLine() : this.#history.change()))
@@ -172,7 +175,7 @@ class Round {
     this.#network.cut(chosen)
   }
 
-  /** The cluster changes while the clients have no session. */
+  /** Changes the cluster while the clients are disconnected. */
   async #outage(): Promise<void> {
     await this.#confirmLogWatchers()
     this.#network.down = true
@@ -204,12 +207,12 @@ class Round {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`a model of watchers (${release})`, { release }, () => {
+  describeWithCeph(`model-based test of watchers (${release})`, { release }, () => {
     let cluster: Cluster
     const clients: MonClient[] = []
 
     before(async () => {
-      const settings = { ...QUICK, paxos_propose_interval: '0.01', paxos_min_wait: '0.005' }
+      const settings = { ...FAST_ELECTIONS, paxos_propose_interval: '0.01', paxos_min_wait: '0.005' }
       cluster = await startCluster({ release, monitors: 3, settings })
     })
     after(async () => {
@@ -217,14 +220,14 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it(`gives each watcher what a fresh client would get, while sessions are cut (seed ${SEED})`, async function () {
+    it(`every watcher yields the same updates as on a fresh client despite connection resets (seed ${SEED})`, async function () {
       this.timeout(SECONDS * 1000 + 240_000)
       const { conf } = cluster
       const network = new Network()
       const cuttable = { conf, dial: network.dial, hunting: { interval: 300 } }
       // A peon of Tentacle does not acknowledge log entries, which costs the writer two seconds for each line.
       clients.push(await connect({ conf, targetRank: 0 }), await connect(cuttable))
-      // This client has no subscription to `config` of its own.
+      // This client has no internal `config` subscription.
       clients.push(await connect({ ...cuttable, config: { no_mon_config: 'true' } }))
       const [writer, ...watching] = clients
       const random = createRandom(SEED)

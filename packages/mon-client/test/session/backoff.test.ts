@@ -7,16 +7,16 @@ const { hunting } = defaultMonClientOptions
 
 const rounds = (backoff: Backoff, count: number): number[] =>
   Array.from({ length: count }, () => {
-    backoff.round()
+    backoff.startInterval()
     return backoff.interval
   })
 
 describe('Backoff', () => {
-  it('does not grow before the first session', () => {
+  it('does not increase the hunt interval before the first session', () => {
     expect(rounds(new Backoff(hunting, createFakeClock(), 10_000), 5)).to.deep.equal([3000, 3000, 3000, 3000, 3000])
   })
 
-  it('grows by 1.5 up to 10 times with the constants of MonClient', async () => {
+  it('multiplies the hunt interval by 1.5 per round up to 10 times with the MonClient defaults', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     backoff.sessionOpened()
@@ -25,7 +25,7 @@ describe('Backoff', () => {
     expect(rounds(backoff, 8)).to.deep.equal([4500, 6750, 10_125, 15_187.5, 22_781.25, 30_000, 30_000, 30_000])
   })
 
-  it('doubles up to 10 times with the constants of the kernel', async () => {
+  it("doubles the hunt interval per round up to 10 times with the kernel client's settings", async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(KERNEL, clock, 10_000)
     backoff.sessionOpened()
@@ -34,7 +34,7 @@ describe('Backoff', () => {
     expect(rounds(backoff, 6)).to.deep.equal([6000, 12_000, 24_000, 30_000, 30_000, 30_000])
   })
 
-  it('shrinks once for a session and once for each ten seconds of it', async () => {
+  it('reduces the backoff by one step per session and one step per 10 s of session time', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(KERNEL, clock, 10_000)
     backoff.sessionOpened()
@@ -49,106 +49,106 @@ describe('Backoff', () => {
     expect(backoff.interval).to.equal(3000)
   })
 
-  it('rests when sessions come and go, longer each time, and not after one that lasted', async () => {
+  it('delays reconnects exponentially while sessions flap and resets the delay after a stable session', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
-    const rests = [backoff.rest]
+    const delays = [backoff.reconnectDelay]
     for (let i = 0; i < 8; i++) {
-      await clock.advance(backoff.rest)
+      await clock.advance(backoff.reconnectDelay)
       backoff.sessionOpened()
       backoff.sessionLost()
-      rests.push(backoff.rest)
+      delays.push(backoff.reconnectDelay)
     }
-    expect(rests).to.deep.equal([0, 0, 200, 200, 400, 800, 1600, 3000, 3000])
+    expect(delays).to.deep.equal([0, 0, 200, 200, 400, 800, 1600, 3000, 3000])
     backoff.sessionOpened()
     await clock.advance(3000)
     backoff.sessionLost()
-    expect(backoff.rest).to.equal(0)
+    expect(backoff.reconnectDelay).to.equal(0)
   })
 
-  it('does not rest after one session without an answer, but after the second in a row', () => {
+  it('delays a reconnect only after two consecutive sessions without a reply', () => {
     const backoff = new Backoff(hunting, createFakeClock(), 10_000)
-    const rests = [true, true, false, true, false, false].map(answered => {
+    const delays = [true, true, false, true, false, false].map(hadReplies => {
       backoff.sessionOpened()
-      backoff.sessionLost(answered)
-      return backoff.rest
+      backoff.sessionLost({ hadReplies })
+      return backoff.reconnectDelay
     })
-    expect(rests).to.deep.equal([0, 0, 0, 0, 0, 200])
+    expect(delays).to.deep.equal([0, 0, 0, 0, 0, 200])
   })
 
-  it('opens some 40 sessions in the first five seconds in which they break as their handshakes do', async () => {
+  it('allows about 40 sessions in the first five seconds when both handshakes and sessions keep dropping', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     let sessions = 0
     for (; clock.now() < 5000; sessions++) {
-      await clock.advance(backoff.rest + 10)
-      backoff.sessionOpened(false)
+      await clock.advance(backoff.reconnectDelay + 10)
+      backoff.sessionOpened({ hadConnectionFaults: true })
       backoff.sessionLost()
     }
     expect(sessions).to.be.within(35, 45)
   })
 
-  it('rests for a moment, and only after many short sessions in a row, when these have brought answers', async () => {
+  it('delays reconnects by 50 ms only after 20 consecutive short sessions that delivered replies', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     for (let i = 1; i < 40; i++) {
-      backoff.round()
+      backoff.startInterval()
       await clock.advance(1000)
       backoff.sessionOpened()
       await clock.advance(10)
-      backoff.sessionLost(true)
-      expect(backoff.rest).to.equal(i <= 20 ? 0 : 50)
+      backoff.sessionLost({ hadReplies: true })
+      expect(backoff.reconnectDelay).to.equal(i <= 20 ? 0 : 50)
       expect(backoff.interval).to.equal(3000)
     }
   })
 
-  it('pauses between tries of what breaks, from 25 ms to half a second, and spreads clients by as much again', async () => {
-    const pauses = async (random: number): Promise<number[]> => {
+  it('retries a dropped connection after 25 to 500 ms, with ±50% jitter', async () => {
+    const delays = async (random: number): Promise<number[]> => {
       const clock = createFakeClock()
       const backoff = new Backoff(hunting, clock, 10_000, () => random)
-      expect(backoff.pause).to.equal(250 * (0.5 + random))
+      expect(backoff.retryDelay).to.equal(250 * (0.5 + random))
       backoff.sessionOpened()
-      const pauses: number[] = []
+      const delays: number[] = []
       for (const millis of [0, 250, 750, 3000, 3000, 60_000]) {
         await clock.advance(millis)
-        pauses.push(backoff.pause)
+        delays.push(backoff.retryDelay)
       }
-      return pauses
+      return delays
     }
-    expect(await pauses(0.5)).to.deep.equal([25, 25, 100, 400, 500, 500])
-    expect(await pauses(0)).to.deep.equal([12.5, 12.5, 50, 200, 250, 250])
+    expect(await delays(0.5)).to.deep.equal([25, 25, 100, 400, 500, 500])
+    expect(await delays(0)).to.deep.equal([12.5, 12.5, 50, 200, 250, 250])
   })
 
-  it('tries 40 times in the first five seconds in which all connections break, and twice a second later', async () => {
+  it('retries dropped connections about 40 times in the first five seconds and twice per second afterwards', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     backoff.sessionOpened()
-    backoff.sessionLost(true)
+    backoff.sessionLost({ hadReplies: true })
     const tries = async (millis: number): Promise<number> => {
       const end = clock.now() + millis
       let count = 0
-      for (; clock.now() < end; count++) await clock.advance(backoff.pause)
+      for (; clock.now() < end; count++) await clock.advance(backoff.retryDelay)
       return count
     }
     expect(await tries(5000)).to.be.within(38, 42)
     expect(await tries(60_000)).to.be.within(119, 121)
   })
 
-  it('grows with silence alone', () => {
+  it('increases the hunt interval only after rounds in which a monitor timed out', () => {
     const backoff = new Backoff(hunting, createFakeClock(), 10_000)
     backoff.sessionOpened()
-    backoff.round()
-    for (let i = 0; i < 10; i++) backoff.round(false)
+    backoff.startInterval()
+    for (let i = 0; i < 10; i++) backoff.startInterval({ grow: false })
     expect(backoff.interval).to.equal(4500)
   })
 
-  it('varies by its jitter, both ways, anew with each round', () => {
+  it('applies fresh jitter in both directions to each hunt interval', () => {
     const random = [0, 0.5, 0.75]
     const backoff = new Backoff({ ...hunting, jitter: 0.5 }, createFakeClock(), 10_000, () => random.shift()!)
     expect(rounds(backoff, 3)).to.deep.equal([1500, 3000, 3750])
   })
 
-  it('never has rounds of no length', () => {
+  it('keeps the hunt interval above zero when minMultiple is 0', () => {
     const backoff = new Backoff({ ...hunting, minMultiple: 0 }, createFakeClock(), 10_000)
     expect(rounds(backoff, 2)).to.deep.equal([300, 300])
   })

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { ConfigError, FsidMismatchError, MonHuntError, MonSessionError } from '../../src/errors.js'
 import { defaultMonClientOptions } from '../../src/options.js'
 import { Backoff } from '../../src/session/backoff.js'
-import { broke, hunt } from '../../src/session/hunt.js'
+import { isConnectionDrop, hunt } from '../../src/session/hunt.js'
 import { rejection } from '../support/canary.js'
 import { deferred, seeded, target } from '../support/targets.js'
 import type { FakeClock } from '@cephwire/messenger/testing'
@@ -16,11 +16,11 @@ const refused = (result = -13, reclaim = false): AuthMethodRejectedError =>
   new AuthMethodRejectedError({ method: 2, result, reclaim })
 const fault = (): ConnectionFaultError => new ConnectionFaultError('Cannot connect: ECONNREFUSED')
 
-/** A hunt whose monitors a test plays by name. */
+/** Runs hunt() on a fake clock against monitors whose behaviour the test scripts by name. */
 class Hunt {
   readonly clock: FakeClock = createFakeClock()
   readonly abort = new AbortController()
-  /** `name@time`, as they are opened. */
+  /** Connection attempts in order, as `name@time`. */
   readonly opened: string[] = []
   readonly discarded: string[] = []
   readonly failures: string[] = []
@@ -48,7 +48,7 @@ class Hunt {
       options,
       clock: this.clock,
       random: seeded(1),
-      giveUp: true,
+      failFast: true,
       signal: this.abort.signal,
       onAttempt: ({ addr, error }) => this.failures.push(`${addr}: ${(error as Error).message}`),
       ...init,
@@ -61,20 +61,20 @@ class Hunt {
   }
 }
 
-/** Somebody was there. */
+/** Creates the error for a connection that the peer accepted and then dropped. */
 const broken = (): ConnectionFaultError =>
   new ConnectionFaultError('The peer closed the connection', { peer: 'x', phase: 'AUTH_CONNECTING' })
 
 const silent = (): Promise<string> => new Promise(() => undefined)
-/** Heeds its signal, as openMonSession does. */
-const heeding = (signal: AbortSignal): Promise<string> =>
+/** Returns an attempt that hangs until its signal is aborted, like openMonSession(). */
+const abortable = (signal: AbortSignal): Promise<string> =>
   new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)))
 const abc: readonly MonTarget[] = ['a', 'b', 'c'].map(name => target(name))
 const abcde: readonly MonTarget[] = ['a', 'b', 'c', 'd', 'e'].map(name => target(name))
 const options = (init: object): HuntInit<string>['options'] => ({ ...defaultMonClientOptions.hunting, ...init })
 
 describe('hunt()', () => {
-  it('gives the first session, with three tried at a time', async () => {
+  it('tries three monitors in parallel and resolves with the first session', async () => {
     const b = deferred<string>()
     const h: Hunt = new Hunt(
       () => abcde,
@@ -88,7 +88,7 @@ describe('hunt()', () => {
     expect(h.clock.sleepers).to.equal(0)
   })
 
-  it('tries all at a time with parallel 0, one with parallel 1', async () => {
+  it('tries all monitors at once with parallel: 0 and a single monitor with parallel: 1', async () => {
     const all = new Hunt(() => abcde, silent, { options: options({ parallel: 0 }) })
     const one = new Hunt(() => abcde, silent, { options: options({ parallel: 1 }) })
     await all.clock.advance(0)
@@ -102,7 +102,7 @@ describe('hunt()', () => {
 
   const headStart = { headStart: 50, random: () => 0 }
 
-  it('tries no other monitor if the first gives a session in its head start', async () => {
+  it('tries no other monitor when the first monitor opens a session within its head start', async () => {
     const first = deferred<string>()
     const h = new Hunt(
       () => abcde,
@@ -117,7 +117,7 @@ describe('hunt()', () => {
     expect(h.clock.sleepers).to.equal(0)
   })
 
-  it('tries the others when the head start is over, or when the first fails', async () => {
+  it("tries the other monitors when the first monitor's head start expires or its attempt fails", async () => {
     const slow = new Hunt(() => abcde, silent, headStart)
     await slow.clock.advance(100)
     expect(slow.opened.map(opened => opened.slice(1))).to.deep.equal(['@0', '@50', '@50'])
@@ -132,7 +132,7 @@ describe('hunt()', () => {
     expect(failing.opened.map(opened => opened.slice(1))).to.deep.equal(['@0', '@0', '@0'])
   })
 
-  it('goes to monitors that were not tried when a round brings nothing, and lets late ones go', async () => {
+  it('moves on to untried monitors when a round times out, and discards sessions that open late', async () => {
     const late = deferred<string>()
     const h: Hunt = new Hunt(
       () => abcde,
@@ -151,14 +151,14 @@ describe('hunt()', () => {
     expect(h.clock.sleepers).to.equal(0)
   })
 
-  it('aborts the losers, and discards a session that comes even so', async () => {
+  it('aborts the losing attempts and discards a session that opens despite the abort', async () => {
     const a = deferred<string>()
     const signals: AbortSignal[] = []
     const h: Hunt = new Hunt(
       () => abc,
       (name, signal) => {
         signals.push(signal)
-        return name === 'a' ? a.promise : name === 'b' ? Promise.resolve('b') : heeding(signal)
+        return name === 'a' ? a.promise : name === 'b' ? Promise.resolve('b') : abortable(signal)
       }
     )
     expect(await h.result).to.equal('b')
@@ -169,7 +169,7 @@ describe('hunt()', () => {
     expect(h.failures).to.deep.equal([])
   })
 
-  it('waits out the interval between passes when all fail at once', async () => {
+  it('waits for the hunt interval between passes when all monitors refuse the connection', async () => {
     const h: Hunt = new Hunt(
       () => abc,
       () => Promise.reject(fault())
@@ -182,7 +182,7 @@ describe('hunt()', () => {
     expect(h.clock.sleepers).to.equal(0)
   })
 
-  it('goes on within a pass at once when a round fails early', async () => {
+  it('starts the next round of a pass immediately when a round fails early', async () => {
     const h: Hunt = new Hunt(
       () => abcde,
       () => Promise.reject(fault()),
@@ -198,14 +198,14 @@ describe('hunt()', () => {
 
   for (const [name, constants, expected] of [
     ['MonClient', {}, [0, 4500, 11_250, 21_375, 36_562.5, 59_343.75, 89_343.75]],
-    ['the kernel', { parallel: 1, backoff: 2 }, [0, 6000, 18_000, 42_000, 72_000, 102_000, 132_000]]
+    ['the kernel client', { parallel: 1, backoff: 2 }, [0, 6000, 18_000, 42_000, 72_000, 102_000, 132_000]]
   ] as const) {
-    it(`backs off from the second hunt on with the constants of ${name}`, async () => {
+    it(`backs off the hunt interval after the first session with the settings of ${name}`, async () => {
       const clock = createFakeClock()
       const all = options(constants)
       const backoff = new Backoff(all, clock, 10_000)
       backoff.sessionOpened()
-      const h: Hunt = new Hunt(() => [target('a')], silent, { backoff, options: all, giveUp: false })
+      const h: Hunt = new Hunt(() => [target('a')], silent, { backoff, options: all, failFast: false })
       await h.clock.advance(140_000)
       expect(h.opened.slice(0, 7).map(opened => Number(opened.split('@')[1]))).to.deep.equal(expected)
       h.abort.abort(new Error('enough'))
@@ -213,7 +213,7 @@ describe('hunt()', () => {
     })
   }
 
-  it('does not wait for an attempt that does not heed its signal', async () => {
+  it('starts the next round on time even if an attempt ignores its abort signal', async () => {
     const h: Hunt = new Hunt(() => abc, silent)
     await h.clock.advance(3000)
     expect(h.failures).to.have.lengthOf(3)
@@ -223,7 +223,7 @@ describe('hunt()', () => {
     await rejection(h.result)
   })
 
-  it('does not mix priorities or protocols in a round', async () => {
+  it('does not mix monitor priorities or messenger protocols within a round', async () => {
     const targets = [target('a', { priority: 1 }), target('b'), target('c', { v1: true }), target('d', { priority: 1 })]
     const h: Hunt = new Hunt(() => targets, silent)
     await h.clock.advance(6000)
@@ -239,7 +239,7 @@ describe('hunt()', () => {
     await rejection(h.result)
   })
 
-  it('asks for the targets in each pass, with a signal', async () => {
+  it('reloads the monitor list at the start of each pass', async () => {
     const maps = [[target('a')], [target('b')]]
     const h: Hunt = new Hunt(
       signal => {
@@ -253,7 +253,7 @@ describe('hunt()', () => {
     expect(h.opened).to.deep.equal(['a@0', 'b@3000'])
   })
 
-  it('rests first when sessions come and go', async () => {
+  it('delays the start of a hunt while sessions are flapping', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(defaultMonClientOptions.hunting, clock, 10_000)
     for (let i = 0; i < 3; i++) {
@@ -263,7 +263,7 @@ describe('hunt()', () => {
     const h: Hunt = new Hunt(
       () => abc,
       () => Promise.resolve('x'),
-      { backoff, giveUp: false }
+      { backoff, failFast: false }
     )
     await h.clock.advance(199)
     expect(h.opened).to.deep.equal([])
@@ -271,14 +271,14 @@ describe('hunt()', () => {
     expect(await h.result).to.equal('x')
   })
 
-  describe('whose connections break', () => {
+  describe('when connections drop', () => {
     const times = ({ opened }: Hunt): number[] => opened.map(opened => Number(opened.split('@')[1]))
 
-    it('tries the only monitor again soon, and never waits long for it', async () => {
+    it('retries a single monitor that drops connections with delays of under a second', async () => {
       const h: Hunt = new Hunt(
         () => [target('a')],
         () => (h.clock.now() < 60_000 ? Promise.reject(broken()) : Promise.resolve('a')),
-        { giveUp: false }
+        { failFast: false }
       )
       await h.clock.advance(1000)
       expect(h.opened.length).to.be.within(3, 10)
@@ -288,7 +288,7 @@ describe('hunt()', () => {
       expect(await h.result).to.equal('a')
     })
 
-    it('tries it again while others are silent', async () => {
+    it('retries a monitor that dropped the connection while the other monitors are unresponsive', async () => {
       const h: Hunt = new Hunt(
         () => abc,
         (name, _signal, round) =>
@@ -300,7 +300,7 @@ describe('hunt()', () => {
       expect(h.clock.sleepers).to.equal(0)
     })
 
-    it('goes to monitors that were not tried yet first', async () => {
+    it('tries untried monitors before retrying a monitor that dropped the connection', async () => {
       const h: Hunt = new Hunt(
         () => abcde,
         name => (name === 'e' ? Promise.resolve('e') : Promise.reject(broken())),
@@ -311,11 +311,11 @@ describe('hunt()', () => {
       expect(new Set(h.opened).size).to.equal(h.opened.length)
     })
 
-    it('waits for the whole interval when it is told to', async () => {
+    it('waits for the full hunt interval after a dropped connection when wholeInterval is set', async () => {
       const h: Hunt = new Hunt(
         () => [target('a')],
         () => Promise.reject(broken()),
-        { options: options({ wholeInterval: true }), giveUp: false }
+        { options: options({ wholeInterval: true }), failFast: false }
       )
       await h.clock.advance(6000)
       expect(times(h)).to.deep.equal([0, 3000, 6000])
@@ -323,13 +323,13 @@ describe('hunt()', () => {
       await rejection(h.result)
     })
 
-    it('asks for monitors that are not there every four seconds or so, however long they have been away', async () => {
+    it('retries an unreachable monitor at least every 4.5 s, however long the outage lasts', async () => {
       const backoff = new Backoff(defaultMonClientOptions.hunting, createFakeClock(), 10_000)
       backoff.sessionOpened()
       const h: Hunt = new Hunt(
         () => [target('a')],
         () => Promise.reject(fault()),
-        { backoff, giveUp: false }
+        { backoff, failFast: false }
       )
       await h.clock.advance(600_000)
       const pauses = times(h).map((time, i, all) => time - (all[i - 1] ?? time - 4500))
@@ -341,8 +341,8 @@ describe('hunt()', () => {
     })
   })
 
-  describe('with giveUp', () => {
-    it('throws a refusal once the others have had a second to say better', async () => {
+  describe('with failFast', () => {
+    it('rejects with the auth error after a one-second grace period for the other monitors', async () => {
       const h: Hunt = new Hunt(
         () => abc,
         name => (name === 'b' ? Promise.reject(refused()) : silent())
@@ -354,7 +354,7 @@ describe('hunt()', () => {
       expect(h.clock.sleepers).to.equal(0)
     })
 
-    it('takes a session that comes within that second', async () => {
+    it('resolves with a session that opens within the grace period after an auth rejection', async () => {
       const c = deferred<string>()
       const h: Hunt = new Hunt(
         () => abc,
@@ -365,7 +365,7 @@ describe('hunt()', () => {
       expect(await h.result).to.equal('c')
     })
 
-    it('throws a refusal at once when all have answered', async () => {
+    it('rejects with the auth error immediately when all other attempts have failed too', async () => {
       const h: Hunt = new Hunt(
         () => abc,
         name => Promise.reject(name === 'a' ? refused() : fault())
@@ -375,7 +375,7 @@ describe('hunt()', () => {
     })
 
     for (const result of [-11, -16, -110]) {
-      it(`tries again when a monitor cannot say yet (${result})`, async () => {
+      it(`retries when a monitor returns the transient auth result ${result}`, async () => {
         const h: Hunt = new Hunt(
           () => [target('a')],
           (_name, _signal, round) => (round === 0 ? Promise.reject(refused(result)) : Promise.resolve('a'))
@@ -385,7 +385,7 @@ describe('hunt()', () => {
       })
     }
 
-    it('throws a mistake in the configuration at once', async () => {
+    it('rejects immediately when an attempt fails with ConfigError', async () => {
       const error = new ConfigError('Secure mode needs cephx')
       const h: Hunt = new Hunt(
         () => abc,
@@ -394,7 +394,7 @@ describe('hunt()', () => {
       expect(await rejection(h.result)).to.equal(error)
     })
 
-    it('throws what all monitors say alike as it is', async () => {
+    it('rejects with the original error when all monitors fail permanently in the same way', async () => {
       for (const make of [
         () => new FsidMismatchError('a', 'b'),
         () => new BannerError('The peer does not speak msgr2'),
@@ -408,7 +408,7 @@ describe('hunt()', () => {
       }
     })
 
-    it('throws all attempts when they differ and none can be better later', async () => {
+    it('rejects with MonHuntError listing all attempts when the monitors fail permanently in different ways', async () => {
       const h: Hunt = new Hunt(
         () => abc,
         name => Promise.reject(name === 'a' ? new FsidMismatchError('a', 'b') : new BannerError('Strange'))
@@ -417,7 +417,7 @@ describe('hunt()', () => {
       expect(error.attempts).to.have.lengthOf(3)
     })
 
-    it('does not hide a bug behind attempts', async () => {
+    it('does not retry after a TypeError, which indicates a bug', async () => {
       const h: Hunt = new Hunt(
         () => [target('a')],
         () => Promise.reject(new TypeError('undefined is not a function'))
@@ -425,42 +425,42 @@ describe('hunt()', () => {
       expect(await rejection(h.result)).to.be.instanceOf(TypeError)
     })
 
-    it('throws what keeps it from knowing the monitors', async () => {
+    it('rejects when the monitor list cannot be resolved or is empty', async () => {
       const h: Hunt = new Hunt(() => Promise.reject(new ConfigError('No monitors')), silent)
       expect(await rejection(h.result)).to.be.instanceOf(ConfigError)
       expect(await rejection(new Hunt(() => [], silent).result)).to.be.instanceOf(MonHuntError)
     })
   })
 
-  describe('without giveUp', () => {
-    it('goes on whatever the monitors say', async () => {
+  describe('without failFast', () => {
+    it('keeps hunting after auth, configuration and fsid errors when failFast is false', async () => {
       const errors = [refused(), new ConfigError('x'), new FsidMismatchError('a', 'b'), new TypeError('x')]
       const h: Hunt = new Hunt(
         () => [target('a')],
         (_name, _signal, round) => (round < 4 ? Promise.reject(errors[round]!) : Promise.resolve('at last')),
-        { giveUp: false }
+        { failFast: false }
       )
       await h.clock.advance(12_000)
       expect(await h.result).to.equal('at last')
     })
 
-    it('goes on when the monitors are not known for now', async () => {
+    it('keeps hunting while the monitor list is unresolvable or empty when failFast is false', async () => {
       let asked = 0
       const h: Hunt = new Hunt(
         () => (asked++ === 0 ? Promise.reject(new Error('ENOTFOUND')) : asked === 2 ? [] : [target('a')]),
         () => Promise.resolve('a'),
-        { giveUp: false }
+        { failFast: false }
       )
       await h.clock.advance(6000)
       expect(await h.result).to.equal('a')
       expect(h.failures).to.deep.equal([
         'mon_host: ENOTFOUND',
-        'mon_host: No monitor has an address that this mode may use'
+        'mon_host: No monitor has an address that the connection mode allows'
       ])
     })
   })
 
-  it('tries no monitor when it is ended while it learns which there are', async () => {
+  it('connects to no monitor when aborted while the monitor list is being resolved', async () => {
     const targets = deferred<readonly MonTarget[]>()
     const h = new Hunt(() => targets.promise, silent)
     await h.clock.advance(0)
@@ -470,12 +470,12 @@ describe('hunt()', () => {
     expect([h.outcome, h.opened, h.clock.sleepers]).to.deep.equal(['Error: enough', [], 0])
   })
 
-  it('ends with the reason of its signal at each point, and leaves neither timer nor listener', async () => {
+  it('rejects with the abort reason at any stage of the hunt and leaks no timer', async () => {
     const reason = new Error('enough')
     for (const when of [0, 1, 1500, 3000, 3001, 7000]) {
       const h: Hunt = new Hunt(
         () => abc,
-        (_name, signal) => (h.clock.now() < 3000 ? heeding(signal) : Promise.reject(fault()))
+        (_name, signal) => (h.clock.now() < 3000 ? abortable(signal) : Promise.reject(fault()))
       )
       await h.clock.advance(when)
       h.abort.abort(reason)
@@ -496,19 +496,19 @@ const connectionFault = (phase: string, code?: string): ConnectionFaultError =>
     { cause: Object.assign(new Error(code), { code }) }
   )
 
-describe('broke()', () => {
-  it('is what happens to a connection on its way to a session', () => {
+describe('isConnectionDrop()', () => {
+  it('classifies a fault after the TCP connect as a dropped connection', () => {
     for (const phase of ['BANNER_CONNECTING', 'AUTH_CONNECTING', 'READY'])
-      expect(broke(connectionFault(phase))).to.equal(true)
-    expect(broke(new MonSessionError('The connection was closed before the first monmap'))).to.equal(true)
+      expect(isConnectionDrop(connectionFault(phase))).to.equal(true)
+    expect(isConnectionDrop(new MonSessionError('The connection was closed before the first monmap'))).to.equal(true)
   })
 
-  it('is what this machine cannot even begin', () => {
+  it('classifies EMFILE, ENFILE and ENOBUFS on the local host as a dropped connection', () => {
     for (const code of ['EMFILE', 'ENFILE', 'ENOBUFS'])
-      expect(broke(connectionFault('CONNECTING', code))).to.equal(true)
+      expect(isConnectionDrop(connectionFault('CONNECTING', code))).to.equal(true)
   })
 
-  it('is neither absence, nor silence, nor a refusal', () => {
+  it('does not classify ECONNREFUSED, a timeout or a rejection as a dropped connection', () => {
     for (const error of [
       connectionFault('CONNECTING', 'ECONNREFUSED'),
       new MonSessionError('No session within 3000 ms', { phase: 'AUTH_CONNECTING' }),
@@ -518,7 +518,7 @@ describe('broke()', () => {
       new TypeError('a bug'),
       undefined
     ]) {
-      expect(broke(error), String(error)).to.equal(false)
+      expect(isConnectionDrop(error), String(error)).to.equal(false)
     }
   })
 })

@@ -29,8 +29,8 @@ describe('SessionKeeper', () => {
   let known: readonly MonTarget[]
   let open: (target: MonTarget, signal: AbortSignal) => Promise<void>
   let onMessage: (message: Message) => void
-  let suits: (name: string) => boolean
-  let onPhase: (tell: (phase: string) => void) => void
+  let isEligible: (name: string) => boolean
+  let onPhase: (report: (phase: string) => void) => void
   let waiting: number
   let keeper: SessionKeeper
   const tickets = new TicketStore()
@@ -44,7 +44,7 @@ describe('SessionKeeper', () => {
     known = []
     bootstrap = () => Promise.resolve([target('a')])
     open = () => Promise.resolve()
-    suits = () => true
+    isEligible = () => true
     onPhase = () => undefined
     onMessage = message => events.push(`message ${message.type}`)
     const owner: SessionOwner = {
@@ -65,14 +65,14 @@ describe('SessionKeeper', () => {
         return known
       },
       epoch: 0,
-      got: () => undefined,
-      suits: ({ name }) => suits(name),
+      sessionOpened: () => undefined,
+      isEligible: ({ name }) => isEligible(name),
       isDowngrade: () => false,
       follow: () => undefined,
       nameOf: ({ name }) => name
     }
-    const fake: OpenSession = async (target, { fsid, onPhase: tell }, tickets, signal) => {
-      onPhase(tell!)
+    const fake: OpenSession = async (target, { fsid, onPhase: report }, tickets, signal) => {
+      onPhase(report!)
       opened.push({ name: target.name, fsid, tickets })
       await open(target, signal)
       return sessionOf(target)
@@ -104,7 +104,7 @@ describe('SessionKeeper', () => {
     }
   }
 
-  it('opens a session, hands on its messages and sends', async () => {
+  it('opens a session, dispatches incoming messages and sends outgoing messages', async () => {
     expect(keeper.state).to.equal('hunting')
     expect(keeper.send({ type: 1, front: new Uint8Array(0) })).to.equal(false)
     await keeper.open(never)
@@ -116,7 +116,7 @@ describe('SessionKeeper', () => {
     expect(events).to.deep.equal(['opened a', 'message 2', 'message 2'])
   })
 
-  it('hunts at once when the session is lost, with the tickets and the fsid of the first', async () => {
+  it('hunts immediately after losing the session, reusing the tickets and the fsid', async () => {
     await keeper.open(never)
     connections[0]!.destroy(new Error('reset'))
     await settle()
@@ -126,7 +126,7 @@ describe('SessionKeeper', () => {
     expect(clock.now()).to.equal(0)
   })
 
-  it('takes the end of a session for a loss, and gives it up when it is told so', async () => {
+  it('reports a lost session both when the connection closes and when reopen() is called', async () => {
     await keeper.open(never)
     connections[0]!.destroy()
     await settle()
@@ -138,7 +138,7 @@ describe('SessionKeeper', () => {
     ])
   })
 
-  it('does not reconnect at full speed to a monitor that drops every session', async () => {
+  it('does not reconnect in a busy loop to a monitor that drops every session', async () => {
     open = () => {
       setImmediate(() => connections.at(-1)!.destroy(new Error('dropped')))
       return Promise.resolve()
@@ -148,7 +148,7 @@ describe('SessionKeeper', () => {
     expect(opened.length).to.be.within(5, 9)
   })
 
-  it('survives seven messages that make no sense, and gives the session up for the eighth', async () => {
+  it('tolerates seven undecodable messages and drops the session on the eighth', async () => {
     onMessage = () => {
       throw new Error('does not decode')
     }
@@ -161,7 +161,7 @@ describe('SessionKeeper', () => {
     expect(events).to.deep.equal(['opened a', 'lost: does not decode', 'opened a'])
   })
 
-  it('leaves a monitor that answers nothing but keepalives, also when nobody waits for an answer', async () => {
+  it('fails over from a hung monitor that acks only keepalives, even with no request pending', async () => {
     known = [target('a'), target('b')]
     await keeper.open(never)
     const [first, other] = keeper.session!.target.name === 'a' ? ['a', 'b'] : ['b', 'a']
@@ -169,12 +169,12 @@ describe('SessionKeeper', () => {
     expect(events).to.deep.equal([`opened ${first}`])
     await clock.advance(2000)
     expect(events.slice(1)).to.deep.equal([
-      `lost: mon.${first} is silent, and another monitor is not`,
+      `lost: mon.${first} is unresponsive: failing over to another monitor`,
       `opened ${other}`
     ])
   })
 
-  it('tries the monitors of the map and those of the configuration, the lost one last', async () => {
+  it('tries the monitors from the monmap and the configuration, with the lost monitor last', async () => {
     known = [target('a'), target('b')]
     bootstrap = () => Promise.resolve([{ ...target('a'), name: 'noname-a' }, target('z')])
     await keeper.open(never)
@@ -187,7 +187,7 @@ describe('SessionKeeper', () => {
     expect(opened.at(-1)!.name).to.equal(first)
   })
 
-  it('hunts on with the map when names do not resolve any more', async () => {
+  it('hunts using the monmap when mon_host no longer resolves', async () => {
     known = [target('a')]
     await keeper.open(never)
     bootstrap = () => Promise.reject(new Error('ENOTFOUND'))
@@ -196,7 +196,7 @@ describe('SessionKeeper', () => {
     expect(keeper.state).to.equal('have_session')
   })
 
-  it('hunts on when nothing is known for a while', async () => {
+  it('keeps hunting through a DNS outage when there is no monmap', async () => {
     await keeper.open(never)
     bootstrap = () => Promise.reject(new Error('ENOTFOUND'))
     connections[0]!.destroy(new Error('reset'))
@@ -208,7 +208,7 @@ describe('SessionKeeper', () => {
     expect(keeper.state).to.equal('have_session')
   })
 
-  it('remembers the last sixteen attempts of a hunt', async () => {
+  it('keeps only the last 16 failed attempts of a hunt', async () => {
     await keeper.open(never)
     open = () => Promise.reject(new Error('refused'))
     connections[0]!.destroy(new Error('reset'))
@@ -216,7 +216,7 @@ describe('SessionKeeper', () => {
     expect(keeper.attempts).to.have.lengthOf(16)
   })
 
-  it('closes during a hunt whose attempts do not heed their signal, and discards what comes of them', async () => {
+  it('close() resolves even if an attempt ignores its signal, and the late session is discarded', async () => {
     await keeper.open(never)
     let late: (() => void) | undefined
     open = () => new Promise(resolve => (late = resolve))
@@ -230,7 +230,7 @@ describe('SessionKeeper', () => {
     expect(connections[1]!.state).to.equal('closed')
   })
 
-  it('closes while names are being resolved', async () => {
+  it('close() resolves while mon_host is being resolved', async () => {
     await keeper.open(never)
     bootstrap = rejecting
     connections[0]!.destroy(new Error('reset'))
@@ -239,9 +239,9 @@ describe('SessionKeeper', () => {
     expect(keeper.state).to.equal('closed')
   })
 
-  it('looks for another at once when the first does not suit, and not in a loop when the others do not either', async () => {
+  it('retries at once after the first ineligible monitor and backs off after further ineligible monitors', async () => {
     bootstrap = () => Promise.resolve([target('a'), target('b'), target('c')])
-    suits = () => false
+    isEligible = () => false
     const opening = keeper.open(never)
     await settle()
     expect(opened.length).to.be.within(2, 6)
@@ -249,7 +249,7 @@ describe('SessionKeeper', () => {
     const before = opened.length
     await clock.advance(3000)
     expect(opened.length - before).to.be.within(1, 3)
-    suits = name => name === 'b'
+    isEligible = name => name === 'b'
     bootstrap = () => Promise.resolve([target('b')])
     await clock.advance(10_000)
     expect(keeper.session!.target.name).to.equal('b')
@@ -257,15 +257,15 @@ describe('SessionKeeper', () => {
     await opening
   })
 
-  it('ends a hunt whose sessions cannot be judged', async () => {
-    suits = () => {
+  it('open() rejects and closes the connection when the eligibility check throws', async () => {
+    isEligible = () => {
       throw new Error('a bug')
     }
     expect((await rejection(keeper.open(never))).message).to.equal('a bug')
     expect(connections.map(({ state }) => state)).to.deep.equal(['closed'])
   })
 
-  it('tries the lost one first where the map names no other', async () => {
+  it('retries the lost monitor first when it is the only monitor in the monmap', async () => {
     bootstrap = () => Promise.resolve([{ ...target('z'), priority: 7 }])
     known = [target('a')]
     await keeper.open(never)
@@ -275,41 +275,41 @@ describe('SessionKeeper', () => {
     expect(opened.map(({ name }) => name)).to.deep.equal(['a'])
   })
 
-  it('remembers in which phase an attempt went silent', async () => {
+  it('records the handshake phase in which an attempt timed out', async () => {
     await keeper.open(never)
     let attempt: ((phase: string) => void) | undefined
     open = (_target, signal) => rejecting(signal)
-    onPhase = told => (attempt = told)
+    onPhase = callback => (attempt = callback)
     connections[0]!.destroy(new Error('reset'))
     await settle()
     attempt!('AUTH_CONNECTING')
     await clock.advance(4500)
     const [{ error }] = keeper.attempts as unknown as [{ error: { message: string; phase: string } }]
     expect(error.phase).to.equal('AUTH_CONNECTING')
-    expect(error.message).to.equal('No session within 4500 ms, silent in AUTH_CONNECTING')
+    expect(error.message).to.equal('No session within 4500 ms, stalled in AUTH_CONNECTING')
   })
 
-  it('speaks of the MTU when an attempt went silent where the first large answer is due', async () => {
+  it('suggests checking the MTU when a handshake stalls before the first large reply', async () => {
     await keeper.open(never)
     let attempt: ((phase: string) => void) | undefined
     open = (_target, signal) => rejecting(signal)
-    onPhase = told => (attempt = told)
+    onPhase = callback => (attempt = callback)
     connections[0]!.destroy(new Error('reset'))
     await settle()
     attempt!('AUTH_CONNECTING_MORE')
     await clock.advance(4500)
     expect((keeper.attempts[0]!.error as Error).message).to.equal(
-      'No session within 4500 ms, silent in AUTH_CONNECTING_MORE: ' +
-        'perhaps large packets are lost on the way (check the MTU)'
+      'No session within 4500 ms, stalled in AUTH_CONNECTING_MORE: ' +
+        'perhaps large packets are being dropped (check the MTU)'
     )
   })
 
-  it('closes at every turn of a loss', async () => {
+  it('close() leaves no connection open, whichever microtask of a reconnect it interrupts', async () => {
     for (let turns = 0; turns < 30; turns++) {
       connections = []
       const session = { keepalive: defaultMonClientOptions.keepalive, clock } as unknown as MonSessionInit
       const { hunting } = defaultMonClientOptions
-      const other = new SessionKeeper(ownerOfNothing, oneMonitor, {
+      const other = new SessionKeeper(noopOwner, oneMonitor, {
         session,
         hunting,
         random: seeded(turns),
@@ -326,13 +326,13 @@ describe('SessionKeeper', () => {
     }
   })
 
-  it('ends, and says so, when its owner throws', async () => {
+  it("closes and calls failed() when the owner's opened() callback throws", async () => {
     const failures: unknown[] = []
     let sessions = 0
     const session = { keepalive: defaultMonClientOptions.keepalive, clock } as unknown as MonSessionInit
     const other = new SessionKeeper(
       {
-        ...ownerOfNothing,
+        ...noopOwner,
         opened: () => {
           if (++sessions === 2) throw new TypeError('a bug')
         },
@@ -356,7 +356,7 @@ describe('SessionKeeper', () => {
     connections.forEach(connection => connection.destroy())
   })
 
-  it('rejects the first session with the reason of the signal', async () => {
+  it('open() rejects with the abort reason when its signal is aborted', async () => {
     open = (_target, signal) => rejecting(signal)
     const controller = new AbortController()
     const opening = rejection(keeper.open(controller.signal))
@@ -365,7 +365,7 @@ describe('SessionKeeper', () => {
     expect(await opening).to.have.property('message', 'enough')
   })
 
-  it('gives a session up that is silent, when another monitor serves and answers are missing', async () => {
+  it('fails over to another monitor when the session is unresponsive and requests are pending', async () => {
     known = ['a', 'b', 'c'].map(name => target(name))
     bootstrap = () => Promise.resolve(known)
     await keeper.open(never)
@@ -378,13 +378,13 @@ describe('SessionKeeper', () => {
     const [before, after] = opened.map(({ name }) => name)
     expect(events).to.deep.equal([
       `opened ${before}`,
-      `lost: mon.${before} is silent, and another monitor is not`,
+      `lost: mon.${before} is unresponsive: failing over to another monitor`,
       `opened ${after}`
     ])
     expect(after).not.to.equal(before)
   })
 
-  it('keeps a silent session when there is no other monitor', async () => {
+  it('keeps an unresponsive session when there is no other monitor', async () => {
     known = [target('a')]
     await keeper.open(never)
     connections[0]!.alive = false
@@ -399,14 +399,14 @@ const oneMonitor: KnownMonitors = {
   configured: () => Promise.resolve([target('a')]),
   targets: [],
   epoch: 0,
-  got: () => undefined,
-  suits: () => true,
+  sessionOpened: () => undefined,
+  isEligible: () => true,
   isDowngrade: () => false,
   follow: () => undefined,
   nameOf: ({ name }) => name
 }
 
-const ownerOfNothing: SessionOwner = {
+const noopOwner: SessionOwner = {
   dispatch: () => undefined,
   requests: { answered: false, size: 0 },
   opened: () => undefined,

@@ -24,15 +24,15 @@ const reply = (init: Partial<MAuthReply> = {}): Message =>
   )
 const other = (type = 4): Message => received({ type, front: new Uint8Array(0) })
 
-/** A conversation of cephx without its cryptography. */
+/** Creates a stub cephx authenticator that records its calls and does no cryptography. */
 function scripted(calls: string[]): MonAuthenticator {
-  const said = (what: string, bytes: Uint8Array): string => `${what} ${[...bytes].join()}`
+  const describeCall = (what: string, bytes: Uint8Array): string => `${what} ${[...bytes].join()}`
   return {
     ...authNone({ entity }),
     method: AuthMethod.Cephx,
     hello: () => Uint8Array.of(1),
-    more: payload => (calls.push(said('more', payload)), Uint8Array.of(2)),
-    done: (payload, { globalId }) => (calls.push(`${said('done', payload)} as ${globalId}`), {})
+    more: payload => (calls.push(describeCall('more', payload)), Uint8Array.of(2)),
+    done: (payload, { globalId }) => (calls.push(`${describeCall('done', payload)} as ${globalId}`), {})
   }
 }
 
@@ -51,7 +51,7 @@ describe('authenticateLegacy()', () => {
   }
   const sent = (): MAuth[] => connection.sent.map(message => decodeFront(auth, received(message)))
 
-  it('greets, proves itself and takes the tickets', async () => {
+  it('completes the two MAuth round trips of cephx and returns the global_id', async () => {
     const script = [reply({ resultBl: Uint8Array.of(8) }), reply({ resultBl: Uint8Array.of(9), globalId: 42n })]
     expect(await run(scripted(calls), ...script)).to.deep.equal({ globalId: 42n, early: [] })
     expect(calls).to.deep.equal(['more 8', 'done 9 as 42'])
@@ -61,24 +61,24 @@ describe('authenticateLegacy()', () => {
     ])
   })
 
-  it('needs one answer with the method none', async () => {
+  it('completes after a single MAuthReply with auth method none', async () => {
     const { globalId } = await run(authNone({ entity }), reply({ protocol: AuthMethod.None, globalId: 5n }))
     expect(globalId).to.equal(5n)
     expect(connection.sent).to.have.lengthOf(1)
   })
 
-  it('keeps what comes in between, in order', async () => {
+  it('returns other messages received during authentication, in order', async () => {
     const between = [other(4), other(62)]
     const { early } = await run(scripted(calls), between[0]!, reply(), between[1]!, reply())
     expect(early).to.deep.equal(between)
   })
 
-  it('does not keep more than a little', async () => {
+  it('rejects with AuthError when more than maxEarly other messages arrive', async () => {
     const error = await rejection(run(scripted(calls), ...Array.from({ length: 6 }, () => other())))
     expect(error).to.be.instanceOf(AuthError)
   })
 
-  it('fails when the monitor sends more than 256 KiB before authentication', async () => {
+  it('rejects when the monitor sends more than 256 KiB before authentication', async () => {
     const large = received({ type: 4, front: new Uint8Array(200 * 1024) })
     const error = await rejection(run(scripted(calls), large, reply(), large, reply()))
     expect(error).to.be.instanceOf(AuthError)
@@ -86,7 +86,7 @@ describe('authenticateLegacy()', () => {
   })
 
   for (const result of [-1, -13, -95, -110]) {
-    it(`takes result ${result} for a refusal, first or second`, async () => {
+    it(`rejects with AuthMethodRejectedError when either MAuthReply has result ${result}`, async () => {
       for (const script of [[reply({ result })], [reply(), reply({ result })]]) {
         connection = new FakeConnection()
         const error = await rejection(run(scripted(calls), ...script))
@@ -96,7 +96,7 @@ describe('authenticateLegacy()', () => {
     })
   }
 
-  it('knows that the key is right when tickets come with the refusal', async () => {
+  it('sets keyProven when the rejecting MAuthReply carries a payload', async () => {
     for (const [resultBl, keyProven] of [[new Uint8Array(0), false] as const, [Uint8Array.of(1), true] as const]) {
       connection = new FakeConnection()
       const error = await rejection(run(scripted(calls), reply(), reply({ result: -13, resultBl })))
@@ -105,13 +105,13 @@ describe('authenticateLegacy()', () => {
   })
 
   for (const result of [1, 0x7fffffff]) {
-    it(`does not take result ${result} for success`, async () => {
+    it(`rejects an MAuthReply with the positive result ${result}`, async () => {
       expect(await rejection(run(scripted(calls), reply({ result })))).to.be.instanceOf(AuthError)
     })
   }
 
   for (const protocol of [0, 1, 4, 0xffffffff]) {
-    it(`refuses the method ${protocol} that was not asked for`, async () => {
+    it(`rejects an MAuthReply for the unrequested auth method ${protocol}`, async () => {
       const error = await rejection(run(scripted(calls), reply({ protocol })))
       expect(error).to.be.instanceOf(AuthError)
       expect(error.message).to.include(String(protocol))
@@ -119,7 +119,7 @@ describe('authenticateLegacy()', () => {
     })
   }
 
-  it('refuses an answer that is cut short, at each byte', async () => {
+  it('rejects an MAuthReply truncated at any byte', async () => {
     const { front, ...rest } = encodeMessage(authReply, {
       protocol: 2,
       result: 0,
@@ -134,7 +134,7 @@ describe('authenticateLegacy()', () => {
     }
   })
 
-  it('ends with the connection', async () => {
+  it('rejects when the connection closes during authentication', async () => {
     const closed = rejection(run(scripted(calls)))
     connection.destroy()
     expect(await closed).to.be.instanceOf(AuthError)

@@ -2,15 +2,15 @@ import { AuthMethod, AuthMethodRejectedError, authNone } from '@cephwire/auth'
 import { auth, authReply, encodeMessage } from '@cephwire/messages'
 import { systemClock } from '@cephwire/messenger'
 import { expect } from 'chai'
-import { destroyedBy } from '../../src/abort.js'
-import { openOwnConnection } from '../../src/session/mon-connection.js'
+import { destroyOnAbort } from '../../src/abort.js'
+import { openDedicatedConnection } from '../../src/session/mon-connection.js'
 import { rejection } from '../support/canary.js'
 import { FakeConnection } from '../support/fake-connection.js'
 import { received } from '../support/monmaps.js'
 import { target } from '../support/targets.js'
 import type { Message } from '@cephwire/messenger'
 import type { MonSessionInit } from '../../src/session/mon-connection.js'
-import type { ConnectToMonitor, OwnConnection } from '../../src/session/mon-connection.js'
+import type { ConnectToMonitor, DedicatedConnection } from '../../src/session/mon-connection.js'
 
 const entity = { type: 8, id: 'admin' } as const
 
@@ -36,7 +36,7 @@ const refusal = (result: number): AuthMethodRejectedError =>
     reclaim: false
   })
 
-/** A monitor behind whose connections no network is. */
+/** Creates a stub monitor that hands out the given fake connection. */
 function monitor(connection: FakeConnection, refuse: (method: string) => Error | undefined = () => undefined) {
   const methods: string[] = []
   const connect: ConnectToMonitor = method => {
@@ -45,8 +45,8 @@ function monitor(connection: FakeConnection, refuse: (method: string) => Error |
     if (error !== undefined) return Promise.reject(error)
     return Promise.resolve({ connection: connection.asConnection, authenticator: authNone({ entity }) })
   }
-  const open = (signal = new AbortController().signal): Promise<OwnConnection> =>
-    openOwnConnection(target('a'), init, signal, connect)
+  const open = (signal = new AbortController().signal): Promise<DedicatedConnection> =>
+    openDedicatedConnection(target('a'), init, signal, connect)
   return { methods, open }
 }
 
@@ -61,15 +61,15 @@ const accepted = (result = 0): Message =>
     })
   )
 
-describe('openOwnConnection()', () => {
-  it('says nothing by itself', async () => {
+describe('openDedicatedConnection()', () => {
+  it('sends no message after the msgr2 handshake', async () => {
     const connection = new FakeConnection()
     const { methods, open } = monitor(connection)
     expect((await open()).connection).to.equal(connection)
     expect({ methods, sent: connection.sent }).to.deep.equal({ methods: ['cephx'], sent: [] })
   })
 
-  it('authenticates with MAuth on msgr1, and drops the monmap that comes with it', async () => {
+  it('authenticates with MAuth on msgr1 and discards the unsolicited monmap', async () => {
     const connection = new LegacyConnection()
     const wanted = received({ type: 98, front: new Uint8Array(0) })
     connection.receive(received({ type: 4, front: new Uint8Array(0) }), accepted(), wanted)
@@ -78,20 +78,20 @@ describe('openOwnConnection()', () => {
     expect(await messages.next()).to.deep.equal({ value: wanted, done: false })
   })
 
-  it('closes a connection that does not authenticate', async () => {
+  it('closes the msgr1 connection when authentication is rejected', async () => {
     const connection = new LegacyConnection()
     connection.receive(accepted(-13))
     expect(await rejection(monitor(connection).open())).to.be.instanceOf(AuthMethodRejectedError)
     expect(connection.state).to.equal('closed')
   })
 
-  it('tries the next method where the monitor does not support the first', async () => {
+  it('falls back to the next auth method when the monitor does not support the first', async () => {
     const { methods, open } = monitor(new FakeConnection(), method => (method === 'cephx' ? refusal(-95) : undefined))
     await open()
     expect(methods).to.deep.equal(['cephx', 'none'])
   })
 
-  it('does not try another method when the key is refused, nor when there is none left', async () => {
+  it('does not fall back to another auth method after EACCES, and rejects when no method is left', async () => {
     for (const [result, tried] of [
       [-13, ['cephx']],
       [-95, ['cephx', 'none']]
@@ -104,30 +104,30 @@ describe('openOwnConnection()', () => {
 })
 
 describe('destroyedBy()', () => {
-  it('leaves the connection of what succeeds open, whatever becomes of the signal', async () => {
+  it('leaves the connection open after the callback succeeds, even if the signal is aborted later', async () => {
     const connection = new FakeConnection()
-    const giveUp = new AbortController()
-    expect(await destroyedBy(giveUp.signal, connection.asConnection, () => Promise.resolve(5))).to.equal(5)
-    giveUp.abort()
+    const controller = new AbortController()
+    expect(await destroyOnAbort(controller.signal, connection.asConnection, () => Promise.resolve(5))).to.equal(5)
+    controller.abort()
     expect(connection.state).to.equal('ready')
   })
 
-  it('ends the connection of what fails', async () => {
+  it('destroys the connection when the callback rejects', async () => {
     const connection = new FakeConnection()
     const error = new Error('no')
-    const run = destroyedBy(new AbortController().signal, connection.asConnection, () => Promise.reject(error))
+    const run = destroyOnAbort(new AbortController().signal, connection.asConnection, () => Promise.reject(error))
     expect(await rejection(run)).to.equal(error)
     expect(connection.state).to.equal('closed')
   })
 
-  it('ends with the signal, before and during', async () => {
+  it('destroys the connection when the signal is aborted before or during the callback', async () => {
     const reason = new Error('enough')
     for (const early of [true, false]) {
       const connection = new FakeConnection()
-      const giveUp = new AbortController()
-      if (early) giveUp.abort(reason)
-      const run = destroyedBy(giveUp.signal, connection.asConnection, () => connection.next())
-      if (!early) giveUp.abort(reason)
+      const controller = new AbortController()
+      if (early) controller.abort(reason)
+      const run = destroyOnAbort(controller.signal, connection.asConnection, () => connection.next())
+      if (!early) controller.abort(reason)
       expect(await rejection(run)).to.equal(reason)
       expect(connection.state).to.equal('closed')
     }

@@ -15,24 +15,24 @@ import type { MonSessionInit } from '../../src/session/mon-connection.js'
 import type { MonSession } from '../../src/session/mon-session.js'
 
 describe('decodeMonMap()', () => {
-  it('reads the monmap of a message', () => {
+  it('decodes the monmap in an MMonMap message', () => {
     const { fsid, epoch, ranks } = decodeMonMap(monMapMessage(monmapOf({ a: 1, b: 2 }, 9)))
     expect({ fsid, epoch, ranks }).to.deep.equal({ fsid: FSID, epoch: 9, ranks: ['a', 'b'] })
   })
 
-  it('throws MonSessionError for one without monitors', () => {
+  it('throws MonSessionError for a monmap without monitors', () => {
     expect(() => decodeMonMap(monMapMessage(monmapOf({}, 9)))).to.throw(MonSessionError, 'no monitors')
   })
 
-  it('throws MonSessionError with the reason for one that is cut short, at each byte', () => {
+  it('throws MonSessionError for a monmap truncated at any byte', () => {
     const bytes = encode(monMapCodec, monmapOf({ a: 1 }))
     for (let length = 0; length < bytes.length; length++) {
       const message = received(encodeMessage(monMap, { monmapBl: bytes.subarray(0, length) }))
-      expect(() => decodeMonMap(message), `${length} bytes`).to.throw(MonSessionError, 'The monmap does not decode')
+      expect(() => decodeMonMap(message), `${length} bytes`).to.throw(MonSessionError, 'Cannot decode the monmap')
     }
   })
 
-  it('throws MonSessionError for a message that is no monmap', () => {
+  it('throws MonSessionError for a malformed MMonMap message', () => {
     expect(() => decodeMonMap(received({ type: monMap.type, front: Uint8Array.of(255, 255, 255, 255) }))).to.throw(
       MonSessionError
     )
@@ -82,7 +82,7 @@ describe('openMonSession()', () => {
   }
 
   for (const msMode of ['prefer-secure', 'crc', 'legacy'] as const satisfies readonly MsMode[]) {
-    it(`gives an authenticated session with its monmap, and says how far it has come (${msMode})`, async () => {
+    it(`opens an authenticated session with a monmap and reports each handshake phase (${msMode})`, async () => {
       const tickets = new TicketStore()
       const session = await open({ msMode, fsid: cluster.fsid }, { tickets })
       expect(session.monmap).to.include({ fsid: cluster.fsid, epoch: cluster.state.monmap.epoch })
@@ -95,14 +95,14 @@ describe('openMonSession()', () => {
     })
   }
 
-  it('keeps its global_id with the tickets of a session before', async () => {
+  it('reclaims the global_id with the tickets of an earlier session', async () => {
     const tickets = new TicketStore()
     const { globalId } = await open({}, { tickets })
     expect((await open({}, { tickets })).globalId).to.equal(globalId)
     expect((await open()).globalId).not.to.equal(globalId)
   })
 
-  it('asks as a new client when its tickets are not taken any more', async () => {
+  it('authenticates as a new client when the monitor refuses to reclaim the global_id', async () => {
     const tickets = new TicketStore()
     const { globalId } = await open({}, { tickets })
     cluster.monitor('a').faults.set({ refuseReclaim: true })
@@ -111,17 +111,17 @@ describe('openMonSession()', () => {
     expect(tickets.globalId).to.equal(again.globalId)
   })
 
-  it('refuses monitors of another cluster', async () => {
+  it('rejects with FsidMismatchError when the monitor belongs to another cluster', async () => {
     const error = await rejection(open({ fsid: FSID }), FsidMismatchError)
     expect(error).to.include({ expected: FSID, actual: cluster.fsid })
   })
 
-  it('takes a monitor of any cluster where none is expected', async () => {
+  it('accepts any fsid when no fsid is configured', async () => {
     cluster.monitor('a').faults.set({ wrongFsid: FSID })
     expect((await open()).monmap.fsid).to.equal(FSID)
   })
 
-  it('waits in MONMAP for a monitor that does not hand its monmap out, until its signal', async () => {
+  it('waits in phase MONMAP until aborted when the monitor sends no monmap', async () => {
     cluster.monitor('a').faults.set({ silentTypes: [monSubscribe.type] })
     const controller = new AbortController()
     const reason = new Error('enough')
@@ -131,32 +131,32 @@ describe('openMonSession()', () => {
     expect(await opening).to.equal(reason)
   })
 
-  it('throws the reason of a signal that was aborted before', async () => {
+  it('rejects with the abort reason when the signal is already aborted', async () => {
     const reason = new Error('enough')
     expect(await rejection(open({}, { signal: AbortSignal.abort(reason) }))).to.equal(reason)
   })
 
-  it('keeps a few messages that come before the monmap, and gives up on many', async () => {
+  it('buffers messages that precede the first monmap and rejects after more than 64', async () => {
     cluster.monitor('a').faults.set({ unknownMessages: [998, 999] })
     expect((await open()).early.map(({ type }) => type)).to.include.members([998, 999])
     cluster.monitor('a').faults.set({ unknownMessages: Array.from({ length: 65 }, () => 999) })
     const error = await rejection(open(), MonSessionError)
-    expect(error.message).to.equal('The monitor sends everything but its monmap')
+    expect(error.message).to.equal('The monitor sent too many messages before its monmap')
   })
 
-  it('refuses to go without a key where only secure mode is allowed', async () => {
+  it('rejects with ConfigError when secure mode is required but the auth method is none', async () => {
     const credentials = { entity: { type: 8, id: 'admin' }, key: undefined, methods: ['none'] } as const
     const error = await rejection(open({ msMode: 'secure', credentials }), ConfigError)
     expect(error.option).to.equal('msMode')
   })
 })
 
-describe('openMonSession() where the monitors want no proof', () => {
+describe('openMonSession() with authentication disabled on the monitors', () => {
   let cluster: TestCluster
   before(async () => void (cluster = await createTestMonitor({ auth: 'none' })))
   after(() => cluster.destroy())
 
-  it('takes the next method that is allowed when the first is not supported', async () => {
+  it('falls back from cephx to auth method none when the monitor does not support cephx', async () => {
     const addr = cluster.monitor('a').v2Addr
     const key = parseKey('AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ==')
     const init: MonSessionInit = {

@@ -21,20 +21,20 @@ describe('A client whose mon_host has only msgr1 addresses', () => {
   })
   afterEach(() => world.end())
 
-  it('is on msgr2 when connect() resolves, and has closed its msgr1 connection', async () => {
+  it('connect() upgrades from a msgr1 address to msgr2 and closes the msgr1 connection', async () => {
     const client = await world.clock.run(world.connect({ monHost }))
     expect(client.session).to.include({ protocol: 'msgr2.1' })
     expect((await world.left()).connections).to.equal(1)
     await world.clock.run(client.close())
   })
 
-  it('does not connect if the msgr2 port is blocked, and says how to choose msgr1', async () => {
+  it('connect() rejects and suggests legacy mode when only the msgr2 port is blocked', async () => {
     msgr2IsBlocked = true
     const { message } = await world.clock.run(rejection(world.connect({ monHost, dial }), MonHuntError))
-    expect(message).to.include('answer on msgr1 but not on msgr2').and.include('legacy')
+    expect(message).to.include('are reachable on msgr1 but not on msgr2').and.include('legacy')
   })
 
-  it('does not fall back to msgr1 if the msgr2 port is blocked later', async () => {
+  it('does not fall back to msgr1 when the msgr2 port is blocked after connecting', async () => {
     const client = await world.clock.run(world.connect({ monHost, dial }))
     msgr2IsBlocked = true
     world.network.reset()
@@ -47,7 +47,7 @@ describe('A client whose mon_host has only msgr1 addresses', () => {
 describe('A client without cephx', () => {
   const config = { no_config_file: 'true', auth_client_required: 'none' }
 
-  it('takes a new global_id if the monitor refuses the old one', async () => {
+  it('obtains a new global_id when the monitor refuses to reclaim the old global_id', async () => {
     const world = await SmallWorld.start(1, { auth: 'none' })
     const client = await world.clock.run(world.connect({ config }))
     const { globalId } = client
@@ -60,7 +60,7 @@ describe('A client without cephx', () => {
   })
 
   for (const msMode of ['crc', 'legacy'] as const) {
-    it(`keeps its global_id and address from session to session in mode ${msMode}`, async () => {
+    it(`keeps its global_id and address across reconnects without cephx in mode ${msMode}`, async () => {
       const world = await SmallWorld.start(3, { auth: 'none' })
       const client = await world.clock.run(world.connect({ msMode, config }))
       const { globalId, addr } = client

@@ -12,8 +12,8 @@ import type { CephxAuthenticator, Ticket } from '@cephwire/auth'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
 import type { FakeClock } from '@cephwire/messenger/testing'
 
-const QUESTION = Uint8Array.of(1, 2, 3)
-const ANSWER = Uint8Array.of(4, 5)
+const REQUEST = Uint8Array.of(1, 2, 3)
+const REPLY = Uint8Array.of(4, 5)
 
 describe('TicketRenewal', () => {
   let clock: FakeClock
@@ -59,7 +59,7 @@ describe('TicketRenewal', () => {
 
   const ticket = (service: ServiceId, renewAfter: number, expires: number): Ticket =>
     ({ service, renewAfter, expires }) as unknown as Ticket
-  /** As a monitor hands them out: renewed after 3/4 of their lives. */
+  /** Stores an AUTH ticket as a monitor would issue it, due for renewal after 3/4 of its lifetime. */
   const grant = (life: number): void => {
     const now = clock.now()
     tickets.authenticated(42n, [ticket(ServiceId.Auth, now + (3 * life) / 4, now + life)])
@@ -68,7 +68,7 @@ describe('TicketRenewal', () => {
     const authenticator = {
       renewal: (services: readonly ServiceId[] = []) => {
         demanded.push(...services)
-        return due ? QUESTION : undefined
+        return due ? REQUEST : undefined
       },
       renewed: (payload: Uint8Array) => {
         renewed.push(payload)
@@ -77,35 +77,35 @@ describe('TicketRenewal', () => {
     } as CephxAuthenticator
     renewal.sessionOpened({ authenticator, tickets })
   }
-  const answer = (init: { readonly result?: number; readonly payload?: Uint8Array } = {}): Message =>
+  const reply = (init: { readonly result?: number; readonly payload?: Uint8Array } = {}): Message =>
     received(
       encodeMessage(authReply, {
         protocol: 2,
         result: init.result ?? 0,
         globalId: 42n,
-        resultBl: init.payload ?? ANSWER,
+        resultBl: init.payload ?? REPLY,
         resultMsg: ''
       })
     )
 
-  it('asks for new tickets after three quarters of their lives, again and again', async () => {
+  it('renews the tickets each time 3/4 of their lifetime has passed', async () => {
     grant(40_000)
     opened()
     await clock.advance(29_999)
     expect(sent).to.deep.equal([])
     await clock.advance(1)
     const { protocol, authPayload, monmapEpoch } = decodeFront(auth, received(sent[0]!))
-    expect({ protocol, authPayload, monmapEpoch }).to.deep.equal({ protocol: 2, authPayload: QUESTION, monmapEpoch: 7 })
-    expect(renewal.handle(answer())).to.equal(true)
-    expect(renewed).to.deep.equal([ANSWER])
+    expect({ protocol, authPayload, monmapEpoch }).to.deep.equal({ protocol: 2, authPayload: REQUEST, monmapEpoch: 7 })
+    expect(renewal.handle(reply())).to.equal(true)
+    expect(renewed).to.deep.equal([REPLY])
     await clock.advance(31_000)
     expect(sent).to.have.lengthOf(2)
-    renewal.handle(answer())
+    renewal.handle(reply())
     expect(expired).to.deep.equal([])
     expect(published).to.deep.equal([{ error: undefined }, { error: undefined }])
   })
 
-  it('asks when new tickets are due, not at the next second after the question', async () => {
+  it("schedules each renewal at the ticket's exact due time, not on a one-second tick", async () => {
     const renewed = (): void => tickets.add([ticket(ServiceId.Auth, clock.now() + 1050, clock.now() + 1400)])
     renewed()
     opened(renewed)
@@ -114,12 +114,12 @@ describe('TicketRenewal', () => {
       expect(sent).to.have.lengthOf(asked)
       await clock.advance(1)
       expect(sent).to.have.lengthOf(asked + 1)
-      renewal.handle(answer())
+      renewal.handle(reply())
     }
     expect(expired).to.deep.equal([])
   })
 
-  it('opens another session when the key is refused and the keyring has another one, and only then', async () => {
+  it('reopens the session after a rejected renewal only if the keyring has a new key', async () => {
     for (const hasOther of [false, true]) {
       const refused: unknown[] = []
       const key = CryptoKey.generate(CryptoKeyType.Aes)
@@ -127,10 +127,10 @@ describe('TicketRenewal', () => {
       const keeper = { send: () => true, reopen: (cause: Error) => expired.push(cause.message) }
       const own = new TicketRenewal(keeper, { epoch: 7 }, clock, { key, renew })
       grant(40_000)
-      const authenticator = { renewal: () => QUESTION, renewed: () => undefined } as unknown as CephxAuthenticator
+      const authenticator = { renewal: () => REQUEST, renewed: () => undefined } as unknown as CephxAuthenticator
       own.sessionOpened({ authenticator, tickets })
       await clock.advance(30_000)
-      own.handle(answer({ result: -13 }))
+      own.handle(reply({ result: -13 }))
       await clock.advance(0)
       expect(refused).to.deep.equal([key])
       expect(expired).to.deep.equal(hasOther ? ['The key has been changed'] : [])
@@ -138,7 +138,7 @@ describe('TicketRenewal', () => {
     }
   })
 
-  it('asks no second time while an answer is to come', async () => {
+  it('sends no second MAuth while a renewal is in flight', async () => {
     grant(40_000)
     opened()
     await clock.advance(35_000)
@@ -146,7 +146,7 @@ describe('TicketRenewal', () => {
     expect(renewal.validate()).to.equal(false)
   })
 
-  it('asks again when an answer has not come for ten seconds, also for those who wait for a ticket', async () => {
+  it('resends an on-demand ticket request that gets no reply within 10 s', async () => {
     grant(40_000)
     opened()
     const outcome = renewal.demand(ServiceId.Osd, never)
@@ -154,28 +154,28 @@ describe('TicketRenewal', () => {
     expect(sent).to.have.lengthOf(1)
     await clock.advance(2000)
     expect(sent.length).to.be.greaterThan(1)
-    renewal.handle(answer())
+    renewal.handle(reply())
     await clock.advance(1000)
-    renewal.handle(answer())
+    renewal.handle(reply())
     expect(await outcome).to.equal(true)
   })
 
-  it('asks at most once in a second, whatever a ticket says', async () => {
+  it('renews at most once per second even if new tickets are already due', async () => {
     grant(40_000)
     opened(() => tickets.add([ticket(ServiceId.Auth, 0, clock.now() + 40_000)]))
     await clock.advance(30_000)
     for (let i = 0; i < 10; i++) {
-      renewal.handle(answer())
+      renewal.handle(reply())
       await clock.advance(1000)
     }
     expect(sent).to.have.lengthOf(11)
   })
 
-  it('goes on with a session whose tickets are refused, and asks again', async () => {
+  it('keeps the session and retries when a ticket renewal is rejected', async () => {
     grant(40_000)
     opened()
     await clock.advance(30_000)
-    expect(renewal.handle(answer({ result: -13 }))).to.equal(true)
+    expect(renewal.handle(reply({ result: -13 }))).to.equal(true)
     expect(renewed).to.deep.equal([])
     await clock.advance(1000)
     expect(sent).to.have.lengthOf(2)
@@ -185,14 +185,14 @@ describe('TicketRenewal', () => {
     expect(error.message).to.include('-13')
   })
 
-  it('goes on with a session whose new tickets make no sense, and says what is wrong', async () => {
+  it('keeps the session and publishes the error when a renewal reply is invalid', async () => {
     grant(40_000)
     const wrong = new AuthError('does not open')
     opened(() => {
       throw wrong
     })
     await clock.advance(30_000)
-    expect(renewal.handle(answer())).to.equal(true)
+    expect(renewal.handle(reply())).to.equal(true)
     renewal.handle(received({ type: authReply.type, front: new Uint8Array(2) }))
     await clock.advance(1000)
     expect(renewal.handle(received({ type: authReply.type, front: new Uint8Array(2) }))).to.equal(true)
@@ -202,7 +202,7 @@ describe('TicketRenewal', () => {
     ])
   })
 
-  it('gives the session up when its ticket has expired', async () => {
+  it('reopens the session when the AUTH ticket expires', async () => {
     grant(40_000)
     opened()
     await clock.advance(39_999)
@@ -212,7 +212,7 @@ describe('TicketRenewal', () => {
     expect(sent).to.have.lengthOf(1)
   })
 
-  it('gives the session up also after it has slept through the life of its ticket', () => {
+  it('reopens the session when the AUTH ticket expired while the process was suspended', () => {
     grant(40_000)
     opened()
     tickets.add([ticket(ServiceId.Auth, 0, 0)])
@@ -221,7 +221,7 @@ describe('TicketRenewal', () => {
     expect(sent).to.deep.equal([])
   })
 
-  it('asks again in time when there was no session to ask on, or nothing to ask for', async () => {
+  it('retries a renewal every second while there is no session or nothing to renew', async () => {
     grant(40_000)
     opened()
     session = false
@@ -236,32 +236,32 @@ describe('TicketRenewal', () => {
     expect(sent).to.have.lengthOf(1)
   })
 
-  it('leaves messages alone that it has not asked for', async () => {
-    expect(renewal.handle(answer())).to.equal(false)
+  it('ignores an unsolicited MAuthReply and other message types', async () => {
+    expect(renewal.handle(reply())).to.equal(false)
     grant(40_000)
     opened()
-    expect(renewal.handle(answer())).to.equal(false)
+    expect(renewal.handle(reply())).to.equal(false)
     await clock.advance(30_000)
     expect(renewal.handle(received({ type: 1, front: new Uint8Array(0) }))).to.equal(false)
-    expect(renewal.handle(answer())).to.equal(true)
-    expect(renewal.handle(answer())).to.equal(false)
+    expect(renewal.handle(reply())).to.equal(true)
+    expect(renewal.handle(reply())).to.equal(false)
     expect(renewed).to.have.lengthOf(1)
   })
 
-  it('forgets its question with the session', async () => {
+  it('forgets the MAuth in flight when the session ends', async () => {
     grant(40_000)
     opened()
     await clock.advance(30_000)
     renewal.sessionEnded()
-    expect(renewal.handle(answer())).to.equal(false)
+    expect(renewal.handle(reply())).to.equal(false)
     expect(clock.sleepers).to.equal(0)
     opened()
-    expect(renewal.handle(answer())).to.equal(false)
+    expect(renewal.handle(reply())).to.equal(false)
     await clock.advance(1000)
     expect(sent).to.have.lengthOf(2)
   })
 
-  it('has nothing to do without cephx, or without tickets', () => {
+  it('schedules no renewal without cephx or without tickets', () => {
     renewal.sessionOpened({ authenticator: { method: 1 } as never, tickets: undefined })
     expect([clock.sleepers, renewal.validate()]).to.deep.equal([0, false])
     opened()
@@ -270,48 +270,48 @@ describe('TicketRenewal', () => {
 
   const never = new AbortController().signal
 
-  it('asks for a ticket that is demanded, at once, and tells when the answer has come', async () => {
+  it('demand() requests a service ticket immediately and resolves to true on any reply', async () => {
     grant(40_000)
     opened()
     const outcome = renewal.demand(ServiceId.Osd, never)
     expect({ sent: sent.length, demanded }).to.deep.equal({ sent: 1, demanded: [ServiceId.Osd] })
-    renewal.handle(answer())
+    renewal.handle(reply())
     expect(await outcome).to.equal(true)
     const refused = renewal.demand(ServiceId.Osd, never)
     await clock.advance(1000)
-    renewal.handle(answer({ result: -13 }))
+    renewal.handle(reply({ result: -13 }))
     expect(await refused).to.equal(true)
   })
 
-  it('asks one thing after the other, a second later and then all together', async () => {
+  it('batches ticket demands made during an MAuth into one request a second later', async () => {
     grant(40_000)
     opened()
     const services = [ServiceId.Osd, ServiceId.Mgr, ServiceId.Mds]
     const outcomes = services.map(service => renewal.demand(service, never))
     expect(sent).to.have.lengthOf(1)
-    renewal.handle(answer())
+    renewal.handle(reply())
     expect(await outcomes[0]).to.equal(true)
     await clock.advance(999)
     expect(sent).to.have.lengthOf(1)
     await clock.advance(1)
     expect(sent).to.have.lengthOf(2)
-    renewal.handle(answer())
+    renewal.handle(reply())
     expect(await Promise.all(outcomes)).to.deep.equal([true, true, true])
     expect(demanded).to.deep.equal(services)
   })
 
-  it('asks once for all who demand the same', async () => {
+  it('sends one MAuth for concurrent demands for the same service ticket', async () => {
     grant(40_000)
     opened()
     const outcomes = Array.from({ length: 20 }, () => renewal.demand(ServiceId.Osd, never))
     expect(sent).to.have.lengthOf(1)
-    renewal.handle(answer())
+    renewal.handle(reply())
     expect(new Set(await Promise.all(outcomes))).to.deep.equal(new Set([true]))
     await clock.advance(5000)
     expect({ sent: sent.length, demanded }).to.deep.equal({ sent: 1, demanded: [ServiceId.Osd] })
   })
 
-  it('demands nothing that has come with what was due', async () => {
+  it('sends no extra MAuth when a scheduled renewal delivers the demanded ticket', async () => {
     grant(40_000)
     opened(() => {
       grant(40_000)
@@ -319,12 +319,12 @@ describe('TicketRenewal', () => {
     })
     await clock.advance(30_000)
     const outcome = renewal.demand(ServiceId.Osd, never)
-    renewal.handle(answer())
+    renewal.handle(reply())
     expect(await outcome).to.equal(true)
     expect({ sent: sent.length, demanded }).to.deep.equal({ sent: 1, demanded: [] })
   })
 
-  it('tells that there is no session to demand a ticket on, or none any more', async () => {
+  it('demand() resolves to false when there is no session or the session ends', async () => {
     expect(await renewal.demand(ServiceId.Osd, never)).to.equal(false)
     grant(40_000)
     opened()
@@ -336,41 +336,41 @@ describe('TicketRenewal', () => {
     expect(await renewal.demand(ServiceId.Osd, never)).to.equal(false)
   })
 
-  it('asks at once for new tickets when services have new keys, and again if the answer is older', async () => {
+  it('refetches service tickets after a key rotation, discarding a reply that was already in flight', async () => {
     const osd = (): Ticket => ticket(ServiceId.Osd, clock.now() + 30_000, clock.now() + 40_000)
     grant(40_000)
     const old = osd()
     tickets.add([old])
-    const answers = [old, osd(), osd()]
-    opened(() => tickets.add([answers.shift()!]))
+    const replies = [old, osd(), osd()]
+    opened(() => tickets.add([replies.shift()!]))
     const outcome = renewal.demand(ServiceId.Osd, never)
-    renewal.servicesHaveNewKeys()
+    renewal.serviceKeysRotated()
     expect({ services: tickets.services(), sent: sent.length }).to.deep.equal({ services: [ServiceId.Auth], sent: 1 })
-    renewal.handle(answer())
+    renewal.handle(reply())
     expect({ services: tickets.services(), sent: sent.length }).to.deep.equal({ services: [ServiceId.Auth], sent: 2 })
-    renewal.handle(answer())
+    renewal.handle(reply())
     expect(await outcome).to.equal(true)
     expect(tickets.services()).to.deep.equal([ServiceId.Auth, ServiceId.Osd])
-    renewal.servicesHaveNewKeys()
+    renewal.serviceKeysRotated()
     expect(sent).to.have.lengthOf(3)
     expect(expired).to.deep.equal([])
   })
 
-  it('stops waiting for a ticket with the signal', async () => {
+  it('demand() rejects with the abort reason when its signal is aborted', async () => {
     grant(40_000)
     opened()
     const reason = new Error('enough')
-    const giveUp = new AbortController()
-    const outcome = rejection(renewal.demand(ServiceId.Osd, giveUp.signal))
-    giveUp.abort(reason)
+    const controller = new AbortController()
+    const outcome = rejection(renewal.demand(ServiceId.Osd, controller.signal))
+    controller.abort(reason)
     expect(await outcome).to.equal(reason)
-    expect(await rejection(renewal.demand(ServiceId.Osd, giveUp.signal))).to.equal(reason)
-    expect(renewal.handle(answer())).to.equal(true)
+    expect(await rejection(renewal.demand(ServiceId.Osd, controller.signal))).to.equal(reason)
+    expect(renewal.handle(reply())).to.equal(true)
   })
 })
 
-describe('A client of a cluster that makes new keys for its services', () => {
-  it('gets new tickets as soon as the monmap says so, and not with its first monmap', async () => {
+describe('Service key rotation', () => {
+  it("refetches tickets when the monmap's authEpoch increases, but not for the first monmap", async () => {
     const cluster = await createTestCluster({ monitors: 1, keyType: 'aes256k' })
     cluster.state.monmap.update({ authEpoch: 3 })
     const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey })

@@ -5,40 +5,40 @@ import type { FakeClock } from '@cephwire/messenger/testing'
 
 describe('Watchdog', () => {
   let clock: FakeClock
-  let waits: boolean
-  /** When another monitor was looked for, and when that was given up. */
+  let hasPendingRequests: boolean
+  /** Timestamped log of keepalive probes and of started and cancelled failovers. */
   let events: string[]
   let watchdog: Watchdog
-  /** Milliseconds in which this process did not run. */
+  /** Simulated time for which the process was suspended, in milliseconds. */
   let stopped: number
-  let connection: { lastSignOfLife: number; keepalive2: () => Promise<number> }
-  let answer: () => void
+  let connection: { lastActivity: number; keepalive2: () => Promise<number> }
+  let ack: () => void
 
   beforeEach(() => {
     clock = createFakeClock()
-    waits = true
+    hasPendingRequests = true
     stopped = 0
     events = []
     const log = (event: string): void => void events.push(`${event} at ${clock.now()}`)
     watchdog = new Watchdog({
       clock: { sleep: (millis, options) => clock.sleep(millis, options), now: () => clock.now() + stopped },
-      waits: () => waits,
-      replace: signal =>
+      hasPendingRequests: () => hasPendingRequests,
+      failOver: signal =>
         new Promise(resolve => {
-          log('replace')
+          log('failover')
           signal.addEventListener('abort', () => {
-            log('enough')
+            log('cancel')
             resolve()
           })
         })
     })
     connection = {
-      lastSignOfLife: clock.now(),
+      lastActivity: clock.now(),
       keepalive2: () => {
-        log('ask')
+        log('probe')
         return new Promise(resolve => {
-          answer = () => {
-            connection.lastSignOfLife = clock.now()
+          ack = () => {
+            connection.lastActivity = clock.now()
             resolve(1)
           }
         })
@@ -51,98 +51,98 @@ describe('Watchdog', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('looks for another monitor when one that owes an answer is silent, a keepalive included', async () => {
+  it('probes after 750 ms of inactivity with a request pending and starts a failover after 1.5 s', async () => {
     await clock.advance(60_000)
     const began = clock.now()
     watchdog.sent(connection)
     await clock.advance(3000)
-    expect(events).to.deep.equal([`ask at ${began + 750}`, `replace at ${began + 1500}`])
+    expect(events).to.deep.equal([`probe at ${began + 750}`, `failover at ${began + 1500}`])
   })
 
-  it('gives the search up when the monitor answers after all', async () => {
+  it('cancels the failover when the monitor acks the keepalive late', async () => {
     watchdog.sent(connection)
     await clock.advance(2000)
-    answer()
+    ack()
     await clock.advance(0)
-    expect(events.at(-1)).to.equal(`enough at ${clock.now()}`)
+    expect(events.at(-1)).to.equal(`cancel at ${clock.now()}`)
   })
 
-  it('asks no monitor that sends something else, and doubts none that answers', async () => {
+  it('postpones the probe on any incoming traffic and starts no failover when the probe is acked', async () => {
     watchdog.sent(connection)
     await clock.advance(700)
-    connection.lastSignOfLife = clock.now()
+    connection.lastActivity = clock.now()
     await clock.advance(700)
     expect(events).to.deep.equal([])
     await clock.advance(100)
-    answer()
+    ack()
     await clock.advance(700)
     expect(events).to.have.lengthOf(1)
   })
 
-  it('asks one that answers each time after twice as long, up to six seconds', async () => {
+  it('doubles the probe interval up to 6 s while the monitor keeps acking keepalives', async () => {
     watchdog.sent(connection)
-    for (let i = 0, answered = 0; i < 400; i++) {
+    for (let i = 0, acked = 0; i < 400; i++) {
       await clock.advance(100)
-      if (events.length === answered) continue
-      answered = events.length
-      answer()
+      if (events.length === acked) continue
+      acked = events.length
+      ack()
     }
-    const asked = events.map(event => Number(event.replace('ask at ', '')))
-    const pauses = asked.map((time, i) => time - (asked[i - 1] ?? 0))
+    const probedAt = events.map(event => Number(event.replace('probe at ', '')))
+    const pauses = probedAt.map((time, i) => time - (probedAt[i - 1] ?? 0))
     expect(pauses.slice(0, 6)).to.deep.equal([750, 2250, 3750, 6750, 6750, 6750])
   })
 
-  it('leaves a monitor alone that owes nothing', async () => {
+  it('does not probe the monitor while no request is pending', async () => {
     watchdog.sent(connection)
-    waits = false
+    hasPendingRequests = false
     await clock.advance(60_000)
     expect(events).to.deep.equal([])
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('doubts nobody because this process itself was stopped', async () => {
+  it('starts no failover when the timer fired late because the process was suspended', async () => {
     watchdog.sent(connection)
     await clock.advance(800)
     stopped = 10_000
     await clock.advance(1000)
-    expect(events).to.deep.equal(['ask at 750'])
-    answer()
+    expect(events).to.deep.equal(['probe at 750'])
+    ack()
     await clock.advance(1000)
-    expect(events).to.deep.equal(['ask at 750'])
+    expect(events).to.deep.equal(['probe at 750'])
   })
 
-  it('gives a large message the time that it needs on a slow line, and small ones none', async () => {
+  it('extends the deadline by the transmission time of large messages only', async () => {
     watchdog.sent(connection, 160_000)
     for (let i = 0; i < 50; i++) {
       await clock.advance(200)
       watchdog.sent(connection, 100)
     }
-    expect(events.splice(0)).to.deep.equal(['ask at 0'])
+    expect(events.splice(0)).to.deep.equal(['probe at 0'])
     await clock.advance(2300)
-    expect(events).to.deep.equal(['ask at 10750', 'replace at 11500'])
+    expect(events).to.deep.equal(['probe at 10750', 'failover at 11500'])
   })
 
-  it('gives it no more time once it has arrived', async () => {
+  it('drops the allowance for a large message once the keepalive behind it is acked', async () => {
     watchdog.sent(connection, 160_000)
     await clock.advance(100)
-    answer()
+    ack()
     await clock.advance(2300)
-    expect(events).to.deep.equal(['ask at 0', 'ask at 850', 'replace at 1600'])
+    expect(events).to.deep.equal(['probe at 0', 'probe at 850', 'failover at 1600'])
   })
 })
 
 describe('untilHung()', () => {
   let clock: FakeClock
   let lastMessage: number
-  let asked: number[]
+  let probedAt: number[]
   let hungAt: number | undefined
   let over: AbortController
 
   beforeEach(async () => {
     clock = createFakeClock()
-    ;[lastMessage, asked, hungAt, over] = [0, [], undefined, new AbortController()]
-    const ask = (): void => void asked.push(clock.now())
-    untilHung(clock, () => lastMessage, ask, over.signal).then(
+    ;[lastMessage, probedAt, hungAt, over] = [0, [], undefined, new AbortController()]
+    const probe = (): void => void probedAt.push(clock.now())
+    untilHung(clock, () => lastMessage, probe, over.signal).then(
       () => (hungAt = clock.now()),
       () => undefined
     )
@@ -155,19 +155,19 @@ describe('untilHung()', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('asks a monitor that has sent nothing for 20 s, and gives it 15 s', async () => {
+  it('probes a monitor after 20 s without messages and resolves 15 s later without a reply', async () => {
     await clock.advance(34_999)
-    expect({ asked, hungAt }).to.deep.equal({ asked: [20_000], hungAt: undefined })
+    expect({ probedAt, hungAt }).to.deep.equal({ probedAt: [20_000], hungAt: undefined })
     await clock.advance(1)
     expect(hungAt).to.equal(35_000)
   })
 
-  it('asks nothing while messages come, and goes on when there is an answer', async () => {
+  it('sends no probe while messages arrive and stays pending when a probe gets a reply', async () => {
     for (lastMessage = 0; lastMessage < 60_000; lastMessage += 15_000) await clock.advance(15_000)
-    expect(asked).to.deep.equal([])
+    expect(probedAt).to.deep.equal([])
     await clock.advance(20_000)
     lastMessage = clock.now()
     await clock.advance(20_000)
-    expect({ asked, hungAt }).to.deep.equal({ asked: [80_000, 100_000], hungAt: undefined })
+    expect({ probedAt, hungAt }).to.deep.equal({ probedAt: [80_000, 100_000], hungAt: undefined })
   })
 })

@@ -3,7 +3,7 @@ import { mgrMapCodec } from '@cephwire/maps'
 import type { EntityAddr } from '@cephwire/codec'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-/** Makes a manager the active one of a test cluster; undefined: there is none. */
+/** Publishes a mgrmap in which the manager at `addr` is active. With an undefined address, no manager is active. */
 export function setActiveMgr(
   { state: { mgrmap } }: TestCluster,
   addr: EntityAddr | undefined,

@@ -10,8 +10,8 @@ import type { EntityAddr } from '@cephwire/codec'
 import type { Connection, Message } from '@cephwire/messenger'
 import type { ServerAuthenticator } from '@cephwire/messenger/accept'
 
-/** Lets everybody in who says who he is. */
-const believer = (): ServerAuthenticator => ({
+/** Creates an authenticator that accepts any client that uses auth method `none` in crc mode. */
+const acceptAll = (): ServerAuthenticator => ({
   begin: ({ method, preferredModes }) =>
     method === AuthMethod.None && preferredModes[0] === 1
       ? { kind: 'done', globalId: 4242n, conMode: 1, payload: new Uint8Array(0), secrets: {} }
@@ -22,23 +22,26 @@ const believer = (): ServerAuthenticator => ({
 export interface FakeDaemonInit {
   readonly type: ServiceId
   readonly protocol?: 'msgr2' | 'msgr1'
-  /** For each connection. Default: lets everybody in. */
+  /** Creates the authenticator for each connection. Default: accepts any client. */
   readonly authenticator?: () => ServerAuthenticator
-  /** What to answer to the nth message; undefined: nothing, and the connection ends. Default: its own JSON. */
-  readonly answer?: (message: Message, n: number) => Answer | undefined | 'silence'
+  /**
+   * Returns the reply to the nth message: undefined drops the connection and `silence` sends nothing. Default: echoes
+   * the command.
+   */
+  readonly respond?: (message: Message, n: number) => Reply | undefined | 'silence'
 }
 
-export interface Answer {
+export interface Reply {
   readonly r?: number
   readonly rs?: string
   readonly output?: string
 }
 
-/** A daemon that listens on a free port of 127.0.0.1 and answers commands. */
+/** A fake daemon that listens on an ephemeral port of 127.0.0.1 and replies to commands. */
 export class FakeDaemon {
   readonly addr: EntityAddr
   readonly messages: Message[] = []
-  /** The connections that were let in. */
+  /** Connections that have completed the handshake. */
   readonly connections: Connection[] = []
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
@@ -62,7 +65,7 @@ export class FakeDaemon {
   async #serve(socket: Socket): Promise<void> {
     this.#sockets.add(socket)
     socket.on('close', () => this.#sockets.delete(socket))
-    const { type, protocol = 'msgr2', authenticator = believer } = this.#init
+    const { type, protocol = 'msgr2', authenticator = acceptAll } = this.#init
     try {
       const connection = await accept(socketTransport(socket, remoteAddr(socket, 'any')), {
         protocol,
@@ -71,29 +74,29 @@ export class FakeDaemon {
         authenticator: authenticator()
       })
       this.connections.push(connection)
-      for await (const message of connection) this.#answer(connection, message)
+      for await (const message of connection) this.#reply(connection, message)
     } catch {
-      // The client has gone, or was not let in: what it says of that is what tests look at.
+      // The client disconnected or was rejected. Tests assert on the client's error.
     }
   }
 
-  #answer(connection: Connection, message: Message): void {
+  #reply(connection: Connection, message: Message): void {
     const n = this.messages.push(message)
-    const answer =
-      this.#init.answer === undefined
+    const reply =
+      this.#init.respond === undefined
         ? { output: JSON.stringify({ said: Buffer.from(message.front.subarray(24)).toString() }) }
-        : this.#init.answer(message, n)
-    if (answer === 'silence') return
-    if (answer === undefined) {
+        : this.#init.respond(message, n)
+    if (reply === 'silence') return
+    if (reply === undefined) {
       connection.destroy()
       return
     }
-    const { r = 0, rs = '', output = '' } = answer
+    const { r = 0, rs = '', output = '' } = reply
     const codec = message.type === mgrCommand.type ? mgrCommandReply : commandReply
     connection.send({ ...encodeMessage(codec, { r, rs }), tid: message.tid, data: Buffer.from(output) })
   }
 
-  /** Idempotent. */
+  /** Closes all sockets and stops listening. Idempotent. */
   async stop(): Promise<void> {
     for (const socket of this.#sockets) socket.destroy()
     if (!this.#server.listening) return
@@ -102,7 +105,7 @@ export class FakeDaemon {
   }
 }
 
-/** Daemons that are stopped after each test. */
+/** Returns a function that starts fake daemons, which are stopped after each test. */
 export function fakeDaemons(): (init: FakeDaemonInit) => Promise<FakeDaemon> {
   const started: FakeDaemon[] = []
   afterEach(async () => {

@@ -1,7 +1,7 @@
 import { dialTcp } from '@cephwire/messenger'
 import type { TransportDial, Transport } from '@cephwire/messenger'
 
-/** Dials TCP, and lets each so many-th read or write end its connection: ms_inject_socket_failures of a client. */
+/** A TCP dialer that drops the connection on every nth read or write: a client-side ms_inject_socket_failures. */
 export class Injector {
   readonly #every: number
   #operations = 0

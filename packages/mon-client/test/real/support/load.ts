@@ -7,20 +7,22 @@ import type { CommandReply, MonClient } from '@cephwire/mon-client'
 const SENT = 'ceph:mon:request:sent'
 const END = 'ceph:mon:request:end'
 
-/** Callers that ask one command after the other without a pause, each with an answer that fits no other. */
+/**
+ * Load generator: concurrent callers that issue commands back to back, each with a reply that identifies its request.
+ */
 export class Load {
   readonly #client: MonClient
   readonly #callers: Promise<void>[]
   #stopped = false
-  /** Commands that callers have begun. */
-  asked = 0
-  /** Commands that were answered, by caller. */
-  readonly answered: number[]
-  /** Commands that were sent again with another session. */
+  /** Number of commands started. */
+  started = 0
+  /** Number of completed commands per caller. */
+  readonly completed: number[]
+  /** Tids of the commands that were resent on another session. */
   readonly resent = new Set<bigint>()
-  /** How often each request of the process was settled. */
+  /** Number of times each request in this process was settled, by tid. */
   readonly ends = new Map<bigint, number>()
-  /** Keys and lines that were written. */
+  /** Config-keys that were written. `lines` holds the log lines. */
   readonly keys: string[] = []
   readonly lines: string[] = []
 
@@ -28,8 +30,8 @@ export class Load {
     this.#client = client
     subscribe(SENT, this.#onSent)
     subscribe(END, this.#onEnd)
-    this.answered = Array.from({ length: callers }, () => 0)
-    this.#callers = this.answered.map((_, caller) => this.#call(caller))
+    this.completed = Array.from({ length: callers }, () => 0)
+    this.#callers = this.completed.map((_, caller) => this.#call(caller))
   }
 
   readonly #onSent = (message: unknown): void => {
@@ -44,19 +46,19 @@ export class Load {
 
   async #call(caller: number): Promise<void> {
     while (!this.#stopped) {
-      await this.#ask(caller, this.asked++)
-      this.answered[caller]!++
+      await this.#runCommand(caller, this.started++)
+      this.completed[caller]!++
     }
   }
 
-  /** Resolves when each caller has had one more answer. */
+  /** Resolves when every caller has completed at least one more command. */
   async round(): Promise<void> {
-    const before = [...this.answered]
+    const before = [...this.completed]
     const all = Promise.all(this.#callers)
-    while (this.answered.some((answers, caller) => answers <= before[caller]!)) await Promise.race([all, sleep(5)])
+    while (this.completed.some((replies, caller) => replies <= before[caller]!)) await Promise.race([all, sleep(5)])
   }
 
-  async #ask(caller: number, i: number): Promise<void> {
+  async #runCommand(caller: number, i: number): Promise<void> {
     const run = (prefix: string, args: Record<string, unknown>): Promise<CommandReply> =>
       this.#client.command(custom({ prefix, ...args }))
     if (caller % 4 === 0) {
@@ -77,7 +79,7 @@ export class Load {
     }
   }
 
-  /** Resolves when each caller has its last answer. @throws what a command was rejected with */
+  /** Stops the callers and waits for their last replies. Rejects if any command failed. */
   async stop(): Promise<void> {
     this.#stopped = true
     try {

@@ -5,37 +5,37 @@ import { join } from 'node:path'
 import type { ChildProcess } from 'node:child_process'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** The root of a release's chroot, '' without one: a cluster's directory lies in its /tmp. */
+/** Returns the root of a release's chroot, whose /tmp contains the cluster directory, or '' without a chroot. */
 function rootOf({ release, dir }: Cluster): string {
   return release === 'pacific' ? '' : dir.slice(0, dir.lastIndexOf('/tmp/'))
 }
 
-/** Runs `ceph`. @returns what it prints */
+/** Runs the `ceph` CLI and returns its stdout. Throws on a non-zero exit code. */
 export async function ceph(cluster: Cluster, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await cluster.ceph(args)
-  if (code !== 0) throw new Error(`ceph ${args.join(' ')} ended with ${code}: ${stderr}`)
+  if (code !== 0) throw new Error(`ceph ${args.join(' ')} exited with ${code}: ${stderr}`)
   return stdout.toString()
 }
 
-/** Milliseconds after which `ceph` is asked anew: with an MDS that has just become active it may wait for ever. */
-const PATIENCE = 20_000
+/** Time after which `ceph` is killed and run again. It can hang forever on an MDS that has just become active. */
+const CLI_TIMEOUT_MS = 20_000
 const KILLED = 137
 
-/** The same for what may be asked twice. */
-export async function cephAgain(cluster: Cluster, ...args: string[]): Promise<string> {
+/** Runs an idempotent `ceph` command, retrying twice if it hangs, and returns its stdout. */
+export async function cephWithRetry(cluster: Cluster, ...args: string[]): Promise<string> {
   for (let left = 2; ; left--) {
-    const { code, stdout, stderr } = await cluster.ceph(args, { timeout: PATIENCE })
+    const { code, stdout, stderr } = await cluster.ceph(args, { timeout: CLI_TIMEOUT_MS })
     if (code === 0) return stdout.toString()
-    if (code !== KILLED || left === 0) throw new Error(`ceph ${args.join(' ')} ended with ${code}: ${stderr}`)
+    if (code !== KILLED || left === 0) throw new Error(`ceph ${args.join(' ')} exited with ${code}: ${stderr}`)
   }
 }
 
-/** Polls until it is so; a test's timeout is its end. */
-export async function waitUntil(isSo: () => Promise<boolean>): Promise<void> {
-  while (!(await isSo())) await new Promise(resolve => setTimeout(resolve, 200))
+/** Polls until the condition holds. The test's timeout bounds the wait. */
+export async function waitUntil(condition: () => Promise<boolean>): Promise<void> {
+  while (!(await condition())) await new Promise(resolve => setTimeout(resolve, 200))
 }
 
-/** Starts an MDS daemon, which gets a rank or stands by. */
+/** Starts an MDS daemon, which takes a rank or becomes a standby. */
 export async function startMds(cluster: Cluster, name: string): Promise<ChildProcess> {
   const root = rootOf(cluster)
   const inner = cluster.dir.slice(root.length)

@@ -4,7 +4,7 @@ import { socketTransport } from '@cephwire/messenger'
 import type { Socket } from 'node:net'
 import type { Dial } from '@cephwire/messenger'
 
-/** A view of a client's TCP connections, as an eavesdropper on the network has it. */
+/** A wiretap on a client's TCP connections. */
 export interface Tap {
   readonly dial: Dial
   /** Returns all bytes that the client has received. */
@@ -13,7 +13,7 @@ export interface Tap {
   cut(): void
 }
 
-/** Returns a dial that records what arrives and can reset its connections. */
+/** Creates a wiretap whose dial function records all received bytes and whose connections can be reset. */
 export function tap(): Tap {
   const sockets: Socket[] = []
   const chunks: Buffer[] = []

@@ -10,7 +10,7 @@ export const CONFIG_OPTION = 'client_cache_size'
 const KEYS = ['m/a', 'm/a/1', 'm/a/2', 'm/ab', 'm/b/1', 'm/b/2', 'other']
 const MIN_FILE_SIZE = 1_000_000
 
-/** Everything that the test changes in the cluster, apart from the log. */
+/** The cluster state that the test modifies, apart from the log. */
 export interface State {
   readonly keys: Readonly<Record<string, string | undefined>>
   readonly maxFileSize: Readonly<Record<FileSystem, number>>
@@ -29,7 +29,7 @@ export interface Line {
 
 /** Changes the cluster, one change at a time, and records each state that it has had. */
 export class History {
-  /** The last state may still be on its way to the cluster. */
+  /** All cluster states in order. The command for the last state may still be in flight. */
   readonly states: State[] = []
   readonly lines: Line[] = []
   /** Log versions, each with the number of lines before it. */
@@ -77,7 +77,10 @@ export class History {
     }
   }
 
-  /** Returns whether a monitor may have lagged lately: one that has dropped out of the quorum serves old maps for a while. */
+  /**
+   * Returns whether a monitor may have lagged recently. A monitor that drops out of the quorum serves stale maps for a
+   * while.
+   */
   async hadElection(): Promise<boolean> {
     const reply = await this.#writer.command({ prefix: 'quorum_status', format: 'json' })
     const { quorum, quorum_age: ageSeconds } = reply.json<{ quorum: number[]; quorum_age: number }>()

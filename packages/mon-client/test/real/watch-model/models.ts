@@ -5,21 +5,21 @@ import type { KVUpdate, Watch, WatchIterator, WatchedLogEntry, WatchOptions } fr
 import type { Random } from '../../sim/random.js'
 import type { FileSystem, History, State } from './history.js'
 
-/** What one watcher has to yield, regardless of other watchers and of lost sessions. */
+/** Model of the updates that one watcher must yield, regardless of other watchers and lost sessions. */
 export interface Model<T = unknown> {
   readonly name: string
   open(watch: Watch, options: Pick<WatchOptions, 'onetime'>): WatchIterator<T>
-  /** @throws Error for an update that a fresh client would not get */
+  /** Checks an update against the model. Throws if a fresh client would not receive it. */
   take(update: T): void
   /** Describes what the watcher has not yet yielded; undefined if it is up to date. */
   missing(): string | undefined
-  /** Whether a onetime watcher yields at once, and not only after a change. */
-  readonly answersAtOnce: boolean
-  /** Returns the model of a watcher that starts after the last update of this one. */
+  /** Whether a onetime watcher yields immediately rather than after the next change. */
+  readonly yieldsImmediately: boolean
+  /** Returns the model of a watcher that resumes after this watcher's last update. */
   resumed(): Model<T> | undefined
 }
 
-/** The first update is a state from before the call. */
+/** Error for a watcher whose first update predates the call that opened it. */
 export class OutdatedError extends Error {}
 
 /** A kind of watcher that yields a part of the cluster's state. */
@@ -27,9 +27,9 @@ interface View<T> {
   readonly name: string
   open(watch: Watch, options: WatchOptions): WatchIterator<T>
   expected(state: State): string
-  /** Returns the text that `expected` returns for the same state. `before` is the result for the update before. */
+  /** Renders an update in the format of `expected`. `before` is the rendering of the previous update. */
   actual(update: T, before: string | undefined): string
-  /** Undefined for a watcher that cannot resume. */
+  /** Returns the version of an update. Absent for a watcher that cannot resume. */
   version?(update: T): number | bigint
 }
 
@@ -40,15 +40,15 @@ interface Position {
   readonly version?: bigint
 }
 
-/** Expects states of the history in order, and the newest in the end. */
+/** Creates a model that expects the recorded states in order, ending with the latest. */
 function stateModel<T>(history: History, createView: () => View<T>, from?: Position): Model<T> {
   const view = createView()
   const { states } = history
-  // A monitor may be one commit behind the one that has acknowledged the last change.
+  // A monitor may be one commit behind the monitor that acknowledged the last change.
   let at: Position = from ?? { index: Math.max(0, states.length - 2) }
   return {
     name: from === undefined ? view.name : `${view.name} from ${from.version! + 1n}`,
-    answersAtOnce: from === undefined,
+    yieldsImmediately: from === undefined,
     open: (watch, options) => view.open(watch, from ? { ...options, start: from.version! + 1n } : options),
     take(update) {
       const text = view.actual(update, at.text)
@@ -58,7 +58,7 @@ function stateModel<T>(history: History, createView: () => View<T>, from?: Posit
       while (index < states.length && view.expected(states[index]!) !== text) index++
       const isOld = index === states.length && states.some(state => view.expected(state) === text)
       if (isOld && at.text === undefined) throw new OutdatedError(`begins with ${text}, which is outdated`)
-      if (index === states.length) throw new Error(`${text} is no state since ${view.expected(states[at.index]!)}`)
+      if (index === states.length) throw new Error(`${text} matches no state since ${view.expected(states[at.index]!)}`)
       at = { index, text, ...(version === undefined ? {} : { version }) }
     },
     missing: () => (at.text === view.expected(history.current) ? undefined : view.expected(history.current)),
@@ -177,7 +177,7 @@ const healthView = view({
   actual: ({ health }) => health.status.slice(0, 7)
 })
 
-/** Expects exactly the lines of its level and channel, from the call or from its start on. */
+/** Creates a model that expects exactly the log lines of a level and channel, from the call or from `start` onwards. */
 function logModel(history: History, random: Random): Model<WatchedLogEntry> {
   const level = random.oneOf(LEVELS)
   const channel = random.oneOf([undefined, ...CHANNELS])
@@ -191,7 +191,7 @@ function logModel(history: History, random: Random): Model<WatchedLogEntry> {
   const missing = (): string | undefined => history.lines[due()]?.msg
   return {
     name: `log ${level} ${channel ?? '*'} from line ${next}`,
-    answersAtOnce: false,
+    yieldsImmediately: false,
     open: (watch, options) => watch.log(level, { ...options, channel, start: past?.start }),
     take({ msg, lost }) {
       if (lost > 0) throw new Error(`${lost} entries are lost`)

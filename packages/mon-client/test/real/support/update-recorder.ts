@@ -2,23 +2,23 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import type { MonClient } from '@cephwire/mon-client'
 
-/** Watches the osdmap, keys under a prefix and the cluster log, and knows whether it has missed or seen twice anything. */
-export class Witness {
+/** Records osdmap, config-key and cluster log updates, to assert that none was missed or duplicated. */
+export class UpdateRecorder {
   readonly #client: MonClient
   readonly #prefix: string
   readonly #reading: Promise<unknown>
   readonly #ending = new AbortController()
-  /** Epochs of osdmaps, in the order in which they came. */
+  /** Osdmap epochs, in order of arrival. */
   readonly epochs: number[] = []
-  /** Versions of the key-value store, in the order in which they came. */
+  /** Versions of the config-key store, in order of arrival. */
   readonly versions: bigint[] = []
-  /** Keys and values of changes, in the order in which they came; of the first update everything. */
+  /** Changed keys with their values, in order of arrival. The first update contributes all existing keys. */
   readonly changes: (readonly [key: string, value: string | undefined])[] = []
-  /** Lines of the log, in the order in which they came. */
+  /** Cluster log lines, in order of arrival. */
   readonly lines: string[] = []
   #hasLastKey = false
 
-  /** @param prefix of keys; sets its own lines of the log apart from others' */
+  /** @param prefix config-key prefix to watch; also makes the marker lines in the log unique */
   constructor(client: MonClient, prefix: string) {
     this.#client = client
     this.#prefix = prefix
@@ -56,7 +56,7 @@ export class Witness {
     }
   }
 
-  /** Writes a line and waits for it, so that what comes afterwards is seen, and for the first of the other two. */
+  /** Writes a start marker to the log and waits until all three subscriptions have delivered an update. */
   async begin(): Promise<void> {
     await this.#client.command({ prefix: 'log', logtext: [this.#first] })
     await this.until(() => this.lines.includes(this.#first) && this.epochs.length > 0 && this.versions.length > 0)
@@ -70,12 +70,12 @@ export class Witness {
     return `end of ${this.#prefix}`
   }
 
-  /** Marks the end for the watcher of keys, whose session is its own and may lag behind that of the log. */
+  /** End marker for the config-key watcher, whose dedicated session may lag behind the session of the log. */
   get #lastKey(): string {
     return `${this.#prefix}end`
   }
 
-  /** Waits for what has been committed up to now, and ends. */
+  /** Waits for all updates committed so far, then stops watching. */
   async end(): Promise<void> {
     await this.#client.command({ prefix: 'log', logtext: [this.#last] })
     await this.#client.command({ prefix: 'config-key set', key: this.#lastKey, val: 'end' })
@@ -85,26 +85,26 @@ export class Witness {
     await this.#reading
   }
 
-  /** Waits as long as the test may take. */
-  async until(holds: () => boolean): Promise<void> {
-    while (!holds()) await sleep(5)
+  /** Polls until the condition holds. The test's timeout bounds the wait. */
+  async until(condition: () => boolean): Promise<void> {
+    while (!condition()) await sleep(5)
   }
 
-  /** Each epoch from the first on once, in order, up to the newest that there was. */
+  /** Asserts that every osdmap epoch arrived exactly once and in order. */
   expectEveryEpoch(): void {
     const first = this.epochs[0]!
     expect(this.epochs.length).to.be.greaterThan(1)
     expect(this.epochs).to.deep.equal(this.epochs.map((_, i) => first + i))
   }
 
-  /** Versions in order, none twice; what the changes lead to is what there is. */
+  /** Asserts that config-key versions arrived once and in order, and that the changes add up to the stored values. */
   async expectEveryKey(): Promise<void> {
     expect(this.versions).to.deep.equal([...new Set(this.versions)].sort((a, b) => (a < b ? -1 : 1)))
     const dump = await this.#client.command({ prefix: 'config-key dump', key: this.#prefix, format: 'json' })
     expect({ ...Object.fromEntries(this.changes), [this.#lastKey]: 'end' }).to.deep.equal(dump.json())
   }
 
-  /** Each line between begin() and end() once, in order, as the monitors have them. */
+  /** Asserts that the log lines between begin() and end() match the monitors' log exactly. */
   async expectEveryLine(): Promise<void> {
     const last = { prefix: 'log last', num: 100_000, level: 'info', channel: 'cluster', format: 'json' } as const
     const written = (await this.#client.command(last)).json<{ message: string }[]>().map(({ message }) => message)

@@ -3,12 +3,12 @@ import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { measured } from '@cephwire/tools/measured'
 import { Load } from './support/load.js'
-import { QUICK } from './support/quick.js'
-import { Witness } from './support/witness.js'
+import { FAST_ELECTIONS } from './support/fast-elections.js'
+import { UpdateRecorder } from './support/update-recorder.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 
-/** How often all three are restarted, one after the other. */
+/** Number of rolling restarts of all three monitors. */
 const ROLLS = Number(process.env['CEPHWIRE_ROLLS'] ?? '2')
 
 for (const release of releasesUnderTest().filter(release => release === 'pacific')) {
@@ -17,14 +17,14 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     let client: MonClient
 
     before(async () => {
-      cluster = await startCluster({ release, settings: QUICK })
+      cluster = await startCluster({ release, settings: FAST_ELECTIONS })
     })
     after(async () => {
       await client.close()
       await cluster.stop()
     })
 
-    it(`loses no command, answers none twice and skips nothing of three subscriptions, ${ROLLS} times over`, async function () {
+    it(`loses no command, reply or subscription update during ${ROLLS} rolling restarts of the monitors`, async function () {
       this.timeout(60_000 * (1 + ROLLS))
       client = await connect({ conf: cluster.conf })
       const { globalId } = client
@@ -32,8 +32,8 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       const status = (async () => {
         for await (const each of client.watchState()) states.push(each)
       })()
-      const witness = new Witness(client, 'roll/')
-      await witness.begin()
+      const recorder = new UpdateRecorder(client, 'roll/')
+      await recorder.begin()
       const load = new Load(client, 8)
       for (let roll = 0; roll < ROLLS; roll++) {
         for (const monitor of cluster.monitors) {
@@ -44,22 +44,22 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         }
       }
       await load.stop()
-      await witness.end()
+      await recorder.end()
 
-      measured(`${3 * ROLLS} restarts, ${load.asked} commands, ${witness.epochs.length} epochs of the osdmap`)
-      expect(load.answered.reduce((sum, answers) => sum + answers)).to.equal(load.asked)
+      measured(`${3 * ROLLS} restarts, ${load.started} commands, ${recorder.epochs.length} epochs of the osdmap`)
+      expect(load.completed.reduce((sum, replies) => sum + replies)).to.equal(load.started)
       expect([...load.ends.values()].filter(times => times !== 1)).to.deep.equal([])
-      expect(load.ends.size).to.be.at.least(load.asked)
-      witness.expectEveryEpoch()
-      await witness.expectEveryKey()
-      await witness.expectEveryLine()
-      expect(witness.changes.map(([key]) => key)).to.include.members(load.keys)
-      expect(witness.lines).to.include.members(load.lines)
+      expect(load.ends.size).to.be.at.least(load.started)
+      recorder.expectEveryEpoch()
+      await recorder.expectEveryKey()
+      await recorder.expectEveryLine()
+      expect(recorder.changes.map(([key]) => key)).to.include.members(load.keys)
+      expect(recorder.lines).to.include.members(load.lines)
 
       await client.close()
       await status
       const sessions = states.filter(({ state }) => state === 'have_session')
-      // In each roll the monitor in use is restarted as well, at least once.
+      // Each rolling restart hits the session's monitor at least once.
       expect(sessions.length).to.be.greaterThan(ROLLS)
       expect(sessions.every(each => 'globalId' in each && each.globalId === globalId)).to.equal(true)
       expect(load.resent.size).to.be.greaterThan(0)

@@ -3,8 +3,8 @@ import { connect, custom } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { measured } from '@cephwire/tools/measured'
 import { ownTime, patience } from '@cephwire/tools/own-time'
-import { QUICK } from './support/quick.js'
-import { Witness } from './support/witness.js'
+import { FAST_ELECTIONS } from './support/fast-elections.js'
+import { UpdateRecorder } from './support/update-recorder.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/tools/ceph'
 
@@ -14,7 +14,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     let client: MonClient | undefined
 
     before(async () => {
-      cluster = await startCluster({ release, settings: QUICK })
+      cluster = await startCluster({ release, settings: FAST_ELECTIONS })
     })
     afterEach(async () => {
       await client?.close()
@@ -24,14 +24,14 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     after(() => cluster.stop())
 
     for (const role of ['leader', 'peon'] as const) {
-      it(`has 100 commands answered and three subscriptions continued within five seconds of a new quorum (${role})`, async () => {
+      it(`completes 100 commands and resumes three subscriptions within 5 s of the new quorum after the ${role} is killed`, async () => {
         const states = await Promise.all(cluster.monitors.map(monitor => monitor.status()))
         const monitor = cluster.monitors[states.findIndex(({ state }) => state === role)]!
         client = await connect({ conf: cluster.conf, monHost: monitor.addrvec })
         expect(client.session!.monitor).to.equal(monitor.name)
         const { globalId } = client
-        const witness = new Witness(client, `${role}/`)
-        await witness.begin()
+        const recorder = new UpdateRecorder(client, `${role}/`)
+        await recorder.begin()
 
         const commands = Array.from({ length: 25 }, (_, i) => [
           { prefix: 'osd dump', format: 'json' },
@@ -39,23 +39,23 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
           { prefix: 'config-key set', key: `${role}/${i}`, val: `value ${i}` },
           { prefix: 'log', logtext: [`${role} ${i}`] }
         ])
-        const answers = commands.flat().map(command => client!.command(custom(command)))
+        const replies = commands.flat().map(command => client!.command(custom(command)))
         await monitor.kill('SIGKILL')
         const left = cluster.monitors.filter(({ running }) => running).map(({ name }) => name)
-        const taken = cluster.waitForQuorum(left).then(ownTime)
-        const codes = (await Promise.all(answers)).map(({ code }) => code)
-        await witness.until(() => witness.changes.length >= 25 && witness.lines.includes(`${role} 24`))
-        const millis = (await taken)()
+        const elapsed = cluster.waitForQuorum(left).then(ownTime)
+        const codes = (await Promise.all(replies)).map(({ code }) => code)
+        await recorder.until(() => recorder.changes.length >= 25 && recorder.lines.includes(`${role} 24`))
+        const millis = (await elapsed)()
 
         measured(`${role} killed: 100 commands in ${Math.round(millis)} ms`)
         expect(codes).to.deep.equal(Array.from({ length: 100 }, () => 0))
         expect(client.session!.monitor).not.to.equal(monitor.name)
         expect(client.globalId).to.equal(globalId)
-        await witness.end()
-        witness.expectEveryEpoch()
-        await witness.expectEveryKey()
-        await witness.expectEveryLine()
-        expect(witness.lines).to.include.members(Array.from({ length: 25 }, (_, i) => `${role} ${i}`))
+        await recorder.end()
+        recorder.expectEveryEpoch()
+        await recorder.expectEveryKey()
+        await recorder.expectEveryLine()
+        expect(recorder.lines).to.include.members(Array.from({ length: 25 }, (_, i) => `${role} ${i}`))
         expect(millis).to.be.lessThan(patience(5000))
       })
     }

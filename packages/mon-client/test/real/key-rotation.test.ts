@@ -5,20 +5,20 @@ import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { rejection } from '../support/canary.js'
-import { QUICK } from './support/quick.js'
+import { FAST_ELECTIONS } from './support/fast-elections.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
 const NAME = 'client.app'
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`a key that is changed while a client lives (${release})`, { release }, () => {
+  describeWithCeph(`key rotation while a client is running (${release})`, { release }, () => {
     let cluster: Cluster
     let admin: MonClient
     let client: MonClient | undefined
 
     before(async () => {
-      cluster = await startCluster({ release, monitors: 1, settings: QUICK })
+      cluster = await startCluster({ release, monitors: 1, settings: FAST_ELECTIONS })
       admin = await connect({ conf: cluster.conf })
     })
     after(async () => {
@@ -27,7 +27,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    /** Puts an entity in the place of the one before. @returns its keyring */
+    /** Recreates the entity with a new key and returns the text of its keyring. */
     const changeKey = async (): Promise<string> => {
       const key = CryptoKey.generate(parseKey(cluster.adminKey).type).toBase64()
       const keyring = `[${NAME}]\n\tkey = ${key}\n\tcaps mon = "allow r"\n`
@@ -42,7 +42,7 @@ for (const release of releasesUnderTest()) {
       await cluster.waitForQuorum()
     }
 
-    it('is read again from its keyring when it is refused, and not before it is there', async () => {
+    it('fails with EACCES after the key is rotated and recovers once the keyring file has the new key', async () => {
       const keyring = join(cluster.dir, 'app.keyring')
       writeFileSync(keyring, await changeKey())
       client = await connect({ conf: cluster.conf, name: NAME, keyring })

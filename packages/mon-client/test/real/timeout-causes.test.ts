@@ -14,7 +14,7 @@ import type { MonClient, MonClientOptions, TimeoutReason, VersionedMap } from '@
 
 const run = promisify(execFile)
 
-/** What an error has to say of a silence. */
+/** Expected fields of a MonTimeoutError. */
 interface Explained {
   readonly reason: TimeoutReason
   readonly hint: RegExp
@@ -22,7 +22,7 @@ interface Explained {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`why monitors say nothing (${release})`, { release }, () => {
+  describeWithCeph(`timeout causes (${release})`, { release }, () => {
     let cluster: Cluster
     const clients: MonClient[] = []
 
@@ -40,7 +40,7 @@ for (const release of releasesUnderTest()) {
       return client
     }
     const inUse = (client: MonClient): Monitor => cluster.monitors.find(({ name }) => name === client.session!.monitor)!
-    /** Dials one monitor alone: the others cannot be reached. */
+    /** Returns a dial function that can reach only the given monitor. */
     const only =
       (monitor: Monitor): Dial =>
       (addr, options) => {
@@ -58,8 +58,8 @@ for (const release of releasesUnderTest()) {
       expect(message).to.include(hint)
     }
 
-    describe('that are well', () => {
-      it('it is not among the caps', async () => {
+    describe('with healthy monitors', () => {
+      it("times out with reason caps when the client's caps do not allow the request", async () => {
         const { stdout } = await cluster.ceph([
           'auth',
           'get-or-create-key',
@@ -71,7 +71,7 @@ for (const release of releasesUnderTest()) {
         await client.command('fsid')
         const caps = (cap: string): Explained => ({
           reason: 'caps',
-          hint: new RegExp(`^monitors do not answer it to a client without the caps "${cap}"`),
+          hint: new RegExp(`^monitors do not reply to a client without the caps "${cap}"`),
           mayHaveExecuted: false
         })
         await Promise.all([
@@ -83,16 +83,16 @@ for (const release of releasesUnderTest()) {
         await client.command('fsid')
       })
 
-      it('they do not know the name', async () => {
+      it('getVersion() times out with reason unknown-name for a map that the monitors do not know', async () => {
         const client = await open()
         await expectExplained(client.getVersion('crushmap' as VersionedMap, { timeout: 1500 }), {
           reason: 'unknown-name',
-          hint: /^monitors do not know crushmap, they know monmap, osdmap, mdsmap, fsmap$/,
+          hint: /^monitors do not recognize crushmap, valid names are monmap, osdmap, mdsmap, fsmap$/,
           mayHaveExecuted: false
         })
       })
 
-      it('there is no manager for it', async () => {
+      it('a manager command times out with reason no-mgr when no manager is running', async () => {
         const client = await open()
         const explained = {
           reason: 'no-mgr',
@@ -107,7 +107,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('the one in use answers nothing at all, but keeps the connection', async () => {
+    it('times out with reason stalled and fails over when the monitor stays connected but drops all requests', async () => {
       const client = await open({ keepalive: { interval: 200, timeout: 1000 } })
       const monitor = inUse(client)
       await monitor.admin('config set', { var: 'ms_blackhole_client', val: ['true'] })
@@ -115,11 +115,11 @@ for (const release of releasesUnderTest()) {
         await expectExplained(client.command({ prefix: 'config-key set', key: 'x', val: 'y' }, { timeout: 2000 }), {
           reason: 'stalled',
           hint: new RegExp(
-            `^mon\\.${monitor.name} keeps the connection and does not answer a ping either: it hangs, or `
+            `^mon\\.${monitor.name} keeps the connection open but does not reply to a ping either: it hangs, or `
           ),
           mayHaveExecuted: true
         })
-        // Another one may answer.
+        // The client fails over to another monitor.
         expect((await client.command('fsid', { timeout: 5000 })).code).to.equal(0)
         expect(client.session!.monitor).not.to.equal(monitor.name)
       } finally {
@@ -127,7 +127,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('they have no quorum, with a session and behind its end', async () => {
+    it('times out with reason no-quorum both before and after the monitor drops the session', async () => {
       const client = await open()
       const survivor = inUse(client)
       const others = cluster.monitors.filter(monitor => monitor !== survivor)
@@ -151,7 +151,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('the session was lost: with resend: false nobody knows what became of it', async () => {
+    it('rejects with MonOutcomeUnknownError when the session is lost with resend: false', async () => {
       const client = await open()
       const monitor = inUse(client)
       monitor.pause()
@@ -167,7 +167,7 @@ for (const release of releasesUnderTest()) {
       await cluster.waitForQuorum()
     })
 
-    it('the session was lost, and there is no other', async () => {
+    it('times out with reason session-lost, then no-session, when no other monitor is reachable', async () => {
       const monitor = cluster.monitors[2]!
       const client = await open({ dial: only(monitor) })
       monitor.pause()
@@ -176,19 +176,19 @@ for (const release of releasesUnderTest()) {
       await monitor.kill()
       await expectExplained(command, {
         reason: 'session-lost',
-        hint: /^its session was lost, and no monitor gives another: v2:127\.0\.0\.1:\d+\/0: /,
+        hint: /^its session was lost, and no monitor accepts a new one: v2:127\.0\.0\.1:\d+\/0: /,
         mayHaveExecuted: true
       })
       await expectExplained(client.command('fsid', { timeout: 1500 }), {
         reason: 'no-session',
-        hint: /^no monitor gives a session: v2:127\.0\.0\.1:\d+\/0: /,
+        hint: /^no monitor accepts a session: v2:127\.0\.0\.1:\d+\/0: /,
         mayHaveExecuted: false
       })
       await monitor.start()
       await cluster.waitForQuorum()
     })
 
-    it('ends watchers that lack the caps, and no others', async () => {
+    it('fails only the watchers that lack caps, with EACCES naming the missing cap', async () => {
       const caps = ['mon', 'allow command "mon stat"']
       const { stdout } = await cluster.ceph(['auth', 'get-or-create-key', 'client.half', ...caps])
       const { watch } = await open({ name: 'client.half', key: stdout.toString().trim() })
@@ -205,7 +205,7 @@ for (const release of releasesUnderTest()) {
 
   if (release !== 'pacific') continue
   describeWithCeph(`monitors of another cluster at the same addresses (${release})`, { release }, () => {
-    it('are told apart from the one that is gone', async () => {
+    it("times out with reason wrong-fsid when another cluster takes over the monitor's address", async () => {
       const cluster = await startCluster({ release, monitors: 1 })
       const client = await connect({ conf: cluster.conf, hunting: { interval: 300 } })
       const other = randomUUID()
@@ -218,7 +218,7 @@ for (const release of releasesUnderTest()) {
         )
         await new Promise(resolve => setImmediate(resolve))
         await monitor.kill()
-        await makeAnother(cluster, monitor, other)
+        await recreateWithFsid(cluster, monitor, other)
         await monitor.start()
         const { reason, hint, mayHaveExecuted } = await command
         expect({ reason, mayHaveExecuted }).to.deep.equal({ reason: 'wrong-fsid', mayHaveExecuted: true })
@@ -232,8 +232,8 @@ for (const release of releasesUnderTest()) {
   })
 }
 
-/** Makes a new cluster of a stopped monitor: the same address and keys, another fsid. */
-async function makeAnother(cluster: Cluster, { name, addrvec }: Monitor, fsid: string): Promise<void> {
+/** Recreates a stopped monitor as a new cluster with the same address and keys but another fsid. */
+async function recreateWithFsid(cluster: Cluster, { name, addrvec }: Monitor, fsid: string): Promise<void> {
   const [monmap, data] = [join(cluster.dir, 'monmap.other'), join(cluster.dir, `mon.${name}`)]
   await run('monmaptool', ['--create', '--fsid', fsid, '--addv', name, addrvec, monmap])
   rmSync(data, { recursive: true })

@@ -7,7 +7,7 @@ import { loadCredentials } from '../../src/config/credentials.js'
 import { resolveConfig } from '../../src/config/resolve-config.js'
 import { openMonSession } from '../../src/session/mon-session.js'
 import { rejection } from '../support/canary.js'
-import { acknowledge, answerCommand } from './support/answers.js'
+import { acknowledge, replyToCommand } from './support/replies.js'
 import { collectGarbage } from './support/garbage.js'
 import { Peers } from './support/peers.js'
 import type { MAuth } from '@cephwire/messages'
@@ -17,7 +17,7 @@ import type { ScriptedConnection } from './support/scripted-connection.js'
 
 const KERNEL: MonClientOptions = { hunting: kernelHuntingOptions, connectTimeout: 0 }
 
-describe('Row by row, sessions', () => {
+describe('Kernel parity: sessions', () => {
   const all: Peers[] = []
   const start = async (init: Parameters<typeof Peers.start>[0]): Promise<Peers> => {
     const peers = await Peers.start(init)
@@ -28,39 +28,39 @@ describe('Row by row, sessions', () => {
     for (const peers of all.splice(0)) await peers.stop()
   })
 
-  const hellos = (peers: Peers): MAuth[] => peers.heardOf(auth.type).map(({ message }) => decodeFront(auth, message))
+  const hellos = (peers: Peers): MAuth[] => peers.inboxOf(auth.type).map(({ message }) => decodeFront(auth, message))
 
-  it('4 __send_prepared_auth_request: one MAuth is under way at a time, in the handshake of msgr1 and on a live session', async () => {
+  it('keeps at most one MAuth in flight, during msgr1 authentication and ticket renewal (__send_prepared_auth_request)', async () => {
     const peers = await start({ auth: 'cephx', protocol: 'msgr1', ticketTtl: 20_000, names: ['a'] })
     const unanswered: [Message, ScriptedConnection][] = []
     peers.on(auth.type, (...each) => void unanswered.push(each))
     const connecting = peers.connecting(KERNEL)
     for (const count of [1, 2]) {
       await peers.clock.advance(1400)
-      expect(peers.heardOf(auth.type)).to.have.lengthOf(count)
-      peers.answerAuth(...unanswered.at(-1)!)
+      expect(peers.inboxOf(auth.type)).to.have.lengthOf(count)
+      peers.replyToAuth(...unanswered.at(-1)!)
     }
     await peers.clock.run(connecting)
 
     await peers.clock.advance(19_000)
-    expect(peers.heardOf(auth.type)).to.have.lengthOf(3)
-    peers.answerAuth(...unanswered.at(-1)!)
+    expect(peers.inboxOf(auth.type)).to.have.lengthOf(3)
+    peers.replyToAuth(...unanswered.at(-1)!)
     await peers.clock.advance(14_900)
-    expect(peers.heardOf(auth.type)).to.have.lengthOf(3)
+    expect(peers.inboxOf(auth.type)).to.have.lengthOf(3)
     await peers.clock.advance(1100)
-    expect(peers.heardOf(auth.type)).to.have.lengthOf(4)
+    expect(peers.inboxOf(auth.type)).to.have.lengthOf(4)
   })
 
-  it('5 __close_session: what a monitor answers too late is not heard, the next one is greeted afresh, tickets and global_id are kept', async () => {
+  it('ignores a late auth reply from an abandoned monitor and keeps the global_id across sessions (__close_session)', async () => {
     const peers = await start({ auth: 'cephx', protocol: 'msgr1' })
     const late: [Message, ScriptedConnection][] = []
     peers.on(auth.type, (...each) => {
       if (late.length === 0) late.push(each)
-      else peers.answerAuth(...each)
+      else peers.replyToAuth(...each)
     })
     const connecting = peers.connecting(KERNEL)
     await peers.clock.advance(3000)
-    peers.answerAuth(...late[0]!)
+    peers.replyToAuth(...late[0]!)
     const client = await peers.clock.run(connecting)
     await peers.clock.advance(1000)
     const [, connection] = late[0]!
@@ -76,34 +76,34 @@ describe('Row by row, sessions', () => {
     expect(peers.connection.auth.globalIdStatus).to.equal('reclaim_ok')
   })
 
-  it('7 __open_session: greets with MAuth protocol 0 and subscribes to everything anew; ours counts silence from the begin, without a KEEPALIVE2 before MAuth', async () => {
+  it('starts each msgr1 session with MAuth protocol 0, without a keepalive first, and resubscribes (__open_session)', async () => {
     const peers = await start({ protocol: 'msgr1', names: ['a'] })
     const client = await peers.connect(KERNEL)
-    // Which nobody needs caps for: the client asks nothing about them.
+    // The config subscription needs no caps, so the client sends no caps check.
     const options = client.watch.config()
     await peers.settle()
-    const heard = (): string[] => peers.heard.map(({ message, at }) => `${message.type}@${at}`)
+    const inbox = (): string[] => peers.inbox.map(({ message, at }) => `${message.type}@${at}`)
     const opening = (at: number): string[] => [`${auth.type}@${at}`, `${monSubscribe.type}@${at}`]
-    expect(heard()).to.deep.equal([...opening(0), `${monSubscribe.type}@0`, `${monSubscribe.type}@0`])
+    expect(inbox()).to.deep.equal([...opening(0), `${monSubscribe.type}@0`, `${monSubscribe.type}@0`])
     expect(hellos(peers)[0]!.protocol).to.equal(0)
     expect(peers.keepalives).to.deep.equal([])
 
-    peers.answersKeepalives = false
-    peers.heard.length = 0
+    peers.acksKeepalives = false
+    peers.inbox.length = 0
     await peers.clock.advance(29_999)
     expect(peers.keepalives).to.deep.equal([10_000, 20_000])
-    expect(heard()).to.deep.equal([`${monGetMap.type}@20000`])
-    peers.heard.length = 0
+    expect(inbox()).to.deep.equal([`${monGetMap.type}@20000`])
+    peers.inbox.length = 0
     await peers.clock.advance(1)
-    expect(heard()).to.deep.equal([...opening(30_000), `${monSubscribe.type}@30000`])
+    expect(inbox()).to.deep.equal([...opening(30_000), `${monSubscribe.type}@30000`])
     expect(peers.subscribed.at(-1)).to.deep.equal(['config 0', 'monmap 2'])
     await options.return!()
   })
 
-  it('19 ceph_monc_open_session: ours asks for the monmap alone, and waits until it has come; for the osdmap when somebody wants it', async () => {
+  it('connect() waits for the monmap and subscribes to the osdmap only on demand (ceph_monc_open_session)', async () => {
     const peers = await start({})
-    const asked: ScriptedConnection[] = []
-    peers.on(monSubscribe.type, (_, connection) => void asked.push(connection))
+    const requested: ScriptedConnection[] = []
+    peers.on(monSubscribe.type, (_, connection) => void requested.push(connection))
     let connected = false
     const connecting = peers.connecting(KERNEL).then(client => {
       connected = true
@@ -114,7 +114,7 @@ describe('Row by row, sessions', () => {
       connected: false,
       subscribed: [['monmap 0 once']]
     })
-    peers.sendMonMap(asked[0]!)
+    peers.sendMonMap(requested[0]!)
     const client = await peers.clock.run(connecting)
     await peers.settle()
     expect(peers.subscribed).to.deep.equal([['monmap 0 once'], ['monmap 2']])
@@ -125,7 +125,7 @@ describe('Row by row, sessions', () => {
     await osdmap.return!()
   })
 
-  it('36 delayed_work: a keepalive every 10 s, another monitor after 30 s of silence, and all subscriptions again at half of the time that the monitor gives', async () => {
+  it('sends keepalives every 10 s, fails over after 30 s without an ack and renews subscriptions at half their interval (delayed_work)', async () => {
     const peers = await start({})
     const client = await peers.connect(KERNEL)
     const first = peers.connection.monitor
@@ -138,7 +138,7 @@ describe('Row by row, sessions', () => {
     await peers.clock.advance(1)
     expect(peers.subscribed.at(-1)).to.deep.equal(['config 0', 'monmap 2'])
 
-    peers.answersKeepalives = false
+    peers.acksKeepalives = false
     peers.dials.length = 0
     await peers.clock.advance(24_999)
     expect(peers.keepalives).to.deep.equal([10_000, 20_000, 30_000, 40_000])
@@ -150,7 +150,7 @@ describe('Row by row, sessions', () => {
     await watching.return!()
   })
 
-  it('38 ceph_monc_init: hunting, without a monitor, a map or a global_id; wants tickets for auth, mon, osd and mds, ours for mgr too', async () => {
+  it('starts in state hunting with global_id 0, and requests auth, mon, osd, mds and mgr tickets (ceph_monc_init)', async () => {
     const peers = await start({ auth: 'cephx' })
     const config = await resolveConfig(peers.options(KERNEL), {})
     const credentials = await loadCredentials(config)
@@ -182,10 +182,10 @@ describe('Row by row, sessions', () => {
     const connected = await peers.connect(KERNEL)
     void connected.command('fsid').catch(() => undefined)
     await peers.settle()
-    expect(peers.heardOf(monCommand.type).map(({ message }) => message.tid)).to.deep.equal([1n])
+    expect(peers.inboxOf(monCommand.type).map(({ message }) => message.tid)).to.deep.equal([1n])
   })
 
-  it('39 ceph_monc_stop: timers, sockets and what waits end with the client, each promise once', async () => {
+  it('destroy() cancels all timers and settles every pending operation exactly once (ceph_monc_stop)', async () => {
     for (const losing of [false, true]) {
       const peers = await start({})
       const client = await peers.connect(KERNEL)
@@ -222,7 +222,7 @@ describe('Row by row, sessions', () => {
     }
   })
 
-  it('41 handle_auth_reply: once let in, the client has its name, subscribes and then sends again; a refusal is told in less than a second', async () => {
+  it('resubscribes before resending requests after authentication, and reports a rejection within 1 s (handle_auth_reply)', async () => {
     const peers = await start({ auth: 'cephx', protocol: 'msgr1' })
     const client = await peers.connect(KERNEL)
     const opened: unknown[] = []
@@ -231,10 +231,10 @@ describe('Row by row, sessions', () => {
     })()
     const commands = [client.command('fsid'), client.command('status')]
     await peers.settle()
-    peers.heard.length = 0
+    peers.inbox.length = 0
     peers.network.reset()
     await peers.settle()
-    expect(peers.heard.map(({ message: { type, tid } }) => `${type} ${tid}`)).to.deep.equal([
+    expect(peers.inbox.map(({ message: { type, tid } }) => `${type} ${tid}`)).to.deep.equal([
       `${auth.type} 0`,
       `${auth.type} 0`,
       `${monSubscribe.type} 0`,
@@ -243,43 +243,39 @@ describe('Row by row, sessions', () => {
       `${monCommand.type} 2`
     ])
     expect(client.globalId).to.equal(peers.connection.auth.globalId)
-    for (const { message, connection } of peers.heardOf(monCommand.type)) answerCommand(message, connection)
+    for (const { message, connection } of peers.inboxOf(monCommand.type)) replyToCommand(message, connection)
     await peers.clock.run(Promise.all(commands))
     await client.close()
     await following
     expect(opened).to.deep.equal([client.globalId, client.globalId])
 
     const began = peers.clock.now()
-    const refusal = rejection(peers.connecting({ ...KERNEL, name: 'client.nobody' }), AuthMethodRejectedError)
+    const refusal = rejection(peers.connecting({ ...KERNEL, name: 'client.unknown' }), AuthMethodRejectedError)
     expect(await peers.clock.run(refusal)).to.include({ code: 'EACCES', errno: -13 })
     expect(peers.clock.now() - began).to.be.lessThan(1000)
   })
 
   for (const protocol of ['msgr2', 'msgr1'] as const) {
-    const title =
-      protocol === 'msgr2'
-        ? '42 __validate_auth: tickets of 20 s are renewed after 15, by MAuth on the live session, and no sooner'
-        : 'renews tickets on msgr1 as on msgr2'
-    it(title, async () => {
+    it(`renews 20 s tickets every 15 s with MAuth on the open ${protocol} session (__validate_auth)`, async () => {
       const peers = await start({ auth: 'cephx', protocol, ticketTtl: 20_000 })
       const client = await peers.connect(KERNEL)
       const { connection } = peers
-      peers.heard.length = 0
+      peers.inbox.length = 0
       await peers.clock.advance(14_999)
-      expect(peers.heardOf(auth.type)).to.deep.equal([])
+      expect(peers.inboxOf(auth.type)).to.deep.equal([])
       await peers.clock.advance(1)
       expect(hellos(peers).map(({ protocol, monmapEpoch }) => ({ protocol, monmapEpoch }))).to.deep.equal([
         { protocol: 2, monmapEpoch: 1 }
       ])
       await peers.clock.advance(60_000)
-      expect(peers.heardOf(auth.type).map(({ at }) => at)).to.deep.equal([15_000, 30_000, 45_000, 60_000, 75_000])
-      expect(peers.heardOf(auth.type).every(heard => heard.connection === connection)).to.equal(true)
+      expect(peers.inboxOf(auth.type).map(({ at }) => at)).to.deep.equal([15_000, 30_000, 45_000, 60_000, 75_000])
+      expect(peers.inboxOf(auth.type).every(inbox => inbox.connection === connection)).to.equal(true)
       expect(peers.dials).to.have.lengthOf(1)
       expect(client.state).to.equal('have_session')
     })
   }
 
-  it('46 con_get, con_put: nothing is counted; of sessions that were lost nothing stays but why the last one was', async () => {
+  it('lets the transports of lost sessions be garbage collected (con_get, con_put)', async () => {
     const peers = await start({})
     const held: WeakRef<object>[] = []
     const client = await peers.connect({
@@ -294,7 +290,7 @@ describe('Row by row, sessions', () => {
       await peers.clock.advance(4000)
       peers.network.reset()
     }
-    // The clock forgets who was woken too early when their time has come.
+    // The virtual clock releases cancelled timers only when their due time has passed.
     await peers.clock.advance(60_000)
     await collectGarbage()
     expect(held).to.have.lengthOf(6)

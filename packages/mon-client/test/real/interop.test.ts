@@ -7,7 +7,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 for (const release of releasesUnderTest()) {
   const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
-  describeWithCeph(`what ceph and this client see of each other (${release})`, { release, programs }, () => {
+  describeWithCeph(`interoperability with the ceph CLI (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let client: MonClient
 
@@ -26,30 +26,30 @@ for (const release of releasesUnderTest()) {
       return stdout.toString()
     }
 
-    /** The first of what is watched that has it. */
+    /** Returns the first update that satisfies the predicate. */
     async function first<T>(watched: AsyncIterable<T>, has: (value: T) => boolean): Promise<T> {
       for await (const value of watched) if (has(value)) return value
       throw new Error('The iteration has ended')
     }
 
-    it('shows in "osd blocklist ls" what blocklistAdd() has added', async () => {
+    it('an address added with blocklistAdd() appears in "ceph osd blocklist ls"', async () => {
       await client.blocklistAdd('10.9.8.7:0/654', { expire: 600 })
       expect(await ceph('osd', 'blocklist', 'ls')).to.include('10.9.8.7:0/654 ')
     })
 
-    it('shows in "log last" what log() has written', async () => {
+    it('a two-line message written with log() appears in "ceph log last"', async () => {
       await client.log('written by a client\nin two lines', { level: 'warn' })
       const lines = (await ceph('log', 'last', '20', 'warn', 'cluster')).split('\n')
       expect(lines.filter(line => /written by a client|in two lines/.test(line))).to.have.lengthOf(2)
     })
 
-    it('receives with watch.log() what "ceph log" has written', async () => {
+    it('watch.log() yields an entry written by "ceph log"', async () => {
       const entry = first(client.watch.log('info', { channel: 'cluster' }), ({ msg }) => msg === 'hello')
       await ceph('log', 'hello')
       expect(await entry).to.include({ msg: 'hello', channel: 'cluster', lost: 0 })
     })
 
-    it('receives with watch.kv() what "ceph config-key" has set and removed', async () => {
+    it('watch.kv() yields incremental updates when a config-key is set and removed', async () => {
       await client.command({ prefix: 'config-key set', key: 'other/x', val: '0' })
       const updates = client.watch.kv('app/')
       const next = async (): Promise<object> => {
@@ -65,7 +65,7 @@ for (const release of releasesUnderTest()) {
       await updates.return!()
     })
 
-    it('sees with watch.health() within ten seconds a flag that "ceph osd set noout" has set', async () => {
+    it('watch.health() reports "ceph osd set noout" within ten seconds', async () => {
       const flagged = first(client.watch.health(), ({ health }) =>
         /noout/.test(health.checks['OSDMAP_FLAGS']?.summary.message ?? '')
       )
@@ -78,14 +78,14 @@ for (const release of releasesUnderTest()) {
       await client.command({ prefix: 'osd unset', key: 'noout' })
     })
 
-    it('sees with watch.config() what "ceph config set client.admin" has set', async () => {
+    it('watch.config() and getConfig() return an option set by "ceph config set client.admin"', async () => {
       const set = first(client.watch.config(), options => options.has('rados_osd_op_timeout'))
       await ceph('config', 'set', 'client.admin', 'rados_osd_op_timeout', '7')
       expect(Number((await set).get('rados_osd_op_timeout'))).to.equal(7)
       expect(Number((await client.getConfig()).get('rados_osd_op_timeout'))).to.equal(7)
     })
 
-    it('waits for an osdmap that is not there yet', async () => {
+    it('waitForMap() resolves only once a future osdmap epoch has been committed', async () => {
       const next = Number((await client.getVersion('osdmap')).newest) + 1
       let waited = false
       const waiting = client.waitForMap('osdmap', next).then(() => (waited = true))
@@ -98,7 +98,7 @@ for (const release of releasesUnderTest()) {
       expect([...maps.keys(), ...incrementals.keys()]).to.include.members([next - 1, next])
     })
 
-    it('tells the usage of the cluster and of a pool', async () => {
+    it('statfs() and getPoolStats() return the usage of the cluster and of a pool', async () => {
       await ceph('osd', 'pool', 'create', 'p', '1', '1')
       const pools = JSON.parse(await ceph('osd', 'lspools', '--format', 'json')) as {
         poolnum: number
@@ -115,7 +115,7 @@ for (const release of releasesUnderTest()) {
       while ((await client.statfs({ pool })).objects > 0) await new Promise(resolve => setTimeout(resolve, 200))
     })
 
-    it('tells one monitor something', async () => {
+    it('tell() reaches each monitor by name', async () => {
       for (const name of ['a', 'b', 'c']) {
         expect((await client.tell(`mon.${name}`, { prefix: 'mon_status' })).json<{ name: string }>().name).to.equal(
           name

@@ -16,8 +16,8 @@ import type { Message } from '@cephwire/messenger'
 import type { MemoryNetwork, MemoryPort, VirtualClock } from '@cephwire/messenger/testing'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 
-/** What a monitor has heard. Times are milliseconds. */
-export interface Heard {
+/** A message received by a scripted monitor, with its arrival time in milliseconds. */
+export interface ReceivedMessage {
   readonly at: number
   readonly monitor: string
   readonly connection: ScriptedConnection
@@ -25,36 +25,36 @@ export interface Heard {
 }
 
 export interface PeersInit {
-  /** Default: a, b, c. */
+  /** Monitor names. Default: a, b, c. */
   readonly names?: readonly string[]
-  /** Default: none. */
+  /** Authentication method. Default: none. */
   readonly auth?: 'none' | 'cephx'
-  /** Default: msgr2. */
+  /** Messenger protocol. Default: msgr2. */
   readonly protocol?: 'msgr1' | 'msgr2'
-  /** Milliseconds that tickets last. */
+  /** Ticket lifetime in milliseconds. Default: one hour. */
   readonly ticketTtl?: number
 }
 
-/** Of client.admin. */
+/** Caps of client.admin. */
 const CAPS = new Map([['mon', 'allow *']])
 
-/** Says what a monitor does with a message. */
+/** A scripted monitor's handler for one message type. */
 export type Script = (message: Message, connection: ScriptedConnection) => void
 
 /**
- * Monitors that a test plays, in virtual time. By themselves they let in who authenticates and hand out the monmap; to
- * anything else, and in place of that, they do what the test's script for the type of a message says.
+ * Scripted monitors on an in-memory network with a virtual clock. By default they only authenticate clients and send
+ * the monmap. Tests add or override handlers per message type with `on()`.
  */
 export class Peers {
   readonly clock: VirtualClock = createVirtualClock()
   readonly network: MemoryNetwork
-  readonly heard: Heard[] = []
-  /** `a@3000`: which monitor was dialled when. */
+  readonly inbox: ReceivedMessage[] = []
+  /** Connection attempts as `monitor@time`, such as `a@3000`. */
   readonly dials: string[] = []
-  /** When each KEEPALIVE2 came. */
+  /** Arrival time of each KEEPALIVE2. */
   readonly keepalives: number[] = []
-  /** False: it is silent, unless a script says otherwise. */
-  answersKeepalives = true
+  /** Whether the monitors ack keepalives and reply to MMonGetMap. Scripted handlers run regardless. */
+  acksKeepalives = true
   monmap: MonMap
   readonly #init: PeersInit
   readonly #key = CryptoKey.generate(CryptoKeyType.Aes, { created: { sec: 1, nsec: 0 } })
@@ -94,7 +94,7 @@ export class Peers {
     return peers
   }
 
-  /** A monmap of these monitors. */
+  /** Creates a monmap of the named monitors. */
   mapOf(names: readonly string[], epoch = 1, fsid = FSID): MonMap {
     const mons = names.map(name => ({
       name,
@@ -111,7 +111,7 @@ export class Peers {
   }
 
   #nameAt({ host, port }: EntityAddr): string {
-    return [...this.#addrs].find(([, addr]) => addr.host === host && addr.port === port)?.[0] ?? 'nobody'
+    return [...this.#addrs].find(([, addr]) => addr.host === host && addr.port === port)?.[0] ?? 'unknown'
   }
 
   async listen(name: string): Promise<void> {
@@ -125,8 +125,8 @@ export class Peers {
           auth: this.#authServer.session(),
           clock: this.clock,
           opened: connection => void this.#open.push(connection),
-          message: (message, connection) => this.#take(message, connection),
-          keepalive2: () => this.keepalives.push(this.clock.now()) > 0 && this.answersKeepalives,
+          message: (message, connection) => this.#dispatch(message, connection),
+          keepalive2: () => this.keepalives.push(this.clock.now()) > 0 && this.acksKeepalives,
           ended: connection => void this.#open.splice(this.#open.indexOf(connection), 1)
         })
         this.#all.push(connection)
@@ -134,28 +134,28 @@ export class Peers {
     )
   }
 
-  /** In place of what monitors do by themselves with messages of this type. */
+  /** Sets the handler for a message type, replacing the default behaviour. */
   on(type: number, script: Script): void {
     this.#scripts.set(type, script)
   }
 
-  #take(message: Message, connection: ScriptedConnection): void {
-    this.heard.push({ at: this.clock.now(), monitor: connection.monitor, connection, message })
+  #dispatch(message: Message, connection: ScriptedConnection): void {
+    this.inbox.push({ at: this.clock.now(), monitor: connection.monitor, connection, message })
     const script = this.#scripts.get(message.type)
     if (script !== undefined) script(message, connection)
-    else if (message.type === auth.type) this.answerAuth(message, connection)
-    else if (message.type === monSubscribe.type) this.answerSubscribe(message, connection)
-    else if (message.type === monGetMap.type && this.answersKeepalives) this.sendMonMap(connection)
+    else if (message.type === auth.type) this.replyToAuth(message, connection)
+    else if (message.type === monSubscribe.type) this.replyToSubscribe(message, connection)
+    else if (message.type === monGetMap.type && this.acksKeepalives) this.sendMonMap(connection)
   }
 
-  answerAuth(message: Message, connection: ScriptedConnection): void {
+  replyToAuth(message: Message, connection: ScriptedConnection): void {
     const { protocol, authPayload: payload } = decodeFront(auth, message)
     const answer = connection.auth.message({ protocol, payload, features: connection.features })
     const { result, globalId, payload: resultBl } = answer
     connection.send(authReply, { protocol: answer.protocol, result, globalId, resultBl, resultMsg: '' })
   }
 
-  answerSubscribe(message: Message, connection: ScriptedConnection): void {
+  replyToSubscribe(message: Message, connection: ScriptedConnection): void {
     const want = decodeFront(monSubscribe, message).what.get('monmap')
     if (want !== undefined && want.start <= BigInt(this.monmap.epoch)) this.sendMonMap(connection)
   }
@@ -169,14 +169,14 @@ export class Peers {
     return this.clock.run(this.connecting(options))
   }
 
-  /** The same, for those who let time pass themselves. */
+  /** Connects a client without advancing the virtual clock. */
   async connecting(options: MonClientOptions = {}): Promise<MonClient> {
     const client = await connect(this.options(options))
     this.#clients.push(client)
     return client
   }
 
-  /** For a client of these monitors. */
+  /** Returns the options for a client of these monitors. */
   options(options: MonClientOptions = {}): MonClientOptions {
     const { protocol = 'msgr2', auth: method = 'none' } = this.#init
     return {
@@ -191,43 +191,43 @@ export class Peers {
     }
   }
 
-  /** Lets happen whatever happens at this moment. */
+  /** Runs everything that is due at the current virtual time. */
   settle(): Promise<void> {
     return this.clock.advance(0)
   }
 
-  /** Nobody listens there any more, and the connections that there were are reset. */
+  /** Simulates a monitor crash: resets its connections and refuses new connections. */
   kill(name: string): void {
     this.network.fault('refuse', { to: this.addr(name) })
     this.network.reset({ to: this.addr(name) })
   }
 
-  /** Connections whose handshake is over and that have not ended, in the order in which they were opened. */
+  /** Open connections that have completed the handshake, oldest first. */
   get open(): readonly ScriptedConnection[] {
     return this.#open
   }
 
-  /** The only connection that there is. */
+  /** The only open connection. Fails the test unless there is exactly one. */
   get connection(): ScriptedConnection {
     expect(this.#open.map(({ monitor }) => monitor)).to.have.lengthOf(1)
     return this.#open[0]!
   }
 
-  /** Messages of this type, in the order in which they came. */
-  heardOf(type: number): readonly Heard[] {
-    return this.heard.filter(({ message }) => message.type === type)
+  /** Returns the received messages of one type, in order of arrival. */
+  inboxOf(type: number): readonly ReceivedMessage[] {
+    return this.inbox.filter(({ message }) => message.type === type)
   }
 
-  /** What each MMonSubscribe has asked for: `monmap 0 once`, `osdmap 5`. */
+  /** The subscriptions in each MMonSubscribe received, such as `monmap 0 once` or `osdmap 5`. */
   get subscribed(): readonly string[][] {
-    return this.heardOf(monSubscribe.type).map(({ message }) =>
+    return this.inboxOf(monSubscribe.type).map(({ message }) =>
       [...decodeFront(monSubscribe, message).what].map(
         ([name, { start, flags }]) => `${name} ${start}${flags === 1 ? ' once' : ''}`
       )
     )
   }
 
-  /** Ends clients and monitors; nothing is left. */
+  /** Destroys the clients, stops the monitors and asserts that no timer or connection has leaked. */
   async stop(): Promise<void> {
     await this.clock.run(Promise.all(this.#clients.map(client => client.destroy())), 1000)
     for (const connection of this.#all) connection.drop()

@@ -28,16 +28,19 @@ import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { Cluster, Monitor } from '@cephwire/tools/ceph'
 import type { MonSession } from '../../src/session/mon-session.js'
 
-/** Without these a dead leader is noticed by the other monitors after ten seconds, in which none of them serves. */
+/**
+ * Short monitor timeouts. By default, the peons take ten seconds to notice a dead leader and serve no clients
+ * meanwhile.
+ */
 const FAST = { mon_lease: '1', mon_election_timeout: '1', mon_probe_timeout: '1', mon_tick_interval: '1' }
-/** Without names in monmaps and without the addresses of today. */
+/** Feature bits of an old client without MONNAMES, MONENC and MSG_ADDR2. */
 const WITHOUT_NAMES = CEPH_FEATURES_ALL & ~(CephFeature.MONNAMES | CephFeature.MONENC | CephFeature.MSG_ADDR2)
 const WITHOUT_STATEFUL_SUB = CEPH_FEATURES_ALL & ~CephFeature.MON_STATEFUL_SUB
 const OTHER_FSID = '00000000-0000-4000-8000-000000000001'
-/** None of the cluster's. */
+/** A valid key that the cluster does not know. */
 const WRONG_KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
 
-/** A session without a client around it: what comes is seen as it comes. */
+/** Opens a bare monitor session without a MonClient, so that the test sees every incoming message. */
 async function openBare(cluster: Cluster, options: MonClientOptions): Promise<MonSession> {
   const config = await resolveConfig({ conf: cluster.conf, ...options })
   const { monitors } = await resolveMonitors(config)
@@ -54,7 +57,7 @@ async function openBare(cluster: Cluster, options: MonClientOptions): Promise<Mo
   return openMonSession(target!, init, new TicketStore(), AbortSignal.timeout(10_000))
 }
 
-/** Takes messages until one is of this type. */
+/** Reads messages until one of the given type arrives. */
 async function nextOf(session: MonSession, type: number): Promise<Message> {
   for (;;) {
     const next = await session.messages.next()
@@ -64,7 +67,7 @@ async function nextOf(session: MonSession, type: number): Promise<Message> {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`Row by row, on real monitors (${release})`, { release }, () => {
+  describeWithCeph(`Kernel parity on real monitors (${release})`, { release }, () => {
     let cluster: Cluster
     const clients: MonClient[] = []
 
@@ -89,7 +92,7 @@ for (const release of releasesUnderTest()) {
     const monitorOf = (client: MonClient): Monitor =>
       cluster.monitors.find(({ name }) => name === client.session!.monitor)!
 
-    it('row 1, on a real monitor: one of three is killed with a command and three subscriptions outstanding, and another answers all', async () => {
+    it("completes a pending command and three subscriptions on another monitor when the session's monitor is killed", async () => {
       const client = await open()
       const killed = monitorOf(client)
       killed.pause()
@@ -102,12 +105,12 @@ for (const release of releasesUnderTest()) {
       for (const { value } of await Promise.all(first)) {
         expect((value as { epoch: number }).epoch).to.be.greaterThan(0)
       }
-      // The others may end their sessions while they elect a leader.
+      // The remaining monitors may drop their sessions during the election.
       while (client.session === undefined) await sleep(20)
       expect(client.session.monitor).not.to.equal(killed.name)
     })
 
-    it('row 2, on a real monitor: the monmap that a client without MONNAMES is sent decodes', async () => {
+    it('decodes the version 1 monmap that a real monitor sends to a client without MONNAMES', async () => {
       const client = await open({ msMode: 'legacy', features: WITHOUT_NAMES })
       const { value } = (await client.watch.raw('monmap', { onetime: true }).next()) as { value: { message: Message } }
       const { monmapBl } = decodeFront(monMap, value.message)
@@ -119,7 +122,7 @@ for (const release of releasesUnderTest()) {
       expect((await client.command('fsid')).text().trim()).to.equal(cluster.fsid)
     })
 
-    it('row 10, on a real monitor: of two file systems the map of the one that is named comes, and no other', async () => {
+    it('receives only the mdsmap of the named file system when subscribed to mdsmap.<fscid>', async () => {
       const client = await open()
       await client.command({
         prefix: 'fs flag set',
@@ -155,7 +158,7 @@ for (const release of releasesUnderTest()) {
       expect(names).to.deep.equal(['beta', 'beta'])
     })
 
-    it('row 12, on a real monitor: MMonSubscribeAck says 86,400 s to a client without MON_STATEFUL_SUB, and comes to no other', async () => {
+    it('a real monitor sends MMonSubscribeAck with 86,400 s only to clients without MON_STATEFUL_SUB', async () => {
       for (const features of [WITHOUT_STATEFUL_SUB, CEPH_FEATURES_ALL]) {
         const session = await openBare(cluster, { msMode: 'crc', features })
         const what = new Map([['osdmap', { start: 0n, flags: 0 }]])
@@ -180,7 +183,7 @@ for (const release of releasesUnderTest()) {
       expect((await client.command('fsid')).text().trim()).to.equal(cluster.fsid)
     })
 
-    it('row 30, on a real monitor: MStatfs is answered with 56 bytes, and not at all with another fsid', async () => {
+    it('a real monitor replies to MStatfs with 56 bytes and ignores a request with another fsid', async () => {
       const session = await openBare(cluster, {})
       session.connection.send(statfsRequest(OTHER_FSID).encode(1n))
       session.connection.send(statfsRequest(cluster.fsid).encode(2n))
@@ -192,7 +195,7 @@ for (const release of releasesUnderTest()) {
       expect([kb, kbUsed, kbAvail, objects]).to.deep.equal([0, 0, 0, 0])
     })
 
-    it('row 32, on a real monitor: the versions of monmap, osdmap, mdsmap and fsmap are told, others never', async () => {
+    it('getVersion() resolves for monmap, osdmap, mdsmap and fsmap and times out for other map names', async () => {
       const client = await open()
       for (const map of ['monmap', 'osdmap', 'mdsmap', 'fsmap'] as const) {
         const { newest, oldest } = await client.getVersion(map)
@@ -205,10 +208,10 @@ for (const release of releasesUnderTest()) {
       expect(client.state).to.equal('have_session')
     })
 
-    it('row 34, on a real monitor: who was blocklisted is in the list', async () => {
+    it('blocklistAdd() adds an address that `osd blocklist ls` then lists', async () => {
       const client = await open()
       await client.blocklistAdd('10.9.8.7:0/4242')
-      // Behind the JSON there is a line for people.
+      // The output has a human-readable line after the JSON.
       const listed = async (): Promise<string[]> => {
         const reply = await client.command({ prefix: 'osd blocklist ls', format: 'json' })
         return [...reply.text().matchAll(/"addr":\s*"([^"]*)"/g)].map(([, addr]) => addr!)
@@ -219,7 +222,7 @@ for (const release of releasesUnderTest()) {
     })
 
     for (const msMode of ['legacy', 'secure'] as const) {
-      it(`row 41, on a real monitor: a wrong key is refused with EACCES within a second (${msMode})`, async () => {
+      it(`connect() rejects a wrong key with EACCES within one second (${msMode})`, async () => {
         const began = performance.now()
         const error = await rejection(connect({ conf: cluster.conf, msMode, key: WRONG_KEY }), AuthMethodRejectedError)
         expect(error).to.include({ code: 'EACCES', errno: -13 })
@@ -228,8 +231,8 @@ for (const release of releasesUnderTest()) {
     }
   })
 
-  describeWithCeph(`Row by row, a monitor that is removed (${release})`, { release }, () => {
-    it('row 20, on a real monitor: the client leaves it for one of the map, where the seed stays until the fault', async () => {
+  describeWithCeph(`Kernel parity: monitor removal (${release})`, { release }, () => {
+    it("moves to another monitor when the session's monitor is removed with `mon rm`", async () => {
       const cluster = await startCluster({ release, settings: FAST })
       const client = await connect({ conf: cluster.conf })
       try {

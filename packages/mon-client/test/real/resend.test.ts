@@ -4,28 +4,33 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/too
 import { measured } from '@cephwire/tools/measured'
 import { patience } from '@cephwire/tools/own-time'
 import { Injector } from './support/injector.js'
-import { QUICK } from './support/quick.js'
+import { FAST_ELECTIONS } from './support/fast-elections.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
-/** Commands of each test. */
+/** Number of commands per test. */
 const COMMANDS = Number(process.env['CEPHWIRE_REPEATS'] ?? '60')
 const CALLERS = 8
-/** One in so many socket operations fails: of the monitor, and of the client. */
+/** Failure injection periods: one in this many socket operations fails on the monitor and on the client. */
 const MONITOR_FAILS = 50
 const CLIENT_FAILS = 30
 
 for (const release of releasesUnderTest().filter(release => release === 'pacific')) {
   describeWithCeph(`commands while connections fail at both ends (${release})`, { release }, function () {
-    // No more than a guard: a busy machine takes its time, and so does a monitor whose log grows.
+    // Only a safety net: a busy machine is slow, and so is a monitor with a growing log.
     this.timeout(60_000 + 1000 * COMMANDS)
     let cluster: Cluster
     let client: MonClient
     let injector: Injector
 
     before(async () => {
-      // One monitor: connections between several would fail too, and with them the quorum.
-      cluster = await startCluster({ release, monitors: 1, settings: { ...QUICK, paxos_propose_interval: '0.05' } })
+      // Use a single monitor: the injected failures would also break connections between monitors, and with them the
+      // quorum.
+      cluster = await startCluster({
+        release,
+        monitors: 1,
+        settings: { ...FAST_ELECTIONS, paxos_propose_interval: '0.05' }
+      })
     })
     afterEach(() => client.close())
     after(() => cluster.stop())
@@ -33,7 +38,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     const failEvery = (count: number): Promise<unknown> =>
       cluster.monitors[0]!.admin('config set', { var: 'ms_inject_socket_failures', val: [String(count)] })
 
-    /** How often the monitors have each line. */
+    /** Returns how many times each line appears in the cluster log. */
     async function executed(): Promise<ReadonlyMap<string, number>> {
       const last = { prefix: 'log last', num: 100_000, level: 'info', channel: 'cluster', format: 'json' } as const
       const times = new Map<string, number>()
@@ -45,8 +50,8 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
 
     for (const msMode of ['secure', 'crc', 'legacy'] as const) {
       for (const resend of [true, false]) {
-        const promise = resend ? 'all executed, some twice' : 'none executed twice, and those not answered unknown'
-        it(`are ${promise}: ${msMode}, resend: ${resend}`, async () => {
+        const guarantee = resend ? 'at least once' : 'at most once'
+        it(`executes each command ${guarantee} under socket failures (${msMode}, resend: ${resend})`, async () => {
           injector = new Injector(CLIENT_FAILS)
           client = await connect({ conf: cluster.conf, msMode, dial: injector.dial })
           await failEvery(MONITOR_FAILS)

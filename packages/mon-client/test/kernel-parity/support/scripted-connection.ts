@@ -7,12 +7,12 @@ import type { Clock, Connection, Message, OutgoingMessage, Transport } from '@ce
 import type { Wire } from '@cephwire/messenger/accept'
 import type { MessageCodec } from '@cephwire/messages'
 
-/** What a scripted monitor is told of a connection. */
+/** Callbacks from a connection to its scripted monitor. */
 export interface ConnectionEvents {
-  /** The handshake is over. */
+  /** Called when the handshake has completed. */
   readonly opened: (connection: ScriptedConnection) => void
   readonly message: (message: Message, connection: ScriptedConnection) => void
-  /** @returns whether to answer it */
+  /** Called for each KEEPALIVE2. Returns whether to ack it. */
   readonly keepalive2: () => boolean
   readonly ended: (connection: ScriptedConnection) => void
 }
@@ -25,7 +25,7 @@ export interface ScriptedConnectionInit extends ConnectionEvents {
   readonly clock: Clock
 }
 
-/** A client's connection as a monitor has it that does nothing by itself but shake hands. */
+/** The monitor side of a client connection. Performs the handshake and leaves all messages to the test. */
 export class ScriptedConnection {
   /** Name of the monitor. */
   readonly monitor: string
@@ -49,7 +49,7 @@ export class ScriptedConnection {
       name: { type: EntityType.Mon, num: 0n },
       authenticator: auth,
       clock,
-      wrapWire: wire => told(wire, keepalive2)
+      wrapWire: wire => withKeepaliveHook(wire, keepalive2)
     })
     this.#connection = connection
     opened(this)
@@ -73,14 +73,14 @@ export class ScriptedConnection {
     if (this.#connection?.state === 'ready') this.#connection.send(message)
   }
 
-  /** Closes it, as a monitor does that ends. */
+  /** Destroys the connection, as when the monitor exits. */
   drop(): void {
     this.#init.transport.destroy()
     this.#connection?.destroy()
   }
 }
 
-/** Tells of each KEEPALIVE2, which may go without an answer. */
-function told(wire: Wire, keepalive2: () => boolean): Wire {
+/** Wraps a wire so that a callback sees each KEEPALIVE2 and can suppress the ack. */
+function withKeepaliveHook(wire: Wire, keepalive2: () => boolean): Wire {
   return { ...wire, keepalive2Ack: stamp => (keepalive2() ? wire.keepalive2Ack(stamp) : []) }
 }

@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm'
 setFlagsFromString('--expose-gc')
 const gc = runInNewContext('gc') as () => void
 
-/** Resolves when what nobody refers to has gone. */
+/** Runs the garbage collector until unreachable objects have been collected. */
 export async function collectGarbage(): Promise<void> {
   for (let i = 0; i < 3; i++) {
     await setImmediate()

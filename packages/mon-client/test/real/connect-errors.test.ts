@@ -10,11 +10,11 @@ import { expectNoSecret, rejection } from '../support/canary.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClientOptions } from '@cephwire/mon-client'
 
-/** A key that is none of the cluster's, told apart from all text by its secret. */
+/** A valid key that the cluster does not know. Its secret is distinctive enough to detect a leak. */
 const WRONG_KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`what three monitors refuse (${release})`, { release }, () => {
+  describeWithCeph(`connect() errors with three monitors (${release})`, { release }, () => {
     let cluster: Cluster
 
     before(async () => {
@@ -22,7 +22,7 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    const refusal = async (options: MonClientOptions): Promise<{ error: Error; millis: number }> => {
+    const failedConnect = async (options: MonClientOptions): Promise<{ error: Error; millis: number }> => {
       const started = performance.now()
       const error = await rejection(connect({ conf: cluster.conf, ...options }))
       expectNoSecret(error, WRONG_KEY)
@@ -31,26 +31,26 @@ for (const release of releasesUnderTest()) {
     }
 
     for (const msMode of ['legacy', 'crc', 'secure'] as const) {
-      it(`tells a wrong key within two seconds (${msMode})`, async () => {
-        const { error, millis } = await refusal({ msMode, key: WRONG_KEY })
+      it(`connect() rejects a wrong key with EACCES within two seconds (${msMode})`, async () => {
+        const { error, millis } = await failedConnect({ msMode, key: WRONG_KEY })
         expect(error).to.be.instanceOf(AuthMethodRejectedError)
         expect(error).to.include({ code: 'EACCES', errno: -13 })
         expect(millis).to.be.lessThan(patience(2000))
       })
 
-      it(`tells an unknown entity within two seconds (${msMode})`, async () => {
-        const { error, millis } = await refusal({ msMode, name: 'client.nobody', key: WRONG_KEY })
+      it(`connect() rejects an unknown entity with EACCES within two seconds (${msMode})`, async () => {
+        const { error, millis } = await failedConnect({ msMode, name: 'client.unknown', key: WRONG_KEY })
         expect(error).to.be.instanceOf(AuthMethodRejectedError)
         expect(error).to.include({ code: 'EACCES' })
-        expect(error.message).to.include('client.nobody')
+        expect(error.message).to.include('client.unknown')
         expect(millis).to.be.lessThan(patience(2000))
       })
     }
 
-    it('tells a wrong key within two seconds while one monitor is stopped', async () => {
+    it('connect() rejects a wrong key within two seconds while one monitor is frozen', async () => {
       cluster.monitors[2]!.pause()
       try {
-        const { error, millis } = await refusal({ key: WRONG_KEY })
+        const { error, millis } = await failedConnect({ key: WRONG_KEY })
         expect(error).to.be.instanceOf(AuthMethodRejectedError)
         expect(millis).to.be.lessThan(patience(2000))
       } finally {
@@ -58,39 +58,39 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('tells a missing keyring, a malformed one with its line, and an entity that it does not have', async () => {
+    it('connect() reports a missing keyring, a malformed keyring and a keyring without the entity', async () => {
       const keyring = join(cluster.dir, 'client.keyring')
-      const missing = await refusal({ keyring: join(cluster.dir, 'none') })
+      const missing = await failedConnect({ keyring: join(cluster.dir, 'none') })
       expect(missing.error).to.include({ code: 'ERR_CEPH_AUTH_KEYRING' })
       writeFileSync(keyring, `[client.admin]\n\tkey = ${WRONG_KEY.slice(0, 20)}\n`)
-      expect((await refusal({ keyring })).error).to.include({ code: 'ERR_CEPH_AUTH_KEYRING', line: 2 })
+      expect((await failedConnect({ keyring })).error).to.include({ code: 'ERR_CEPH_AUTH_KEYRING', line: 2 })
       writeFileSync(keyring, `[client.other]\n\tkey = ${WRONG_KEY}\n`)
-      expect((await refusal({ keyring })).error.message).to.include('client.other')
+      expect((await failedConnect({ keyring })).error.message).to.include('client.other')
     })
 
-    it('tells another cluster apart', async () => {
+    it('connect() rejects with FsidMismatchError when the cluster has a different fsid', async () => {
       const fsid = '00000000-0000-4000-8000-000000000001'
-      const { error } = await refusal({ fsid })
+      const { error } = await failedConnect({ fsid })
       expect(error).to.be.instanceOf(FsidMismatchError)
       expect(error).to.include({ expected: fsid, actual: cluster.fsid })
     })
 
-    it('names the cure when a msgr1 port is dialled as msgr2, and the reverse', async () => {
+    it('connect() names the right protocol when a msgr1 port is dialled as msgr2 or vice versa', async () => {
       const { v1, v2 } = cluster.monitors[0]!
-      const asV2 = await refusal({ monHost: `v2:127.0.0.1:${v1.port}` })
+      const asV2 = await failedConnect({ monHost: `v2:127.0.0.1:${v1.port}` })
       expect(asV2.error).to.be.instanceOf(BannerError)
       expect(asV2.error.message).to.include('msgr1').and.include('legacy')
-      const asV1 = await refusal({ monHost: `v1:127.0.0.1:${v2.port}`, msMode: 'legacy' })
+      const asV1 = await failedConnect({ monHost: `v1:127.0.0.1:${v2.port}`, msMode: 'legacy' })
       expect(asV1.error).to.be.instanceOf(BannerError)
       expect(asV1.error.message).to.include('msgr2')
       expect(asV1.millis + asV2.millis).to.be.lessThan(patience(2000))
     })
 
-    it('tells every attempt when no monitor is there', async () => {
+    it('connect() rejects with a MonHuntError that lists every attempt when all monitors are dead', async () => {
       const ports = cluster.monitors.map(({ v2 }) => v2.port)
       await Promise.all(cluster.monitors.map(monitor => monitor.kill()))
       try {
-        const { error, millis } = await refusal({ connectTimeout: 1000 })
+        const { error, millis } = await failedConnect({ connectTimeout: 1000 })
         expect(error).to.be.instanceOf(MonHuntError)
         expect(error.cause).to.be.instanceOf(ConnectionFaultError)
         for (const port of ports) expect(error.message).to.include(`v2:127.0.0.1:${port}/0: `)
@@ -103,7 +103,7 @@ for (const release of releasesUnderTest()) {
     })
   })
 
-  describeWithCeph(`clusters of other habits (${release})`, { release }, () => {
+  describeWithCeph(`clusters with other auth settings (${release})`, { release }, () => {
     const withCluster = async (
       init: Parameters<typeof startCluster>[0],
       use: (cluster: Cluster) => Promise<void>
@@ -116,7 +116,7 @@ for (const release of releasesUnderTest()) {
       }
     }
 
-    it('serves without authentication, in every mode but secure', async () => {
+    it('connects to a cluster without authentication in every mode except secure', async () => {
       await withCluster({ auth: 'none' }, async cluster => {
         for (const msMode of ['legacy', 'crc', 'prefer-crc', 'prefer-secure'] as const) {
           const client = await connect({ conf: cluster.conf, msMode })
@@ -135,7 +135,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('says which mode is allowed when the monitors require secure', async () => {
+    it('connect() in crc mode rejects with ConModeError when the monitors require secure mode', async () => {
       const settings = { ms_mon_client_mode: 'secure', ms_mon_service_mode: 'secure' }
       await withCluster({ settings }, async cluster => {
         const client = await connect({ conf: cluster.conf, msMode: 'prefer-crc' })
@@ -149,7 +149,7 @@ for (const release of releasesUnderTest()) {
 
     const keyTypes = release === 'tentacle' ? (['aes256k'] as const) : (['aes'] as const)
     for (const keyType of keyTypes) {
-      it(`serves clients with ${keyType} keys in every mode`, async () => {
+      it(`authenticates with an ${keyType} key in every connection mode`, async () => {
         await withCluster(release === 'tentacle' ? { keyType } : {}, async cluster => {
           expect(Buffer.from(cluster.adminKey, 'base64')[0]).to.equal(keyType === 'aes256k' ? 2 : 1)
           for (const msMode of ['legacy', 'crc', 'secure'] as const) {
@@ -162,7 +162,7 @@ for (const release of releasesUnderTest()) {
     }
 
     if (release === 'tentacle') {
-      it('is refused with an aes key where aes256k alone is allowed, as ceph is', async () => {
+      it('connect() rejects with EACCES, like the ceph CLI, for an aes key when only aes256k is allowed', async () => {
         await withCluster({ keyType: 'aes' }, async cluster => {
           const error = await rejection(connect({ conf: cluster.conf }))
           expect(error).to.be.instanceOf(AuthMethodRejectedError)

@@ -12,19 +12,19 @@ import type { Message } from '@cephwire/messenger'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 
 const KERNEL: MonClientOptions = { hunting: kernelHuntingOptions, connectTimeout: 0 }
-/** Without names in monmaps, and all that is newer. */
+/** Feature bits of an old client that predates MONNAMES. */
 const WITHOUT_NAMES =
   CephFeature.CEPHX_V2 | CephFeature.MSGR_KEEPALIVE2 | CephFeature.PGID64 | CephFeature.RECONNECT_SEQ
 const OTHER_FSID = '00000000-0000-4000-8000-000000000001'
 
 const hex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text.replaceAll(/\s/g, ''), 'hex'))
 
-/** ceph_entity_inst: mon.N, and its address with the family and the port in network order. */
+/** Returns the hex encoding of a ceph_entity_inst for mon.N, with the address family and port in network byte order. */
 const inst = (n: number, nonce = '00000000'): string => `
   01 0${n}00000000000000
   00000000 ${nonce} 0002 1a85 0a00000${n + 1} ${'00'.repeat(120)}`
 
-/** The blob that ceph_monmap_decode reads, of version 1. */
+/** Encodes a version 1 monmap, the format that ceph_monmap_decode() reads. */
 const oldMonMap = (mons: readonly string[], count = mons.length): Uint8Array =>
   hex(`
     0100
@@ -42,7 +42,7 @@ const message = (monmapBl: Uint8Array): Message => {
   return received({ type: monMap.type, front })
 }
 
-describe('Row by row, the monmap', () => {
+describe('Kernel parity: monmap', () => {
   let peers: Peers
 
   const start = async (...args: Parameters<typeof Peers.start>): Promise<void> => {
@@ -60,7 +60,7 @@ describe('Row by row, the monmap', () => {
     return following
   }
 
-  it('2 ceph_monmap_decode: takes the map without names that an old client is sent, refuses it cut anywhere; ours takes up to 255 monitors instead of 30, and no surplus bytes', async () => {
+  it('decodes a version 1 monmap and rejects truncation, trailing bytes and more than 255 monitors (ceph_monmap_decode)', async () => {
     await start({ protocol: 'msgr1' })
     const bytes = oldMonMap([0, 1, 2].map(n => inst(n)))
     expect(bytes).to.have.lengthOf(2 + 16 + 4 + 4 + 3 * 145 + 16)
@@ -78,7 +78,7 @@ describe('Row by row, the monmap', () => {
 
     for (let length = 0; length < bytes.length; length++) {
       const cut = (): unknown => decodeMonMap(message(bytes.subarray(0, length)))
-      expect(cut, `${length} bytes`).to.throw(MonSessionError, 'does not decode')
+      expect(cut, `${length} bytes`).to.throw(MonSessionError, 'Cannot decode')
     }
     const { front } = message(bytes)
     for (const length of [0, 3, 4, front.length - 1]) {
@@ -95,7 +95,7 @@ describe('Row by row, the monmap', () => {
     expect(() => decodeMonMap(message(Uint8Array.from([...bytes, 1])))).to.throw(MonSessionError, '1 bytes left over')
   })
 
-  it('3 ceph_monmap_contains: addresses are the same with type, host, port and nonce; a monitor with another nonce is another', async () => {
+  it('compares monitor addresses by type, host, port and nonce (ceph_monmap_contains)', async () => {
     await start({})
     const addr = parseEntityAddr('v2:10.0.0.1:3300/5')
     const others = ['v1:10.0.0.1:3300/5', 'v2:10.0.0.2:3300/5', 'v2:10.0.0.1:3301/5', 'v2:10.0.0.1:3300/6']
@@ -119,7 +119,7 @@ describe('Row by row, the monmap', () => {
     expect(await causes).to.deep.equal(['The monitor has another address'])
   })
 
-  it('20 ceph_monc_handle_map: takes the first fsid, keeps its map and wakes nobody for another cluster’s; ours leaves such a monitor, and one that has left the map', async () => {
+  it('ignores a monmap with another fsid, and leaves a monitor that sent one or was removed (ceph_monc_handle_map)', async () => {
     await start({})
     const client = await peers.connect(KERNEL)
     const causes = hunts(client)
@@ -143,7 +143,7 @@ describe('Row by row, the monmap', () => {
     )
     peers.sendMonMap(peers.connection)
     await peers.clock.run(waiting)
-    // Sessions that come and go are followed by a rest.
+    // Wait out the reconnect delay for flapping sessions.
     await peers.clock.advance(1000)
     expect(peers.connection.monitor).not.to.equal(monitor)
     peers.sendMonMap(peers.connection, peers.mapOf(['a', 'b', 'c'], 2))
@@ -160,7 +160,7 @@ describe('Row by row, the monmap', () => {
     expect(await peers.clock.run(refused)).to.include({ expected: OTHER_FSID, actual: FSID })
   })
 
-  it('37 build_initial_monmap: from the addresses that are given, with nonce 0 and epoch 0; ours gives the names that Ceph gives', async () => {
+  it('builds the initial monmap from mon_host with nonce 0, epoch 0 and noname-* names (build_initial_monmap)', async () => {
     await start({ protocol: 'msgr1' })
     const monitorSource = {
       kind: 'mon_host',
@@ -172,7 +172,7 @@ describe('Row by row, the monmap', () => {
       ['noname-b', 'v1:10.0.0.2:6789/0'],
       ['noname-c', 'v2:10.0.0.3:3300/0', 'v1:10.0.0.3:6789/0']
     ])
-    const epochs = (): number[] => peers.heardOf(auth.type).map(({ message }) => decodeFront(auth, message).monmapEpoch)
+    const epochs = (): number[] => peers.inboxOf(auth.type).map(({ message }) => decodeFront(auth, message).monmapEpoch)
     await peers.connect(KERNEL)
     expect(epochs()).to.deep.equal([0])
     peers.network.reset()
@@ -180,7 +180,7 @@ describe('Row by row, the monmap', () => {
     expect(epochs()).to.deep.equal([0, 1])
   })
 
-  it('of epoch 0 wins no hunt: its monitor has formed no quorum yet, however quickly it answers', async () => {
+  it('does not open a session with a monitor whose monmap has epoch 0, even if it replies first', async () => {
     await start({})
     let quickest: string | undefined
     peers.on(monSubscribe.type, (_, connection) => {

@@ -4,11 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { connect, custom } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
-import { QUICK } from './support/quick.js'
+import { FAST_ELECTIONS } from './support/fast-elections.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { MonClient } from '@cephwire/mon-client'
 
-/** Everything that an iteration brings. */
+/** Collects the updates of an async iterable into an array in the background. */
 function collect<T>(updates: AsyncIterable<T>): T[] {
   const seen: T[] = []
   void (async () => {
@@ -18,21 +18,21 @@ function collect<T>(updates: AsyncIterable<T>): T[] {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`a cluster that begins anew with its fsid (${release})`, { release }, () => {
+  describeWithCeph(`cluster reset with the same fsid (${release})`, { release }, () => {
     let cluster: Cluster
     let client: MonClient
 
     beforeEach(async () => {
-      cluster = await startCluster({ release, monitors: 1, settings: QUICK })
+      cluster = await startCluster({ release, monitors: 1, settings: FAST_ELECTIONS })
     })
     afterEach(async () => {
       await client.close()
       await cluster.stop()
     })
 
-    const until = async (what: string, holds: () => boolean): Promise<void> => {
-      for (let left = 30_000; !holds(); left -= 20) {
-        if (left <= 0) throw new Error(`Has not come: ${what}`)
+    const until = async (what: string, condition: () => boolean): Promise<void> => {
+      for (let left = 30_000; !condition(); left -= 20) {
+        if (left <= 0) throw new Error(`Timed out waiting for ${what}`)
         await sleep(20)
       }
     }
@@ -42,8 +42,8 @@ for (const release of releasesUnderTest()) {
       for (const prefix of prefixes) await client.command(custom({ prefix, key: 'noout' }))
     }
 
-    /** Watches all through a time without monitors, after which their versions are lower. */
-    const expectWatchesGoOn = async (replace: () => Promise<void>): Promise<void> => {
+    /** Asserts that all watches resume after the monitor store is replaced and the map versions go backwards. */
+    const expectWatchesResume = async (replace: () => Promise<void>): Promise<void> => {
       client = await connect({ conf: cluster.conf })
       const { watch } = client
       const osdmaps = collect(watch.osdmap())
@@ -56,7 +56,10 @@ for (const release of releasesUnderTest()) {
       for (let i = 0; i < 5; i++) await flags('osd set', 'osd unset')
       for (let i = 0; i < 5; i++) await client.command({ prefix: 'log', logtext: [`old ${i}`] })
       const { newest } = await client.getVersion('osdmap')
-      await until('the old life', () => osdmaps.at(-1)?.epoch === Number(newest) && lines.some(l => l.msg === 'old 4'))
+      await until(
+        'the updates before the reset',
+        () => osdmaps.at(-1)?.epoch === Number(newest) && lines.some(l => l.msg === 'old 4')
+      )
 
       const [monitor] = cluster.monitors
       await monitor!.kill('SIGTERM')
@@ -65,7 +68,7 @@ for (const release of releasesUnderTest()) {
       await monitor!.start()
       await cluster.waitForQuorum()
       await set('new', '2')
-      await until('an osdmap of the new life', () => osdmaps.some(({ reset }) => reset === true))
+      await until('an osdmap after the reset', () => osdmaps.some(({ reset }) => reset === true))
       const first = osdmaps.findIndex(({ reset }) => reset === true)
       expect(osdmaps[first]!.epoch).to.be.lessThan(Number(newest))
       expect(osdmaps[first]!.diff).to.equal(undefined)
@@ -87,22 +90,22 @@ for (const release of releasesUnderTest()) {
       await client.waitForMap('osdmap', osdmaps.at(-1)!.epoch, { timeout: 2000 })
     }
 
-    it('goes on in all watches when it is restored from a backup', async () => {
+    it('resumes all watches after the monitor store is restored from a backup', async () => {
       const [monitor] = cluster.monitors
       const [store, backup] = [join(cluster.dir, 'mon.a'), join(cluster.dir, 'backup')]
       await monitor!.kill('SIGTERM')
       cpSync(store, backup, { recursive: true })
       await monitor!.start()
       await cluster.waitForQuorum()
-      await expectWatchesGoOn(() => {
+      await expectWatchesResume(() => {
         rmSync(store, { recursive: true })
         cpSync(backup, store, { recursive: true })
         return Promise.resolve()
       })
     })
 
-    it('goes on in all watches when it is built again', async () => {
-      await expectWatchesGoOn(() => cluster.makeStoresAnew())
+    it('resumes all watches after the cluster is recreated with the same fsid', async () => {
+      await expectWatchesResume(() => cluster.recreateStores())
     })
   })
 }

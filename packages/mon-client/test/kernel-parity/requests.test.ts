@@ -15,7 +15,7 @@ import { expect } from 'chai'
 import { Requests } from '../../src/requests/requests.js'
 import { rejection } from '../support/canary.js'
 import { FSID, received } from '../support/monmaps.js'
-import { answerCommand, answerVersion, sendOSDMap } from './support/answers.js'
+import { replyToCommand, replyToGetVersion, sendOSDMap } from './support/replies.js'
 import { collectGarbage } from './support/garbage.js'
 import { Peers } from './support/peers.js'
 import type { Message } from '@cephwire/messenger'
@@ -24,25 +24,25 @@ import type { Request } from '../../src/requests/request.js'
 import type { Script } from './support/peers.js'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
-/** u64 0, s16 -1, u64 0: what stands in front of messages to a monitor's service. */
+/** Hex encoding of an empty PaxosServiceMessage header: u64 0, s16 -1, u64 0. */
 const PAXOS = `${'00'.repeat(8)}ffff${'00'.repeat(8)}`
 const FSID_HEX = FSID.replaceAll('-', '')
 
-/** A request of a table that sends nowhere. */
+/** Creates a minimal request for a `Requests` table that has no connection. */
 const bare = (init: Partial<Request<string>> = {}): Request<string> => ({
-  what: 'a question',
+  operation: 'a question',
   encode: tid => ({ type: 50, tid, front: new Uint8Array(0) }),
   replyType: monCommandAck.type,
   decode: ({ tid }) => `answer ${tid}`,
   ...init
 })
-const answerTo = (tid: bigint): Message => received({ type: monCommandAck.type, tid, front: new Uint8Array(0) })
+const replyTo = (tid: bigint): Message => received({ type: monCommandAck.type, tid, front: new Uint8Array(0) })
 
-/** Counts how requests end while something runs: by the diagnostics channel, which is told of each end. */
+/** Runs a callback and returns the error, or undefined, of each `ceph:mon:request:end` event published meanwhile. */
 async function endsOf(run: (requests: Requests) => Promise<void>): Promise<unknown[]> {
   const ends: unknown[] = []
   const note = (message: unknown): void => void ends.push((message as { error: unknown }).error)
-  const owner = { send: () => true, inquire: () => undefined, explain: () => undefined }
+  const owner = { send: () => true, probe: () => undefined, explain: () => undefined }
   subscribe('ceph:mon:request:end', note)
   try {
     await run(new Requests(owner, owner, { clock: createFakeClock(), limit: 100 }))
@@ -52,7 +52,7 @@ async function endsOf(run: (requests: Requests) => Promise<void>): Promise<unkno
   return ends
 }
 
-describe('Row by row, requests', () => {
+describe('Kernel parity: requests', () => {
   let peers: Peers
   let client: MonClient
 
@@ -64,17 +64,17 @@ describe('Row by row, requests', () => {
   afterEach(() => peers.stop())
 
   const run = <T>(promise: Promise<T>): Promise<T> => peers.clock.run(promise)
-  const tids = (type: number): bigint[] => peers.heardOf(type).map(({ message }) => message.tid)
+  const tids = (type: number): bigint[] => peers.inboxOf(type).map(({ message }) => message.tid)
   const last = (type: number): Parameters<Script> => {
-    const { message, connection } = peers.heardOf(type).at(-1)!
+    const { message, connection } = peers.inboxOf(type).at(-1)!
     return [message, connection]
   }
 
-  it('21 generic_request: of 100,000 requests nothing stays in memory', async () => {
+  it('retains no memory after 100,000 completed requests (ceph_mon_generic_request)', async () => {
     let pending = 0
     const requests = new Requests(
       { send: () => true },
-      { inquire: () => undefined, explain: () => undefined },
+      { probe: () => undefined, explain: () => undefined },
       { clock: createFakeClock(), limit: 1000 }
     )
     const round = async (from: bigint): Promise<void> => {
@@ -85,7 +85,7 @@ describe('Row by row, requests', () => {
         answers.push(requests.run(bare({ timeout: 60_000, signal })))
       }
       pending = Math.max(pending, requests.size)
-      for (let i = 0n; i < 1000n; i++) requests.answer(from + i, answerTo(from + i))
+      for (let i = 0n; i < 1000n; i++) requests.handleReply(from + i, replyTo(from + i))
       await Promise.all(answers)
     }
     for (let i = 0n; i < 20n; i++) await round(1n + i * 1000n)
@@ -97,8 +97,8 @@ describe('Row by row, requests', () => {
     expect(process.memoryUsage().heapUsed - before).to.be.lessThan(1024 * 1024)
   })
 
-  it('22 register_generic_request: tids count from 1, and none is used again with another session', async () => {
-    peers.on(monCommand.type, answerCommand)
+  it('assigns tids from 1 and never reuses a tid after a reconnect (register_generic_request)', async () => {
+    peers.on(monCommand.type, replyToCommand)
     await run(client.command('fsid'))
     await run(client.command('fsid'))
     peers.network.reset()
@@ -109,7 +109,7 @@ describe('Row by row, requests', () => {
     expect([...tids(monCommand.type), ...tids(monGetVersion.type)]).to.deep.equal([1n, 2n, 3n, 4n])
   })
 
-  it('23 send_generic_request: the header of the message has the tid', async () => {
+  it("puts the request's tid in the message header (send_generic_request)", async () => {
     void client.command({ prefix: 'fsid' }).catch(() => undefined)
     await peers.settle()
     const [{ tid, type, version, front }] = last(monCommand.type)
@@ -122,29 +122,29 @@ describe('Row by row, requests', () => {
     })
   })
 
-  it('24 finish_generic_request: what comes for a request that was given up is passed over, and it is not sent again', async () => {
+  it('ignores the reply to an aborted request and does not resend the request (finish_generic_request)', async () => {
     const abort = new AbortController()
     const cancelled = rejection(client.command('fsid', { signal: abort.signal }))
     const other = client.command('status')
     await peers.settle()
-    const [first, second] = peers.heardOf(monCommand.type)
+    const [first, second] = peers.inboxOf(monCommand.type)
     abort.abort(new Error('not wanted any more'))
     expect((await run(cancelled)).message).to.equal('not wanted any more')
-    answerCommand(first!.message, first!.connection, { rs: 'too late' })
+    replyToCommand(first!.message, first!.connection, { rs: 'too late' })
     await peers.settle()
     expect(client.state).to.equal('have_session')
     peers.network.reset()
     await peers.settle()
     expect(tids(monCommand.type)).to.deep.equal([1n, 2n, 2n])
-    answerCommand(second!.message, peers.connection)
+    replyToCommand(second!.message, peers.connection)
     await run(other)
   })
 
-  it('25 complete_generic_request: once, whatever comes after', async () => {
+  it('completes a request exactly once, despite a duplicate reply or a later close (complete_generic_request)', async () => {
     const ends = await endsOf(async requests => {
       const result = requests.run(bare())
-      expect(requests.answer(1n, answerTo(1n))).to.equal(true)
-      expect(requests.answer(1n, answerTo(1n))).to.equal(false)
+      expect(requests.handleReply(1n, replyTo(1n))).to.equal(true)
+      expect(requests.handleReply(1n, replyTo(1n))).to.equal(false)
       requests.sessionLost(new Error('reset'))
       requests.rejectAll(new Error('closed'))
       expect(await result).to.equal('answer 1')
@@ -152,13 +152,13 @@ describe('Row by row, requests', () => {
     expect(ends).to.deep.equal([undefined])
   })
 
-  it('26 cancel_generic_request: an answer and a cancellation at the same moment have one outcome, that of the first', async () => {
+  it('settles a request with whichever of reply and abort comes first in the same tick (cancel_generic_request)', async () => {
     const reason = new Error('not wanted any more')
     for (const cancelledFirst of [true, false]) {
       const ends = await endsOf(async requests => {
         const abort = new AbortController()
         const result = requests.run(bare({ signal: abort.signal })).catch((error: unknown) => error)
-        const steps = [(): void => abort.abort(reason), (): void => void requests.answer(1n, answerTo(1n))]
+        const steps = [(): void => abort.abort(reason), (): void => void requests.handleReply(1n, replyTo(1n))]
         for (const step of cancelledFirst ? steps : steps.reverse()) step()
         expect(await result).to.equal(cancelledFirst ? reason : 'answer 1')
         expect(requests.size).to.equal(0)
@@ -167,7 +167,7 @@ describe('Row by row, requests', () => {
     }
   })
 
-  it('27 wait_generic_request: as long as it takes when no time is given; ours also until a signal or a deadline, with its reason', async () => {
+  it('waits indefinitely for a reply with timeout 0, and rejects on a timeout or an abort (wait_generic_request)', async () => {
     const began = peers.clock.now()
     const patient = client.command('status', { timeout: 0 })
     const late = rejection(client.command('osd pause', { timeout: 1500 }), MonTimeoutError)
@@ -179,28 +179,28 @@ describe('Row by row, requests', () => {
     await peers.clock.advance(3_600_000)
     abort.abort(reason)
     expect(await run(aborted)).to.equal(reason)
-    const [first] = peers.heardOf(monCommand.type)
-    answerCommand(first!.message, first!.connection, { rs: 'at last' })
+    const [first] = peers.inboxOf(monCommand.type)
+    replyToCommand(first!.message, first!.connection, { rs: 'at last' })
     expect((await run(patient)).status).to.equal('at last')
   })
 
-  it('28 get_generic_reply: an answer with a tid that nobody has is passed over, and the right one is taken', async () => {
+  it('skips a reply with an unknown tid and still accepts the matching reply (get_generic_reply)', async () => {
     const command = client.command('fsid')
     await peers.settle()
     const [message, connection] = last(monCommand.type)
-    answerCommand({ tid: 77n }, connection, { rs: 'bogus', data: new Uint8Array(100_000) })
-    answerVersion(message, connection, 5n)
+    replyToCommand({ tid: 77n }, connection, { rs: 'bogus', data: new Uint8Array(100_000) })
+    replyToGetVersion(message, connection, 5n)
     await peers.settle()
-    answerCommand(message, connection, { rs: 'mine' })
+    replyToCommand(message, connection, { rs: 'mine' })
     expect((await run(command)).status).to.equal('mine')
     expect(peers.dials).to.have.lengthOf(1)
   })
 
-  it('29 handle_statfs_reply: of exactly 56 bytes; another is told as a message that nobody takes, and the request waits on', async () => {
+  it('accepts only a 56-byte statfs reply and reports other sizes as unknown messages (handle_statfs_reply)', async () => {
     const unknown: unknown[] = []
     const note = (message: unknown): void => void unknown.push(message)
     subscribe('ceph:mon:message:unknown', note)
-    const asked = client.statfs()
+    const requested = client.statfs()
     await peers.settle()
     const [{ tid }, connection] = last(statfs.type)
     const numbers = [1n, 262_144n, 701n, 261_443n, 3n].map(number => {
@@ -220,21 +220,21 @@ describe('Row by row, requests', () => {
       { type: statfsReply.type, tid, bytes: 57 }
     ])
     connection.sendRaw({ type: statfsReply.type, tid, front })
-    expect(await run(asked)).to.deep.equal({ kb: 262_144, kbUsed: 701, kbAvail: 261_443, objects: 3 })
+    expect(await run(requested)).to.deep.equal({ kb: 262_144, kbUsed: 701, kbAvail: 261_443, objects: 3 })
   })
 
-  it('30 ceph_monc_do_statfs: 18 bytes for the service, then the fsid; ours may also name a pool, as newer ones do', async () => {
+  it('encodes MStatfs as the paxos header, the fsid and an optional pool id (ceph_monc_do_statfs)', async () => {
     void client.statfs().catch(() => undefined)
     void client.statfs({ pool: 3n }).catch(() => undefined)
     await peers.settle()
-    const fronts = peers.heardOf(statfs.type).map(({ message }) => hex(message.front))
+    const fronts = peers.inboxOf(statfs.type).map(({ message }) => hex(message.front))
     expect(fronts).to.deep.equal([`${PAXOS}${FSID_HEX}00`, `${PAXOS}${FSID_HEX}010300000000000000`])
     const silent = rejection(client.statfs({ timeout: 5000 }), MonTimeoutError)
     expect(await run(silent)).to.include({ operation: 'statfs', mayHaveExecuted: false })
   })
 
-  it('31 handle_get_version_reply: found by its handle, also with the tid 0 of old monitors; with the tid of another request it is for nobody', async () => {
-    const asked = [client.getVersion('osdmap'), client.getVersion('monmap'), client.getVersion('fsmap')]
+  it('matches a version reply by handle, accepting tid 0 but not a mismatched tid (handle_get_version_reply)', async () => {
+    const requested = [client.getVersion('osdmap'), client.getVersion('monmap'), client.getVersion('fsmap')]
     await peers.settle()
     const { connection } = peers
     const send = (tid: bigint, handle: bigint, version: bigint): void =>
@@ -245,28 +245,28 @@ describe('Row by row, requests', () => {
     send(0n, 3n, 13n)
     send(2n, 2n, 12n)
     send(0n, 1n, 11n)
-    const versions = await run(Promise.all(asked))
+    const versions = await run(Promise.all(requested))
     expect(versions.map(({ newest }) => newest)).to.deep.equal([11n, 12n, 13n])
     expect(peers.dials).to.have.lengthOf(1)
   })
 
-  it('32 __ceph_monc_get_version: handle and name; each call waits for itself alone, and for a name that monitors do not know until its deadline', async () => {
-    const asked = [client.getVersion('osdmap'), client.getVersion('mdsmap')]
+  it('encodes MMonGetVersion as handle and map name, and settles each call independently (__ceph_monc_get_version)', async () => {
+    const requested = [client.getVersion('osdmap'), client.getVersion('mdsmap')]
     const unknown = rejection(client.getVersion('mgrmap' as 'fsmap', { timeout: 3000 }), MonTimeoutError)
     await peers.settle()
-    expect(peers.heardOf(monGetVersion.type).map(({ message: { tid, front } }) => [tid, hex(front)])).to.deep.equal([
+    expect(peers.inboxOf(monGetVersion.type).map(({ message: { tid, front } }) => [tid, hex(front)])).to.deep.equal([
       [1n, `0100000000000000 06000000 ${hex(Buffer.from('osdmap'))}`.replaceAll(' ', '')],
       [2n, `0200000000000000 06000000 ${hex(Buffer.from('mdsmap'))}`.replaceAll(' ', '')],
       [3n, `0300000000000000 06000000 ${hex(Buffer.from('mgrmap'))}`.replaceAll(' ', '')]
     ])
-    answerVersion({ tid: 2n }, peers.connection, 22n)
-    expect(await run(asked[1]!)).to.deep.equal({ newest: 22n, oldest: 1n })
-    answerVersion({ tid: 1n }, peers.connection, 2n ** 64n - 1n)
-    expect(await run(asked[0]!)).to.deep.equal({ newest: 2n ** 64n - 1n, oldest: 1n })
+    replyToGetVersion({ tid: 2n }, peers.connection, 22n)
+    expect(await run(requested[1]!)).to.deep.equal({ newest: 22n, oldest: 1n })
+    replyToGetVersion({ tid: 1n }, peers.connection, 2n ** 64n - 1n)
+    expect(await run(requested[0]!)).to.deep.equal({ newest: 2n ** 64n - 1n, oldest: 1n })
     expect(await run(unknown)).to.include({ operation: 'version of mgrmap', timeout: 3000 })
   })
 
-  it('33 handle_command_ack: the code behind 18 bytes for the service; ours gives text and output as well, which the seed throws away', async () => {
+  it('decodes the result code, status text and output of MMonCommandAck (handle_command_ack)', async () => {
     const reply = client.command('fsid')
     const refused = rejection(client.command('osd dump'), MonCommandError)
     await peers.settle()
@@ -282,16 +282,16 @@ describe('Row by row, requests', () => {
     expect(hex(error.output)).to.equal('0001feff')
   })
 
-  it('34 ceph_monc_blacklist_add: as one string, with the older word when a monitor does not know the newer, and done when the osdmap of then has come', async () => {
+  it('blocklistAdd() falls back to `osd blacklist` and waits for the resulting osdmap (ceph_monc_blacklist_add)', async () => {
     const commands: string[] = []
     peers.on(monCommand.type, (message, connection) => {
       const { cmd } = decodeFront(monCommand, message)
       expect(cmd).to.have.lengthOf(1)
       commands.push(cmd[0]!)
       const known = cmd[0]!.includes('"osd blacklist"')
-      answerCommand(message, connection, known ? {} : { r: -22, rs: 'command not known' })
+      replyToCommand(message, connection, known ? {} : { r: -22, rs: 'command not known' })
     })
-    peers.on(monGetVersion.type, (message, connection) => answerVersion(message, connection, 9n))
+    peers.on(monGetVersion.type, (message, connection) => replyToGetVersion(message, connection, 9n))
     let done = false
     const adding = client.blocklistAdd('10.0.0.1:6801/42').then(() => (done = true))
     await peers.settle()
@@ -305,7 +305,7 @@ describe('Row by row, requests', () => {
     await run(adding)
   })
 
-  it('35 __resend_generic_request: everything that waits is sent again behind the subscriptions, in the order of tids, byte for byte', async () => {
+  it('resends pending requests unchanged, in tid order, after the subscriptions (__resend_generic_request)', async () => {
     const commands = [
       client.command(custom({ prefix: 'log', count: 2n ** 60n })),
       client.command('auth import', { input: Uint8Array.of(1, 2, 3) }),
@@ -314,21 +314,21 @@ describe('Row by row, requests', () => {
     await peers.settle()
     const bytes = (): unknown[] =>
       peers
-        .heardOf(monCommand.type)
+        .inboxOf(monCommand.type)
         .map(({ message: { tid, version, front, data } }) => [tid, version, hex(front), hex(data)])
     const first = bytes()
     expect(tids(monCommand.type)).to.deep.equal([1n, 2n, 3n])
     const { monitor } = peers.connection
-    peers.heard.length = 0
+    peers.inbox.length = 0
     peers.kill(monitor)
     await peers.settle()
     expect(bytes()).to.deep.equal(first)
-    expect(peers.heard.map(({ message }) => message.type)).to.deep.equal([
+    expect(peers.inbox.map(({ message }) => message.type)).to.deep.equal([
       ...[monSubscribe, monSubscribe].map(({ type }) => type),
       ...[monCommand, monCommand, monCommand].map(({ type }) => type)
     ])
     expect(peers.connection.monitor).not.to.equal(monitor)
-    for (const { message, connection } of peers.heardOf(monCommand.type)) answerCommand(message, connection)
+    for (const { message, connection } of peers.inboxOf(monCommand.type)) replyToCommand(message, connection)
     expect((await run(Promise.all(commands))).map(({ code }) => code)).to.deep.equal([0, 0, 0])
   })
 })

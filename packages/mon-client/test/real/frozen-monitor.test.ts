@@ -5,17 +5,17 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/too
 import { measured } from '@cephwire/tools/measured'
 import { ownTime, patience } from '@cephwire/tools/own-time'
 import { rejection } from '../support/canary.js'
-import { QUICK } from './support/quick.js'
+import { FAST_ELECTIONS } from './support/fast-elections.js'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 import type { Cluster, Monitor } from '@cephwire/tools/ceph'
 
 for (const release of releasesUnderTest().filter(release => release === 'pacific')) {
-  describeWithCeph(`a client whose monitors are stopped (${release})`, { release }, () => {
+  describeWithCeph(`monitors frozen by SIGSTOP (${release})`, { release }, () => {
     let cluster: Cluster
     let client: MonClient | undefined
 
     before(async () => {
-      cluster = await startCluster({ release, settings: QUICK })
+      cluster = await startCluster({ release, settings: FAST_ELECTIONS })
     })
     afterEach(async () => {
       for (const monitor of cluster.monitors) monitor.resume()
@@ -30,20 +30,20 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     }
 
     for (const role of ['peon', 'leader'] as const) {
-      it(`is with another monitor within three seconds when a ${role} is stopped, and repeats nothing`, async () => {
+      it(`fails over within three seconds when the ${role} is frozen, without resending a resend: false command`, async () => {
         const stopped = await monitorIn(role)
         client = await connect({ conf: cluster.conf, monHost: stopped.addrvec })
         stopped.pause()
-        const taken = ownTime()
+        const elapsed = ownTime()
         const once = rejection(
           client.command({ prefix: 'config-key set', key: role, val: 'x' }, { resend: false }),
           MonOutcomeUnknownError
         )
-        // Here leases last for a moment: without a leader, nobody may answer until there is another one.
-        const answer = client.command('osd dump').then(({ code }) => [code, taken()] as const)
+        // Leases are short in this cluster, so without a leader no monitor may reply until the election ends.
+        const result = client.command('osd dump').then(({ code }) => [code, elapsed()] as const)
         while ((client.session?.monitor ?? stopped.name) === stopped.name) await sleep(20)
-        const moved = taken()
-        const [code, answered] = await answer
+        const moved = elapsed()
+        const [code, answered] = await result
         measured(
           `${role} stopped: another monitor after ${Math.round(moved)} ms, an answer after ${Math.round(answered)} ms`
         )
@@ -51,13 +51,13 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         expect(role === 'leader' ? moved : answered).to.be.lessThan(patience(3000))
         expect((await once).cause).to.have.property(
           'message',
-          `mon.${stopped.name} is silent, and another monitor is not`
+          `mon.${stopped.name} is unresponsive: failing over to another monitor`
         )
       })
     }
 
     for (const parallel of [3, 1]) {
-      it(`notices it by keepalives and is not held up by it in the next hunt (${parallel} tried at a time)`, async () => {
+      it(`detects a frozen monitor by keepalive timeout and does not wait for it in the next hunt (parallel: ${parallel})`, async () => {
         const stopped = await monitorIn('peon')
         const keepalive = { interval: 500, timeout: 2000 }
         client = await connect({ conf: cluster.conf, monHost: stopped.addrvec, keepalive, hunting: { parallel } })
@@ -69,13 +69,13 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         })(client)
 
         stopped.pause()
-        // Nobody waits for an answer: then a stopped monitor is in nobody's way.
+        // No request is pending, so only the keepalive timeout detects the frozen monitor.
         while (client.session?.monitor === stopped.name) await sleep(20)
-        const answer = client.command('osd dump')
+        const result = client.command('osd dump')
         const others = cluster.monitors.filter(monitor => monitor !== stopped)
         await cluster.waitForQuorum(others.map(({ name }) => name))
         const quorum = performance.now()
-        expect((await answer).code).to.equal(0)
+        expect((await result).code).to.equal(0)
         expect(client.session!.monitor).not.to.equal(stopped.name)
         expect(client.globalId).to.equal(globalId)
         await client.close()
@@ -85,21 +85,21 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         expect(noticed).to.include({ state: 'hunting' })
         expect((noticed as { cause: Error }).cause.message).to.include('KEEPALIVE2 unanswered')
         expect(moved).to.include({ state: 'have_session' })
-        // A round of the hunt that has to wait for a monitor lasts three seconds and more.
+        // A hunting round that waits for the frozen monitor would take at least three seconds.
         expect(moved!.at - Math.max(noticed!.at, quorum)).to.be.lessThan(patience(3000))
       })
     }
 
     for (const msMode of ['secure', 'legacy'] as const) {
-      it(`fails at its deadline for want of a quorum, and goes on when there is one again (${msMode})`, async () => {
+      it(`times out with reason no-quorum while the quorum is lost, and completes a waiting command once it returns (${msMode})`, async () => {
         const left = await monitorIn('leader')
         client = await connect({ conf: cluster.conf, monHost: left.addrvec, msMode })
         for (const monitor of cluster.monitors) if (monitor !== left) monitor.pause()
         while ((await left.status()).quorum.length > 0) await sleep(20)
 
         const store = { prefix: 'config-key set', key: msMode, val: 'x' } as const
-        const patient = client.command(store)
-        // Before the monitor ends the session, and when it has done so several times.
+        const waiting = client.command(store)
+        // One deadline falls before the monitor drops the session, the other after it has done so several times.
         const deadlines = [1500, 5000].map(async timeout => {
           const started = performance.now()
           const error = await rejection(client!.command(store, { timeout }), MonTimeoutError)
@@ -114,7 +114,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
         }
 
         for (const monitor of cluster.monitors) monitor.resume()
-        expect((await patient).code).to.equal(0)
+        expect((await waiting).code).to.equal(0)
       })
     }
   })

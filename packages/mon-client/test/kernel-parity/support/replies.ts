@@ -4,13 +4,13 @@ import { FSID } from '../../support/monmaps.js'
 import type { Message } from '@cephwire/messenger'
 import type { ScriptedConnection } from './scripted-connection.js'
 
-/** Bytes that stand for a map of an epoch, wherever nobody looks into it: ENCODE_START and the epoch. */
+/** Returns a placeholder map, ENCODE_START followed by the epoch, for tests that do not decode it. */
 export function mapBytes(epoch: number): Uint8Array {
   return Uint8Array.of(1, 1, 4, 0, 0, 0, epoch, 0, 0, 0)
 }
 
-/** MMonCommandAck for a MMonCommand. */
-export function answerCommand(
+/** Replies to an MMonCommand with MMonCommandAck. */
+export function replyToCommand(
   { tid }: Pick<Message, 'tid'>,
   connection: ScriptedConnection,
   { r = 0, rs = '', data = new Uint8Array(0) }: { r?: number; rs?: string; data?: Uint8Array } = {}
@@ -18,12 +18,16 @@ export function answerCommand(
   connection.send(monCommandAck, { version: 0n, r, rs, cmd: [] }, { tid, data })
 }
 
-/** MMonGetVersionReply for a MMonGetVersion whose handle is its tid. */
-export function answerVersion({ tid }: Pick<Message, 'tid'>, connection: ScriptedConnection, version: bigint): void {
+/** Replies to an MMonGetVersion, using its tid as the handle. */
+export function replyToGetVersion(
+  { tid }: Pick<Message, 'tid'>,
+  connection: ScriptedConnection,
+  version: bigint
+): void {
   connection.send(monGetVersionReply, { handle: tid, version, oldestVersion: 1n }, { tid })
 }
 
-/** A full osdmap of one epoch. */
+/** Sends an MOSDMap with the full osdmap of one epoch. */
 export function sendOSDMap(connection: ScriptedConnection, epoch: number): void {
   connection.send(osdMap, {
     fsid: FSID,
@@ -42,7 +46,7 @@ export function sendFSMapUser(connection: ScriptedConnection, epoch: number): vo
   connection.send(fsMapUser, { epoch, fsmap: mapBytes(epoch) })
 }
 
-/** MMonSubscribeAck: subscribe again within so many seconds. */
+/** Sends an MMonSubscribeAck that asks for renewal within `interval` seconds. */
 export function acknowledge(connection: ScriptedConnection, interval: number): void {
   connection.send(monSubscribeAck, { interval, fsid: FSID })
 }
