@@ -1,6 +1,6 @@
 import { connect } from '@cephwire/rados'
 
-const rados = await connect() // reads ceph.conf and the keyring, as for the monitors
+const rados = await connect() // reads ceph.conf and the keyring
 const pool = await rados.openPool('data')
 
 await pool.writeFull('greeting', 'hello')

@@ -3,7 +3,7 @@ import { connect, RadosError } from '@cephwire/rados'
 const rados = await connect()
 const pool = await rados.openPool('data')
 
-/** Takes a job that nobody has taken. */
+/** Claims a job, unless another worker has already claimed it. */
 async function take(job: string, worker: string): Promise<boolean> {
   try {
     await pool.writeOp(job).create({ exclusive: true }).setXattr('worker', worker).run()

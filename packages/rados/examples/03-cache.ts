@@ -8,14 +8,14 @@ let settings: string | undefined
 const watch = pool.watch('settings')
 await watch.ready()
 const listening = (async () => {
-  // After an interruption comes `{ kind: 'gap' }`: it may have changed, too.
+  // A `{ kind: 'gap' }` event after an interruption invalidates the cache too.
   while ((await watch.next()).done !== true) settings = undefined
 })()
 const read = async (): Promise<string> => (settings ??= await pool.read('settings', { encoding: 'utf8' }))
 
 console.log(await read())
 await pool.writeFull('settings', 'green')
-await pool.notify('settings', 'changed') // resolves when all watchers have heard of it
+await pool.notify('settings', 'changed') // resolves when all watchers have acknowledged it
 console.log(await read())
 
 await watch.close()

@@ -5,7 +5,7 @@ const rados = await connect()
 const pool = await rados.openPool('data')
 
 const lock = await pool.lock('cluster', 'leader', { description: hostname() })
-// For everybody else it is EBUSY now.
+// Other clients now get EBUSY.
 const { lockers } = await pool.listLockers('cluster', 'leader')
 console.log(lockers.map(({ description }) => description))
 await lock.release()

@@ -1,7 +1,7 @@
 /*
-  Whether an osdmap fences this client       src/osd/OSDMap.cc, is_blocklisted()
+  Blocklist lookup in an osdmap              src/osd/OSDMap.cc, is_blocklisted()
 
-  An entry counts until the monitors remove it from the map, whatever its expiry time says: that is how OSDs treat it.
+  As on the OSDs, an entry applies until the monitors remove it from the map, regardless of its expiry time.
 */
 import { parseEntityAddr, parseIPv6 } from '@cephwire/codec'
 import type { EntityAddr } from '@cephwire/codec'
@@ -10,9 +10,9 @@ import type { OSDMap } from '@cephwire/maps'
 type Blocklists = Pick<OSDMap, 'blocklist' | 'rangeBlocklist'>
 
 /**
- * Returns whether the address is blocklisted: by itself, by its host (port and nonce 0), or by a range.
+ * Returns whether a client address is blocklisted: exactly, by its host (port and nonce 0), or by a CIDR range.
  *
- * @param addr as `MonClient#addr` gives it
+ * @param addr in the format of `MonClient#addr`
  */
 export function isBlocklisted({ blocklist, rangeBlocklist }: Blocklists, addr: string): boolean {
   if (blocklist.size === 0 && rangeBlocklist.size === 0) return false
@@ -21,7 +21,7 @@ export function isBlocklisted({ blocklist, rangeBlocklist }: Blocklists, addr: s
   return [...rangeBlocklist.keys()].some(range => isInRange(own, range))
 }
 
-/** The nonce of a range is the length of its prefix. */
+/** Returns whether an address is in a CIDR range of the blocklist. A range stores its prefix length in `nonce`. */
 function isInRange({ host }: EntityAddr, { host: network, nonce: prefix }: EntityAddr): boolean {
   const [own, range] = [bitsOf(host), bitsOf(network)]
   if (network === '' || own.length !== range.length || prefix > range.length) return false

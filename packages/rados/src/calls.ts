@@ -1,29 +1,29 @@
 /*
-  The calls in flight of one client, for close() to wait for.
+  Tracks the in-flight calls of a client, so that close() can drain them.
 
-  Most calls are one op, and are only counted. A call that consists of several ops has a Call, by which its later ops are told
+  Most calls are a single op, and are only counted. A call of several ops has a Call object, which distinguishes its later ops
   from new calls while the client drains.
 */
 import { setTimer, systemClock } from '@cephwire/internal'
 import { withMayHaveExecuted } from './errors.js'
 
-/** Milliseconds that close() waits for the consumer of an iterator or a read stream to ask for more. */
+/** Time in milliseconds that `close()` waits for an idle consumer of an iterator or a read stream. */
 export const READER_IDLE_TIMEOUT_MS = 1000
-/** Number of open calls at which abandoned ones are first looked for. */
+/** Number of open calls that triggers the first sweep for abandoned streams and iterators. */
 const MIN_SWEEP_SIZE = 1024
 
-/** A call that consists of several ops. */
+/** State of an API call that consists of several ops, such as a stream or a listing. */
 export class Call {
-  /** Whether one of its writes was executed, or may have been. */
+  /** Whether any write of this call has been executed, or may have been. */
   mayHaveWritten = false
-  /** Its ops in flight. */
+  /** Number of in-flight ops of this call. */
   pending = 0
   /** Number of writes in flight, including those of nested calls. */
   pendingWrites = 0
   isEnded = false
   lastActivity = systemClock.now()
   readonly parent: Call | undefined
-  /** Milliseconds without activity after which the call counts as abandoned; Infinity for never. */
+  /** Idle time in milliseconds after which the call is considered abandoned; Infinity for no limit. */
   readonly idleTimeout: number
 
   constructor(parent: Call | undefined, idleTimeout: number) {
@@ -31,27 +31,27 @@ export class Call {
     this.idleTimeout = idleTimeout
   }
 
-  /** Returns the error, with `mayHaveExecuted` for the whole call: the op that failed may not be its only write. */
+  /** Sets `mayHaveExecuted` on the error if any write of this call, not only the failed op, may have been executed. */
   annotate(error: unknown): unknown {
     return this.mayHaveWritten || this.pendingWrites > 0 ? withMayHaveExecuted(error) : error
   }
 }
 
-/** Admits calls until the client drains, and knows when the last one has ended. */
+/** Tracks the in-flight calls of a client, so that `close()` can reject new calls and wait for the rest. */
 export class Calls {
   readonly #open = new Set<Call>()
-  /** Ops in flight. */
+  /** Number of in-flight ops. */
   #ops = 0
   #isDraining = false
   #sweepSize = MIN_SWEEP_SIZE
   #wake: (() => void) | undefined
 
-  /** Whether an op of this call, or else a new call, is accepted. */
+  /** Returns whether a new op may start. While the client drains, only the ops of calls that are already open may. */
   accepts(call: Call | undefined): boolean {
     return !this.#isDraining || (call !== undefined && this.#open.has(call))
   }
 
-  /** Begins a call. If it is not accepted, neither are its ops. */
+  /** Opens a multi-op call. If the client is draining, the call is returned already ended, so its ops are rejected. */
   begin(parent: Call | undefined, idleTimeout: number): Call {
     const call = new Call(parent?.isEnded === false ? parent : undefined, idleTimeout)
     call.isEnded = !this.accepts(parent)
@@ -64,7 +64,7 @@ export class Calls {
     return call
   }
 
-  /** Idempotent. */
+  /** Ends a multi-op call and wakes `drain()`. Idempotent. */
   end(call: Call): void {
     if (call.isEnded) return
     call.isEnded = true
@@ -72,14 +72,14 @@ export class Calls {
     this.#wake?.()
   }
 
-  /** Records that the caller still uses a stream or an iterator. */
+  /** Resets the idle timer of a stream or an iterator. */
   touch(call: Call): void {
     call.lastActivity = systemClock.now()
     if (!call.isEnded && !this.#isDraining) this.#open.add(call)
   }
 
-  /** Counts an op that begins. */
-  enter(call: Call | undefined, writes: boolean): void {
+  /** Records the start of an op. */
+  opStarted(call: Call | undefined, { writes }: { readonly writes: boolean }): void {
     this.#ops++
     if (call === undefined) return
     if (writes) for (let each: Call | undefined = call; each !== undefined; each = each.parent) each.pendingWrites++
@@ -87,8 +87,11 @@ export class Calls {
     this.touch(call)
   }
 
-  /** Counts an op that has ended. */
-  leave(call: Call | undefined, writes: boolean, mayHaveWritten: boolean): void {
+  /** Records the completion of an op, and wakes `drain()` if no other op is in flight. */
+  opFinished(
+    call: Call | undefined,
+    { writes, mayHaveWritten }: { readonly writes: boolean; readonly mayHaveWritten: boolean }
+  ): void {
     this.#ops--
     if (call !== undefined) {
       call.pending--
@@ -101,7 +104,7 @@ export class Calls {
     if (this.#ops === 0) this.#wake?.()
   }
 
-  /** Refuses new calls, and resolves when those in flight have ended. */
+  /** Stops accepting new calls, and resolves when all in-flight calls have ended. */
   async drain(): Promise<void> {
     this.#isDraining = true
     for (;;) {
@@ -116,14 +119,14 @@ export class Calls {
     }
   }
 
-  /** Refuses all calls, and stops waiting for those of several ops. */
+  /** Rejects all further ops, and stops waiting for open multi-op calls. */
   abort(): void {
     this.#isDraining = true
     this.#open.clear()
     this.#wake?.()
   }
 
-  /** @returns milliseconds until the next call counts as abandoned */
+  /** Drops the calls whose idle timeout has expired, and returns the milliseconds until the next expiry. */
   #dropAbandoned(): number {
     const now = systemClock.now()
     let next = Infinity

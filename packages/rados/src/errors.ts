@@ -6,7 +6,7 @@ import type { CephErrorCode, CephErrorOptions } from '@cephwire/codec'
 export interface ObjectRef {
   /** Name of the pool. */
   readonly pool: string
-  /** Empty for an operation on a whole pool. */
+  /** Object name; empty for an operation on a whole pool. */
   readonly oid: string
 }
 
@@ -15,21 +15,21 @@ const objectText = ({ pool, oid }: ObjectRef): string =>
 
 /** Options of a RadosError. */
 export interface RadosErrorOptions extends CephErrorOptions {
-  /** Default: false. */
+  /** Whether the failed call may have had an effect. Default: false. */
   readonly mayHaveExecuted?: boolean
 }
 
-/** Creates the error for one of the many calls, locks and watches that end together. */
-export type ErrorFactory = (place: ObjectRef, mayHaveExecuted: boolean) => RadosError
+/** Creates the error for each op, lock and watch when the client is closed or blocklisted. */
+export type ErrorFactory = (ref: ObjectRef, mayHaveExecuted: boolean) => RadosError
 
 const withOutcome = (what: string, mayHaveExecuted: boolean): string =>
   mayHaveExecuted ? `${what}; the operation may have been executed` : what
 
-/** An operation has failed. Base class of the errors of this package. */
+/** Error of a failed RADOS operation, and base class of all errors of this package. */
 export class RadosError extends CephError {
   /** Name of the errno, such as `ENOENT`, unless a subclass documents an `ERR_CEPH_RADOS_…` code. */
   override readonly code: CephErrorCode
-  /** Negative errno of Linux, as in Node's system errors: -2 for ENOENT. */
+  /** Negative Linux errno, as in Node's system errors: -2 for ENOENT. */
   readonly errno: number
   readonly pool: string
   readonly oid: string
@@ -39,29 +39,29 @@ export class RadosError extends CephError {
    */
   readonly mayHaveExecuted: boolean
 
-  /** @param errno of either sign */
+  /** @param errno Linux errno, positive or negative */
   constructor(
     errno: number,
-    place: ObjectRef,
+    ref: ObjectRef,
     what = errnoText(errno),
     { mayHaveExecuted = false, ...options }: RadosErrorOptions = {}
   ) {
-    super(`${errnoName(errno)}: ${what}${objectText(place)}`, options)
+    super(`${errnoName(errno)}: ${what}${objectText(ref)}`, options)
     this.code = errnoName(errno)
     this.errno = -Math.abs(errno)
-    this.pool = place.pool
-    this.oid = place.oid
+    this.pool = ref.pool
+    this.oid = ref.oid
     this.mayHaveExecuted = mayHaveExecuted
   }
 }
 
-/** `ECANCELED`: the guard `compareExtent()` has found different bytes. */
+/** `ECANCELED`: the data of the object differs from the data passed to the guard `compareExtent()`. */
 export class ExtentMismatchError extends RadosError {
-  /** Index of the first byte that differs, in the compared data. */
+  /** Offset of the first mismatching byte, relative to the start of the compared data. */
   readonly offset: number
 
-  constructor(place: ObjectRef, offset: number) {
-    super(Errno.ECANCELED, place, `The object has another byte than was expected, the one at ${offset}`)
+  constructor(ref: ObjectRef, offset: number) {
+    super(Errno.ECANCELED, ref, `Extent mismatch at offset ${offset}`)
     this.offset = offset
   }
 }
@@ -69,27 +69,27 @@ export class ExtentMismatchError extends RadosError {
 /** `ERR_CEPH_RADOS_STRIPER`: the layout or the size of a striped object is missing or damaged. */
 export class StriperFormatError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_STRIPER'
-  /** Such as `striper.size`. */
+  /** Name of the missing or invalid xattr, such as `striper.size`. */
   readonly attribute: string
-  /** The fault, as a phrase for people. */
+  /** Human-readable description of the problem. */
   readonly hint: string
 
-  constructor(place: ObjectRef, attribute: string, what: string) {
+  constructor(ref: ObjectRef, attribute: string, what: string) {
     const hint = `the attribute ${attribute} ${what}`
-    super(Errno.EINVAL, place, `Not a valid striped object: ${hint}`)
+    super(Errno.EINVAL, ref, `Not a valid striped object: ${hint}`)
     this.attribute = attribute
     this.hint = hint
   }
 }
 
-/** Returns the error for the negative result of an op. */
-export function refusal(result: number, place: ObjectRef): RadosError {
+/** Converts the negative result of an OSD op to a RadosError, or to an ExtentMismatchError for a failed CMPEXT. */
+export function errorForResult(result: number, ref: ObjectRef): RadosError {
   return -result < FIRST_MISMATCH
-    ? new RadosError(-result, place)
-    : new ExtentMismatchError(place, -result - FIRST_MISMATCH)
+    ? new RadosError(-result, ref)
+    : new ExtentMismatchError(ref, -result - FIRST_MISMATCH)
 }
 
-/** Why an operation has timed out. */
+/** Reason why an op timed out. */
 export type TimeoutReason =
   /** The PG has no primary that is up. */
   | 'no-primary'
@@ -106,12 +106,14 @@ export type TimeoutReason =
 
 /** Diagnosis of an operation that has not completed. */
 export interface TimeoutCause {
+  /**
+   */
   readonly reason: TimeoutReason
-  /** Id of the object's PG, such as `3.1f`; empty if unknown. */
+  /** ID of the object's PG, such as `3.1f`; empty if unknown. */
   readonly pg: string
-  /** Ids of the OSDs that should serve the PG. */
+  /** IDs of the OSDs that should serve the PG. */
   readonly osds: readonly number[]
-  /** The probable cause, as a phrase for people. */
+  /** Human-readable description of the probable cause. */
   readonly hint: string
 }
 
@@ -123,8 +125,8 @@ export class RadosTimeoutError extends RadosError implements TimeoutCause {
   readonly osds: readonly number[]
   readonly hint: string
 
-  constructor(place: ObjectRef, timeout: number, cause: TimeoutCause, mayHaveExecuted: boolean) {
-    super(Errno.ETIMEDOUT, place, `Not done after ${timeout} ms: ${cause.hint}`, { mayHaveExecuted })
+  constructor(ref: ObjectRef, timeout: number, cause: TimeoutCause, mayHaveExecuted: boolean) {
+    super(Errno.ETIMEDOUT, ref, `Timed out after ${timeout} ms: ${cause.hint}`, { mayHaveExecuted })
     this.reason = cause.reason
     this.pg = cause.pg
     this.osds = cause.osds
@@ -142,9 +144,9 @@ export class RadosTimeoutError extends RadosError implements TimeoutCause {
  * does every Rados on the same MonClient.
  */
 export class BlocklistedError extends RadosError {
-  constructor(place: ObjectRef, mayHaveExecuted = false) {
-    const what = withOutcome('This client was blocklisted, and stays fenced', mayHaveExecuted)
-    super(Errno.ESHUTDOWN, place, what, { mayHaveExecuted })
+  constructor(ref: ObjectRef, mayHaveExecuted = false) {
+    const what = withOutcome('This client has been blocklisted', mayHaveExecuted)
+    super(Errno.ESHUTDOWN, ref, what, { mayHaveExecuted })
   }
 }
 
@@ -152,8 +154,8 @@ export class BlocklistedError extends RadosError {
 export class RadosOutcomeUnknownError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_UNKNOWN'
 
-  constructor(place: ObjectRef, why: string, options: CephErrorOptions = {}) {
-    super(Errno.ECONNRESET, place, withOutcome(why, true), { ...options, mayHaveExecuted: true })
+  constructor(ref: ObjectRef, why: string, options: CephErrorOptions = {}) {
+    super(Errno.ECONNRESET, ref, withOutcome(why, true), { ...options, mayHaveExecuted: true })
   }
 }
 
@@ -161,30 +163,32 @@ export class RadosOutcomeUnknownError extends RadosError {
 export class RadosClosedError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_CLOSED'
 
-  constructor(place: ObjectRef, mayHaveExecuted = false) {
-    super(Errno.ESHUTDOWN, place, withOutcome('The client is closed', mayHaveExecuted), { mayHaveExecuted })
+  constructor(ref: ObjectRef, mayHaveExecuted = false) {
+    super(Errno.ESHUTDOWN, ref, withOutcome('The client is closed', mayHaveExecuted), { mayHaveExecuted })
   }
 }
 
 /** `ENOENT`: no pool has this name or id. */
 export class PoolNotFoundError extends RadosError {
-  constructor(place: ObjectRef, mayHaveExecuted = false) {
-    super(Errno.ENOENT, place, 'There is no such pool', { mayHaveExecuted })
+  constructor(ref: ObjectRef, mayHaveExecuted = false) {
+    super(Errno.ENOENT, ref, 'No such pool', { mayHaveExecuted })
   }
 }
 
 /**
- * `ERR_CEPH_RADOS_POOL_DELETED`: the pool of an open Pool was deleted. librados reports ENOENT, and `errno` is that; the code differs
- * so that `error.code === 'ENOENT'` never takes a deleted pool for a missing object.
+ * `ERR_CEPH_RADOS_POOL_DELETED`: the pool was deleted after it was opened. `errno` is -ENOENT, as in librados, but
+ * `code` differs, so that a check for `error.code === 'ENOENT'` does not mistake a deleted pool for a missing object.
  */
 export class PoolDeletedError extends PoolNotFoundError {
   override readonly code = 'ERR_CEPH_RADOS_POOL_DELETED'
 }
 
-/** `ENOSPC`, or `EDQUOT` for a quota: a write to a full pool was abandoned to keep the order of calls on its object. */
+/**
+ * `ENOSPC`, or `EDQUOT` for a quota: a write to a full pool was cancelled to preserve the order of ops on its object.
+ */
 export class PoolFullError extends RadosError {
-  constructor(errno: number, place: ObjectRef, why: string, mayHaveExecuted: boolean) {
-    super(errno, place, withOutcome(`The pool is full, and ${why}`, mayHaveExecuted), { mayHaveExecuted })
+  constructor(errno: number, ref: ObjectRef, why: string, mayHaveExecuted: boolean) {
+    super(errno, ref, withOutcome(`The pool is full, and ${why}`, mayHaveExecuted), { mayHaveExecuted })
   }
 }
 
@@ -192,21 +196,24 @@ export class PoolFullError extends RadosError {
 export class LockLostError extends RadosError {
   override readonly code = 'ERR_CEPH_RADOS_LOCK_LOST'
 
-  constructor(place: ObjectRef, name: string, why: string, options?: CephErrorOptions) {
-    super(Errno.ENOLCK, place, `The lock ${name} was lost: ${why}`, options)
+  constructor(ref: ObjectRef, name: string, why: string, options?: CephErrorOptions) {
+    super(Errno.ENOLCK, ref, `The lock ${name} was lost: ${why}`, options)
   }
 }
 
 /**
- * Returns whether `error` is a RadosError with one of these errnos. Unlike a test of `error.code`, it is false for errors of other
- * modules, such as `node:fs`, and for a PoolNotFoundError.
+ * Returns whether `error` is a RadosError with one of the given errnos. Unlike a check of `error.code`, it does not
+ * match a PoolNotFoundError or the errors of other modules, such as `node:fs`.
  */
 export const isErrno = (error: unknown, ...names: readonly (keyof typeof Errno)[]): boolean =>
   error instanceof RadosError &&
   !(error instanceof PoolNotFoundError) &&
   names.some(name => Errno[name] === -error.errno)
 
-/** Resolves to undefined if `call` rejects with an error that `isErrno()` matches: `await ignoreErrno('ENOENT', pool.read(oid))`. */
+/**
+ * Awaits a call, and resolves to undefined if it rejects with the given errno, as matched by `isErrno()`. Example:
+ * `await ignoreErrno('ENOENT', pool.read(oid))`.
+ */
 export async function ignoreErrno<T>(name: keyof typeof Errno, call: Promise<T>): Promise<T | undefined> {
   try {
     return await call
@@ -216,9 +223,9 @@ export async function ignoreErrno<T>(name: keyof typeof Errno, call: Promise<T>)
   }
 }
 
-/** Returns the error, with `mayHaveExecuted` set if it is a RadosError: an earlier op of the same call may have had an effect. */
+/** Sets `mayHaveExecuted` on a RadosError, for a call whose earlier ops may have had an effect. Returns the error. */
 export const withMayHaveExecuted = (error: unknown): unknown =>
   error instanceof RadosError ? Object.assign(error, { mayHaveExecuted: true }) : error
 
-export const closedError: ErrorFactory = (place, mayHaveExecuted) => new RadosClosedError(place, mayHaveExecuted)
-export const blocklistedError: ErrorFactory = (place, mayHaveExecuted) => new BlocklistedError(place, mayHaveExecuted)
+export const closedError: ErrorFactory = (ref, mayHaveExecuted) => new RadosClosedError(ref, mayHaveExecuted)
+export const blocklistedError: ErrorFactory = (ref, mayHaveExecuted) => new BlocklistedError(ref, mayHaveExecuted)

@@ -1,13 +1,13 @@
 /*
-  Order on one object in a full pool
+  Op ordering on an object in a full pool
 
-  Writes wait in the client until there is space. Some later ops on the same object must not wait behind them:
+  Writes are blocked in the client until the pool has space. Some later ops on the same object must not queue behind them:
 
-    a read                             passes the waiting writes, and sees the object without them
-    a removal, or `full: 'force'`      fails the waiting writes: executed later, they would undo it
-    `full: 'try'`                      fails itself, since it may neither wait nor pass
+    a read                             bypasses the blocked writes, and sees the object without them
+    a removal, or `full: 'force'`      fails the blocked writes, which would undo it if they were executed later
+    `full: 'try'`                      fails, since it may neither wait nor overtake
 
-  An OSD that knows of the full pool before the client does drops a write silently, and may execute the removal after it.
+  An OSD that learns of the full pool before the client drops a write silently, and may then execute a later removal.
 */
 import { PoolFlag } from '@cephwire/maps'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
@@ -18,15 +18,15 @@ import { isFull } from './target.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { Op, Request } from './op.js'
 
-/** Whether a full pool lets the op proceed. */
-const ignoresFull = ({ frees, writes, flags = 0 }: Request): boolean =>
-  frees || !writes || (flags & (OsdFlag.FullTry | OsdFlag.FullForce)) !== 0
+/** Returns whether an op may be sent to a full pool: reads, removals, and writes with FULL_TRY or FULL_FORCE. */
+const ignoresFull = ({ freesSpace, writes, flags = 0 }: Request): boolean =>
+  freesSpace || !writes || (flags & (OsdFlag.FullTry | OsdFlag.FullForce)) !== 0
 
-/** Whether the op bypasses the throttle, which the writes that wait in a full pool may have filled. */
+/** Returns whether an op skips the throttle. In a full pool, blocked writes may hold all of the throttle's capacity. */
 export const bypassesThrottle = (map: OSDMap | undefined, request: Request): boolean =>
-  request.upkeep === true || (ignoresFull(request) && map !== undefined && isFull(map, request.locator.pool))
+  request.isKeepalive === true || (ignoresFull(request) && map !== undefined && isFull(map, request.locator.pool))
 
-/** Returns the ops on the same object that were called before `op`. */
+/** Returns the ops on the same object that were submitted before `op`. */
 export function opsBefore(op: Op, ops: Iterable<Op>): Op[] {
   const key = objectKey(op)
   return [...ops].filter(
@@ -34,29 +34,34 @@ export function opsBefore(op: Op, ops: Iterable<Op>): Op[] {
   )
 }
 
-/** Marks the writes that a write has overtaken which has just succeeded. OSDs reply to writes on one object in order. */
-export function markOvertaken(op: Op, started: Iterable<Op>): void {
-  const isWrite = ({ request }: Op): boolean => request.writes && request.upkeep !== true
+/**
+ * Marks the earlier in-flight writes on an object as overtaken after a write that ignores the full flag has succeeded.
+ * OSDs reply to writes on one object in order, so the OSD has dropped those writes.
+ */
+export function markOvertaken(op: Op, inFlight: Iterable<Op>): void {
+  const isWrite = ({ request }: Op): boolean => request.writes && request.isKeepalive !== true
   if (isWrite(op) && ignoresFull(op.request))
-    for (const other of opsBefore(op, started)) other.isOvertaken = isWrite(other)
+    for (const other of opsBefore(op, inFlight)) other.isOvertaken = isWrite(other)
 }
 
 export const waitsForSpace = ({ request, timeoutCause }: Op): boolean =>
   request.writes && timeoutCause?.reason === 'pool-full'
 
-/** Returns what an op does about `first`, the first op on its object that cannot be sent now. */
-export function resolveConflict(op: Op, first: Op): 'pass' | 'wait' | 'supersede' | 'fail' {
-  const { upkeep, writes, frees, flags = 0 } = op.request
-  if (first === op || upkeep === true) return 'pass'
-  if (!waitsForSpace(first)) return 'wait'
+/** Decides how to handle an op when `blocker`, the first blocked op on the same object, cannot be sent yet. */
+export function resolveConflict(op: Op, blocker: Op): 'pass' | 'wait' | 'supersede' | 'fail' {
+  const { isKeepalive, writes, freesSpace, flags = 0 } = op.request
+  if (blocker === op || isKeepalive === true) return 'pass'
+  if (!waitsForSpace(blocker)) return 'wait'
   // A write that was sent before the pool became full may have been executed, and the read must then see it.
-  if (!writes) return first.attempts === 0 ? 'pass' : 'wait'
-  if (op.tid < first.tid) return 'pass'
-  if (frees || (flags & OsdFlag.FullForce) !== 0) return 'supersede'
+  if (!writes) return blocker.attempts === 0 ? 'pass' : 'wait'
+  if (op.tid < blocker.tid) return 'pass'
+  if (freesSpace || (flags & OsdFlag.FullForce) !== 0) return 'supersede'
   return (flags & OsdFlag.FullTry) !== 0 ? 'fail' : 'wait'
 }
 
-/** Returns the error of a write that must not go on waiting, with the errno that an OSD gives for this pool. */
+/**
+ * Creates the error for a write that is cancelled in a full pool: EDQUOT for a quota, otherwise ENOSPC, as on the OSD.
+ */
 export function poolFullError(
   map: OSDMap,
   op: Op,
@@ -64,5 +69,5 @@ export function poolFullError(
 ): PoolFullError {
   const { flags = 0n } = map.pools.get(op.request.locator.pool) ?? {}
   const errno = (flags & PoolFlag.FULL_QUOTA) === 0n ? Errno.ENOSPC : Errno.EDQUOT
-  return new PoolFullError(errno, op.request.place, why, mayHaveExecuted(op))
+  return new PoolFullError(errno, op.request.ref, why, mayHaveExecuted(op))
 }

@@ -10,7 +10,7 @@ const COUNTERS = Symbol.for('cephwire.rados.ids')
 const shared = globalThis as unknown as Record<symbol, { tid: bigint; cookie: bigint } | undefined>
 const last = (shared[COUNTERS] ??= { tid: 0n, cookie: 0n })
 
-/** Returns a tid that is greater than all earlier ones. */
+/** Returns the next transaction ID (tid). Tids increase monotonically within the process. */
 export const nextTid = (): bigint => ++last.tid
 
 /** Returns a new cookie for a watch or a notify. */

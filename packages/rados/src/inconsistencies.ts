@@ -3,10 +3,13 @@ import type { IoContext } from './io-context.js'
 import type { OpOptions } from './pool-options.js'
 import type { Inconsistencies, ScrubbedObject, ScrubCursor, Step } from './steps.js'
 
-/** Maximum number of objects in a reply. */
-const PAGE = 256
+/** Maximum number of inconsistent objects requested per SCRUBLS op. */
+const PAGE_SIZE = 256
 
-/** Reads all scrub errors of one kind from a PG. @throws TypeError or RangeError for an invalid `pg` */
+/**
+ * Returns all scrub inconsistencies of one kind (objects or snapsets) in a PG.
+ * @throws TypeError or RangeError for an invalid `pg`
+ */
 export function listInconsistencies<T extends ScrubbedObject>(
   pool: IoContext,
   operation: string,
@@ -18,15 +21,18 @@ export function listInconsistencies<T extends ScrubbedObject>(
   return pool.keepOpen(io => inconsistencies(cursor => io.getOfPg(operation, locator, step(cursor), options)))
 }
 
-/** Joins all pages. Each begins after the last object of the previous page. */
+/**
+ * Reads all pages of a scrub listing and concatenates them. Each page starts after the last object of the previous
+ * page.
+ */
 export async function inconsistencies<T extends ScrubbedObject>(
   readPage: (cursor: ScrubCursor) => Promise<Inconsistencies<T>>
 ): Promise<Inconsistencies<T>> {
   const items: T[] = []
   for (let epoch = 0; ;) {
-    const page = await readPage({ epoch, after: items.at(-1), limit: PAGE })
+    const page = await readPage({ epoch, after: items.at(-1), limit: PAGE_SIZE })
     items.push(...page.items)
     epoch = page.epoch
-    if (page.items.length < PAGE) return { epoch, items }
+    if (page.items.length < PAGE_SIZE) return { epoch, items }
   }
 }

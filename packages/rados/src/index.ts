@@ -1,4 +1,4 @@
-/** Objects in Ceph's pools. */
+/** RADOS client: reads and writes objects in Ceph pools, without librados. */
 export { connect, Rados } from './rados.js'
 export type { CreatePoolOptions, ListedPool, RadosOptions } from './rados.js'
 export type { CloseOptions } from './lifecycle.js'
@@ -9,6 +9,7 @@ export type { ChecksumOptions, ExtentOptions, OpResult, SparseReadOptions } from
 export type { RangeStreamOptions, ReadStreamOptions, WriteStreamOptions } from './streams.js'
 export type { PoolSnapshot, SnapshotRef } from './pool-snapshots.js'
 export type {
+  EncodingName,
   EncodingOptions,
   ExecOptions,
   GetOptions,
@@ -24,7 +25,7 @@ export type {
   WriteOptions,
   WriteResult
 } from './pool-options.js'
-export type { ReadPolicy } from './near.js'
+export type { ReadPolicy } from './replica-read.js'
 export { Striper } from './striper/striper.js'
 export type { StripedReadOptions, StripedStat } from './striper/striper.js'
 export type { Layout } from './layout.js'
@@ -33,7 +34,7 @@ export type { Notification, WatchEvent, WatchGap } from './watch.js'
 export type { ListOptions } from './list.js'
 export { ObjectLock } from './object-lock.js'
 export type { LockOptions } from './object-lock.js'
-export type { Locker, LockInfo } from './locks.js'
+export type { Locker, LockInfo } from './cls-lock.js'
 export type { NotifyOptions, NotifyReply, NotifyResult } from './notify.js'
 export type { SnapContext } from './op.js'
 export type {

@@ -15,18 +15,18 @@ import type { ChangePools, OpenCall, RadosClient } from './rados-client.js'
 import type { Step } from './steps.js'
 import type { RadosOpTrace } from './tracing.js'
 
-/** A view whose snapshot has been resolved to its id. */
+/** Pool settings (`PoolView`) with the snapshot resolved to its ID. */
 export type ResolvedView = Omit<PoolView, 'snapshot'> & { readonly snapshot?: bigint | undefined }
 
-/** Fields of a request that differ from those of an ordinary op. */
+/** Request fields that an individual op sets in place of the defaults of its IoContext. */
 export type Overrides = Partial<
-  Pick<Request, 'locator' | 'writes' | 'frees' | 'upkeep' | 'flags' | 'snapid' | 'link' | 'since'>
+  Pick<Request, 'locator' | 'writes' | 'freesSpace' | 'isKeepalive' | 'flags' | 'snapid' | 'linger' | 'since'>
 >
 
 const NONE = {}
-/** Overrides of an op that frees space, and so proceeds in a full pool. */
-export const FREES: Overrides = { frees: true }
-/** Overrides of a write whose steps return output. */
+/** Request overrides for an op that frees space, and so may be sent to a full pool. */
+export const FREES_SPACE: Overrides = { freesSpace: true }
+/** Request overrides for a write whose steps return output (CEPH_OSD_FLAG_RETURNVEC). */
 export const RETURNS_OUTPUT: Overrides = { writes: true, flags: OsdFlag.ReturnVec }
 
 const fullFlags = { try: OsdFlag.FullTry, force: OsdFlag.FullTry | OsdFlag.FullForce } as const
@@ -35,7 +35,7 @@ const firstOutput = ({ outputs }: Outcome): unknown => outputs[0]
 const writeResult = ({ version }: Outcome): WriteResult => ({ version })
 export const wholeOutcome = (outcome: Outcome): Outcome => outcome
 
-/** Turns steps into requests to one pool, and traces them: `IoCtxImpl` of librados. Callers validate the options. */
+/** Builds, traces and submits the ops of one pool: `IoCtxImpl` of librados. Callers validate the options. */
 export class IoContext {
   readonly client: RadosClient
   readonly id: bigint
@@ -51,12 +51,12 @@ export class IoContext {
     this.locator = { pool: id, key: view.locator ?? '', nspace: view.namespace ?? '', hash: -1n }
   }
 
-  /** The pool in the newest osdmap; undefined once it is deleted. */
+  /** The pool's entry (`pg_pool_t`) in the current osdmap; undefined if the pool has been deleted. */
   get pgPool(): PgPool | undefined {
-    return this.client.objecter.map.newest?.pools.get(this.id)
+    return this.client.objecter.osdmap.newest?.pools.get(this.id)
   }
 
-  /** As `Pool#alignment`. */
+  /** Required write alignment in bytes: the stripe width of an erasure-coded pool without overwrites, otherwise 1. */
   get alignment(): number {
     const pool = this.pgPool
     const isUnaligned = pool?.type !== PoolType.Erasure || (pool.flags & PoolFlag.EC_OVERWRITES) !== 0n
@@ -67,44 +67,51 @@ export class IoContext {
     return { pool: this.name, oid }
   }
 
-  /** Returns the same view, with its ops submitted through another client. */
+  /** Returns a copy of this context that submits its ops through the given client. */
   through(client: RadosClient): IoContext {
     return new IoContext(client, this.id, this.name, this.view)
   }
 
-  /** Runs several ops as one call in flight. */
+  /** Runs several ops as a single in-flight call, which `Rados#close()` waits for. */
   keepOpen<T>(work: (io: IoContext) => Promise<T>): Promise<T> {
     return this.client.keepOpen(this.refOf(''), client => work(this.through(client)))
   }
 
-  /** Runs an iteration as one call in flight. */
+  /** Runs an async iteration as a single in-flight call, which `Rados#close()` waits for. */
   iterate<T>(options: OpOptions, items: (io: IoContext) => AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
     return this.client.iterate(client => items(this.through(client)), options.signal)
   }
 
-  /** Begins the call of a stream. @param idleTimeout milliseconds; 0 for no limit. Default: the timeout of an op */
+  /**
+   * Opens an in-flight call for a stream, which `Rados#close()` waits for.
+   *
+   * @param idleTimeout milliseconds; 0 for no limit. Default: the client's op timeout
+   */
   begin(idleTimeout = this.client.timeout): OpenCall<IoContext> {
     const call = this.client.begin(idleTimeout === 0 ? Infinity : idleTimeout)
     return { ...call, handle: this.through(call.handle) }
   }
 
-  /** As `RadosClient#changePools()`, for a change of this pool. @throws PoolDeletedError */
+  /**
+   * Sends a pool op, such as a snapshot creation, to the monitors, and waits for the osdmap that contains the change.
+   * @throws PoolDeletedError
+   */
   async changePool(options: OpOptions | undefined, change: ChangePools): Promise<void> {
     if (this.pgPool === undefined) throw new PoolDeletedError(this.refOf(''))
     await this.client.changePools(this.name, options, change)
   }
 
-  /** Runs an op of one step, and returns the step's output. */
+  /** Runs a single-step op, and returns the decoded output of the step. */
   get<T>(operation: string, oid: string, step: Step<T>, options?: ReadOpOptions, overrides?: Overrides): Promise<T> {
     return this.run(operation, oid, [step], firstOutput, options, overrides) as Promise<T>
   }
 
-  /** Runs an op of one step on a PG. The view's snapshot does not apply: OSDs list only current objects. */
+  /** Runs a single-step PG op, such as a listing. Ignores the read snapshot, since OSDs list only head objects. */
   getOfPg<T>(operation: string, locator: ObjectLocator, step: Step<T>, options?: OpOptions): Promise<T> {
     return this.get(operation, '', step, options, { locator, flags: OsdFlag.PgOp, snapid: NO_SNAP })
   }
 
-  /** Runs a write op of one step. */
+  /** Runs a single-step write op, and returns the new version of the object. */
   change(
     operation: string,
     oid: string,
@@ -116,7 +123,7 @@ export class IoContext {
   }
 
   /**
-   * Runs an op.
+   * Validates, traces and submits an op with any number of steps.
    *
    * @param operation name in the trace; undefined for an op that is not traced on its own
    * @param resultOf converts the reply to the result of the call
@@ -140,7 +147,7 @@ export class IoContext {
     )
   }
 
-  /** Traces a call of several ops as one operation. */
+  /** Publishes a multi-op call on the tracing channel as a single operation. */
   trace<T>(operation: string, oid: string, bytesSent: number, call: () => Promise<T>): Promise<T> {
     return traceOp(() => this.#traceOf(operation, oid, bytesSent), call)
   }
@@ -159,29 +166,29 @@ export class IoContext {
     trace?: RadosOpTrace
   ): Promise<T> {
     const { client, view } = this
-    const place = this.refOf(oid)
+    const ref = this.refOf(oid)
     const writes = request.some(steps.writes)
-    if (writes && view.snapshot !== undefined) return Promise.reject(new RadosError(Errno.EROFS, place))
+    if (writes && view.snapshot !== undefined) return Promise.reject(new RadosError(Errno.EROFS, ref))
     const needsPrimary = ordered || request.some(steps.needsPrimary)
     const fullFlag = view.full === undefined ? 0 : fullFlags[view.full]
     return client.submit(
       {
         owner: client.lifecycle,
-        place,
+        ref,
         locator: overrides.locator ?? this.locator,
         oid,
         steps: request,
         writes: overrides.writes ?? writes,
-        frees: overrides.frees ?? false,
-        upkeep: overrides.upkeep ?? false,
+        freesSpace: overrides.freesSpace ?? false,
+        isKeepalive: overrides.isKeepalive ?? false,
         snapid: overrides.snapid ?? view.snapshot,
         snapContext: view.snapContext,
         mtime,
-        copy: needsPrimary ? undefined : client.copyFor(readPolicy ?? view.readPolicy),
+        chooseReplica: needsPrimary ? undefined : client.selectorFor(readPolicy ?? view.readPolicy),
         signal,
         timeout,
         since: overrides.since,
-        link: overrides.link,
+        linger: overrides.linger,
         flags: (overrides.flags ?? 0) | fullFlag | (ordered && !writes ? ORDERED : 0)
       },
       resultOf,
@@ -190,7 +197,7 @@ export class IoContext {
   }
 }
 
-/** @throws TypeError unless the name is a string */
+/** Throws a TypeError unless the name of an object, pool or lock is a string. */
 export function checkName(name: unknown, of: string): void {
   if (typeof name !== 'string') throw new TypeError(`The ${of} name must be a string, not ${typeof name}`)
 }

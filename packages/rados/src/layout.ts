@@ -1,14 +1,14 @@
 /*
   Ceph's file layout        src/osdc/Striper.cc
 
-  An image is here whatever is spread over numbered objects: a block image, or a striped object.
+  In this file, "image" means any byte range that is striped over numbered objects: an RBD image or a striped object.
 */
 
-/** Striping of an image over its objects: `file_layout_t`. */
+/** Striping parameters of an RBD image or a striped object: `file_layout_t`. */
 export interface Layout {
   /** Maximum size of an object in bytes. */
   readonly objectSize: number
-  /** Bytes that are written to one object before the next object of the set follows. */
+  /** Stripe unit: number of consecutive bytes stored in one object before striping moves on to the next object. */
   readonly stripeUnit: number
   /** Number of objects in an object set. */
   readonly stripeCount: number
@@ -22,20 +22,20 @@ export interface Extent {
 
 /** A byte range of an object, with its position in the image. */
 export interface ObjectExtent extends Extent {
-  /** Number of the object. */
+  /** Index of the object within the image. */
   readonly object: number
   /** Offset of the range in the image. */
   readonly logicalOffset: number
 }
 
-/** Returns the bytes of an image that one object set holds. */
+/** Returns the striping period: the number of bytes in one object set. */
 export const periodOf = ({ objectSize, stripeCount }: Layout): number => objectSize * stripeCount
 
-/** Returns the number of objects that an image of this size can have: src/osdc/Striper.cc, get_num_objects() */
+/** Returns the number of objects in a fully allocated image of `size` bytes: `Striper::get_num_objects()`. */
 export function countObjects(layout: Layout, size: number): number {
   const { stripeUnit, stripeCount } = layout
   const rest = size % periodOf(layout)
-  // The last ones are not reached.
+  // A last object set that ends within its first stripe does not use all of its objects.
   const missing = rest === 0 ? 0 : Math.max(0, stripeCount - Math.ceil(rest / stripeUnit))
   return Math.ceil(size / periodOf(layout)) * stripeCount - missing
 }

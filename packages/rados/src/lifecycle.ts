@@ -1,10 +1,10 @@
 /*
-  How a Rados ends.
+  Shutdown of a Rados client
 
-    close()     refuse new calls → wait for calls in flight → release locks, unwatch → destroy the rest → close the MonClient
+    close()     reject new calls → drain in-flight calls → release locks, unwatch → destroy the rest → close the MonClient
     destroy()   fail ops, abort locks and watches → destroy the MonClient
 
-  The MonClient is ended only if it belongs to this client, and last: calls in flight need it for maps and connections.
+  The MonClient is closed only if this client owns it, and last: in-flight calls need it for osdmaps and connections.
 */
 import { abortable, checkOptions, onAbort, setTimer, systemClock } from '@cephwire/internal'
 import { Calls } from './calls.js'
@@ -20,19 +20,21 @@ import type { OpOptions } from './pool-options.js'
 export interface CloseOptions {
   /** Destroys the client when aborted. `close()` then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds after which the client is destroyed; 0 for no limit. Default: no limit, since each call has its own. */
+  /**
+   * Milliseconds after which the client is destroyed; 0 for no limit. Default: 0, since each call has its own timeout.
+   */
   readonly timeout?: number | undefined
 }
 
-/** A lock, a watch or a notify: state on an OSD that lasts longer than an op. */
+/** A lock, a watch or a notify: state on an OSD that outlives a single op, and must be cleaned up at shutdown. */
 export interface Resource {
-  /** Removes the state from the OSD. Rejects if `Rados#close()` must report that it remains. */
+  /** Releases the lock or unregisters the watch on the OSD. A rejection is reported by `Rados#close()`. */
   readonly release: () => Promise<void>
-  /** Ends it without I/O, since the client is fenced or destroyed. */
+  /** Aborts the lock, watch or notify without I/O, when the client is blocklisted or destroyed. */
   readonly abort: (error: ErrorFactory) => void
 }
 
-/** Waits for a promise. The signal ends the wait, not the work. */
+/** Waits for a promise, or rejects when the signal is aborted. The underlying work is not cancelled. */
 export function waitFor<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return work
   work.catch(() => undefined)
@@ -43,8 +45,9 @@ export function waitFor<T>(work: Promise<T>, signal: AbortSignal | undefined): P
 }
 
 /**
- * Runs a public method whose callers share one request, such as `watch.close()`. Not async: without a signal, it returns the shared
- * promise, which may already have a rejection handler.
+ * Validates the options of an idempotent method, such as `watch.close()`, and waits for the request that all its
+ * callers share. Not async, so that without a signal it returns the shared promise itself, which may already have a
+ * rejection handler.
  */
 export function joinRequest(
   method: string,
@@ -60,7 +63,7 @@ export function joinRequest(
   }
 }
 
-/** The calls and resources of one Rados, and its end. */
+/** Tracks the in-flight calls, locks and watches of a Rados client, and implements its `close()` and `destroy()`. */
 export class Lifecycle implements OpOwner {
   readonly calls = new Calls()
   isDestroyed = false
@@ -71,14 +74,14 @@ export class Lifecycle implements OpOwner {
   #closed: Promise<void> | undefined
   #destroyed: Promise<void> | undefined
 
-  /** @param ownMon the MonClient, unless the caller of connect() has given it */
+  /** @param ownMon the MonClient to close with this client; undefined if it was passed to `connect()` */
   constructor(objecter: Objecter, ownMon: MonClient | undefined) {
     this.#objecter = objecter
     this.#ownMon = ownMon
     objecter.attach(this)
   }
 
-  /** Registers a resource. @returns unregisters it */
+  /** Registers a lock, watch or notify for cleanup at shutdown. Returns a function that unregisters it. */
   hold(resource: Resource): () => void {
     this.#resources.add(resource)
     return () => void this.#resources.delete(resource)
@@ -88,7 +91,10 @@ export class Lifecycle implements OpOwner {
     for (const resource of [...this.#resources]) resource.abort(error)
   }
 
-  /** @throws the signal's reason; the error of a lock that was not released */
+  /**
+   * Drains in-flight calls, releases locks and watches, and closes the client.
+   * @throws the signal's reason; the error of a lock that could not be released
+   */
   async close({ signal, timeout = 0 }: CloseOptions): Promise<void> {
     const destroy = (): void => void this.destroy()
     if (signal?.aborted === true) destroy()
@@ -108,7 +114,7 @@ export class Lifecycle implements OpOwner {
   async #close(): Promise<void> {
     await this.calls.drain()
     const released = await Promise.allSettled([...this.#resources].map(({ release }) => release()))
-    // A caller who has cut close() short knows that locks may remain.
+    // If close() was cut short by destroy(), unreleased locks are expected and not reported.
     const failed = this.isDestroyed ? undefined : released.find(result => result.status === 'rejected')
     await this.#detach()
     await this.#ownMon?.close()

@@ -11,17 +11,17 @@ import type { IoContext } from './io-context.js'
 import type { OpOptions } from './pool-options.js'
 import type { ListedObject } from './steps.js'
 
-/** Objects that one question brings at most. */
-const PAGE = 1024
-/** All namespaces, in a listing. */
+/** Maximum number of objects requested per PGNLS op. */
+const PAGE_SIZE = 1024
+/** Namespace value that selects all namespaces in a listing: LIBRADOS_ALL_NSPACES. */
 const ALL_NAMESPACES = '\x01'
-const HASHES = 2 ** 32
+const HASH_COUNT = 2 ** 32
 
 /** Options of `Pool#list()`. */
 export interface ListOptions extends OpOptions {
-  /** Whether to list all namespaces, and not only that of the Pool. Default: false. */
+  /** Whether to list all namespaces instead of only the Pool's namespace. Default: false. */
   readonly allNamespaces?: boolean | undefined
-  /** Resumes after an entry of an earlier listing. The object need not exist any more. */
+  /** Entry of an earlier listing after which to resume. The object need not exist any more. */
   readonly after?: ListedObject | undefined
   /** Lists one of `count` disjoint slices of the pool; `index` starts at 0. Implements `rados_object_list_slice()`. */
   readonly slice?: { readonly index: number; readonly count: number } | undefined
@@ -37,7 +37,10 @@ export const listKinds = {
   ...opKinds
 } as const satisfies OptionKinds<ListOptions>
 
-/** Validates the selection, and returns the function that lists it. @throws TypeError; RangeError */
+/**
+ * Validates the options of `Pool#list()`, and returns a function that starts the listing.
+ * @throws TypeError; RangeError
+ */
 export function listPool(pool: bigint, options: ListOptions): (io: IoContext) => AsyncIterable<ListedObject> {
   const { after, slice, pg } = options
   if (after !== undefined && [after.oid, after.namespace, after.locator].some(field => typeof field !== 'string')) {
@@ -53,8 +56,8 @@ export function listPool(pool: bigint, options: ListOptions): (io: IoContext) =>
 }
 
 /**
- * Yields objects in the order of their bit-reversed hashes, in which each PG is a contiguous range. So a reply says where the next
- * PG begins, also if PGs split meanwhile.
+ * Yields the objects of a hash range in bit-reversed hash order, in which each PG is contiguous. The cursor in each
+ * reply therefore leads to the next PG, even if PGs split during the listing.
  */
 async function* listObjects(
   io: IoContext,
@@ -64,21 +67,21 @@ async function* listObjects(
   const { allNamespaces = false, after } = options
   const { id: pool, pgPool } = io
   if (pgPool === undefined) throw new PoolDeletedError(io.refOf(''))
-  const map = io.client.objecter.map.newest!
+  const map = io.client.objecter.osdmap.newest!
   const hashOf = ({ oid: name, locator: key, namespace }: ListedObject): number =>
     osdMapObjectToPg(map, { pool, name, key, namespace })!.hash
   const nspace = allNamespaces ? ALL_NAMESPACES : io.locator.nspace
   const [from, end] = rangeOf(pgPool.pgNum)
   const isBefore = (hash: number): boolean => reverseBits(hash) < end
   let cursor: HObject = from === 0 ? FIRST_HOBJECT : { ...FIRST_HOBJECT, pool, hash: reverseBits(from) }
-  if (after !== undefined) cursor = behind(after, pool, hashOf(after))
+  if (after !== undefined) cursor = cursorAfter(after, pool, hashOf(after))
   while (!cursor.max && isBefore(cursor.hash)) {
     const locator = { pool, key: '', nspace, hash: BigInt(cursor.hash) }
-    const page = await io.getOfPg('list', locator, steps.listPg(cursor, 0, PAGE), options)
-    const isWhole = end === HASHES || (!page.next.max && isBefore(page.next.hash))
+    const page = await io.getOfPg('list', locator, steps.listPg(cursor, 0, PAGE_SIZE), options)
+    const isWhole = end === HASH_COUNT || (!page.next.max && isBefore(page.next.hash))
     yield* isWhole ? page.objects : page.objects.filter(object => isBefore(hashOf(object)))
     if (compareHObjects(page.next, cursor) <= 0) {
-      throw new RadosError(Errno.EIO, io.refOf(''), 'An OSD does not say where the listing goes on')
+      throw new RadosError(Errno.EIO, io.refOf(''), 'The OSD returned a listing cursor that does not advance')
     }
     cursor = page.next
   }
@@ -89,20 +92,26 @@ type HashRange = readonly [from: number, end: number]
 
 function rangeOfSlice({ index, count }: NonNullable<ListOptions['slice']>): HashRange {
   if (!(index < count)) throw new RangeError(`There is no slice ${index} of ${count}: expected 0 to ${count - 1}`)
-  return [Math.floor((HASHES * index) / count), Math.floor((HASHES * (index + 1)) / count)]
+  return [Math.floor((HASH_COUNT * index) / count), Math.floor((HASH_COUNT * (index + 1)) / count)]
 }
 
-/** Its hashes end with the bits of the seed. A group that has not been split yet has those of the later one, too. */
+/**
+ * Returns the hash range of a PG: the hashes whose low bits equal its seed. If `pgNum` is not a power of two, a PG that
+ * has not split yet also covers the range of its future child.
+ */
 function rangeOfPg(seed: number, pgNum: number): HashRange {
   if (seed >= pgNum) return [0, 0]
   const bits = Math.ceil(Math.log2(pgNum))
   const half = 2 ** (bits - 1)
   const isWhole = seed < half && seed + half >= pgNum
   const from = reverseBits(seed)
-  return [from, from + HASHES / (isWhole ? half : 2 ** bits)]
+  return [from, from + HASH_COUNT / (isWhole ? half : 2 ** bits)]
 }
 
-/** @throws TypeError for an invalid PG id; RangeError for a PG of another pool */
+/**
+ * Parses a PG ID such as `2.1f`, and returns its seed.
+ * @throws TypeError for an invalid PG ID; RangeError for a PG of another pool
+ */
 export function seedIn(pool: bigint, text: string): number {
   let pg: PgId
   try {
@@ -111,10 +120,10 @@ export function seedIn(pool: bigint, text: string): number {
     throw new TypeError('The PG must be an id such as 2.1f', { cause })
   }
   if (pg.pool === pool) return pg.seed
-  throw new RangeError(`Placement group ${text} is not in pool ${pool}`)
+  throw new RangeError(`PG ${text} is not in pool ${pool}`)
 }
 
-/** The first place behind an object: no name is between one and the same with a zero byte. */
-function behind({ oid, locator, namespace: nspace }: ListedObject, pool: bigint, hash: number): HObject {
+/** Returns the listing cursor immediately after an object. No name sorts between `oid` and `oid` plus a NUL byte. */
+function cursorAfter({ oid, locator, namespace: nspace }: ListedObject, pool: bigint, hash: number): HObject {
   return { ...FIRST_HOBJECT, pool, hash, nspace, key: locator === '' ? oid : locator, oid: `${oid}\0` }
 }

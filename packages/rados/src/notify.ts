@@ -1,15 +1,15 @@
 import { notifyResult } from '@cephwire/messages/osd-ops'
 import { abortable, onAbort, setTimer, systemClock, toBuffer } from '@cephwire/internal'
 import { RadosTimeoutError, withMayHaveExecuted } from './errors.js'
-import { MOVED } from './op.js'
+import { LINGER_RESET } from './op.js'
 import { opKinds } from './pool-options.js'
 import * as steps from './steps.js'
-import { PAUSE, WatchOpcode } from './watch.js'
+import { RECONNECT_DELAY_MS, WatchOpcode } from './watch.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from './pool-options.js'
 import type { Watcher } from './steps.js'
-import type { ObjectLine } from './watch.js'
+import type { LingerHost } from './watch.js'
 
 /** Options of `Pool#notify()`. */
 export interface NotifyOptions extends OpOptions {
@@ -27,49 +27,52 @@ export interface NotifyReply extends Watcher {
 /** Result of `Pool#notify()`. */
 export interface NotifyResult {
   readonly replies: readonly NotifyReply[]
-  /** Watchers that have not replied within `replyTimeout`. */
+  /** Watchers that did not reply within `replyTimeout`. */
   readonly timedOut: readonly Watcher[]
 }
 
-const REPLY_TIMEOUT = 10_000
+const DEFAULT_REPLY_TIMEOUT_MS = 10_000
 
-/** Tells everybody who watches an object, and waits for their replies. @throws RadosError; the signal's reason */
+/**
+ * Sends a notification to all watchers of an object, and waits for their replies. Resends it after a linger reset.
+ * @throws RadosError; the signal's reason
+ */
 export async function notify(
-  line: ObjectLine,
+  host: LingerHost,
   payload: BytesLike,
-  { replyTimeout = REPLY_TIMEOUT, signal, timeout = 0 }: NotifyOptions
+  { replyTimeout = DEFAULT_REPLY_TIMEOUT_MS, signal, timeout = 0 }: NotifyOptions
 ): Promise<NotifyResult> {
-  const { place } = line
+  const { ref } = host
   const since = systemClock.now()
   const deadline = since + timeout
   const seconds = Math.max(1, Math.ceil(replyTimeout / 1000))
   for (let wasSent = false; ; wasSent = true) {
-    const link = new AbortController()
-    const unregister = line.hold({ release: () => Promise.resolve(), abort: error => link.abort(error(place, true)) })
-    const cancels = [(): void => link.abort(MOVED), unregister]
+    const linger = new AbortController()
+    const unregister = host.hold({ release: () => Promise.resolve(), abort: error => linger.abort(error(ref, true)) })
+    const cancels = [(): void => linger.abort(LINGER_RESET), unregister]
     let result: Uint8Array | undefined
     let completed = (data: Uint8Array): void => void (result = data)
-    const { cookie, stop } = line.listen(({ opcode }, data) => {
+    const { cookie, stop } = host.listen(({ opcode }, data) => {
       if (opcode === WatchOpcode.NotifyComplete) completed(data)
     })
     try {
-      await line.run([steps.notify(cookie, payload, seconds)], { signal, timeout }, { link, since })
-      // Both may have come in the meantime: the replies, and the end of the link.
-      if (result === undefined) link.signal.throwIfAborted()
+      await host.run([steps.notify(cookie, payload, seconds)], { signal, timeout }, { linger, since })
+      // The NOTIFY_COMPLETE event or a linger reset may have arrived together with the reply.
+      if (result === undefined) linger.signal.throwIfAborted()
       result ??= await abortable<Uint8Array>(signal, (resolve, reject) => {
         completed = resolve
-        cancels.push(onAbort(link.signal, () => reject(link.signal.reason as Error)))
+        cancels.push(onAbort(linger.signal, () => reject(linger.signal.reason as Error)))
         if (timeout > 0) {
-          const late = new RadosTimeoutError(place, timeout, timeoutCauseOf(seconds), true)
-          cancels.push(setTimer(systemClock, deadline - systemClock.now(), () => reject(late)))
+          const timeoutError = new RadosTimeoutError(ref, timeout, timeoutCauseOf(seconds), true)
+          cancels.push(setTimer(systemClock, deadline - systemClock.now(), () => reject(timeoutError)))
         }
         return () => undefined
       })
       return resultOf(result)
     } catch (error) {
-      // Watchers may see it twice, as with librados.
-      if (error !== MOVED) throw wasSent ? withMayHaveExecuted(error) : error
-      await systemClock.sleep(PAUSE, signal === undefined ? {} : { signal })
+      // After a resend, watchers may receive the notification twice, as with librados.
+      if (error !== LINGER_RESET) throw wasSent ? withMayHaveExecuted(error) : error
+      await systemClock.sleep(RECONNECT_DELAY_MS, signal === undefined ? {} : { signal })
     } finally {
       stop()
       for (const cancel of cancels.reverse()) cancel()
@@ -81,7 +84,7 @@ const timeoutCauseOf = (seconds: number): ConstructorParameters<typeof RadosTime
   reason: 'slow',
   pg: '',
   osds: [],
-  hint: `somebody who watches the object has not replied; the OSD waits ${seconds} s for them`
+  hint: `a watcher has not replied; the OSD waits ${seconds} s for replies`
 })
 
 function resultOf(data: Uint8Array): NotifyResult {

@@ -1,32 +1,35 @@
 import { randomUUID } from 'node:crypto'
 import { setTimer, systemClock } from '@cephwire/internal'
 import { isErrno, LockLostError, PoolNotFoundError, RadosError, withMayHaveExecuted } from './errors.js'
+import { RETURNS_OUTPUT, wholeOutcome } from './io-context.js'
 import { joinRequest } from './lifecycle.js'
-import { breakLockStep, lockStep, MAY_RENEW, MUST_RENEW, unlockStep } from './locks.js'
+import { breakLockStep, lockStep, MAY_RENEW, MUST_RENEW, unlockStep } from './cls-lock.js'
+import { objectKey } from './op.js'
 import { opKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { ObjectRef } from './errors.js'
+import type { IoContext } from './io-context.js'
 import type { Resource } from './lifecycle.js'
-import type { LockRequest } from './locks.js'
+import type { LockRequest } from './cls-lock.js'
 import type { Outcome } from './op.js'
 import type { OpOptions } from './pool-options.js'
 import type { Step } from './steps.js'
 
-/** Options of `Pool#lock()`. `signal` and `timeout` apply to taking the lock. */
+/** Options of `Pool#lock()`. `signal` and `timeout` apply to acquiring the lock. */
 export interface LockOptions extends OpOptions {
-  /** Whether other clients may hold the lock too, if they also ask for a shared lock. Default: false. */
+  /** Whether to acquire a shared lock, which other clients can hold at the same time. Default: false (exclusive). */
   readonly shared?: boolean | undefined
   /**
    * Milliseconds after which the lock expires. It is renewed automatically until it is released. With 0 it never expires, not even
    * if this process dies. Default: 30 000.
    */
   readonly duration?: number | undefined
-  /** Text that `listLockers()` shows. Default: empty. */
+  /** Free-form description of the lock, returned by `listLockers()`. Default: empty. */
   readonly description?: string | undefined
-  /** All holders of a shared lock must give the same tag. Default: empty. */
+  /** Lock tag, which must be the same for all holders of a shared lock. Default: empty. */
   readonly tag?: string | undefined
-  /** Distinguishes the locks of one client. Default: a random UUID. */
+  /** Lock cookie, which distinguishes several lockers within one client. Default: a random UUID. */
   readonly cookie?: string | undefined
   /** Whether to fail with ENOENT if the object does not exist. Default: false, the object is created. */
   readonly mustExist?: boolean | undefined
@@ -45,47 +48,63 @@ export const lockKinds = {
 const DEFAULT_DURATION_MS = 30_000
 const NOT_HELD = 'it has expired, was broken, or its object was removed'
 
-/** The object that is locked, and the client that locks it. */
+/** Options of an op that acquires, renews or releases a lock. */
+export interface LockOpOptions extends OpOptions {
+  /** Name in the trace. Default: not traced. */
+  readonly operation?: string
+  /** Whether the op is a lock renewal, which bypasses the throttle and any blocked ops. Default: false. */
+  readonly isKeepalive?: boolean
+}
+
+/** The interface through which an ObjectLock reaches its object and its client. */
 export interface LockHost {
-  readonly place: ObjectRef
-  /** Identifies the object in the cluster, including its namespace and locator. */
+  readonly ref: ObjectRef
+  /** Unique key of the object in the cluster: pool, namespace, locator and name. */
   readonly key: string
   readonly mon: { readonly globalId: bigint }
-  /**
-   * Runs a write op on the object.
-   *
-   * @param operation name in the trace; undefined for no trace
-   * @param upkeep whether the op bypasses the throttle and the ops that wait
-   */
-  run(request: readonly Step<unknown>[], options?: OpOptions, operation?: string, upkeep?: boolean): Promise<Outcome>
-  /** As `Lifecycle#hold()`. */
+  /** Runs a write op on the locked object. */
+  run(request: readonly Step<unknown>[], options?: LockOpOptions): Promise<Outcome>
+  /** Registers the lock for cleanup at shutdown. Returns a function that unregisters it. */
   hold(resource: Resource): () => void
 }
 
+/** Creates the LockHost for an object of a pool. */
+export const lockHost = (io: IoContext, oid: string): LockHost => ({
+  ref: io.refOf(oid),
+  key: objectKey({ request: { locator: io.locator, oid } }),
+  mon: io.client.mon,
+  run: (request, { operation, isKeepalive = false, ...options } = {}) =>
+    io.run(operation, oid, request, wholeOutcome, options, { ...RETURNS_OUTPUT, isKeepalive }),
+  hold: resource => io.client.lifecycle.hold(resource)
+})
+
 /**
- * Locks of each MonClient that are requested or held with a cookie of the caller. The OSD cannot tell two locks with the same
- * cookie apart, so unlocking one would remove the other.
+ * Pending and held locks with a caller-supplied cookie, per MonClient. The OSD cannot distinguish two locks with the
+ * same cookie, so unlocking one would release the other.
  */
 const withGivenCookie = new WeakMap<LockHost['mon'], Set<ObjectLock>>()
 
-/** Takes a lock, and keeps renewing it. @throws as Pool#lock() */
+/**
+ * Acquires an advisory lock on an object, and renews it periodically until it is released.
+ * @throws the errors of `Pool#lock()`
+ */
 export let takeLock: (host: LockHost, name: string, options: LockOptions) => Promise<ObjectLock>
 
-/** A lock that this client holds. */
+/** An advisory lock held by this client, as returned by `Pool#lock()`. It is renewed automatically until released. */
 export class ObjectLock implements AsyncDisposable {
   readonly cookie: string
   readonly #host: LockHost
   readonly #request: LockRequest
   readonly #ended = new AbortController()
   readonly #unregister: () => void
-  /** The global_id under which the OSD lists the lock. A client gets another one after its ticket has expired. */
+  /** The global_id under which the lock was granted. The client's global_id changes if its ticket expires. */
   #locker: bigint
   #timers: (() => void)[] = []
   #released: Promise<void> | undefined
   /** Whether an earlier attempt to release the lock may have succeeded. */
   #mayBeReleased = false
   #isGranted = false
-  /** Settles with the request for the lock. */
+  /** Promise of the initial lock request. */
   #taken: Promise<void> = Promise.resolve()
 
   private constructor(host: LockHost, request: LockRequest) {
@@ -95,7 +114,7 @@ export class ObjectLock implements AsyncDisposable {
     this.#locker = host.mon.globalId
     this.#unregister = host.hold({
       release: () => this.#releaseAtClose(),
-      abort: error => this.#lose(error(host.place, false))
+      abort: error => this.#lose(error(host.ref, false))
     })
   }
 
@@ -120,9 +139,10 @@ export class ObjectLock implements AsyncDisposable {
   }
 
   /**
-   * Aborted when the lock is released or lost. Pass it to every call that needs the lock. A lock is lost when the client is
-   * fenced or destroyed, and when a renewal fails or is not confirmed before the lock expires. A lock with `duration: 0` is not
-   * renewed, so its holder does not notice that it was broken unless the holder is blocklisted too.
+   * Signal that is aborted when the lock is released or lost. Pass it to every call that depends on the lock. A lock is
+   * lost when the client is blocklisted or destroyed, or when a renewal fails or is not confirmed before the lock
+   * expires. A lock with `duration: 0` is not renewed, so its holder does not notice that it was broken unless the
+   * holder is also blocklisted.
    */
   get signal(): AbortSignal {
     return this.#ended.signal
@@ -140,7 +160,7 @@ export class ObjectLock implements AsyncDisposable {
     try {
       await lock(0, timeout)
       wasGranted = true
-      // After a reply that took so long, the lock may have expired, and another client may have it.
+      // After such a slow reply, the lock may already have expired and been granted to another client.
       if (duration > 0 && systemClock.now() - since > duration / 2) {
         const left =
           timeout === undefined || timeout === 0 ? Infinity : Math.max(1, since + timeout - systemClock.now())
@@ -161,7 +181,7 @@ export class ObjectLock implements AsyncDisposable {
     for (const other of this.#withSameCookie()) if (other.#isGranted) other.#lose(other.#lostError(NOT_HELD))
   }
 
-  /** Returns the other locks, requested or held, that the OSD cannot tell from this lock. */
+  /** Returns the other pending or held locks of this client with the same object, name and cookie. */
   #withSameCookie(): ObjectLock[] {
     return [...(withGivenCookie.get(this.#host.mon) ?? [])].filter(
       other =>
@@ -172,7 +192,11 @@ export class ObjectLock implements AsyncDisposable {
     )
   }
 
-  /** @param since when the lock was last requested: the OSD counts its duration from a later time */
+  /**
+   * Schedules the next renewal after a third of the duration, and the loss of the lock at its expiry.
+   *
+   * @param since time at which the lock was last requested; the OSD starts the duration slightly later
+   */
   #scheduleRenewal(since: number): void {
     const { duration } = this.#request
     const at = (time: number, callback: () => void): (() => void) =>
@@ -180,7 +204,7 @@ export class ObjectLock implements AsyncDisposable {
     this.#cancelTimers()
     this.#timers = [
       at(since + duration / 3, () => void this.#renew()),
-      // Not the timeout of the op, which is extended while the process is busy.
+      // A separate timer, because op timeouts are extended while the event loop is blocked.
       at(since + duration, () => this.#lose(this.#lostError('it was not renewed in time')))
     ]
   }
@@ -189,7 +213,11 @@ export class ObjectLock implements AsyncDisposable {
     const since = systemClock.now()
     try {
       // Other calls of the client may fill the throttle for longer than the lock lasts.
-      await this.#host.run([lockStep(this.#request, MUST_RENEW)], { signal: this.signal, timeout: 0 }, undefined, true)
+      await this.#host.run([lockStep(this.#request, MUST_RENEW)], {
+        signal: this.signal,
+        timeout: 0,
+        isKeepalive: true
+      })
       if (!this.signal.aborted) this.#scheduleRenewal(since)
     } catch (cause) {
       if (this.signal.aborted) return
@@ -204,11 +232,11 @@ export class ObjectLock implements AsyncDisposable {
   }
 
   /**
-   * Releases the lock. Idempotent; after a failure other than LockLostError, another call tries again. Implements
-   * `rados_unlock()`. An abort ends the wait, not the request.
+   * Releases the lock. Idempotent; after a failure other than LockLostError, another call retries. An abort cancels the
+   * wait, not the request. Implements `rados_unlock()`.
    *
-   * @throws LockLostError if the lock was not held any more, so another client may have held it meanwhile; any other RadosError
-   * if it may still be held, until it expires or is broken
+   * @throws LockLostError if the lock had expired or was broken, so another client may have held it meanwhile
+   * @throws RadosError otherwise; the lock may then still be held until it expires or is broken
    */
   release(options?: OpOptions): Promise<void> {
     return joinRequest('lock.release', options, timeout => {
@@ -241,12 +269,15 @@ export class ObjectLock implements AsyncDisposable {
     }
   }
 
-  /** The method `unlock` finds only locks of the global_id that it is sent under, which may change while it waits. */
+  /**
+   * Removes this locker from the object. cls_lock's `unlock` only matches the sender's current global_id, so
+   * `break_lock` is used if the global_id has changed, which can also happen while the op is in flight.
+   */
   async #removeLocker(timeout: number | undefined): Promise<void> {
     const { name, cookie } = this.#request
     const step = (): Step<unknown> =>
       this.#hasNewGlobalId() ? breakLockStep(name, { client: this.#locker, cookie }) : unlockStep(this.#request)
-    const unlock = (): Promise<unknown> => this.#host.run([step()], { timeout }, 'unlock')
+    const unlock = (): Promise<unknown> => this.#host.run([step()], { timeout, operation: 'unlock' })
     const hadNewGlobalId = this.#hasNewGlobalId()
     try {
       await unlock()
@@ -256,7 +287,7 @@ export class ObjectLock implements AsyncDisposable {
     }
   }
 
-  /** Rejects only if the lock may remain. */
+  /** Releases the lock during `Rados#close()`. Rejects only if the lock may still be held. */
   async #releaseAtClose(): Promise<void> {
     try {
       await this.release()
@@ -265,7 +296,7 @@ export class ObjectLock implements AsyncDisposable {
     }
   }
 
-  /** Stops renewing the lock without releasing it. It remains until it expires or is broken. Does no I/O. */
+  /** Stops renewing the lock without releasing it. The lock stays until it expires or is broken. Does no I/O. */
   abandon(): void {
     this.#released = Promise.resolve()
     this.#lose(new Error('The lock was abandoned'))
@@ -276,7 +307,7 @@ export class ObjectLock implements AsyncDisposable {
   }
 
   #lostError(why: string, cause?: unknown): LockLostError {
-    return new LockLostError(this.#host.place, this.#request.name, why, cause === undefined ? {} : { cause })
+    return new LockLostError(this.#host.ref, this.#request.name, why, cause === undefined ? {} : { cause })
   }
 
   #lose(reason: unknown): void {

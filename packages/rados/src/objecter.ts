@@ -1,399 +1,452 @@
+/*
+  The objecter: sends ops to OSDs, and resends them until they complete       src/osdc/Objecter.cc
+
+  An op is in one of five states (`Op#state`):
+
+    submit() → throttled → blocked ⇄ sent ⇄ backoff          any state → done
+
+    throttled   It waits in the throttle for capacity.
+    blocked     It holds throttle capacity, but cannot be sent: there is no osdmap yet, its PG has no primary, its pool is full or
+                paused, its OSD connection was lost, or an earlier op on its object is blocked. Most ops leave this state at once.
+    sent        It belongs to an OSD session, which has sent it or will send it once connected. A new PG interval moves it to
+                another session, or back to `blocked`.
+    backoff     The OSD has dropped it and sent a backoff. The session resends it on unblock.
+    done        Its promise is settled: by a reply, a timeout, an abort or a shutdown.
+
+  The ordinary path is submit() → #admit() → #dispatch() → #sendToTarget() → #handleReply() → #finish(), and comes first below.
+
+  Ops on one object stay in order because the first blocked op, the object's blocker, blocks all later ones. full-pool.ts has
+  the exceptions. A resent op keeps its tid, so the OSD detects the duplicate and repeats its reply without executing it again.
+*/
 import { Errno, formatPgId } from '@cephwire/codec'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
 import { onAbort, PendingMap, releaseBuffer, setTimer, systemClock } from '@cephwire/internal'
 import { FrameTooLargeError } from '@cephwire/messenger'
 import { isBlocklisted } from './blocklist.js'
-import {
-  blocklistedError,
-  closedError,
-  PoolDeletedError,
-  RadosError,
-  RadosOutcomeUnknownError,
-  refusal
-} from './errors.js'
-import {
-  bypassesThrottle,
-  markOvertaken,
-  opsBefore,
-  poolFullError,
-  resolveConflict,
-  waitsForSpace
-} from './full-pool.js'
-import { OpDeadlines } from './op-deadlines.js'
-import { FollowedMap } from './followed-map.js'
+import { blocklistedError, closedError, errorForResult, PoolDeletedError, RadosError } from './errors.js'
+import * as fullPool from './full-pool.js'
 import { nextCookie, nextTid } from './ids.js'
-import { Inflight } from './inflight.js'
-import { Links } from './links.js'
-import { abortReason, mapError, mayHaveExecuted, messageOf, objectKey, outputsOf, placeOf, timeoutError } from './op.js'
-import { OsdSession } from './osd-session.js'
+import { LingerOps } from './linger-ops.js'
+import {
+  abortReason,
+  encodeOp,
+  locateOp,
+  mapError,
+  mayHaveExecuted,
+  objectKey,
+  Op,
+  outputsOf,
+  timeoutError
+} from './op.js'
+import { OpDeadlines } from './op-deadlines.js'
+import { GET_VERSION_TIMEOUT_MS, OsdSessions } from './osd-session.js'
+import { OSDMapTracker } from './osdmap-tracker.js'
 import { PendingWrites } from './pending-writes.js'
 import { inputBytes } from './steps.js'
-import { addrsOf, targetIn } from './target.js'
+import { calcTarget } from './target.js'
+import { Throttle } from './throttle.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { MOSDOpReply, MWatchNotify } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ErrorFactory, TimeoutCause } from './errors.js'
-import type { InflightLimits } from './inflight.js'
-import type { Op, OpOwner, Outcome, Request } from './op.js'
+import type { OpOwner, Outcome, Request } from './op.js'
+import type { OsdSession } from './osd-session.js'
 import type { Target } from './target.js'
+import type { ThrottleLimits } from './throttle.js'
 
-/** What an OSD says to who watches or notifies. */
-export type TakeEvent = (event: MWatchNotify, data: Uint8Array) => void
+/** Callback for the MWatchNotify messages of one watch or notify. */
+export type WatchNotifyListener = (event: MWatchNotify, data: Uint8Array) => void
 
-/** Milliseconds from one attempt to reach an OSD to the next. */
-const PAUSE = 200
-/** Milliseconds for the answer of a monitor. Without a quorum there is none, and the OSDs are spoken with all the same. */
-const ASKING = 10_000
-const { EAGAIN, EIO, EMSGSIZE, ESHUTDOWN } = Errno
-/** More than an object may have. */
+/** Delay in milliseconds between attempts to connect to an OSD. */
+const RECONNECT_DELAY_MS = 200
+/** Maximum payload of an op in bytes, which is above the OSDs' limit on the object size. */
 const MAX_DATA_BYTES = 256 * 1024 * 1024
+const REDIRECT_FLAGS = OsdFlag.Redirected | OsdFlag.IgnoreCache | OsdFlag.IgnoreOverlay
 
-/** Fencing belongs to the address, so it outlasts an objecter. */
+/** MonClients whose address has been blocklisted. A new objecter on such a MonClient is fenced from the start. */
 const fenced = new WeakSet<MonClient>()
 
-/**
- * Sends operations to the OSDs that serve their objects, again and again while the map changes, until they are answered:
- * Objecter of librados.
- *
- * An operation keeps its tid. By that an OSD knows that it has done it already, and answers as before. So what is sent again
- * is not done again.
- */
+/** Sends ops to their OSDs, and resends them after osdmap changes and connection resets: Ceph's `Objecter`. */
 export class Objecter {
+  readonly osdmap: OSDMapTracker
+  readonly limits: ThrottleLimits
   readonly #mon: MonClient
-  readonly #inflight: Inflight
+  readonly #throttle: Throttle
+  readonly #sessions: OsdSessions<Op>
+  /** All ops that are not done, by tid. */
   readonly #ops = new PendingMap<bigint, Op>()
-  /** Without those in the queue, in the order of their tids. */
-  readonly #started = new PendingMap<bigint, Op>()
+  /** Ops that have passed the throttle, by tid, in submission order. */
+  readonly #admitted = new PendingMap<bigint, Op>()
+  /** First blocked op of each object, by object key. */
+  readonly #blockers = new Map<string, Op>()
   readonly #deadlines = new OpDeadlines<Op>(this.#ops, op => this.#fail(op, timeoutError(op)))
-  /** By object: the first operation that cannot be sent now. */
-  readonly #waiting = new Map<string, Op>()
-  readonly #sessions = new Map<number, { readonly session: OsdSession<Op>; readonly addrs: string }>()
   readonly #writes = new PendingWrites()
-  readonly #links = new Links()
-  /** By cookie: who watches, and who notifies. */
-  readonly #listeners = new Map<bigint, TakeEvent>()
+  readonly #lingerOps = new LingerOps()
+  /** Listeners of watches and notifies, by cookie. */
+  readonly #listeners = new Map<bigint, WatchNotifyListener>()
   readonly #closing = new AbortController()
   readonly #owners = new Set<OpOwner>()
-  /** Set once no op may be sent any more: the client is fenced, or its MonClient is closed. */
+  /** Factory of the error for all further ops, set once the client is blocklisted or its MonClient is closed. */
   #stopped: ErrorFactory | undefined
-  /** Whether the monitors are asked for the newest epoch. */
-  #isAsking = false
-  readonly map: FollowedMap
-  readonly limits: InflightLimits
 
-  constructor(mon: MonClient, limits: InflightLimits) {
+  constructor(mon: MonClient, limits: ThrottleLimits) {
     this.#mon = mon
     this.limits = limits
-    this.#inflight = new Inflight(limits)
+    this.#throttle = new Throttle(limits)
     if (fenced.has(mon)) this.#stopped = blocklistedError
-    this.map = new FollowedMap(mon, {
-      changed: (map, skipped) => {
+    this.#sessions = new OsdSessions<Op>(mon, this.#closing.signal, {
+      encode: (op, features, globalId) => this.#encode(op, features, globalId),
+      locate: locateOp,
+      onReply: (tid, reply, data) => this.#handleReply(tid, reply, data),
+      onWatchNotify: (event, data) => this.#listeners.get(event.cookie)?.(event, data),
+      onReset: (session, ops, cause) => this.#throttle.pause(() => this.#handleReset(session, ops, cause))
+    })
+    this.osdmap = new OSDMapTracker(mon, {
+      onMap: (map, skipped) => {
         if (isBlocklisted(map, mon.addr)) this.#fence()
-        else this.#inflight.pause(() => this.#aim(map, skipped))
+        else this.#throttle.pause(() => this.#scanRequests(map, skipped))
       },
-      failed: error => {
-        this.#inflight.pause(() => {
+      onError: error => {
+        this.#throttle.pause(() => {
           for (const op of [...this.#ops.values()].reverse()) this.#fail(op, mapError(op, error))
         })
       },
-      ended: () => this.#stop(closedError)
+      onClose: () => this.#stop(closedError)
     })
-  }
-
-  /** Whether its last owner has left. */
-  get isClosed(): boolean {
-    return this.#closing.signal.aborted
   }
 
   /**
-   * Calls back with the events for a cookie, which is a number that nobody else of this client has.
+   * Submits an op, and resolves to its decoded reply: `Objecter::op_submit()`. Ops on one object are executed in order.
    *
-   * @returns stops listening
+   * @throws RadosError; the signal's reason
    */
-  listen(take: TakeEvent): { readonly cookie: bigint; readonly stop: () => void } {
-    const cookie = nextCookie()
-    this.#listeners.set(cookie, take)
-    return { cookie, stop: () => void this.#listeners.delete(cookie) }
-  }
-
-  /** Does an operation. Those on one object are done in the order of the calls. @throws RadosError; the signal's reason */
   submit(given: Request): Promise<Outcome> {
     return new Promise((resolve, reject) => {
       const request = this.#writes.after(given)
-      const { signal, timeout, link, since = systemClock.now() } = request
+      const { signal, linger, isKeepalive = false } = request
       signal?.throwIfAborted()
       this.throwIfStopped(request)
-      link?.signal.throwIfAborted()
+      linger?.signal.throwIfAborted()
       const bytes = inputBytes(request.steps)
       if (bytes > MAX_DATA_BYTES) {
-        throw new RadosError(EMSGSIZE, request.place, `${bytes} bytes are more than an OSD takes: write them in parts`)
+        throw new RadosError(
+          Errno.EMSGSIZE,
+          request.ref,
+          `${bytes} bytes exceed the maximum op size: write them in parts`
+        )
       }
-      const tid = nextTid()
-      const cancels: (() => void)[] = []
-      const op: Op = {
-        tid,
-        request,
-        target: undefined,
-        timeoutCause: undefined,
-        session: undefined,
-        attempts: 0,
-        globalId: undefined,
-        bytes,
-        isFollowed: false,
-        isUncounted: bypassesThrottle(this.map.newest, request),
-        isOvertaken: false,
-        dequeue: undefined,
-        deadline: timeout > 0 ? since + timeout : Infinity,
-        spare: timeout,
-        encode: (features, globalId) => this.#encode(op, features, globalId),
-        resolve,
-        reject,
-        done: () => cancels.forEach(cancel => cancel())
-      }
-      if (signal !== undefined) cancels.push(onAbort(signal, () => this.#fail(op, abortReason(op, signal))))
-      if (link !== undefined) cancels.push(onAbort(link.signal, () => this.#fail(op, link.signal.reason)))
-      if (op.isUncounted && request.upkeep !== true) this.#beginThrottled(op)
-      if (request.writes && request.upkeep !== true) cancels.push(this.#writes.add(request.oid))
-      this.#ops.set(tid, op)
-      this.#deadlines.begun(op)
-      if (op.isUncounted) this.#begin(op)
-      else cancels.push((op.dequeue = this.#inflight.enter(op.bytes, () => this.#begin(op))))
+      const op = new Op(request, bytes, resolve, reject)
+      const { cleanups } = op
+      if (signal !== undefined) cleanups.push(onAbort(signal, () => this.#fail(op, abortReason(op, signal))))
+      if (linger !== undefined) cleanups.push(onAbort(linger.signal, () => this.#fail(op, linger.signal.reason)))
+      op.bypassesThrottle = fullPool.bypassesThrottle(this.osdmap.newest, request)
+      if (op.bypassesThrottle && !isKeepalive) this.#admitEarlierOps(op)
+      if (request.writes && !isKeepalive) cleanups.push(this.#writes.add(request.oid))
+      this.#ops.set(op.tid, op)
+      this.#deadlines.opStarted(op)
+      if (op.bypassesThrottle) this.#admit(op)
+      else cleanups.push((op.dequeue = this.#throttle.acquire(bytes, () => this.#admit(op))))
     })
   }
 
-  /** Begins the ops on the same object that wait in the throttle, since `next` bypasses it and must not overtake them. */
-  #beginThrottled(next: Op): void {
-    const { oid, writes } = next.request
-    if (this.#ops.size === this.#started.size || (!writes && this.#writes.count(oid) === 0)) return
-    this.#inflight.pause(() => {
-      for (const op of opsBefore(next, this.#ops.values())) {
-        if (this.#started.has(op.tid) || !this.#ops.has(op.tid)) continue
-        op.dequeue?.()
-        op.isUncounted = true
-        this.#begin(op)
-      }
-    })
+  /** Dispatches an op that has passed the throttle, or releases its capacity if the op is already being cancelled. */
+  #admit(op: Op): void {
+    if (this.#isCancelled(op)) return this.#releaseThrottle(op)
+    op.state = 'blocked'
+    this.#admitted.set(op.tid, op)
+    this.#dispatch(op)
   }
 
-  /** @throws BlocklistedError; RadosClosedError */
-  throwIfStopped({ owner, place }: Pick<Request, 'owner' | 'place'>): void {
-    const error = this.#stopped ?? (owner.isDestroyed || this.#mon.state === 'closed' ? closedError : undefined)
-    if (error !== undefined) throw error(place, false)
-  }
-
-  /** Whether it was given up while it waited, or is in this moment: many may end together, one after the other. */
-  #isOver(op: Op): boolean {
-    const { owner, signal, link } = op.request
-    const isAborted = signal?.aborted === true || link?.signal.aborted === true
-    const isStopped = owner.isDestroyed || this.#stopped !== undefined
-    return !this.#ops.has(op.tid) || isAborted || isStopped || this.#deadlines.isLate(op)
-  }
-
-  #begin(op: Op): void {
-    if (this.#isOver(op)) {
-      this.#leave(op)
-      return
+  /** Sends an op, unless an earlier op on its object is blocked. Called again for each new osdmap and each reconnect. */
+  #dispatch(op: Op): void {
+    const map = this.osdmap.newest
+    if (map === undefined || this.#isCancelled(op)) return
+    if (op.isOvertaken) return this.#fail(op, fullPool.poolFullError(map, op))
+    const blocker = this.#blockerOf(op)
+    if (blocker === undefined) return this.#sendToTarget(op, map)
+    switch (fullPool.resolveConflict(op, blocker)) {
+      case 'pass':
+        return this.#sendToTarget(op, map)
+      case 'wait':
+        return this.#block(op, blocker.timeoutCause!)
+      case 'supersede':
+        return this.#throttle.pause(() => this.#supersede(op, map))
+      case 'fail':
+        return this.#fail(op, fullPool.poolFullError(map, op, 'an earlier write to the object is waiting for space'))
     }
-    this.#started.set(op.tid, op)
-    this.#place(op)
   }
 
-  /** Sends an operation to where its object is now, if that is another place than before. */
-  #place(op: Op): void {
-    // Whoever ends it is about to say so: nothing may come of it any more.
-    if (this.#isOver(op)) return
-    const map = this.map.newest
-    if (map === undefined) return
-    if (op.isOvertaken) return this.#fail(op, poolFullError(map, op))
-    const first = this.#waiting.size === 0 ? undefined : this.#waiting.get(objectKey(op))
-    const conflict = first === undefined ? 'pass' : resolveConflict(op, first)
-    if (conflict === 'supersede') return this.#inflight.pause(() => this.#supersede(op, map))
-    if (conflict === 'fail') return this.#fail(op, poolFullError(map, op, 'an earlier write to the object waits'))
+  /** Calculates the target of an op, and sends the op unless it was already sent in the current PG interval. */
+  #sendToTarget(op: Op, map: OSDMap): void {
     let target: Target | TimeoutCause | undefined
     try {
-      target = conflict === 'pass' ? targetIn(map, op.request) : first!.timeoutCause
+      target = calcTarget(map, op.request)
     } catch (error) {
       return this.#fail(op, mapError(op, error))
     }
-    if (target === undefined) return void this.#withoutPool(op, map.epoch)
-    if ('reason' in target) {
-      op.timeoutCause = target
-      op.session?.remove(op.tid)
-      op.session = undefined
-      if (first !== undefined && first !== op) first.isFollowed = true
-      else if (op.request.upkeep !== true) this.#waiting.set(objectKey(op), op)
+    if (target === undefined) return void this.#checkPoolDeleted(op, map.epoch)
+    if ('reason' in target) return this.#block(op, target)
+    if (this.#blockerOf(op) === op) this.#blockers.delete(objectKey(op))
+    op.timeoutCause = undefined
+    if (op.session !== undefined && op.target?.interval === target.interval) {
+      // A replica read stays with the OSD to which it was sent.
+      op.target = { ...target, osd: op.target.osd, isReplica: op.target.isReplica }
       return
     }
-    const isSame = op.session !== undefined && op.target?.interval === target.interval
-    if (first === op) this.#waiting.delete(objectKey(op))
-    op.timeoutCause = undefined
-    // It stays with the copy that it was sent to.
-    op.target = isSame ? { ...target, osd: op.target!.osd, isCopy: op.target!.isCopy } : target
-    if (isSame) return
-    op.session?.remove(op.tid)
-    op.session = undefined
-    op.session = this.#sessionFor(target.osd)
-    this.#links.keep(op.request, target.interval, op.session)
+    this.#leaveSession(op)
+    op.target = target
+    op.session = this.#sessions.get(target.osd, map)
+    this.#lingerOps.register(op.request, target.interval, op.session)
     op.session.add(op)
   }
 
-  /** Fails the earlier writes on the object that wait for space, then sends the op behind the reads that remain. */
-  #supersede(op: Op, map: OSDMap): void {
-    const earlier = opsBefore(op, this.#started.values())
-    this.#waiting.delete(objectKey(op))
-    for (const other of earlier.filter(waitsForSpace)) this.#fail(other, poolFullError(map, other))
-    for (const other of [...earlier, op]) this.#place(other)
+  /** Encodes an op for its session, or fails the op and returns undefined. */
+  #encode(op: Op, features: bigint, globalId: bigint): OutgoingMessage | undefined {
+    try {
+      return encodeOp(op, features, globalId)
+    } catch (error) {
+      // Failing the op now would free a throttle slot, and let a newer op overtake those that the session is resending.
+      queueMicrotask(() => this.#fail(op, error))
+      return undefined
+    }
   }
 
-  /** A Pool comes from a map that had it, so it was deleted. Only the target of a redirect may be newer than the map. */
-  async #withoutPool(op: Op, epoch: number): Promise<void> {
+  /** Completes, fails or resubmits the op of an MOSDOpReply: `Objecter::handle_osd_op_reply()`. */
+  #handleReply(tid: bigint, reply: MOSDOpReply, data: Uint8Array): void {
+    const op = this.#ops.get(tid)
+    // Replies to earlier attempts are ignored.
+    if (op === undefined || reply.retryAttempt !== op.attempts - 1) return
+    if (reply.redirect !== undefined) return this.#redirect(op, reply.redirect)
+    if (reply.result >= 0) return this.#complete(op, reply, data)
+    // A replica that cannot serve a read returns EAGAIN: retry on the primary.
+    if (reply.result === -Errno.EAGAIN && op.target!.isReplica) return this.#resubmit(op, { chooseReplica: undefined })
+    if (reply.result !== -Errno.ESHUTDOWN) return this.#fail(op, errorForResult(reply.result, op.request.ref))
+    // EBLOCKLISTED. This attempt was not executed, but an earlier one may have been: OSDs check the blocklist first.
+    op.attempts--
+    this.#fence()
+  }
+
+  /** Decodes a successful reply, and resolves the op. */
+  #complete(op: Op, reply: MOSDOpReply, data: Uint8Array): void {
+    const { request } = op
+    try {
+      const outputs = outputsOf(request, reply, data)
+      const outcome = { version: reply.userVersion, outputs, globalId: op.globalId, bytesReceived: data.length }
+      if (request.steps.every(({ copiesOutput }) => copiesOutput)) releaseBuffer(data)
+      if (this.#writes.count(request.oid) > 1) fullPool.markOvertaken(op, this.#admitted.values())
+      if (this.#finish(op)) op.resolve(outcome)
+    } catch (cause) {
+      const options = { cause, mayHaveExecuted: mayHaveExecuted(op) }
+      this.#fail(op, new RadosError(Errno.EIO, request.ref, 'Cannot decode the reply', options))
+    }
+  }
+
+  #fail(op: Op, error: unknown): void {
+    if (this.#finish(op)) op.reject(error)
+  }
+
+  /** Marks an op as done and releases its resources: `Objecter::_finish_op()`. Returns false if it was already done. */
+  #finish(op: Op): boolean {
+    if (op.state === 'done') return false
+    op.state = 'done'
+    this.#ops.delete(op.tid)
+    this.#deadlines.opFinished()
+    for (const cleanup of op.cleanups) cleanup()
+    op.session?.remove(op.tid)
+    if (this.#blockerOf(op) === op) this.#unblockLaterOps(op)
+    if (this.#admitted.delete(op.tid)) this.#releaseThrottle(op)
+    return true
+  }
+
+  #releaseThrottle({ bytes, bypassesThrottle }: Op): void {
+    if (!bypassesThrottle) this.#throttle.release(bytes)
+  }
+
+  /** Returns whether an op is done or about to fail. An abort or a timeout fails its ops one by one, and none may be sent meanwhile. */
+  #isCancelled(op: Op): boolean {
+    const { owner, signal, linger } = op.request
+    const isAborted = signal?.aborted === true || linger?.signal.aborted === true
+    const isStopped = owner.isDestroyed || this.#stopped !== undefined
+    return op.state === 'done' || isAborted || isStopped || this.#deadlines.isExpiring(op)
+  }
+
+  // Blocked ops
+
+  /** Returns the first blocked op on the same object as `op`, which may be `op` itself. */
+  #blockerOf(op: Op): Op | undefined {
+    return this.#blockers.size === 0 ? undefined : this.#blockers.get(objectKey(op))
+  }
+
+  /** Blocks an op that cannot be sent yet. It queues behind the object's first blocked op, or becomes that op. */
+  #block(op: Op, cause: TimeoutCause): void {
+    op.timeoutCause = cause
+    this.#leaveSession(op)
+    const blocker = this.#blockerOf(op)
+    if (blocker !== undefined && blocker !== op) blocker.blocksOthers = true
+    else if (op.request.isKeepalive !== true) this.#blockers.set(objectKey(op), op)
+  }
+
+  #leaveSession(op: Op): void {
+    op.session?.remove(op.tid)
+    op.session = undefined
+    op.state = 'blocked'
+  }
+
+  /** Dispatches the ops that were queued behind a blocked op that is now done. */
+  #unblockLaterOps(blocker: Op): void {
+    const key = objectKey(blocker)
+    this.#blockers.delete(key)
+    if (!blocker.blocksOthers) return
+    for (const op of [...this.#admitted.values()]) if (op !== blocker && objectKey(op) === key) this.#dispatch(op)
+  }
+
+  /** Fails the earlier writes to an object that wait for space in a full pool, then sends the remaining reads and `op`. */
+  #supersede(op: Op, map: OSDMap): void {
+    const earlier = fullPool.opsBefore(op, this.#admitted.values())
+    this.#blockers.delete(objectKey(op))
+    for (const other of earlier.filter(fullPool.waitsForSpace)) this.#fail(other, fullPool.poolFullError(map, other))
+    for (const other of [...earlier, op]) this.#dispatch(other)
+  }
+
+  /** Admits the throttled ops on the same object as `next`, which bypasses the throttle and must not overtake them. */
+  #admitEarlierOps(next: Op): void {
+    const { oid, writes } = next.request
+    if (this.#ops.size === this.#admitted.size || (!writes && this.#writes.count(oid) === 0)) return
+    this.#throttle.pause(() => {
+      for (const op of fullPool.opsBefore(next, this.#ops.values())) {
+        if (op.state !== 'throttled') continue
+        op.dequeue?.()
+        op.bypassesThrottle = true
+        this.#admit(op)
+      }
+    })
+  }
+
+  // Resending
+
+  /**
+   * Recalculates the target of every op after an osdmap change, and resends those whose PG interval changed:
+   * `Objecter::_scan_requests()`. If epochs were skipped, an interval change may have been missed, so all ops are resent.
+   */
+  #scanRequests(map: OSDMap, skipped: boolean): void {
+    this.#sessions.closeStale(map)
+    this.#lingerOps.scan(map, skipped)
+    this.#blockers.clear()
+    for (const op of this.#admitted.values()) {
+      op.timeoutCause = undefined
+      if (skipped) this.#leaveSession(op)
+    }
+    for (const op of [...this.#admitted.values()]) this.#dispatch(op)
+  }
+
+  /** Blocks the ops of a session whose connection was lost, and resends them after a delay: `Objecter::ms_handle_reset()`. */
+  #handleReset(session: OsdSession<Op>, pending: readonly Op[], cause: unknown): void {
+    if (cause instanceof FrameTooLargeError) this.#failOversizedRead(cause)
+    const ops = pending.filter(({ state }) => state !== 'done')
+    for (const op of ops) this.#blockUntilReconnect(op, session.osd)
+    this.#lingerOps.handleReset(session)
+    if (this.#closing.signal.aborted || ops.length === 0) return
+    const cancelTimer = setTimer(systemClock, RECONNECT_DELAY_MS, () => {
+      unsubscribe()
+      for (const op of ops) if (this.#blockerOf(op) === op) this.#blockers.delete(objectKey(op))
+      // In submission order, together with the ops that were blocked meanwhile.
+      for (const op of [...this.#admitted.values()]) if (op.state === 'blocked') this.#dispatch(op)
+    })
+    const unsubscribe = onAbort(this.#closing.signal, cancelTimer)
+  }
+
+  /** Fails the read whose reply exceeded the frame size limit, since resending it would reset the connection again. */
+  #failOversizedRead(cause: FrameTooLargeError): void {
+    const op = cause.tid === undefined ? undefined : this.#ops.get(cause.tid)
+    if (op === undefined || op.request.writes) return
+    this.#fail(
+      op,
+      new RadosError(Errno.EMSGSIZE, op.request.ref, 'The reply is too large: read a smaller range', { cause })
+    )
+  }
+
+  /** Blocks an op whose OSD connection was lost, and with it all later ops on the same object. */
+  #blockUntilReconnect(op: Op, osd: number): void {
+    this.#leaveSession(op)
+    // Fall back to the primary: the osdmap may list a dead replica as up for a long time.
+    op.request = { ...op.request, chooseReplica: undefined }
+    const pg = formatPgId(op.target!.pg)
+    op.timeoutCause = { reason: 'unreachable', pg, osds: [osd], hint: `osd.${osd} cannot be reached` }
+    const blocker = this.#blockerOf(op)
+    if (blocker !== undefined) blocker.blocksOthers = op.blocksOthers = true
+    // A blocker that waits for space would let other ops pass, so this op replaces it.
+    if (blocker === undefined || blocker.timeoutCause?.reason === 'pool-full') this.#blockers.set(objectKey(op), op)
+  }
+
+  /** Resubmits an op to the pool and object named in an OSD's redirect reply. */
+  #redirect(op: Op, { redirectLocator: locator, redirectObject }: NonNullable<MOSDOpReply['redirect']>): void {
+    const { oid, flags = 0 } = op.request
+    this.#resubmit(op, { locator, oid: redirectObject === '' ? oid : redirectObject, flags: flags | REDIRECT_FLAGS })
+  }
+
+  /** Submits an op again under a new tid, after a redirect or a replica's EAGAIN. The op keeps its throttle capacity. */
+  #resubmit(op: Op, changes: Partial<Request>): void {
+    this.#leaveSession(op)
+    this.#ops.delete(op.tid)
+    this.#admitted.delete(op.tid)
+    Object.assign(op, { tid: nextTid(), attempts: 0, target: undefined, request: { ...op.request, ...changes } })
+    this.#ops.set(op.tid, op)
+    this.#admitted.set(op.tid, op)
+    this.#dispatch(op)
+  }
+
+  /**
+   * Fails an op whose pool is not in the osdmap: `Objecter::_check_op_pool_dne()`. An opened pool was in an earlier map, so it has
+   * been deleted. Only the target of a redirect may be newer than the map; such an op waits if the monitors have a newer epoch.
+   */
+  async #checkPoolDeleted(op: Op, epoch: number): Promise<void> {
     try {
       if (((op.request.flags ?? 0) & OsdFlag.Redirected) !== 0) {
-        const { newest } = await this.#mon.getVersion('osdmap', { timeout: ASKING, signal: this.#closing.signal })
-        if (newest > BigInt(epoch)) return
+        const options = { timeout: GET_VERSION_TIMEOUT_MS, signal: this.#closing.signal }
+        if ((await this.#mon.getVersion('osdmap', options)).newest > BigInt(epoch)) return
       }
-      this.#fail(op, new PoolDeletedError(op.request.place, mayHaveExecuted(op)))
+      this.#fail(op, new PoolDeletedError(op.request.ref, mayHaveExecuted(op)))
     } catch (error) {
       this.#fail(op, mapError(op, error))
     }
   }
 
-  #sessionFor(osd: number): OsdSession<Op> {
-    const known = this.#sessions.get(osd)
-    if (known !== undefined) return known.session
-    const session: OsdSession<Op> = new OsdSession<Op>({
-      connect: signal => {
-        this.#askForMap()
-        return this.#mon.connectTo(`osd.${osd}`, { signal, timeout: 0, osdmap: this.map.newest, background: true })
-      },
-      placeOf,
-      answered: (tid, reply, data) => this.#answered(tid, reply, data),
-      notified: (event, data) => this.#listeners.get(event.cookie)?.(event, data),
-      lost: (lost, cause) => this.#inflight.pause(() => this.#lost(osd, session, lost, cause))
-    })
-    this.#sessions.set(osd, { session, addrs: addrsOf(this.map.newest!, osd) })
-    return session
+  // Clients, watches and shutdown
+
+  /** Whether the objecter has shut down because its last client has detached. */
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted
   }
 
-  /** Only a newer osdmap may say where an OSD is, and a monitor that has died is noticed when it owes an answer. */
-  #askForMap(): void {
-    if (this.#isAsking) return
-    this.#isAsking = true
-    const done = (): void => void (this.#isAsking = false)
-    this.#mon.getVersion('osdmap', { timeout: ASKING, signal: this.#closing.signal }).then(done, done)
+  /** Allocates a cookie, and calls the listener with each MWatchNotify for that cookie until `stop()` is called. */
+  listen(listener: WatchNotifyListener): { readonly cookie: bigint; readonly stop: () => void } {
+    const cookie = nextCookie()
+    this.#listeners.set(cookie, listener)
+    return { cookie, stop: () => void this.#listeners.delete(cookie) }
   }
 
-  /** The connection to an OSD is gone. */
-  #lost(osd: number, session: OsdSession<Op>, lost: readonly Op[], cause: unknown): void {
-    if (this.#sessions.get(osd)?.session === session) this.#sessions.delete(osd)
-    if (cause instanceof FrameTooLargeError) this.#refuseAnswer(cause)
-    const ops = lost.filter(({ tid }) => this.#ops.has(tid))
-    for (const op of ops) this.#hold(op, osd)
-    this.#links.lost(session)
-    if (this.#closing.signal.aborted || ops.length === 0) return
-    const cancel = setTimer(systemClock, PAUSE, () => {
-      stop()
-      for (const op of ops) if (this.#waiting.get(objectKey(op)) === op) this.#waiting.delete(objectKey(op))
-      // In the order of the calls, with those that came meanwhile.
-      for (const op of [...this.#started.values()]) if (op.session === undefined) this.#place(op)
-    })
-    const stop = onAbort(this.#closing.signal, cancel)
+  /** Throws BlocklistedError or RadosClosedError if the client can no longer submit ops. */
+  throwIfStopped({ owner, ref }: Pick<Request, 'owner' | 'ref'>): void {
+    const error = this.#stopped ?? (owner.isDestroyed || this.#mon.state === 'closed' ? closedError : undefined)
+    if (error !== undefined) throw error(ref, false)
   }
 
-  /** It would be too large the next time, too. Others that wait for this OSD are sent again. */
-  #refuseAnswer(cause: FrameTooLargeError): void {
-    const op = cause.tid === undefined ? undefined : this.#ops.get(cause.tid)
-    if (op === undefined || op.request.writes) return
-    this.#fail(op, new RadosError(EMSGSIZE, op.request.place, 'The answer is too large: read less at once', { cause }))
+  attach(owner: OpOwner): void {
+    this.#owners.add(owner)
   }
 
-  /** Its connection is gone. Until it is sent again, later operations on the same object wait behind it. */
-  #hold(op: Op, osd: number): void {
-    op.session = undefined
-    // The map may say for long that a copy is there.
-    op.request = { ...op.request, copy: undefined }
-    const pg = formatPgId(op.target!.pg)
-    op.timeoutCause = { reason: 'unreachable', pg, osds: [osd], hint: `osd.${osd} cannot be reached` }
-    const first = this.#waiting.get(objectKey(op))
-    if (first !== undefined) first.isFollowed = op.isFollowed = true
-    // What waits for room in a full pool lets others pass.
-    if (first === undefined || first.timeoutCause?.reason === 'pool-full') this.#waiting.set(objectKey(op), op)
-  }
-
-  #encode(op: Op, features: bigint, globalId: bigint): OutgoingMessage | undefined {
-    op.globalId ??= globalId
-    // A write that was sent under another global_id may have been done: the OSD would not know it again.
-    if (op.request.writes && op.globalId !== globalId) {
-      this.#failSoon(
-        op,
-        new RadosOutcomeUnknownError(op.request.place, 'The global_id has changed since the write was sent')
-      )
-      return undefined
+  /** Fails the ops of a destroyed client, and shuts the objecter down if no other client uses it. */
+  async detach(owner: OpOwner): Promise<void> {
+    this.#owners.delete(owner)
+    for (const op of [...this.#ops.values()]) {
+      if (op.request.owner === owner) this.#fail(op, closedError(op.request.ref, mayHaveExecuted(op)))
     }
-    try {
-      return messageOf(op, features)
-    } catch (error) {
-      // Of what the caller has given, such as a time that is none.
-      this.#failSoon(op, error)
-      return undefined
-    }
-  }
-
-  #answered(tid: bigint, reply: MOSDOpReply, data: Uint8Array): void {
-    const op = this.#ops.get(tid)
-    // An answer to an earlier attempt says nothing of the last one.
-    if (op === undefined || reply.retryAttempt !== op.attempts - 1) return
-    const { request } = op
-    if (reply.redirect !== undefined) {
-      this.#redirect(op, reply.redirect)
-      return
-    }
-    if (reply.result === -ESHUTDOWN) {
-      // This attempt was refused. OSDs check the blocklist before they look for an earlier one.
-      op.attempts--
-      this.#fence()
-    } else if (reply.result === -EAGAIN && op.target!.isCopy) this.#submitAgain(op, { copy: undefined })
-    else if (reply.result < 0) this.#fail(op, refusal(reply.result, request.place))
-    else {
-      try {
-        const outputs = outputsOf(request, reply, data)
-        const outcome = { version: reply.userVersion, outputs, globalId: op.globalId, bytesReceived: data.length }
-        if (request.steps.every(({ copies }) => copies)) releaseBuffer(data)
-        if (this.#writes.count(request.oid) > 1) markOvertaken(op, this.#started.values())
-        if (this.#settle(op)) op.resolve(outcome)
-      } catch (cause) {
-        this.#fail(
-          op,
-          new RadosError(EIO, request.place, 'The answer does not decode', {
-            cause,
-            mayHaveExecuted: mayHaveExecuted(op)
-          })
-        )
-      }
-    }
-  }
-
-  /** The object is in another pool. */
-  #redirect(op: Op, { redirectLocator: locator, redirectObject }: NonNullable<MOSDOpReply['redirect']>): void {
-    const { oid, flags = 0 } = op.request
-    const redirected = OsdFlag.Redirected | OsdFlag.IgnoreCache | OsdFlag.IgnoreOverlay
-    this.#submitAgain(op, {
-      ...{ locator, oid: redirectObject === '' ? oid : redirectObject, flags: flags | redirected }
-    })
-  }
-
-  /** A new operation, elsewhere, takes the place of one that was answered. */
-  #submitAgain(op: Op, changes: Partial<Request>): void {
-    op.session?.remove(op.tid)
-    this.#ops.delete(op.tid)
-    this.#started.delete(op.tid)
-    const tid = nextTid()
-    const request = { ...op.request, ...changes }
-    Object.assign(op, { tid, attempts: 0, session: undefined, target: undefined, request })
-    this.#ops.set(tid, op)
-    this.#started.set(tid, op)
-    this.#place(op)
+    if (this.#owners.size > 0) return
+    this.#closing.abort(new Error('The client is closed'))
+    this.#stop(closedError)
+    this.#deadlines.close()
+    await this.osdmap.close()
   }
 
   #fence(): void {
@@ -401,81 +454,12 @@ export class Objecter {
     this.#stop(blocklistedError)
   }
 
-  /** Fails all ops, locks and watches, now and from now on. The connections go too, with the ops that they have queued. */
+  /** Fails all current and future ops, locks and watches. Closes the OSD connections, which discards their queued messages. */
   #stop(error: ErrorFactory): void {
     if (this.#stopped !== undefined) return
     this.#stopped = error
-    for (const op of [...this.#ops.values()]) this.#fail(op, error(op.request.place, mayHaveExecuted(op)))
+    for (const op of [...this.#ops.values()]) this.#fail(op, error(op.request.ref, mayHaveExecuted(op)))
     for (const owner of this.#owners) owner.abortResources(error)
-    for (const { session } of this.#sessions.values()) session.end(new Error('The objecter has stopped'))
-  }
-
-  /** When all that waited for a connection is sent: what takes the place of this one must not overtake the rest. */
-  #failSoon(op: Op, error: unknown): void {
-    queueMicrotask(() => this.#fail(op, error))
-  }
-
-  #fail(op: Op, error: unknown): void {
-    if (this.#settle(op)) op.reject(error)
-  }
-
-  #settle(op: Op): boolean {
-    if (!this.#ops.delete(op.tid)) return false
-    this.#deadlines.ended()
-    op.done()
-    op.session?.remove(op.tid)
-    this.#letOthersPass(op)
-    if (this.#started.delete(op.tid)) this.#leave(op)
-    return true
-  }
-
-  /** Makes room for another one. */
-  #leave({ bytes, isUncounted }: Op): void {
-    if (!isUncounted) this.#inflight.leave(bytes)
-  }
-
-  /** Those behind it may have waited for it alone. */
-  #letOthersPass(op: Op): void {
-    if (this.#waiting.size === 0) return
-    const key = objectKey(op)
-    if (this.#waiting.get(key) !== op) return
-    this.#waiting.delete(key)
-    if (!op.isFollowed) return
-    for (const other of [...this.#started.values()]) if (other !== op && objectKey(other) === key) this.#place(other)
-  }
-
-  /** Aims again. */
-  #aim(map: OSDMap, skipped: boolean): void {
-    for (const [osd, { session, addrs }] of this.#sessions) {
-      // Its host may be gone without a word.
-      if (addrsOf(map, osd) !== addrs) session.end(new Error(`osd.${osd} is not there any more`))
-    }
-    this.#links.aim(map, skipped)
-    this.#waiting.clear()
-    for (const op of [...this.#started.values()]) {
-      op.timeoutCause = undefined
-      if (skipped && op.session !== undefined) {
-        op.session.remove(op.tid)
-        op.session = undefined
-      }
-    }
-    for (const op of [...this.#started.values()]) this.#place(op)
-  }
-
-  attach(owner: OpOwner): void {
-    this.#owners.add(owner)
-  }
-
-  /** Fails the ops of an owner that is destroyed. The objecter closes with its last owner. */
-  async detach(owner: OpOwner): Promise<void> {
-    this.#owners.delete(owner)
-    for (const op of [...this.#ops.values()]) {
-      if (op.request.owner === owner) this.#fail(op, closedError(op.request.place, mayHaveExecuted(op)))
-    }
-    if (this.#owners.size > 0) return
-    this.#closing.abort(new Error('The client is closed'))
-    this.#stop(closedError)
-    this.#deadlines.end()
-    await this.map.close()
+    this.#sessions.closeAll()
   }
 }

@@ -34,8 +34,11 @@ export async function* omapKeys(
   }
 }
 
-/** Returns the key after which the next page begins. @throws RadosError if the listing would not advance */
+/**
+ * Returns the key after which the next omap page starts.
+ * @throws RadosError with EIO if the listing would not advance
+ */
 function nextCursor(object: ObjectRef, last: string, key = last): string {
   if (compareUtf8(key, last) > 0) return key
-  throw new RadosError(Errno.EIO, object, 'An OSD does not say where the omap goes on')
+  throw new RadosError(Errno.EIO, object, 'The OSD returned an omap page that does not advance the listing')
 }

@@ -1,102 +1,107 @@
 import { systemClock } from '@cephwire/internal'
 
-/** Milliseconds by which a deadline may be looked at too late, so that many of them are looked at together. */
-const TOGETHER = 5
-/** Milliseconds from one look to the next at most. */
-const LOOK = 200
-/** Milliseconds by which a look is late only if this process was busy. */
-const BUSY = 50
+/** Minimum interval between deadline checks in milliseconds, so that timeouts are handled in batches. */
+const MIN_CHECK_INTERVAL_MS = 5
+/** Maximum interval between deadline checks in milliseconds. */
+const MAX_CHECK_INTERVAL_MS = 200
+/** Timer lag in milliseconds above which the event loop is considered to have been blocked. */
+const BLOCKED_LAG_MS = 50
 
-/** What has a deadline, by the clock; Infinity for none. */
+/** An op with a deadline on the system clock; Infinity for no timeout. */
 export interface Timed {
   deadline: number
-  /** Milliseconds that it may have beyond, after a time in which this process was busy and heard no answer. */
-  spare: number
+  /**
+   * Remaining grace time in milliseconds, granted after a blocked event loop so that a pending reply can still be read.
+   */
+  grace: number
 }
 
-/** What waits at any time. */
+/** Live collection of the in-flight ops. */
 interface Pending<T> {
   readonly size: number
   values(): Iterable<T>
 }
 
 /**
- * One timer for the deadlines of many operations. Nearly all are over long before, and then cost nothing.
+ * Enforces the timeouts of all in-flight ops with a single timer. Ops that complete in time cost almost nothing.
  *
- * It is a timer of Node, not of a Clock: it keeps the process alive only while something waits.
+ * Uses a Node timer rather than a Clock, so that it can be unref'ed while no op is in flight.
  */
 export class OpDeadlines<T extends Timed> {
   readonly #pending: Pending<T>
-  readonly #late: (pending: T) => void
-  /** When the next look is due. */
-  #at = Infinity
+  readonly #onTimeout: (pending: T) => void
+  /** Time at which the next deadline check is due. */
+  #nextCheckAt = Infinity
   #timer: NodeJS.Timeout | undefined
-  /** Deadlines up to here are over. */
-  #over = -Infinity
+  /** Time of the deadline check that is currently running; -Infinity between checks. */
+  #checkTime = -Infinity
 
   /**
-   * @param pending what waits at any time
-   * @param late called for what has waited too long, and takes it from there
+   * @param pending the in-flight ops
+   * @param onTimeout called for each op that has timed out; must remove it from `pending`
    */
-  constructor(pending: Pending<T>, late: (pending: T) => void) {
+  constructor(pending: Pending<T>, onTimeout: (pending: T) => void) {
     this.#pending = pending
-    this.#late = late
+    this.#onTimeout = onTimeout
   }
 
-  /** Whether something is late in this moment: of many, one is called back after the other. */
-  isLate({ deadline }: T): boolean {
-    return deadline <= this.#over
+  /** Returns whether the running deadline check is timing this op out, possibly before its callback has been called. */
+  isExpiring({ deadline }: T): boolean {
+    return deadline <= this.#checkTime
   }
 
-  /** Something has begun to wait. */
-  begun({ deadline }: T): void {
-    if (deadline < this.#at) this.#wake(deadline)
-    // Whoever waits keeps the process alive.
+  /** Arms the timer for a new op. */
+  opStarted({ deadline }: T): void {
+    if (deadline < this.#nextCheckAt) this.#schedule(deadline)
+    // An in-flight op keeps the process alive.
     else if (this.#pending.size === 1) timerHandle(this.#timer)?.ref()
   }
 
-  /** Something does not wait any more. */
-  ended(): void {
+  /** Lets the process exit if the last op has completed. */
+  opFinished(): void {
     if (this.#pending.size === 0) timerHandle(this.#timer)?.unref()
   }
 
-  /** Looks at nothing any more. */
-  end(): void {
+  /** Cancels the timer. */
+  close(): void {
     clearTimeout(this.#timer)
   }
 
-  #wake(at: number): void {
+  #schedule(at: number): void {
     clearTimeout(this.#timer)
     const now = systemClock.now()
-    this.#at = Math.min(Math.max(at, now), now + LOOK)
-    this.#timer = setTimeout(this.#look, this.#at - now)
+    this.#nextCheckAt = Math.min(Math.max(at, now), now + MAX_CHECK_INTERVAL_MS)
+    this.#timer = setTimeout(this.#check, this.#nextCheckAt - now)
   }
 
-  readonly #look = (): void => {
+  readonly #check = (): void => {
     const now = systemClock.now()
-    const missed = now - this.#at
-    if (missed > BUSY) for (const pending of this.#pending.values()) putOff(pending, missed, now)
-    this.#at = Infinity
+    const lag = now - this.#nextCheckAt
+    if (lag > BLOCKED_LAG_MS) for (const pending of this.#pending.values()) extendDeadline(pending, lag, now)
+    this.#nextCheckAt = Infinity
     this.#timer = undefined
-    this.#over = now
-    for (const pending of [...this.#pending.values()]) if (pending.deadline <= now) this.#late(pending)
-    this.#over = -Infinity
+    this.#checkTime = now
+    for (const pending of [...this.#pending.values()]) if (pending.deadline <= now) this.#onTimeout(pending)
+    this.#checkTime = -Infinity
     let next = Infinity
     for (const { deadline } of this.#pending.values()) next = Math.min(next, deadline)
-    if (next < Infinity) this.#wake(Math.max(next, now + TOGETHER))
+    if (next < Infinity) this.#schedule(Math.max(next, now + MIN_CHECK_INTERVAL_MS))
   }
 }
 
-/** The time in which this process was busy does not count. What has no time left gets some to be answered. */
-function putOff(pending: Timed, missed: number, now: number): void {
-  pending.deadline += missed
+/**
+ * Extends a deadline by the time that the event loop was blocked. An op that would still expire gets grace time for its
+ * reply.
+ */
+function extendDeadline(pending: Timed, lag: number, now: number): void {
+  pending.deadline += lag
   if (pending.deadline > now) return
-  const more = Math.min(missed, pending.spare)
+  const more = Math.min(lag, pending.grace)
   pending.deadline += more
-  pending.spare -= more
+  pending.grace -= more
 }
 
-/** Returns the timer if it has ref() and unref(). In workerd, setTimeout() returns a number. */
+/** Returns the timer if it supports ref() and unref(). In workerd, setTimeout() returns a number. */
 function timerHandle(timer: NodeJS.Timeout | number | undefined): NodeJS.Timeout | undefined {
   return typeof timer === 'object' ? timer : undefined
 }

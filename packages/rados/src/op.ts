@@ -1,96 +1,126 @@
 import { CodecError, formatPgId, utimeFromMillis } from '@cephwire/codec'
 import { encodeMessage, osdOp } from '@cephwire/messages'
+import { systemClock } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/osd-ops'
-import { RadosOutcomeUnknownError, RadosTimeoutError, refusal, withMayHaveExecuted } from './errors.js'
+import { RadosOutcomeUnknownError, RadosTimeoutError, errorForResult, withMayHaveExecuted } from './errors.js'
+import { nextTid } from './ids.js'
 import type { PgId } from '@cephwire/codec'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { HObject } from '@cephwire/messages/osd-ops'
 import type { OutgoingMessage } from '@cephwire/messenger'
 import type { ErrorFactory, ObjectRef, TimeoutCause } from './errors.js'
 import type { Timed } from './op-deadlines.js'
-import type { OsdSession, SessionOp } from './osd-session.js'
+import type { OpState, OsdSession, SessionOp } from './osd-session.js'
 import type { Step } from './steps.js'
-import type { Subject, Target } from './target.js'
+import type { TargetSpec, Target } from './target.js'
 
 /** Snapshot context: the self-managed snapshots that a write must preserve. */
 export interface SnapContext {
-  /** Id of the newest snapshot. */
+  /** ID of the newest snapshot. */
   readonly seq: bigint
-  /** Ids of the existing snapshots, newest first. */
+  /** IDs of the existing snapshots, newest first. */
   readonly snaps: readonly bigint[]
 }
 
 const NO_SNAPS: SnapContext = { seq: 0n, snaps: [] }
 
-/** One of the clients that share an objecter. */
+/** A Rados client as seen by the objecter. Several clients on one MonClient share an objecter. */
 export interface OpOwner {
   readonly isDestroyed: boolean
-  /** Ends its locks, watches and notifies. */
+  /** Aborts the locks, watches and notifies of the client. */
   abortResources(error: ErrorFactory): void
 }
 
-/** An operation on one object: all of its steps are done, or none. */
-export interface Request extends Subject {
+/** Parameters of an op on one object. The OSD executes its steps atomically. */
+export interface Request extends TargetSpec {
   readonly owner: OpOwner
-  readonly place: ObjectRef
+  readonly ref: ObjectRef
   readonly steps: readonly Step<unknown>[]
-  /** The snapshot that is read. Default: the object as it is now. */
+  /** ID of the snapshot to read. Default: the head object. */
   readonly snapid?: bigint | undefined
   readonly snapContext?: SnapContext | undefined
-  /** Of a write: what becomes the time of the change. Default: now. */
+  /** Modification time that a write records. Default: now. */
   readonly mtime?: Date | undefined
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds; 0 for no limit. */
+  /** Timeout in milliseconds; 0 for no limit. */
   readonly timeout: number
-  /** When its time has begun, by the clock. Default: now. */
+  /** Start time of the timeout, on the system clock. Default: now. */
   readonly since?: number | undefined
   /**
-   * For what an OSD keeps only while this connection to it lasts. The objecter aborts it when that is over; with it ends the
-   * operation, which is never sent to another OSD.
+   * Controller of a linger op (watch, notify), whose state on the OSD is tied to one connection and PG interval. When
+   * either changes, the objecter aborts it with `LINGER_RESET`, and the op fails instead of being resent.
    */
-  readonly link?: AbortController | undefined
+  readonly linger?: AbortController | undefined
 }
 
-/** Why a {@link Request.link} was aborted. */
-export const MOVED: Error = new Error('Another OSD or another connection serves the object now')
+/** Abort reason of a linger op whose PG interval has changed or whose OSD connection was lost. */
+export const LINGER_RESET: Error = new Error('The PG interval or the OSD connection has changed')
 
-/** What an OSD has answered. */
+/** Decoded reply to a successful op. */
 export interface Outcome {
   readonly version: bigint
   readonly outputs: readonly unknown[]
-  /** Total length of the outputs. */
+  /** Total size of the step outputs in bytes. */
   readonly bytesReceived: number
   /** The global_id under which the OSD has executed the op. */
   readonly globalId?: bigint | undefined
 }
 
-/** An operation on its way. */
-export interface Op extends SessionOp, Timed {
+/** An in-flight op: a request with its state in the objecter. `Objecter::Op` in Ceph. */
+export class Op implements SessionOp, Timed {
+  tid = nextTid()
+  state: OpState = 'throttled'
   request: Request
+  /** PG and OSD to which the op was last sent. */
   target: Target | undefined
-  /** Why it is not sent. */
-  timeoutCause: TimeoutCause | undefined
+  /** OSD session that holds the op in the states `sent` and `backoff`. */
   session: OsdSession<Op> | undefined
-  attempts: number
-  /** Under which it was sent first: an OSD knows what it has done by this and the tid. */
+  /** Reason why the op is blocked, reported if it times out. */
+  timeoutCause: TimeoutCause | undefined
+  /** Number of times that the op has been sent. */
+  attempts = 0
+  /** The global_id under which the op was first sent. OSDs detect duplicates by global_id and tid. */
   globalId: bigint | undefined
-  readonly bytes: number
-  /** Whether later operations on the same object have to wait for it. */
-  isFollowed: boolean
-  /** Whether it does not wait until others are done. */
-  isUncounted: boolean
-  /** Whether a later write on its object has succeeded first. A full pool has dropped it then, and it must not be resent. */
-  isOvertaken: boolean
-  /** Takes it out of the throttle's queue. */
+  /** Whether later ops on the same object are blocked behind this op. */
+  blocksOthers = false
+  /** Whether the op is admitted without taking throttle capacity. */
+  bypassesThrottle = false
+  /** Whether a later write to the object has succeeded first. The OSD has then dropped this write, which must not be resent. */
+  isOvertaken = false
+  /** Removes the op from the throttle's queue. */
   dequeue: (() => void) | undefined
+  deadline: number
+  grace: number
+  /** Payload size in bytes, charged to the throttle. */
+  readonly bytes: number
+  /** Functions to call when the op completes, such as the removal of abort listeners. */
+  readonly cleanups: (() => void)[] = []
   readonly resolve: (outcome: Outcome) => void
   readonly reject: (error: unknown) => void
-  readonly done: () => void
+
+  constructor(request: Request, bytes: number, resolve: Op['resolve'], reject: Op['reject']) {
+    const { timeout, since = systemClock.now() } = request
+    this.request = request
+    this.deadline = timeout > 0 ? since + timeout : Infinity
+    this.grace = timeout
+    this.bytes = bytes
+    this.resolve = resolve
+    this.reject = reject
+  }
 }
 
-/** The message for the next attempt, which is counted. */
-export function messageOf(op: Op, features: bigint): OutgoingMessage {
+/**
+ * Encodes the MOSDOp for the next attempt of an op, and increments its attempt counter.
+ *
+ * @throws RadosOutcomeUnknownError for a write that was sent under another global_id: the OSD could not detect the duplicate
+ * @throws CodecError for a request that cannot be encoded
+ */
+export function encodeOp(op: Op, features: bigint, globalId: bigint): OutgoingMessage {
   const { request, target, attempts } = op
+  op.globalId ??= globalId
+  if (request.writes && op.globalId !== globalId) {
+    throw new RadosOutcomeUnknownError(request.ref, 'The global_id has changed since the write was sent')
+  }
   const { oid, steps, flags = 0, writes, snapid = NO_SNAP, snapContext = NO_SNAPS, mtime } = request
   const { seq, snaps } = snapContext
   const { locator, pg, hash, shard, epoch } = target!
@@ -106,7 +136,7 @@ export function messageOf(op: Op, features: bigint): OutgoingMessage {
         OsdFlag.KnownRedir |
         (writes ? OsdFlag.Write : OsdFlag.Read) |
         (attempts > 0 ? OsdFlag.Retry : 0) |
-        (target!.isCopy ? OsdFlag.LocalizeReads : 0) |
+        (target!.isReplica ? OsdFlag.LocalizeReads : 0) |
         flags,
       mtime: utimeFromMillis(writes ? (mtime?.getTime() ?? Date.now()) : 0),
       oloc: locator,
@@ -121,69 +151,77 @@ export function messageOf(op: Op, features: bigint): OutgoingMessage {
     features
   )
   const data = steps.length === 1 ? steps[0]!.input : joined(steps.map(({ input }) => input))
-  // A copy by `...` with two fields more takes longer than the encoding.
+  // Fields are listed explicitly: an object spread with two more fields is slower than the encoding itself.
   return { type, version, compatVersion, front, tid: op.tid, data }
 }
 
-/** A single input is not copied: it may be large. */
+/** Concatenates the inputs of several steps. A single non-empty input, which may be large, is not copied. */
 function joined(inputs: readonly Uint8Array[]): Uint8Array {
   const filled = inputs.filter(({ length }) => length > 0)
   return filled.length === 1 ? filled[0]! : Buffer.concat(filled)
 }
 
-/** Why it has had no answer. */
-function timeoutCauseOf({ tid, timeoutCause, target, session, request }: Op): TimeoutCause {
+/** Diagnoses why an op has not received a reply, for its RadosTimeoutError. */
+function timeoutCauseOf({ state, timeoutCause, target, session, request }: Op): TimeoutCause {
   if (timeoutCause !== undefined) return timeoutCause
   if (target === undefined) {
-    const isAgain = request.since !== undefined
-    const hint = isAgain
-      ? 'its OSD cannot be reached, or changes again and again'
-      : 'no osdmap has come, or too much else is on its way'
+    const isRetry = request.since !== undefined
+    const hint = isRetry
+      ? 'the OSD cannot be reached, or the primary keeps changing'
+      : 'no osdmap has been received, or the op is waiting in the throttle'
     return { reason: 'unreachable', pg: '', osds: [], hint }
   }
   const { pg, osd } = target
-  const reason = session?.stateOf(tid) ?? 'unreachable'
+  const reason = session?.isConnected !== true ? 'unreachable' : state === 'backoff' ? 'backoff' : 'slow'
   const hint = {
     unreachable: `osd.${osd} cannot be reached`,
-    backoff: `osd.${osd} has asked to wait, since it repairs the object`,
-    slow: `osd.${osd} has it and has not answered`
+    backoff: `osd.${osd} has sent a backoff, and may be recovering the object`,
+    slow: `osd.${osd} has not replied`
   }[reason]
   return { reason, pg: formatPgId(pg), osds: [osd], hint }
 }
 
-/** Where the object of an operation that has a target stands in its placement group. */
-export function placeOf({ request, target }: Op): { readonly pg: PgId; readonly object: HObject } {
+/** Returns the PG and the `hobject_t` of an op that has a target, for matching against backoff ranges. */
+export function locateOp({ request, target }: Op): { readonly pg: PgId; readonly object: HObject } {
   const { locator, oid } = request
   const { pg, hash } = target!
   const key = locator.key === oid ? '' : locator.key
   return { pg, object: { key, oid, snap: NO_SNAP, hash, max: false, nspace: locator.nspace, pool: pg.pool } }
 }
 
-/** The same for operations on the same object. */
+/** Returns a map key that identifies the object of an op: pool, namespace, locator and name. */
 export const objectKey = ({
   request: { locator, oid }
 }: {
   readonly request: Pick<Request, 'locator' | 'oid'>
 }): string => [locator.pool, locator.nspace, locator.key, oid].join('\0')
 
-/** Whether an op without a reply may have had an effect: it is a write or a notify, and was sent. */
+/** Returns whether an op without a reply may have had an effect: it is a write or a notify, and has been sent. */
 export const mayHaveExecuted = ({ request, attempts }: Op): boolean =>
   attempts > 0 && (request.writes || request.steps.some(({ op }) => op === OsdOpCode.Notify))
 
 export const timeoutError = (op: Op): RadosTimeoutError =>
-  new RadosTimeoutError(op.request.place, op.request.timeout, timeoutCauseOf(op), mayHaveExecuted(op))
+  new RadosTimeoutError(op.request.ref, op.request.timeout, timeoutCauseOf(op), mayHaveExecuted(op))
 
-/** Returns the signal's reason. A RadosError, such as that of a lost lock, must not deny that the op was sent. */
+/**
+ * Returns the signal's reason. If that is a RadosError, such as LockLostError, sets `mayHaveExecuted` for a sent write.
+ */
 export const abortReason = (op: Op, { reason }: AbortSignal): unknown =>
   mayHaveExecuted(op) ? withMayHaveExecuted(reason) : reason
 
-/** Returns the error of an op that ends for lack of a usable osdmap. The cause cannot say that a write was sent. */
+/**
+ * Returns the error for an op that fails for lack of a usable osdmap: RadosOutcomeUnknownError if a write was already
+ * sent, otherwise the cause itself.
+ */
 export const mapError = (op: Op, cause: unknown): unknown =>
-  mayHaveExecuted(op) ? new RadosOutcomeUnknownError(op.request.place, 'The osdmap cannot be used', { cause }) : cause
+  mayHaveExecuted(op) ? new RadosOutcomeUnknownError(op.request.ref, 'The osdmap cannot be used', { cause }) : cause
 
-/** What the outputs mean: they stand one behind the other. @throws CodecError */
+/**
+ * Splits the data of an MOSDOpReply into the outputs of the steps, and decodes each.
+ * @throws CodecError if the output count or lengths do not match the request
+ */
 export function outputsOf(
-  { steps, place }: Request,
+  { steps, ref }: Request,
   { result, ops, rvals }: MOSDOpReply,
   data: Uint8Array
 ): readonly unknown[] {
@@ -195,8 +233,8 @@ export function outputsOf(
   return steps.map((step, i) => {
     const output = data.subarray(at, (at += ops[i]!.payloadLen))
     const rval = rvals[i]!
-    if ((step.flags & OsdOpFlag.FailOk) !== 0 && rval < 0) return refusal(rval, place)
-    // The end of a listing is a result of the whole.
+    if ((step.flags & OsdOpFlag.FailOk) !== 0 && rval < 0) return errorForResult(rval, ref)
+    // The end of a listing is reported in the result of the op, not in that of the step.
     return step.read(output, rval || result)
   })
 }

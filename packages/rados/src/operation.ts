@@ -1,12 +1,13 @@
 import { checkOptions } from '@cephwire/internal'
 import { OsdOpFlag } from '@cephwire/messages/osd-ops'
-import { encodingKinds, offsetKinds, rangeKinds, refuseOptions } from './pool-options.js'
+import { checkEncodingOptions, encodingKinds, offsetKinds, rangeKinds, refuseOptions } from './pool-options.js'
 import * as steps from './steps.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 import type { RadosError } from './errors.js'
 import type { Outcome } from './op.js'
 import type {
+  EncodingName,
   EncodingOptions,
   OffsetOptions,
   RangeOptions,
@@ -31,7 +32,7 @@ import type {
   ValueMap
 } from './steps.js'
 
-/** Validates the options and runs the steps. @param hasOutput whether a step has a result */
+/** Callback that validates the options of `run()` and submits the steps of a compound op. */
 type Run<Options> = <T>(
   request: readonly Step<unknown>[],
   resultOf: (outcome: Outcome) => T,
@@ -47,13 +48,16 @@ export interface ExtentOptions extends OffsetOptions {
 
 /** Options of the step `sparseRead()`. At least one of `length` and `into` is required. */
 export interface SparseReadOptions extends RangeOptions {
-  /** Buffer that receives each extent at its position in the range. Its bytes at the holes are not changed. */
+  /**
+   * Buffer into which each extent is copied at its offset in the range. Bytes that correspond to holes are left
+   * unchanged.
+   */
   readonly into?: ArrayBufferView | undefined
 }
 
 /** Options of the step `checksum()`. */
 export interface ChecksumOptions extends RangeOptions {
-  /** Bytes that each checksum covers; must divide `length`. Default: the whole range. */
+  /** Number of bytes that each checksum covers; must divide `length`. Default: the whole range. */
   readonly chunkBytes?: number | undefined
 }
 
@@ -72,7 +76,10 @@ const allocHintKinds = {
   flags: 'size'
 } as const satisfies OptionKinds<AllocHint>
 
-/** @throws TypeError; RangeError */
+/**
+ * Validates a range whose length is required, and returns its offset and length.
+ * @throws TypeError; RangeError
+ */
 function extentOf(options: Partial<ExtentOptions> | undefined, method: string): [offset: number, length: number] {
   checkOptions(options, rangeKinds, method)
   if (options?.length === undefined) throw new TypeError(`${method}(): option length is required`)
@@ -81,178 +88,201 @@ function extentOf(options: Partial<ExtentOptions> | undefined, method: string): 
 
 type Many = readonly unknown[]
 
-/** An operation of each kind, with its results. */
+/** Type-level lookup from `'read'` or `'write'` to the matching op builder. */
 interface Kinds<Results extends Many> {
   readonly read: ReadOp<Results>
   readonly write: WriteOp<Results>
 }
 
-type MayFail<Results extends Many> = { readonly [Place in keyof Results]: Results[Place] | RadosError }
+type MayFail<Results extends Many> = { readonly [Index in keyof Results]: Results[Index] | RadosError }
 
-/** Result of `run()`. */
+/** Result of `ReadOp#run()` and `WriteOp#run()`: the object version and the step results. */
 export interface OpResult<Results extends Many> extends WriteResult {
-  /** Results of the steps that have one, in the order of the steps. */
+  /** Results of the steps that return a value, in step order. */
   readonly results: Results
 }
 
-/** Adds a step without a result. Not a method, since a protected method would be public at run time. */
+/** Appends a step without a result to a WriteOp. Not a method, since a protected method would be public at run time. */
 let withStep: <Results extends Many>(op: WriteOp<Results>, step: Step<undefined>) => WriteOp<Results>
 
-/** Immutable list of steps on one object. Each method returns a new operation with one more step. */
+/** Immutable builder of a compound op on one object. Each method returns a new builder with one more step. */
 abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends Many> {
   readonly #run: Run<Options>
   readonly #steps: readonly Step<unknown>[]
-  /** Which steps have a result. */
-  readonly #asked: readonly number[]
+  /** Indexes of the steps that return a result. */
+  readonly #resultIndexes: readonly number[]
 
   static {
-    withStep = (op, step) => op.#act(step)
+    withStep = (op, step) => op.#withStep(step)
   }
 
   /** @internal use Pool#readOp() or Pool#writeOp() */
-  constructor(run: Run<Options>, steps: readonly Step<unknown>[] = [], asked: readonly number[] = []) {
+  constructor(run: Run<Options>, steps: readonly Step<unknown>[] = [], resultIndexes: readonly number[] = []) {
     this.#run = run
     this.#steps = steps
-    this.#asked = asked
+    this.#resultIndexes = resultIndexes
   }
 
-  /** The same kind of operation with other steps. */
-  #with<Next extends Many>(steps: readonly Step<unknown>[], asked: readonly number[]): Kinds<Next>[Kind] {
+  /** Returns a new builder of the same class with the given steps appended. */
+  #with<Next extends Many>(steps: readonly Step<unknown>[], resultIndexes: readonly number[]): Kinds<Next>[Kind] {
     const Same = this.constructor as new (...init: readonly unknown[]) => Kinds<Next>[Kind]
     return new Same(
       this.#run,
       [...this.#steps, ...steps],
-      [...this.#asked, ...asked.map(at => at + this.#steps.length)]
+      [...this.#resultIndexes, ...resultIndexes.map(at => at + this.#steps.length)]
     )
   }
 
-  #ask<T>(step: Step<T>): Kinds<[...Results, T]>[Kind] {
+  #withResultStep<T>(step: Step<T>): Kinds<[...Results, T]>[Kind] {
     return this.#with([step], [0])
   }
 
-  #act(step: Step<undefined>): Kinds<Results>[Kind] {
+  #withStep(step: Step<undefined>): Kinds<Results>[Kind] {
     return this.#with([step], [])
   }
 
   /** Guard: fails the whole operation with ENOENT unless the object exists. */
   assertExists(): Kinds<Results>[Kind] {
-    return this.#act({ ...steps.stat(), read: () => undefined })
+    return this.#withStep({ ...steps.stat(), read: () => undefined })
   }
 
   /** Guard: fails the whole operation with ERANGE or EOVERFLOW unless the object has this version. */
   assertVersion(version: bigint): Kinds<Results>[Kind] {
     if (typeof version !== 'bigint') throw new TypeError(`The version must be a bigint, not ${typeof version}`)
-    return this.#act(steps.assertVersion(version))
+    return this.#withStep(steps.assertVersion(version))
   }
 
   /**
-   * Guard: fails the whole operation with ECANCELED unless the comparison holds.
+   * Guard: fails the whole operation with ECANCELED unless the xattr comparison holds. Implements
+   * `rados_write_op_cmpxattr()`.
    *
    * @param value a bigint compares the xattr as a decimal number
    * @param comparison `>` holds if the xattr is greater than `value`
    */
   compareXattr(name: string, value: BytesLike | bigint, comparison: Comparison = '='): Kinds<Results>[Kind] {
-    return this.#act(steps.compareXattr(name, value, comparison))
+    return this.#withStep(steps.compareXattr(name, value, comparison))
   }
 
-  /** Guard: like `compareXattr()`, for an omap entry. A missing entry compares as empty. */
+  /**
+   * Guard: fails the whole operation with ECANCELED unless the omap value comparison holds. A missing key compares as
+   * empty.
+   */
   compareOmap(key: string, value: BytesLike, comparison: '=' | '>' | '<' = '='): Kinds<Results>[Kind] {
-    return this.#act(steps.compareOmap(key, value, comparison))
+    return this.#withStep(steps.compareOmap(key, value, comparison))
   }
 
   /** Guard: fails the whole operation with ExtentMismatchError unless the object has these bytes at `offset`. */
   compareExtent(data: BytesLike, options?: OffsetOptions): Kinds<Results>[Kind] {
     checkOptions(options, offsetKinds, 'op.compareExtent')
-    return this.#act(steps.compareExtent(data, options?.offset ?? 0))
+    return this.#withStep(steps.compareExtent(data, options?.offset ?? 0))
   }
 
-  /** Adds the size and the modification time to the results. */
+  /** Adds a step that returns the size and modification time of the object. */
   stat(): Kinds<[...Results, ObjectStat]>[Kind] {
-    return this.#ask(steps.stat())
+    return this.#withResultStep(steps.stat())
   }
 
-  /** Adds the data, or a range of it, to the results. */
+  /** Adds a step that reads the object, or a range of it. */
   read<E extends Encoding = undefined>(
-    options?: RangeOptions & EncodingOptions<E>
+    options?: (RangeOptions & EncodingOptions<E>) | EncodingName<E>
   ): Kinds<[...Results, Decoded<E>]>[Kind] {
-    checkOptions(options, readKinds, 'op.read')
-    return this.#ask(steps.read(options))
+    return this.#withResultStep(
+      steps.read(checkEncodingOptions<RangeOptions & EncodingOptions<E>>(options, readKinds, 'op.read'))
+    )
   }
 
-  /** Adds the allocated extents of a range, with their data, to the results. */
+  /** Adds a sparse read, which returns the allocated extents of a range with their data. */
   sparseRead(options: SparseReadOptions): Kinds<[...Results, readonly DataExtent[]]>[Kind] {
     checkOptions(options, sparseReadKinds, 'op.sparseRead')
     const { offset = 0, length, into } = options
-    if (into !== undefined) return this.#ask(steps.sparseReadInto(steps.bufferOf(into).subarray(0, length), offset))
+    if (into !== undefined)
+      return this.#withResultStep(steps.sparseReadInto(steps.bufferOf(into).subarray(0, length), offset))
     if (length === undefined) throw new TypeError('op.sparseRead(): option length or into is required')
-    return this.#ask(steps.sparseRead(offset, length))
+    return this.#withResultStep(steps.sparseRead(offset, length))
   }
 
-  /** Adds the allocated extents of a range to the results. The rest of the range consists of holes. */
+  /**
+   * Adds a step that returns the allocated extents of a range, without data. The rest of the range consists of holes.
+   */
   mapExtents(options: ExtentOptions): Kinds<[...Results, readonly Extent[]]>[Kind] {
-    return this.#ask(steps.mapExtents(...extentOf(options, 'op.mapExtents')))
+    return this.#withResultStep(steps.mapExtents(...extentOf(options, 'op.mapExtents')))
   }
 
-  /** Adds the CRC-32C of each chunk to the results. As everywhere in Ceph, the seed is -1 and the result is not inverted. */
+  /**
+   * Adds a step that returns the CRC-32C of each chunk. As everywhere in Ceph, the seed is -1 and the result is not
+   * inverted.
+   */
   checksum(options: ChecksumOptions = {}): Kinds<[...Results, readonly number[]]>[Kind] {
     checkOptions(options, checksumKinds, 'op.checksum')
     const { offset = 0, length, chunkBytes = 0 } = options
-    return this.#ask<readonly number[]>(
+    return this.#withResultStep<readonly number[]>(
       length === 0 ? steps.emptyRange(offset) : steps.checksum(offset, length ?? 0, chunkBytes)
     )
   }
 
-  /** Adds the value of an xattr to the results, or fails with ENODATA. */
+  /** Adds a step that returns the value of an xattr, or fails with ENODATA. */
   getXattr<E extends Encoding = undefined>(
     name: string,
-    options?: EncodingOptions<E>
+    options?: EncodingOptions<E> | EncodingName<E>
   ): Kinds<[...Results, Decoded<E>]>[Kind] {
-    checkOptions(options, encodingKinds, 'op.getXattr')
-    return this.#ask(steps.getXattr(name, options))
+    return this.#withResultStep(
+      steps.getXattr(name, checkEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getXattr'))
+    )
   }
 
-  /** Adds all xattrs to the results. */
-  getXattrs<E extends Encoding = undefined>(options?: EncodingOptions<E>): Kinds<[...Results, ValueMap<E>]>[Kind] {
-    checkOptions(options, encodingKinds, 'op.getXattrs')
-    return this.#ask(steps.getXattrs(options))
+  /** Adds a step that returns all xattrs as a Map. */
+  getXattrs<E extends Encoding = undefined>(
+    options?: EncodingOptions<E> | EncodingName<E>
+  ): Kinds<[...Results, ValueMap<E>]>[Kind] {
+    return this.#withResultStep(
+      steps.getXattrs(checkEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getXattrs'))
+    )
   }
 
-  /** Adds one page of the omap to the results, in the byte order of its keys. */
-  listOmap<E extends Encoding = undefined>(options: OmapPageOptions<E> = {}): Kinds<[...Results, OmapPage<E>]>[Kind] {
-    checkOptions(options, pageKinds, 'op.listOmap')
-    return this.#ask(steps.listOmap(options))
+  /** Adds a step that returns one page of omap entries, sorted bytewise by key. */
+  listOmap<E extends Encoding = undefined>(
+    options: OmapPageOptions<E> | EncodingName<E> = {}
+  ): Kinds<[...Results, OmapPage<E>]>[Kind] {
+    return this.#withResultStep(
+      steps.listOmap(checkEncodingOptions<OmapPageOptions<E>>(options, pageKinds, 'op.listOmap'))
+    )
   }
 
-  /** Adds one page of omap keys to the results. */
+  /** Adds a step that returns one page of omap keys. */
   listOmapKeys(options: OmapKeyPageOptions = {}): Kinds<[...Results, OmapKeyPage]>[Kind] {
     checkOptions(options, keyPageKinds, 'op.listOmapKeys')
-    return this.#ask(steps.listOmapKeys(options))
+    return this.#withResultStep(steps.listOmapKeys(options))
   }
 
-  /** Adds the omap entries with the given keys to the results. Missing keys are omitted. */
+  /** Adds a step that returns the omap entries with the given keys. Missing keys are omitted. */
   getOmap<E extends Encoding = undefined>(
     keys: Iterable<string>,
-    options?: EncodingOptions<E>
+    options?: EncodingOptions<E> | EncodingName<E>
   ): Kinds<[...Results, ValueMap<E>]>[Kind] {
-    checkOptions(options, encodingKinds, 'op.getOmap')
-    return this.#ask(steps.getOmap(keys, options))
+    return this.#withResultStep(
+      steps.getOmap(keys, checkEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getOmap'))
+    )
   }
 
-  /** Adds the omap header to the results. */
-  getOmapHeader<E extends Encoding = undefined>(options?: EncodingOptions<E>): Kinds<[...Results, Decoded<E>]>[Kind] {
-    checkOptions(options, encodingKinds, 'op.getOmapHeader')
-    return this.#ask(steps.getOmapHeader(options))
+  /** Adds a step that returns the omap header. */
+  getOmapHeader<E extends Encoding = undefined>(
+    options?: EncodingOptions<E> | EncodingName<E>
+  ): Kinds<[...Results, Decoded<E>]>[Kind] {
+    return this.#withResultStep(
+      steps.getOmapHeader(checkEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.getOmapHeader'))
+    )
   }
 
-  /** Calls a method of an object class, and adds its output to the results. In a ReadOp, the method must not write. */
+  /** Adds a step that calls an object class method and returns its output. In a ReadOp, the method must not write. */
   exec<E extends Encoding = undefined>(
     className: string,
     method: string,
     input: BytesLike = '',
-    options?: EncodingOptions<E>
+    options?: EncodingOptions<E> | EncodingName<E>
   ): Kinds<[...Results, Decoded<E>]>[Kind] {
-    checkOptions(options, encodingKinds, 'op.exec')
-    return this.#ask(steps.call(className, method, input, options))
+    return this.#withResultStep(
+      steps.call(className, method, input, checkEncodingOptions<EncodingOptions<E>>(options, encodingKinds, 'op.exec'))
+    )
   }
 
   /**
@@ -269,7 +299,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
     const Same = this.constructor as new (run: Run<Options>) => Kinds<[]>[Kind]
     const added = add(new Same(this.#run)) as unknown as this
     const optional = added.#steps.map(step => ({ ...step, flags: step.flags | OsdOpFlag.FailOk }))
-    return this.#with(optional, added.#asked)
+    return this.#with(optional, added.#resultIndexes)
   }
 
   /**
@@ -280,14 +310,14 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
   async run(options?: Options): Promise<OpResult<Results>> {
     const resultOf = ({ version, outputs }: Outcome): OpResult<Results> => ({
       version,
-      results: this.#asked.map(step => outputs[step]) as unknown as Results
+      results: this.#resultIndexes.map(step => outputs[step]) as unknown as Results
     })
-    return this.#run(this.#steps, resultOf, options, this.#asked.length > 0)
+    return this.#run(this.#steps, resultOf, options, this.#resultIndexes.length > 0)
   }
 }
 
 /**
- * Several reads of one object, executed atomically.
+ * Builder of a compound read of one object, whose steps are executed atomically: `rados_read_op_t`.
  *
  * ```ts
  * const [{ size }, content] = (await pool.readOp('a').stat().read().run()).results
@@ -296,7 +326,7 @@ abstract class ObjectOp<Kind extends keyof Kinds<[]>, Options, Results extends M
 export class ReadOp<Results extends Many = []> extends ObjectOp<'read', ReadOpOptions, Results> {}
 
 /**
- * Several changes of one object, executed atomically.
+ * Builder of a compound write to one object, whose steps are executed atomically: `rados_write_op_t`.
  *
  * ```ts
  * await pool.writeOp('a').create({ exclusive: true }).append(data).setXattr('owner', me).run()
@@ -309,22 +339,22 @@ export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteO
   /** Creates the object. With `exclusive`, fails the whole operation with EEXIST if the object exists. */
   create(options?: { readonly exclusive?: boolean | undefined }): WriteOp<Results> {
     checkOptions(options, { exclusive: 'boolean' }, 'op.create')
-    return withStep(this, steps.create(options?.exclusive ?? false))
+    return withStep(this, steps.create(options))
   }
 
-  /** Writes at `offset`, extending the object if necessary. */
+  /** Writes data at `offset`, extending the object if necessary. */
   write(data: BytesLike, options?: OffsetOptions): WriteOp<Results> {
     checkOptions(options, offsetKinds, 'op.write')
     return withStep(this, steps.write(data, options?.offset ?? 0))
   }
 
-  /** Replaces the data. */
+  /** Replaces the entire data of the object. */
   writeFull(data: BytesLike): WriteOp<Results> {
     refuseOptions(arguments.length, 'op.writeFull', 'use write() for an offset')
     return withStep(this, steps.writeFull(data))
   }
 
-  /** Appends to the data. */
+  /** Appends data to the object. */
   append(data: BytesLike): WriteOp<Results> {
     refuseOptions(arguments.length, 'op.append', 'use write() for an offset')
     return withStep(this, steps.append(data))
@@ -350,7 +380,9 @@ export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteO
     return withStep(this, steps.remove())
   }
 
-  /** Tells the OSDs how the object will be used. */
+  /**
+   * Sets the allocation hint: the expected object size and write size. Implements `rados_write_op_set_alloc_hint2()`.
+   */
   setAllocHint(hint: AllocHint): WriteOp<Results> {
     checkOptions(hint, allocHintKinds, 'op.setAllocHint')
     return withStep(this, steps.setAllocHint(hint))
@@ -381,7 +413,7 @@ export class WriteOp<Results extends Many = []> extends ObjectOp<'write', WriteO
     return withStep(this, steps.removeOmap(keys))
   }
 
-  /** Removes the omap entries from the key `from`, inclusive, to the key `to`, exclusive. */
+  /** Removes the omap entries with keys in the half-open range [`from`, `to`). */
   removeOmapRange(from: string, to: string): WriteOp<Results> {
     return withStep(this, steps.removeOmapRange(from, to))
   }

@@ -1,20 +1,23 @@
 /*
-  Reads after writes                         src/osd/PrimaryLogPG.cc, do_op()
+  Read-after-write ordering                  src/osd/PrimaryLogPG.cc, do_op()
 
-  An OSD holds a write back while it scrubs or repairs the object, and answers reads meanwhile. A copy knows nothing of the write
-  at all. So a read that follows one goes to the OSD that leads, and asks to wait as a write does.
+  An OSD delays a write while it scrubs or recovers the object, but serves reads meanwhile, and a replica has not seen the
+  write at all. So a read that follows an in-flight write goes to the primary, with the RWORDERED flag.
 */
 import { OsdFlag } from '@cephwire/messages/osd-ops'
 import type { Request } from './op.js'
 
-/** Without FullTry, an OSD that is full drops such a read without a word, as it drops writes. */
+/**
+ * Op flags that order a read after earlier writes. Without FULL_TRY, a full OSD would drop the read silently, like a
+ * write.
+ */
 export const ORDERED: number = OsdFlag.RwOrdered | OsdFlag.FullTry
 
-/** Counts the writes that have no answer yet. The name of the object is enough: order does no harm to others of that name. */
+/** Counts in-flight writes by object name. Ignores pool and namespace, since ordering an unrelated read is harmless. */
 export class PendingWrites {
   readonly #counts = new Map<string, number>()
 
-  /** @returns to be called when it is over */
+  /** Registers an in-flight write, and returns a function to call when the write completes. */
   add(oid: string): () => void {
     this.#counts.set(oid, (this.#counts.get(oid) ?? 0) + 1)
     return () => {
@@ -28,11 +31,11 @@ export class PendingWrites {
     return this.#counts.get(oid) ?? 0
   }
 
-  /** The request, changed so that it overtakes none of them. */
+  /** Returns the request, changed to an ordered read from the primary if a write to its object is in flight. */
   after(request: Request): Request {
-    if (request.writes || request.upkeep === true || !this.#counts.has(request.oid)) return request
+    if (request.writes || request.isKeepalive === true || !this.#counts.has(request.oid)) return request
     // Writes do not change snapshots.
     const order = request.snapid === undefined ? ORDERED : 0
-    return { ...request, copy: undefined, flags: (request.flags ?? 0) | order }
+    return { ...request, chooseReplica: undefined, flags: (request.flags ?? 0) | order }
   }
 }

@@ -1,5 +1,6 @@
-import type { OptionKinds } from '@cephwire/internal'
-import type { ReadPolicy } from './near.js'
+import { checkOptions } from '@cephwire/internal'
+import type { OptionKind, OptionKinds } from '@cephwire/internal'
+import type { ReadPolicy } from './replica-read.js'
 import type { SnapContext } from './op.js'
 import type { SnapshotRef } from './pool-snapshots.js'
 import type { Encoding } from './steps.js'
@@ -8,36 +9,42 @@ import type { Encoding } from './steps.js'
 export interface OpOptions {
   /** Aborts the call, which rejects with the signal's reason. A write that was sent may still be executed. */
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds; 0 for no limit. Default: the `timeout` of `connect()`. */
+  /** Timeout in milliseconds; 0 for no limit. Default: the `timeout` of `connect()`. */
   readonly timeout?: number | undefined
 }
 
 /** Options of a call that only reads an object. */
 export interface ReadOpOptions extends OpOptions {
-  /** Replica read policy. Default: that of the pool's view, or else of the client. */
+  /** Replica read policy. Default: the policy of the Pool, or else of the client. */
   readonly readPolicy?: ReadPolicy | undefined
   /** Whether the read waits for the in-flight writes of other clients: `LIBRADOS_OPERATION_ORDER_READS_WRITES`. Default: false. */
   readonly ordered?: boolean | undefined
 }
 
-/** Options of a call that changes an object. */
+/** Options of a call that modifies an object. */
 export interface WriteOpOptions extends OpOptions {
   /** Modification time to record. Default: now. */
   readonly mtime?: Date | undefined
 }
 
-/** Option of a call that returns bytes. */
+/** The `encoding` option of calls that return bytes. */
 export interface EncodingOptions<E extends Encoding = undefined> {
-  /** Returns strings in this encoding, such as `'utf8'`. Default: Buffers. */
+  /** Character encoding, such as `'utf8'`, in which to return strings instead of Buffers. Default: Buffers. */
   readonly encoding?: E
 }
+
+/**
+ * An encoding name passed in place of the options, as in `fs.readFile(path, 'utf8')`. A template literal type, so that an
+ * options object is never inferred as `E`.
+ */
+export type EncodingName<E extends Encoding> = `${E & string}`
 
 /** Options of a call that returns xattrs or parts of an omap. */
 export interface GetOptions<E extends Encoding = undefined> extends ReadOpOptions, EncodingOptions<E> {}
 
-/** Position in an object. */
+/** The `offset` option of calls that address a position in an object. */
 export interface OffsetOptions {
-  /** Bytes from the start of the object. Default: 0. */
+  /** Byte offset from the start of the object. Default: 0. */
   readonly offset?: number | undefined
 }
 
@@ -61,7 +68,7 @@ export interface WriteOptions extends WriteOpOptions, OffsetOptions {}
 
 /** Options of `Pool#exec()`. */
 export interface ExecOptions<E extends Encoding = undefined> extends OpOptions, EncodingOptions<E> {
-  /** Whether the method changes the object. Default: false. */
+  /** Whether the class method modifies the object. Default: false. */
   readonly writes?: boolean | undefined
 }
 
@@ -77,7 +84,7 @@ export interface ListOmapOptions<E extends Encoding = undefined> extends ListOma
   readonly prefix?: string | undefined
 }
 
-/** Result of a call that changes an object. */
+/** Result of a call that modifies an object. */
 export interface WriteResult {
   /** Version of the object after the call, as `rados_get_last_version()` returns it. */
   readonly version: bigint
@@ -85,7 +92,7 @@ export interface WriteResult {
 
 /** Options of `Pool#with()`: the settings of an `IoCtx` of librados. */
 export interface PoolView {
-  /** Default: the default namespace, `''`. */
+  /** Namespace of the objects. Default: the default namespace, `''`. */
   readonly namespace?: string | undefined
   /** Locator key: objects with the same key are placed in the same PG. Default: the name of each object. */
   readonly locator?: string | undefined
@@ -98,9 +105,11 @@ export interface PoolView {
    * executed. Default: writes wait for space.
    */
   readonly full?: 'try' | 'force' | undefined
-  /** Replica read policy. Default: that of the client. */
+  /** Replica read policy. Default: the policy of the client. */
   readonly readPolicy?: ReadPolicy | undefined
 }
+
+const NO_OPTIONS = {}
 
 export const readPolicies: readonly ReadPolicy[] = ['primary', 'nearest', 'balanced']
 
@@ -137,6 +146,30 @@ export const viewKinds = {
   full: ['try', 'force'],
   readPolicy: readPolicies
 } as const satisfies OptionKinds<PoolView>
+
+/**
+ * Validates the options of a call that returns bytes, and expands an encoding name to `{ encoding }`.
+ *
+ * @throws TypeError; RangeError
+ */
+export function checkEncodingOptions<T extends EncodingOptions<Encoding>>(
+  given: T | string | undefined,
+  kinds: Readonly<Record<string, OptionKind>>,
+  method: string
+): T {
+  const options = typeof given === 'string' ? { encoding: given } : given
+  checkOptions(options, kinds, method)
+  return (options ?? NO_OPTIONS) as T
+}
+
+/** Throws a TypeError unless the snapshot context has a `seq` and an array of `snaps`, and a RangeError for an invalid ID. */
+export function checkSnapContext({ seq, snaps }: SnapContext): void {
+  if (!Array.isArray(snaps) || [seq, ...(snaps as unknown[])].some(id => typeof id !== 'bigint')) {
+    throw new TypeError('The option snapContext must be { seq: bigint, snaps: bigint[] }')
+  }
+  const invalid = [seq, ...(snaps as bigint[])].find(id => id !== BigInt.asUintN(64, id))
+  if (invalid !== undefined) throw new RangeError(`The snapshot id ${invalid} is not an unsigned 64-bit integer`)
+}
 
 /** Throws a TypeError if a method with one parameter was given a second argument, which it would ignore. */
 export function refuseOptions(argumentCount: number, method: string, hint: string): void {

@@ -5,7 +5,7 @@ import type { PgPool } from '@cephwire/maps'
 import type { ObjectRef } from './errors.js'
 import type { SnapContext } from './op.js'
 
-/** A snapshot of a whole pool. */
+/** A pool snapshot, as listed by `rados lssnap`. */
 export interface PoolSnapshot {
   readonly id: bigint
   readonly name: string
@@ -13,10 +13,10 @@ export interface PoolSnapshot {
   readonly time: Date
 }
 
-/** A snapshot: a string is always its name, even `'8'`, and a bigint or a number is its id. */
+/** A snapshot name (string) or ID (bigint or number). A string is always a name, even `'8'`. */
 export type SnapshotRef = string | bigint | number
 
-/** The pool whose snapshots are meant. */
+/** The fields of an IoContext that snapshot lookups need. */
 interface SnapshotHost {
   readonly name: string
   readonly pgPool: PgPool | undefined
@@ -24,7 +24,10 @@ interface SnapshotHost {
 
 const refOf = ({ name }: SnapshotHost): ObjectRef => ({ pool: name, oid: '' })
 
-/** Returns the snapshots in the client's current osdmap, oldest first. @throws PoolDeletedError */
+/**
+ * Returns the pool snapshots in the client's current osdmap, oldest first.
+ * @throws PoolDeletedError
+ */
 export function knownSnapshots(pool: SnapshotHost): PoolSnapshot[] {
   const { pgPool } = pool
   if (pgPool === undefined) throw new PoolDeletedError(refOf(pool))
@@ -35,24 +38,28 @@ export function knownSnapshots(pool: SnapshotHost): PoolSnapshot[] {
   }))
 }
 
-/** Finds a snapshot in the client's current osdmap. @throws RadosError with ENOENT; PoolDeletedError */
+/**
+ * Finds a pool snapshot by name or ID in the client's current osdmap.
+ * @throws RadosError with ENOENT; PoolDeletedError
+ */
 export function findSnapshot(pool: SnapshotHost, snapshot: SnapshotRef): PoolSnapshot {
   const wanted = nameOrId(snapshot)
   const found = knownSnapshots(pool).find(({ id, name }) => name === wanted || id === wanted)
   if (found !== undefined) return found
-  const what = typeof wanted === 'string' ? wanted : `with the id ${wanted}`
-  throw new RadosError(Errno.ENOENT, refOf(pool), `There is no snapshot ${what}`)
+  const what = typeof wanted === 'string' ? wanted : `id ${wanted}`
+  throw new RadosError(Errno.ENOENT, refOf(pool), `No such snapshot: ${what}`)
 }
 
-/** Resolves a name as findSnapshot() does. An id is not looked up, since it may be that of a self-managed snapshot. */
+/** Resolves a snapshot name to its ID. An ID is returned unchecked, since it may refer to a self-managed snapshot. */
 export function snapshotId(pool: SnapshotHost, snapshot: SnapshotRef): bigint {
   const wanted = nameOrId(snapshot)
   return typeof wanted === 'string' ? findSnapshot(pool, wanted).id : wanted
 }
 
 /**
- * Resolves the target of a rollback. An OSD removes an object that is rolled back to a snapshot which no longer exists, and reports
- * success. So an id is looked up too, unless it may be that of a self-managed snapshot, which no osdmap lists.
+ * Resolves the snapshot ID for a rollback. An OSD deletes an object that is rolled back to a removed snapshot, and
+ * reports success. So IDs are checked against the osdmap too, except for self-managed snapshots, which the osdmap does
+ * not list.
  */
 export function rollbackId(
   pool: SnapshotHost & { readonly view: { readonly snapContext?: SnapContext | undefined } },
@@ -67,7 +74,10 @@ export function rollbackId(
   return isSelfManaged && typeof wanted === 'bigint' && wanted > 0n ? wanted : findSnapshot(pool, wanted).id
 }
 
-/** @throws TypeError; RangeError */
+/**
+ * Validates a snapshot reference, and returns it as a name or a bigint ID.
+ * @throws TypeError; RangeError
+ */
 export function nameOrId(snapshot: unknown): string | bigint {
   if (typeof snapshot === 'string') return snapshot
   if (typeof snapshot !== 'bigint' && !Number.isSafeInteger(snapshot)) {

@@ -3,28 +3,28 @@ import { checkOptions } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, SNAP_DIR } from '@cephwire/messages/osd-ops'
 import { isErrno, PoolDeletedError, RadosError } from './errors.js'
 import { listInconsistencies } from './inconsistencies.js'
-import { checkName, FREES, IoContext, RETURNS_OUTPUT, wholeOutcome } from './io-context.js'
+import { checkName, FREES_SPACE, IoContext, RETURNS_OUTPUT } from './io-context.js'
 import { listKinds, listPool } from './list.js'
-import { breakLockStep, lockInfoStep, lockNamesStep } from './locks.js'
+import { breakLockStep, lockInfoStep, lockNamesStep } from './cls-lock.js'
 import { notify, notifyKinds } from './notify.js'
-import { lockKinds, takeLock } from './object-lock.js'
+import { lockHost, lockKinds, takeLock } from './object-lock.js'
 import { omapEntries, omapKeys } from './omap.js'
-import { objectKey } from './op.js'
 import { ReadOp, WriteOp } from './operation.js'
 import * as kinds from './pool-options.js'
 import { findSnapshot, knownSnapshots, nameOrId, rollbackId, snapshotId } from './pool-snapshots.js'
 import { findPool } from './pools.js'
 import * as steps from './steps.js'
 import { createReadStream, createWriteStream } from './streams.js'
-import { Watch } from './watch.js'
+import { lingerHost, Watch } from './watch.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 import type { ListOptions } from './list.js'
-import type { Locker, LockInfo } from './locks.js'
+import type { Locker, LockInfo } from './cls-lock.js'
 import type { NotifyOptions, NotifyResult } from './notify.js'
-import type { LockHost, LockOptions, ObjectLock } from './object-lock.js'
+import type { LockOptions, ObjectLock } from './object-lock.js'
 import type { Outcome } from './op.js'
 import type {
+  EncodingName,
   ExecOptions,
   GetOptions,
   ListOmapKeysOptions,
@@ -52,16 +52,18 @@ import type {
   ValueMap
 } from './steps.js'
 import type { ReadStreamOptions, WriteStreamOptions } from './streams.js'
-import type { ObjectLine } from './watch.js'
 import type { Readable, Writable } from 'node:stream'
 
-/** A pool: a string is always its name, even `'8'`, and a bigint or a number is its id. */
+/** A Pool, a pool name (string) or a pool ID (bigint or number). A string is always a name, even `'8'`. */
 export type PoolRef = Pool | string | bigint | number
 
-/** Source of `Pool#copy()`. */
+/** Source object of `Pool#copy()`. */
 export interface CopySource {
   readonly oid: string
-  /** A Pool, with its namespace and snapshot, or a name or id, for the default namespace. Default: the target's Pool. */
+  /**
+   * Source pool: a Pool, with its namespace and snapshot, or a name or ID, for the default namespace. Default: the
+   * target pool.
+   */
   readonly pool?: PoolRef | undefined
 }
 
@@ -76,10 +78,10 @@ const statResult = ({ version, outputs }: Outcome): ObjectStat & WriteResult => 
 export let contextOf: (pool: Pool) => IoContext
 
 /**
- * The objects of a pool: `rados_ioctx_t` of librados. Calls on one object are executed in the order in which they are made.
+ * A handle for I/O on the objects of a pool: `rados_ioctx_t` of librados. Calls on one object are executed in call order.
  *
- * Strings are written as UTF-8. Bytes are not copied: do not change them until the write has settled. Every call may reject with
- * RadosTimeoutError, PoolDeletedError, BlocklistedError, RadosClosedError or the signal's reason.
+ * Strings are written as UTF-8. Buffers are not copied: do not modify them until the write has settled. Every call may reject
+ * with RadosTimeoutError, PoolDeletedError, BlocklistedError, RadosClosedError or the signal's reason.
  */
 export class Pool {
   readonly id: bigint
@@ -97,12 +99,12 @@ export class Pool {
     this.#io = io
   }
 
-  /** Id of the cluster that has the pool. Pool ids are unique only within a cluster. */
+  /** The fsid of the pool's cluster. Pool IDs are unique only within a cluster. */
   get fsid(): string {
     return this.#io.client.mon.fsid
   }
 
-  /** Namespace of this view; empty for the default namespace. */
+  /** Namespace in which this handle operates; empty for the default namespace. */
   get namespace(): string {
     return this.#io.view.namespace ?? ''
   }
@@ -112,26 +114,30 @@ export class Pool {
     return this.#io.alignment
   }
 
-  /** Whether the client's current osdmap lacks the pool. Calls then reject with PoolDeletedError. */
+  /** Whether the pool is gone from the client's current osdmap. Calls then reject with PoolDeletedError. */
   get isDeleted(): boolean {
     return this.#io.pgPool === undefined
   }
 
   /**
-   * Returns another view of the pool. Omitted options keep their values; undefined resets one. Does no I/O: a snapshot name is
-   * resolved in the client's current osdmap.
+   * Returns a new handle with another namespace, locator, snapshot or policy. Omitted options keep their values;
+   * undefined resets an option. Does no I/O: a snapshot name is resolved in the client's current osdmap.
    *
    * @throws RadosError with ENOENT for an unknown snapshot name
    */
   with(view: PoolView): Pool {
     checkOptions(view, kinds.viewKinds, 'pool.with')
+    if (view.snapContext !== undefined) kinds.checkSnapContext(view.snapContext)
     const io = this.#io
     const merged = { ...io.view, ...view }
     const snapshot = merged.snapshot === undefined ? undefined : snapshotId(io, merged.snapshot)
     return new Pool(new IoContext(io.client, io.id, io.name, { ...merged, snapshot }))
   }
 
-  /** Runs several calls on this pool as one call in flight, as `Rados#keepOpen()` does. */
+  /**
+   * Runs several calls on this pool as a single in-flight call, which `Rados#close()` waits for. See
+   * `Rados#keepOpen()`.
+   */
   keepOpen<T>(work: (pool: Pool) => Promise<T>): Promise<T> {
     return this.#io.keepOpen(io => work(new Pool(io)))
   }
@@ -141,9 +147,12 @@ export class Pool {
    *
    * @throws RadosError with ENOENT if the object does not exist
    */
-  async read<E extends Encoding = undefined>(oid: string, options?: ReadOptions<E>): Promise<Decoded<E>> {
-    checkOptions(options, kinds.readKinds, 'pool.read')
-    return this.#io.get('read', oid, steps.read(options), options)
+  async read<E extends Encoding = undefined>(
+    oid: string,
+    options?: ReadOptions<E> | EncodingName<E>
+  ): Promise<Decoded<E>> {
+    const checked = kinds.checkEncodingOptions<ReadOptions<E>>(options, kinds.readKinds, 'pool.read')
+    return this.#io.get('read', oid, steps.read(checked), checked)
   }
 
   /** Returns size, modification time and version of an object, or rejects with ENOENT. Implements `rados_stat2()`. */
@@ -152,7 +161,9 @@ export class Pool {
     return this.#io.run('stat', oid, [steps.stat()], statResult, options)
   }
 
-  /** Writes at `offset`, creating or extending the object. Other bytes remain: see `writeFull()`. Implements `rados_write()`. */
+  /**
+   * Writes data at `offset`, creating or extending the object. Other bytes are unchanged. Implements `rados_write()`.
+   */
   async write(oid: string, data: BytesLike, options?: WriteOptions): Promise<WriteResult> {
     checkOptions(options, kinds.writeKinds, 'pool.write')
     return this.#io.change('write', oid, steps.write(data, options?.offset ?? 0), options)
@@ -179,15 +190,15 @@ export class Pool {
   /** Removes an object, or rejects with ENOENT. Implements `rados_remove()`. */
   async remove(oid: string, options?: OpOptions): Promise<WriteResult> {
     checkOptions(options, kinds.opKinds, 'pool.remove')
-    return this.#io.change('remove', oid, steps.remove(), options, FREES)
+    return this.#io.change('remove', oid, steps.remove(), options, FREES_SPACE)
   }
 
   /**
    * Copies an object with its xattrs and omap to the object `to` of this pool. The OSDs transfer the data among themselves.
    *
    * @param from name of an object of this pool, or an object of another pool
-   * @throws RadosError with ENOENT if the source does not exist, with EINVAL if it is the target; PoolNotFoundError;
-   * TypeError for a Pool of another cluster
+   * @throws RadosError with ENOENT if the source does not exist, with EINVAL if it is the target; PoolNotFoundError
+   * @throws TypeError for a Pool of another cluster
    */
   async copy(from: string | CopySource, to: string, options?: WriteOpOptions): Promise<WriteResult> {
     if (typeof from === 'string') from = { oid: from }
@@ -209,16 +220,19 @@ export class Pool {
   async getXattr<E extends Encoding = undefined>(
     oid: string,
     name: string,
-    options?: GetOptions<E>
+    options?: GetOptions<E> | EncodingName<E>
   ): Promise<Decoded<E>> {
-    checkOptions(options, kinds.getKinds, 'pool.getXattr')
-    return this.#io.get('getXattr', oid, steps.getXattr(name, options), options)
+    const checked = kinds.checkEncodingOptions<GetOptions<E>>(options, kinds.getKinds, 'pool.getXattr')
+    return this.#io.get('getXattr', oid, steps.getXattr(name, checked), checked)
   }
 
-  /** Returns all xattrs by name. Implements `rados_getxattrs()`. */
-  async getXattrs<E extends Encoding = undefined>(oid: string, options?: GetOptions<E>): Promise<ValueMap<E>> {
-    checkOptions(options, kinds.getKinds, 'pool.getXattrs')
-    return this.#io.get('getXattrs', oid, steps.getXattrs(options), options)
+  /** Returns all xattrs of an object as a Map. Implements `rados_getxattrs()`. */
+  async getXattrs<E extends Encoding = undefined>(
+    oid: string,
+    options?: GetOptions<E> | EncodingName<E>
+  ): Promise<ValueMap<E>> {
+    const checked = kinds.checkEncodingOptions<GetOptions<E>>(options, kinds.getKinds, 'pool.getXattrs')
+    return this.#io.get('getXattrs', oid, steps.getXattrs(checked), checked)
   }
 
   /** Sets an xattr, creating the object if it does not exist. Implements `rados_setxattr()`. */
@@ -230,16 +244,16 @@ export class Pool {
   /** Removes an xattr. Implements `rados_rmxattr()`. */
   async removeXattr(oid: string, name: string, options?: WriteOpOptions): Promise<WriteResult> {
     checkOptions(options, kinds.writeOpKinds, 'pool.removeXattr')
-    return this.#io.change('removeXattr', oid, steps.removeXattr(name), options, FREES)
+    return this.#io.change('removeXattr', oid, steps.removeXattr(name), options, FREES_SPACE)
   }
 
-  /** Iterates over the omap of an object, in the byte order of its keys. `timeout` applies to each page. */
+  /** Iterates over the omap entries of an object, sorted bytewise by key. `timeout` applies to each page. */
   listOmap<E extends Encoding = undefined>(
     oid: string,
-    options: ListOmapOptions<E> = {}
+    options: ListOmapOptions<E> | EncodingName<E> = {}
   ): AsyncGenerator<readonly [key: string, value: Decoded<E>], void, undefined> {
-    checkOptions(options, kinds.omapKinds, 'pool.listOmap')
-    return this.#io.iterate(options, io => omapEntries(io, oid, options))
+    const checked = kinds.checkEncodingOptions<ListOmapOptions<E>>(options, kinds.omapKinds, 'pool.listOmap')
+    return this.#io.iterate(checked, io => omapEntries(io, oid, checked))
   }
 
   /** Iterates over the omap keys of an object, in byte order. `timeout` applies to each page. */
@@ -252,10 +266,10 @@ export class Pool {
   async getOmap<E extends Encoding = undefined>(
     oid: string,
     keys: Iterable<string>,
-    options?: GetOptions<E>
+    options?: GetOptions<E> | EncodingName<E>
   ): Promise<ValueMap<E>> {
-    checkOptions(options, kinds.getKinds, 'pool.getOmap')
-    return this.#io.get('getOmap', oid, steps.getOmap(keys, options), options)
+    const checked = kinds.checkEncodingOptions<GetOptions<E>>(options, kinds.getKinds, 'pool.getOmap')
+    return this.#io.get('getOmap', oid, steps.getOmap(keys, checked), checked)
   }
 
   /** Adds or replaces omap entries, creating the object if it does not exist. */
@@ -267,19 +281,22 @@ export class Pool {
   /** Removes the omap entries with the given keys. */
   async removeOmap(oid: string, keys: Iterable<string>, options?: WriteOpOptions): Promise<WriteResult> {
     checkOptions(options, kinds.writeOpKinds, 'pool.removeOmap')
-    return this.#io.change('removeOmap', oid, steps.removeOmap(keys), options, FREES)
+    return this.#io.change('removeOmap', oid, steps.removeOmap(keys), options, FREES_SPACE)
   }
 
   /** Removes all omap entries and the omap header. */
   async clearOmap(oid: string, options?: WriteOpOptions): Promise<WriteResult> {
     checkOptions(options, kinds.writeOpKinds, 'pool.clearOmap')
-    return this.#io.change('clearOmap', oid, steps.clearOmap(), options, FREES)
+    return this.#io.change('clearOmap', oid, steps.clearOmap(), options, FREES_SPACE)
   }
 
   /** Returns the omap header, which is empty unless it was set. */
-  async getOmapHeader<E extends Encoding = undefined>(oid: string, options?: GetOptions<E>): Promise<Decoded<E>> {
-    checkOptions(options, kinds.getKinds, 'pool.getOmapHeader')
-    return this.#io.get('getOmapHeader', oid, steps.getOmapHeader(options), options)
+  async getOmapHeader<E extends Encoding = undefined>(
+    oid: string,
+    options?: GetOptions<E> | EncodingName<E>
+  ): Promise<Decoded<E>> {
+    const checked = kinds.checkEncodingOptions<GetOptions<E>>(options, kinds.getKinds, 'pool.getOmapHeader')
+    return this.#io.get('getOmapHeader', oid, steps.getOmapHeader(checked), checked)
   }
 
   /** Replaces the omap header. */
@@ -298,14 +315,16 @@ export class Pool {
     className: string,
     method: string,
     input: BytesLike = '',
-    options?: ExecOptions<E>
+    options?: ExecOptions<E> | EncodingName<E>
   ): Promise<Decoded<E>> {
-    checkOptions(options, kinds.execKinds, 'pool.exec')
-    const step = steps.call(className, method, input, options)
-    return this.#io.get('exec', oid, step, options, options?.writes === true ? RETURNS_OUTPUT : undefined)
+    const checked = kinds.checkEncodingOptions<ExecOptions<E>>(options, kinds.execKinds, 'pool.exec')
+    const step = steps.call(className, method, input, checked)
+    return this.#io.get('exec', oid, step, checked, checked.writes === true ? RETURNS_OUTPUT : undefined)
   }
 
-  /** Returns a builder of several reads of one object, which are executed atomically. Implements `rados_create_read_op()`. */
+  /**
+   * Returns a builder for a compound read op, whose steps are executed atomically. Implements `rados_create_read_op()`.
+   */
   readOp(oid: string): ReadOp {
     kinds.refuseOptions(arguments.length, 'pool.readOp', 'pass them to run()')
     return new ReadOp((request, resultOf, options) => {
@@ -314,7 +333,10 @@ export class Pool {
     })
   }
 
-  /** Returns a builder of several changes of one object, which are executed atomically. Implements `rados_create_write_op()`. */
+  /**
+   * Returns a builder for a compound write op, whose steps are executed atomically. Implements
+   * `rados_create_write_op()`.
+   */
   writeOp(oid: string): WriteOp {
     kinds.refuseOptions(arguments.length, 'pool.writeOp', 'pass them to run()')
     return new WriteOp((request, resultOf, options, hasOutput) => {
@@ -325,11 +347,14 @@ export class Pool {
   }
 
   /** Returns a stream of an object's data, from `start` to `end` inclusive, as `fs.createReadStream()` does. */
-  createReadStream(oid: string, options?: ReadStreamOptions): Readable {
+  createReadStream(oid: string, options?: ReadStreamOptions | BufferEncoding): Readable {
     return createReadStream(this.#io, oid, options)
   }
 
-  /** Returns a stream that replaces an object's data from `start` on. It emits `finish` when the cluster has stored all of it. */
+  /**
+   * Returns a stream that replaces an object's data from `start` on. `finish` is emitted once all writes are
+   * acknowledged.
+   */
   createWriteStream(oid: string, options?: WriteStreamOptions): Writable {
     return createWriteStream(this.#io, oid, options)
   }
@@ -350,8 +375,8 @@ export class Pool {
   watch(oid: string, options?: OpOptions): Watch {
     checkOptions(options, kinds.opKinds, 'pool.watch')
     const { client } = this.#io
-    const line = lineTo(this.#io.through(client.background()), oid)
-    return new Watch(line, { signal: options?.signal, timeout: options?.timeout ?? client.timeout })
+    const host = lingerHost(this.#io.through(client.background()), oid)
+    return new Watch(host, { signal: options?.signal, timeout: options?.timeout ?? client.timeout })
   }
 
   /** Notifies the watchers of an object and waits for their replies, or rejects with ENOENT. Implements `rados_notify2()`. */
@@ -360,18 +385,18 @@ export class Pool {
     const bytes = toBytes(payload, 'The payload')
     const limits = { ...options, timeout: options?.timeout ?? this.#io.client.timeout }
     return this.#io.trace('notify', oid, bytes.length, () =>
-      this.#io.keepOpen(io => notify(lineTo(io, oid), bytes, limits))
+      this.#io.keepOpen(io => notify(lingerHost(io, oid), bytes, limits))
     )
   }
 
-  /** Returns the watchers of an object. */
+  /** Returns the watchers of an object, as `rados listwatchers` does. */
   async listWatchers(oid: string, options?: OpOptions): Promise<readonly ListedWatcher[]> {
     checkOptions(options, kinds.opKinds, 'pool.listWatchers')
     return this.#io.get('listWatchers', oid, steps.listWatchers(), options)
   }
 
   /**
-   * Takes an advisory lock, creating the object if it does not exist. Implements `rados_lock_exclusive()` and `rados_lock_shared()`.
+   * Acquires an advisory lock, creating the object if it does not exist. Implements `rados_lock_exclusive()` and `rados_lock_shared()`.
    *
    * @throws RadosError with EBUSY while another client holds the lock, with EROFS in a snapshot
    */
@@ -384,7 +409,7 @@ export class Pool {
     return io.trace('lock', oid, 0, () => io.keepOpen(() => takeLock(host, name, options)))
   }
 
-  /** Returns the names of all locks that were ever taken on an object. */
+  /** Returns the names of all advisory locks on an object, including locks that are no longer held. */
   async listLocks(oid: string, options?: OpOptions): Promise<readonly string[]> {
     checkOptions(options, kinds.opKinds, 'pool.listLocks')
     return this.#io.get('listLocks', oid, lockNamesStep(), options)
@@ -396,7 +421,7 @@ export class Pool {
     return this.#io.get('listLockers', oid, lockInfoStep(name), options)
   }
 
-  /** Breaks the lock of a holder, which may not notice at once, or rejects with ENOENT. Implements `rados_break_lock()`. */
+  /** Breaks a holder's lock, or rejects with ENOENT. The holder is not notified. Implements `rados_break_lock()`. */
   async breakLock(
     oid: string,
     name: string,
@@ -408,8 +433,8 @@ export class Pool {
   }
 
   /**
-   * Takes a snapshot of the whole pool. Later writes of this client do not change it; those of another client may, until that
-   * client has the new osdmap. Implements `rados_ioctx_snap_create()`.
+   * Creates a pool snapshot. It excludes later writes of this client, but may include writes of other clients that have
+   * not received the new osdmap yet. Implements `rados_ioctx_snap_create()`.
    *
    * @throws MonCommandError with EEXIST for a name in use, with EINVAL for a pool with self-managed snapshots
    */
@@ -433,7 +458,7 @@ export class Pool {
     return knownSnapshots(this.#io)
   }
 
-  /** Looks a pool snapshot up in the monitors' newest osdmap, or rejects with ENOENT. Implements `rados_ioctx_snap_lookup()`. */
+  /** Looks up a pool snapshot in the latest osdmap, or rejects with ENOENT. Implements `rados_ioctx_snap_lookup()`. */
   async getSnapshot(snapshot: SnapshotRef, options?: OpOptions): Promise<PoolSnapshot> {
     checkOptions(options, kinds.opKinds, 'pool.getSnapshot')
     const wanted = nameOrId(snapshot)
@@ -441,16 +466,17 @@ export class Pool {
     return findSnapshot(this.#io, wanted)
   }
 
-  /** Returns the clones that preserve an object for snapshots, as `rados listsnaps` does. */
+  /** Returns the snapshot clones of an object, as `rados listsnaps` does. */
   async listClones(oid: string, options?: OpOptions): Promise<SnapSet> {
     checkOptions(options, kinds.opKinds, 'pool.listClones')
     return this.#io.get('listClones', oid, steps.listSnaps(), options, { snapid: SNAP_DIR })
   }
 
   /**
-   * Rolls an object back to a snapshot, and removes it if the snapshot lacks it. Implements `rados_ioctx_snap_rollback()`.
+   * Rolls an object back to a snapshot, or removes it if it did not exist then. Implements
+   * `rados_ioctx_snap_rollback()`.
    *
-   * @throws RadosError with ENOENT for a pool snapshot that the client's current osdmap lacks
+   * @throws RadosError with ENOENT for a pool snapshot that is not in the client's current osdmap
    */
   async rollback(oid: string, snapshot: SnapshotRef, options?: WriteOpOptions): Promise<WriteResult> {
     checkOptions(options, kinds.writeOpKinds, 'pool.rollback')
@@ -468,25 +494,9 @@ export class Pool {
     return listInconsistencies(this.#io, 'listInconsistentObjects', pg, steps.listInconsistentObjects, options)
   }
 
-  /** Like `listInconsistentObjects()`, for objects with inconsistent snapshots: `rados list-inconsistent-snapset`. */
+  /** Returns the objects with snapset errors in the last scrub of a PG, as `rados list-inconsistent-snapset` does. */
   async listInconsistentSnapSets(pg: string, options?: OpOptions): Promise<Inconsistencies<InconsistentSnapSet>> {
     checkOptions(options, kinds.opKinds, 'pool.listInconsistentSnapSets')
     return listInconsistencies(this.#io, 'listInconsistentSnapSets', pg, steps.listInconsistentSnapSets, options)
   }
 }
-
-const lineTo = (io: IoContext, oid: string): ObjectLine => ({
-  place: io.refOf(oid),
-  hold: resource => io.client.lifecycle.hold(resource),
-  run: (request, options, overrides, operation) => io.run(operation, oid, request, wholeOutcome, options, overrides),
-  listen: take => io.client.objecter.listen(take)
-})
-
-const lockHost = (io: IoContext, oid: string): LockHost => ({
-  place: io.refOf(oid),
-  key: objectKey({ request: { locator: io.locator, oid } }),
-  mon: io.client.mon,
-  run: (request, options, operation, upkeep = false) =>
-    io.run(operation, oid, request, wholeOutcome, options, { ...RETURNS_OUTPUT, upkeep }),
-  hold: resource => io.client.lifecycle.hold(resource)
-})

@@ -1,13 +1,13 @@
 import { systemClock, withDeadline } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import { RadosClosedError, RadosError, RadosTimeoutError, withMayHaveExecuted } from './errors.js'
-import { inTurn, nearestTo } from './near.js'
+import { roundRobin, nearestTo } from './replica-read.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Call } from './calls.js'
 import type { ObjectRef, TimeoutCause } from './errors.js'
 import type { Lifecycle } from './lifecycle.js'
-import type { ChooseCopy, ReadPolicy } from './near.js'
+import type { ReplicaSelector, ReadPolicy } from './replica-read.js'
 import type { Objecter } from './objecter.js'
 import type { Outcome, Request } from './op.js'
 import type { OpOptions } from './pool-options.js'
@@ -22,94 +22,101 @@ const NO_MAP: TimeoutCause = {
 
 const NO_STEPS: Outcome = { version: 0n, outputs: [], bytesReceived: 0 }
 
-/** rados_replica_read_policy */
+/** Read policy for each value of Ceph's option rados_replica_read_policy. */
 const readPolicies = { default: 'primary', localize: 'nearest', balance: 'balanced' } as const
 
 interface Limits {
-  /** By the system's clock: when the call began whose time this is. */
+  /** Start time of the timeout, on the system clock. */
   readonly since: number
-  /** Milliseconds; 0 for no limit. */
+  /** Timeout in milliseconds; 0 for no limit. */
   readonly timeout: number
   readonly signal: AbortSignal | undefined
 }
 
-/** Chooses the OSD for a read; undefined for the primary. */
-type ChooseByPolicy = (read?: ReadPolicy) => ChooseCopy | undefined
+/** Returns the replica selector for a read policy; undefined if reads go to the primary. */
+type SelectorByPolicy = (read?: ReadPolicy) => ReplicaSelector | undefined
 
-/** @param usual applies unless a pool or an op has a policy of its own */
-export function readPolicy(mon: MonClient, usual: ReadPolicy | undefined): ChooseByPolicy {
-  const copies = {
+/**
+ * Creates the function that maps a read policy to its replica selector.
+ *
+ * @param defaultPolicy the client's policy, used unless a pool or an op sets its own
+ */
+export function readPolicy(mon: MonClient, defaultPolicy: ReadPolicy | undefined): SelectorByPolicy {
+  const selectors = {
     primary: undefined,
     nearest: nearestTo(() => mon.config.crushLocation),
-    balanced: inTurn(mon.globalId)
+    balanced: roundRobin(mon.globalId)
   }
-  return (read = usual ?? readPolicies[mon.config.replicaReadPolicy]) => copies[read]
+  return (read = defaultPolicy ?? readPolicies[mon.config.replicaReadPolicy]) => selectors[read]
 }
 
-type Shared = Pick<RadosClient, 'mon' | 'objecter' | 'lifecycle' | 'timeout' | 'copyFor' | 'rados'>
+type Shared = Pick<RadosClient, 'mon' | 'objecter' | 'lifecycle' | 'timeout' | 'selectorFor' | 'rados'>
 
-/** Asks the monitors for a change of the pools. @returns the epoch of an osdmap that has the change */
+/** Sends a pool op to the monitors, and resolves to the epoch of an osdmap that contains the change. */
 export type ChangePools = (pools: MonClient['pools'], options: OpOptions) => Promise<{ readonly epoch: number }>
 
-/** A call of several ops that its caller drives, such as a stream. */
+/** An open multi-op call that is driven by its consumer, such as a stream. */
 export interface OpenCall<Handle> {
-  /** Makes the ops of the call. */
+  /** Client or I/O context through which the ops of the call are submitted. */
   readonly handle: Handle
-  /** Records activity of the caller. */
+  /** Resets the idle timer of the call. */
   readonly touch: () => void
-  /** As `Call#annotate()`. */
+  /** Sets `mayHaveExecuted` on an error if any write of the call may have been executed. */
   readonly annotate: (error: unknown) => unknown
   readonly end: () => void
 }
 
-/** The client behind a Rados and its pools. Each call of several ops has a copy, which marks the ops as part of that call. */
+/**
+ * Internal client behind a Rados and its pools. Each multi-op call gets its own instance, which attributes ops to that
+ * call.
+ */
 export class RadosClient {
   readonly mon: MonClient
   readonly objecter: Objecter
   readonly lifecycle: Lifecycle
-  /** Milliseconds for one operation, unless it says another number. */
+  /** Default op timeout in milliseconds. */
   readonly timeout: number
-  readonly copyFor: ChooseByPolicy
-  /** Returns the Rados that connect() has returned, for traces. */
+  readonly selectorFor: SelectorByPolicy
+  /** Returns the public Rados object, which traces report as their client. */
   readonly rados: () => object
   readonly #call: Call | undefined
   readonly #isBackground: boolean
 
-  constructor({ mon, objecter, lifecycle, timeout, copyFor, rados }: Shared, call?: Call | 'background') {
+  constructor({ mon, objecter, lifecycle, timeout, selectorFor, rados }: Shared, call?: Call | 'background') {
     this.mon = mon
     this.objecter = objecter
     this.lifecycle = lifecycle
     this.timeout = timeout
-    this.copyFor = copyFor
+    this.selectorFor = selectorFor
     this.rados = rados
     this.#isBackground = call === 'background'
     this.#call = call === 'background' ? undefined : call
   }
 
   /**
-   * Returns the client for the ops of a lock or a watch, which go on while close() drains and are not waited for. If new calls
-   * are refused, so are these ops.
+   * Returns a client for the ops of locks and watches, which continue while `close()` drains and do not delay it. If
+   * the client is already closing, the returned client rejects ops too.
    */
   background(): RadosClient {
     return this.lifecycle.calls.accepts(this.#call) ? new RadosClient(this, 'background') : this
   }
 
   /**
-   * Submits an op, which close() waits for unless this is the background client. This is the only async function between a public
-   * method and the objecter.
+   * Submits an op to the objecter, and counts it as in flight for `close()` unless this is the background client. This
+   * is the only async function between a public method and the objecter.
    *
-   * @throws RadosError, with the caller's lines in its stack; the signal's reason
+   * @throws RadosError, with the caller's frames in its stack; the signal's reason
    */
   async submit<T>(request: Request, resultOf: (outcome: Outcome) => T, trace?: RadosOpTrace): Promise<T> {
     const calls = this.#isBackground ? undefined : this.lifecycle.calls
-    if (calls !== undefined) this.#throwIfClosing(request.place)
+    if (calls !== undefined) this.#throwIfClosing(request.ref)
     // OSDs refuse an op without steps, and librados does not send it.
     if (request.steps.length === 0) {
       request.signal?.throwIfAborted()
       return resultOf(NO_STEPS)
     }
     let mayHaveWritten = request.writes
-    calls?.enter(this.#call, request.writes)
+    calls?.opStarted(this.#call, request)
     try {
       const outcome = await this.objecter.submit(request)
       if (trace !== undefined) trace.bytesReceived = outcome.bytesReceived
@@ -121,26 +128,28 @@ export class RadosClient {
       }
       throw error
     } finally {
-      calls?.leave(this.#call, request.writes, mayHaveWritten)
+      calls?.opFinished(this.#call, { writes: request.writes, mayHaveWritten })
     }
   }
 
-  /** Runs a change that does not go through `submit()`, so that `mayHaveExecuted` of the enclosing calls accounts for it. */
+  /**
+   * Runs a monitor request and counts it as a write, so that `mayHaveExecuted` of the enclosing calls accounts for it.
+   */
   async #countAsWrite<T>(change: () => Promise<T>): Promise<T> {
     const { calls } = this.lifecycle
     let mayHaveWritten = true
-    calls.enter(this.#call, true)
+    calls.opStarted(this.#call, { writes: true })
     try {
       return await change()
     } catch (error) {
       if (error instanceof RadosError) mayHaveWritten = error.mayHaveExecuted
       throw error
     } finally {
-      calls.leave(this.#call, true, mayHaveWritten)
+      calls.opFinished(this.#call, { writes: true, mayHaveWritten })
     }
   }
 
-  /** Begins a call that close() waits for until it ends, or has been idle for `idleTimeout` milliseconds. */
+  /** Opens a multi-op call. `close()` waits until the call ends or has been idle for `idleTimeout` milliseconds. */
   begin(idleTimeout: number): OpenCall<RadosClient> {
     const { calls } = this.lifecycle
     const call = calls.begin(this.#call, idleTimeout)
@@ -152,9 +161,12 @@ export class RadosClient {
     }
   }
 
-  /** Runs `work` as one call. @throws RadosClosedError; the error of `work` */
-  async keepOpen<T>(place: ObjectRef, work: (client: RadosClient) => Promise<T>): Promise<T> {
-    this.#throwIfClosing(place)
+  /**
+   * Runs `work` as a single in-flight call, which `close()` waits for.
+   * @throws RadosClosedError; the error of `work`
+   */
+  async keepOpen<T>(ref: ObjectRef, work: (client: RadosClient) => Promise<T>): Promise<T> {
+    this.#throwIfClosing(ref)
     const { handle, annotate, end } = this.begin(Infinity)
     try {
       return await work(handle)
@@ -165,7 +177,7 @@ export class RadosClient {
     }
   }
 
-  /** Runs an iteration as one call, which begins with the first `next()`. */
+  /** Runs an async iteration as a single in-flight call, which starts with the first `next()`. */
   async *iterate<T>(
     items: (client: RadosClient) => AsyncIterable<T>,
     signal: AbortSignal | undefined
@@ -183,20 +195,28 @@ export class RadosClient {
     }
   }
 
-  /** Asks the monitors for their newest epoch, and waits for that osdmap. @param pool name for errors */
+  /**
+   * Fetches the latest osdmap epoch from the monitors, and waits for that map: `rados_wait_for_latest_osdmap()`.
+   *
+   * @param pool pool name for error messages
+   */
   latestMap(pool: string, { signal, timeout = this.timeout }: OpOptions = {}): Promise<OSDMap> {
     const since = systemClock.now()
-    return this.#askMonitors({ pool, oid: '' }, { signal }, async signal => {
+    return this.#runOnMonitors({ pool, oid: '' }, { signal }, async signal => {
       const { newest } = await this.mon.getVersion('osdmap', { signal, timeout })
       return this.#mapOf(Number(newest), pool, { since, signal, timeout })
     })
   }
 
-  /** Changes a pool or its snapshots, and waits for the osdmap that has the change. @param pool name for errors */
+  /**
+   * Sends a pool op to the monitors, and waits for the osdmap that contains the change.
+   *
+   * @param pool pool name for error messages
+   */
   changePools(pool: string, options: OpOptions | undefined, change: ChangePools): Promise<OSDMap> {
     const since = systemClock.now()
     const timeout = options?.timeout ?? this.timeout
-    return this.#askMonitors({ pool, oid: '' }, { signal: options?.signal, writes: true }, async signal => {
+    return this.#runOnMonitors({ pool, oid: '' }, { signal: options?.signal, writes: true }, async signal => {
       const { epoch } = await change(this.mon.pools, { signal, timeout })
       return this.#mapOf(epoch, pool, { since, signal, timeout }).catch((error: unknown) => {
         throw withMayHaveExecuted(error)
@@ -204,25 +224,25 @@ export class RadosClient {
     })
   }
 
-  /** Runs requests to the monitors as one call. destroy() aborts them, also on a MonClient that stays open. */
-  #askMonitors<T>(
-    place: ObjectRef,
+  /** Runs monitor requests as a single in-flight call. `destroy()` aborts them even if the MonClient stays open. */
+  #runOnMonitors<T>(
+    ref: ObjectRef,
     { signal, writes = false }: { readonly signal: AbortSignal | undefined; readonly writes?: boolean },
-    ask: (signal: AbortSignal) => Promise<T>
+    request: (signal: AbortSignal) => Promise<T>
   ): Promise<T> {
-    return this.keepOpen(place, async client => {
-      if (writes) this.objecter.throwIfStopped({ owner: this.lifecycle, place })
+    return this.keepOpen(ref, async client => {
+      if (writes) this.objecter.throwIfStopped({ owner: this.lifecycle, ref })
       const stop = new AbortController()
       const unregister = this.lifecycle.hold({
         release: () => Promise.resolve(),
         abort: error => {
           // A fenced client can still look pools up, as in librados.
-          if (writes || this.lifecycle.isDestroyed) stop.abort(error(place, writes))
+          if (writes || this.lifecycle.isDestroyed) stop.abort(error(ref, writes))
         }
       })
       try {
         const run = (): Promise<T> =>
-          withDeadline({ clock: systemClock, late: () => undefined, signals: [signal, stop.signal] }, ask)
+          withDeadline({ clock: systemClock, onTimeout: () => undefined, signals: [signal, stop.signal] }, request)
         return await (writes ? client.#countAsWrite(run) : run())
       } finally {
         unregister()
@@ -230,20 +250,20 @@ export class RadosClient {
     })
   }
 
-  #throwIfClosing(place: ObjectRef): void {
-    if (!this.lifecycle.calls.accepts(this.#call)) throw new RadosClosedError(place)
+  #throwIfClosing(ref: ObjectRef): void {
+    if (!this.lifecycle.calls.accepts(this.#call)) throw new RadosClosedError(ref)
   }
 
   /**
-   * Waits for an osdmap of this epoch or a newer one.
+   * Waits for an osdmap with at least the given epoch.
    *
    * @throws RadosTimeoutError; RadosClosedError; the signal's reason
    */
   #mapOf(epoch: number, pool: string, { since, timeout, signal }: Limits): Promise<OSDMap> {
-    const late = (): Error => new RadosTimeoutError({ pool, oid: '' }, timeout, NO_MAP, false)
+    const onTimeout = (): Error => new RadosTimeoutError({ pool, oid: '' }, timeout, NO_MAP, false)
     const left = timeout === 0 ? undefined : Math.max(0, since + timeout - systemClock.now())
-    return withDeadline({ clock: systemClock, timeout: left, late, signals: [signal] }, signal =>
-      this.objecter.map.of(epoch, signal)
+    return withDeadline({ clock: systemClock, timeout: left, onTimeout, signals: [signal] }, signal =>
+      this.objecter.osdmap.waitForEpoch(epoch, signal)
     )
   }
 }

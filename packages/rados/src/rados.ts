@@ -10,17 +10,17 @@ import { checkPoolRef, findPool } from './pools.js'
 import { RadosClient, readPolicy } from './rados-client.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
-import type { InflightLimits } from './inflight.js'
+import type { ThrottleLimits } from './throttle.js'
 import type { CloseOptions } from './lifecycle.js'
-import type { ReadPolicy } from './near.js'
+import type { ReadPolicy } from './replica-read.js'
 import type { PoolRef } from './pool.js'
 import type { OpOptions } from './pool-options.js'
 
-/** Options of `connect()`: those of mon-client, and the following. */
-export interface RadosOptions extends MonClientOptions, Partial<InflightLimits> {
+/** Options of `connect()`, which extend the options of mon-client. */
+export interface RadosOptions extends MonClientOptions, Partial<ThrottleLimits> {
   /**
-   * An open MonClient to use, which stays open when this client is closed. The options of mon-client are then refused. All clients
-   * on one MonClient share the in-flight limits of the first. Default: a MonClient of its own.
+   * Existing MonClient to use; it stays open when this client is closed. Cannot be combined with the options of
+   * mon-client. All clients on one MonClient share the throttle limits of the first. Default: a new MonClient.
    */
   readonly mon?: MonClient | undefined
   /** Default timeout of a call in milliseconds; 0 for no limit. Default: 30 000. */
@@ -36,7 +36,7 @@ export interface RadosOptions extends MonClientOptions, Partial<InflightLimits> 
 
 /** Options of `Rados#createPool()`. */
 export interface CreatePoolOptions extends OpOptions {
-  /** Id of a CRUSH rule. Default: the cluster's default rule. */
+  /** ID of the pool's CRUSH rule. Default: the cluster's default rule. */
   readonly crushRule?: number | undefined
 }
 
@@ -58,11 +58,13 @@ export const optionKinds = {
 
 const createPoolKinds = { ...opKinds, crushRule: 'size' } as const satisfies OptionKinds<CreatePoolOptions>
 
-const TIMEOUT = 30_000
+const DEFAULT_TIMEOUT_MS = 30_000
 const MAX_INFLIGHT_OPS = 1024
 const MAX_INFLIGHT_BYTES = 100 * 1024 * 1024
 
-/** One for each session: of two connections from the same address, an OSD ends the older one. */
+/**
+ * The shared objecter of each MonClient. An OSD that gets two connections from one address closes the older connection.
+ */
 const objecters = new WeakMap<MonClient, Objecter>()
 
 const invalidOption = (option: string, message: string): Error =>
@@ -75,26 +77,37 @@ const invalidOption = (option: string, message: string): Error =>
  */
 export async function connect(options: RadosOptions = {}): Promise<Rados> {
   checkOptions(options, optionKinds, 'connect')
-  const { mon, timeout = TIMEOUT, maxInflightOps, maxInflightBytes, readPolicy: policy, ...forMonitors } = options
+  const {
+    mon,
+    timeout = DEFAULT_TIMEOUT_MS,
+    maxInflightOps,
+    maxInflightBytes,
+    readPolicy: policy,
+    ...forMonitors
+  } = options
   const [ignored] = Object.entries<unknown>(forMonitors).find(([, value]) => value !== undefined) ?? []
   if (mon !== undefined && ignored !== undefined) throw invalidOption(ignored, 'has no effect together with mon')
   const session = mon ?? (await connectToMonitors(withLocation(forMonitors)))
   const objecter = objecterOf(session, { maxInflightOps, maxInflightBytes })
   const lifecycle = new Lifecycle(objecter, mon === undefined ? session : undefined)
-  const copyFor = readPolicy(session, policy)
+  const selectorFor = readPolicy(session, policy)
   const rados: Rados = new Rados(
-    new RadosClient({ mon: session, objecter, lifecycle, timeout, copyFor, rados: () => rados })
+    new RadosClient({ mon: session, objecter, lifecycle, timeout, selectorFor, rados: () => rados })
   )
   return rados
 }
 
-/** Returns the objecter of a MonClient, creating it if necessary. @throws TypeError for limits that would be ignored */
-function objecterOf(mon: MonClient, limits: Record<keyof InflightLimits, number | undefined>): Objecter {
+/**
+ * Returns the objecter of a MonClient, creating it if necessary.
+ * @throws TypeError if the limits differ from those of the existing objecter
+ */
+function objecterOf(mon: MonClient, limits: Record<keyof ThrottleLimits, number | undefined>): Objecter {
   const known = objecters.get(mon)
   if (known?.isClosed === false) {
     for (const option of ['maxInflightOps', 'maxInflightBytes'] as const) {
       const shared = known.limits[option]
-      if ((limits[option] ?? shared) !== shared) throw invalidOption(option, `the clients of this mon share ${shared}`)
+      if ((limits[option] ?? shared) !== shared)
+        throw invalidOption(option, `the clients of this mon share a limit of ${shared}`)
     }
     return known
   }
@@ -104,18 +117,21 @@ function objecterOf(mon: MonClient, limits: Record<keyof InflightLimits, number 
   return objecter
 }
 
-/** Passes the location to the MonClient, which also reads it from ceph.conf. @throws TypeError */
+/**
+ * Validates `crushLocation`, and passes it on to the MonClient as the config option crush_location.
+ * @throws TypeError
+ */
 function withLocation({ crushLocation, ...options }: RadosOptions): MonClientOptions {
   if (crushLocation === undefined) return options
   if (crushLocation.split(/[;, \t]+/).some(item => item !== '' && !/^[^=]+=./.test(item))) {
-    throw invalidOption('crushLocation', 'expected types with names, such as datacenter=east host=a')
+    throw invalidOption('crushLocation', 'expected type=name pairs, such as datacenter=east host=a')
   }
   return { ...options, config: { ...options.config, crush_location: crushLocation } }
 }
 
-/** A client of the cluster's pools and objects: `rados_t` of librados. */
+/** A connection to a cluster, for I/O on pools and objects: `rados_t` of librados. Created by `connect()`. */
 export class Rados implements AsyncDisposable {
-  /** The client of the monitors. */
+  /** The underlying monitor client, for commands and map subscriptions. */
   readonly mon: MonClient
   readonly #client: RadosClient
 
@@ -126,8 +142,8 @@ export class Rados implements AsyncDisposable {
   }
 
   /**
-   * Opens a pool. A string is always a name, even if it consists of digits; a number or a bigint is an id. A Pool of this client keeps
-   * its view. The result need not be closed. Implements `rados_ioctx_create()`.
+   * Opens a pool by name (string, even if it consists of digits) or by ID (number or bigint). A Pool of this client
+   * keeps its namespace and other settings. The result need not be closed. Implements `rados_ioctx_create()`.
    *
    * @throws PoolNotFoundError; MonTimeoutError; RadosTimeoutError; RadosClosedError; the signal's reason
    */
@@ -144,7 +160,7 @@ export class Rados implements AsyncDisposable {
     return new Pool(findPool(this.#client, pool))
   }
 
-  /** Returns the pools in the monitors' newest osdmap, in the order of their ids. Implements `rados_pool_list()`. */
+  /** Returns the pools in the latest osdmap, sorted by ID. Implements `rados_pool_list()`. */
   async listPools(options?: OpOptions): Promise<readonly ListedPool[]> {
     checkOptions(options, opKinds, 'rados.listPools')
     const { poolNames } = await this.#client.latestMap('', options)
@@ -179,19 +195,20 @@ export class Rados implements AsyncDisposable {
   }
 
   /**
-   * Runs several calls as one call in flight: `close()` waits for `work`, and meanwhile accepts calls through the client that
-   * `work` is given and through its pools. `work` must not wait for `close()`.
+   * Runs several calls as a single in-flight call. `close()` waits for `work`, and meanwhile still accepts calls
+   * through the client passed to `work` and through its pools. `work` must not await `close()`.
    *
-   * @throws RadosClosedError if the client is closing; the error of `work`, which has `mayHaveExecuted: true` if it is a
-   * RadosError and any write of `work` may have been executed or is still in flight. Locks do not count as writes
+   * @throws RadosClosedError if the client is closing
+   * @throws the error of `work`. A RadosError has `mayHaveExecuted: true` if any write of `work` may have been executed
+   *   or is still in flight; locks do not count as writes
    */
   keepOpen<T>(work: (rados: Rados) => Promise<T>): Promise<T> {
     return this.#client.keepOpen({ pool: '', oid: '' }, client => work(new Rados(client)))
   }
 
   /**
-   * Runs an iteration as one call in flight, as `keepOpen()` does for a promise. The call begins with the first `next()`.
-   * `close()` stops waiting for it once the consumer has not asked for an item for 1 s.
+   * Runs an async iteration as a single in-flight call, which `close()` waits for. The call starts with the first
+   * `next()`. `close()` stops waiting once the consumer has been idle for 1 s.
    */
   iterate<T>(
     items: (rados: Rados) => AsyncIterable<T>,
@@ -202,8 +219,8 @@ export class Rados implements AsyncDisposable {
   }
 
   /**
-   * Returns the same view of a pool, with its calls made through this client. Use it in `keepOpen()` for a pool that was opened
-   * before.
+   * Returns a copy of a Pool whose calls go through this client. Use it inside `keepOpen()` for a pool that was opened
+   * earlier.
    *
    * @throws TypeError for a pool of another client
    */
@@ -215,10 +232,11 @@ export class Rados implements AsyncDisposable {
   }
 
   /**
-   * Refuses new calls, waits for those in flight, releases locks, ends watches, and closes the MonClient unless it was given to
-   * `connect()`. Each call in flight keeps its own timeout. Idempotent. Implements `rados_shutdown()`.
+   * Closes the client gracefully: rejects new calls, waits for in-flight calls, releases locks, unregisters watches,
+   * and closes the MonClient unless it was passed to `connect()`. Each in-flight call keeps its own timeout.
+   * Idempotent. Implements `rados_shutdown()`.
    *
-   * @throws the signal's reason; RadosError if a lock could not be released. The client has ended in both cases
+   * @throws the signal's reason; RadosError if a lock could not be released. The client is closed in both cases
    */
   async close(options: CloseOptions = {}): Promise<void> {
     checkOptions(options, opKinds, 'rados.close')
@@ -226,8 +244,8 @@ export class Rados implements AsyncDisposable {
   }
 
   /**
-   * Ends the client at once, also during `close()`. Calls in flight reject with RadosClosedError, whose `mayHaveExecuted` is
-   * true for a write that was sent. Locks are not released. Idempotent.
+   * Closes the client immediately, also during `close()`. In-flight calls reject with RadosClosedError, whose
+   * `mayHaveExecuted` is true for a write that was sent. Locks are not released. Idempotent.
    */
   destroy(): Promise<void> {
     return this.#client.lifecycle.destroy()

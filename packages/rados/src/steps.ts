@@ -1,6 +1,6 @@
 /*
-  Steps of an operation on an object: what each sends, and what its output means.
-  @cephwire/messages has their layouts.
+  Steps of an op (OSDOp in Ceph): each function encodes the input of a step and supplies the decoder of its output.
+  The wire layouts are in @cephwire/messages.
 */
 export * from './steps/data.js'
 export * from './steps/keys.js'

@@ -2,7 +2,7 @@ import { Readable, Writable } from 'node:stream'
 import { checkOptions, onAbort } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import { checkName, wholeOutcome } from './io-context.js'
-import { getKinds, opKinds } from './pool-options.js'
+import { checkEncodingOptions, getKinds, opKinds } from './pool-options.js'
 import * as steps from './steps.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { IoContext } from './io-context.js'
@@ -14,13 +14,18 @@ export interface WriteStreamOptions extends OpOptions {
   readonly start?: number | undefined
   /** Size of one request in bytes. Default: 4 MiB. */
   readonly chunkBytes?: number | undefined
+  /**
+   * Number of bytes that the stream buffers before it applies backpressure. Does not change the request size. Default:
+   * `chunkBytes` for a write stream, Node's default for a read stream.
+   */
+  readonly highWaterMark?: number | undefined
 }
 
 /** Options of `Striper#createReadStream()`. */
 export interface RangeStreamOptions extends WriteStreamOptions {
   /** Offset of the last byte, inclusive. Default: Infinity. */
   readonly end?: number | undefined
-  /** Emits strings in this encoding. Default: Buffers. */
+  /** Character encoding in which to emit strings instead of Buffers. Default: Buffers. */
   readonly encoding?: BufferEncoding | null | undefined
 }
 
@@ -30,6 +35,7 @@ export interface ReadStreamOptions extends RangeStreamOptions, ReadOpOptions {}
 const writeStreamKinds = {
   start: 'size',
   chunkBytes: 'size',
+  highWaterMark: 'size',
   ...opKinds
 } as const satisfies OptionKinds<WriteStreamOptions>
 
@@ -41,11 +47,11 @@ export const rangeStreamKinds = {
 
 const readStreamKinds = { ...rangeStreamKinds, ...getKinds } as const satisfies OptionKinds<ReadStreamOptions>
 
-const CHUNK_BYTES = 4 * 1024 * 1024
-/** Requests of one stream that are on their way at the same time. */
-const AHEAD = 4
+const DEFAULT_CHUNK_BYTES = 4 * 1024 * 1024
+/** Maximum number of in-flight requests per stream. */
+const MAX_INFLIGHT_REQUESTS = 4
 
-/** Ends what a stream has asked for, with the stream or by the caller's signal. */
+/** Creates the AbortController that cancels the in-flight requests of a stream. It follows the caller's signal. */
 function controllerFor(signal: AbortSignal | undefined): AbortController {
   const controller = new AbortController()
   const stopWaiting = onAbort(signal, () => controller.abort(signal!.reason))
@@ -54,10 +60,13 @@ function controllerFor(signal: AbortSignal | undefined): AbortController {
   return controller
 }
 
-const OVER = new Error('The stream is over')
+const STREAM_CLOSED = new Error('The stream is closed')
 
-/** Applies the defaults, and returns the half-open range of a stream. @throws TypeError; RangeError */
-export function rangeOf({ start = 0, end = Infinity, chunkBytes = CHUNK_BYTES }: RangeStreamOptions): {
+/**
+ * Validates the range options of a stream, and returns the half-open byte range and the request size.
+ * @throws TypeError; RangeError
+ */
+export function rangeOf({ start = 0, end = Infinity, chunkBytes = DEFAULT_CHUNK_BYTES }: RangeStreamOptions): {
   readonly start: number
   readonly stop: number
   readonly chunkBytes: number
@@ -70,9 +79,17 @@ export function rangeOf({ start = 0, end = Infinity, chunkBytes = CHUNK_BYTES }:
   return { start, stop: end + 1, chunkBytes }
 }
 
-/** Reads chunk by chunk, with read-ahead. */
-export function createReadStream(source: IoContext, oid: string, options: ReadStreamOptions = {}): Readable {
-  checkOptions(options, readStreamKinds, 'pool.createReadStream')
+/** Returns `highWaterMark` as an option of `Readable.from()`, where an explicit undefined would override the default. */
+export const bufferLimit = (highWaterMark: number | undefined): { readonly highWaterMark?: number } =>
+  highWaterMark === undefined ? {} : { highWaterMark }
+
+/** Creates a Readable that reads an object in chunks, with read-ahead. */
+export function createReadStream(
+  source: IoContext,
+  oid: string,
+  given: ReadStreamOptions | BufferEncoding = {}
+): Readable {
+  const options = checkEncodingOptions(given, readStreamKinds, 'pool.createReadStream')
   checkName(oid, 'object')
   const { start, stop, chunkBytes } = rangeOf(options)
   const { handle: io, end } = source.begin(READER_IDLE_TIMEOUT_MS)
@@ -82,7 +99,7 @@ export function createReadStream(source: IoContext, oid: string, options: ReadSt
     const requested: Promise<Buffer>[] = []
     let offset = start
     // An object that fits into the first chunk costs one request.
-    for (let ahead = 1; ; ahead = AHEAD) {
+    for (let ahead = 1; ; ahead = MAX_INFLIGHT_REQUESTS) {
       for (; requested.length < ahead && offset < stop; offset += chunkBytes) {
         const chunk = io.get('read', oid, steps.read({ offset, length: Math.min(chunkBytes, stop - offset) }), op)
         // A chunk beyond the end, or after an error, is never awaited.
@@ -97,11 +114,16 @@ export function createReadStream(source: IoContext, oid: string, options: ReadSt
       if (isLast) return
     }
   }
-  const stream = Readable.from(chunks(), { objectMode: false, encoding: options.encoding ?? undefined })
+  const { encoding, highWaterMark } = options
+  const stream = Readable.from(chunks(), {
+    objectMode: false,
+    encoding: encoding ?? undefined,
+    ...bufferLimit(highWaterMark)
+  })
   const destroy = stream._destroy.bind(stream)
-  // Node's own waits for the answer that is on its way.
+  // The default _destroy() of Readable.from() would wait for the read in flight.
   stream._destroy = (error, callback) => {
-    reading.abort(error ?? OVER)
+    reading.abort(error ?? STREAM_CLOSED)
     end()
     destroy(error, callback)
   }
@@ -110,8 +132,8 @@ export function createReadStream(source: IoContext, oid: string, options: ReadSt
 }
 
 /**
- * Replaces the object, piece by piece: up to the first piece it stays as it was, so a small one changes at once. `finish` comes
- * when the cluster has everything.
+ * Creates a Writable that replaces an object, chunk by chunk. The object is unchanged until the first chunk is written,
+ * so an object that fits into one chunk is replaced atomically. `finish` is emitted once all writes are acknowledged.
  */
 export function createWriteStream(target: IoContext, oid: string, options: WriteStreamOptions = {}): Writable {
   checkOptions(options, writeStreamKinds, 'pool.createWriteStream')
@@ -124,8 +146,8 @@ export function createWriteStream(target: IoContext, oid: string, options: Write
   const running = new Set<Promise<unknown>>()
   let failure: { readonly error: unknown } | undefined
   let at = offset
-  /** What has come and is not on its way: a copy, since the caller may use its own buffers again. */
-  let piece = Buffer.alloc(0)
+  /** Buffered data that has not been sent yet. It is a copy, since the caller may reuse its buffers. */
+  let buffered = Buffer.alloc(0)
   let filled = 0
 
   const fail = (error: unknown): void => {
@@ -133,14 +155,14 @@ export function createWriteStream(target: IoContext, oid: string, options: Write
     failure = { error: annotate(error) }
     stream.destroy(error as Error)
   }
-  /** Writes to one object are done in the order of the calls. */
+  /** Starts a write once fewer than the maximum are in flight. The objecter keeps writes to one object in order. */
   const begin = async (work: () => Promise<unknown>): Promise<void> => {
-    while (running.size >= AHEAD) await Promise.race(running)
+    while (running.size >= MAX_INFLIGHT_REQUESTS) await Promise.race(running)
     if (failure !== undefined) throw failure.error
-    const one = work()
+    const request = work()
       .catch(fail)
-      .finally(() => running.delete(one))
-    running.add(one)
+      .finally(() => running.delete(request))
+    running.add(request)
   }
   const replace = (data: Uint8Array): Promise<unknown> => {
     if (offset === 0) return io.change('writeFull', oid, steps.writeFull(data), op)
@@ -148,31 +170,31 @@ export function createWriteStream(target: IoContext, oid: string, options: Write
     return io.run('writeOp', oid, [steps.truncate(offset), ...write], wholeOutcome, op)
   }
   const flush = async (): Promise<void> => {
-    const [data, place] = [piece.subarray(0, filled), at]
+    const [data, position] = [buffered.subarray(0, filled), at]
     at += filled
-    piece = Buffer.alloc(0)
+    buffered = Buffer.alloc(0)
     filled = 0
-    if (place === offset) await begin(() => replace(data))
-    else if (data.length > 0) await begin(() => io.change('write', oid, steps.write(data, place), op))
+    if (position === offset) await begin(() => replace(data))
+    else if (data.length > 0) await begin(() => io.change('write', oid, steps.write(data, position), op))
   }
-  /** Takes as much as belongs to the present piece. */
-  const take = (bytes: Uint8Array): number => {
+  /** Copies as many bytes as fit into the current chunk, and returns their number. */
+  const bufferBytes = (bytes: Uint8Array): number => {
     const length = Math.min(bytes.length, chunkBytes - filled)
-    if (filled + length > piece.length) {
-      // What comes after a whole piece is mostly another one.
-      const likely = at > offset ? chunkBytes : 2 * piece.length
-      const larger = Buffer.allocUnsafeSlow(Math.min(chunkBytes, Math.max(filled + length, likely)))
-      larger.set(piece.subarray(0, filled))
-      piece = larger
+    if (filled + length > buffered.length) {
+      // After one full chunk, more full chunks are likely: allocate the whole size at once.
+      const expectedSize = at > offset ? chunkBytes : 2 * buffered.length
+      const larger = Buffer.allocUnsafeSlow(Math.min(chunkBytes, Math.max(filled + length, expectedSize)))
+      larger.set(buffered.subarray(0, filled))
+      buffered = larger
     }
-    piece.set(bytes.subarray(0, length), filled)
+    buffered.set(bytes.subarray(0, length), filled)
     filled += length
     return length
   }
   const write = async (chunk: Uint8Array): Promise<void> => {
     touch()
     for (let from = 0; from < chunk.length;) {
-      from += take(chunk.subarray(from))
+      from += bufferBytes(chunk.subarray(from))
       if (filled === chunkBytes) await flush()
     }
   }
@@ -183,7 +205,7 @@ export function createWriteStream(target: IoContext, oid: string, options: Write
     )
   }
   const stream: Writable = new Writable({
-    highWaterMark: chunkBytes,
+    highWaterMark: options.highWaterMark ?? chunkBytes,
     write: (chunk: Uint8Array, _encoding, callback) => settle(write(chunk), callback),
     final: callback => {
       const finish = async (): Promise<void> => {
@@ -194,9 +216,9 @@ export function createWriteStream(target: IoContext, oid: string, options: Write
       settle(finish(), callback)
     },
     destroy: (error, callback) => {
-      // What is not on its way yet must not come behind what others write now.
+      // Buffered data is discarded: written later, it could overwrite newer writes of others.
       failure ??= { error: error ?? new Error('The stream is destroyed') }
-      writing.abort(OVER)
+      writing.abort(STREAM_CLOSED)
       end()
       callback(error)
     }

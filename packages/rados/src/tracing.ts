@@ -3,22 +3,22 @@ import type { Tracer } from '@cephwire/internal'
 
 /** Context of the tracing channel `ceph:rados:op`. Only `result` contains data, xattrs or omap keys. */
 export interface RadosOpTrace {
-  /** The `Rados` that `connect()` has returned. */
+  /** The `Rados` client that issued the operation. */
   readonly client: object
   /** Name of the method, such as `read`, `setXattr` or `writeOp`. */
   readonly operation: string
   /** Name of the pool. */
   readonly pool: string
   readonly namespace: string
-  /** Empty for an operation on a PG or on the whole pool. */
+  /** Object name; empty for an operation on a PG or on the whole pool. */
   readonly oid: string
   /** Payload of the request in bytes. */
   readonly bytesSent: number
   /** Payload of the reply in bytes; 0 until the operation has succeeded. */
   bytesReceived: number
-  /** Set by Node when the operation has succeeded. */
+  /** Result of the operation, set by `diagnostics_channel` on success. */
   readonly result?: unknown
-  /** Set by Node when the operation has failed. */
+  /** Error of the operation, set by `diagnostics_channel` on failure. */
   readonly error?: unknown
 }
 

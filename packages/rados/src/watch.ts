@@ -1,64 +1,75 @@
 /*
-  Watching an object                         src/osdc/Objecter.cc, linger_*; src/osd/Watch.cc
+  Watch: the linger op of watch/notify       src/osdc/Objecter.cc, linger_*; src/osd/Watch.cc
 
-    WATCH                →             the OSD remembers the watch, in the object
-    PING                 →             every 5 s; after 30 s without one the OSD forgets it
-                         ←  event 1    somebody notifies
+    WATCH                →             the OSD stores the watch in the object's metadata
+    PING                 →             linger ping, every 5 s; the OSD drops the watch after 30 s without a ping
+                         ←  event 1    a notification
     NOTIFY_ACK           →
-    RECONNECT            →             after each change of the OSD or of the connection: who notified may have given up
-                         ←  event 3    the watch is over; or PING and RECONNECT get ENOTCONN
-                                         PING gets ETIMEDOUT: the OSD wants a RECONNECT
+    RECONNECT            →             after each new PG interval or connection; notifiers may have timed out meanwhile
+                         ←  event 3    the OSD has dropped the watch; also reported as ENOTCONN to PING and RECONNECT
+                                       ETIMEDOUT to PING means that the OSD requires a RECONNECT
 */
-import { ownBytes } from '@cephwire/codec'
+import { copyBytes } from '@cephwire/codec'
 import { OsdWatchOp } from '@cephwire/messages/osd-ops'
 import { onAbort, Queue, systemClock, toBuffer } from '@cephwire/internal'
 import { isErrno, PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
+import { wholeOutcome } from './io-context.js'
 import { joinRequest } from './lifecycle.js'
-import { MOVED } from './op.js'
+import { LINGER_RESET } from './op.js'
 import * as steps from './steps.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { MWatchNotify } from '@cephwire/messages'
 import type { ObjectRef } from './errors.js'
+import type { IoContext } from './io-context.js'
 import type { Resource } from './lifecycle.js'
-import type { TakeEvent } from './objecter.js'
+import type { WatchNotifyListener } from './objecter.js'
 import type { Outcome, Request } from './op.js'
 import type { OpOptions } from './pool-options.js'
 import type { Step } from './steps.js'
 
-/** A way to one object, and back. */
-export interface ObjectLine {
-  readonly place: ObjectRef
-  /** As `Lifecycle#hold()`. */
+/** The interface through which a watch or a notify sends ops to its object and receives watch/notify events. */
+export interface LingerHost {
+  readonly ref: ObjectRef
+  /** Registers the watch or notify for cleanup at shutdown. Returns a function that unregisters it. */
   hold(resource: Resource): () => void
-  /** @param operation name in the trace; undefined for no trace */
+  /** Runs an op on the object. `operation` is its name in the trace; undefined for no trace. */
   run(
     request: readonly Step<unknown>[],
     options?: OpOptions,
-    more?: Partial<Pick<Request, 'link' | 'upkeep' | 'since'>>,
+    more?: Partial<Pick<Request, 'linger' | 'isKeepalive' | 'since'>>,
     operation?: string
   ): Promise<Outcome>
-  /** As the objecter's. */
-  listen(take: TakeEvent): { readonly cookie: bigint; readonly stop: () => void }
+  /** Allocates a cookie, and subscribes to the MWatchNotify events for that cookie until `stop()` is called. */
+  listen(listener: WatchNotifyListener): { readonly cookie: bigint; readonly stop: () => void }
 }
+
+/** Creates the LingerHost for an object of a pool. */
+export const lingerHost = (io: IoContext, oid: string): LingerHost => ({
+  ref: io.refOf(oid),
+  hold: resource => io.client.lifecycle.hold(resource),
+  run: (request, options, overrides, operation) => io.run(operation, oid, request, wholeOutcome, options, overrides),
+  listen: listener => io.client.objecter.listen(listener)
+})
 
 /** A notification from `Pool#notify()`. */
 export interface Notification {
   readonly kind: 'notify'
-  /** Id of the notification, the same for all watchers. */
+  /** ID of the notification, the same for all watchers. */
   readonly id: bigint
   readonly payload: Buffer
   /** The global_id of the notifier. */
   readonly notifier: bigint
   /**
-   * Replies to the notifier; only the first call sends a reply. Without a call, an empty reply is sent when the next event is
-   * requested. An abort ends the wait, not the request. Implements `rados_notify_ack()`.
+   * Acknowledges the notification with an optional payload; only the first call sends a reply. If it is not called, an
+   * empty reply is sent when the next event is requested. An abort cancels the wait, not the request. Implements
+   * `rados_notify_ack()`.
    *
    * @throws RadosError
    */
   reply(payload?: BytesLike, options?: OpOptions): Promise<void>
 }
 
-/** The watch was interrupted, so notifications may have been lost. Read the object again. */
+/** Event that reports an interruption of the watch. Notifications may have been lost, so read the object again. */
 export interface WatchGap {
   readonly kind: 'gap'
 }
@@ -68,53 +79,56 @@ export type WatchEvent = Notification | WatchGap
 /** CEPH_WATCH_EVENT_*: src/include/rados.h */
 export const WatchOpcode = { Notify: 1, NotifyComplete: 2, Disconnect: 3 } as const
 
-/** Objecter's tick. */
-const PING_PERIOD = 5000
-/** Milliseconds before the watch is made known again. */
-export const PAUSE = 200
-/** Milliseconds for the OSD to forget the watch when it ends. */
-const UNWATCH_TIMEOUT = 2000
-/** Notifications that wait for a slow reader. */
-const MAX_WAITING = 1024
+/** Interval between linger pings in milliseconds, as Ceph's Objecter tick. */
+const PING_INTERVAL_MS = 5000
+/** Delay in milliseconds before a watch is reconnected, or a notify resent, after a linger reset. */
+export const RECONNECT_DELAY_MS = 200
+/** Default timeout of the unwatch op in milliseconds. */
+const UNWATCH_TIMEOUT_MS = 2000
+/**
+ * Maximum number of notifications queued for a slow consumer. Further ones are acknowledged, dropped and reported as a
+ * gap.
+ */
+const MAX_QUEUED_NOTIFICATIONS = 1024
 
-const OVER = new Error('The watch is over')
+const WATCH_ENDED = new Error('The watch is closed')
 const UNLIMITED: OpOptions = { timeout: 0 }
 
-/** An open watch. Iterate over it or close it: notifiers wait for its replies. */
+/** A watch on an object, as an async iterator of events. Consume or close it, since notifiers wait for its replies. */
 export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable {
-  readonly #line: ObjectLine
-  /** Id of the watch within this client, as `Pool#listWatchers()` lists it. */
+  readonly #host: LingerHost
+  /** Watch cookie, which identifies the watch within this client in `Pool#listWatchers()`. */
   readonly cookie: bigint
   readonly #stopListening: () => void
   readonly #events = new Queue<WatchEvent>()
   readonly #ready: Promise<void>
-  readonly #ended: () => void
-  /** Notifications that the reader has not taken. */
-  #waiting = 0
-  /** Whether the reader will hear that there were more. */
+  readonly #unregister: () => void
+  /** Number of queued notifications that the consumer has not read yet. */
+  #queued = 0
+  /** Whether a gap event has been queued for the current queue overflow. */
   #isFull = false
-  /** What the reader has got and not answered. */
-  #open: Notification | undefined
-  #link = new AbortController()
+  /** The last notification delivered to the consumer. It is acknowledged at the latest by the following `next()`. */
+  #current: Notification | undefined
+  #linger = new AbortController()
   #isClosed = false
-  /** Why the watch has ended, unless it was closed. */
+  /** Error that ended the watch; undefined while it is open and after a normal close. */
   #error: Error | undefined
   #closed: Promise<void> | undefined
-  /** By the clock, when the OSD was asked for what it has confirmed. Undefined if it does not know the watch. */
-  #confirmed: number | undefined
+  /** Send time of the last watch op or ping that the OSD acknowledged; undefined while the watch is not registered. */
+  #confirmedAt: number | undefined
 
   /**
    * @internal use Pool#watch()
-   * @param options the timeout is for the beginning, the signal ends the watch
+   * @param options `timeout` applies to the registration, and `signal` closes the watch
    */
-  constructor(line: ObjectLine, options: OpOptions) {
-    this.#line = line
-    this.#ended = line.hold({
+  constructor(host: LingerHost, options: OpOptions) {
+    this.#host = host
+    this.#unregister = host.hold({
       // The OSD drops a watch that is not pinged, so closing the client does not fail for it.
       release: () => this.close().catch(() => undefined),
-      abort: error => this.#abort(error(line.place, false))
+      abort: error => this.#abort(error(host.ref, false))
     })
-    const { cookie, stop } = line.listen(event => this.#take(event))
+    const { cookie, stop } = host.listen(event => this.#handleEvent(event))
     this.cookie = cookie
     const stopWaiting = onAbort(options.signal, () => void this.#closeOnce(options.signal!.reason as Error))
     this.#stopListening = () => {
@@ -122,142 +136,144 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
       stopWaiting()
     }
     this.#ready = new Promise((resolve, reject) => {
-      const over = (): void => reject(this.#error ?? OVER)
-      this.#keep(options, resolve).then(over, (error: unknown) => {
+      const onClosed = (): void => reject(this.#error ?? WATCH_ENDED)
+      this.#runLinger(options, resolve).then(onClosed, (error: unknown) => {
         const reason = error as Error
         reject(reason)
-        // The OSD may know the watch, and those who notify would wait for it.
+        // After a timeout the OSD may have registered the watch, and notifiers would wait for it.
         const unwatched =
           reason instanceof RadosTimeoutError ? this.#unwatch().catch(() => undefined) : Promise.resolve()
         this.#end(reason)
-        this.#closed ??= unwatched.then(this.#ended)
+        this.#closed ??= unwatched.then(this.#unregister)
       })
     })
-    // The error comes out of the iteration, too.
+    // The iterator throws the same error.
     this.#ready.catch(() => undefined)
   }
 
   /**
-   * Resolves when the OSD knows the watch: from then on nothing is missed.
+   * Resolves when the OSD has registered the watch. Notifications sent after that are delivered, or reported as a gap.
    *
-   * @throws RadosError with ENOENT for an object that does not exist; RadosTimeoutError; the signal's reason; an error when
-   * the watch is closed before
+   * @throws RadosError with ENOENT if the object does not exist; RadosTimeoutError; the signal's reason; an Error if
+   *   the watch is closed first
    */
   ready(): Promise<void> {
     return this.#ready
   }
 
   /**
-   * Milliseconds since the OSD has last confirmed the watch, which it does every 5 seconds; Infinity while it does not know
-   * the watch.
+   * Milliseconds since the OSD last confirmed the watch, which is pinged every 5 seconds; Infinity while the watch is
+   * not registered. Counterpart of `rados_watch_check()`.
    */
   get sinceConfirmed(): number {
-    return this.#confirmed === undefined || this.#isClosed ? Infinity : systemClock.now() - this.#confirmed
+    return this.#confirmedAt === undefined || this.#isClosed ? Infinity : systemClock.now() - this.#confirmedAt
   }
 
-  /** Makes the watch known, again and again, until it is closed. */
-  async #keep(options: OpOptions, ready: () => void): Promise<void> {
-    let isKnown = false
-    let wasKnown = false
+  /**
+   * Runs the linger loop until the watch is closed: registers the watch, pings it, and reconnects it after each reset.
+   */
+  async #runLinger(options: OpOptions, ready: () => void): Promise<void> {
+    let isRegistered = false
+    let wasRegistered = false
     let isInterrupted = false
-    // Only the beginning has a limit.
+    // Only the initial registration has a timeout.
     let limit = options
     const since = systemClock.now()
     for (let gen = 0; !this.#isClosed; gen++) {
-      this.#link = new AbortController()
-      const { signal } = this.#link
+      this.#linger = new AbortController()
+      const { signal } = this.#linger
       try {
-        await this.#send(isKnown ? OsdWatchOp.Reconnect : OsdWatchOp.Watch, gen, limit, since)
-        // Those who have notified in the meantime may have given up.
-        if (wasKnown) this.#events.push({ kind: 'gap' })
-        isKnown = wasKnown = true
+        await this.#send(isRegistered ? OsdWatchOp.Reconnect : OsdWatchOp.Watch, gen, limit, since)
+        // Notifications sent during the interruption may have timed out.
+        if (wasRegistered) this.#events.push({ kind: 'gap' })
+        isRegistered = wasRegistered = true
         isInterrupted = false
         limit = UNLIMITED
         ready()
         for (;;) {
-          await systemClock.sleep(PING_PERIOD, { signal })
+          await systemClock.sleep(PING_INTERVAL_MS, { signal })
           await this.#send(OsdWatchOp.Ping, gen, UNLIMITED)
         }
       } catch (error) {
-        this.#link.abort(OVER)
-        if (this.#isOver()) return
-        const isLost = isKnown && (error === OVER || isErrno(error, 'ENOTCONN'))
-        const hasMoved = error === MOVED || hasToReconnect(error)
-        if (isLost) this.#confirmed = undefined
-        if (!isLost && !hasMoved) throw error
-        // It may take long until the OSD knows the watch again.
-        if (wasKnown && !isInterrupted) this.#events.push({ kind: 'gap' })
+        this.#linger.abort(WATCH_ENDED)
+        if (this.#hasClosed()) return
+        const isLost = isRegistered && (error === WATCH_ENDED || isErrno(error, 'ENOTCONN'))
+        const wasReset = error === LINGER_RESET || hasToReconnect(error)
+        if (isLost) this.#confirmedAt = undefined
+        if (!isLost && !wasReset) throw error
+        // Report the gap now, since reconnecting may take long.
+        if (wasRegistered && !isInterrupted) this.#events.push({ kind: 'gap' })
         isInterrupted = true
-        if (hasMoved) await systemClock.sleep(PAUSE)
-        else isKnown = false
+        if (wasReset) await systemClock.sleep(RECONNECT_DELAY_MS)
+        else isRegistered = false
       }
     }
   }
 
-  /** It may have been closed while something else was waited for. */
-  #isOver(): boolean {
+  /** Returns whether the watch is closed. A method, so that TypeScript does not narrow the flag across an `await`. */
+  #hasClosed(): boolean {
     return this.#isClosed
   }
 
   async #send(op: number, gen: number, options: OpOptions, since?: number): Promise<void> {
-    const asked = systemClock.now()
+    const sentAt = systemClock.now()
     // Registering may have to write the object. Pings and reconnects are not traced.
-    const isUpkeep = op !== OsdWatchOp.Watch
-    const overrides = { link: this.#link, since, upkeep: isUpkeep }
-    await this.#line.run([steps.watch(this.cookie, op, gen)], options, overrides, isUpkeep ? undefined : 'watch')
-    this.#confirmed = asked
+    const isKeepalive = op !== OsdWatchOp.Watch
+    const overrides = { linger: this.#linger, since, isKeepalive: isKeepalive }
+    await this.#host.run([steps.watch(this.cookie, op, gen)], options, overrides, isKeepalive ? undefined : 'watch')
+    this.#confirmedAt = sentAt
   }
 
-  #take({ opcode, notifyId, notifierGid: notifier, bl }: MWatchNotify): void {
-    if (opcode === WatchOpcode.Disconnect) this.#link.abort(OVER)
+  #handleEvent({ opcode, notifyId, notifierGid: notifier, bl }: MWatchNotify): void {
+    if (opcode === WatchOpcode.Disconnect) this.#linger.abort(WATCH_ENDED)
     if (opcode !== WatchOpcode.Notify) return
-    let answered: Promise<void> | undefined
+    let acked: Promise<void> | undefined
     const send = (payload: BytesLike, timeout: number | undefined): Promise<void> =>
-      (answered ??= this.#line
-        .run([steps.notifyAck(notifyId, this.cookie, payload)], { timeout }, { upkeep: true }, 'notifyAck')
+      (acked ??= this.#host
+        .run([steps.notifyAck(notifyId, this.cookie, payload)], { timeout }, { isKeepalive: true }, 'notifyAck')
         .then(() => undefined))
     const reply: Notification['reply'] = (payload = '', options?) =>
       joinRequest('notification.reply', options, timeout => send(payload, timeout))
-    if (this.#waiting === MAX_WAITING) {
+    if (this.#queued === MAX_QUEUED_NOTIFICATIONS) {
       if (!this.#isFull) this.#events.push({ kind: 'gap' })
       this.#isFull = true
       reply().catch(() => undefined)
       return
     }
-    this.#waiting++
-    // A copy, since it may be kept for long.
-    this.#events.push({ kind: 'notify', id: notifyId, payload: toBuffer(ownBytes(bl)), notifier, reply })
+    this.#queued++
+    // The payload is copied, since the consumer may retain it.
+    this.#events.push({ kind: 'notify', id: notifyId, payload: toBuffer(copyBytes(bl)), notifier, reply })
   }
 
   async next(): Promise<IteratorResult<WatchEvent, undefined>> {
-    this.#answerLast()
+    this.#ackCurrent()
     const next = await this.#events.next()
     if (next.done !== true && next.value.kind === 'notify') {
-      this.#waiting--
+      this.#queued--
       this.#isFull = false
-      this.#open = next.value
+      this.#current = next.value
     }
     return next
   }
 
-  #answerLast(): void {
-    // Who notifies may have given up.
-    this.#open?.reply().catch(() => undefined)
-    this.#open = undefined
+  #ackCurrent(): void {
+    // The acknowledgement may fail if the notifier has timed out.
+    this.#current?.reply().catch(() => undefined)
+    this.#current = undefined
   }
 
   async return(): Promise<IteratorReturnResult<undefined>> {
-    // Leaving a loop must not throw for a watch that the OSD drops by itself. A later close() reports it.
+    // Breaking out of a loop must not throw, since the OSD drops the watch anyway. A later close() reports the error.
     await this.close().catch(() => undefined)
     return { value: undefined, done: true }
   }
 
   /**
-   * Ends the watch, and unregisters it from the OSD. Idempotent. An abort ends the wait, not the request. Implements
-   * `rados_unwatch2()`.
+   * Closes the watch, and unregisters it from the OSD. Idempotent. An abort cancels the wait, not the request.
+   * Implements `rados_unwatch2()`.
    *
-   * @throws RadosError if the OSD has not confirmed that within `timeout`, 2 seconds by default. The iteration has ended all the same, and notifiers
-   * may wait for this watch until the OSD drops it, after 30 seconds by default
+   * @throws RadosError if the OSD does not confirm within `timeout` (default: 2 seconds). The iteration ends anyway,
+   *   but notifiers may wait for this watch until the OSD drops it, after 30 seconds by default
    */
   close(options?: OpOptions): Promise<void> {
     return joinRequest('watch.close', options, timeout => this.#closeOnce(undefined, timeout))
@@ -265,17 +281,17 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
 
   #closeOnce(error?: Error, timeout?: number): Promise<void> {
     this.#closed ??= this.#close(error, timeout)
-    // After an abort, no caller may be there to handle the error.
+    // After an abort, there may be no caller to handle the rejection.
     this.#closed.catch(() => undefined)
     return this.#closed
   }
 
   async #close(error: Error | undefined, timeout: number | undefined): Promise<void> {
-    this.#answerLast()
+    this.#ackCurrent()
     this.#isClosed = true
-    this.#link.abort(OVER)
+    this.#linger.abort(WATCH_ENDED)
     const unwatched = this.#unwatch(timeout)
-    // After an abort, the reader neither waits for the OSD nor gets the queued events.
+    // After an abort, the consumer neither waits for the OSD nor receives the queued events.
     if (error !== undefined) {
       this.#events.clear()
       this.#end(error)
@@ -284,28 +300,31 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
       await unwatched
     } finally {
       if (error === undefined) this.#end()
-      this.#ended()
+      this.#unregister()
     }
   }
 
-  async #unwatch(timeout = UNWATCH_TIMEOUT): Promise<void> {
+  async #unwatch(timeout = UNWATCH_TIMEOUT_MS): Promise<void> {
     const unwatch = [steps.watch(this.cookie, OsdWatchOp.Unwatch, 0)]
     try {
-      await this.#line.run(unwatch, { timeout }, { upkeep: true }, 'unwatch')
+      await this.#host.run(unwatch, { timeout }, { isKeepalive: true }, 'unwatch')
     } catch (error) {
-      // A watch ends with its object.
+      // The watch was removed with its object or pool.
       if (!isErrno(error, 'ENOENT') && !(error instanceof PoolNotFoundError)) throw error
     }
   }
 
-  /** Ends the watch without I/O. Queued notifications are dropped: they cannot be answered, and must not be acted on. */
+  /**
+   * Ends the watch without I/O. Queued notifications are dropped: they cannot be acknowledged, and must not be acted
+   * on.
+   */
   #abort(error: Error): void {
     if (this.#isClosed) return
     this.#closed ??= Promise.resolve()
     this.#events.clear()
     this.#end(error)
-    this.#link.abort(OVER)
-    this.#ended()
+    this.#linger.abort(WATCH_ENDED)
+    this.#unregister()
   }
 
   #end(error?: Error): void {
@@ -324,5 +343,8 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
   }
 }
 
-/** The OSD knows the watch, but not this connection. */
+/**
+ * Returns whether a ping failed with ETIMEDOUT: the OSD still has the watch, but requires a reconnect on this
+ * connection.
+ */
 const hasToReconnect = (error: unknown): boolean => error instanceof RadosError && error.code === 'ETIMEDOUT'

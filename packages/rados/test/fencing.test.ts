@@ -1,7 +1,7 @@
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { BlocklistedError, Striper } from '@cephwire/rados'
 import { expect } from 'chai'
-import { FollowedMap } from '../src/followed-map.js'
+import { OSDMapTracker } from '../src/osdmap-tracker.js'
 import { abortOf, rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 
@@ -92,9 +92,9 @@ describe('A client that fences another', () => {
     const { cluster } = fixture
     const mon = await connectToMonitors({ monHost: cluster.monHost, key: cluster.adminKey })
     const ignore = (): void => undefined
-    const map = new FollowedMap(mon, { changed: ignore, failed: ignore, ended: ignore })
+    const map = new OSDMapTracker(mon, { onMap: ignore, onError: ignore, onClose: ignore })
     try {
-      await map.of(1)
+      await map.waitForEpoch(1)
       for (let nonce = 1; nonce <= 30; nonce++) {
         if (nonce % 3 === 0) for (const { connections } of cluster.monitors) connections.forEach(each => each.drop())
         await mon.blocklistAdd(`10.0.0.1:0/${nonce}`)

@@ -174,7 +174,7 @@ describe('Rados#openPool()', () => {
   it('returns a pool that takes no string as the id of a snapshot', async () => {
     const { pool } = await fixture.open()
     const { id } = await pool.createSnapshot('first')
-    expect(() => pool.with({ snapshot: String(id) })).to.throw(`There is no snapshot ${id}`)
+    expect(() => pool.with({ snapshot: String(id) })).to.throw(`No such snapshot: ${id}`)
     expect(await rejectionOf(pool.rollback('a', String(id)))).to.include({ code: 'ENOENT' })
   })
 })

@@ -56,7 +56,7 @@ describe('Pool#list()', () => {
       }
     }
     expect(await collect(pool.list({ pg: `${pool.id}.c` }))).to.deep.equal([])
-    expect(() => pool.list({ pg: '99.0' })).to.throw(RangeError, `Placement group 99.0 is not in pool ${pool.id}`)
+    expect(() => pool.list({ pg: '99.0' })).to.throw(RangeError, `PG 99.0 is not in pool ${pool.id}`)
     expect(() => pool.list({ pg: 'none' })).to.throw(TypeError, 'The PG must be an id')
     expect(() => pool.list({ pg: `${pool.id}.0`, slice: { index: 0, count: 2 } })).to.throw(
       TypeError,

@@ -10,26 +10,26 @@ interface Waiting extends Timed {
 
 /** Things that wait, and the names of those that were late. */
 function create(): {
-  readonly late: string[]
+  readonly timedOut: string[]
   readonly begin: (name: string, millis: number) => void
   readonly end: (name: string) => void
 } {
   const pending = new Map<string, Waiting>()
-  const late: string[] = []
+  const timedOut: string[] = []
   const end = (name: string): void => {
     pending.delete(name)
-    deadlines.ended()
+    deadlines.opFinished()
   }
   const deadlines = new OpDeadlines<Waiting>(pending, ({ name }) => {
-    late.push(name)
+    timedOut.push(name)
     end(name)
   })
   const begin = (name: string, millis: number): void => {
-    const waiting = { name, deadline: systemClock.now() + millis, spare: millis }
+    const waiting = { name, deadline: systemClock.now() + millis, grace: millis }
     pending.set(name, waiting)
-    deadlines.begun(waiting)
+    deadlines.opStarted(waiting)
   }
-  return { late, begin, end }
+  return { timedOut, begin, end }
 }
 
 /** Timers that keep the process alive. */
@@ -37,26 +37,26 @@ const timers = (): number => process.getActiveResourcesInfo().filter(kind => kin
 
 describe('OpDeadlines', () => {
   it('calls back for what waits too long, the earliest first, and for nothing else', async () => {
-    const { late, begin, end } = create()
+    const { timedOut, begin, end } = create()
     begin('long', 60)
     begin('short', 20)
     begin('answered', 30)
     begin('without a limit', Infinity)
     end('answered')
-    while (late.length < 2) await sleep(5)
-    expect(late).to.deep.equal(['short', 'long'])
+    while (timedOut.length < 2) await sleep(5)
+    expect(timedOut).to.deep.equal(['short', 'long'])
   })
 
   it('lets what was late while this process was busy have its answer first, but not for ever', async () => {
-    const { late, begin, end } = create()
+    const { timedOut, begin, end } = create()
     begin('answered', 100)
     begin('not answered', 100)
     for (const until = systemClock.now() + 500; systemClock.now() < until;);
     // The timers of all deadlines are due before this one.
     await sleep(0)
     end('answered')
-    while (late.length < 1) await sleep(5)
-    expect(late).to.deep.equal(['not answered'])
+    while (timedOut.length < 1) await sleep(5)
+    expect(timedOut).to.deep.equal(['not answered'])
   })
 
   it('keeps the process alive while something waits, and with one timer for all', () => {
@@ -72,9 +72,9 @@ describe('OpDeadlines', () => {
   })
 
   it('waits longer than a timer of Node can', () => {
-    const { late, begin, end } = create()
+    const { timedOut, begin, end } = create()
     begin('a month', 2 ** 32)
-    expect(late).to.deep.equal([])
+    expect(timedOut).to.deep.equal([])
     end('a month')
   })
 })

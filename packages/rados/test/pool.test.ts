@@ -164,7 +164,7 @@ describe('Pool with test OSDs', () => {
     for (const osd of cluster.osds) await osd.stop()
     const alone = await late()
     expect(alone).to.include({ reason: 'no-primary', mayHaveExecuted: false })
-    expect(alone.message).to.match(/no OSD serves placement group \d\.\d: osd\.\d, osd\.\d, osd\.\d are down/)
+    expect(alone.message).to.match(/PG \d\.\d has no primary: osd\.\d, osd\.\d, osd\.\d are down/)
     for (const osd of cluster.osds) await osd.start()
     await pool.append('late', bytes('y'))
     expect(text(await pool.read('late'))).to.equal('y')
@@ -181,7 +181,7 @@ describe('Pool with test OSDs', () => {
     expect(await waiting)
       .to.include({ code: 'ERR_CEPH_RADOS_POOL_DELETED' })
       .and.to.have.property('message')
-      .that.includes('no such pool')
+      .that.includes('No such pool')
     for (const osd of cluster.osds) osd.faults = {}
     const other = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     const its = await other.openPool('data')

@@ -2,9 +2,9 @@ import { CRUSH_ITEM_NONE, OSDMapFlag, PoolFlag, PoolType } from '@cephwire/maps'
 import { OsdFlag } from '@cephwire/messages/osd-ops'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
-import { targetIn } from '../src/target.js'
+import { calcTarget } from '../src/target.js'
 import type { OSDMap } from '@cephwire/maps'
-import type { Subject, Target } from '../src/target.js'
+import type { TargetSpec, Target } from '../src/target.js'
 
 const [EXISTS, UP] = [1, 3]
 
@@ -23,11 +23,11 @@ describe('targetIn()', () => {
     await cluster.destroy()
   })
 
-  const subject = (more: Partial<Subject> = {}): Subject => ({
+  const spec = (more: Partial<TargetSpec> = {}): TargetSpec => ({
     locator: { pool, key: '', nspace: '', hash: -1n },
     oid: 'a',
     writes: true,
-    frees: false,
+    freesSpace: false,
     ...more
   })
   const withPool = (flags: bigint): OSDMap => ({
@@ -36,7 +36,7 @@ describe('targetIn()', () => {
   })
 
   it('is the OSD that leads the placement group of the object', () => {
-    expect(targetIn(map, subject())).to.include({ osd: 1, shard: -1, epoch: map.epoch })
+    expect(calcTarget(map, spec())).to.include({ osd: 1, shard: -1, epoch: map.epoch })
   })
 
   it('is the shard that can lead, of two that one OSD has in a pool with optimized erasure codes', () => {
@@ -44,11 +44,11 @@ describe('targetIn()', () => {
     const pools = new Map([[pool, { ...map.pools.get(pool)!, ...coded }]])
     // Shards 0, 2, 3 and 1.
     const pgTemp = new Map([[`${pool}.0`, [CRUSH_ITEM_NONE, 1, 2, 1]]])
-    expect(targetIn({ ...map, pools, pgTemp, pgUpmap: new Map() }, subject())).to.include({ osd: 1, shard: 2 })
+    expect(calcTarget({ ...map, pools, pgTemp, pgUpmap: new Map() }, spec())).to.include({ osd: 1, shard: 2 })
   })
 
   it('has another interval when other OSDs serve the placement group, and with a split', () => {
-    const interval = (map: OSDMap): string => (targetIn(map, subject()) as { readonly interval: string }).interval
+    const interval = (map: OSDMap): string => (calcTarget(map, spec()) as { readonly interval: string }).interval
     const others = { ...map, pgUpmap: new Map([[`${pool}.0`, [1, 0]]]) }
     const split = { ...map, pools: new Map([[pool, { ...map.pools.get(pool)!, lastForceOpResend: 5 }]]) }
     expect(new Set([map, others, split].map(interval)).size).to.equal(3)
@@ -56,7 +56,7 @@ describe('targetIn()', () => {
   })
 
   it('has another interval with all that makes an OSD forget its watches, such as another min_size', () => {
-    const interval = (map: OSDMap): string => (targetIn(map, subject()) as { readonly interval: string }).interval
+    const interval = (map: OSDMap): string => (calcTarget(map, spec()) as { readonly interval: string }).interval
     const { flags } = map.pools.get(pool)!
     const peeringCrush = { bucketCount: 2, bucketTarget: 1, bucketBarrier: 8, mandatoryMember: CRUSH_ITEM_NONE }
     const changes = [
@@ -74,16 +74,16 @@ describe('targetIn()', () => {
   })
 
   it('is a group that there is, for a listing that began before groups were merged', () => {
-    const found = targetIn(map, subject({ locator: { pool, key: '', nspace: '', hash: 0x8000_0007n } })) as Target
+    const found = calcTarget(map, spec({ locator: { pool, key: '', nspace: '', hash: 0x8000_0007n } })) as Target
     expect(found.pg.seed).to.equal(0)
     expect(found.hash).to.equal(0x8000_0007)
   })
 
   it('has another interval for writes when the pool becomes full: the OSD forgets those that were sent before', () => {
     const full = withPool(PoolFlag.FULL)
-    const intervals = (more: Partial<Subject>): number =>
-      new Set([map, full].map(map => (targetIn(map, subject(more)) as { readonly interval: string }).interval)).size
-    expect([intervals({ frees: true }), intervals({ writes: false })]).to.deep.equal([2, 1])
+    const intervals = (more: Partial<TargetSpec>): number =>
+      new Set([map, full].map(map => (calcTarget(map, spec(more)) as { readonly interval: string }).interval)).size
+    expect([intervals({ freesSpace: true }), intervals({ writes: false })]).to.deep.equal([2, 1])
   })
 
   it('is in the cache tier of the pool, if there is one', () => {
@@ -95,7 +95,7 @@ describe('targetIn()', () => {
     ] as const
     const pgUpmap = new Map([pool, 7n, 8n].map(id => [`${id}.0`, [1, 2]]))
     const tiered = { ...map, pools: new Map(pools), pgUpmap }
-    const poolOf = (more: Partial<Subject>): bigint => (targetIn(tiered, subject(more)) as Target).locator.pool
+    const poolOf = (more: Partial<TargetSpec>): bigint => (calcTarget(tiered, spec(more)) as Target).locator.pool
     expect([poolOf({ writes: false }), poolOf({})]).to.deep.equal([7n, 8n])
     const flags = OsdFlag.IgnoreOverlay
     expect(poolOf({ flags })).to.equal(pool)
@@ -104,17 +104,17 @@ describe('targetIn()', () => {
 
   it('names the OSDs that would have to come back', () => {
     const down = { ...map, osdState: [UP, EXISTS, EXISTS] }
-    expect(targetIn(down, subject())).to.deep.include({
+    expect(calcTarget(down, spec())).to.deep.include({
       reason: 'no-primary',
-      hint: `no OSD serves placement group ${pool}.0: osd.1, osd.2 are down`
+      hint: `PG ${pool}.0 has no primary: osd.1, osd.2 are down`
     })
   })
 
   it('is none for writes to a full pool, but for those that free space', () => {
     const full = withPool(PoolFlag.FULL_QUOTA)
-    expect(targetIn(full, subject())).to.include({ reason: 'pool-full', hint: 'pool data is full' })
-    for (const more of [{ frees: true }, { writes: false }, { upkeep: true }]) {
-      expect(targetIn(full, subject(more))).to.include({ osd: 1 })
+    expect(calcTarget(full, spec())).to.include({ reason: 'pool-full', hint: 'pool data is full' })
+    for (const more of [{ freesSpace: true }, { writes: false }, { isKeepalive: true }]) {
+      expect(calcTarget(full, spec(more))).to.include({ osd: 1 })
     }
   })
 
@@ -122,19 +122,19 @@ describe('targetIn()', () => {
     const pools = new Map([[pool, { ...map.pools.get(pool)!, type: PoolType.Erasure, size: 3 }]])
     const pgTemp = new Map([[`${pool}.0`, [1, CRUSH_ITEM_NONE, 2]]])
     const paused = { ...map, pools, pgTemp, flags: OSDMapFlag.PAUSEWR }
-    expect(targetIn(paused, subject())).to.deep.include({ reason: 'paused', osds: [1, 2] })
+    expect(calcTarget(paused, spec())).to.deep.include({ reason: 'paused', osds: [1, 2] })
   })
 
   it('is none for what the cluster pauses', () => {
     const paused = { ...map, flags: OSDMapFlag.PAUSEWR }
-    expect(targetIn(paused, subject())).to.include({ reason: 'paused' })
-    for (const more of [{ writes: false }, { upkeep: true }]) {
-      expect(targetIn(paused, subject(more))).to.include({ osd: 1 })
+    expect(calcTarget(paused, spec())).to.include({ reason: 'paused' })
+    for (const more of [{ writes: false }, { isKeepalive: true }]) {
+      expect(calcTarget(paused, spec(more))).to.include({ osd: 1 })
     }
   })
 
   it('is undefined for a pool that the map does not have', () => {
     const locator = { pool: 99n, key: '', nspace: '', hash: -1n }
-    expect(targetIn(map, subject({ locator }))).to.equal(undefined)
+    expect(calcTarget(map, spec({ locator }))).to.equal(undefined)
   })
 })

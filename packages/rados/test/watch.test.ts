@@ -149,7 +149,7 @@ describe('Pool#watch() and notify()', () => {
     const errors = [stopped, closed].map(watch => watch.ready().catch((error: unknown) => error as Error))
     stop.abort(new Error('enough'))
     void closed.close()
-    expect((await Promise.all(errors)).map(error => error?.message)).to.deep.equal(['enough', 'The watch is over'])
+    expect((await Promise.all(errors)).map(error => error?.message)).to.deep.equal(['enough', 'The watch is closed'])
     for (const osd of cluster.osds) osd.faults = {}
   })
 
@@ -179,7 +179,7 @@ describe('Pool#watch() and notify()', () => {
     for (const osd of cluster.osds) osd.faults = {}
     for (const error of errors) {
       expect(error).to.be.instanceOf(RadosTimeoutError).and.to.include({ reason: 'unreachable' })
-      expect((error as Error).message).to.include('Not done after 400 ms')
+      expect((error as Error).message).to.include('Timed out after 400 ms')
     }
   })
 })

@@ -17,11 +17,11 @@ async function backUp(image: Image): Promise<void> {
   const last = BigInt(saved.at(-1)?.replace('.diff', '') ?? 0)
   let from = image.snapshots.find(({ id }) => id === last)?.name
   if (last > 0n && from === undefined) {
-    throw new Error(`The snapshot of its last backup is gone. Move ${folder} away to begin again.`)
+    throw new Error(`The snapshot of its last backup is gone. Move ${folder} away to start over.`)
   }
   for (const snapshot of image.snapshots.filter(({ id }) => id > last)) {
     const file = join(folder, `${String(snapshot.id).padStart(12, '0')}.diff`)
-    await image.at(snapshot.id).exportDiffTo(file, { from }) // only a whole file gets its name
+    await image.at(snapshot.id).exportDiffTo(file, { from }) // the file appears only once it is complete
     console.log(file)
     from = snapshot.name
   }

@@ -17,7 +17,7 @@ async function backUp(image: Image): Promise<void> {
   if (newest === undefined || newest.id <= last) return
   const from = image.snapshots.find(({ id }) => id === last)?.name
   const key = `${folder}/${String(newest.id).padStart(12, '0')}.${from === undefined ? 'full' : 'diff'}`
-  // rclone cannot tell a stream that broke from one that is whole. So the object gets its name afterwards.
+  // rclone cannot tell a truncated stream from a complete one, so the object is renamed after the upload.
   const upload = spawn('rclone', ['rcat', `${key}.part`], { stdio: ['pipe', 'inherit', 'inherit'] })
   await Promise.all([pipeline(image.at(newest.id).exportDiff({ from }), upload.stdin), once(upload, 'close')])
   if (upload.exitCode !== 0) throw new Error(`The upload of ${key} has failed`)

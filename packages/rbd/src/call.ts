@@ -11,28 +11,28 @@ import type { ParsedImage } from './spec.js'
 
 /** Context of the events on the tracing channel `ceph:rbd:op`. */
 export interface RbdOpTrace {
-  /** The client that was passed to `new Rbd()`. */
+  /** The Rados client that was passed to `new Rbd()`. */
   readonly client: Rados
   /** Name of the method, such as `read` or `createSnapshot`. */
   readonly operation: string
-  /** Name of the pool, or its id if the caller gave that. */
+  /** Name of the pool, or its ID if the pool was specified by ID. */
   readonly pool: string
   readonly namespace: string
-  /** `pool/[namespace/]image[@snapshot]`; absent for a listing. */
+  /** Image spec, `pool/[namespace/]image[@snapshot]`; absent for a pool listing. */
   readonly image?: string
   /** Start of the requested range, for `read` and `createReadStream`. */
   readonly offset?: number
-  /** Length of that range, up to the end of the image. */
+  /** Length of the requested range in bytes, clipped to the end of the image. */
   readonly length?: number
-  /** Set by Node when the call has succeeded. */
+  /** Result of the call, set by `diagnostics_channel` on success. */
   readonly result?: unknown
-  /** Set by Node when the call has failed. */
+  /** Error of the call, set by `diagnostics_channel` on failure. */
   readonly error?: unknown
 }
 
 const trace = createTracer<RbdOpTrace>('ceph:rbd:op')
 
-/** Returns the context of a call on an image that is not open yet. */
+/** Returns the trace context of a call on an image that is not open yet. */
 export function contextOf(client: Rados, operation: string, image: ParsedImage): RbdOpTrace {
   const { poolLabel: pool, namespace, name, snapshot } = image
   return { client, operation, pool, namespace, image: formatSpec(pool, namespace, name, snapshot) }
@@ -41,7 +41,9 @@ export function contextOf(client: Rados, operation: string, image: ParsedImage):
 const subjectOf = ({ pool, namespace, image }: RbdOpTrace): string =>
   image ?? `pool ${pool}${namespace === '' ? '' : `, namespace ${namespace}`}`
 
-/** Runs a call that returns a promise. `work` makes its ops through the client that it is given. */
+/**
+ * Runs and traces a promise-returning call, which `Rados#close()` waits for. `work` must use the client passed to it.
+ */
 export function runCall<T>(client: Rados, context: () => RbdOpTrace, work: (rados: Rados) => Promise<T>): Promise<T> {
   return trace(context, async () => {
     try {
@@ -52,7 +54,10 @@ export function runCall<T>(client: Rados, context: () => RbdOpTrace, work: (rado
   })
 }
 
-/** Runs a call that returns an iterator or a stream. The call and its trace last from the first `next()` to the end. */
+/**
+ * Runs and traces a call that returns an iterator or a stream. The call lasts from the first `next()` to the end of the
+ * iteration.
+ */
 export async function* runIteration<T>(
   client: Rados,
   context: () => RbdOpTrace,
@@ -68,21 +73,21 @@ export async function* runIteration<T>(
     span?.fail(error)
     throw error
   } finally {
-    // A stream ends its iterator without an error, also after an abort.
+    // A destroyed stream ends its iterator without an error, even after an abort.
     if (signal?.aborted === true) span?.fail(signal.reason)
     else span?.end()
   }
 }
 
-/** The trace of an iteration. The first of `end()` and `fail()` counts. */
+/** Trace span of an iterator or a stream. Only the first call to `end()` or `fail()` has an effect. */
 interface Span {
-  /** Runs the steps of an iterator in the trace's async context, so that its ops are children of the trace. */
+  /** Binds an iterator to the async context of the span, so that its RADOS ops are traced as children. */
   bind<T>(iterator: AsyncGenerator<T, void, undefined>): AsyncIterable<T>
   end(): void
   fail(error: unknown): void
 }
 
-/** Returns undefined if the channel has no subscriber. */
+/** Starts the trace span of an iteration. Returns undefined if the tracing channel has no subscribers. */
 function startSpan(context: () => RbdOpTrace): Span | undefined {
   let isTraced = false
   let span: Span | undefined

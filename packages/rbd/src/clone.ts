@@ -4,24 +4,24 @@
 import * as cls from './cls-rbd.js'
 import { createImage } from './create.js'
 import { imageError, withSubject } from './errors.js'
-import { headerOf, readHeader, refuseChange } from './header.js'
+import { headerOid, readHeader, checkWritable } from './header.js'
 import { formatSpec } from './spec.js'
 import type { CreateOptions } from './create.js'
-import type { ImageLocation, ImageState } from './image-state.js'
+import type { ImageLocation, ImageCtx } from './image-ctx.js'
 import type { ParsedImage } from './spec.js'
 
 /** Creates a clone of a snapshot. Features, object size and striping default to the parent's. */
 export async function cloneImage(
-  { rados, pool, header: { id }, view: { id: snapshot } }: ImageState,
+  { rados, pool, header: { id }, view: { id: snapshot } }: ImageCtx,
   child: ParsedImage,
   options: CreateOptions
 ): Promise<ImageLocation> {
-  const oid = headerOf(id)
+  const oid = headerOid(id)
   if (snapshot === cls.HEAD) {
     throw imageError('EINVAL', pool, oid, 'Only a snapshot can be cloned: use image.at(snapshot).clone()')
   }
   const parent = await readHeader(pool, id, { signal: options.signal, timeout: options.timeout })
-  refuseChange(pool, parent)
+  checkWritable(pool, parent)
   const found = parent.snapshots.find(({ id, kind }) => id === snapshot && kind === cls.SnapshotKind.User)
   if (found === undefined) throw imageError('ENOENT', pool, oid, 'No such snapshot')
   const { stripeUnit: unit, stripeCount: count } = parent.layout

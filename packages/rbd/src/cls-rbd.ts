@@ -1,7 +1,7 @@
 /*
-  Methods of the class `rbd`                 src/cls/rbd/cls_rbd.cc, src/cls/rbd/cls_rbd_types.cc
+  Client of the object class `rbd`           src/cls/rbd/cls_rbd.cc, src/cls/rbd/cls_rbd_types.cc
 
-  Inputs and outputs are values one behind the other. Later releases may append to them.
+  Inputs and outputs are concatenated values without a version header. Later releases may append to them.
 */
 import { encode, Reader, utimeCodec } from '@cephwire/codec'
 import { blob, bool, list, map, record, s64, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
@@ -9,39 +9,39 @@ import type { Codec } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'
 import type { OpOptions, Pool, WriteOp } from '@cephwire/rados'
 
-/** CEPH_NOSNAP: the image as it is now. */
+/** Snapshot ID of the image HEAD, its current writable state: CEPH_NOSNAP. */
 export const HEAD = 2n ** 64n - 2n
 
-/** What one method is asked. */
-export interface Question<T> {
+/** A call of a read-only cls_rbd method: the method name, its encoded input and the decoder of its output. */
+export interface Query<T> {
   readonly method: string
   readonly input: Uint8Array
   readonly output: Pick<Codec<T>, 'decode'>
 }
 
-const NOTHING = new Uint8Array(0)
+const EMPTY = new Uint8Array(0)
 
-const question =
+const query =
   <T>(method: string, output: Pick<Codec<T>, 'decode'>) =>
-  (): Question<T> => ({ method, input: NOTHING, output })
+  (): Query<T> => ({ method, input: EMPTY, output })
 
-const questionAt =
+const queryAtSnapshot =
   <T>(method: string, output: Pick<Codec<T>, 'decode'>) =>
-  (snapshot: bigint): Question<T> => ({ method, input: encode(u64, snapshot), output })
+  (snapshot: bigint): Query<T> => ({ method, input: encode(u64, snapshot), output })
 
-const pageInput = record({ after: string, most: u64 })
-/** Entries of one answer. */
-export const PAGE = 1024
+const pageInput = record({ after: string, max: u64 })
+/** Maximum number of entries requested per page of a cls_rbd listing. */
+export const PAGE_SIZE = 1024
 
-const questionAfter =
+const pagedQuery =
   <T>(method: string, output: Pick<Codec<T>, 'decode'>) =>
-  (after: string): Question<T> => ({ method, input: encode(pageInput, { after, most: BigInt(PAGE) }), output })
+  (after: string): Query<T> => ({ method, input: encode(pageInput, { after, max: BigInt(PAGE_SIZE) }), output })
 
 const HEADER = { v: 1, compat: 1 } as const
 
-/** cls::rbd::ParentImageSpec */
+/** Pool, namespace, image ID and snapshot ID of a clone's parent: `cls::rbd::ParentImageSpec`. */
 const parentSpec = versioned(HEADER, {
-  /** -1 for none. */
+  /** ID of the parent's pool; -1 if the image has no parent. */
   pool: s64,
   namespace: string,
   image: string,
@@ -49,13 +49,13 @@ const parentSpec = versioned(HEADER, {
 })
 export type ParentSpec = Value<typeof parentSpec>
 
-/** Which snapshots there are: those of users, of groups, those that only clones still need, and those of mirrors. */
+/** Snapshot namespace types: user, group, trash (removed, but still used by clones) and mirror. */
 export const SnapshotKind = { User: 0, Group: 1, Trash: 2, Mirror: 3 } as const
 
-/** cls::rbd::SnapshotInfo */
+/** Output of the cls_rbd method `snapshot_get`: `cls::rbd::SnapshotInfo`. */
 const snapshotInfo = versioned(HEADER, {
   id: u64,
-  /** {@link SnapshotKind} */
+  /** Snapshot namespace, whose type is a {@link SnapshotKind}. */
   kind: versioned(HEADER, { kind: u32 }),
   name: string,
   size: u64,
@@ -63,7 +63,7 @@ const snapshotInfo = versioned(HEADER, {
   clones: u32
 })
 
-/** cls::rbd::TrashImageSpec */
+/** Entry of an image in the RBD trash: `cls::rbd::TrashImageSpec`. */
 const trashedImage = versioned(
   { v: 2, compat: 1 },
   { source: u8, name: string, deleted: utimeCodec, until: utimeCodec, state: u8 }
@@ -73,140 +73,145 @@ const overlap: Pick<Codec<bigint | undefined>, 'decode'> = {
   decode: r => (bool.decode(r) ? u64.decode(r) : undefined)
 }
 
-export const listImages = questionAfter('dir_list', map(string, string))
-export const listNamespaces = questionAfter('namespace_list', list(string))
-export const listTrash = questionAfter('trash_list', map(string, trashedImage))
-export const listMetadata = questionAfter('metadata_list', map(string, blob))
-export const getId = question('get_id', string)
-export const getSize = questionAt('get_size', record({ order: u8, size: u64 }))
-export const getObjectPrefix = question('get_object_prefix', string)
-export const getSnapContext = question('get_snapcontext', record({ seq: u64, snaps: list(u64) }))
-export const getStripe = question('get_stripe_unit_count', record({ unit: u64, count: u64 }))
-export const getDataPool = question('get_data_pool', s64)
-export const getParent = question('parent_get', parentSpec)
-/** Undefined for an image that had no parent then. */
-export const getParentOverlap = questionAt('parent_overlap_get', overlap)
-export const getSnapshot = questionAt('snapshot_get', snapshotInfo)
-export const getProtection = questionAt('get_protection_status', u8)
-export const getFlags = questionAt('get_flags', u64)
-export const getFeatures = (): Question<{ readonly all: bigint; readonly needed: bigint }> => ({
+export const listImages = pagedQuery('dir_list', map(string, string))
+export const listNamespaces = pagedQuery('namespace_list', list(string))
+export const listTrash = pagedQuery('trash_list', map(string, trashedImage))
+export const listMetadata = pagedQuery('metadata_list', map(string, blob))
+export const getId = query('get_id', string)
+export const getSize = queryAtSnapshot('get_size', record({ order: u8, size: u64 }))
+export const getObjectPrefix = query('get_object_prefix', string)
+export const getSnapContext = query('get_snapcontext', record({ seq: u64, snaps: list(u64) }))
+export const getStripe = query('get_stripe_unit_count', record({ unit: u64, count: u64 }))
+export const getDataPool = query('get_data_pool', s64)
+export const getParent = query('parent_get', parentSpec)
+/** Queries the parent overlap in bytes at a snapshot; undefined if the image had no parent then. */
+export const getParentOverlap = queryAtSnapshot('parent_overlap_get', overlap)
+export const getSnapshot = queryAtSnapshot('snapshot_get', snapshotInfo)
+export const getProtection = queryAtSnapshot('get_protection_status', u8)
+export const getFlags = queryAtSnapshot('get_flags', u64)
+export const getFeatures = (): Query<{ readonly all: bigint; readonly needed: bigint }> => ({
   method: 'get_features',
   input: encode(record({ snapshot: u64, readOnly: bool }), { snapshot: HEAD, readOnly: true }),
   output: record({ all: u64, needed: u64 })
 })
 
-/** The name of an image, or of a group, in its directory. */
-export const getName = (id: string): Question<string> => ({
+/** Queries the name of an image or a group by its ID in the directory object. */
+export const getName = (id: string): Query<string> => ({
   method: 'dir_get_name',
   input: encode(string, id),
   output: string
 })
-export const getTrashed = (id: string): Question<Value<typeof trashedImage>> => ({
+export const getTrashed = (id: string): Query<Value<typeof trashedImage>> => ({
   method: 'trash_get',
   input: encode(string, id),
   output: trashedImage
 })
 
-/** cls::rbd::MirrorImage */
+/** Mirroring state of an image: `cls::rbd::MirrorImage`. */
 const mirroredImage = versioned({ v: 2, compat: 1 }, { globalId: string, state: u8, mode: u8 })
-export const getMirrored = (id: string): Question<Value<typeof mirroredImage>> => ({
+export const getMirrored = (id: string): Query<Value<typeof mirroredImage>> => ({
   method: 'mirror_image_get',
   input: encode(string, id),
   output: mirroredImage
 })
 
-export const getCreateTimestamp = question('get_create_timestamp', utimeCodec)
-export const getAccessTimestamp = question('get_access_timestamp', utimeCodec)
-export const getModifyTimestamp = question('get_modify_timestamp', utimeCodec)
-/** Fails for an image without the feature `operations`. */
-export const getOpFeatures = question('op_features_get', u64)
-export const getSnapshotLimit = question('snapshot_get_limit', u64)
-/** cls::rbd::GroupSpec; its pool is -1 for none. */
-export const getGroup = question('image_group_get', versioned(HEADER, { pool: s64, group: string }))
+export const getCreateTimestamp = query('get_create_timestamp', utimeCodec)
+export const getAccessTimestamp = query('get_access_timestamp', utimeCodec)
+export const getModifyTimestamp = query('get_modify_timestamp', utimeCodec)
+/** Queries the operation features of an image. Fails unless the image has the feature `operations`. */
+export const getOpFeatures = query('op_features_get', u64)
+export const getSnapshotLimit = query('snapshot_get_limit', u64)
+/** Queries the group of an image: `cls::rbd::GroupSpec`. The pool is -1 if the image is in no group. */
+export const getGroup = query('image_group_get', versioned(HEADER, { pool: s64, group: string }))
 
-/** cls::rbd::ChildImageSpec */
+/** Pool, image ID and namespace of a clone: `cls::rbd::ChildImageSpec`. */
 const childImage = versioned({ v: 2, compat: 1 }, { pool: s64, image: string, namespace: string })
-/** Clones of version 2: the header of their parent knows them. */
-export const listChildren = questionAt('children_list', list(childImage))
+/** Queries the format 2 clones of a snapshot, which are recorded in the parent's header. */
+export const listChildren = queryAtSnapshot('children_list', list(childImage))
 
 const oldParent = record({ pool: s64, image: string, snapshot: u64 })
-/** Clones of version 1: `rbd_children` of their own pool knows them. */
-export const listOldChildren = (parent: Value<typeof oldParent>): Question<readonly string[]> => ({
+/** Queries the format 1 clones of a snapshot, which are recorded in the object `rbd_children` of each clone's pool. */
+export const listFormat1Children = (parent: Value<typeof oldParent>): Query<readonly string[]> => ({
   method: 'get_children',
   input: encode(oldParent, parent),
   output: list(string)
 })
 
 /*
-  Methods that change something: the steps of a WriteOp.
+  Methods that write, used as steps of a WriteOp
 */
 
-/** What one method does. */
-export interface Act {
+/** A call of a cls_rbd method that writes: the method name and its encoded input. */
+export interface Update {
   readonly method: string
   readonly input: Uint8Array
 }
 
-const act =
+const update =
   <T>(method: string, input: Pick<Codec<T>, 'encode'>) =>
-  (value: T): Act => ({ method, input: encode(input as Codec<T>, value) })
+  (value: T): Update => ({ method, input: encode(input as Codec<T>, value) })
 
-/** Fails with ENOENT if the directory of a namespace is missing, or in another state. */
-export const assertDirectory = act('dir_state_assert', u8)
-export const addImage = act('dir_add_image', record({ name: string, id: string }))
-export const removeImage = act('dir_remove_image', record({ name: string, id: string }))
-export const setId = act('set_id', string)
-export const create = act('create', record({ size: u64, order: u8, features: u64, prefix: string, dataPool: s64 }))
-export const setStripe = act('set_stripe_unit_count', record({ unit: u64, count: u64 }))
-export const setMetadata = act('metadata_set', map(string, blob))
-export const setSize = act('set_size', u64)
-export const addSnapshot = act(
+/** Guard: fails with ENOENT if the image directory of a namespace is missing or not in the given state. */
+export const assertDirectory = update('dir_state_assert', u8)
+export const addImage = update('dir_add_image', record({ name: string, id: string }))
+export const removeImage = update('dir_remove_image', record({ name: string, id: string }))
+export const setId = update('set_id', string)
+export const create = update('create', record({ size: u64, order: u8, features: u64, prefix: string, dataPool: s64 }))
+export const setStripe = update('set_stripe_unit_count', record({ unit: u64, count: u64 }))
+export const setMetadata = update('metadata_set', map(string, blob))
+export const setSize = update('set_size', u64)
+export const addSnapshot = update(
   'snapshot_add',
   record({ name: string, id: u64, kind: versioned(HEADER, { kind: u32 }) })
 )
-export const setProtection = act('set_protection_status', record({ snapshot: u64, status: u8 }))
-export const attachParent = act('parent_attach', record({ parent: parentSpec, overlap: u64, again: bool }))
-export const setOperations = act('op_features_set', record({ features: u64, mask: u64 }))
-export const attachChild = act('child_attach', record({ snapshot: u64, child: childImage }))
-export const detachChild = act('child_detach', record({ snapshot: u64, child: childImage }))
-/** The state is for objects that are added: 0 for those that do not exist. */
-export const resizeMap = act('object_map_resize', record({ objects: u64, state: u8 }))
-/** From now on the map of the present image says what has changed since the snapshot. */
-export const addSnapshotToMap = act('object_map_snap_add', record({}))
+export const setProtection = update('set_protection_status', record({ snapshot: u64, status: u8 }))
+export const attachParent = update('parent_attach', record({ parent: parentSpec, overlap: u64, reattach: bool }))
+export const setOperations = update('op_features_set', record({ features: u64, mask: u64 }))
+export const attachChild = update('child_attach', record({ snapshot: u64, child: childImage }))
+export const detachChild = update('child_detach', record({ snapshot: u64, child: childImage }))
+/** Resizes an object map. New entries get the given state: 0 for objects that do not exist. */
+export const resizeMap = update('object_map_resize', record({ objects: u64, state: u8 }))
+/**
+ * Marks all existing objects in HEAD's object map as clean, so that fast-diff tracks changes since the new snapshot.
+ */
+export const addSnapshotToMap = update('object_map_snap_add', record({}))
 
-/** Adds methods to an operation. */
-export const perform = (op: WriteOp, ...acts: readonly Act[]): WriteOp =>
-  acts.reduce<unknown>((op, { method, input }) => (op as WriteOp).exec('rbd', method, input), op) as WriteOp
+/** Appends cls_rbd method calls to a WriteOp. */
+export const addUpdates = (op: WriteOp, ...updates: readonly Update[]): WriteOp =>
+  updates.reduce<unknown>((op, { method, input }) => (op as WriteOp).exec('rbd', method, input), op) as WriteOp
 
-/** Asks several methods about one object: their answers belong together. @throws RadosError */
-export async function ask<const Questions extends readonly Question<unknown>[]>(
+/**
+ * Calls several read-only cls_rbd methods on one object in a single atomic op, and returns their decoded outputs.
+ * @throws RadosError
+ */
+export async function read<const Queries extends readonly Query<unknown>[]>(
   pool: Pool,
   oid: string,
-  questions: Questions,
+  queries: Queries,
   options?: OpOptions
-): Promise<{ readonly [At in keyof Questions]: Questions[At] extends Question<infer T> ? T : never }> {
+): Promise<{ readonly [At in keyof Queries]: Queries[At] extends Query<infer T> ? T : never }> {
   let op = pool.readOp(oid) as { exec: (...call: [string, string, Uint8Array]) => typeof op; run: RunOp }
-  for (const { method, input } of questions) op = op.exec('rbd', method, input)
+  for (const { method, input } of queries) op = op.exec('rbd', method, input)
   const { results } = await op.run(options)
-  const answers = questions.map(({ output }, i) => output.decode(new Reader(results[i]!)))
-  return answers as unknown as Awaited<ReturnType<typeof ask<Questions>>>
+  const outputs = queries.map(({ output }, i) => output.decode(new Reader(results[i]!)))
+  return outputs as unknown as Awaited<ReturnType<typeof read<Queries>>>
 }
 
 type RunOp = (options?: OpOptions) => Promise<{ readonly results: readonly Uint8Array[] }>
 
-/** The entries of all answers, each asked for behind the last of the one before. */
+/** Yields all entries of a paged cls_rbd listing. Each page starts after the last key of the previous page. */
 export async function* pages<T>(
   pool: Pool,
   oid: string,
-  question: (after: string) => Question<Iterable<T>>,
+  query: (after: string) => Query<Iterable<T>>,
   keyOf: (entry: T) => string,
   options?: OpOptions
 ): AsyncGenerator<T, void, undefined> {
   for (let after = '', more = true; more;) {
-    const [found] = await ask(pool, oid, [question(after)], options)
+    const [found] = await read(pool, oid, [query(after)], options)
     const page = [...found]
     yield* page
-    more = page.length >= PAGE
+    more = page.length >= PAGE_SIZE
     if (more) after = keyOf(page.at(-1)!)
   }
 }

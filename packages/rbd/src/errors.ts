@@ -5,15 +5,15 @@ import type { Pool } from '@cephwire/rados'
 /** Returns whether the error reports a missing object. A missing pool does not match. */
 export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
 
-/** Creates an error that librbd would report as this errno. */
+/** Creates a RadosError with the errno that librbd reports in the same situation. */
 export const imageError = (errno: keyof typeof Errno, pool: Pool, oid: string, what: string): RadosError =>
   new RadosError(Errno[errno], { pool: pool.name, oid }, what)
 
 const named = new WeakSet<RadosError>()
 
 /**
- * Makes the message of a RadosError name the caller's image instead of one of its objects. The class and the fields stay, and
- * the innermost subject wins.
+ * Rewrites the message of a RadosError to name the image instead of the RADOS object. The class and fields are
+ * unchanged, and only the first rewrite of an error applies.
  *
  * @returns the same error
  */

@@ -1,49 +1,48 @@
 /*
   The exclusive lock of an image             src/librbd/managed_lock/, ImageWatcher.cc, WatchNotifyTypes.cc
 
-  Who changes an image has the lock of its header. The lock names a watch of the header, by which others see that its owner
-  lives. An owner that lives is asked for the lock, and gives it up when its writes are done; one that is gone is shut out by
-  the blocklist first, since the objects of the image have no lock.
+  A client must hold the lock on the header to modify an image. The lock cookie names a watch on the header, which shows other
+  clients that the lock owner is alive. A live owner is sent a lock request, and releases the lock after flushing its writes. A
+  dead owner is blocklisted before its lock is broken, since the lock does not protect the data objects.
 */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { decode, encode, errnoNumber, formatEntityAddr } from '@cephwire/codec'
+import { decode, encode, Errno, formatEntityAddr } from '@cephwire/codec'
 import { string, u8, versioned } from '@cephwire/codec/struct'
 import { ignoreErrno, isErrno, RadosError } from '@cephwire/rados'
-import { headerOf } from './header.js'
-import { mapOf } from './object-map.js'
+import { headerOid } from './header.js'
+import { objectMapOid } from './object-map.js'
 import { NOT_SUPPORTED, NotifyOp, notifyMessage, ownerMessage, requestMessage, response } from './watch-notify.js'
 import type { Locker, ObjectLock, OpOptions, Pool, Rados, Watch, WriteOp } from '@cephwire/rados'
 
-/** cls_lock_assert_op */
+/** Input of the cls_lock method `assert_locked`: `cls_lock_assert_op`. */
 const assertInput = versioned({ v: 1, compat: 1 }, { name: string, type: u8, cookie: string, tag: string })
 
 const LOCK = 'rbd_lock'
 const TAG = 'internal'
 const EXCLUSIVE = 1
-const EBUSY = errnoNumber('EBUSY')!
-/** Milliseconds in which an owner has to give the lock up. */
-const PATIENCE = 30_000
-const PAUSE = 200
+/** Default time in milliseconds to wait for the lock owner to release the exclusive lock. */
+const DEFAULT_LOCK_TIMEOUT_MS = 30_000
+const RETRY_DELAY_MS = 200
 
-/** An image that belongs to this client for the time of a change. */
-export interface Owned {
-  /** An operation on the header that is only done while the lock is held. */
-  changeHeader(): WriteOp
-  /** The same for the object map, after lockMap(). */
-  changeMap(): WriteOp
-  /** Locks the object map until the change ends. */
-  lockMap(): Promise<void>
+/** Write access to an image while this client holds its exclusive lock. */
+export interface ExclusiveLock {
+  /** Returns a write op on the image header that is guarded by the exclusive lock. */
+  headerOp(): WriteOp
+  /** Returns a write op on the object map that is guarded by the object map's lock. Requires `lockObjectMap()`. */
+  objectMapOp(): WriteOp
+  /** Locks the object map until the exclusive lock is released. */
+  lockObjectMap(): Promise<void>
 }
 
-/** Which image is changed. */
-export interface OwnedImage {
+/** Client, pool and ID of the image to lock. */
+export interface LockedImage {
   readonly rados: Rados
-  /** With its namespace. */
+  /** Pool of the image header, set to the image's namespace. */
   readonly pool: Pool
   readonly id: string
 }
 
-/** State that the watch of the header shares with the change. */
+/** Lock state shared between the header watcher and the operation that holds the lock. */
 interface LockState {
   owns: boolean
   /** Called when another client announces that it has released the lock. */
@@ -51,30 +50,30 @@ interface LockState {
 }
 
 /**
- * Changes an image while nobody else does, and tells all who have it open to look at its header again.
+ * Runs `change` under the image's exclusive lock, then notifies all watchers of the header update.
  *
- * @throws RadosError with EBUSY if somebody keeps the image; what the change throws
+ * @throws RadosError with EBUSY if another client does not release the lock; the error of `change`
  */
-export async function asOwner<T>(
-  image: OwnedImage,
-  change: (owned: Owned) => Promise<T>,
+export async function withExclusiveLock<T>(
+  image: LockedImage,
+  change: (held: ExclusiveLock) => Promise<T>,
   options: OpOptions = {}
 ): Promise<T> {
   const { pool, id, rados } = image
-  const oid = headerOf(id)
-  // The signal must not end the watch: others put an owner without a watch on the blocklist.
-  const always = { timeout: options.timeout }
-  const watch = pool.watch(oid, always)
+  const oid = headerOid(id)
+  // The signal must not close the watch: other clients blocklist a lock owner that has no watch.
+  const withoutSignal = { timeout: options.timeout }
+  const watch = pool.watch(oid, withoutSignal)
   await watch.ready()
   const state: LockState = { owns: false, onReleased: undefined }
-  const answering = answerOthers(watch, state)
-  const tell = (op: number): Promise<unknown> =>
-    pool.notify(oid, encode(ownerMessage, { op, client: rados.mon.globalId, watch: watch.cookie }), always)
+  const handling = handleNotifications(watch, state)
+  const announce = (op: number): Promise<unknown> =>
+    pool.notify(oid, encode(ownerMessage, { op, client: rados.mon.globalId, watch: watch.cookie }), withoutSignal)
   try {
-    const lock = await takeLock(image, watch, state, options)
+    const lock = await acquireLock(image, watch, state, options)
     state.owns = true
     try {
-      await tell(NotifyOp.AcquiredLock)
+      await announce(NotifyOp.AcquiredLock)
       let map: ObjectLock | undefined
       const asserted = (oid: string, cookie: string, tag: string): WriteOp => {
         const input = encode(assertInput, { name: LOCK, type: EXCLUSIVE, cookie, tag })
@@ -82,35 +81,36 @@ export async function asOwner<T>(
       }
       try {
         return await change({
-          changeHeader: () => asserted(oid, lock.cookie, TAG),
-          changeMap: () => asserted(mapOf(id), '', ''),
-          lockMap: async () => {
-            map = await takeMap(pool, id, always)
+          headerOp: () => asserted(oid, lock.cookie, TAG),
+          objectMapOp: () => asserted(objectMapOid(id), '', ''),
+          lockObjectMap: async () => {
+            map = await lockObjectMap(pool, id, withoutSignal)
           }
         })
       } finally {
-        // Also after an error: a writer that does not know of a new snapshot would write into it.
+        // Sent even after an error: a writer with a stale snapshot context would modify the new snapshot.
         const update = encode(notifyMessage, { op: NotifyOp.HeaderUpdate })
-        await pool.notify(oid, update, always).finally(() => map && ignoreErrno('ENOLCK', map.release()))
+        await pool.notify(oid, update, withoutSignal).finally(() => map && ignoreErrno('ENOLCK', map.release()))
       }
     } finally {
       state.owns = false
-      // Each change asserts the lock, so a lock that was lost has failed the change already, or was lost after it.
+      // Each write asserts the lock, so a lost lock has either failed the change already or was lost after it.
       await ignoreErrno('ENOLCK', lock.release())
-      await tell(NotifyOp.ReleasedLock).catch(() => undefined)
+      await announce(NotifyOp.ReleasedLock).catch(() => undefined)
     }
   } finally {
-    // The change does not depend on it, and the OSD drops a watch that is not pinged.
+    // The result does not depend on the unwatch, and the OSD drops a watch that is not pinged.
     await watch.close().catch(() => undefined)
-    await answering
+    await handling
   }
 }
 
 /**
- * Replies as krbd does. The lock is about to be released, so a lock request succeeds. Other requests are not supported, which
- * makes librbd request the lock and do the work itself. Any other error would fail a quiesce, which goes to all watchers.
+ * Replies to header notifications as krbd does. A lock request succeeds, since the lock is about to be released. Other
+ * requests get EOPNOTSUPP, which makes librbd acquire the lock and do the work itself. Any other error would fail a
+ * quiesce, which is sent to all watchers.
  */
-async function answerOthers(watch: Watch, state: Readonly<LockState>): Promise<void> {
+async function handleNotifications(watch: Watch, state: Readonly<LockState>): Promise<void> {
   try {
     for await (const event of watch) {
       if (event.kind !== 'notify') continue
@@ -121,11 +121,11 @@ async function answerOthers(watch: Watch, state: Readonly<LockState>): Promise<v
       if (result !== undefined) await event.reply(encode(response, { result })).catch(() => undefined)
     }
   } catch {
-    // Operations say by themselves that the lock is lost.
+    // If the watch fails, the guarded writes detect a lost lock by themselves.
   }
 }
 
-/** Returns the owner's reply to a notification, or undefined if an empty acknowledgement is due. */
+/** Returns the lock owner's result for a notification, or undefined if it only needs an empty acknowledgement. */
 function resultFor(op: number): number | undefined {
   if (op === NotifyOp.RequestLock) return 0
   return op > NotifyOp.HeaderUpdate ? NOT_SUPPORTED : undefined
@@ -140,68 +140,85 @@ function opOf(payload: Uint8Array): number | undefined {
   }
 }
 
-async function takeLock(image: OwnedImage, watch: Watch, state: LockState, options: OpOptions): Promise<ObjectLock> {
+/** Acquires the exclusive lock, requesting it from the current owner or breaking it as needed. */
+async function acquireLock(
+  image: LockedImage,
+  watch: Watch,
+  state: LockState,
+  options: OpOptions
+): Promise<ObjectLock> {
   const { pool, id } = image
-  const oid = headerOf(id)
-  const patience = options.timeout ?? PATIENCE
-  const deadline = patience === 0 ? Infinity : performance.now() + patience
+  const oid = headerOid(id)
+  const lockTimeout = options.timeout ?? DEFAULT_LOCK_TIMEOUT_MS
+  const deadline = lockTimeout === 0 ? Infinity : performance.now() + lockTimeout
   for (;;) {
     const lock = { cookie: `auto ${watch.cookie}`, tag: TAG, duration: 0, ...options }
-    const taken = await pool.lock(oid, LOCK, lock).catch(unlessBusy)
+    const taken = await pool.lock(oid, LOCK, lock).catch(ignoreBusy)
     if (taken !== undefined) return taken
     const { lockers, tag } = await pool.listLockers(oid, LOCK, options)
     const [owner] = lockers
     if (owner === undefined) continue
-    const who = `client.${owner.client} at ${formatEntityAddr(owner.addr)}`
-    const busy = (why: string): RadosError => new RadosError(EBUSY, { pool: pool.name, oid }, why)
-    if (tag !== TAG) throw busy(`${who} has locked the image by hand: rbd lock ls`)
-    if (performance.now() >= deadline) throw busy(`${who} has not given the image up within ${patience} ms`)
-    // An owner that is writing takes the lock back within milliseconds, so the next attempt follows its release at once.
+    const ownerName = `client.${owner.client} at ${formatEntityAddr(owner.addr)}`
+    const busy = (why: string): RadosError => new RadosError(Errno.EBUSY, { pool: pool.name, oid }, why)
+    if (tag !== TAG) throw busy(`${ownerName} holds a manual lock on the image: see rbd lock ls`)
+    if (performance.now() >= deadline)
+      throw busy(`${ownerName} has not released the exclusive lock within ${lockTimeout} ms`)
+    // An owner that is writing reacquires the lock within milliseconds, so retry as soon as it announces the release.
     const released = new Promise<void>(resolve => (state.onReleased = resolve))
-    const result = await askFor(image, owner, watch, options)
-    if (result < 0) throw busy(`${who} keeps the image`)
-    await Promise.race([released, sleep(PAUSE, undefined, { signal: options.signal })])
+    const result = await requestLock(image, owner, watch, options)
+    if (result < 0) throw busy(`${ownerName} refuses to release the exclusive lock`)
+    await Promise.race([released, sleep(RETRY_DELAY_MS, undefined, { signal: options.signal })])
   }
 }
 
-/** EEXIST: this client has the lock still. */
-const unlessBusy = (error: unknown): undefined => {
+/**
+ * Swallows EBUSY (another client holds the lock) and EEXIST (this client still holds it), and rethrows other errors.
+ */
+const ignoreBusy = (error: unknown): undefined => {
   if (!isErrno(error, 'EBUSY', 'EEXIST')) throw error
 }
 
-/** @returns what the owner says: 0 when it gives the lock up */
-async function askFor(
-  { rados, pool, id }: OwnedImage,
+/**
+ * Requests the exclusive lock from a live owner, or blocklists a dead owner and breaks its lock.
+ *
+ * @returns 0 to retry, or the negative errno with which the owner refused
+ */
+async function requestLock(
+  { rados, pool, id }: LockedImage,
   owner: Locker,
   watch: Watch,
   options: OpOptions
 ): Promise<number> {
-  const oid = headerOf(id)
+  const oid = headerOid(id)
   const watchers = await pool.listWatchers(oid, options)
   if (!watchers.some(({ client, cookie }) => client === owner.client && `auto ${cookie}` === owner.cookie)) {
-    // An owner that has just finished has no watch either. It gave the lock back first.
+    // An owner that has just finished has no watch either, but it released the lock first.
     const { lockers } = await pool.listLockers(oid, LOCK, options)
     if (!lockers.some(({ client, cookie }) => client === owner.client && cookie === owner.cookie)) return 0
     const addr = formatEntityAddr({ ...owner.addr, type: 'any' })
-    // This client may have failed to give it back. It writes no objects, and its changes of the header need the lock.
+    // This client may have failed to release the lock. It needs no fencing: it writes no data, and its header writes
+    // assert the lock.
     const isOurs = owner.client === rados.mon.globalId || addr === rados.mon.addr
     if (!isOurs) await rados.mon.blocklistAdd(addr, { signal: options.signal, timeout: options.timeout })
-    // Somebody else may have been faster.
+    // Another client may have broken the lock first.
     await pool.breakLock(oid, LOCK, owner, options).catch(() => undefined)
     return 0
   }
   const request = { op: NotifyOp.RequestLock, client: rados.mon.globalId, watch: watch.cookie, force: false }
   const { replies } = await pool.notify(oid, encode(requestMessage, request), options)
-  const answer = replies.find(({ payload }) => payload.length > 0)
-  return answer === undefined ? 0 : decode(response, answer.payload).result
+  const reply = replies.find(({ payload }) => payload.length > 0)
+  return reply === undefined ? 0 : decode(response, reply.payload).result
 }
 
-/** Who owns the image owns its map: whoever has that still has died. */
-async function takeMap(pool: Pool, id: string, options: OpOptions): Promise<ObjectLock> {
+/**
+ * Locks the object map. Only the owner of the exclusive lock may hold that lock, so any other holder is stale and is
+ * broken.
+ */
+async function lockObjectMap(pool: Pool, id: string, options: OpOptions): Promise<ObjectLock> {
   for (;;) {
-    const taken = await pool.lock(mapOf(id), LOCK, { cookie: '', duration: 0, ...options }).catch(unlessBusy)
+    const taken = await pool.lock(objectMapOid(id), LOCK, { cookie: '', duration: 0, ...options }).catch(ignoreBusy)
     if (taken !== undefined) return taken
-    const { lockers } = await pool.listLockers(mapOf(id), LOCK, options)
-    for (const locker of lockers) await pool.breakLock(mapOf(id), LOCK, locker, options).catch(() => undefined)
+    const { lockers } = await pool.listLockers(objectMapOid(id), LOCK, options)
+    for (const locker of lockers) await pool.breakLock(objectMapOid(id), LOCK, locker, options).catch(() => undefined)
   }
 }

@@ -3,30 +3,33 @@
 
     rbd diff v1\n   f string   t string   s u64   then w u64 offset u64 length bytes, or z u64 offset u64 length   e
 
-  In version 2 the length of the rest, a u64, stands behind each letter but `e`.
+  In version 2, each tag except `e` is followed by the length of its record as a u64.
 */
 import { encode } from '@cephwire/codec'
 import { blob, string, u64, u8 } from '@cephwire/codec/struct'
 import { checkOptions } from '@cephwire/internal'
 import { SnapshotKind } from './cls-rbd.js'
-import { diffSince } from './diff.js'
-import { ContentReader } from './content.js'
+import { diffSince } from './diff-iterate.js'
+import { ImageReader } from './image-reader.js'
 import { opKinds, readMetadata } from './header.js'
 import { isZero } from './output.js'
 import { outOfRange } from './spec.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
-import type { DiffExtent, DiffOptions } from './diff.js'
-import type { Piece } from './content.js'
+import type { DiffExtent, DiffOptions } from './diff-iterate.js'
+import type { Piece } from './image-reader.js'
 import type { ImageAt, SnapshotState } from './header.js'
 import type { Exported } from './output.js'
 
 /** Options of `Image#export()` and `Image#exportTo()`. */
 export interface ExportOptions extends OpOptions {
-  /** 1 is the raw content. 2 includes the snapshots and the metadata, for `rbd import --export-format 2`. Default: 1. */
+  /**
+   * Export format: 1 for the raw content, 2 to include snapshots and metadata for `rbd import --export-format 2`.
+   * Default: 1.
+   */
   readonly format?: 1 | 2 | undefined
-  /** Called with the completed fraction, from 0 to 1. */
+  /** Progress callback, called with the completed fraction from 0 to 1. */
   readonly progress?: ((fraction: number) => void) | undefined
 }
 
@@ -41,7 +44,10 @@ export const exportDiffKinds = {
   wholeObject: 'boolean'
 } as const satisfies OptionKinds<ExportDiffOptions>
 
-/** @throws TypeError; RangeError */
+/**
+ * Validates the options of `Image#export()` and `Image#exportTo()`.
+ * @throws TypeError; RangeError
+ */
 export function checkExportOptions(
   options: ExportOptions,
   optionKinds: OptionKinds<ExportOptions>,
@@ -54,17 +60,20 @@ export function checkExportOptions(
 const number = (value: number | bigint): Uint8Array => encode(u64, BigInt(value))
 const text = (value: string): Uint8Array => encode(string, value)
 
-/** @param more bytes of the record that follow */
-function record(version: 1 | 2, letter: string, fields: readonly Uint8Array[], more = 0): Uint8Array {
-  const length = version === 1 ? [] : [number(fields.reduce((sum, { length }) => sum + length, more))]
-  return Buffer.concat([Buffer.from(letter), ...length, ...fields])
+/**
+ * Encodes a tagged record of an `rbd export-diff` stream. `dataLength` is the size of the payload that follows the
+ * fields.
+ */
+function record(version: 1 | 2, tag: string, fields: readonly Uint8Array[], dataLength = 0): Uint8Array {
+  const length = version === 1 ? [] : [number(fields.reduce((sum, { length }) => sum + length, dataLength))]
+  return Buffer.concat([Buffer.from(tag), ...length, ...fields])
 }
 
 const endOf = ({ offset, length }: Extent): number => offset + length
 
 /** Exports an image as `rbd export` does. */
 export const exportImage = (image: ImageAt, { format = 1, ...options }: ExportOptions): Exported =>
-  format === 1 ? exportContent(image, options, { offset: 0, length: image.view.size }) : exportWhole(image, options)
+  format === 1 ? exportContent(image, options, { offset: 0, length: image.view.size }) : exportFormat2(image, options)
 
 /** Exports the raw bytes of a range. */
 export async function* exportContent(
@@ -72,13 +81,13 @@ export async function* exportContent(
   { progress, ...options }: Omit<ExportOptions, 'format'>,
   range: Extent
 ): Exported {
-  for await (const parts of new ContentReader(image, options).readAll([range], true)) {
+  for await (const parts of new ImageReader(image, options).readAll([range], { useObjectMap: true })) {
     yield parts.flatMap(({ pieces }) => pieces)
     progress?.(range.length === 0 ? 1 : (endOf(parts.at(-1)!) - range.offset) / range.length)
   }
 }
 
-/** What has changed since a snapshot, or all. */
+/** Exports the changes since a snapshot, or since the creation of the image, in the format of `rbd export-diff`. */
 export async function* exportDiff(
   image: ImageAt,
   from: SnapshotState | undefined,
@@ -94,16 +103,17 @@ export async function* exportDiff(
   yield [...head, record(version, 's', [number(size)])]
 
   const changes = diffSince(image, from?.id ?? 0n, { ...options, wholeObject })
-  // A large change comes in parts. Its record begins with the first part that has other bytes than zeros.
-  let begun: DiffExtent | undefined
-  for await (const parts of new ContentReader(image, options).readAll(toRead(changes))) {
+  // A large extent is read in parts. Its `w` record starts at the first non-zero part; if all parts are zero, it
+  // becomes a `z`.
+  let current: DiffExtent | undefined
+  for await (const parts of new ImageReader(image, options).readAll(toRead(changes))) {
     yield parts.flatMap(part => {
       const { change } = part.of
-      if (change === begun) return part.pieces
-      const place = [number(change.offset), number(change.length)]
-      if (part.pieces.every(isZero)) return endOf(part) === endOf(part.of) ? [record(version, 'z', place)] : []
-      begun = change
-      return [record(version, 'w', place, change.length), part.offset - change.offset, ...part.pieces]
+      if (change === current) return part.pieces
+      const fields = [number(change.offset), number(change.length)]
+      if (part.pieces.every(isZero)) return endOf(part) === endOf(part.of) ? [record(version, 'z', fields)] : []
+      current = change
+      return [record(version, 'w', fields, change.length), part.offset - change.offset, ...part.pieces]
     })
     progress?.(endOf(parts.at(-1)!) / size)
   }
@@ -111,13 +121,13 @@ export async function* exportDiff(
   progress?.(1)
 }
 
-/** Of a change that is known to be zeros, no byte is read. */
+/** Maps diff extents to the ranges to read. Discarded extents get a length of 0, so that they cause no reads. */
 async function* toRead(changes: AsyncIterable<DiffExtent>): AsyncGenerator<Extent & { readonly change: DiffExtent }> {
   for await (const change of changes) yield { offset: change.offset, length: change.exists ? change.length : 0, change }
 }
 
-/** The image with all its snapshots: each as a diff to the one before. */
-async function* exportWhole(image: ImageAt, { progress, ...options }: Omit<ExportOptions, 'format'>): Exported {
+/** Exports an image in export format 2: its metadata, then each snapshot and HEAD as a diff from its predecessor. */
+async function* exportFormat2(image: ImageAt, { progress, ...options }: Omit<ExportOptions, 'format'>): Exported {
   const { order, featureBits, layout, snapshots, head } = image.header
   const taken = snapshots.filter(({ kind }) => kind === SnapshotKind.User)
   const views = [...taken, head]
@@ -125,7 +135,7 @@ async function* exportWhole(image: ImageAt, { progress, ...options }: Omit<Expor
   const numbers = { O: order, T: featureBits, U: layout.stripeUnit, C: layout.stripeCount }
   yield [
     Buffer.from('rbd image v2\n'),
-    ...Object.entries(numbers).map(([letter, value]) => record(2, letter, [number(value)])),
+    ...Object.entries(numbers).map(([tag, value]) => record(2, tag, [number(value)])),
     ...metadata.map(([key, value]) => record(2, 'M', [text(key), encode(blob, value)])),
     Buffer.from('E'),
     Buffer.from('rbd image diffs v2\n'),

@@ -1,6 +1,6 @@
 import type { Extent } from '@cephwire/rados/layout'
 
-/** Extents in order, those that touch or overlap as one. */
+/** Returns the union of extent lists, sorted, with adjacent and overlapping extents merged. */
 export function union(...all: readonly (readonly Extent[])[]): readonly Extent[] {
   const merged: { offset: number; length: number }[] = []
   for (const { offset, length } of all.flat().sort((a, b) => a.offset - b.offset)) {
@@ -12,7 +12,7 @@ export function union(...all: readonly (readonly Extent[])[]): readonly Extent[]
   return merged
 }
 
-/** What is in one set and not in the other; both are as union() gives them. */
+/** Subtracts `others` from `extents`. Both lists must be sorted and merged, as `union()` returns them. */
 export function without(extents: readonly Extent[], others: readonly Extent[]): readonly Extent[] {
   return extents.flatMap(({ offset, length }) => {
     const left: Extent[] = []
@@ -26,6 +26,6 @@ export function without(extents: readonly Extent[], others: readonly Extent[]): 
   })
 }
 
-/** The parts that are in front of an end. */
+/** Clips extents to the offsets below `end`. */
 export const upTo = (extents: readonly Extent[], end: number): readonly Extent[] =>
   extents.flatMap(({ offset, length }) => (offset >= end ? [] : [{ offset, length: Math.min(length, end - offset) }]))

@@ -6,7 +6,7 @@ import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Layout } from '@cephwire/rados/layout'
 import type { ParentSpec } from './cls-rbd.js'
 
-/** RBD_FEATURE_*: src/include/rbd/features.h. The bit is the place in the list. */
+/** Names of the image features, indexed by bit number: RBD_FEATURE_* in src/include/rbd/features.h. */
 export const FEATURES = [
   'layering',
   'striping',
@@ -24,31 +24,31 @@ export const FEATURES = [
 /** Name of an image feature, as `rbd` spells it. */
 export type Feature = (typeof FEATURES)[number]
 
-/** RBD_FEATURE_* of these names. */
+/** Converts feature names to a bit mask of RBD_FEATURE_*. */
 export const bitsOf = (names: Iterable<Feature>): bigint =>
   [...names].reduce((bits, name) => bits | (1n << BigInt(FEATURES.indexOf(name))), 0n)
 
-/** Without these an image would be read wrongly. */
-const KNOWN: readonly Feature[] = ['layering', 'striping', 'data-pool']
-/** Images with others are not changed. */
-export const CHANGEABLE: readonly Feature[] = [
-  ...KNOWN,
+/** Features that affect reads (librbd's incompatible features) and that this package implements. */
+const READABLE_FEATURES: readonly Feature[] = ['layering', 'striping', 'data-pool']
+/** Features with which this package can modify an image. Any other feature makes the image read-only here. */
+export const WRITABLE_FEATURES: readonly Feature[] = [
+  ...READABLE_FEATURES,
   ...(['exclusive-lock', 'object-map', 'fast-diff', 'deep-flatten', 'operations'] as const)
 ]
-const WHY_NOT: Partial<Record<Feature, string>> = {
-  migrating: 'it is being migrated, and half of its data is elsewhere',
-  'dirty-cache': 'its newest data is in the cache of another host'
+const UNREADABLE_REASONS: Partial<Record<Feature, string>> = {
+  migrating: 'it is being migrated, and part of its data is still in the source',
+  'dirty-cache': 'its newest data is in the dirty cache of another host'
 }
 
-/** A snapshot of an image, or its HEAD. */
+/** ID, size and parent overlap of an image snapshot, or of HEAD. */
 export interface SnapshotView {
   readonly id: bigint
   readonly size: number
-  /** As many bytes of the parent can be seen. */
+  /** Parent overlap: number of bytes at the start of a clone that are backed by its parent. */
   readonly overlap: number
 }
 
-/** A snapshot as the header has it, also those that no user sees. */
+/** A snapshot as recorded in the image header, in any snapshot namespace: user, group, trash or mirror. */
 export interface SnapshotState extends SnapshotView {
   readonly name: string
   readonly kind: number
@@ -56,7 +56,7 @@ export interface SnapshotState extends SnapshotView {
   readonly protected: boolean
 }
 
-/** What the header object of an image says. */
+/** Decoded contents of an image's header object, `rbd_header.ID`. */
 export interface Header {
   readonly id: string
   readonly prefix: string
@@ -64,21 +64,21 @@ export interface Header {
   readonly featureBits: bigint
   readonly layout: Layout
   readonly order: number
-  /** -1 for the pool of the image. */
+  /** ID of the data pool; -1 if the data is in the image's own pool. */
   readonly dataPool: bigint
   readonly parent: ParentSpec | undefined
   readonly head: SnapshotView
-  /** The oldest first. */
+  /** Snapshots of all snapshot namespaces, oldest first. */
   readonly snapshots: readonly SnapshotState[]
 }
 
-/** An image at one time, and its objects. */
+/** An image at one snapshot or at HEAD, with everything needed to read its data. */
 export interface ImageAt {
-  /** With the namespace. */
+  /** Pool of the image header, set to the image's namespace. */
   readonly pool: Pool
-  /** Where its objects are. */
+  /** Pool of the data objects, set to the image's namespace. */
   readonly data: Pool
-  /** Subject of error messages. */
+  /** Image spec for error messages. */
   readonly spec: string
   readonly header: Header
   readonly view: SnapshotView
@@ -87,19 +87,22 @@ export interface ImageAt {
 
 export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<OpOptions>
 
-/** A header that changes at each attempt changes all the time. */
-const ATTEMPTS = 10
+/** Maximum number of attempts to read a header whose snapshots are being removed concurrently. */
+const MAX_HEADER_ATTEMPTS = 10
 
-export const headerOf = (id: string): string => `rbd_header.${id}`
+export const headerOid = (id: string): string => `rbd_header.${id}`
 
 export const objectName = ({ prefix }: Header, object: number): string =>
   `${prefix}.${object.toString(16).padStart(16, '0')}`
 
-/** @throws RadosError with ENOENT; with ENOTSUP for an image that cannot be read rightly */
+/**
+ * Reads and decodes the header of an image, including its snapshots.
+ * @throws RadosError with ENOENT if the image does not exist; with ENOTSUP if only librbd can read it
+ */
 export async function readHeader(pool: Pool, id: string, options?: OpOptions): Promise<Header> {
-  const oid = headerOf(id)
+  const oid = headerOid(id)
   for (let attempt = 1; ; attempt++) {
-    const [size, features, prefix, { snaps }, dataPool, parent, overlap] = await cls.ask(
+    const [size, features, prefix, { snaps }, dataPool, parent, overlap] = await cls.read(
       pool,
       oid,
       [
@@ -114,29 +117,36 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions): P
       options
     )
     const names = namesOf(features.all)
-    refuse(pool, id, features.needed, names)
+    checkReadable(pool, id, features.needed, names)
     const objectSize = 2 ** size.order
-    const [stripe] = names.has('striping') ? await cls.ask(pool, oid, [cls.getStripe()], options) : []
+    const [stripe] = names.has('striping') ? await cls.read(pool, oid, [cls.getStripe()], options) : []
     try {
       const snapshots = await Promise.all(
         snaps.toReversed().map(snapshot => readSnapshot(pool, oid, snapshot, options))
       )
       return {
-        ...{ id, prefix, features: names, featureBits: features.all, order: size.order, dataPool, snapshots },
+        id,
+        prefix,
+        features: names,
+        featureBits: features.all,
+        order: size.order,
+        dataPool,
+        snapshots,
         layout: { objectSize, stripeUnit: Number(stripe?.unit ?? objectSize), stripeCount: Number(stripe?.count ?? 1) },
         parent: parent.pool < 0n ? undefined : parent,
         head: { id: cls.HEAD, size: Number(size.size), overlap: Number(overlap ?? 0) }
       }
     } catch (error) {
-      // A snapshot has gone meanwhile.
-      if (!isMissing(error) || attempt === ATTEMPTS) throw error
+      // A snapshot was removed meanwhile: read the header again.
+      if (!isMissing(error) || attempt === MAX_HEADER_ATTEMPTS) throw error
     }
   }
 }
 
-async function readSnapshot(pool: Pool, oid: string, id: bigint, options?: OpOptions): Promise<SnapshotState> {
-  const questions = [cls.getSnapshot(id), cls.getProtection(id), cls.getParentOverlap(id)] as const
-  const [{ name, kind, size, time }, protection, overlap] = await cls.ask(pool, oid, questions, options)
+/** Reads the record of one snapshot from an image header. */
+export async function readSnapshot(pool: Pool, oid: string, id: bigint, options?: OpOptions): Promise<SnapshotState> {
+  const queries = [cls.getSnapshot(id), cls.getProtection(id), cls.getParentOverlap(id)] as const
+  const [{ name, kind, size, time }, protection, overlap] = await cls.read(pool, oid, queries, options)
   const view = { id, size: Number(size), overlap: Number(overlap ?? 0) }
   return { ...view, name, kind: kind.kind, time: new Date(utimeToMillis(time)), protected: protection !== 0 }
 }
@@ -144,7 +154,7 @@ async function readSnapshot(pool: Pool, oid: string, id: bigint, options?: OpOpt
 /** Returns all keys and values of the image metadata. */
 export async function readMetadata(pool: Pool, id: string, options: OpOptions): Promise<[string, Uint8Array][]> {
   const entries: [string, Uint8Array][] = []
-  for await (const entry of cls.pages(pool, headerOf(id), cls.listMetadata, ([key]) => key, options))
+  for await (const entry of cls.pages(pool, headerOid(id), cls.listMetadata, ([key]) => key, options))
     entries.push(entry)
   return entries
 }
@@ -152,24 +162,30 @@ export async function readMetadata(pool: Pool, id: string, options: OpOptions): 
 const namesOf = (bits: bigint): ReadonlySet<Feature> =>
   new Set(FEATURES.filter((_, bit) => (bits & (1n << BigInt(bit))) !== 0n))
 
-/** @param needed features without which an image must not be read, as its header says */
-function refuse(pool: Pool, id: string, needed: bigint, features: ReadonlySet<Feature>): void {
-  const reason = Object.entries(WHY_NOT).find(([feature]) => features.has(feature as Feature))?.[1]
-  if (reason !== undefined) throw imageError('ENOTSUP', pool, headerOf(id), `The image cannot be read: ${reason}`)
-  const unknown = needed & ~bitsOf(KNOWN)
+/** Throws ENOTSUP if the image is migrating, has a dirty cache, or has unknown incompatible features (`needed`). */
+function checkReadable(pool: Pool, id: string, needed: bigint, features: ReadonlySet<Feature>): void {
+  const reason = Object.entries(UNREADABLE_REASONS).find(([feature]) => features.has(feature as Feature))?.[1]
+  if (reason !== undefined) throw imageError('ENOTSUP', pool, headerOid(id), `The image cannot be read: ${reason}`)
+  const unknown = needed & ~bitsOf(READABLE_FEATURES)
   if (unknown === 0n) return
-  throw imageError('ENOTSUP', pool, headerOf(id), `The image cannot be read: it has features 0x${unknown.toString(16)}`)
-}
-
-/** @throws RadosError with ENOTSUP for an image that only librbd can change rightly */
-export function refuseChange(pool: Pool, { id, features, featureBits }: Header): void {
-  const unknown = featureBits & ~bitsOf(CHANGEABLE)
-  if (unknown === 0n) return
-  const names = [...features].filter(name => !CHANGEABLE.includes(name)).join(', ') || `0x${unknown.toString(16)}`
   throw imageError(
     'ENOTSUP',
     pool,
-    headerOf(id),
+    headerOid(id),
+    `The image cannot be read: it has features 0x${unknown.toString(16)}`
+  )
+}
+
+/** Throws a RadosError with ENOTSUP if the image has features with which only librbd can modify it safely. */
+export function checkWritable(pool: Pool, { id, features, featureBits }: Header): void {
+  const unknown = featureBits & ~bitsOf(WRITABLE_FEATURES)
+  if (unknown === 0n) return
+  const names =
+    [...features].filter(name => !WRITABLE_FEATURES.includes(name)).join(', ') || `0x${unknown.toString(16)}`
+  throw imageError(
+    'ENOTSUP',
+    pool,
+    headerOid(id),
     `The image cannot be changed, since it has features that need librbd: ${names}`
   )
 }

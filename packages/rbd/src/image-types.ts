@@ -1,12 +1,13 @@
 /*
   Options and results of the methods of Image.
 */
+import { checkOptions } from '@cephwire/internal'
 import { opKinds } from './header.js'
-import type { OptionKinds } from '@cephwire/internal'
+import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { Encoding, EncodingOptions, OpOptions } from '@cephwire/rados'
 import type { LinkedImage } from './linked-images.js'
 
-/** A snapshot that a user has created: `rbd_snap_info_t`. */
+/** A user snapshot of an image: `rbd_snap_info_t`. */
 export interface Snapshot {
   readonly id: bigint
   readonly name: string
@@ -18,18 +19,18 @@ export interface Snapshot {
   readonly protected: boolean
 }
 
-/** The parent of a clone, by ids, as the clone's header records it. */
+/** IDs of a clone's parent and the parent overlap, as recorded in the clone's header. */
 export interface ParentSpec {
   readonly poolId: bigint
   readonly namespace: string
-  /** Id of the parent image. */
+  /** ID of the parent image. */
   readonly id: string
   readonly snapshotId: bigint
   /** Number of bytes at the start of the clone that are backed by the parent. */
   readonly overlap: number
 }
 
-/** The parent of a clone, with names. */
+/** The parent of a clone, with its pool, image and snapshot names resolved. */
 export interface ParentImage extends LinkedImage {
   /** Name of the snapshot that was cloned. */
   readonly snapshot: string
@@ -40,22 +41,29 @@ export interface ListMetadataOptions<E extends Encoding = undefined> extends OpO
 
 /** Options of `Image#read()`. */
 export interface ReadOptions<E extends Encoding = undefined> extends OpOptions, EncodingOptions<E> {
-  /** Position of the first byte. Default: 0. */
+  /** Offset of the first byte. Default: 0. */
   readonly offset?: number | undefined
-  /** Maximum number of bytes. Default: up to the end of the image, which must then be at most 2 GiB away. */
+  /** Maximum number of bytes. Default: up to the end of the image; required if that is more than 2 GiB. */
   readonly length?: number | undefined
   /** Buffer to read into, which also limits the length. The result is a view of it. */
   readonly into?: ArrayBufferView | undefined
 }
 
+/** Options of the methods that return a stream. */
+export interface StreamOptions extends OpOptions {
+  /** Number of bytes that the stream buffers before it applies backpressure. Does not change the read-ahead. Default: Node's. */
+  readonly highWaterMark?: number | undefined
+}
+
 /** Options of `Image#createReadStream()`. */
-export interface ReadStreamOptions extends OpOptions, EncodingOptions<Encoding> {
-  /** Position of the first byte. Default: 0. */
+export interface ReadStreamOptions extends StreamOptions, EncodingOptions<Encoding> {
+  /** Offset of the first byte. Default: 0. */
   readonly start?: number | undefined
-  /** Position of the last byte, inclusive. Default: the end of the image. */
+  /** Offset of the last byte, inclusive. Default: the end of the image. */
   readonly end?: number | undefined
 }
 
+export const streamKinds = { ...opKinds, highWaterMark: 'size' } as const satisfies OptionKinds<StreamOptions>
 export const encodingKinds = { ...opKinds, encoding: 'encoding' } as const satisfies OptionKinds<ListMetadataOptions>
 
 export const readKinds = {
@@ -67,6 +75,22 @@ export const readKinds = {
 
 export const readStreamKinds = {
   ...encodingKinds,
+  ...streamKinds,
   start: 'size',
   end: 'any'
 } as const satisfies OptionKinds<ReadStreamOptions>
+
+/**
+ * Validates the options of a call that returns bytes, and expands an encoding name to `{ encoding }`.
+ *
+ * @throws TypeError; RangeError
+ */
+export function checkEncodingOptions<T extends EncodingOptions<Encoding>>(
+  given: T | string,
+  kinds: Readonly<Record<string, OptionKind>>,
+  method: string
+): T {
+  const options = typeof given === 'string' ? { encoding: given } : given
+  checkOptions(options, kinds, method)
+  return options as T
+}

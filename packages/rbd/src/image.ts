@@ -3,34 +3,43 @@ import { countObjects } from '@cephwire/rados/layout'
 import { runCall, runIteration } from './call.js'
 import { cloneImage } from './clone.js'
 import * as cls from './cls-rbd.js'
-import { ContentReader, readTarget } from './content.js'
+import { ImageReader, readTarget } from './image-reader.js'
 import { checkCreateOptions } from './create.js'
-import { checkDiffOptions, diffKinds, diffSince } from './diff.js'
+import { checkDiffOptions, diffKinds, diffSince } from './diff-iterate.js'
 import { checkExportOptions, exportContent, exportDiff, exportDiffKinds, exportImage, exportKinds } from './export.js'
-import { headerOf, opKinds, readMetadata } from './header.js'
-import { atSnapshot, bindState, findSnapshot, imageAt, openParent, openState, refreshState } from './image-state.js'
-import { encodingKinds, readKinds, readStreamKinds } from './image-types.js'
+import { headerOid, opKinds, readMetadata } from './header.js'
+import {
+  atSnapshot,
+  bindImageCtx,
+  findSnapshot,
+  imageAt,
+  openParent,
+  openImageCtx,
+  refreshImageCtx
+} from './image-ctx.js'
+import { checkEncodingOptions, encodingKinds, readKinds, readStreamKinds, streamKinds } from './image-types.js'
 import { infoOf } from './info.js'
 import { childrenOf, linkedImage } from './linked-images.js'
 import { createSnapshot, protectSnapshot, resize, snapshotKinds } from './operations.js'
-import { checkDestination, destinationKinds, streamOf, writeTo } from './output.js'
+import { destinationKinds, parseDestination, streamOf, writeTo } from './output.js'
 import { checkName, checkSize, checkSnapshotRef, invalidArgument, outOfRange, parseNewImageSpec } from './spec.js'
 import type { Readable } from 'node:stream'
-import type { Decoded, Encoding, ListedWatcher, OpOptions, Rados, SnapshotRef } from '@cephwire/rados'
+import type { Decoded, Encoding, EncodingName, ListedWatcher, OpOptions, Rados, SnapshotRef } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { RbdOpTrace } from './call.js'
 import type { CreateOptions } from './create.js'
-import type { DiffExtent, DiffOptions } from './diff.js'
+import type { DiffExtent, DiffOptions } from './diff-iterate.js'
 import type { ExportDiffOptions, ExportOptions } from './export.js'
-import type { Feature } from './header.js'
-import type { ImageState } from './image-state.js'
+import type { Feature, SnapshotState } from './header.js'
+import type { ImageCtx } from './image-ctx.js'
 import type {
   ListMetadataOptions,
   ParentImage,
   ParentSpec,
   ReadOptions,
   ReadStreamOptions,
-  Snapshot
+  Snapshot,
+  StreamOptions
 } from './image-types.js'
 import type { ImageInfo } from './info.js'
 import type { LinkedImage } from './linked-images.js'
@@ -56,16 +65,17 @@ export type ImageProperties = Pick<
 >
 
 /**
- * A handle of an image, or of one of its snapshots. The properties show the header as last read: they follow the changes made
- * through this handle, and `refresh()` picks up those of other clients. A handle holds no watch or lock, and needs no closing.
+ * A handle to an image or to one of its snapshots: `rbd_image_t`. The properties reflect the header as last read. They
+ * include changes made through this handle; `refresh()` picks up the changes of other clients. A handle holds no watch
+ * or lock, and need not be closed.
  *
- * Methods that read data fail with ENOENT if the image or the snapshot has been removed.
+ * Methods that read data reject with ENOENT if the image or the snapshot has been removed.
  */
 export class Image {
   readonly #client: Rados
-  #state: ImageState
+  #state: ImageCtx
   #refreshesStarted = 0
-  /** Number of the refresh that `#state` comes from. */
+  /** Sequence number of the refresh that produced the current state. */
   #refreshApplied = 0
 
   static {
@@ -78,7 +88,7 @@ export class Image {
   }
 
   /** @internal use Rbd#open() */
-  constructor(client: Rados, state: ImageState) {
+  constructor(client: Rados, state: ImageCtx) {
     this.#client = client
     this.#state = state
   }
@@ -91,12 +101,12 @@ export class Image {
     return this.#state.header.id
   }
 
-  /** `pool/[namespace/]image[@snapshot]` */
+  /** Image spec in the notation of `rbd`: `pool/[namespace/]image[@snapshot]`. */
   get spec(): string {
     return this.#state.spec
   }
 
-  /** Size in bytes. */
+  /** Size of the image, or of the selected snapshot, in bytes. */
   get size(): number {
     return this.#state.view.size
   }
@@ -126,13 +136,13 @@ export class Image {
     return this.#state.header.features
   }
 
-  /** Id of the separate data pool, if the image has one. */
+  /** ID of the separate data pool; undefined if the image has none. */
   get dataPoolId(): bigint | undefined {
     const { dataPool } = this.#state.header
     return dataPool < 0n ? undefined : dataPool
   }
 
-  /** Parent of a clone, by ids; undefined for other images. `getParent()` resolves the names. */
+  /** IDs of a clone's parent; undefined for other images. `getParent()` resolves the names. */
   get parent(): ParentSpec | undefined {
     const { header, view } = this.#state
     if (header.parent === undefined || view.overlap === 0) return undefined
@@ -142,9 +152,7 @@ export class Image {
 
   /** User snapshots as of the last refresh, oldest first. */
   get snapshots(): readonly Snapshot[] {
-    return this.#state.header.snapshots
-      .filter(({ kind }) => kind === cls.SnapshotKind.User)
-      .map(({ id, name, size, time, protected: isProtected }) => ({ id, name, size, time, protected: isProtected }))
+    return this.#state.header.snapshots.filter(({ kind }) => kind === cls.SnapshotKind.User).map(toSnapshot)
   }
 
   /** Returns the properties as a plain object, for `stringifyJson()`. */
@@ -168,7 +176,7 @@ export class Image {
   }
 
   /**
-   * Returns a read-only handle of a snapshot, without I/O. Counterpart of `rbd_snap_set()`.
+   * Returns a read-only handle to a snapshot, without I/O. Counterpart of `rbd_snap_set()`.
    *
    * @throws RadosError with ENOENT if the header as last read has no such snapshot
    */
@@ -178,7 +186,7 @@ export class Image {
   }
 
   /**
-   * Reads the header again, and updates the properties.
+   * Reads the image header again, and updates the properties of this handle.
    *
    * @throws RadosError with ENOENT if the image or the snapshot has been removed; with ENODEV if the data pool has been deleted
    */
@@ -195,10 +203,13 @@ export class Image {
 
   /** Returns the image metadata by key, as `rbd image-meta list` does. Implements `rbd_metadata_list()`. */
   async listMetadata<E extends Encoding = undefined>(
-    options: ListMetadataOptions<E> = {}
+    options: ListMetadataOptions<E> | EncodingName<E> = {}
   ): Promise<ReadonlyMap<string, Decoded<E>>> {
-    checkOptions(options, encodingKinds, 'image.listMetadata')
-    const { encoding, ...op } = options
+    const { encoding, ...op } = checkEncodingOptions<ListMetadataOptions<E>>(
+      options,
+      encodingKinds,
+      'image.listMetadata'
+    )
     return this.#call('listMetadata', async ({ pool }) => {
       const entries = await readMetadata(pool, this.id, op)
       return new Map(entries.map(([key, value]) => [key, fromBytes(value, encoding) as Decoded<E>]))
@@ -211,7 +222,10 @@ export class Image {
     return this.#call('getInfo', state => infoOf(state, options))
   }
 
-  /** Returns the parent of a clone with its names, or undefined for other images. Implements `rbd_get_parent()`. */
+  /**
+   * Returns the parent of a clone with its names resolved, or undefined for other images. Implements
+   * `rbd_get_parent()`.
+   */
   async getParent(options: OpOptions = {}): Promise<ParentImage | undefined> {
     checkOptions(options, opKinds, 'image.getParent')
     const { parent } = this
@@ -236,7 +250,7 @@ export class Image {
   /** Returns the clients that have the image open, as `rbd status` does. Implements `rbd_watchers_list()`. */
   async listWatchers(options: OpOptions = {}): Promise<readonly ListedWatcher[]> {
     checkOptions(options, opKinds, 'image.listWatchers')
-    return this.#call('listWatchers', ({ pool }) => pool.listWatchers(headerOf(this.id), options))
+    return this.#call('listWatchers', ({ pool }) => pool.listWatchers(headerOid(this.id), options))
   }
 
   /**
@@ -255,13 +269,14 @@ export class Image {
   /**
    * Creates a snapshot, after running the quiesce hooks of clients that have the image open. Implements `rbd_snap_create2()`.
    *
+   * @returns the new snapshot, as `listSnapshots()` describes it
    * @throws RadosError with EEXIST; with the errno of a failed hook; with ETIMEDOUT if a client does not quiesce; with EROFS,
    * EBUSY or ENOTSUP as `resize()`
    */
-  async createSnapshot(name: string, options: CreateSnapshotOptions = {}): Promise<void> {
+  async createSnapshot(name: string, options: CreateSnapshotOptions = {}): Promise<Snapshot> {
     checkName(name, 'image.createSnapshot')
     checkOptions(options, snapshotKinds, 'image.createSnapshot')
-    await this.#modify('createSnapshot', options, state => createSnapshot(state, name, options))
+    return this.#modify('createSnapshot', options, state => createSnapshot(state, name, options).then(toSnapshot))
   }
 
   /**
@@ -288,36 +303,41 @@ export class Image {
     const { signal, timeout } = options
     return this.#call('clone', async state => {
       const location = await cloneImage(state, ref, options)
-      return new Image(this.#client, await openState(state.rados, location, { signal, timeout }))
+      return new Image(this.#client, await openImageCtx(state.rados, location, { signal, timeout }))
     })
   }
 
   /**
-   * Reads a range, through the parents of a clone. Unallocated ranges read as zeros, and the result is shorter where the image
-   * ends. Implements `rbd_read()`.
+   * Reads a range of the image, including data inherited from a clone's parents. Unallocated ranges read as zeros. The
+   * result is shorter than `length` if the image ends first. Implements `rbd_read()`.
    */
-  async read<E extends Encoding = undefined>(options: ReadOptions<E> = {}): Promise<Decoded<E>> {
-    checkOptions(options, readKinds, 'image.read')
-    const { offset = 0, encoding, signal, timeout } = options
-    const target = readTarget(options, Math.max(0, this.size - offset))
-    const read = async (state: ImageState): Promise<Decoded<E>> => {
+  async read<E extends Encoding = undefined>(options: ReadOptions<E> | EncodingName<E> = {}): Promise<Decoded<E>> {
+    const checked = checkEncodingOptions<ReadOptions<E>>(options, readKinds, 'image.read')
+    const { offset = 0, encoding, signal, timeout } = checked
+    const target = readTarget(checked, Math.max(0, this.size - offset))
+    const read = async (state: ImageCtx): Promise<Decoded<E>> => {
       signal?.throwIfAborted()
-      await new ContentReader(imageAt(state), { signal, timeout }).read(offset, target)
+      await new ImageReader(imageAt(state), { signal, timeout }).read(offset, target)
       return fromBytes(target, encoding) as Decoded<E>
     }
     return this.#call('read', read, { offset, length: target.length })
   }
 
   /** Returns a stream of the bytes from `start` to `end`, inclusive, as `fs.createReadStream()` does. */
-  createReadStream(options: ReadStreamOptions = {}): Readable {
-    checkOptions(options, readStreamKinds, 'image.createReadStream')
-    const { start = 0, end = Infinity, encoding, ...op } = options
+  createReadStream(options: ReadStreamOptions | BufferEncoding = {}): Readable {
+    const checked = checkEncodingOptions<ReadStreamOptions>(options, readStreamKinds, 'image.createReadStream')
+    const { start = 0, end = Infinity, encoding, ...streamOptions } = checked
     if (typeof end !== 'number') throw invalidArgument('image.createReadStream', 'option end: expected a number')
     if (!(Number.isSafeInteger(end) || end === Infinity) || end < start) {
       throw outOfRange('image.createReadStream', `option end: expected a whole number of at least start (${start})`)
     }
     const range = { offset: start, length: Math.max(0, Math.min(end + 1, this.size) - start) }
-    const stream = this.#stream('createReadStream', op, state => exportContent(imageAt(state), op, range), range)
+    const stream = this.#stream(
+      'createReadStream',
+      streamOptions,
+      (state, op) => exportContent(imageAt(state), op, range),
+      range
+    )
     return encoding ? stream.setEncoding(encoding) : stream
   }
 
@@ -345,75 +365,88 @@ export class Image {
   }
 
   /** Returns a stream of the image in the format of `rbd export`. */
-  export(options: ExportOptions = {}): Readable {
-    checkExportOptions(options, exportKinds, 'image.export')
-    return this.#stream('export', options, state => exportImage(imageAt(state), options))
+  export(options: ExportOptions & StreamOptions = {}): Readable {
+    checkExportOptions(options, { ...exportKinds, ...streamKinds }, 'image.export')
+    return this.#stream('export', options, (state, op) => exportImage(imageAt(state), op))
   }
 
   /**
-   * Exports to a new sparse file or to a function. The file gets its name once it is
-   * complete and synced; a failed export leaves no file.
+   * Exports the image to a new sparse file or to a callback, in the format of `rbd export`. The file is written under a
+   * temporary name until it is complete and synced; a failed export leaves no file.
    *
-   * @throws errors of the file system, such as EEXIST, and of the function
+   * @param destination a path, a `file:` URL, or a function that receives the chunks
+   * @throws errors of the file system, such as EEXIST, and errors of the callback
    */
   async exportTo(destination: Destination, options: ExportOptions & DestinationOptions = {}): Promise<void> {
-    checkDestination(destination, 'image.exportTo')
+    const target = parseDestination(destination, 'image.exportTo')
     checkExportOptions(options, { ...exportKinds, ...destinationKinds }, 'image.exportTo')
     const { reuseChunks, ...rest } = options
     await this.#call('exportTo', state =>
-      writeTo(destination, exportImage(imageAt(state), rest), { signal: rest.signal, reuseChunks })
+      writeTo(target, exportImage(imageAt(state), rest), { signal: rest.signal, reuseChunks })
     )
   }
 
   /** Returns a stream of the changes since a snapshot, in the format of `rbd export-diff` and `rbd import-diff`. */
-  exportDiff(options: ExportDiffOptions = {}): Readable {
-    checkDiffOptions(options, exportDiffKinds, 'image.exportDiff')
-    return this.#stream('exportDiff', options, state => diffOf(state, options))
+  exportDiff(options: ExportDiffOptions & StreamOptions = {}): Readable {
+    checkDiffOptions(options, { ...exportDiffKinds, ...streamKinds }, 'image.exportDiff')
+    return this.#stream('exportDiff', options, diffOf)
   }
 
-  /** Exports the changes since a snapshot to a new file or to a function, as {@link Image.exportTo} does. */
+  /**
+   * Exports the changes since a snapshot to a new file or to a callback, in the format of `rbd export-diff`. See {@link
+   * Image.exportTo}.
+   */
   async exportDiffTo(destination: Destination, options: ExportDiffOptions & DestinationOptions = {}): Promise<void> {
-    checkDestination(destination, 'image.exportDiffTo')
+    const target = parseDestination(destination, 'image.exportDiffTo')
     checkDiffOptions(options, { ...exportDiffKinds, ...destinationKinds }, 'image.exportDiffTo')
     const { reuseChunks, ...rest } = options
     await this.#call('exportDiffTo', state =>
-      writeTo(destination, diffOf(state, rest), { signal: rest.signal, reuseChunks })
+      writeTo(target, diffOf(state, rest), { signal: rest.signal, reuseChunks })
     )
   }
 
-  async #refresh(state: ImageState, { signal, timeout }: OpOptions): Promise<void> {
+  async #refresh(state: ImageCtx, { signal, timeout }: OpOptions): Promise<void> {
     const number = ++this.#refreshesStarted
-    const fresh = await refreshState(state, { signal, timeout })
+    const fresh = await refreshImageCtx(state, { signal, timeout })
     // Concurrent refreshes can finish in any order, and an earlier one may lack a later change.
     if (number < this.#refreshApplied) return
     this.#refreshApplied = number
     this.#state = fresh
   }
 
-  #modify(operation: string, options: OpOptions, modify: (state: ImageState) => Promise<void>): Promise<void> {
+  #modify<T>(operation: string, options: OpOptions, modify: (state: ImageCtx) => Promise<T>): Promise<T> {
     return this.#call(operation, async state => {
-      await modify(state)
+      const result = await modify(state)
       await this.#refresh(state, options)
+      return result
     })
   }
 
-  #call<T>(operation: string, work: (state: ImageState) => Promise<T>, range?: Extent): Promise<T> {
+  #call<T>(operation: string, work: (state: ImageCtx) => Promise<T>, range?: Extent): Promise<T> {
     const state = this.#state
-    return runCall(this.#client, this.#context(operation, range), rados => work(bindState(state, rados)))
+    return runCall(this.#client, this.#context(operation, range), rados => work(bindImageCtx(state, rados)))
   }
 
   #iterate<T>(
     operation: string,
     { signal }: OpOptions,
-    items: (state: ImageState) => AsyncIterable<T>,
+    items: (state: ImageCtx) => AsyncIterable<T>,
     range?: Extent
   ): AsyncGenerator<T, void, undefined> {
     const state = this.#state
-    return runIteration(this.#client, this.#context(operation, range), signal, rados => items(bindState(state, rados)))
+    return runIteration(this.#client, this.#context(operation, range), signal, rados =>
+      items(bindImageCtx(state, rados))
+    )
   }
 
-  #stream(operation: string, options: OpOptions, batches: (state: ImageState) => Exported, range?: Extent): Readable {
-    return streamOf(this.#iterate(operation, options, batches, range), options.signal)
+  #stream<Options extends StreamOptions>(
+    operation: string,
+    { highWaterMark, ...op }: Options,
+    batches: (state: ImageCtx, options: Omit<Options, 'highWaterMark'>) => Exported,
+    range?: Extent
+  ): Readable {
+    const exported = this.#iterate(operation, op, state => batches(state, op), range)
+    return streamOf(exported, { signal: op.signal, highWaterMark })
   }
 
   #context(operation: string, range: Extent | undefined): () => RbdOpTrace {
@@ -429,5 +462,14 @@ export class Image {
   }
 }
 
-const diffOf = (state: ImageState, { from, ...options }: ExportDiffOptions): Exported =>
+/** Converts a snapshot record of the image header to the public Snapshot. */
+const toSnapshot = ({ id, name, size, time, protected: isProtected }: SnapshotState): Snapshot => ({
+  id,
+  name,
+  size,
+  time,
+  protected: isProtected
+})
+
+const diffOf = (state: ImageCtx, { from, ...options }: ExportDiffOptions): Exported =>
   exportDiff(imageAt(state), from === undefined ? undefined : findSnapshot(state, from), options)

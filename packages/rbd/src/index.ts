@@ -9,7 +9,8 @@ export type {
   ParentSpec,
   ReadOptions,
   ReadStreamOptions,
-  Snapshot
+  Snapshot,
+  StreamOptions
 } from './image-types.js'
 export type { ImageSpec, NewImageSpec } from './spec.js'
 export type { RbdOpTrace } from './call.js'
@@ -18,7 +19,7 @@ export type { QuiesceMode } from './quiesce.js'
 export type { CreateOptions } from './create.js'
 export type { ExportDiffOptions, ExportOptions } from './export.js'
 export type { Destination, DestinationOptions } from './output.js'
-export type { DiffExtent, DiffOptions } from './diff.js'
+export type { DiffExtent, DiffOptions } from './diff-iterate.js'
 export type { ImageInfo } from './info.js'
 export type { LinkedImage } from './linked-images.js'
 export type { Mirroring } from './mirroring.js'

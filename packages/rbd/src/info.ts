@@ -1,10 +1,10 @@
 import { utimeToMillis } from '@cephwire/codec'
 import * as cls from './cls-rbd.js'
-import { headerOf } from './header.js'
+import { headerOid } from './header.js'
 import { mirroringOf } from './mirroring.js'
 import type { OpOptions, Rados } from '@cephwire/rados'
 import type { Mirroring } from './mirroring.js'
-import type { ImageState } from './image-state.js'
+import type { ImageCtx } from './image-ctx.js'
 
 /** Result of `Image#getInfo()`. */
 export interface ImageInfo {
@@ -13,7 +13,7 @@ export interface ImageInfo {
   readonly modifyTime: Date
   /** Operation features, such as `clone-parent`. */
   readonly opFeatures: readonly string[]
-  /** `object map invalid` and `fast diff invalid`, if they are set. */
+  /** Image flags that are set: `object map invalid`, `fast diff invalid`. */
   readonly flags: readonly string[]
   /** Number of snapshots in all snapshot namespaces: user, group, trash and mirror. */
   readonly snapshotCount: number
@@ -21,23 +21,23 @@ export interface ImageInfo {
   readonly snapshotLimit: number | undefined
   /** Group that the image belongs to, if any. */
   readonly group: { readonly pool: string; readonly name: string } | undefined
-  /** Undefined for an image that is not mirrored. */
+  /** Mirroring state; undefined if the image is not mirrored. */
   readonly mirroring: Mirroring | undefined
 }
 
-/** RBD_OPERATION_FEATURE_*: src/include/rbd/features.h */
+/** Names of the operation features, indexed by bit number: RBD_OPERATION_FEATURE_* in src/include/rbd/features.h. */
 const OP_FEATURES = ['clone-parent', 'clone-child', 'group', 'snap-trash'] as const
-/** RBD_FLAG_*: src/include/rbd/features.h */
+/** Names of the image flags, indexed by bit number: RBD_FLAG_* in src/include/rbd/features.h. */
 const FLAGS = ['object map invalid', 'fast diff invalid'] as const
 const NO_LIMIT = 2n ** 64n - 1n
 
 const named = (bits: bigint, names: readonly string[]): readonly string[] =>
   names.filter((_, bit) => (bits & (1n << BigInt(bit))) !== 0n)
 
-export async function infoOf({ rados, pool, header, view }: ImageState, options: OpOptions): Promise<ImageInfo> {
+export async function infoOf({ rados, pool, header, view }: ImageCtx, options: OpOptions): Promise<ImageInfo> {
   const { id, features, snapshots } = header
-  const oid = headerOf(id)
-  const [created, accessed, modified, flags, limit, group] = await cls.ask(
+  const oid = headerOid(id)
+  const [created, accessed, modified, flags, limit, group] = await cls.read(
     pool,
     oid,
     [
@@ -50,7 +50,7 @@ export async function infoOf({ rados, pool, header, view }: ImageState, options:
     ],
     options
   )
-  const [operations = 0n] = features.has('operations') ? await cls.ask(pool, oid, [cls.getOpFeatures()], options) : []
+  const [operations = 0n] = features.has('operations') ? await cls.read(pool, oid, [cls.getOpFeatures()], options) : []
   return {
     createTime: new Date(utimeToMillis(created)),
     accessTime: new Date(utimeToMillis(accessed)),
@@ -70,6 +70,6 @@ async function groupOf(
   options?: OpOptions
 ): Promise<ImageInfo['group']> {
   const pool = await rados.openPool(id, options)
-  const [name] = await cls.ask(pool, 'rbd_group_directory', [cls.getName(group)], options)
+  const [name] = await cls.read(pool, 'rbd_group_directory', [cls.getName(group)], options)
   return { pool: pool.name, name }
 }

@@ -1,37 +1,40 @@
 /*
-  Whether an image is mirrored               src/cls/rbd/cls_rbd_types.cc, src/cls/journal/, src/librbd/journal/Types.cc
+  Mirroring state of an image                src/cls/rbd/cls_rbd_types.cc, src/cls/journal/, src/librbd/journal/Types.cc
 */
 import { decode, encode, Reader } from '@cephwire/codec'
 import { blob, string, u64, versioned } from '@cephwire/codec/struct'
 import * as cls from './cls-rbd.js'
 import { isMissing } from './errors.js'
-import { bitsOf, headerOf } from './header.js'
+import { bitsOf, headerOid } from './header.js'
 import type { OpOptions, Pool } from '@cephwire/rados'
 
 /** Mirroring state of an image: `rbd_mirror_image_info_t`. */
 export interface Mirroring {
   readonly mode: 'journal' | 'snapshot' | 'unknown'
   readonly state: 'disabling' | 'enabled' | 'disabled' | 'creating' | 'unknown'
-  /** Id of the image across all peer clusters. */
+  /** Global ID that identifies the image across all peer clusters. */
   readonly globalId: string
-  /** False for a non-primary image, which only rbd-mirror modifies. */
+  /** Whether the image is the mirroring primary. Only rbd-mirror modifies a non-primary image. */
   readonly primary: boolean
 }
 
-/** MirrorImageMode */
+/** Names of the mirroring modes, indexed by `MirrorImageMode`. */
 const MODES = ['journal', 'snapshot'] as const
-/** MirrorImageState */
+/** Names of the mirroring states, indexed by `MirrorImageState`. */
 const STATES = ['disabling', 'enabled', 'disabled', 'creating'] as const
 
-/** cls::journal::Tag. Its data begins with the cluster that writes, which is empty for this one. */
+/**
+ * A journal tag: `cls::journal::Tag`. Its data starts with the mirror UUID of the writing cluster, which is empty for
+ * the local one.
+ */
 const journalTag = versioned({ v: 1, compat: 1 }, { tid: u64, tagClass: u64, data: blob })
 
-/** @returns undefined for an image that is not mirrored */
+/** Returns the mirroring state of an image, or undefined if it is not mirrored. */
 export async function mirroringOf(pool: Pool, id: string, options?: OpOptions): Promise<Mirroring | undefined> {
   try {
-    const [found] = await cls.ask(pool, 'rbd_mirroring', [cls.getMirrored(id)], options)
+    const [found] = await cls.read(pool, 'rbd_mirroring', [cls.getMirrored(id)], options)
     const mode = MODES[found.mode] ?? 'unknown'
-    const primary = mode === 'journal' ? await ownsJournal(pool, id, options) : !(await isCopy(pool, id, options))
+    const primary = mode === 'journal' ? await ownsJournal(pool, id, options) : !(await isNonPrimary(pool, id, options))
     return { mode, state: STATES[found.state] ?? 'unknown', globalId: found.globalId, primary }
   } catch (error) {
     if (isMissing(error)) return undefined
@@ -39,8 +42,8 @@ export async function mirroringOf(pool: Pool, id: string, options?: OpOptions): 
   }
 }
 
-async function isCopy(pool: Pool, id: string, options?: OpOptions): Promise<boolean> {
-  const [{ all }] = await cls.ask(pool, headerOf(id), [cls.getFeatures()], options)
+async function isNonPrimary(pool: Pool, id: string, options?: OpOptions): Promise<boolean> {
+  const [{ all }] = await cls.read(pool, headerOid(id), [cls.getFeatures()], options)
   return (all & bitsOf(['non-primary'])) !== 0n
 }
 

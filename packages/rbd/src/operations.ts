@@ -1,76 +1,79 @@
 /*
   Operations that modify an image            src/librbd/operation/
 
-  Each is one operation, or an order of operations that may stop anywhere and leaves no image that loses data.
+  Each is a single op, or a sequence of ops that can be interrupted at any point without losing data.
 */
 import { isErrno, RadosError } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
 import { imageError } from './errors.js'
-import { headerOf, opKinds, readHeader, refuseChange } from './header.js'
-import { findSnapshot } from './image-state.js'
-import { expectWholeMap, mapOf } from './object-map.js'
-import { asOwner } from './exclusive-lock.js'
+import { headerOid, opKinds, readHeader, readSnapshot, checkWritable } from './header.js'
+import { findSnapshot } from './image-ctx.js'
+import { verifyObjectMap, objectMapOid } from './object-map.js'
+import { withExclusiveLock } from './exclusive-lock.js'
 import { quiesceModes, whileQuiesced } from './quiesce.js'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
-import type { Header } from './header.js'
-import type { Owned } from './exclusive-lock.js'
+import type { Header, SnapshotState } from './header.js'
+import type { ExclusiveLock } from './exclusive-lock.js'
 import type { QuiesceMode } from './quiesce.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { ImageState } from './image-state.js'
+import type { ImageCtx } from './image-ctx.js'
 
-/** RBD_PROTECTION_STATUS_PROTECTED */
+/** Protection status of a protected snapshot: RBD_PROTECTION_STATUS_PROTECTED. */
 const PROTECTED = 2
 
-/** Throws EROFS for the handle of a snapshot, as librbd does. */
-function assertHead({ pool, header, view }: ImageState): void {
-  if (view.id !== cls.HEAD) throw imageError('EROFS', pool, headerOf(header.id), 'A snapshot is read-only')
+/** Throws EROFS if the handle refers to a snapshot, as librbd does. */
+function assertHead({ pool, header, view }: ImageCtx): void {
+  if (view.id !== cls.HEAD) throw imageError('EROFS', pool, headerOid(header.id), 'A snapshot is read-only')
 }
 
 /**
- * Changes an image that nobody else changes meanwhile, from what its header says then.
+ * Runs a maintenance operation under the exclusive lock, on a header that is read after the lock is acquired.
  *
- * @param how gets options without the signal: a change that has begun is finished
+ * @param operation receives options without the signal, since an operation that has started is always completed
  */
-async function change<T>(
-  { rados, pool, header: { id } }: ImageState,
+async function runLocked<T>(
+  { rados, pool, header: { id } }: ImageCtx,
   options: OpOptions,
-  how: (header: Header, owned: Owned, options: OpOptions) => Promise<T>
+  operation: (header: Header, held: ExclusiveLock, options: OpOptions) => Promise<T>
 ): Promise<T> {
-  // The owner of a refused image keeps its lock.
-  refuseChange(pool, await readHeader(pool, id, options))
-  const locked = async (owned: Owned): Promise<T> => {
-    // The last owner may have changed the features.
+  // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
+  checkWritable(pool, await readHeader(pool, id, options))
+  const locked = async (held: ExclusiveLock): Promise<T> => {
+    // The previous lock owner may have changed the features.
     const header = await readHeader(pool, id, options)
-    refuseChange(pool, header)
-    if (header.features.has('object-map')) await owned.lockMap()
-    return how(header, owned, { timeout: options.timeout })
+    checkWritable(pool, header)
+    if (header.features.has('object-map')) await held.lockObjectMap()
+    return operation(header, held, { timeout: options.timeout })
   }
-  return asOwner({ rados, pool, id }, locked, options)
+  return withExclusiveLock({ rados, pool, id }, locked, options)
 }
 
-/** @throws RadosError with EINVAL for less than the image has */
-export function resize(image: ImageState, size: number, options: OpOptions): Promise<void> {
+/**
+ * Grows an image and its object map.
+ * @throws RadosError with EINVAL if `size` is less than the current size
+ */
+export function resize(image: ImageCtx, size: number, options: OpOptions): Promise<void> {
   assertHead(image)
   const { pool } = image
-  return change(image, options, async (header, owned, options) => {
+  return runLocked(image, options, async (header, held, options) => {
     const { id, features, layout } = header
-    // A damaged map would grow into a valid one, which says that no object exists.
-    if (features.has('object-map')) await expectWholeMap({ pool, header }, options)
+    // Resizing a damaged map would produce a valid map in which no object exists.
+    if (features.has('object-map')) await verifyObjectMap({ pool, header }, options)
     for (;;) {
-      // Somebody may change it who does not care for locks.
-      const { version } = await pool.stat(headerOf(id), options)
-      const [now] = await cls.ask(pool, headerOf(id), [cls.getSize(cls.HEAD)], options)
+      // The version guard protects against clients that modify the header without the lock.
+      const { version } = await pool.stat(headerOid(id), options)
+      const [now] = await cls.read(pool, headerOid(id), [cls.getSize(cls.HEAD)], options)
       if (BigInt(size) < now.size) {
         const why = `Shrinking is not supported: the image has ${now.size} bytes, more than ${size}`
-        throw imageError('EINVAL', pool, headerOf(id), why)
+        throw imageError('EINVAL', pool, headerOid(id), why)
       }
       if (features.has('object-map')) {
         const objects = BigInt(countObjects(layout, size))
-        await cls.perform(owned.changeMap(), cls.resizeMap({ objects, state: 0 })).run(options)
+        await cls.addUpdates(held.objectMapOp(), cls.resizeMap({ objects, state: 0 })).run(options)
       }
       try {
-        await cls.perform(owned.changeHeader().assertVersion(version), cls.setSize(BigInt(size))).run(options)
+        await cls.addUpdates(held.headerOp().assertVersion(version), cls.setSize(BigInt(size))).run(options)
         return
       } catch (error) {
         if (!isErrno(error, 'ERANGE', 'EOVERFLOW')) throw error
@@ -91,54 +94,73 @@ export interface CreateSnapshotOptions extends OpOptions {
 
 export const snapshotKinds = { ...opKinds, quiesce: quiesceModes } as const satisfies OptionKinds<CreateSnapshotOptions>
 
-/** @throws RadosError with EEXIST; as whileQuiesced() */
-export async function createSnapshot(image: ImageState, name: string, given: CreateSnapshotOptions): Promise<void> {
+/**
+ * Creates a user snapshot while the watchers of the image are quiesced, and returns it.
+ *
+ * @throws RadosError with EEXIST; the errors of `whileQuiesced()`
+ */
+export async function createSnapshot(
+  image: ImageCtx,
+  name: string,
+  given: CreateSnapshotOptions
+): Promise<SnapshotState> {
   assertHead(image)
   const { quiesce = 'required', ...options } = given
   const { rados, pool } = image
   const { id } = image.header
-  // No file system is frozen for a snapshot that is bound to fail.
+  // Checked first, so that no file system is frozen for a snapshot that would fail.
   const header = await readHeader(pool, id, options)
-  refuseChange(pool, header)
+  checkWritable(pool, header)
   if (header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) {
-    throw imageError('EEXIST', pool, headerOf(id), `Snapshot ${name} already exists`)
+    throw imageError('EEXIST', pool, headerOid(id), `Snapshot ${name} already exists`)
   }
-  await whileQuiesced({ rados, pool, id }, quiesce, options, assertQuiesced =>
+  return whileQuiesced({ rados, pool, id }, quiesce, options, assertQuiesced =>
     takeSnapshot(image, name, assertQuiesced, options)
   )
 }
 
-function takeSnapshot(image: ImageState, name: string, assertQuiesced: () => void, options: OpOptions): Promise<void> {
+function takeSnapshot(
+  image: ImageCtx,
+  name: string,
+  assertQuiesced: () => void,
+  options: OpOptions
+): Promise<SnapshotState> {
   const { pool } = image
-  return change(image, options, async ({ id, features }, owned, options) => {
+  return runLocked(image, options, async ({ id, features }, held, options) => {
     let snapshot: bigint | undefined
     while (snapshot === undefined) {
       assertQuiesced()
-      snapshot = await addSnapshot(image, name, owned, options)
+      snapshot = await addSnapshot(image, name, held, options)
     }
-    if (!features.has('object-map')) return
-    // A snapshot without a map, or with an old one, is read without it.
-    const map = await pool.read(mapOf(id), options)
-    await pool.writeFull(mapOf(id, snapshot), map, options)
-    if (features.has('fast-diff')) await cls.perform(owned.changeMap(), cls.addSnapshotToMap({})).run(options)
+    if (features.has('object-map')) {
+      // If this is interrupted, the snapshot has no valid map, and is read without one.
+      const map = await pool.read(objectMapOid(id), options)
+      await pool.writeFull(objectMapOid(id, snapshot), map, options)
+      if (features.has('fast-diff')) await cls.addUpdates(held.objectMapOp(), cls.addSnapshotToMap({})).run(options)
+    }
+    return readSnapshot(pool, headerOid(id), snapshot, options)
   })
 }
 
-/** @returns undefined if somebody was faster with a later number */
+/**
+ * Allocates a self-managed snapshot ID, and adds the snapshot to the header.
+ *
+ * @returns the ID; undefined if another client has added a higher ID first (ESTALE), so the caller must retry
+ */
 async function addSnapshot(
-  { rados, data }: ImageState,
+  { rados, data }: ImageCtx,
   name: string,
-  owned: Owned,
+  held: ExclusiveLock,
   options: OpOptions
 ): Promise<bigint | undefined> {
   const { signal, timeout } = options
   const { snapid: id } = await rados.mon.pools.createSelfManagedSnapshot(data.id, { signal, timeout })
   try {
     const kind = { kind: cls.SnapshotKind.User }
-    await cls.perform(owned.changeHeader(), cls.addSnapshot({ name, id, kind })).run(options)
+    await cls.addUpdates(held.headerOp(), cls.addSnapshot({ name, id, kind })).run(options)
     return id
   } catch (error) {
-    // The number is in use unless an OSD has refused it.
+    // Release the ID only if the OSD has rejected the op. After any other error, the snapshot may exist.
     if (!(error instanceof RadosError && error.constructor === RadosError)) throw error
     await rados.mon.pools.removeSelfManagedSnapshot(data.id, id, { signal, timeout })
     if (isErrno(error, 'ESTALE')) return undefined
@@ -146,21 +168,24 @@ async function addSnapshot(
   }
 }
 
-/** @throws RadosError with ENOENT; with EBUSY for one that is protected, ENOSYS without the feature layering */
-export function protectSnapshot(image: ImageState, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
+/**
+ * Protects a user snapshot from removal.
+ * @throws RadosError with ENOENT; with EBUSY if it is already protected; with ENOSYS without the feature layering
+ */
+export function protectSnapshot(image: ImageCtx, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
   const { pool } = image
-  return change(image, options, async (header, owned, options) => {
+  return runLocked(image, options, async (header, held, options) => {
     const { id, features } = header
     if (!features.has('layering')) {
-      throw imageError('ENOSYS', pool, headerOf(id), 'Protection needs the feature layering')
+      throw imageError('ENOSYS', pool, headerOid(id), 'Protection needs the feature layering')
     }
     const found = findSnapshot({ ...image, header }, snapshot)
     const { name, kind } = found
     if (kind !== cls.SnapshotKind.User) {
-      throw imageError('EINVAL', pool, headerOf(id), `Snapshot ${name} is not a user snapshot`)
+      throw imageError('EINVAL', pool, headerOid(id), `Snapshot ${name} is not a user snapshot`)
     }
-    if (found.protected) throw imageError('EBUSY', pool, headerOf(id), `Snapshot ${name} is protected`)
+    if (found.protected) throw imageError('EBUSY', pool, headerOid(id), `Snapshot ${name} is protected`)
     const status = cls.setProtection({ snapshot: found.id, status: PROTECTED })
-    await cls.perform(owned.changeHeader(), status).run(options)
+    await cls.addUpdates(held.headerOp(), status).run(options)
   })
 }

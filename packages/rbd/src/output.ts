@@ -1,29 +1,37 @@
 /*
-  Where an export goes: to a stream, a function or a file.
+  Destinations of an export: a stream, a callback or a file
 */
 import { randomUUID } from 'node:crypto'
 import { lstatSync } from 'node:fs'
 import { link, open, rename, rm } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { Readable } from 'node:stream'
+import { fileURLToPath } from 'node:url'
 import { onAbort, toBuffer } from '@cephwire/internal'
 import { invalidArgument } from './spec.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions } from '@cephwire/rados'
-import type { Piece } from './content.js'
+import type { Piece } from './image-reader.js'
+import type { StreamOptions } from './image-types.js'
 
-/** An export in batches. The bytes of one are written over when the next is asked for. */
+/** An export as an async sequence of batches. The buffers of a batch are reused once the next batch is requested. */
 export type Exported = AsyncGenerator<readonly Piece[], void, undefined>
 
-/** The path of a new file, or a function that receives the chunks in order. The next chunk waits for the function's promise. */
-export type Destination = string | ((chunk: Buffer) => Promise<void> | void)
+/**
+ * Destination of an export: the path or `file:` URL of a new file, or a callback that receives the chunks in order. The callback's
+ * promise is awaited before the next chunk, which provides backpressure.
+ */
+export type Destination = string | URL | ((chunk: Buffer) => Promise<void> | void)
+
+/** A validated export destination, with a URL converted to a path. */
+type ParsedDestination = Exclude<Destination, URL>
 
 /** Option of `Image#exportTo()` and `Image#exportDiffTo()`. */
 export interface DestinationOptions {
   /**
-   * Whether a function receives views of reused memory, which saves a copy. It must then not modify a chunk, nor use it after its
-   * promise has settled. `stream.write(chunk)` does that unless its callback is awaited. Default: false.
+   * Whether the callback receives views of reused buffers, which saves a copy. It must then neither modify a chunk nor
+   * use it after its promise has settled; with `stream.write(chunk)`, await the write callback. Default: false.
    */
   readonly reuseChunks?: boolean | undefined
 }
@@ -31,9 +39,9 @@ export interface DestinationOptions {
 export const destinationKinds = { reuseChunks: 'boolean' } as const satisfies OptionKinds<DestinationOptions>
 
 const ZEROS = Buffer.alloc(1024 * 1024)
-/** So many zeros in a row become a hole in a file. */
-const BLOCK = 64 * 1024
-/** Bytes after which the disk is told to begin with them. */
+/** Granularity of hole detection in an exported file: a block of this many zero bytes is not written. */
+const HOLE_BLOCK_BYTES = 64 * 1024
+/** Number of written bytes after which a background `fdatasync` is started. */
 const SYNC_BYTES = 32 * 1024 * 1024
 
 export function isZero(piece: Piece): boolean {
@@ -54,31 +62,45 @@ async function* chunksOf(exported: Exported): AsyncGenerator<Uint8Array, void, u
   }
 }
 
-/** Yields Buffers that belong to the consumer. They are small, so that the garbage collector frees them soon. */
+/**
+ * Yields the export as Buffers that the consumer owns. They are kept small, so that the garbage collector frees them
+ * quickly.
+ */
 async function* copiesOf(exported: Exported): AsyncGenerator<Buffer, void, undefined> {
-  const size = 4 * BLOCK
+  const size = 4 * HOLE_BLOCK_BYTES
   for await (const chunk of chunksOf(exported)) {
     for (let at = 0; at < chunk.length; at += size) yield Buffer.from(chunk.subarray(at, at + size))
   }
 }
 
-/** Returns a stream of Buffers that belong to its reader. */
-export function streamOf(exported: Exported, signal: AbortSignal | undefined): Readable {
-  const stream = Readable.from(copiesOf(exported), { objectMode: false })
+/** Returns a Readable of the export, with Buffers that the consumer owns. */
+export function streamOf(exported: Exported, { signal, highWaterMark }: StreamOptions): Readable {
+  // An explicit undefined would override the default of Readable.from().
+  const limit = highWaterMark === undefined ? {} : { highWaterMark }
+  const stream = Readable.from(copiesOf(exported), { objectMode: false, ...limit })
   // A paused stream has no op in flight that would notice the abort.
   const unsubscribe = onAbort(signal, () => stream.destroy(signal!.reason as Error))
   return stream.once('close', unsubscribe)
 }
 
-/** @throws TypeError */
-export function checkDestination(destination: unknown, method: string): void {
-  if (typeof destination === 'string' || typeof destination === 'function') return
+/**
+ * Validates the destination of an export, and converts a `file:` URL to a path.
+ *
+ * @throws TypeError, also for a URL with another scheme
+ */
+export function parseDestination(destination: Destination, method: string): ParsedDestination {
+  if (destination instanceof URL) return fileURLToPath(destination)
+  if (typeof destination === 'string' || typeof destination === 'function') return destination
   throw invalidArgument(method, 'expected a path or a function. For a stream, use pipeline() with export()')
 }
 
-/** @throws errors of the file system, and of the function; the signal's reason */
+/**
+ * Writes an export to a new file, or passes its chunks to a callback.
+ *
+ * @throws errors of the file system and of the callback; the signal's reason
+ */
 export async function writeTo(
-  destination: Destination,
+  destination: ParsedDestination,
   exported: Exported,
   { signal, reuseChunks = false }: OpOptions & DestinationOptions
 ): Promise<void> {
@@ -87,16 +109,16 @@ export async function writeTo(
   for await (const chunk of (reuseChunks ? chunksOf : copiesOf)(exported)) await destination(toBuffer(chunk))
 }
 
-/** The file has another name until it is whole, and on the disk. */
+/** Writes an export to a temporary `.part` file, and gives it its final name once it is complete and synced. */
 async function writeFile(path: string, exported: Exported): Promise<void> {
-  expectNoFile(path)
+  checkNoFile(path)
   const part = `${path}.${randomUUID().slice(0, 8)}.part`
   const file = await open(part, 'wx')
   try {
-    await fill(file, exported).finally(() => file.close())
-    // A link never replaces a file that somebody has made meanwhile. Some file systems have no links.
+    await writeSparse(file, exported).finally(() => file.close())
+    // Unlike rename(), link() never replaces a file that was created meanwhile. Some file systems have no hard links.
     await link(part, path).catch(() => {
-      expectNoFile(path)
+      checkNoFile(path)
       return rename(part, path)
     })
   } finally {
@@ -104,14 +126,15 @@ async function writeFile(path: string, exported: Exported): Promise<void> {
   }
 }
 
-function expectNoFile(path: string): void {
+function checkNoFile(path: string): void {
   // A dangling symbolic link counts, too: rename() would replace it.
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return
   const facts = { errno: -constants.errno.EEXIST, code: 'EEXIST', path }
   throw Object.assign(new Error(`EEXIST: file already exists, export '${path}'`), facts)
 }
 
-async function fill(file: FileHandle, exported: Exported): Promise<void> {
+/** Writes the batches of an export to an open file, leaving holes for zeros, and syncs it. */
+async function writeSparse(file: FileHandle, exported: Exported): Promise<void> {
   let at = 0
   let unsynced = 0
   let syncing: Promise<void> | undefined
@@ -121,11 +144,11 @@ async function fill(file: FileHandle, exported: Exported): Promise<void> {
       at += written + run.zeros
       unsynced += written
     }
-    // The disk works while the cluster does, so that little is left for the end.
+    // Sync in the background while reading continues, so that the final sync is short.
     if (unsynced < SYNC_BYTES || syncing !== undefined) continue
     unsynced = 0
     syncing = file.datasync()
-    // One that fails stays for the end: the kernel reports a lost write only once.
+    // A failed sync is kept and awaited at the end, since the kernel reports a writeback error only once.
     syncing.then(
       () => (syncing = undefined),
       () => undefined
@@ -135,7 +158,7 @@ async function fill(file: FileHandle, exported: Exported): Promise<void> {
   await Promise.all([syncing, file.datasync()])
 }
 
-/** Bytes that are written at once, each with the hole after them. */
+/** Groups a batch into runs of data for `writev()`, each followed by a hole. All-zero blocks become holes. */
 function runsOf(pieces: readonly Piece[]): readonly { readonly data: Uint8Array[]; readonly zeros: number }[] {
   const runs = [{ data: [] as Uint8Array[], zeros: 0 }]
   const add = (piece: Piece): void => {
@@ -147,8 +170,8 @@ function runsOf(pieces: readonly Piece[]): readonly { readonly data: Uint8Array[
   for (const piece of pieces) {
     if (typeof piece === 'number') add(piece)
     else {
-      for (let at = 0; at < piece.length; at += BLOCK) {
-        const block = piece.subarray(at, at + BLOCK)
+      for (let at = 0; at < piece.length; at += HOLE_BLOCK_BYTES) {
+        const block = piece.subarray(at, at + HOLE_BLOCK_BYTES)
         add(isZero(block) ? block.length : block)
       }
     }
@@ -156,7 +179,7 @@ function runsOf(pieces: readonly Piece[]): readonly { readonly data: Uint8Array[
   return runs
 }
 
-/** One write may take only a part. @returns how many bytes they are */
+/** Writes all buffers at an offset, continuing after short writes. Returns the number of bytes written. */
 async function writeAll(file: FileHandle, data: Uint8Array[], at: number): Promise<number> {
   const length = data.reduce((sum, { length }) => sum + length, 0)
   for (let done = 0; done < length;) {

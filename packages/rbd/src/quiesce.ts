@@ -1,29 +1,29 @@
 /*
-  Quiescing the users of an image            src/librbd/ImageWatcher.cc
+  Quiesce notifications                      src/librbd/ImageWatcher.cc
 
   Before a snapshot, each watcher of the header runs its quiesce hook, which may flush and freeze a file system. A hook may
-  write, and so needs the exclusive lock: the quiesce comes before the lock is taken, as for librbd's group snapshots.
+  write, and so needs the exclusive lock. The quiesce therefore precedes acquiring the lock, as for librbd's group snapshots.
 */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CodecError, decode, encode, errnoNumber } from '@cephwire/codec'
+import { CodecError, decode, encode, Errno } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
 import { imageError } from './errors.js'
-import { headerOf } from './header.js'
+import { headerOid } from './header.js'
 import { NOT_SUPPORTED, NotifyOp, quiesceMessage, response } from './watch-notify.js'
 import type { NotifyResult, OpOptions, Pool } from '@cephwire/rados'
-import type { OwnedImage } from './exclusive-lock.js'
+import type { LockedImage } from './exclusive-lock.js'
 
 /** Values of Ceph's option rbd_default_snapshot_quiesce_mode. */
 export const quiesceModes = ['required', 'ignore-error', 'skip'] as const
 /** Handling of quiesce hooks: see `CreateSnapshotOptions`. */
 export type QuiesceMode = (typeof quiesceModes)[number]
 
-/** Notifier::NOTIFY_TIMEOUT */
+/** Time in milliseconds that watchers have to reply to a quiesce notification: librbd's `Notifier::NOTIFY_TIMEOUT`. */
 const REPLY_TIMEOUT_MS = 5000
-/** Default of rbd_quiesce_notification_attempts. */
+/** Maximum number of quiesce notifications to send: the default of rbd_quiesce_notification_attempts. */
 const MAX_ATTEMPTS = 10
-/** A watcher unquiesces by itself this long after the last notification. */
+/** Time in milliseconds after the last quiesce notification at which a watcher unquiesces by itself. */
 const EXPIRY_MS = 2 * REPLY_TIMEOUT_MS
 const RENEWAL_INTERVAL_MS = 2000
 
@@ -33,12 +33,12 @@ const RENEWAL_INTERVAL_MS = 2000
  * @param work receives a function that throws ETIMEDOUT if a watcher may have unquiesced by itself
  * @throws RadosError in mode `required`: with the errno of a failed hook, or ETIMEDOUT if a watcher does not reply
  */
-export async function whileQuiesced(
-  image: OwnedImage,
+export async function whileQuiesced<T>(
+  image: LockedImage,
   mode: QuiesceMode,
   options: OpOptions,
-  work: (assertQuiesced: () => void) => Promise<void>
-): Promise<void> {
+  work: (assertQuiesced: () => void) => Promise<T>
+): Promise<T> {
   if (mode === 'skip') return work(() => undefined)
   const request = new QuiesceRequest(image, options.timeout)
   const finished = new AbortController()
@@ -47,7 +47,7 @@ export async function whileQuiesced(
     const failure = await request.quiesce(options.signal)
     if (failure !== undefined && mode === 'required') throw failure
     renewing = request.renewUntil(finished.signal)
-    await work(() => mode === 'required' && request.assertNotExpired())
+    return await work(() => mode === 'required' && request.assertNotExpired())
   } finally {
     finished.abort()
     await renewing
@@ -55,7 +55,9 @@ export async function whileQuiesced(
   }
 }
 
-/** One quiesce. All its notifications have the same id, so that watchers run their hooks once. */
+/**
+ * One quiesce/unquiesce cycle. All its notifications share a request ID, so that watchers run their hooks only once.
+ */
 class QuiesceRequest {
   readonly #pool: Pool
   readonly #oid: string
@@ -64,14 +66,14 @@ class QuiesceRequest {
   /** Earliest time, by `performance.now()`, at which a watcher unquiesces by itself. */
   #expiresAt = 0
 
-  constructor({ rados, pool, id }: OwnedImage, timeout: number | undefined) {
+  constructor({ rados, pool, id }: LockedImage, timeout: number | undefined) {
     this.#pool = pool
-    this.#oid = headerOf(id)
+    this.#oid = headerOid(id)
     this.#timeout = timeout
     this.#id = { client: rados.mon.globalId, watch: 0n, request: randomBytes(8).readBigUInt64LE() }
   }
 
-  /** Notifies until all watchers have replied. Returns the failure of a watcher, if any. */
+  /** Sends the quiesce notification, and retries until all watchers have replied. Returns the first failure, if any. */
   async quiesce(signal: AbortSignal | undefined): Promise<RadosError | undefined> {
     for (let attempt = 1; ; attempt++) {
       const sentAt = performance.now()
@@ -85,7 +87,10 @@ class QuiesceRequest {
     }
   }
 
-  /** Keeps the watchers quiesced, since taking the lock can take longer than their timer. Never rejects. */
+  /**
+   * Renews the quiesce periodically, since acquiring the exclusive lock can outlast the watchers' timers. Never
+   * rejects.
+   */
   async renewUntil(signal: AbortSignal): Promise<void> {
     try {
       while (this.#expiresAt !== Infinity) {
@@ -106,7 +111,7 @@ class QuiesceRequest {
     throw imageError('ETIMEDOUT', this.#pool, this.#oid, 'The quiesce expired before the snapshot was taken: try again')
   }
 
-  /** Never rejects: a watcher that misses the notification unquiesces by itself. */
+  /** Sends the unquiesce notification. Never rejects, since a watcher that misses it unquiesces after a timeout. */
   async unquiesce(): Promise<void> {
     await this.#notify(NotifyOp.Unquiesce, undefined).catch(() => undefined)
   }
@@ -120,19 +125,19 @@ class QuiesceRequest {
     for (const { client, payload } of replies) {
       const result = resultOf(payload)
       if (result >= 0 || result === NOT_SUPPORTED) continue
-      const place = { pool: this.#pool.name, oid: this.#oid }
-      return new RadosError(-result, place, `The quiesce hook of client.${client} has failed`)
+      const ref = { pool: this.#pool.name, oid: this.#oid }
+      return new RadosError(-result, ref, `The quiesce hook of client.${client} has failed`)
     }
     return undefined
   }
 }
 
-/** Returns the result in a watcher's reply. As for librbd, an empty reply is a success and a malformed one EINVAL. */
+/** Decodes the result of a watcher's reply. As in librbd, an empty reply means success and a malformed reply EINVAL. */
 function resultOf(payload: Uint8Array): number {
   try {
     return payload.length === 0 ? 0 : decode(response, payload).result
   } catch (error) {
-    if (error instanceof CodecError) return -errnoNumber('EINVAL')!
+    if (error instanceof CodecError) return -Errno.EINVAL
     throw error
   }
 }

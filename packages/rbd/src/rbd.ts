@@ -8,7 +8,7 @@ import { checkCreateOptions, createImage, hasFormat1 } from './create.js'
 import { imageError, isMissing } from './errors.js'
 import { opKinds } from './header.js'
 import { Image } from './image.js'
-import { atSnapshot, openState } from './image-state.js'
+import { atSnapshot, openImageCtx } from './image-ctx.js'
 import { findName } from './linked-images.js'
 import { checkSize, parseImageSpec, parseNewImageSpec, parsePoolRef } from './spec.js'
 import type { OptionKinds } from '@cephwire/internal'
@@ -20,13 +20,13 @@ import type { ImageSpec, NewImageSpec, ParsedPool } from './spec.js'
 /** An entry of `Rbd#list()`. */
 export interface ListedImage {
   readonly name: string
-  /** Empty for an image of format 1, which cannot be opened. */
+  /** Image ID; empty for a format 1 image, which cannot be opened. */
   readonly id: string
 }
 
 /** An image in the trash. */
 export interface TrashedImage extends ListedImage {
-  /** Cause of the move to the trash: `rbd_trash_image_source_t`. */
+  /** Reason why the image was moved to the trash: `rbd_trash_image_source_t`. */
   readonly source: 'user' | 'mirroring' | 'migration' | 'removing' | 'user-parent' | 'unknown'
   readonly deletionTime: Date
   /** Time before which the image cannot be removed from the trash without force. */
@@ -35,27 +35,31 @@ export interface TrashedImage extends ListedImage {
 
 /** Options of `Rbd#list()` and `Rbd#listTrash()`. */
 export interface ListOptions extends OpOptions {
-  /** Default: the namespace of a `Pool`, otherwise the default namespace. */
+  /** Namespace to list. Default: the namespace of a `Pool`, otherwise the default namespace. */
   readonly namespace?: string | undefined
 }
 
 const listKinds = { ...opKinds, namespace: 'string' } as const satisfies OptionKinds<ListOptions>
 
-/** The content of `rbd_directory`, a tmap, names the images of format 1. */
+/** Data of the object `rbd_directory`: a tmap whose keys are the names of the format 1 images. */
 const oldDirectory = record({ header: blob, images: map(string, blob) })
 
-/** TrashImageSource */
+/** Names of the trash sources, indexed by `TrashImageSource`. */
 const SOURCES = ['user', 'mirroring', 'migration', 'removing', 'user-parent'] as const
 
 /**
- * The RBD images of a cluster. An `Rbd` and its images hold no resources: close the `Rados`, which waits for their calls.
+ * Lists, opens and creates the RBD images of a cluster. An `Rbd` and its images need not be closed: close the `Rados`,
+ * which waits for their in-flight calls.
  *
- * The option `timeout` applies to each op of a call. An invalid argument or option is a TypeError or a RangeError.
+ * The option `timeout` applies to each op of a call. An invalid argument or option causes a TypeError or a RangeError.
  */
 export class Rbd {
   readonly #rados: Rados
 
-  /** @throws TypeError unless `rados` is a client of `@cephwire/rados` */
+  /**
+   * Creates an RBD client on a RADOS connection.
+   * @throws TypeError unless `rados` is a client of `@cephwire/rados`
+   */
   constructor(rados: Rados) {
     checkInstance(rados, 'openPool', 'a Rados, from connect() of @cephwire/rados', 'new Rbd')
     this.#rados = rados
@@ -144,7 +148,7 @@ export class Rbd {
       const directory = await openPool(rados, ref, options)
       const id = ref.isId ? ref.name : await idOf(directory, ref.name, options)
       const name = ref.isId ? ((await findName(directory, id, options))?.name ?? id) : ref.name
-      const state = await openState(rados, { pool: directory.id, namespace: ref.namespace, id, name }, options)
+      const state = await openImageCtx(rados, { pool: directory.id, namespace: ref.namespace, id, name }, options)
       return new Image(this.#rados, ref.snapshot === undefined ? state : atSnapshot(state, ref.snapshot))
     }
     return runCall(this.#rados, () => contextOf(this.#rados, 'open', ref), open)
@@ -165,7 +169,7 @@ export class Rbd {
     const create = async (rados: Rados): Promise<Image> => {
       const location = await createImage(rados, ref, size, options)
       const { signal, timeout } = options
-      return new Image(this.#rados, await openState(rados, location, { signal, timeout }))
+      return new Image(this.#rados, await openImageCtx(rados, location, { signal, timeout }))
     }
     return runCall(this.#rados, () => contextOf(this.#rados, 'create', ref), create)
   }
@@ -177,14 +181,14 @@ const openPool = async (rados: Rados, { pool, namespace }: ParsedPool, options: 
 async function* entriesOf<T>(
   pool: Pool,
   oid: string,
-  question: (after: string) => cls.Question<Iterable<T>>,
+  query: (after: string) => cls.Query<Iterable<T>>,
   keyOf: (entry: T) => string,
   options: OpOptions
 ): AsyncGenerator<T, void, undefined> {
   try {
-    yield* cls.pages(pool, oid, question, keyOf, options)
+    yield* cls.pages(pool, oid, query, keyOf, options)
   } catch (error) {
-    // The object is created with its first entry.
+    // The directory object does not exist until its first entry is added.
     if (!isMissing(error)) throw error
   }
 }
@@ -196,7 +200,7 @@ async function format1Names(pool: Pool, options: OpOptions): Promise<Iterable<st
 
 async function idOf(pool: Pool, name: string, options: OpOptions): Promise<string> {
   const oid = `rbd_id.${name}`
-  const found = await ignoreErrno('ENOENT', cls.ask(pool, oid, [cls.getId()], options))
+  const found = await ignoreErrno('ENOENT', cls.read(pool, oid, [cls.getId()], options))
   if (found !== undefined) return found[0]
   if (!(await hasFormat1(pool, name, options))) throw imageError('ENOENT', pool, oid, 'No such image')
   throw imageError('ENOTSUP', pool, oid, 'The image has the deprecated format 1: convert it with rbd migration prepare')

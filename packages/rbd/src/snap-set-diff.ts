@@ -1,5 +1,5 @@
 /*
-  What has changed in an object between two snapshots     src/librados/snap_set_diff.cc
+  Diff of one object between two snapshots                src/librados/snap_set_diff.cc
 */
 import { union, upTo, without } from './extents.js'
 import { HEAD } from './cls-rbd.js'
@@ -7,18 +7,23 @@ import type { Clone, SnapSet } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 
 export interface ObjectChanges {
-  /** Bytes that may be others. */
+  /** Extents of the object whose data may have changed. */
   readonly data: readonly Extent[]
-  /** Bytes that are zeros now. */
+  /** Extents of the object that were truncated or removed, and now read as zeros. */
   readonly zeros: readonly Extent[]
 }
 
 const whole = (size: number, from = 0): readonly Extent[] =>
   size > from ? [{ offset: from, length: size - from }] : []
 
-/** @param from 0 for the beginning; a clone that is the same at both has no changes */
+/**
+ * Calculates the extents of an object that changed between two snapshots, from its clone overlaps:
+ * `calc_snap_set_diff()`.
+ *
+ * @param from ID of the start snapshot; 0 to compare with a missing object
+ */
 export function objectChanges({ seq, clones }: SnapSet, from: bigint, to: bigint): ObjectChanges {
-  // Nobody knows of which snapshots it was.
+  // A clone without snapshot IDs cannot be placed in the history, so the whole object counts as changed.
   if (clones.some(({ id, snapshots }) => id !== undefined && snapshots.length === 0)) {
     return { data: whole(Math.max(...clones.map(({ size }) => size))), zeros: [] }
   }
@@ -40,13 +45,13 @@ export function objectChanges({ seq, clones }: SnapSet, from: bigint, to: bigint
   return { data: [], zeros: whole(startSize) }
 }
 
-/** Whole objects in place of their parts: whatever has changed in it, an object counts with all its bytes. */
+/** Widens the changes of an object to the whole object, as `rbd diff --whole-object` does. */
 export function wholeObject(changes: ObjectChanges, { seq, clones }: SnapSet, to: bigint, size: number): ObjectChanges {
   if (changes.data.length + changes.zeros.length === 0) return changes
   const exists = clones.some(clone => firstOf(clone, seq) <= to && to <= lastOf(clone))
   return exists ? { data: whole(size), zeros: [] } : { data: [], zeros: whole(size) }
 }
 
-/** A clone stands for the snapshots from the first to the last, the present object for those after all that it knew. */
+/** Returns the first snapshot ID that a clone covers. The head object covers all IDs after the snapset's `seq`. */
 const firstOf = ({ id, snapshots }: Clone, seq: bigint): bigint => (id === undefined ? seq + 1n : snapshots[0]!)
 const lastOf = ({ id, snapshots }: Clone): bigint => (id === undefined ? HEAD : snapshots.at(-1)!)

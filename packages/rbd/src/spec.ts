@@ -1,44 +1,47 @@
 /*
-  Pools and images as callers name them      src/tools/rbd/Utils.cc extract_spec()
+  Parsing of pool and image specs            src/tools/rbd/Utils.cc extract_spec()
 */
 import { checkOptions } from '@cephwire/internal'
 import { Pool } from '@cephwire/rados'
 import type { OptionKinds } from '@cephwire/internal'
 import type { PoolRef, Rados, SnapshotRef } from '@cephwire/rados'
 
-/** `'pool/[namespace/]image'`, or its parts. */
+/** Name of an image to create: the string `'pool/[namespace/]image'`, or an object with these parts. */
 export type NewImageSpec =
   | string
   | {
       readonly pool: PoolRef
-      /** Default: the namespace of a `Pool`, otherwise the default namespace. */
+      /** RBD namespace. Default: the namespace of a `Pool`, otherwise the default namespace. */
       readonly namespace?: string | undefined
       readonly name: string
     }
 
-/** `'pool/[namespace/]image[@snapshot]'`, or its parts. An `id` also finds an image in the trash. */
+/**
+ * Image spec: the string `'pool/[namespace/]image[@snapshot]'`, or an object with these parts. An `id` also finds an
+ * image in the trash.
+ */
 export type ImageSpec =
   | string
   | ({
       readonly pool: PoolRef
-      /** Default: the namespace of a `Pool`, otherwise the default namespace. */
+      /** RBD namespace. Default: the namespace of a `Pool`, otherwise the default namespace. */
       readonly namespace?: string | undefined
-      /** Default: the image's HEAD. */
+      /** Snapshot to open, by name or ID. Default: the image's HEAD. */
       readonly snapshot?: SnapshotRef | undefined
     } & ({ readonly name: string; readonly id?: undefined } | { readonly id: string; readonly name?: undefined }))
 
 /** A validated pool and namespace. */
 export interface ParsedPool {
-  /** Name or id. */
+  /** Pool name or ID. */
   readonly pool: string | bigint
-  /** Name of the pool if it is known, otherwise its id. */
+  /** Pool label for messages and traces: its name if known, otherwise its ID. */
   readonly poolLabel: string
   readonly namespace: string
 }
 
 /** A validated image spec. */
 export interface ParsedImage extends ParsedPool {
-  /** The id, if the image is given by id. */
+  /** Name of the image, or its ID if `isId` is true. */
   readonly name: string
   readonly isId: boolean
   readonly snapshot: SnapshotRef | undefined
@@ -53,17 +56,20 @@ const imageKinds = {
 
 const SPEC = /^([^/@]+)\/(?:([^/@]+)\/)?([^/@]+)(?:@([^/@]+))?$/
 
-/** Creates the error for an invalid argument, with the code that Node uses. */
+/** Creates a TypeError with Node's code ERR_INVALID_ARG_VALUE. */
 export const invalidArgument = (method: string, message: string): TypeError =>
   Object.assign(new TypeError(`${method}(): ${message}`), { code: 'ERR_INVALID_ARG_VALUE' })
 
-/** Creates the error for a number that is out of range, with the code that Node uses. */
+/** Creates a RangeError with Node's code ERR_OUT_OF_RANGE. */
 export const outOfRange = (method: string, message: string): RangeError =>
   Object.assign(new RangeError(`${method}(): ${message}`), { code: 'ERR_OUT_OF_RANGE' })
 
 const isId = (value: unknown): boolean => typeof value === 'bigint' || Number.isSafeInteger(value)
 
-/** @throws TypeError, also for a pool of another client */
+/**
+ * Validates a Pool, a pool name or a pool ID, and resolves the namespace.
+ * @throws TypeError for an invalid value or a Pool of another client
+ */
 export function parsePoolRef(rados: Rados, pool: PoolRef, namespace: string | undefined, method: string): ParsedPool {
   if (pool instanceof Pool) {
     return { pool: rados.bind(pool).id, poolLabel: pool.name, namespace: namespace ?? pool.namespace }
@@ -73,7 +79,10 @@ export function parsePoolRef(rados: Rados, pool: PoolRef, namespace: string | un
   return { pool: typeof pool === 'string' ? pool : BigInt(pool), poolLabel: String(pool), namespace: namespace ?? '' }
 }
 
-/** @throws TypeError */
+/**
+ * Parses an image spec given as a string or as an object.
+ * @throws TypeError if it is malformed
+ */
 export function parseImageSpec(rados: Rados, spec: ImageSpec, method: string): ParsedImage {
   if (typeof spec === 'string') {
     const [, pool, namespace = '', name, snapshot] = SPEC.exec(spec) ?? []
@@ -94,7 +103,10 @@ export function parseImageSpec(rados: Rados, spec: ImageSpec, method: string): P
   }
 }
 
-/** @throws TypeError */
+/**
+ * Parses the spec of an image to create.
+ * @throws TypeError if it is malformed, or has an ID or a snapshot
+ */
 export function parseNewImageSpec(rados: Rados, spec: NewImageSpec, method: string): ParsedImage {
   const image = parseImageSpec(rados, spec, method)
   if (image.isId || image.snapshot !== undefined) throw invalidArgument(method, 'a new image takes no id or snapshot')
@@ -102,13 +114,13 @@ export function parseNewImageSpec(rados: Rados, spec: NewImageSpec, method: stri
   return image
 }
 
-/** Throws a TypeError unless `rbd` could address an image or a snapshot of this name. */
+/** Throws a TypeError unless the value is a valid image or snapshot name: not empty, and without `/`, `@` or NUL. */
 export function checkName(name: unknown, method: string): void {
   if (typeof name === 'string' && /^[^/@\0]+$/.test(name)) return
   throw invalidArgument(method, 'expected a name that is not empty and contains no / or @')
 }
 
-/** @throws TypeError */
+/** Throws a TypeError unless the value is a snapshot name or ID. */
 export function checkSnapshotRef(snapshot: unknown, method: string): void {
   if (typeof snapshot !== 'string' && !isId(snapshot)) throw invalidArgument(method, 'expected a snapshot name or id')
 }
@@ -119,6 +131,6 @@ export function checkSize(size: unknown, method: string): void {
   if (!Number.isSafeInteger(size) || size < 0) throw outOfRange(method, `an image cannot have ${size} bytes`)
 }
 
-/** Returns `pool/[namespace/]image[@snapshot]`. */
+/** Formats an image spec as `pool/[namespace/]image[@snapshot]`. */
 export const formatSpec = (pool: string, namespace: string, name: string, snapshot?: SnapshotRef): string =>
   `${pool}/${namespace === '' ? '' : `${namespace}/`}${name}${snapshot === undefined ? '' : `@${snapshot}`}`

@@ -1,52 +1,52 @@
 /*
-  Images that go while they are read         src/librbd/operation/SnapshotRemoveRequest.cc, src/librbd/api/Trash.cc
+  Detection of removal during a read         src/librbd/operation/SnapshotRemoveRequest.cc, src/librbd/api/Trash.cc
 
-  An OSD says ENOENT for an object that was never written, and for one that was removed. It also answers some reads of a
-  snapshot that is gone. Only the header can tell: librbd moves a snapshot or an image to the trash before it removes any data.
+  An OSD returns ENOENT both for an object that was never written and for a removed object, and still serves some reads of a
+  removed snapshot. Only the metadata is reliable: librbd moves a snapshot or an image to the trash before it removes any data.
 */
 import { ignoreErrno, PoolDeletedError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { imageError, withSubject } from './errors.js'
-import { headerOf } from './header.js'
+import { headerOid } from './header.js'
 import type { OpOptions } from '@cephwire/rados'
 import type { ImageAt } from './header.js'
 
-/** TRASH_IMAGE_STATE_REMOVING */
+/** Trash state of an image whose data is being removed: TRASH_IMAGE_STATE_REMOVING. */
 const REMOVING = 2
 
 /**
- * Makes sure that all objects of an image have been there until now.
+ * Verifies that an image or a snapshot has not been removed, so that objects found missing were really holes.
  *
- * @param snapshot its id, or HEAD
+ * @param snapshot snapshot ID, or HEAD
  * @throws RadosError with ENOENT
  */
-export async function expectNotRemoved(
+export async function verifyExists(
   { pool, data, header, spec }: ImageAt,
   snapshot: bigint,
   options: OpOptions
 ): Promise<void> {
-  // The header outlives a data pool, and an object map may have spared every read that would notice.
+  // The header outlives a deleted data pool, and the object map may have skipped every read that would have failed.
   if (data.isDeleted) throw new PoolDeletedError({ pool: data.name, oid: '' })
-  const oid = headerOf(header.id)
-  const ask = async <T>(oid: string, question: cls.Question<T>): Promise<T | undefined> =>
-    (await ignoreErrno('ENOENT', cls.ask(pool, oid, [question], options)))?.[0]
+  const oid = headerOid(header.id)
+  const read = async <T>(oid: string, query: cls.Query<T>): Promise<T | undefined> =>
+    (await ignoreErrno('ENOENT', cls.read(pool, oid, [query], options)))?.[0]
   const removed = (what: string): unknown => withSubject(imageError('ENOENT', pool, oid, what), spec)
   if (snapshot === cls.HEAD) {
-    // The entry in the trash goes after the header, so it is looked at first.
-    const trashed = await ask('rbd_trash', cls.getTrashed(header.id))
-    if (trashed?.state !== REMOVING && (await ask(oid, cls.getSize(cls.HEAD))) !== undefined) return
+    // librbd removes the trash entry after the header, so the trash is checked first.
+    const trashed = await read('rbd_trash', cls.getTrashed(header.id))
+    if (trashed?.state !== REMOVING && (await read(oid, cls.getSize(cls.HEAD))) !== undefined) return
     throw removed('The image was removed after it was opened')
   }
-  const now = await ask(oid, cls.getSnapshot(snapshot))
+  const now = await read(oid, cls.getSnapshot(snapshot))
   if (now !== undefined && (now.kind.kind !== cls.SnapshotKind.Trash || now.clones > 0)) return
   const { name } = header.snapshots.find(({ id }) => id === snapshot)!
   throw removed(`Snapshot ${name} was removed after the image was opened`)
 }
 
-/** The same for all parents of a clone: they can be removed once somebody has flattened it. */
-export async function expectParents(image: ImageAt, options: OpOptions): Promise<void> {
+/** Verifies that no parent of a clone has been removed, which becomes possible once the clone is flattened. */
+export async function verifyParentsExist(image: ImageAt, options: OpOptions): Promise<void> {
   if (image.view.overlap === 0) return
   const parent = await image.openParent(options)
-  await expectNotRemoved(parent, parent.view.id, options)
-  await expectParents(parent, options)
+  await verifyExists(parent, parent.view.id, options)
+  await verifyParentsExist(parent, options)
 }

@@ -3,7 +3,10 @@
 */
 import { bool, s32, u32, u64, versioned } from '@cephwire/codec/struct'
 
-/** NotifyOp. The ops after HeaderUpdate are requests to the lock owner, and their progress reports. */
+/**
+ * Opcodes of header notifications: librbd's `NotifyOp`. Those after HeaderUpdate are requests to the lock owner and
+ * progress reports.
+ */
 export const NotifyOp = {
   AcquiredLock: 0,
   ReleasedLock: 1,
@@ -15,15 +18,15 @@ export const NotifyOp = {
 
 const NOTIFY = { v: 7, compat: 1 } as const
 
-/** NotifyMessage without its payload. */
+/** Common prefix of all header notifications: librbd's `NotifyMessage` without its payload. */
 export const notifyMessage = versioned(NOTIFY, { op: u32 })
-/** AcquiredLockPayload, ReleasedLockPayload */
+/** Notification that the exclusive lock was acquired or released: `AcquiredLockPayload`, `ReleasedLockPayload`. */
 export const ownerMessage = versioned(NOTIFY, { op: u32, client: u64, watch: u64 })
-/** RequestLockPayload */
+/** Notification that requests the exclusive lock from its owner: `RequestLockPayload`. */
 export const requestMessage = versioned(NOTIFY, { op: u32, client: u64, watch: u64, force: bool })
-/** QuiescePayload, UnquiescePayload: an AsyncRequestId. */
+/** Quiesce or unquiesce notification with its `AsyncRequestId`: `QuiescePayload`, `UnquiescePayload`. */
 export const quiesceMessage = versioned(NOTIFY, { op: u32, client: u64, watch: u64, request: u64 })
-/** ResponseMessage: 0, or a negative errno. */
+/** A watcher's reply to a notification, with 0 or a negative errno: `ResponseMessage`. */
 export const response = versioned({ v: 1, compat: 1 }, { result: s32 })
 
 /** Result of a request that the watcher does not implement: -EOPNOTSUPP. */

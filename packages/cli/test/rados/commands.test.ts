@@ -191,7 +191,7 @@ describe('cephwire rados', () => {
     const { code, stderr } = await rados('--rados-osd-op-timeout 1 stat large')
     for (const osd of cluster.osds) osd.faults = {}
     expect(code).to.equal(1)
-    expect(stderr.text()).to.match(/ \(110\) Connection timed out: osd\.\d has it and has not answered\n$/)
+    expect(stderr.text()).to.match(/ \(110\) Connection timed out: osd\.\d has not replied\n$/)
   })
 
   it('purges a pool only if that is meant', async () => {

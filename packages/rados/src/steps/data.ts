@@ -1,5 +1,5 @@
 /*
-  Steps on the bytes of an object, and on the object as a whole
+  Steps on the data of an object, and on the object as a whole
 */
 import { CodecError, encode, toBytes, utimeToMillis } from '@cephwire/codec'
 import { list, u32 } from '@cephwire/codec/struct'
@@ -16,36 +16,41 @@ import {
   statOutput,
   writeSameUnion
 } from '@cephwire/messages/osd-ops'
-import { NOTHING, act, ask, decode, decoderOf, extent, whole } from './step.js'
+import { EMPTY, stepWithoutOutput, stepWithOutput, decode, decoderOf, extent, toUint64 } from './step.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Decoded, Encoding, Step } from './step.js'
 
 interface ReadRequest<E extends Encoding> {
   readonly offset?: number | undefined
-  /** Default: up to the end of the object, or of `into`. */
+  /** Maximum number of bytes to read. Default: up to the end of the object, or the size of `into`. */
   readonly length?: number | undefined
   readonly into?: ArrayBufferView | undefined
   readonly encoding?: E
 }
 
-/** Reads a range. With `into`, the bytes are copied there, and the output is a view of the filled part. */
+/**
+ * Creates a READ step. With `into`, the data is copied into that buffer, and the result is a view of the filled part.
+ */
 export function read<E extends Encoding = undefined>(request?: ReadRequest<E>): Step<Decoded<E>> {
   const offset = request?.offset ?? 0
   const into = request?.into === undefined ? undefined : bufferOf(request.into)
   const length = into === undefined ? request?.length : Math.min(request?.length ?? Infinity, into.length)
   const decoded = decoderOf(request)
   // To an OSD, a length of 0 means the whole object. So one byte is requested and dropped.
-  if (length === 0) return ask(OsdOpCode.Read, extent(offset, 1), NOTHING, () => decoded(NOTHING))
-  if (into === undefined) return ask(OsdOpCode.Read, extent(offset, length ?? 0), NOTHING, decoded)
+  if (length === 0) return stepWithOutput(OsdOpCode.Read, extent(offset, 1), EMPTY, () => decoded(EMPTY))
+  if (into === undefined) return stepWithOutput(OsdOpCode.Read, extent(offset, length ?? 0), EMPTY, decoded)
   const copy = (output: Uint8Array): Decoded<E> => {
-    if (output.length > length!) throw new CodecError(`${output.length} bytes: asked for ${length!}`)
+    if (output.length > length!) throw new CodecError(`Received ${output.length} bytes, but requested ${length!}`)
     into.set(output)
     return decoded(into.subarray(0, output.length))
   }
-  return { copies: true, ...ask(OsdOpCode.Read, extent(offset, length!), NOTHING, copy) }
+  return { copiesOutput: true, ...stepWithOutput(OsdOpCode.Read, extent(offset, length!), EMPTY, copy) }
 }
 
-/** Returns a Buffer on the memory of the option `into`. @throws TypeError */
+/**
+ * Returns a Buffer that shares the memory of the option `into`.
+ * @throws TypeError unless `into` is an ArrayBufferView
+ */
 export function bufferOf(into: ArrayBufferView): Buffer {
   if (!ArrayBuffer.isView(into)) throw new TypeError('The option into must be a Buffer, a TypedArray or a DataView')
   return toBuffer(toBytes(into, 'into'))
@@ -57,14 +62,23 @@ export const writeFull = (data: BytesLike): Step<undefined> => put(OsdOpCode.Wri
 
 export const append = (data: BytesLike): Step<undefined> => put(OsdOpCode.Append, data, 0)
 
-/** Writes the same bytes again and again. @param length a multiple of theirs */
+/**
+ * Creates a WRITESAME step, which fills a range with repetitions of `data`. `length` must be a multiple of its size.
+ */
 export function writeSame(data: BytesLike, offset: number, length: number): Step<undefined> {
   const bytes = toBytes(data)
-  const union = { offset: whole(offset, 'The offset'), length: whole(length, 'The length') }
-  return act(OsdOpCode.WriteSame, encode(writeSameUnion, { ...union, dataLength: BigInt(bytes.length) }), bytes)
+  const union = { offset: toUint64(offset, 'The offset'), length: toUint64(length, 'The length') }
+  return stepWithoutOutput(
+    OsdOpCode.WriteSame,
+    encode(writeSameUnion, { ...union, dataLength: BigInt(bytes.length) }),
+    bytes
+  )
 }
 
-/** Ends the operation if the object has other bytes there; behind its end it has zeros. */
+/**
+ * Creates a CMPEXT guard, which fails the op unless the object has this data at `offset`. Bytes past the end compare as
+ * zeros.
+ */
 export const compareExtent = (data: BytesLike, offset: number): Step<undefined> => put(OsdOpCode.CmpExt, data, offset)
 
 /** A byte range of an object. */
@@ -82,32 +96,35 @@ export interface DataExtent {
 const extentsOf = (extents: ReadonlyMap<bigint, bigint>): readonly Extent[] =>
   Array.from(extents, ([offset, length]) => ({ offset: Number(offset), length: Number(length) }))
 
-/** Returns no items for a range of length 0, which an OSD would take for the whole object. */
+/** Creates a step that returns an empty list for a zero-length range, which an OSD would treat as the whole object. */
 export const emptyRange = (offset: number): Step<readonly never[]> =>
-  ask(OsdOpCode.Read, extent(offset, 1), NOTHING, () => [])
+  stepWithOutput(OsdOpCode.Read, extent(offset, 1), EMPTY, () => [])
 
-/** Where an object has data. The rest are zeros that take no space. */
+/** Creates a MAPEXT step, which returns the allocated extents of a range. The rest of the range consists of holes. */
 export const mapExtents = (offset: number, length: number): Step<readonly Extent[]> =>
   length === 0
     ? emptyRange(offset)
-    : ask(OsdOpCode.MapExt, extent(offset, length), NOTHING, output => extentsOf(decode(mapExtOutput, output)))
+    : stepWithOutput(OsdOpCode.MapExt, extent(offset, length), EMPTY, output => extentsOf(decode(mapExtOutput, output)))
 
-/** The data of a part, without its holes. */
+/** Creates a SPARSE_READ step, which returns the allocated extents of a range with their data. */
 export const sparseRead = (offset: number, length: number): Step<readonly DataExtent[]> =>
-  length === 0 ? emptyRange(offset) : ask(OsdOpCode.SparseRead, extent(offset, length), NOTHING, dataExtentsOf)
+  length === 0 ? emptyRange(offset) : stepWithOutput(OsdOpCode.SparseRead, extent(offset, length), EMPTY, dataExtentsOf)
 
-/** The same for the part that fits into the caller's buffer: each extent is copied to its place there. */
+/**
+ * Creates a SPARSE_READ step that copies each extent to its offset in the caller's buffer, whose size is the length
+ * read.
+ */
 export function sparseReadInto(into: Buffer, start: number): Step<readonly DataExtent[]> {
   const copy = ({ offset, data }: DataExtent): DataExtent => {
     const at = offset - start
     if (at < 0 || at + data.length > into.length) {
-      throw new CodecError(`${data.length} bytes at ${offset}: asked for ${into.length} at ${start}`)
+      throw new CodecError(`Received ${data.length} bytes at ${offset}, but requested ${into.length} at ${start}`)
     }
     into.set(data, at)
     return { offset, data: into.subarray(at, at + data.length) }
   }
   const read = (output: Uint8Array): readonly DataExtent[] => (into.length === 0 ? [] : dataExtentsOf(output).map(copy))
-  return { copies: true, ...ask(OsdOpCode.SparseRead, extent(start, into.length), NOTHING, read) }
+  return { copiesOutput: true, ...stepWithOutput(OsdOpCode.SparseRead, extent(start, into.length), EMPTY, read) }
 }
 
 function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {
@@ -119,11 +136,14 @@ function dataExtentsOf(output: Uint8Array): readonly DataExtent[] {
   return extentsOf(extents).map(({ offset, length }) => ({ offset, data: data.subarray(at, (at += length)) }))
 }
 
-/** CRC-32C of parts of an object that are as long as `chunk`. It begins with -1, and is not inverted at the end. */
+/**
+ * Creates a CHECKSUM step, which returns the CRC-32C of each `chunk` bytes. The seed is -1, and the result is not
+ * inverted.
+ */
 export function checksum(offset: number, length: number, chunk: number): Step<readonly number[]> {
-  const union = { offset: whole(offset, 'The offset'), length: whole(length, 'The length') }
-  const chunkSize = Number(whole(chunk, 'The chunk size'))
-  return ask(
+  const union = { offset: toUint64(offset, 'The offset'), length: toUint64(length, 'The length') }
+  const chunkSize = Number(toUint64(chunk, 'The chunk size'))
+  return stepWithOutput(
     OsdOpCode.Checksum,
     encode(checksumUnion, { ...union, chunkSize, type: ChecksumType.Crc32c }),
     encode(u32, 0xffffffff),
@@ -132,7 +152,7 @@ export function checksum(offset: number, length: number, chunk: number): Step<re
 }
 const checksumOutput = list(u32)
 
-/** Expected use of an object, which OSDs may consider when they allocate space. */
+/** Allocation hint: the expected use of an object, which OSDs may consider when they allocate space. */
 export interface AllocHint {
   /** Expected size of the object in bytes. Default: 0, unknown. */
   readonly objectSize?: number | undefined
@@ -143,51 +163,54 @@ export interface AllocHint {
 }
 
 export const setAllocHint = ({ objectSize = 0, writeSize = 0, flags = 0 }: AllocHint): Step<undefined> =>
-  act(
+  stepWithoutOutput(
     OsdOpCode.SetAllocHint,
     encode(allocHintUnion, {
-      expectedObjectSize: whole(objectSize, 'objectSize'),
-      expectedWriteSize: whole(writeSize, 'writeSize'),
+      expectedObjectSize: toUint64(objectSize, 'objectSize'),
+      expectedWriteSize: toUint64(writeSize, 'writeSize'),
       flags
     })
   )
 
 function put(op: number, data: BytesLike, offset: number): Step<undefined> {
   const bytes = toBytes(data)
-  return act(op, extent(offset, bytes.length), bytes)
+  return stepWithoutOutput(op, extent(offset, bytes.length), bytes)
 }
 
 export function truncate(size: number): Step<undefined> {
-  whole(size, 'The size')
-  return act(OsdOpCode.Truncate, extent(size, 0))
+  toUint64(size, 'The size')
+  return stepWithoutOutput(OsdOpCode.Truncate, extent(size, 0))
 }
 
-/** OSDs of Pacific abort when they are to zero nothing, one after the other. None minds writing nothing. */
+/**
+ * Creates a ZERO step. A zero-length ZERO crashes Pacific OSDs one after another, so an empty WRITESAME is sent
+ * instead.
+ */
 export const zero = (offset: number, length: number): Step<undefined> =>
-  length === 0 ? writeSame('', offset, 0) : act(OsdOpCode.Zero, extent(offset, length))
+  length === 0 ? writeSame('', offset, 0) : stepWithoutOutput(OsdOpCode.Zero, extent(offset, length))
 
-export const remove = (): Step<undefined> => act(OsdOpCode.Delete)
+export const remove = (): Step<undefined> => stepWithoutOutput(OsdOpCode.Delete)
 
 /** Size in bytes and modification time of an object. */
 export interface ObjectStat {
   readonly size: number
   readonly mtime: Date
-  /** Nanoseconds of the second in `mtime`: a Date has only milliseconds. */
+  /** Sub-second part of the modification time in nanoseconds, since a Date has only millisecond precision. */
   readonly mtimeNsec: number
 }
 
 export const stat = (): Step<ObjectStat> =>
-  ask(OsdOpCode.Stat, NOTHING, NOTHING, output => {
+  stepWithOutput(OsdOpCode.Stat, EMPTY, EMPTY, output => {
     const { size, mtime } = decode(statOutput, output)
     return { size: Number(size), mtime: new Date(utimeToMillis(mtime)), mtimeNsec: mtime.nsec }
   })
 
-/** @param exclusive ends the operation with EEXIST if there is such an object */
-export const create = (exclusive: boolean): Step<undefined> => ({
-  ...act(OsdOpCode.Create),
+/** Creates a CREATE step. With `exclusive`, the op fails with EEXIST if the object exists. */
+export const create = ({ exclusive = false }: { readonly exclusive?: boolean | undefined } = {}): Step<undefined> => ({
+  ...stepWithoutOutput(OsdOpCode.Create),
   flags: exclusive ? OsdOpFlag.Excl : 0
 })
 
-/** Ends the operation with ERANGE or EOVERFLOW if the object has another version. */
+/** Creates an ASSERT_VER guard, which fails the op with ERANGE or EOVERFLOW if the object has another version. */
 export const assertVersion = (ver: bigint): Step<undefined> =>
-  act(OsdOpCode.AssertVer, encode(assertVerUnion, { unused: 0n, ver }))
+  stepWithoutOutput(OsdOpCode.AssertVer, encode(assertVerUnion, { unused: 0n, ver }))

@@ -1,5 +1,5 @@
 /*
-  Steps on attributes and on the omap
+  Steps on xattrs and on the omap
 */
 import { encode, encodeByteString, toBytes } from '@cephwire/codec'
 import { u64 } from '@cephwire/codec/struct'
@@ -17,24 +17,28 @@ import {
   valuesByKey,
   xattrUnion
 } from '@cephwire/messages/osd-ops'
-import { NOTHING, act, ask, decode, decoderOf } from './step.js'
+import { EMPTY, stepWithoutOutput, stepWithOutput, decode, decoderOf } from './step.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Decoded, Encoding, Step, WithEncoding } from './step.js'
 
 const NO_COMPARISON = { cmpOp: 0, cmpMode: 0 }
 
-/** The union and the input of a step on an attribute. */
-function xattr(name: string, value: BytesLike, how = NO_COMPARISON): readonly [union: Uint8Array, input: Uint8Array] {
+/** Encodes the `ceph_osd_op` union and the input data of an xattr step. */
+function xattr(
+  name: string,
+  value: BytesLike,
+  comparison = NO_COMPARISON
+): readonly [union: Uint8Array, input: Uint8Array] {
   if (typeof name !== 'string') throw new TypeError(`The xattr name must be a string, not ${typeof name}`)
   const [key, bytes] = [encodeByteString(name), toBytes(value, 'The value')]
-  const union = encode(xattrUnion, { nameLen: key.length, valueLen: bytes.length, ...how })
+  const union = encode(xattrUnion, { nameLen: key.length, valueLen: bytes.length, ...comparison })
   return [union, Buffer.concat([key, bytes])]
 }
 
-/** Xattrs by name, or omap values by key. */
+/** Map of xattr names or omap keys to their values. */
 export type ValueMap<E extends Encoding = undefined> = ReadonlyMap<string, Decoded<E>>
 
-/** Pairs of key and value, such as a Map or the result of `Object.entries()`. */
+/** Omap entries to write, as key-value pairs: a Map, or the result of `Object.entries()`. */
 export type OmapEntries = Iterable<readonly [key: string, value: BytesLike]>
 
 export function decodeValues<E extends Encoding = undefined>(
@@ -48,20 +52,24 @@ export function decodeValues<E extends Encoding = undefined>(
 }
 
 export const getXattr = <E extends Encoding>(name: string, options: WithEncoding<E>): Step<Decoded<E>> =>
-  ask(OsdOpCode.GetXattr, ...xattr(name, NOTHING), decoderOf(options))
+  stepWithOutput(OsdOpCode.GetXattr, ...xattr(name, EMPTY), decoderOf(options))
 
 export const getXattrs = <E extends Encoding>(options: WithEncoding<E>): Step<ValueMap<E>> =>
-  ask(OsdOpCode.GetXattrs, NOTHING, NOTHING, output => decodeValues(decode(valuesByKey, output), options))
+  stepWithOutput(OsdOpCode.GetXattrs, EMPTY, EMPTY, output => decodeValues(decode(valuesByKey, output), options))
 
 export const setXattr = (name: string, value: BytesLike): Step<undefined> =>
-  act(OsdOpCode.SetXattr, ...xattr(name, value))
+  stepWithoutOutput(OsdOpCode.SetXattr, ...xattr(name, value))
 
-export const removeXattr = (name: string): Step<undefined> => act(OsdOpCode.RmXattr, ...xattr(name, NOTHING))
+export const removeXattr = (name: string): Step<undefined> =>
+  stepWithoutOutput(OsdOpCode.RmXattr, ...xattr(name, EMPTY))
 
 /** Operator of a guard. The stored value is on the left: `>` holds if it is greater than the given value. */
 export type Comparison = '=' | '!=' | '>' | '>=' | '<' | '<='
 
-/** OSDs compare the given value with the attribute, so `>` is their `<`. */
+/**
+ * CMPXATTR operator for each comparison. OSDs put the given value on the left and the xattr on the right, so `>` maps
+ * to LT.
+ */
 const xattrOperators = {
   '=': CmpXattrOp.Eq,
   '!=': CmpXattrOp.Ne,
@@ -71,35 +79,41 @@ const xattrOperators = {
   '<=': CmpXattrOp.Gte
 } as const satisfies Record<Comparison, number>
 
-/** With entries of an omap it is the other way round. */
+/** OMAP_CMP operator for each comparison. Unlike with CMPXATTR, OSDs put the stored value on the left. */
 const omapOperators = { '=': CmpXattrOp.Eq, '>': CmpXattrOp.Gt, '<': CmpXattrOp.Lt } as const
 
-/** @throws TypeError */
-function operatorOf<T extends Comparison>(operators: Readonly<Record<T, number>>, how: T): number {
-  if (Object.hasOwn(operators, how)) return operators[how]
-  throw new TypeError(`Unknown comparison ${how}: expected ${Object.keys(operators).join(', ')}`)
+/**
+ * Returns the wire code of a comparison operator.
+ * @throws TypeError for an unsupported operator
+ */
+function operatorOf<T extends Comparison>(operators: Readonly<Record<T, number>>, comparison: T): number {
+  if (Object.hasOwn(operators, comparison)) return operators[comparison]
+  throw new TypeError(`Unknown comparison ${comparison}: expected ${Object.keys(operators).join(', ')}`)
 }
 
 /**
- * Ends the operation with ECANCELED unless the attribute is so to the value.
+ * Creates a CMPXATTR guard, which fails the op with ECANCELED unless the comparison holds.
  *
- * @param value a bigint for an attribute that is a number in decimal
+ * @param value a bigint compares the xattr as a decimal number
  */
-export function compareXattr(name: string, value: BytesLike | bigint, how: Comparison): Step<undefined> {
-  const cmpOp = operatorOf(xattrOperators, how)
+export function compareXattr(name: string, value: BytesLike | bigint, comparison: Comparison): Step<undefined> {
+  const cmpOp = operatorOf(xattrOperators, comparison)
   const [bytes, cmpMode] =
     typeof value === 'bigint' ? [encode(u64, value), CmpXattrMode.U64] : [value, CmpXattrMode.String]
-  return act(OsdOpCode.CmpXattr, ...xattr(name, bytes, { cmpOp, cmpMode }))
+  return stepWithoutOutput(OsdOpCode.CmpXattr, ...xattr(name, bytes, { cmpOp, cmpMode }))
 }
 
-/** Ends the operation with ECANCELED unless an entry of the omap is so to the value; one that does not exist is empty. */
-export function compareOmap(key: string, value: BytesLike, how: keyof typeof omapOperators): Step<undefined> {
-  const comparison = { value: toBytes(value, 'The value'), cmpOp: operatorOf(omapOperators, how) }
-  return act(OsdOpCode.OmapCmp, NOTHING, encode(omapCmpInput, new Map([[checkedKey(key), comparison]])))
+/**
+ * Creates an OMAP_CMP guard, which fails the op with ECANCELED unless the comparison holds. A missing key compares as
+ * empty.
+ */
+export function compareOmap(key: string, value: BytesLike, comparison: keyof typeof omapOperators): Step<undefined> {
+  const condition = { value: toBytes(value, 'The value'), cmpOp: operatorOf(omapOperators, comparison) }
+  return stepWithoutOutput(OsdOpCode.OmapCmp, EMPTY, encode(omapCmpInput, new Map([[checkedKey(key), condition]])))
 }
 
 /** Maximum number of entries in a reply: osd_max_omap_entries_per_request */
-const OMAP_PAGE = 1024
+const OMAP_PAGE_SIZE = 1024
 
 /** A page of omap entries. */
 export interface OmapPage<E extends Encoding = undefined> {
@@ -127,39 +141,42 @@ export interface OmapKeyPageOptions {
 export interface OmapPageOptions<E extends Encoding = undefined> extends OmapKeyPageOptions {
   /** Lists only the keys with this prefix. Default: all. */
   readonly prefix?: string | undefined
-  /** Returns the values as strings in this encoding. Default: Buffers. */
+  /** Character encoding in which to return the values as strings. Default: Buffers. */
   readonly encoding?: E
 }
 
 export function listOmap<E extends Encoding>(options: OmapPageOptions<E>): Step<OmapPage<E>> {
-  const { after: startAfter = '', prefix: filterPrefix = '', limit = OMAP_PAGE } = options
+  const { after: startAfter = '', prefix: filterPrefix = '', limit = OMAP_PAGE_SIZE } = options
   const input = encode(omapGetValsInput, { startAfter, maxReturn: BigInt(limit), filterPrefix })
-  return ask(OsdOpCode.OmapGetVals, NOTHING, input, output => {
+  return stepWithOutput(OsdOpCode.OmapGetVals, EMPTY, input, output => {
     const { values, more } = decode(omapGetValsOutput, output)
     return { values: decodeValues(values, options), more }
   })
 }
 
-export function listOmapKeys({ after: startAfter = '', limit = OMAP_PAGE }: OmapKeyPageOptions): Step<OmapKeyPage> {
+export function listOmapKeys({
+  after: startAfter = '',
+  limit = OMAP_PAGE_SIZE
+}: OmapKeyPageOptions): Step<OmapKeyPage> {
   const input = encode(omapGetKeysInput, { startAfter, maxReturn: BigInt(limit) })
-  return ask(OsdOpCode.OmapGetKeys, NOTHING, input, output => decode(omapGetKeysOutput, output))
+  return stepWithOutput(OsdOpCode.OmapGetKeys, EMPTY, input, output => decode(omapGetKeysOutput, output))
 }
 
-/** Missing keys are omitted. */
+/** Creates a step that reads the omap values of the given keys. Missing keys are omitted. */
 export const getOmap = <E extends Encoding>(keys: Iterable<string>, options: WithEncoding<E>): Step<ValueMap<E>> =>
-  ask(OsdOpCode.OmapGetValsByKeys, NOTHING, encodeKeys(keys), output =>
+  stepWithOutput(OsdOpCode.OmapGetValsByKeys, EMPTY, encodeKeys(keys), output =>
     decodeValues(decode(valuesByKey, output), options)
   )
 
 export const getOmapHeader = <E extends Encoding>(options: WithEncoding<E>): Step<Decoded<E>> =>
-  ask(OsdOpCode.OmapGetHeader, NOTHING, NOTHING, decoderOf(options))
+  stepWithOutput(OsdOpCode.OmapGetHeader, EMPTY, EMPTY, decoderOf(options))
 
 export const setOmapHeader = (header: BytesLike): Step<undefined> =>
-  act(OsdOpCode.OmapSetHeader, NOTHING, toBytes(header, 'The header'))
+  stepWithoutOutput(OsdOpCode.OmapSetHeader, EMPTY, toBytes(header, 'The header'))
 
 const NOT_ENTRIES = 'The entries must be a Map or a list of [key, value] pairs, such as Object.entries() returns'
 
-/** Returns whether a value is an iterable object. A string is iterable too, but over its characters. */
+/** Returns whether a value is an iterable object. Excludes strings, which would iterate over their characters. */
 const isCollection = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && Symbol.iterator in value
 
@@ -171,15 +188,19 @@ export function setOmap(entries: OmapEntries): Step<undefined> {
     const [key, value] = entry
     values.set(checkedKey(key), toBytes(value, 'The value'))
   }
-  return act(OsdOpCode.OmapSetVals, NOTHING, encode(valuesByKey, values))
+  return stepWithoutOutput(OsdOpCode.OmapSetVals, EMPTY, encode(valuesByKey, values))
 }
 
 export const removeOmap = (keys: Iterable<string>): Step<undefined> =>
-  act(OsdOpCode.OmapRmKeys, NOTHING, encodeKeys(keys))
+  stepWithoutOutput(OsdOpCode.OmapRmKeys, EMPTY, encodeKeys(keys))
 
-/** @param to is not removed itself */
+/** Creates a step that removes the omap keys in the half-open range [`from`, `to`). */
 export const removeOmapRange = (from: string, to: string): Step<undefined> =>
-  act(OsdOpCode.OmapRmKeyRange, NOTHING, encode(omapRmKeyRangeInput, { from: checkedKey(from), to: checkedKey(to) }))
+  stepWithoutOutput(
+    OsdOpCode.OmapRmKeyRange,
+    EMPTY,
+    encode(omapRmKeyRangeInput, { from: checkedKey(from), to: checkedKey(to) })
+  )
 
 function encodeKeys(keys: Iterable<string>): Uint8Array {
   if (!isCollection(keys)) {
@@ -189,10 +210,10 @@ function encodeKeys(keys: Iterable<string>): Uint8Array {
   return encode(keySet, new Set(Array.from(keys, checkedKey)))
 }
 
-/** @throws TypeError */
+/** Returns the omap key, or throws a TypeError if it is not a string. */
 function checkedKey(key: unknown): string {
   if (typeof key === 'string') return key
   throw new TypeError(`An omap key must be a string, not ${typeof key}`)
 }
 
-export const clearOmap = (): Step<undefined> => act(OsdOpCode.OmapClear)
+export const clearOmap = (): Step<undefined> => stepWithoutOutput(OsdOpCode.OmapClear)

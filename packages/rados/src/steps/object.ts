@@ -1,5 +1,5 @@
 /*
-  Steps on classes, snapshots and watches, and the listing of placement groups
+  Steps for object classes, snapshots, watch/notify and PG listings
 */
 import { encode, toBytes } from '@cephwire/codec'
 import {
@@ -18,7 +18,7 @@ import {
   rollbackUnion,
   watchUnion
 } from '@cephwire/messages/osd-ops'
-import { NOTHING, act, ask, decode, decoderOf } from './step.js'
+import { EMPTY, stepWithoutOutput, stepWithOutput, decode, decoderOf } from './step.js'
 import type { BytesLike, EntityAddr } from '@cephwire/codec'
 import type { ObjectLocator } from '@cephwire/messages'
 import type { HObject } from '@cephwire/messages/osd-ops'
@@ -33,25 +33,31 @@ export function call<E extends Encoding = undefined>(
 ): Step<Decoded<E>> {
   const [first, second, data] = [Buffer.from(className), Buffer.from(method), toBytes(input, 'The input')]
   const lengths = { classLen: first.length, methodLen: second.length, argc: 0, indataLen: data.length }
-  return ask(OsdOpCode.Call, encode(callUnion, lengths), Buffer.concat([first, second, data]), decoderOf(options))
+  return stepWithOutput(
+    OsdOpCode.Call,
+    encode(callUnion, lengths),
+    Buffer.concat([first, second, data]),
+    decoderOf(options)
+  )
 }
 
-/** Makes the object what it was in a snapshot. */
-export const rollback = (snapid: bigint): Step<undefined> => act(OsdOpCode.Rollback, encode(rollbackUnion, { snapid }))
+/** Creates a ROLLBACK step, which restores the object to its state in a snapshot. */
+export const rollback = (snapid: bigint): Step<undefined> =>
+  stepWithoutOutput(OsdOpCode.Rollback, encode(rollbackUnion, { snapid }))
 
-/** Puts a copy of another object in the place of this one. The OSDs do it among themselves. */
+/** Creates a COPY_FROM step, which replaces the object with a copy of another. The data moves directly between OSDs. */
 export const copyFrom = (oid: string, locator: ObjectLocator, snapid: bigint): Step<undefined> =>
-  act(
+  stepWithoutOutput(
     OsdOpCode.CopyFrom,
     encode(copyFromUnion, { snapid, srcVersion: 0n, flags: 0, srcFadviseFlags: 0 }),
     encode(copyFromInput, { oid, locator })
   )
 
-/** A clone that preserves an object for snapshots, or the current object (HEAD). */
+/** A snapshot clone of an object, or the head object, as listed by `rados listsnaps`. */
 export interface Clone {
-  /** Undefined for HEAD. */
+  /** Clone ID; undefined for the head object. */
   readonly id: bigint | undefined
-  /** Ids of the snapshots that the clone belongs to. */
+  /** IDs of the snapshots that the clone belongs to. */
   readonly snapshots: readonly bigint[]
   readonly size: number
   /** Byte ranges shared with the next newer clone. */
@@ -60,14 +66,14 @@ export interface Clone {
 
 /** The clones of an object. */
 export interface SnapSet {
-  /** Id of the newest snapshot at the last write. */
+  /** Snapshot sequence: ID of the newest snapshot at the time of the last write. */
   readonly seq: bigint
-  /** Oldest first. */
+  /** Clones of the object, oldest first. */
   readonly clones: readonly Clone[]
 }
 
 export const listSnaps = (): Step<SnapSet> =>
-  ask(OsdOpCode.ListSnaps, NOTHING, NOTHING, output => {
+  stepWithOutput(OsdOpCode.ListSnaps, EMPTY, EMPTY, output => {
     const { seq, clones } = decode(listSnapsOutput, output)
     const all = clones.map(({ cloneid, snaps, size, overlap }) => ({
       id: cloneid === NO_SNAP ? undefined : cloneid,
@@ -80,9 +86,9 @@ export const listSnaps = (): Step<SnapSet> =>
 
 /** A watcher of an object. */
 export interface Watcher {
-  /** The global_id of the client. */
+  /** The global_id of the watching client. */
   readonly client: bigint
-  /** Id of the watch within its client. */
+  /** Watch cookie, which identifies the watch within its client. */
   readonly cookie: bigint
 }
 
@@ -92,24 +98,28 @@ export interface ListedWatcher extends Watcher {
 }
 
 export const listWatchers = (): Step<readonly ListedWatcher[]> =>
-  ask(OsdOpCode.ListWatchers, NOTHING, NOTHING, output =>
+  stepWithOutput(OsdOpCode.ListWatchers, EMPTY, EMPTY, output =>
     decode(listWatchersOutput, output).entries.map(({ name, cookie, addr }) => ({ client: name.num, cookie, addr }))
   )
 
-/** @param op one of OsdWatchOp */
+/** Creates a WATCH step. `op` is an OsdWatchOp: watch, reconnect, ping or unwatch. */
 export const watch = (cookie: bigint, op: number, gen: number): Step<undefined> =>
-  act(OsdOpCode.Watch, encode(watchUnion, { cookie, ver: 0n, op, gen, timeout: 0 }))
+  stepWithoutOutput(OsdOpCode.Watch, encode(watchUnion, { cookie, ver: 0n, op, gen, timeout: 0 }))
 
-/** @param timeout seconds for the watchers to reply */
+/** Creates a NOTIFY step. `timeout` is the time in seconds that the OSD waits for the watchers to reply. */
 export const notify = (cookie: bigint, payload: BytesLike, timeout: number): Step<undefined> =>
-  act(
+  stepWithoutOutput(
     OsdOpCode.Notify,
     encode(watchUnion, { cookie, ver: 0n, op: 0, gen: 0, timeout: 0 }),
     encode(notifyInput, { protocol: 1, timeout, payload: toBytes(payload, 'The payload') })
   )
 
 export const notifyAck = (notifyId: bigint, cookie: bigint, reply: BytesLike): Step<undefined> =>
-  act(OsdOpCode.NotifyAck, NOTHING, encode(notifyAckInput, { notifyId, cookie, reply: toBytes(reply, 'The reply') }))
+  stepWithoutOutput(
+    OsdOpCode.NotifyAck,
+    EMPTY,
+    encode(notifyAckInput, { notifyId, cookie, reply: toBytes(reply, 'The reply') })
+  )
 
 /** An object in a listing. */
 export interface ListedObject {
@@ -118,13 +128,13 @@ export interface ListedObject {
   readonly locator: string
 }
 
-/** One page of the objects of a placement group: 1024 at most. */
+/** Creates a PGNLS step, which returns up to `limit` objects of a PG and the cursor of the next page. */
 export const listPg = (
   cursor: HObject,
   startEpoch: number,
   limit: number
 ): Step<{ readonly next: HObject; readonly objects: readonly ListedObject[] }> =>
-  ask(
+  stepWithOutput(
     OsdOpCode.PgNls,
     encode(pgNlsUnion, { count: BigInt(limit), startEpoch }),
     encode(hobjectCodec, cursor),

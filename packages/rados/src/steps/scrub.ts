@@ -1,5 +1,5 @@
 /*
-  What a scrub has found                         src/include/rados/rados_types.hpp
+  Listing of scrub inconsistencies               src/include/rados/rados_types.hpp
 */
 import { encode } from '@cephwire/codec'
 import { toBuffer } from '@cephwire/internal'
@@ -12,10 +12,10 @@ import {
   scrubLsOutput
 } from '@cephwire/messages/osd-ops'
 import { decodeValues } from './keys.js'
-import { ask, decode, NOTHING } from './step.js'
+import { stepWithOutput, decode, EMPTY } from './step.js'
 import type { Step } from './step.js'
 
-/** err_t: what is wrong with one copy, by its bit. */
+/** Scrub errors of a single replica or shard, by bit number: `err_t`. */
 const shardErrors = [
   [1, 'missing'],
   [2, 'stat_error'],
@@ -34,7 +34,7 @@ const shardErrors = [
   [20, 'hinfo_corrupted']
 ] as const
 
-/** obj_err_t: in what the copies differ. */
+/** Scrub errors that describe differences between replicas, by bit number: `obj_err_t`. */
 const objectErrors = [
   [1, 'object_info_inconsistency'],
   [4, 'data_digest_mismatch'],
@@ -47,7 +47,7 @@ const objectErrors = [
   [11, 'size_too_large']
 ] as const
 
-/** inconsistent_snapset_t */
+/** Scrub errors of a snapset, by bit number: `inconsistent_snapset_t`. */
 const snapSetErrors = [
   [0, 'snapset_missing'],
   [1, 'snapset_corrupted'],
@@ -67,12 +67,12 @@ export type SnapSetError = (typeof snapSetErrors)[number][1]
 const errorsIn = <T>(bits: bigint, names: readonly (readonly [bit: number, name: T])[]): readonly T[] =>
   names.filter(([bit]) => (bits & (1n << BigInt(bit))) !== 0n).map(([, name]) => name)
 
-/** An object or one of its clones. */
+/** Identity of an object, or of one of its clones, in a scrub report. */
 export interface ScrubbedObject {
   readonly oid: string
   readonly namespace: string
   readonly locator: string
-  /** Id of the clone; undefined for HEAD. */
+  /** Clone ID; undefined for the head object. */
   readonly snapshot: bigint | undefined
 }
 
@@ -83,14 +83,14 @@ export interface InconsistentShard {
   readonly shard: number | undefined
   readonly isPrimary: boolean
   readonly errors: readonly ShardError[]
-  /** Bytes; undefined if the shard is missing. */
+  /** Size of the shard in bytes; undefined if the shard is missing or could not be stat'ed. */
   readonly size: number | undefined
-  /** CRC-32C, if the scrub has read it. */
+  /** CRC-32C of the omap; undefined if the scrub did not compute it. */
   readonly omapDigest: number | undefined
   readonly dataDigest: number | undefined
   /** Raw xattrs: user xattrs have the prefix `_`, and `_` alone is the object info. */
   readonly attributes: ReadonlyMap<string, Buffer>
-  /** Whether the object info of this shard is the authoritative one. */
+  /** Whether scrub selected the object info of this shard as authoritative. */
   readonly isSelected: boolean
 }
 
@@ -107,10 +107,10 @@ export interface InconsistentObject extends ScrubbedObject {
 /** An object with inconsistent snapshots. */
 export interface InconsistentSnapSet extends ScrubbedObject {
   readonly errors: readonly SnapSetError[]
-  /** Ids of clones that should not exist. */
+  /** IDs of clones that should not exist. */
   readonly extra: readonly bigint[]
   readonly missing: readonly bigint[]
-  /** Encoded SnapSet; may be empty. */
+  /** The raw encoded SnapSet; may be empty. */
   readonly snapSet: Buffer
 }
 
@@ -163,9 +163,9 @@ function readSnapSet(bytes: Uint8Array): InconsistentSnapSet {
   }
 }
 
-/** What to read, and behind which object to go on. */
+/** Position and page size for a SCRUBLS listing. */
 export interface ScrubCursor {
-  /** That of an earlier page; 0 for the first. */
+  /** Interval epoch returned with the previous page; 0 for the first page. */
   readonly epoch: number
   readonly after?: ScrubbedObject | undefined
   readonly limit: number
@@ -177,7 +177,7 @@ const scrubLs =
     const { oid: name = '', namespace: nspace = '' } = after ?? {}
     const snap = after === undefined ? 0n : (after.snapshot ?? NO_SNAP)
     const input = { interval, getSnapsets, name, nspace, snap, maxReturn: BigInt(limit) }
-    return ask(OsdOpCode.ScrubLs, NOTHING, encode(scrubLsInput, input), output => {
+    return stepWithOutput(OsdOpCode.ScrubLs, EMPTY, encode(scrubLsInput, input), output => {
       const { interval: epoch, vals } = decode(scrubLsOutput, output)
       return { epoch, items: vals.map(read) }
     })

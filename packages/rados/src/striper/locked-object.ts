@@ -17,21 +17,21 @@ import type { Pool } from '../pool.js'
 import type { OpOptions } from '../pool-options.js'
 import type { Header } from './format.js'
 
-/** Most bytes of one read. */
-const MAX_READ = 256 * 1024 * 1024
-/** Milliseconds that a call waits for its lock to be given back. */
-const UNLOCK_WAIT = 5000
+/** Maximum size of a single striper read in bytes. */
+const MAX_READ_BYTES = 256 * 1024 * 1024
+/** Time in milliseconds that a call waits for the release of its lock. */
+const UNLOCK_TIMEOUT_MS = 5000
 
-/** Readers and writers share the lock. Whoever removes objects needs it alone. */
+/** Lock mode of a striper call. Reads and writes share the lock; calls that remove objects need it exclusively. */
 export type Access = 'read' | 'write' | 'exclusive'
 
-/** A striped object while this client has its lock. */
+/** Performs the I/O of one call on a striped object, under libradosstriper's lock. */
 export class LockedObject {
   readonly #pool: Pool
   readonly #name: string
   readonly #first: string
   readonly #signal: AbortSignal | undefined
-  /** Aborted by the caller's signal, or when the lock is lost. */
+  /** Controller that is aborted by the caller's signal, or when the lock is lost. */
   readonly #stop = new AbortController()
   readonly #op: OpOptions
   #stopListening = (): void => undefined
@@ -50,13 +50,13 @@ export class LockedObject {
     return this.#header.size
   }
 
-  /** Comes first. Call unlock() even if it fails. */
+  /** Acquires the lock and reads the header. Must be called first, and followed by `unlock()` even if it fails. */
   async lock(access: Access): Promise<void> {
     const { signal, timeout } = this.#op
     this.#signal?.throwIfAborted()
     this.#stopListening = onAbort(this.#signal, () => this.#stop.abort(this.#signal!.reason))
     const kind = access === 'exclusive' ? {} : { shared: true, tag: SHARED_TAG }
-    // A full pool must not stop readers and removers. The request has no signal, because unlock() needs its answer.
+    // A full pool must not block reads and removals. The request has no signal, because unlock() needs its result.
     const taking = this.#pool.with({ full: 'try' }).lock(this.#first, LOCK, { ...kind, mustExist: true, timeout })
     // A snapshot cannot be locked, and does not change.
     this.#lock = access === 'read' ? ignoreErrno('EROFS', taking) : taking
@@ -66,7 +66,10 @@ export class LockedObject {
     await this.#readHeader()
   }
 
-  /** Returns the error of a call whose lock has ended. A failed renewal must not look like the failure of a read or write. */
+  /**
+   * Converts the abort reason of the lock to the call's error, so that a failed renewal does not look like a failed
+   * read or write.
+   */
   #lockError(cause: unknown): unknown {
     const kinds = [LockLostError, BlocklistedError, RadosClosedError, PoolNotFoundError]
     if (kinds.some(kind => cause instanceof kind)) return cause
@@ -74,14 +77,14 @@ export class LockedObject {
   }
 
   /**
-   * Releases the lock. Any other failure than its loss is ignored: the work is done, and the lock expires.
+   * Releases the lock. Failures other than a lost lock are ignored: the I/O is complete, and the lock will expire.
    *
-   * @returns the error for a lock that was lost, so that another client may have changed the object during the call
+   * @returns a LockLostError if the lock was lost, so another client may have modified the object during the call
    */
   async unlock(): Promise<LockLostError | undefined> {
     this.#stopListening()
     const released = this.#lock.then(lock => lock?.release())
-    const deadline = { clock: systemClock, timeout: UNLOCK_WAIT, late: () => this.#error('ETIMEDOUT') }
+    const deadline = { clock: systemClock, timeout: UNLOCK_TIMEOUT_MS, onTimeout: () => this.#error('ETIMEDOUT') }
     return withDeadline(deadline, signal => waitFor(released, signal)).then(
       () => undefined,
       (error: unknown) => (error instanceof LockLostError ? error : undefined)
@@ -90,7 +93,8 @@ export class LockedObject {
 
   async read(offset: number, wanted = Infinity, into?: Buffer): Promise<Buffer> {
     const length = Math.max(0, Math.min(wanted, into?.length ?? Infinity, this.size - offset))
-    if (length > MAX_READ) throw this.#error('EMSGSIZE', `${length} bytes are too many for one read: use a stream`)
+    if (length > MAX_READ_BYTES)
+      throw this.#error('EMSGSIZE', `${length} bytes exceed the limit for one read: use a stream`)
     // Holes stay zero.
     const bytes = into?.subarray(0, length).fill(0) ?? Buffer.alloc(length)
     let missing = 0
@@ -104,25 +108,25 @@ export class LockedObject {
       const found = await ignoreErrno('ENOENT', this.#pool.read(oidOf(this.#name, part.object), options))
       if (found === undefined) missing++
     })
-    // Missing objects are holes, unless everything is gone: the lock does not protect against `purge`.
+    // Missing objects are holes, unless the first object is gone too: the lock does not protect against `rados purge`.
     if (missing > 0) await this.#pool.stat(this.#first, this.#op)
     return bytes
   }
 
-  /** The size grows first, so that remove() finds all objects of a write that was interrupted. */
+  /** Writes data at an offset. Updates the size first, so that `remove()` finds all objects of an interrupted write. */
   async write(bytes: Uint8Array, offset: number): Promise<void> {
     const end = offset + bytes.length
     if (end > this.size) await this.#setSizeIf('<', end, end)
     await this.#put(bytes, offset)
   }
 
-  /** Of several who append at once, one gets the place. The others try again after it. */
+  /** Appends data. Reserves the range by a compare-and-swap of the size, and retries if a concurrent append wins. */
   async append(bytes: Uint8Array): Promise<void> {
     while (!(await this.#setSizeIf('=', this.size, this.size + bytes.length))) await this.#readHeader()
     await this.#put(bytes, this.size)
   }
 
-  /** The size shrinks last, so that a call that was interrupted can be repeated. */
+  /** Truncates or extends the striped object. Updates the size last, so that an interrupted call can be repeated. */
   async truncate(size: number): Promise<void> {
     this.#checkSize(size)
     if (size < this.size) {
@@ -130,7 +134,7 @@ export class LockedObject {
       await this.#downTo(Math.floor(size / periodOf(layout)) * layout.stripeCount, (oid, object) => {
         const left = bytesIn(layout, object, size)
         if (left > 0) return this.#pool.truncate(oid, left, this.#op)
-        // Pools with erasure codes replace objects, but do not cut them.
+        // Erasure-coded pools support writeFull but not truncate.
         return object === 0 ? this.#pool.writeFull(oid, '', this.#op) : this.#pool.remove(oid, this.#op)
       })
     }
@@ -138,11 +142,13 @@ export class LockedObject {
     this.#header = { ...this.#header, size }
   }
 
-  /** The first object goes last: only it knows of the others. */
+  /**
+   * Removes all objects. The first object is removed last, since it holds the layout and size needed to find the rest.
+   */
   async remove(): Promise<void> {
     await this.#downTo(1, oid => this.#pool.remove(oid, this.#op))
     await this.#pool.remove(this.#first, this.#op)
-    // The lock was an attribute of that object.
+    // The lock was an xattr of the first object.
     const lock = await this.#lock
     lock?.abandon()
   }
@@ -159,14 +165,17 @@ export class LockedObject {
     })
   }
 
-  /** Other writers change the size, too. So the OSD compares it first. @returns whether it was set */
-  async #setSizeIf(how: '<' | '=', expected: number, size: number): Promise<boolean> {
+  /**
+   * Sets the size xattr if a guard on its current value holds, since other writers update it too. Returns whether it
+   * was set.
+   */
+  async #setSizeIf(comparison: '<' | '=', expected: number, size: number): Promise<boolean> {
     this.#checkSize(size)
-    const compared = this.#pool.writeOp(this.#first).assertExists().compareXattr(SIZE, BigInt(expected), how)
+    const compared = this.#pool.writeOp(this.#first).assertExists().compareXattr(SIZE, BigInt(expected), comparison)
     return (await ignoreErrno('ECANCELED', compared.setXattr(SIZE, String(size)).run(this.#op))) !== undefined
   }
 
-  /** Changes the objects from the last one down to this one. Missing ones are skipped. */
+  /** Applies `change` to each object from the last down to the index `lowest`, ignoring missing objects. */
   async #downTo(lowest: number, change: (oid: string, object: number) => Promise<unknown>): Promise<void> {
     const count = countObjects(this.#header.layout, this.size)
     function* objects(): Generator<number, void, undefined> {
@@ -184,7 +193,7 @@ export class LockedObject {
   }
 }
 
-/** How many of the first `size` bytes are in this object. */
+/** Returns the number of bytes that the given object holds in a striped object of `size` bytes. */
 function bytesIn(layout: Layout, object: number, size: number): number {
   const { stripeUnit: unit, stripeCount: count } = layout
   const inPeriod = clamp(size - Math.floor(object / count) * periodOf(layout), periodOf(layout))
@@ -192,4 +201,4 @@ function bytesIn(layout: Layout, object: number, size: number): number {
   return Math.floor(inPeriod / stripe) * unit + clamp((inPeriod % stripe) - (object % count) * unit, unit)
 }
 
-const clamp = (value: number, most: number): number => Math.max(0, Math.min(value, most))
+const clamp = (value: number, max: number): number => Math.max(0, Math.min(value, max))

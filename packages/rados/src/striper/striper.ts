@@ -5,23 +5,23 @@ import { READER_IDLE_TIMEOUT_MS } from '../calls.js'
 import { ignoreErrno } from '../errors.js'
 import { listKinds } from '../list.js'
 import { contextOf, Pool } from '../pool.js'
-import { encodingKinds, offsetKinds, opKinds, rangeKinds } from '../pool-options.js'
+import { checkEncodingOptions, encodingKinds, offsetKinds, opKinds, rangeKinds } from '../pool-options.js'
 import { bufferOf } from '../steps/data.js'
-import { decoderOf, whole } from '../steps/step.js'
-import { rangeOf, rangeStreamKinds } from '../streams.js'
-import { isInternal, layoutAttributes, mistakeIn, nameOf, oidOf, parseHeader, SIZE } from './format.js'
+import { decoderOf, toUint64 } from '../steps/step.js'
+import { bufferLimit, rangeOf, rangeStreamKinds } from '../streams.js'
+import { isInternal, layoutAttributes, findLayoutError, nameOf, oidOf, parseHeader, SIZE } from './format.js'
 import { LockedObject } from './locked-object.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 import type { Layout } from '../layout.js'
 import type { ListOptions } from '../list.js'
-import type { EncodingOptions, OffsetOptions, OpOptions, ReadOptions } from '../pool-options.js'
+import type { EncodingName, EncodingOptions, OffsetOptions, OpOptions, ReadOptions } from '../pool-options.js'
 import type { Decoded, Encoding, ListedObject, ObjectStat, ValueMap } from '../steps.js'
 import type { RangeStreamOptions } from '../streams.js'
 import type { Access } from './locked-object.js'
 
-/** The default of libradosstriper. */
-const OBJECT_SIZE = 4 * 1024 * 1024
+/** Default object size in bytes, as in libradosstriper. */
+const DEFAULT_OBJECT_SIZE_BYTES = 4 * 1024 * 1024
 
 const layoutKinds = {
   objectSize: 'number',
@@ -29,44 +29,47 @@ const layoutKinds = {
   stripeCount: 'number'
 } as const satisfies OptionKinds<Layout>
 
-/** Options of `Striper#read()`, as those of `Pool#read()`. The read policy is that of the Pool. */
+/**
+ * Options of `Striper#read()`: the options of `Pool#read()` without `readPolicy` and `ordered`. The Pool's read policy
+ * applies.
+ */
 export type StripedReadOptions<E extends Encoding = undefined> = Omit<ReadOptions<E>, 'readPolicy' | 'ordered'>
 
 const getKinds = { ...encodingKinds, ...opKinds } as const
 const readKinds = { ...rangeKinds, into: 'object', ...getKinds } as const satisfies OptionKinds<StripedReadOptions>
 const writeKinds = { ...offsetKinds, ...opKinds } as const
 
-/** Size, layout and modification time of a striped object. The time is that of its first object. */
+/** Size, layout and modification time of a striped object. The time is the mtime of its first object. */
 export interface StripedStat extends ObjectStat {
   readonly layout: Layout
 }
 
 /**
- * Large objects, each spread over many objects of a pool, in the format of libradosstriper and `rados --striper`.
+ * Stores large objects striped over many RADOS objects, in the format of libradosstriper and `rados --striper`.
  *
  * ```ts
  * await new Striper(pool).writeFull('backup', bytes)
  * ```
  *
- * A call takes several requests, and `timeout` is for each of them. `writeFull()`, `truncate()` and `remove()` need the object
- * alone: a call that overlaps with one of them fails with EBUSY. A damaged layout or size gives a StriperFormatError.
+ * Each call takes several ops, and `timeout` applies to each op. `writeFull()`, `truncate()` and `remove()` lock the object
+ * exclusively: an overlapping call fails with EBUSY. Calls reject with StriperFormatError if the layout or size is corrupt.
  */
 export class Striper {
   readonly #pool: Pool
   readonly #layout: Layout
 
   /**
-   * @param layout for new objects; others keep their own. Default: objects of 4 MiB, filled one after the other
+   * @param layout layout of new objects; existing objects keep theirs. Default: 4 MiB objects, stripe count 1
    * @throws RangeError unless `stripeUnit` is a multiple of 64 KiB, and `objectSize` a multiple of `stripeUnit`
    */
   constructor(pool: Pool, layout: Partial<Layout> = {}) {
     if (!(pool instanceof Pool)) throw new TypeError('A Striper needs a Pool: await rados.openPool(name)')
     checkOptions(layout, layoutKinds, 'new Striper')
-    const { objectSize = OBJECT_SIZE, stripeUnit = objectSize, stripeCount = 1 } = layout
+    const { objectSize = DEFAULT_OBJECT_SIZE_BYTES, stripeUnit = objectSize, stripeCount = 1 } = layout
     this.#pool = pool
     this.#layout = { objectSize, stripeUnit, stripeCount }
-    const mistake = mistakeIn(this.#layout)
-    if (mistake !== undefined) throw new RangeError(`${mistake[0]} must be ${mistake[1]}`)
+    const layoutError = findLayoutError(this.#layout)
+    if (layoutError !== undefined) throw new RangeError(`${layoutError[0]} must be ${layoutError[1]}`)
     if (objectSize % stripeUnit !== 0) throw new RangeError('objectSize must be a multiple of stripeUnit')
   }
 
@@ -75,24 +78,27 @@ export class Striper {
    *
    * @throws RadosError with ENOENT, with EMSGSIZE for more than 256 MiB
    */
-  async read<E extends Encoding = undefined>(name: string, options: StripedReadOptions<E> = {}): Promise<Decoded<E>> {
-    checkOptions(options, readKinds, 'striper.read')
-    const { offset = 0, length } = options
-    const into = options.into === undefined ? undefined : bufferOf(options.into)
-    const bytes = await this.#locked(name, { access: 'read' }, object => object.read(offset, length, into), options)
-    return decoderOf(options)(bytes)
+  async read<E extends Encoding = undefined>(
+    name: string,
+    options: StripedReadOptions<E> | EncodingName<E> = {}
+  ): Promise<Decoded<E>> {
+    const checked = checkEncodingOptions<StripedReadOptions<E>>(options, readKinds, 'striper.read')
+    const { offset = 0, length } = checked
+    const into = checked.into === undefined ? undefined : bufferOf(checked.into)
+    const bytes = await this.#locked(name, { access: 'read' }, object => object.read(offset, length, into), checked)
+    return decoderOf(checked)(bytes)
   }
 
   /**
-   * Returns a stream of the data from `start` to `end` inclusive. From its first read until `close`, the object cannot be replaced,
-   * truncated or removed.
+   * Returns a stream of the data from `start` to `end` inclusive. The stream holds a shared lock from its first read
+   * until `close`, so the object cannot be replaced, truncated or removed meanwhile.
    */
-  createReadStream(name: string, options: RangeStreamOptions = {}): Readable {
-    checkOptions(options, rangeStreamKinds, 'striper.createReadStream')
-    const { start, stop, chunkBytes } = rangeOf(options)
-    const { signal, encoding } = options
+  createReadStream(name: string, options: RangeStreamOptions | BufferEncoding = {}): Readable {
+    const checked = checkEncodingOptions<RangeStreamOptions>(options, rangeStreamKinds, 'striper.createReadStream')
+    const { start, stop, chunkBytes } = rangeOf(checked)
+    const { signal, encoding, highWaterMark } = checked
     const { handle, end } = contextOf(this.#pool).begin(READER_IDLE_TIMEOUT_MS)
-    const object = new LockedObject(new Pool(handle), name, options)
+    const object = new LockedObject(new Pool(handle), name, checked)
     async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
       let lost: Error | undefined
       try {
@@ -105,7 +111,11 @@ export class Striper {
       }
       if (lost !== undefined) throw lost
     }
-    const stream = Readable.from(chunks(), { objectMode: false, encoding: encoding ?? undefined })
+    const stream = Readable.from(chunks(), {
+      objectMode: false,
+      encoding: encoding ?? undefined,
+      ...bufferLimit(highWaterMark)
+    })
     const stopWaiting = onAbort(signal, () => stream.destroy(signal!.reason as Error))
     return stream.once('close', stopWaiting).once('close', end)
   }
@@ -126,7 +136,7 @@ export class Striper {
     await this.#locked(name, { access: 'write', create: true }, object => object.write(bytes, offset), options)
   }
 
-  /** Creates an object or replaces its data. Its layout and xattrs remain. Implements `rados_striper_write_full()`. */
+  /** Creates an object or replaces its data, keeping its layout and xattrs. Implements `rados_striper_write_full()`. */
   async writeFull(name: string, data: BytesLike, options?: OpOptions): Promise<void> {
     checkOptions(options, opKinds, 'striper.writeFull')
     const bytes = toBytes(data)
@@ -147,7 +157,7 @@ export class Striper {
   /** Truncates an object or extends it with a hole, or rejects with ENOENT. Implements `rados_striper_trunc()`. */
   async truncate(name: string, size: number, options?: OpOptions): Promise<void> {
     checkOptions(options, opKinds, 'striper.truncate')
-    whole(size, 'The size')
+    toUint64(size, 'The size')
     await this.#locked(name, { access: 'exclusive' }, object => object.truncate(size), options)
   }
 
@@ -161,19 +171,19 @@ export class Striper {
   async getXattr<E extends Encoding = undefined>(
     name: string,
     attribute: string,
-    options?: OpOptions & EncodingOptions<E>
+    options?: (OpOptions & EncodingOptions<E>) | EncodingName<E>
   ): Promise<Decoded<E>> {
-    checkOptions(options, getKinds, 'striper.getXattr')
-    return this.#pool.getXattr(oidOf(name, 0), attribute, options)
+    const checked = checkEncodingOptions<OpOptions & EncodingOptions<E>>(options, getKinds, 'striper.getXattr')
+    return this.#pool.getXattr(oidOf(name, 0), attribute, checked)
   }
 
-  /** Returns all xattrs by name, except those that hold the layout, the size and the lock. */
+  /** Returns all xattrs as a Map, except for libradosstriper's own xattrs for the layout, size and lock. */
   async getXattrs<E extends Encoding = undefined>(
     name: string,
-    options?: OpOptions & EncodingOptions<E>
+    options?: (OpOptions & EncodingOptions<E>) | EncodingName<E>
   ): Promise<ValueMap<E>> {
-    checkOptions(options, getKinds, 'striper.getXattrs')
-    const all = await this.#pool.getXattrs(oidOf(name, 0), options)
+    const checked = checkEncodingOptions<OpOptions & EncodingOptions<E>>(options, getKinds, 'striper.getXattrs')
+    const all = await this.#pool.getXattrs(oidOf(name, 0), checked)
     return new Map([...all].filter(([attribute]) => !isInternal(attribute)))
   }
 
@@ -193,14 +203,14 @@ export class Striper {
     await this.#pool.removeXattr(oidOf(name, 0), attribute, options)
   }
 
-  /** Iterates over the striped objects, as `Pool#list()` does. `oid` is the name that the other methods take. */
+  /** Iterates over the striped objects of the pool. Each `oid` is the logical name, without the object index suffix. */
   list(options: ListOptions = {}): AsyncGenerator<ListedObject, void, undefined> {
     checkOptions(options, listKinds, 'striper.list')
     const { after } = options
     return stripedOf(this.#pool.list({ ...options, after: after && { ...after, oid: oidOf(after.oid, 0) } }))
   }
 
-  /** Makes an empty object, unless there is one. */
+  /** Creates an empty striped object unless it already exists. */
   async #create(pool: Pool, name: string, options?: OpOptions): Promise<void> {
     const { objectSize, stripeUnit, stripeCount } = this.#layout
     const create = pool
@@ -237,7 +247,7 @@ export class Striper {
   }
 }
 
-/** Yields the first object of each striped object, under the name of the striped object. */
+/** Filters a pool listing down to the first object of each striped object, and yields it under its logical name. */
 async function* stripedOf(objects: AsyncIterable<ListedObject>): AsyncGenerator<ListedObject, void, undefined> {
   for await (const object of objects) {
     const oid = nameOf(object.oid)

@@ -78,7 +78,7 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
       const [before, after] = [await open(), await open()]
       let present = before
       const host = {
-        place: { pool: 'data', oid: 'renamed' },
+        ref: { pool: 'data', oid: 'renamed' },
         key: '',
         get mon() {
           return present.rados.mon

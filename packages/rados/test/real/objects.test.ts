@@ -270,7 +270,7 @@ for (const release of releasesUnderTest()) {
       const slow = await failure(pool.append('meta', bytes('x'), { timeout: 1000 }))
       for (const osd of [0, 1, 2]) cluster.daemons.get(`osd.${osd}`)!.signal('SIGCONT')
       expect(slow).to.include({ reason: 'slow', mayHaveExecuted: true })
-      expect(slow.message).to.match(/osd\.\d has it and has not answered/)
+      expect(slow.message).to.match(/osd\.\d has not replied/)
     })
 
     it('say that no OSD serves them', async () => {
@@ -301,7 +301,7 @@ for (const release of releasesUnderTest()) {
       await small.remove('a')
       await ceph('config set mon mon_allow_pool_delete true')
       await ceph('osd pool delete small small --yes-i-really-really-mean-it')
-      expect((await failure(small.read('b'))).message).to.include('There is no such pool')
+      expect((await failure(small.read('b'))).message).to.include('No such pool')
     })
 
     it('are out of reach for a client that was shut out, which says so', async () => {

@@ -160,7 +160,7 @@ for (const release of releasesUnderTest()) {
       const image = await rbd.create('rbd/elsewhere', 2 ** 20, { dataPool: 'data' })
       await cluster.ceph(['osd', 'pool', 'rm', 'data', 'data', '--yes-i-really-really-mean-it'])
       for (const stream of [image.export(), image.exportDiff()]) {
-        expect(await stream.toArray().then(() => 'it was read', String)).to.include('There is no such pool')
+        expect(await stream.toArray().then(() => 'it was read', String)).to.include('No such pool')
       }
     })
   })

@@ -1,6 +1,6 @@
 import { createOsdMap } from '@cephwire/maps'
 import { expect } from 'chai'
-import { FollowedMap } from '../src/followed-map.js'
+import { OSDMapTracker } from '../src/osdmap-tracker.js'
 import { RadosClosedError } from '@cephwire/rados'
 import type { MonClient } from '@cephwire/mon-client'
 
@@ -17,16 +17,16 @@ describe('FollowedMap', () => {
       await new Promise(() => undefined)
     }
     const seen: unknown[] = []
-    const followed = new FollowedMap({ state: 'have_session', watch: { osdmap } } as unknown as MonClient, {
-      changed: ({ epoch }, skipped) => seen.push([epoch, skipped]),
-      failed: error => seen.push((error as Error).message),
-      ended: () => seen.push('ended')
+    const tracker = new OSDMapTracker({ state: 'have_session', watch: { osdmap } } as unknown as MonClient, {
+      onMap: ({ epoch }, skipped) => seen.push([epoch, skipped]),
+      onError: error => seen.push((error as Error).message),
+      onClose: () => seen.push('ended')
     })
-    expect((await followed.of(3)).epoch).to.equal(4)
+    expect((await tracker.waitForEpoch(3)).epoch).to.equal(4)
     expect(seen).to.deep.equal([[1, false], 'unreadable', [4, true]])
-    const waiting = followed.of(5).catch((error: unknown) => error)
-    void followed.close()
+    const waiting = tracker.waitForEpoch(5).catch((error: unknown) => error)
+    void tracker.close()
     expect(await waiting).to.be.instanceOf(RadosClosedError)
-    expect(await followed.of(5).catch((error: unknown) => error)).to.be.instanceOf(RadosClosedError)
+    expect(await tracker.waitForEpoch(5).catch((error: unknown) => error)).to.be.instanceOf(RadosClosedError)
   })
 })

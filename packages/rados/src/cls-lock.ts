@@ -1,7 +1,7 @@
 /*
-  Locks on objects     src/cls/lock/cls_lock_types.h, src/cls/lock/cls_lock_ops.h
+  Encodings of cls_lock     src/cls/lock/cls_lock_types.h, src/cls/lock/cls_lock_ops.h
 
-  The class `lock` of the OSDs keeps them in attributes of the object. It does not keep anybody from changing the object.
+  The object class `lock` stores locks in xattrs of the object. Locks are advisory: they do not block reads or writes.
 */
 import {
   decode,
@@ -14,37 +14,38 @@ import {
   utimeToMillis
 } from '@cephwire/codec'
 import { list, record, string, u8, versioned } from '@cephwire/codec/struct'
+import { checkName } from './io-context.js'
 import * as steps from './steps.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { Step } from './steps.js'
 
-/** ClsLockType */
+/** Lock types of cls_lock: `ClsLockType`. */
 const LockType = { None: 0, Exclusive: 1, Shared: 2 } as const
-/** LOCK_FLAG_MAY_RENEW: takes the lock, or renews it. */
+/** LOCK_FLAG_MAY_RENEW: acquires the lock, or renews it if it is already held. */
 export const MAY_RENEW = 1
-/** LOCK_FLAG_MUST_RENEW: refused with ENOENT for a lock that is not held. */
+/** LOCK_FLAG_MUST_RENEW: renews the lock, and fails with ENOENT if it is not held. */
 export const MUST_RENEW = 2
 
 const HEAD = { v: 1, compat: 1 } as const
 
-/** cls_lock_lock_op */
+/** Input of the cls_lock method `lock`: `cls_lock_lock_op`. */
 const lockInput = versioned(HEAD, {
   name: string,
   type: u8,
   cookie: string,
   tag: string,
   description: string,
-  /** Zero for ever. */
+  /** Time until the lock expires; zero for no expiry. */
   duration: utimeCodec,
   flags: u8
 })
-/** cls_lock_unlock_op */
+/** Input of the cls_lock method `unlock`: `cls_lock_unlock_op`. */
 const unlockInput = versioned(HEAD, { name: string, cookie: string })
-/** cls_lock_break_op */
+/** Input of the cls_lock method `break_lock`: `cls_lock_break_op`. */
 const breakInput = versioned(HEAD, { name: string, locker: entityNameCodec, cookie: string })
-/** cls_lock_get_info_op */
+/** Input of the cls_lock method `get_info`: `cls_lock_get_info_op`. */
 const infoInput = versioned(HEAD, { name: string })
-/** cls_lock_get_info_reply */
+/** Output of the cls_lock method `get_info`: `cls_lock_get_info_reply`. */
 const infoOutput = versioned(HEAD, {
   lockers: list(
     record({
@@ -55,36 +56,36 @@ const infoOutput = versioned(HEAD, {
   type: u8,
   tag: string
 })
-/** cls_lock_list_locks_reply */
+/** Output of the cls_lock method `list_locks`: `cls_lock_list_locks_reply`. */
 const namesOutput = versioned(HEAD, { locks: list(string) })
 
 /** A holder of a lock. */
 export interface Locker {
-  /** The global_id of the client. */
+  /** The global_id of the client that holds the lock. */
   readonly client: bigint
   readonly cookie: string
   readonly addr: EntityAddr
   readonly description: string
-  /** Undefined for a lock that does not expire. */
+  /** Expiry time; undefined for a lock that does not expire. */
   readonly expires: Date | undefined
 }
 
-/** State of a lock. */
+/** Type, tag and holders of an advisory lock. */
 export interface LockInfo {
-  /** False for a shared lock, and for a lock that was never taken. */
+  /** Whether the lock is exclusive. False for a shared lock, and for a lock that was never acquired. */
   readonly exclusive: boolean
   readonly tag: string
   readonly lockers: readonly Locker[]
 }
 
-/** The arguments of the method `lock`, without its flags. */
+/** Arguments of the cls_lock method `lock`, except for the flags. */
 export interface LockRequest {
   readonly name: string
   readonly cookie: string
   readonly shared: boolean
   readonly tag: string
   readonly description: string
-  /** Milliseconds; 0 for a lock that does not expire. */
+  /** Lock duration in milliseconds; 0 for a lock that does not expire. */
   readonly duration: number
 }
 
@@ -97,6 +98,7 @@ export const unlockStep = ({ name, cookie }: LockRequest): Step<unknown> =>
   steps.call('lock', 'unlock', encode(unlockInput, { name, cookie }))
 
 export function breakLockStep(name: string, { client, cookie }: Pick<Locker, 'client' | 'cookie'>): Step<unknown> {
+  checkName(name, 'lock')
   if (typeof client !== 'bigint' || typeof cookie !== 'string') {
     throw new TypeError('The locker must be an entry of listLockers(): { client: bigint, cookie: string }')
   }
@@ -104,15 +106,15 @@ export function breakLockStep(name: string, { client, cookie }: Pick<Locker, 'cl
   return steps.call('lock', 'break_lock', encode(breakInput, { name, locker, cookie }))
 }
 
-export const lockInfoStep = (name: string): Step<LockInfo> => ({
-  ...steps.call('lock', 'get_info', encode(infoInput, { name })),
-  read: decodeLockInfo
-})
+export function lockInfoStep(name: string): Step<LockInfo> {
+  checkName(name, 'lock')
+  return { ...steps.call('lock', 'get_info', encode(infoInput, { name })), read: decodeLockInfo }
+}
 
 function decodeLockInfo(output: Uint8Array): LockInfo {
   const { lockers, type, tag } = decode(infoOutput, output)
   return {
-    // There is another exclusive type, whose object is removed with the lock.
+    // Ephemeral locks, whose object is removed on unlock, are exclusive too.
     exclusive: type !== LockType.None && type !== LockType.Shared,
     tag,
     lockers: lockers.map(({ id: { locker, cookie }, info: { expiration, addr, description } }) => {

@@ -4,39 +4,42 @@ import { RadosClosedError } from './errors.js'
 import type { OSDMap } from '@cephwire/maps'
 import type { MonClient } from '@cephwire/mon-client'
 
-interface FollowedMapInit {
-  /** @param skipped whether maps between this one and the last have not been seen */
-  readonly changed: (map: OSDMap, skipped: boolean) => void
-  /** A map did not come, or cannot be read. The next one is waited for. */
-  readonly failed: (error: unknown) => void
-  /** The MonClient was closed: no more maps come. */
-  readonly ended: () => void
+interface TrackerCallbacks {
+  /** Called with each new osdmap. `skipped` is true if epochs are missing since the previous map. */
+  readonly onMap: (map: OSDMap, skipped: boolean) => void
+  /** Called when an osdmap cannot be fetched or decoded. The tracker then subscribes again. */
+  readonly onError: (error: unknown) => void
+  /** Called when the MonClient has been closed, after which no more osdmaps arrive. */
+  readonly onClose: () => void
 }
 
-/** Milliseconds after an error before the maps are asked for again. */
-const AGAIN = 1000
+/** Delay in milliseconds before the osdmap subscription is renewed after an error. */
+const RETRY_DELAY_MS = 1000
 
-/** The newest osdmap that has come. */
-export class FollowedMap {
+/** Subscribes to the osdmap, and keeps the latest epoch received. */
+export class OSDMapTracker {
   readonly #mon: MonClient
-  readonly #init: FollowedMapInit
+  readonly #callbacks: TrackerCallbacks
   readonly #closing = new AbortController()
   readonly #waiters = new Set<() => void>()
-  readonly #followed: Promise<void>
+  readonly #subscription: Promise<void>
   #newest: OSDMap | undefined
 
-  constructor(mon: MonClient, init: FollowedMapInit) {
+  constructor(mon: MonClient, callbacks: TrackerCallbacks) {
     this.#mon = mon
-    this.#init = init
-    this.#followed = this.#follow()
+    this.#callbacks = callbacks
+    this.#subscription = this.#subscribe()
   }
 
   get newest(): OSDMap | undefined {
     return this.#newest
   }
 
-  /** Waits for a map of this epoch or a newer one. @throws RadosClosedError; the signal's reason */
-  async of(epoch: number, signal?: AbortSignal): Promise<OSDMap> {
+  /**
+   * Waits for an osdmap with at least the given epoch.
+   * @throws RadosClosedError; the signal's reason
+   */
+  async waitForEpoch(epoch: number, signal?: AbortSignal): Promise<OSDMap> {
     for (;;) {
       if (this.#closing.signal.aborted) throw new RadosClosedError({ pool: '', oid: '' })
       if (this.#newest !== undefined && this.#newest.epoch >= epoch) return this.#newest
@@ -51,30 +54,30 @@ export class FollowedMap {
   async close(): Promise<void> {
     this.#closing.abort(new Error('The client is closed'))
     this.#wake()
-    await this.#followed
+    await this.#subscription
   }
 
-  async #follow(): Promise<void> {
+  async #subscribe(): Promise<void> {
     const { signal } = this.#closing
     while (!signal.aborted && this.#mon.state !== 'closed') {
       try {
         for await (const { map } of this.#mon.watch.osdmap({ signal })) {
-          // Between two maps that are not neighbours an OSD may have forgotten what it was sent.
+          // A skipped epoch may have started a PG interval, in which OSDs drop pending ops.
           const skipped = this.#newest !== undefined && map.epoch > this.#newest.epoch + 1
           this.#newest = map
-          this.#init.changed(map, skipped)
+          this.#callbacks.onMap(map, skipped)
           this.#wake()
         }
         break
       } catch (error) {
         if (this.#closing.signal.aborted || error instanceof MonClientClosedError) break
-        this.#init.failed(error)
+        this.#callbacks.onError(error)
       }
-      await systemClock.sleep(AGAIN, { signal }).catch(() => undefined)
+      await systemClock.sleep(RETRY_DELAY_MS, { signal }).catch(() => undefined)
     }
-    // The session with the monitors was closed first.
-    if (!signal.aborted) this.#init.ended()
-    this.#closing.abort(new Error('No more maps come'))
+    // The MonClient was closed before the tracker.
+    if (!signal.aborted) this.#callbacks.onClose()
+    this.#closing.abort(new Error('The osdmap subscription has ended'))
     this.#wake()
   }
 

@@ -1,8 +1,8 @@
 /*
-  The content of an image                    src/librbd/io/ObjectRequest.cc
+  Image reads                                src/librbd/io/ObjectRequest.cc
 
-  An object that exists hides the parent completely, also where it is short. For one that is missing the parent is asked, and
-  what nobody has is zeros.
+  An existing object hides the parent completely, even beyond the end of the object. A missing object is read from the parent,
+  and ranges that no ancestor has allocated read as zeros.
 */
 import { toObjects } from '@cephwire/rados/layout'
 import { mapConcurrent, optionError } from '@cephwire/internal'
@@ -10,31 +10,31 @@ import { ignoreErrno } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { objectName } from './header.js'
 import { existingObjects } from './object-map.js'
-import { expectNotRemoved } from './verify-exists.js'
+import { verifyExists } from './verify-exists.js'
 import type { DataExtent, Encoding, OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { ImageAt } from './header.js'
 import type { ReadOptions } from './image-types.js'
 
-/** Bytes, or a number of zeros. */
+/** A run of image content: a buffer of data, or the length of a hole. */
 export type Piece = Uint8Array | number
 
-/** A part of an image that is to be read. */
-interface Wanted {
-  /** In the image. */
+/** A range of the image to read, with its destination buffer. */
+interface ReadRange {
+  /** Offset of the range in the image. */
   readonly at: number
-  /** Takes the bytes, and says how many. */
+  /** Destination buffer, whose size is the length of the range. */
   readonly into: Uint8Array
-  /** Takes the parts of `into` that were filled, with their offsets in the image, in any order. */
+  /** Output: the allocated extents that were read into the buffer, with their image offsets, in any order. */
   readonly stored: DataExtent[]
 }
 
-/** The same within one object. */
-interface WantedOfObject extends Wanted {
+/** A range to read that lies within one object, with its offset in that object. */
+interface ObjectReadRange extends ReadRange {
   readonly offset: number
 }
 
-/** An extent, or as much of it as is read at once. */
+/** An extent, or a slice of it that fits into one read batch. */
 interface Part<Whole> extends Extent {
   readonly of: Whole
 }
@@ -43,18 +43,18 @@ interface ReadPart<Whole> extends Part<Whole> {
   readonly pieces: readonly Piece[]
 }
 
-/** Parts are read in batches of so many bytes, or of so many parts. */
-const BATCH = { bytes: 4 * 1024 * 1024, parts: 128 } as const
-/** Batches that are on their way. */
-const AHEAD = 6
-/** Reads in one operation. */
-const STEPS = 128
+/** Maximum size of a read batch, in bytes and in extents. */
+const MAX_BATCH = { bytes: 4 * 1024 * 1024, parts: 128 } as const
+/** Read-ahead of an export: the maximum number of batches in flight. */
+const READ_AHEAD_BATCHES = 6
+/** Maximum number of sparse reads in one OSD op. */
+const MAX_READS_PER_OP = 128
 
-/** Maximum size of a read without `length`, as for `fs.readFile()`. */
+/** Maximum size in bytes of a read without `length`, as for `fs.readFile()`. */
 const MAX_WHOLE_READ_BYTES = 2 ** 31
 
 /**
- * Returns the zero-filled memory that `Image#read()` reads into.
+ * Returns the zero-filled buffer that `Image#read()` reads into.
  *
  * @param available bytes from the offset to the end of the image
  * @throws TypeError if `into` is not a buffer; RangeError for more than 2 GiB without `length`
@@ -72,57 +72,61 @@ export function readTarget({ length = Infinity, into }: ReadOptions<Encoding>, a
   return Buffer.from(into.buffer, into.byteOffset, Math.min(length, available, into.byteLength)).fill(0)
 }
 
-/** Reads an image, through its parents. It serves one read, or one export. */
-export class ContentReader {
+/**
+ * Reads the content of an image, falling through to the parents of a clone. One instance serves one read or one export.
+ */
+export class ImageReader {
   readonly #image: ImageAt
   readonly #options: OpOptions
-  #parent: Promise<ContentReader> | undefined
+  #parent: Promise<ImageReader> | undefined
   #mayExist: ((object: number) => boolean) | undefined
-  #hasMissed = false
+  #sawMissingObject = false
 
   constructor(image: ImageAt, options: OpOptions = {}) {
     this.#image = image
     this.#options = options
   }
 
-  /** @param into has zeros */
+  /** Reads a range of the image into a zero-filled buffer. */
   async read(offset: number, into: Uint8Array): Promise<void> {
     await this.#fill([{ at: offset, into, stored: [] }])
-    await this.#confirm()
+    await this.#verifyExists()
   }
 
   /**
-   * Reads extents, many at a time, and gives them in their order. The memory of a batch serves again when the next is asked for.
+   * Reads extents in batches with read-ahead, and yields the batches in order. The buffer of a batch returns to a
+   * buffer pool when the consumer requests the next batch.
    *
-   * @param isSparse whether many of their objects may be missing
+   * @param options.useObjectMap whether to load the object map, to skip objects that do not exist
    */
   async *readAll<Whole extends Extent>(
     extents: AsyncIterable<Whole> | Iterable<Whole>,
-    isSparse = false
+    { useObjectMap = false }: { readonly useObjectMap?: boolean } = {}
   ): AsyncGenerator<readonly ReadPart<Whole>[], void, undefined> {
-    if (isSparse) this.#mayExist = await existingObjects(this.#image, this.#options)
-    const free: Uint8Array[] = []
+    if (useObjectMap) this.#mayExist = await existingObjects(this.#image, this.#options)
+    const bufferPool: Uint8Array[] = []
     const read = async (batch: readonly Part<Whole>[]): Promise<readonly [Uint8Array, ReadPart<Whole>[]]> => {
-      const memory = free.pop() ?? new Uint8Array(BATCH.bytes)
+      const buffer = bufferPool.pop() ?? new Uint8Array(MAX_BATCH.bytes)
       let used = 0
-      const wanted = batch.map(({ offset, length }): Wanted => {
-        return { at: offset, into: memory.subarray(used, (used += length)), stored: [] }
+      const ranges = batch.map(({ offset, length }): ReadRange => {
+        return { at: offset, into: buffer.subarray(used, (used += length)), stored: [] }
       })
-      await this.#fill(wanted)
-      return [memory, batch.map((part, i) => ({ pieces: piecesOf(wanted[i]!), ...part }))]
+      await this.#fill(ranges)
+      return [buffer, batch.map((part, i) => ({ pieces: piecesOf(ranges[i]!), ...part }))]
     }
-    for await (const [memory, parts] of mapConcurrent(batchesOf(extents), read, AHEAD)) {
+    for await (const [buffer, parts] of mapConcurrent(batchesOf(extents), read, READ_AHEAD_BATCHES)) {
       yield parts
-      // Holes need no operation, which would look at it.
+      // Holes are produced without any op that would notice an abort.
       this.#options.signal?.throwIfAborted()
-      free.push(memory)
+      bufferPool.push(buffer)
     }
-    await this.#confirm()
+    await this.#verifyExists()
   }
 
-  async #fill(wanted: readonly Wanted[]): Promise<void> {
-    const byObject = new Map<number, WantedOfObject[]>()
-    for (const { at: start, into, stored } of wanted) {
+  /** Splits ranges by object, and reads all objects concurrently. */
+  async #fill(ranges: readonly ReadRange[]): Promise<void> {
+    const byObject = new Map<number, ObjectReadRange[]>()
+    for (const { at: start, into, stored } of ranges) {
       const extent = { offset: start, length: into.length }
       for (const { object, offset, length, logicalOffset: at } of toObjects(this.#image.header.layout, extent)) {
         if (!byObject.has(object)) byObject.set(object, [])
@@ -131,12 +135,13 @@ export class ContentReader {
     }
     const reads: Promise<void>[] = []
     for (const [object, parts] of byObject) {
-      while (parts.length > 0) reads.push(this.#fillFromObject(object, parts.splice(0, STEPS)))
+      while (parts.length > 0) reads.push(this.#fillFromObject(object, parts.splice(0, MAX_READS_PER_OP)))
     }
     await Promise.all(reads)
   }
 
-  async #fillFromObject(object: number, parts: readonly WantedOfObject[]): Promise<void> {
+  /** Reads ranges of one object with sparse reads, or from the parent if the object does not exist. */
+  async #fillFromObject(object: number, parts: readonly ObjectReadRange[]): Promise<void> {
     if (this.#mayExist?.(object) === false) return this.#fillFromParent(parts)
     const { data, header, view } = this.#image
     const pool = view.id === cls.HEAD ? data : data.with({ snapshot: view.id })
@@ -144,7 +149,7 @@ export class ContentReader {
     for (const { offset, into } of parts) op = op.sparseRead({ offset, into })
     const done = await ignoreErrno('ENOENT', op.run(this.#options))
     if (done === undefined) {
-      this.#hasMissed = true
+      this.#sawMissingObject = true
       return this.#fillFromParent(parts)
     }
     for (const [i, { offset, at, stored }] of parts.entries()) {
@@ -152,7 +157,8 @@ export class ContentReader {
     }
   }
 
-  async #fillFromParent(parts: readonly Wanted[]): Promise<void> {
+  /** Reads ranges from the parent image, up to the parent overlap. */
+  async #fillFromParent(parts: readonly ReadRange[]): Promise<void> {
     const { overlap } = this.#image.view
     const seen = parts.filter(({ at }) => at < overlap)
     if (seen.length === 0) return
@@ -160,27 +166,30 @@ export class ContentReader {
     await parent.#fill(seen.map(({ at, into, stored }) => ({ at, into: into.subarray(0, overlap - at), stored })))
   }
 
-  async #openParent(): Promise<ContentReader> {
-    const parent = new ContentReader(await this.#image.openParent(this.#options), this.#options)
+  async #openParent(): Promise<ImageReader> {
+    const parent = new ImageReader(await this.#image.openParent(this.#options), this.#options)
     if (this.#mayExist !== undefined) parent.#mayExist = await existingObjects(parent.#image, this.#options)
     return parent
   }
 
-  /** What was read is right only if nobody has removed it meanwhile. */
-  async #confirm(): Promise<void> {
+  /**
+   * Verifies that the image and its parents were not removed during the read, in which case missing objects were not
+   * holes.
+   */
+  async #verifyExists(): Promise<void> {
     const { id } = this.#image.view
-    if (this.#hasMissed || id !== cls.HEAD) await expectNotRemoved(this.#image, id, this.#options)
-    if (this.#parent !== undefined) await (await this.#parent).#confirm()
+    if (this.#sawMissingObject || id !== cls.HEAD) await verifyExists(this.#image, id, this.#options)
+    if (this.#parent !== undefined) await (await this.#parent).#verifyExists()
   }
 }
 
-/** A ReadOp with any number of these steps. */
+/** A ReadOp with any number of sparse reads, whose tuple type would otherwise grow with each step. */
 interface SparseReads {
   sparseRead(options: { readonly offset: number; readonly into: Uint8Array }): SparseReads
   run(options: OpOptions): Promise<{ readonly results: readonly (readonly DataExtent[])[] }>
 }
 
-/** Small extents are read together, and large ones in parts. */
+/** Groups extents into read batches: small extents share a batch, and large extents are split. */
 async function* batchesOf<Whole extends Extent>(
   extents: AsyncIterable<Whole> | Iterable<Whole>
 ): AsyncGenerator<readonly Part<Whole>[], void, undefined> {
@@ -190,8 +199,8 @@ async function* batchesOf<Whole extends Extent>(
     const end = of.offset + of.length
     let { offset } = of
     do {
-      const length = Math.min(BATCH.bytes, end - offset)
-      if (bytes + length > BATCH.bytes || batch.length === BATCH.parts) {
+      const length = Math.min(MAX_BATCH.bytes, end - offset)
+      if (bytes + length > MAX_BATCH.bytes || batch.length === MAX_BATCH.parts) {
         yield batch
         batch = []
         bytes = 0
@@ -204,8 +213,8 @@ async function* batchesOf<Whole extends Extent>(
   if (batch.length > 0) yield batch
 }
 
-/** What was found, with the holes around it. */
-function piecesOf({ at, into, stored }: Wanted): readonly Piece[] {
+/** Converts a completed read to alternating holes and data, in offset order. */
+function piecesOf({ at, into, stored }: ReadRange): readonly Piece[] {
   const pieces: Piece[] = []
   let done = at
   for (const { offset, data } of stored.sort((a, b) => a.offset - b.offset)) {

@@ -3,20 +3,20 @@ import { checkOptions, mapConcurrent } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { imageError } from './errors.js'
 import { union, upTo } from './extents.js'
-import { headerOf, objectName, opKinds } from './header.js'
+import { headerOid, objectName, opKinds } from './header.js'
 import { objectChanges, wholeObject } from './snap-set-diff.js'
 import { changesByMaps } from './object-map.js'
 import { checkSnapshotRef } from './spec.js'
-import { expectNotRemoved, expectParents } from './verify-exists.js'
+import { verifyExists, verifyParentsExist } from './verify-exists.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { ImageAt } from './header.js'
 import type { ObjectChanges } from './snap-set-diff.js'
 
-/** An extent that may have changed. */
+/** An extent of an image that may have changed since a snapshot. */
 export interface DiffExtent extends Extent {
-  /** False if the extent now reads as zeros. */
+  /** Whether the extent has data; false if it was discarded and reads as zeros. */
   readonly exists: boolean
 }
 
@@ -24,14 +24,14 @@ export interface DiffExtent extends Extent {
 export interface DiffOptions extends OpOptions {
   /** Snapshot to compare with. Default: an empty image. */
   readonly from?: SnapshotRef | undefined
-  /** Reports whole objects instead of byte ranges. Default: false. */
+  /** Whether to report whole objects instead of exact byte ranges. Default: false. */
   readonly wholeObject?: boolean | undefined
   /**
-   * Trusts the object maps of an image with `fast-diff` when they mark an object as clean; with `wholeObject`, no object is
-   * queried. Not for backups: it misses the changes of `rbd snap rollback`. Default: false.
+   * Whether to trust the clean state in the object maps of a `fast-diff` image; with `wholeObject`, no object is
+   * queried. Not suitable for backups, since it misses the changes made by `rbd snap rollback`. Default: false.
    */
   readonly fastDiff?: boolean | undefined
-  /** Includes the data that a clone inherits from its parent. Default: true. */
+  /** Whether to include the data that a clone inherits from its parent. Default: true. */
   readonly includeParent?: boolean | undefined
 }
 
@@ -43,25 +43,32 @@ export const diffKinds = {
   includeParent: 'boolean'
 } as const satisfies OptionKinds<DiffOptions>
 
-/** @throws TypeError; RangeError */
+/**
+ * Validates the options of `Image#diff()` and `Image#exportDiff()`.
+ * @throws TypeError; RangeError
+ */
 export function checkDiffOptions<T extends DiffOptions>(options: T, kinds: OptionKinds<T>, method: string): void {
   checkOptions(options, kinds, method)
   if (options.from !== undefined) checkSnapshotRef(options.from, method)
 }
 
 interface Comparison {
-  /** 0 for the time when there was no data. */
+  /** ID of the start snapshot; 0 to compare with an empty image. */
   readonly from: bigint
   readonly wholeObject: boolean
   readonly includeParent: boolean
-  /** What the maps of objects say of each: whether it has changed at all. */
+  /** Fast-diff lookup of an object's changes in the object maps; undefined if the maps are unusable. */
   readonly byMaps: ((object: number) => ObjectChanges | undefined) | undefined
 }
 
-/** Objects that are asked at a time. */
-const OBJECTS = 64
+/** Maximum number of objects whose snapshots are listed concurrently during a diff. */
+const MAX_CONCURRENT_OBJECTS = 64
 
-/** The parts that are not as they were. @param start the snapshot; 0 for the time when there was no data */
+/**
+ * Yields the extents that changed since a snapshot, in ascending order: librbd's `DiffIterate`.
+ *
+ * @param start ID of the start snapshot; 0 to compare with an empty image
+ */
 export async function* diffSince(
   image: ImageAt,
   start: bigint,
@@ -71,25 +78,32 @@ export async function* diffSince(
     throw imageError(
       'EINVAL',
       image.pool,
-      headerOf(image.header.id),
-      'The snapshot is newer than what it is compared with'
+      headerOid(image.header.id),
+      'The start snapshot is newer than the end snapshot'
     )
   }
   if (start === image.view.id) return
-  const byMaps = await changesByMaps(image, start, fastDiff, options)
+  const byMaps = await changesByMaps(image, start, { fastDiff }, options)
   const comparison = { from: start, wholeObject, includeParent, byMaps }
   const period = periodOf(image.header.layout)
   const periods = function* (size: number): Generator<Extent> {
     for (let offset = 0; offset < size; offset += period) yield { offset, length: Math.min(period, size - offset) }
   }
-  const most = Math.max(1, Math.floor(OBJECTS / image.header.layout.stripeCount))
-  const found = mapConcurrent(periods(image.view.size), extent => changesIn(image, extent, comparison, options), most)
+  const concurrency = Math.max(1, Math.floor(MAX_CONCURRENT_OBJECTS / image.header.layout.stripeCount))
+  const found = mapConcurrent(
+    periods(image.view.size),
+    extent => changesIn(image, extent, comparison, options),
+    concurrency
+  )
   for await (const changes of found) yield* changes
-  await expectNotRemoved(image, image.view.id, options)
-  if (start !== 0n) await expectNotRemoved(image, start, options)
-  else if (includeParent) await expectParents(image, options)
+  await verifyExists(image, image.view.id, options)
+  if (start !== 0n) await verifyExists(image, start, options)
+  else if (includeParent) await verifyParentsExist(image, options)
 }
 
+/**
+ * Returns the changed ranges of one object: from the object maps if they suffice, otherwise from its list of clones.
+ */
 async function changesOfObject(
   image: ImageAt,
   object: number,
@@ -105,7 +119,10 @@ async function changesOfObject(
   return isWhole ? wholeObject(changes, clones, image.view.id, image.header.layout.objectSize) : changes
 }
 
-/** @param extent of the objects that are filled at the same time */
+/**
+ * Returns the changed extents of one object set, including data inherited from the parent. `extent` is the set's image
+ * range.
+ */
 async function changesIn(
   image: ImageAt,
   extent: Extent,
@@ -118,17 +135,16 @@ async function changesIn(
   const all = await Promise.all(
     objects.map(async object => {
       const { data, zeros } = await changesOfObject(image, object, comparison, options)
-      const place = (extents: readonly Extent[]): readonly Extent[] =>
+      const toImageExtents = (extents: readonly Extent[]): readonly Extent[] =>
         extents.flatMap(part => [...toImage(layout, object, part)])
       const isHole = comparison.includeParent && comparison.from === 0n && data.length === 0
-      const holes = isHole ? place([{ offset: 0, length: layout.objectSize }]) : []
-      return { changed: place(data), zeros: place(zeros), holes }
+      const holes = isHole ? toImageExtents([{ offset: 0, length: layout.objectSize }]) : []
+      return { changed: toImageExtents(data), zeros: toImageExtents(zeros), holes }
     })
   )
   const end = extent.offset + extent.length
   const seen = upTo(union(...all.map(({ holes }) => holes)), Math.min(end, image.view.overlap))
-  const ofParent =
-    seen.length === 0 ? [] : await extentsIn(await image.openParent(options), seen, comparison.wholeObject, options)
+  const ofParent = seen.length === 0 ? [] : await extentsIn(await image.openParent(options), seen, comparison, options)
   const changed = upTo(union(ofParent, ...all.map(({ changed }) => changed)), end)
   const zeros = upTo(union(...all.map(({ zeros }) => zeros)), end)
   return [...changed.map(part => ({ ...part, exists: true })), ...zeros.map(part => ({ ...part, exists: false }))].sort(
@@ -136,11 +152,11 @@ async function changesIn(
   )
 }
 
-/** The parts of extents that have data. */
+/** Returns the parts of the given extents that are allocated in an image or its parents. */
 async function extentsIn(
   image: ImageAt,
   extents: readonly Extent[],
-  wholeObject: boolean,
+  { wholeObject }: Pick<Comparison, 'wholeObject'>,
   options: OpOptions
 ): Promise<readonly Extent[]> {
   const comparison = { from: 0n, wholeObject, includeParent: true, byMaps: undefined }

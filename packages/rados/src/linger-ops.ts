@@ -1,0 +1,56 @@
+import { onAbort } from '@cephwire/internal'
+import { LINGER_RESET } from './op.js'
+import { calcTarget } from './target.js'
+import type { OSDMap } from '@cephwire/maps'
+import type { Op, Request } from './op.js'
+import type { OsdSession } from './osd-session.js'
+import type { TargetSpec } from './target.js'
+
+/** The OSD session and PG interval in which a linger op was registered. */
+interface Registration {
+  readonly spec: TargetSpec
+  readonly session: OsdSession<Op>
+  readonly interval: string
+}
+
+/**
+ * Linger ops (watch, notify). They are aborted when the PG interval changes or the OSD connection drops, so that their owners
+ * register again.
+ */
+export class LingerOps {
+  readonly #registrations = new Map<AbortController, Registration>()
+
+  /** Ties a linger op to the PG interval and OSD session in which it is first sent. Ignores ordinary ops. */
+  register(request: Request, interval: string, session: OsdSession<Op>): void {
+    const { linger } = request
+    if (linger === undefined || this.#registrations.has(linger)) return
+    // Targeted as a keepalive, since OSDs keep their watches while writes are paused or the pool is full.
+    this.#registrations.set(linger, { spec: { ...request, isKeepalive: true }, session, interval })
+    onAbort(linger.signal, () => this.#registrations.delete(linger))
+  }
+
+  /** Aborts the linger ops of an OSD session whose connection was lost. */
+  handleReset(session: OsdSession<Op>): void {
+    this.#abortIf(registration => registration.session === session)
+  }
+
+  /** Aborts the linger ops whose PG interval has changed, or all linger ops if osdmap epochs were skipped. */
+  scan(map: OSDMap, skipped: boolean): void {
+    this.#abortIf(({ spec, interval }) => skipped || intervalIn(map, spec) !== interval)
+  }
+
+  #abortIf(isStale: (registration: Registration) => boolean): void {
+    for (const [linger, registration] of [...this.#registrations]) if (isStale(registration)) linger.abort(LINGER_RESET)
+  }
+}
+
+/** Returns the key of the object's current PG interval; undefined if the object has no target OSD. */
+function intervalIn(map: OSDMap, spec: TargetSpec): string | undefined {
+  try {
+    const target = calcTarget(map, spec)
+    return target !== undefined && 'interval' in target ? target.interval : undefined
+  } catch {
+    // Placement has failed. The op that registers again will report the error.
+    return undefined
+  }
+}

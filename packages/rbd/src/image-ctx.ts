@@ -1,0 +1,127 @@
+/*
+  State of an open image: its pools, its header as last read, and the selected snapshot or HEAD. As in librbd's ImageCtx.
+*/
+import { PoolNotFoundError } from '@cephwire/rados'
+import * as cls from './cls-rbd.js'
+import { imageError, withSubject } from './errors.js'
+import { headerOid, readHeader } from './header.js'
+import { formatSpec } from './spec.js'
+import type { OpOptions, Pool, Rados, SnapshotRef } from '@cephwire/rados'
+import type { Header, ImageAt, SnapshotState, SnapshotView } from './header.js'
+
+/** Location of an image's header. */
+export interface ImageLocation {
+  /** Pool name or ID. */
+  readonly pool: string | bigint
+  readonly namespace: string
+  readonly id: string
+  readonly name: string
+}
+
+/**
+ * Pools, header and selected snapshot of an open image. Immutable, so that a refresh does not affect calls in flight.
+ */
+export interface ImageCtx {
+  readonly rados: Rados
+  /** Pool of the image header, set to the image's namespace. */
+  readonly pool: Pool
+  /** Pool of the data objects, set to the image's namespace. */
+  readonly data: Pool
+  readonly name: string
+  /** Name of the image in error messages: its spec, or `parent of` followed by the spec of a clone. */
+  readonly spec: string
+  readonly header: Header
+  readonly view: SnapshotView
+  /** Lazily opened parent image, shared by all snapshots of the same header. */
+  readonly cache: { parent?: ImageCtx }
+}
+
+/** Reads the header of an image, and returns the state of its HEAD. */
+export async function openImageCtx(rados: Rados, location: ImageLocation, options?: OpOptions): Promise<ImageCtx> {
+  const { namespace, id, name } = location
+  const pool = (await rados.openPool(location.pool, options)).with({ namespace })
+  const header = await readHeader(pool, id, options)
+  const data = header.dataPool < 0n ? pool : await openDataPool(rados, pool, header, options)
+  return { rados, pool, data, name, spec: formatSpec(pool.name, namespace, name), header, view: header.head, cache: {} }
+}
+
+/**
+ * Opens the separate data pool of an image.
+ * @throws RadosError with ENODEV if the pool was deleted. librbd opens such an image, but fails its I/O with ENODEV
+ */
+async function openDataPool(rados: Rados, pool: Pool, { id, dataPool }: Header, options?: OpOptions): Promise<Pool> {
+  try {
+    return (await rados.openPool(dataPool, options)).with({ namespace: pool.namespace })
+  } catch (error) {
+    if (!(error instanceof PoolNotFoundError)) throw error
+    throw imageError('ENODEV', pool, headerOid(id), `The image's data pool (id ${dataPool}) has been deleted`)
+  }
+}
+
+/**
+ * Reads the image header again, and returns the new state at the same snapshot.
+ * @throws RadosError with ENOENT if the image or the snapshot was removed
+ */
+export async function refreshImageCtx(state: ImageCtx, options?: OpOptions): Promise<ImageCtx> {
+  const { rados, pool, header, name, view } = state
+  const head = await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id: header.id, name }, options)
+  return view.id === cls.HEAD ? head : atSnapshot(head, view.id)
+}
+
+/**
+ * Finds a user snapshot by name, or a snapshot of any namespace by ID.
+ * @throws RadosError with ENOENT
+ */
+export function findSnapshot(
+  { pool, name, header }: Pick<ImageCtx, 'pool' | 'name' | 'header'>,
+  snapshot: SnapshotRef
+): SnapshotState {
+  const found = header.snapshots.find(({ id, kind, name }) =>
+    typeof snapshot === 'string' ? kind === cls.SnapshotKind.User && name === snapshot : id === BigInt(snapshot)
+  )
+  if (found !== undefined) return found
+  const isName = typeof snapshot === 'string'
+  const error = imageError('ENOENT', pool, headerOid(header.id), `No such snapshot${isName ? '' : ` id: ${snapshot}`}`)
+  throw withSubject(error, formatSpec(pool.name, pool.namespace, name, isName ? snapshot : undefined))
+}
+
+/**
+ * Returns the image state with the given snapshot selected.
+ * @throws RadosError with ENOENT
+ */
+export function atSnapshot(state: ImageCtx, snapshot: SnapshotRef): ImageCtx {
+  const view = findSnapshot(state, snapshot)
+  return { ...state, view, spec: formatSpec(state.pool.name, state.pool.namespace, state.name, view.name) }
+}
+
+/**
+ * Returns a copy of the image state whose ops go through the given client, so that they count as one in-flight call.
+ */
+export const bindImageCtx = (state: ImageCtx, rados: Rados): ImageCtx => ({
+  ...state,
+  rados,
+  pool: rados.bind(state.pool),
+  data: rados.bind(state.data)
+})
+
+/** Opens the parent of a clone by ID, since the parent image or its snapshot may be in the trash. */
+export async function openParent(state: ImageCtx, options?: OpOptions): Promise<ImageCtx> {
+  const { rados, header, cache } = state
+  const { pool, namespace, image: id, snapshot } = header.parent!
+  const spec = `parent of ${state.spec}`
+  try {
+    cache.parent ??= atSnapshot(await openImageCtx(rados, { pool, namespace, id, name: id }, options), snapshot)
+  } catch (error) {
+    throw withSubject(error, spec)
+  }
+  return { ...bindImageCtx(cache.parent, rados), spec }
+}
+
+/**
+ * Returns the view of an image that one read, diff or export uses. Its parent is opened lazily, with that call's
+ * signal.
+ */
+export function imageAt(state: ImageCtx): ImageAt {
+  let parent: Promise<ImageAt> | undefined
+  return { ...state, openParent: options => (parent ??= openParent(state, options).then(imageAt)) }
+}
