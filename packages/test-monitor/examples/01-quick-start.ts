@@ -4,5 +4,5 @@ const cluster = await createTestCluster({ monitors: 3 })
 cluster.state.health.set('SLOW_OPS', { summary: '3 slow ops' })
 console.log(await cluster.writeConf('fake'))
 
-// Any client of Ceph can connect now: CEPH_CONF=fake/ceph.conf. A test would start its program here.
+// Any Ceph client can connect now with CEPH_CONF=fake/ceph.conf. A test would start its program here.
 await cluster.close()

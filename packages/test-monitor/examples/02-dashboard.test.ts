@@ -13,20 +13,20 @@ describe('The dashboard', () => {
     return dashboardLine({ addr: cluster.monitor('b').v2Addr, fsid: cluster.fsid, key: keyText })
   }
 
-  it('is content with a healthy cluster', async () => {
+  it('shows HEALTH_OK for a healthy cluster', async () => {
     expect(await line('allow r')).to.equal('HEALTH_OK')
   })
 
-  it('shows what is wrong', async () => {
+  it('shows the summary of a failed health check', async () => {
     cluster.state.health.set('SLOW_OPS', { summary: '3 slow ops' })
     expect(await line('allow r')).to.equal('HEALTH_WARN 3 slow ops')
   })
 
-  it('says so when it may not ask', async () => {
+  it('reports "access denied" when its caps do not allow the health command', async () => {
     expect(await line('allow command fsid')).to.equal('no access: access denied')
   })
 
-  it('does not swallow a connection that fails in the middle', async () => {
+  it('rejects with a retryable error when the connection fails in mid-frame', async () => {
     cluster.monitor('b').faults.set({ cutFrame: 5 })
     const error = await line('allow r').catch((error: unknown) => error)
     expect(error).to.include({ code: 'ERR_CEPH_MSGR_FAULT', retryable: true })

@@ -9,7 +9,7 @@ export interface DashboardOptions {
   readonly key: string
 }
 
-/** One line about the health of a cluster, for a screen on the wall. */
+/** Returns a one-line summary of the cluster's health, for a status display. */
 export async function dashboardLine({ addr, fsid, key }: DashboardOptions): Promise<string> {
   const entity = parseAuthEntity('client.dashboard')
   const connection = await connect({ addr, authenticator: cephx({ entity, key: parseKey(key) }) })
@@ -21,7 +21,7 @@ export async function dashboardLine({ addr, fsid, key }: DashboardOptions): Prom
       const { r, rs } = decodeFront(monCommandAck, message)
       return r < 0 ? `no access: ${rs}` : new TextDecoder().decode(message.data).trim()
     }
-    return 'no answer'
+    return 'no reply'
   } finally {
     await connection.close()
   }

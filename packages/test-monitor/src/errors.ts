@@ -1,12 +1,14 @@
 import { CephError, errnoName } from '@cephwire/codec'
 import type { ErrnoName } from '@cephwire/codec'
 
-/** A request that the test cluster cannot fulfil, such as listening on a port that is in use. */
+/**
+ * Error thrown when the test cluster cannot be set up or changed as requested, for example because a port is in use.
+ */
 export class TestMonitorError extends CephError {
   override readonly code = 'ERR_CEPH_TEST_MONITOR'
 }
 
-/** Thrown by a command handler or a class method to reply with an errno. */
+/** Error that a command handler or an object class method throws to reply with an errno. */
 export class CommandError extends CephError {
   /** The errno's name, such as `ENOENT`. */
   override readonly code: ErrnoName

@@ -1,21 +1,20 @@
-/* How Ceph prints JSON, tables, sizes and times. */
+/* Formatting of JSON, tables, sizes and durations, as Ceph prints them. */
 import { checkOptions } from '@cephwire/internal'
 
-/** A value that JSON can express. A bigint is a number with all its digits. */
+/** A value that can be serialized as JSON. A bigint is written as a number, without loss of precision. */
 export type JsonValue =
   string | number | bigint | boolean | null | undefined | readonly JsonValue[] | { readonly [name: string]: JsonValue }
 
 const INDENT = '    '
 const MAX_DEPTH = 256
 
-/** Thrown for a value that JSON cannot express, such as a function or an object that contains itself. */
+/** Error thrown for a value that cannot be serialized as JSON, such as a function or a circular structure. */
 export class JsonFormatError extends TypeError {}
 
 /**
- * Returns JSON in the layout of Ceph's JSONFormatter: that of `-f json`, or with `pretty` that of `-f json-pretty`.
- * Properties that are undefined are left out.
- *
- * @throws JsonFormatError
+ * Serializes a value like Ceph's JSONFormatter: as `-f json` does, or with `pretty` as `-f json-pretty` does. Omits
+ * properties that are undefined.
+ * @throws JsonFormatError if the value cannot be serialized
  */
 export function formatJson(value: JsonValue, options: { readonly pretty?: boolean | undefined } = {}): string {
   checkOptions(options, { pretty: 'boolean' }, 'formatJson')
@@ -40,7 +39,7 @@ function write(value: unknown, newline: string, pretty: boolean, depth: number):
         ? writeArray(value, newline, pretty, depth)
         : writeObject(value, newline, pretty, depth)
     default:
-      throw new JsonFormatError(`A ${typeof value} has no JSON`)
+      throw new JsonFormatError(`Cannot serialize a value of type ${typeof value} as JSON`)
   }
 }
 
@@ -59,14 +58,14 @@ function writeObject(value: object, newline: string, pretty: boolean, depth: num
   return items.length === 0 ? '{}' : `{${items.join(',')}${newline}}`
 }
 
-/** A number with a fraction, as `%.17g` prints it. */
+/** Formats a non-integer like printf's `%.17g`. */
 function formatDouble(value: number): string {
   const [mantissa = '', exponent = ''] = value.toExponential(16).split('e')
   if (Number(exponent) >= -4) return value.toPrecision(17).replace(/0+$/, '')
   return `${mantissa.replace(/\.?0+$/, '')}e-${exponent.slice(1).padStart(2, '0')}`
 }
 
-/** Like JSON.stringify, but with control characters as Ceph writes them. */
+/** Quotes a string like JSON.stringify(), but escapes control characters as Ceph does. */
 function quote(text: string): string {
   return JSON.stringify(text).replace(/\\.|\x7f/g, escaped => controls.get(escaped) ?? escaped)
 }
@@ -78,24 +77,24 @@ const controls: ReadonlyMap<string, string> = new Map([
   ['\x7f', '\\u007f']
 ])
 
-/** JSON that ends with a newline in every format, as many of the monitors' commands print it. */
+/** Serializes a value as JSON with a trailing newline in every format, as many monitor commands do. */
 export function jsonLine(value: JsonValue, format: string): string {
   return format === 'json' ? `${formatJson(value)}\n` : formatJson(value, { pretty: true })
 }
 
-/** The JSON of a map: its types name their fields, which JsonValue does not. */
+/** Casts the dump of a map to JsonValue. Dump types have named fields and lack the index signature of JsonValue. */
 export const asJson = (dumped: object): JsonValue => dumped as JsonValue
 
-/** `a b c` → the words. */
+/** Splits a string on whitespace. */
 export const words = (text: string): string[] => text.trim().split(/\s+/)
 
-/** A column. Text is put to the right unless `left`; `heading` puts only the heading to the left. */
+/** A table column. Cells are right-aligned unless `left` is true; `left: 'heading'` left-aligns only the heading. */
 export interface Column {
   readonly heading: string
   readonly left?: boolean | 'heading'
 }
 
-/** Lines in columns as Ceph prints them: src/common/TextTable.cc */
+/** Formats rows as aligned columns, like Ceph's TextTable (src/common/TextTable.cc). */
 export function formatTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
   const widths = columns.map(({ heading }, i) => Math.max(heading.length, ...rows.map(row => row[i]?.length ?? 0)))
   const line = (cells: readonly string[], isLeft: (column: Column) => boolean): string => {
@@ -113,13 +112,13 @@ export function formatTable(columns: readonly Column[], rows: readonly (readonly
 
 const binaryUnits = [' B', ' KiB', ' MiB', ' GiB', ' TiB', ' PiB', ' EiB']
 const decimalUnits = ['', 'k', 'M', 'G', 'T', 'P', 'E']
-/** Ceph drops decimals until a number with its unit fits. */
+/** Maximum length of a scaled number with its unit. Ceph drops decimals until the text fits. */
 const MAX_SCALED_LENGTH = 7
 
-/** `43 KiB`, `1.3 MiB`: src/include/types.h, byte_u_t */
+/** Formats a size with binary units, such as `1.3 MiB`, like `byte_u_t` in src/include/types.h. */
 export const formatBytes = (bytes: number): string => formatScaled(Math.floor(bytes), 1024, binaryUnits)
 
-/** `999`, `1.23k`: src/include/types.h, si_u_t */
+/** Formats a count with SI prefixes, such as `1.23k`, like `si_u_t` in src/include/types.h. */
 export const formatCount = (count: number): string => formatScaled(Math.floor(count), 1000, decimalUnits)
 
 function formatScaled(value: number, base: number, units: readonly string[]): string {
@@ -134,7 +133,7 @@ const MINUTE = 60
 const HOUR = 60 * MINUTE
 const DAY = 24 * HOUR
 
-/** Units, and the seconds up to which Ceph uses them: src/common/ceph_time.cc, timespan_str */
+/** Duration units and their upper bounds in seconds, as in `timespan_str()` in src/common/ceph_time.cc. */
 const units = [
   { name: 's', seconds: 1, below: 2 * MINUTE },
   { name: 'm', seconds: MINUTE, below: 2 * HOUR },
@@ -145,7 +144,7 @@ const units = [
   { name: 'y', seconds: 365 * DAY, below: Infinity }
 ] as const
 
-/** A duration: `0.5s`, `5m`, `3d`. */
+/** Formats a duration given in milliseconds, such as `0.5s`, `5m` or `3d`. */
 export function formatTimespan(millis: number): string {
   const seconds = millis / 1000
   if (seconds < 2) return `${Number(seconds.toPrecision(6))}s`

@@ -1,4 +1,4 @@
-/** A Ceph cluster in your process, for tests. */
+/** An in-process mock Ceph cluster for tests. */
 export { CommandFlag, CommandTable } from './command/command-table.js'
 export type {
   Command,

@@ -9,31 +9,47 @@ import type { OptionKinds, WrongOption } from '@cephwire/internal'
 import type { Uuid } from '@cephwire/codec'
 import type { Listen } from './connection/listener.js'
 
-/** Limits for the clients of a monitor: see docs/limits.md. Times are in milliseconds, sizes in bytes. */
+/**
+ * Resource limits that a monitor imposes on its clients: see docs/limits.md. Times are in milliseconds, sizes in bytes.
+ */
 export interface TestMonitorLimits {
-  /** Open sockets of one monitor. It closes others at once. */
+  /** Maximum number of open sockets per monitor. Further connections are closed immediately. Default: 1024. */
   readonly maxSockets: number
-  /** Open sockets of peers that have not authenticated yet. */
+  /** Maximum number of sockets per monitor whose peers have not authenticated yet. Default: 256. */
   readonly maxUnauthenticated: number
-  /** From the first byte until the peer has authenticated. */
+  /** Time in milliseconds within which a new peer must authenticate. Default: 10 000. */
   readonly handshakeTimeout: number
-  /** Silence after which the monitor closes a session. */
+  /** Inactivity in milliseconds after which the monitor closes a session. Default: 900 000. */
   readonly idleTimeout: number
-  /** Unanswered commands of one session. Beyond it, the monitor stops reading from the socket. */
+  /**
+   * Maximum number of commands in flight per session. At the limit, the monitor stops reading from the socket. Default:
+   * 256.
+   */
   readonly maxCommandsInFlight: number
-  /** Input of the unanswered commands. Beyond it, the monitor stops reading, too. */
+  /**
+   * Maximum total input in bytes of a session's commands in flight. At the limit, the monitor stops reading from the
+   * socket. Default: 64 MiB.
+   */
   readonly maxInputInFlight: number
-  /** Subscriptions of one session. The monitor ignores others, and a message that is too long to have only so many. */
+  /**
+   * Maximum number of subscriptions per session. The monitor ignores further subscriptions, and any MMonSubscribe too
+   * large to be within the limit. Default: 64.
+   */
   readonly maxSubscriptions: number
-  /** Bytes in the name of a subscription. The monitor ignores longer ones. */
+  /** Maximum length of a subscription name in bytes. The monitor ignores longer names. Default: 1024. */
   readonly maxSubscriptionName: number
-  /** Time for the handler of a command. Then the answer is −110. */
+  /**
+   * Maximum run time of a command handler in milliseconds, after which the command fails with ETIMEDOUT. Default: 60
+   * 000.
+   */
   readonly handlerTimeout: number
-  /** Output of a command. Beyond it, the answer is −5. */
+  /** Maximum size of a command's output in bytes. A larger output fails the command with EIO. Default: 64 MiB. */
   readonly maxOutputBytes: number
-  /** Bytes that wait for one client. Beyond it, the monitor drops the client. */
+  /** Maximum size of a client's send buffer in bytes. Above it, the monitor drops the client. Default: 256 MiB. */
   readonly maxBufferedBytes: number
-  /** Failed authentications of one host in a second. Then its next connections wait. */
+  /**
+   * Authentication failures per host and second after which new connections from that host are delayed. Default: 20.
+   */
   readonly maxAuthFailures: number
 }
 
@@ -52,46 +68,52 @@ export const defaultTestMonitorLimits: TestMonitorLimits = Object.freeze({
   maxAuthFailures: 20
 })
 
-/** Options of a cluster. Each has a default. */
+/** Options of `createTestCluster()` and `createTestMonitor()`. */
 export interface TestClusterOptions {
-  /** From 1 to 26; they are named a, b, c, … Default 3, for createTestMonitor() 1. */
+  /** Number of monitors, from 1 to 26, named a, b, c and so on. Default: 3, or 1 for `createTestMonitor()`. */
   readonly monitors?: number
-  /** Default cephx. */
+  /** Authentication method. Default: `cephx`. */
   readonly auth?: 'cephx' | 'none'
-  /** The type of new keys. aes256k needs clients of Tentacle. Default aes. */
+  /** Type of generated keys. `aes256k` requires Tentacle clients. Default: `aes`. */
   readonly keyType?: 'aes' | 'aes256k'
-  /** OSDs that keep their objects in memory: osd.0, osd.1, … Default 0. */
+  /** Number of in-memory OSDs, numbered from 0. Default: 0. */
   readonly osds?: number
-  /** Managers that run the commands of the cluster: x, y, … The first is active. Default 0. */
+  /** Number of managers, named x, y and so on. The first is active and serves the cluster's commands. Default: 0. */
   readonly managers?: number
   /**
-   * Adds the pools `rbd` and `vms` with RBD images, snapshots and a clone, and the pool `data` with objects. Needs
-   * `osds`. Default false.
+   * Whether to create the pools `rbd` and `vms` with RBD images, snapshots and a clone, and the pool `data` with
+   * objects. Requires `osds`. Default: false.
    */
   readonly sampleData?: boolean
-  /** Connection modes that clients may choose from. Default both. */
+  /** msgr2 connection modes that the daemons allow. Default: both. */
   readonly msModes?: readonly ('secure' | 'crc')[]
-  /** Address to listen on. Default 127.0.0.1. */
+  /** IP address to listen on. Default: 127.0.0.1. */
   readonly host?: string
-  /** The first port. Each monitor takes two: msgr2, then msgr1. Default 0: any free ports. */
+  /**
+   * First of the consecutive monitor ports. Each monitor uses two: msgr2, then msgr1. Default: 0, which selects free
+   * ports.
+   */
   readonly port?: number
-  /** How to listen. Default: TCP. See also `createMemoryNetwork()` of `@cephwire/messenger/testing`. */
+  /**
+   * Function that opens listening ports. Default: TCP. See also `createMemoryNetwork()` in
+   * `@cephwire/messenger/testing`.
+   */
   readonly listen?: Listen
-  /** Default: random. */
+  /** Cluster fsid. Default: a random UUID. */
   readonly fsid?: Uuid
   readonly clock?: Clock
-  /** The time when the cluster starts, in milliseconds since 1970. Default: now. */
+  /** Wall-clock time at cluster start, in milliseconds since the Unix epoch. Default: the current time. */
   readonly startTime?: number
-  /** The source of keys, challenges and the fsid. Default: the operating system. */
+  /** Source of random bytes for keys, challenges and the fsid. Default: the operating system's CSPRNG. */
   readonly random?: RandomBytes
   readonly limits?: Partial<TestMonitorLimits>
-  /** mon_lease in milliseconds: how long a monitor out of the quorum keeps its clients waiting. Default 5000. */
+  /** `mon_lease` in milliseconds: how long a monitor that is out of quorum keeps its clients waiting. Default: 5000. */
   readonly monLease?: number
-  /** mon_mgr_digest_period in milliseconds. Default 5000. */
+  /** `mon_mgr_digest_period` in milliseconds. Default: 5000. */
   readonly digestPeriod?: number
-  /** auth_mon_ticket_ttl in milliseconds. Default 72 hours. */
+  /** `auth_mon_ticket_ttl` in milliseconds. Default: 72 hours. */
   readonly authTicketTtl?: number
-  /** auth_service_ticket_ttl in milliseconds. Default one hour. */
+  /** `auth_service_ticket_ttl` in milliseconds. Default: one hour. */
   readonly serviceTicketTtl?: number
 }
 
@@ -135,18 +157,22 @@ export function listenerOf({ listen = listenTcp, host = '127.0.0.1' }: TestClust
   return { listen, host }
 }
 
-/** One monitor, which may not run yet. */
+/** Name and listen address of a monitor to create. */
 export interface TestMonitorInit {
   readonly name: string
   readonly listen: Listen
   readonly host: string
-  /** 0: any free port. */
+  /** Ports for msgr2 and msgr1; 0 selects a free port. */
   readonly ports: { readonly v2: number; readonly v1: number }
 }
 
 type Listener = Pick<TestMonitorInit, 'listen' | 'host'>
 
-/** @throws TypeError for an unknown option or a value of the wrong type, RangeError for a value out of range */
+/**
+ * Validates the options of a test cluster.
+ * @throws TypeError for an unknown option or a value of the wrong type
+ * @throws RangeError for a value out of range
+ */
 export function checkClusterOptions(options: TestClusterOptions, method: string): void {
   checkOptions(options, clusterOptionKinds, method)
   const { monitors = DEFAULT_MONITORS, port = 0, osds = 0, host, msModes } = options

@@ -2,30 +2,32 @@ import { once } from 'node:events'
 import { mkdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { checkOptions, optionError } from '@cephwire/internal'
-import { checkDirectory, CONF_FILES } from './conf.js'
+import { checkDirectory, CONF_FILES, lockDirectory } from './conf.js'
 import { createTestMonitor } from './test-cluster.js'
 import { clusterOptionKinds } from './options.js'
 import type { TestClusterOptions } from './options.js'
 import type { OptionKinds } from '@cephwire/internal'
 
-/** Options of `runTestMonitor()`. The default is one monitor. */
+/** Options of `runTestMonitor()`. `monitors` defaults to 1. */
 export interface RunTestMonitorOptions extends TestClusterOptions {
-  /** Directory for ceph.conf and keyring. If it does not exist, it exists only while the monitors run. */
+  /**
+   * Directory for ceph.conf, the keyring and a pid file. If it does not exist, it is created and removed again on exit.
+   */
   readonly dir: string
-  /** Stops the cluster. */
+  /** Signal that stops the cluster. */
   readonly signal: AbortSignal
-  /** Receives one line of JSON when the monitors are ready. */
+  /** Callback that receives one line of JSON, a {@link TestMonitorReady}, when the cluster is ready. */
   readonly print: (line: string) => void
 }
 
-/** The line of JSON. */
+/** Connection details that `runTestMonitor()` prints as one line of JSON. */
 export interface TestMonitorReady {
   readonly fsid: string
   readonly mon_host: string
   readonly conf: string
   readonly keyring: string
   readonly auth: 'cephx' | 'none'
-  /** By rank. */
+  /** Monitor names in rank order. */
   readonly monitors: readonly string[]
   readonly note: string
 }
@@ -38,11 +40,10 @@ const runKinds = {
 } as const satisfies OptionKinds<RunTestMonitorOptions>
 
 /**
- * Runs a cluster for other programs until the signal is aborted, and then removes its files. Implements
- * `cephwire test-monitor`.
- *
+ * Runs a cluster for other programs until the signal is aborted, then removes its files. Takes over the files of a test
+ * monitor that was killed. Implements `cephwire test-monitor`.
  * @throws the signal's reason, once the cluster has stopped
- * @throws TestMonitorError if a port is in use, or the directory belongs to a real cluster
+ * @throws TestMonitorError if a port is in use, or the directory belongs to a real cluster or to a running test monitor
  */
 export async function runTestMonitor(init: RunTestMonitorOptions): Promise<never> {
   checkOptions(init, runKinds, 'runTestMonitor')
@@ -50,46 +51,48 @@ export async function runTestMonitor(init: RunTestMonitorOptions): Promise<never
     if ((init as Partial<RunTestMonitorOptions> | undefined)?.[option] !== undefined) continue
     throw optionError('runTestMonitor', { option, message: 'is required', code: 'ERR_INVALID_ARG_TYPE' })
   }
-  const { dir, signal, print, ...options } = init
-  const directory = resolve(dir)
+  const directory = resolve(init.dir)
   await checkDirectory(directory)
-  signal.throwIfAborted()
-  const cluster = await createTestMonitor(options)
+  init.signal.throwIfAborted()
+  const created = await mkdir(directory, { recursive: true })
   try {
-    const { monHost } = cluster
-    const made = await mkdir(directory, { recursive: true })
-    try {
-      const conf = await cluster.writeConf(directory)
-      const ready: TestMonitorReady = {
-        fsid: cluster.fsid,
-        mon_host: cluster.monHost,
-        conf,
-        keyring: join(directory, 'keyring'),
-        auth: options.auth ?? 'cephx',
-        monitors: cluster.monitors.map(({ name }) => name),
-        note: 'test monitor: keeps everything in memory, not for data'
-      }
-      print(JSON.stringify(ready))
-      if (!signal.aborted) await once(signal, 'abort')
-      throw signal.reason
-    } finally {
-      await removeConf(directory, made, monHost)
-    }
+    const unlock = await lockDirectory(directory)
+    return await serve({ ...init, dir: directory }).finally(unlock)
   } finally {
-    await cluster.destroy()
+    if (created !== undefined) await removeEmptyDirectories(directory, created)
   }
 }
 
-/**
- * Removes the files, unless another test monitor has replaced them with its own.
- *
- * @param made the topmost directory that was created for `dir`, if any
- */
-async function removeConf(dir: string, made: string | undefined, monHost: string): Promise<void> {
+/** Starts the cluster, writes its files, and removes them when the signal is aborted. */
+async function serve({ dir, signal, print, ...options }: RunTestMonitorOptions): Promise<never> {
+  const cluster = await createTestMonitor(options)
+  const { monHost } = cluster
+  try {
+    const ready: TestMonitorReady = {
+      fsid: cluster.fsid,
+      mon_host: monHost,
+      conf: await cluster.writeConf(dir),
+      keyring: join(dir, 'keyring'),
+      auth: options.auth ?? 'cephx',
+      monitors: cluster.monitors.map(({ name }) => name),
+      note: 'test monitor: in-memory only, do not store real data'
+    }
+    print(JSON.stringify(ready))
+    if (!signal.aborted) await once(signal, 'abort')
+    throw signal.reason
+  } finally {
+    await removeConf(dir, monHost).finally(() => cluster.destroy())
+  }
+}
+
+/** Removes ceph.conf and the keyring, unless `writeConf()` of another cluster has replaced them. */
+async function removeConf(dir: string, monHost: string): Promise<void> {
   const conf = await readFile(join(dir, 'ceph.conf'), 'utf8').catch(() => '')
   if (conf.includes('mon_host = ') && !conf.includes(`mon_host = ${monHost}\n`)) return
   for (const name of [...CONF_FILES].reverse()) await rm(join(dir, name), { force: true })
-  // A directory that has other files stays.
-  if (made === undefined) return
-  for (let path = dir; path.startsWith(made); path = dirname(path)) await rmdir(path).catch(() => undefined)
+}
+
+/** Removes `dir` and its parents up to and including `topmost`. Directories that are not empty remain. */
+async function removeEmptyDirectories(dir: string, topmost: string): Promise<void> {
+  for (let path = dir; path.startsWith(topmost); path = dirname(path)) await rmdir(path).catch(() => undefined)
 }

@@ -1,7 +1,7 @@
 /*
-  The pools, objects and images of the option `sampleData`.
+  The pools, objects and images that the `sampleData` option creates.
 
-  They are written straight into the object store. Images are made with the methods of the class `rbd`, in librbd's order.
+  They are written directly to the object store. Images are built with the `rbd` class methods, in the order librbd calls them.
 */
 import { EntityType } from '@cephwire/codec'
 import { ClassObject } from './osd/classes/class-method.js'
@@ -22,11 +22,11 @@ import type { ClusterState } from './state/cluster-state.js'
 import type { SnapContext } from './state/object-store.js'
 
 const MIB = 2 ** 20
-/** Images have objects of 4 MiB. */
+/** Object order of the sample images: 4 MiB objects. */
 const ORDER = 22
 const OBJECT_BYTES = 2 ** ORDER
 const { Layering, ExclusiveLock, ObjectMap, FastDiff, DeepFlatten } = RbdFeature
-/** rbd_default_features */
+/** Default image features (`rbd_default_features`). */
 const DEFAULT_FEATURES = Layering | ExclusiveLock | ObjectMap | FastDiff | DeepFlatten
 const NO_SNAPSHOTS: SnapContext = { seq: 0n, snaps: [] }
 const NO_CALLER: ClassMethodContext['caller'] = {
@@ -80,7 +80,7 @@ class SamplePool {
     this.id = BigInt(state.osdmap.addPool(name, { size, minSize: defaultMinSize(size), applications }).id)
   }
 
-  /** Changes an object, creating it first if it does not exist. */
+  /** Modifies an object, creating it first if it does not exist. */
   edit(oid: string, change: (object: ClassObject) => void, snapContext = NO_SNAPSHOTS): void {
     const { objects } = this.state
     const stored = objects.get({ pool: this.id, nspace: '', key: '', oid })
@@ -109,7 +109,9 @@ class SampleImage {
     this.#editObjectMap(map => objectMapMethods.object_map_resize.run(map, objects))
   }
 
-  /** Fills whole objects with lines of a text. The objects share one buffer, which the store never modifies. */
+  /**
+   * Fills whole data objects with repeated lines of text. The objects share one buffer, which the store never modifies.
+   */
   write(firstObject: number, objectCount: number, text: string): void {
     const data = Buffer.alloc(OBJECT_BYTES, `${text}\n`)
     const end = firstObject + objectCount
@@ -120,7 +122,7 @@ class SampleImage {
     this.#editObjectMap(map => objectMapMethods.object_map_update.run(map, range))
   }
 
-  /** Returns the id of the new snapshot. */
+  /** Creates an image snapshot and returns its ID. */
   createSnapshot(name: string): bigint {
     const id = createSelfManagedSnapshot(this.#pool.state, this.#pool.id)
     const namespace = { type: SnapshotNamespaceType.User, fields: new Uint8Array(0) }

@@ -41,19 +41,25 @@ import type { OptionKinds } from '@cephwire/internal'
 
 /** Options of `formatConf()` and `writeConf()`. */
 export interface ConfOptions {
-  /** `legacy` lists only addresses of msgr1; the others force a mode of msgr2. Default: the reader chooses. */
+  /**
+   * Messenger mode. `legacy` lists only msgr1 addresses; `crc` and `secure` force that msgr2 mode. Default: the
+   * client's choice.
+   */
   readonly msMode?: MsMode
-  /** The path of the directory inside a container or chroot. Default: the same path. */
+  /** Path of the directory as the client sees it, for example inside a container or chroot. Default: `dir`. */
   readonly clientDir?: string
-  /** More lines for [global]. */
+  /** Additional settings for the `[global]` section. */
   readonly settings?: Readonly<Record<string, string>>
 }
 
-/** Options of `close()`. */
+/** Options of `TestCluster.close()`. */
 export interface CloseOptions {
-  /** Destroys the cluster. `close()` then rejects with the signal's reason. */
+  /** Signal whose abort destroys the cluster immediately. `close()` then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds after which the cluster is destroyed. Default 0: no limit but `limits.handlerTimeout`. */
+  /**
+   * Milliseconds after which the cluster is destroyed. Default: 0, which leaves `limits.handlerTimeout` as the only
+   * limit.
+   */
   readonly timeout?: number | undefined
 }
 
@@ -68,33 +74,36 @@ const closeKinds = {
   timeout: 'number'
 } as const satisfies OptionKinds<CloseOptions>
 
-/** Time for the last replies to reach the network, in case a client does not read. */
+/** Maximum time to wait for the last replies to be flushed, in case a client does not read them. */
 const FLUSH_TIMEOUT_MS = 1000
 
 const allowAll = { mon: 'allow *', osd: 'allow *', mds: 'allow *', mgr: 'allow *' }
 
-/** Monitors in this process that share one state. */
+/** An in-process Ceph cluster: monitors, and optionally OSDs and managers, that share one state. */
 export class TestCluster implements AsyncDisposable {
-  /** Everything the monitors agree on. */
+  /** Cluster state that all monitors share: maps, auth database, configuration, health and log. */
   readonly state: ClusterState
-  /** The commands of `ceph`. Add your own. */
+  /** Command table for `ceph`. Custom commands can be registered here. */
   readonly commands: CommandTable = new CommandTable()
-  /** The commands of `ceph tell mon.a`. */
+  /** Command table for `ceph tell mon.a`. */
   readonly tellCommands: CommandTable = new CommandTable()
-  /** The methods that `exec` calls, by `class.method`. The classes `lock` and `rbd` are built in. Add your own. */
+  /**
+   * Object class methods for `exec`, keyed by `class.method`. The classes `lock` and `rbd` are built in; custom methods
+   * can be added.
+   */
   readonly objectClasses: Map<string, ClassMethod> = builtinClassMethods()
   readonly #auth: 'cephx' | 'none'
   readonly #listener: Pick<TestMonitorInit, 'listen' | 'host'>
   readonly #context: ClusterContext
   readonly #keyServer: KeyServer
-  readonly #stopListening: () => void
+  readonly #unsubscribe: () => void
   #monitors: readonly TestMonitor[]
   readonly #osds: TestOsd[] = []
   readonly #osdContext: OsdContext
   readonly #managers: TestManager[] = []
   readonly #managerContext: ManagerContext
 
-  /** @internal use createTestCluster() */
+  /** @internal Use createTestCluster(). */
   constructor(options: TestClusterOptions, monitors: readonly TestMonitor[]) {
     const { auth = 'cephx', keyType = 'aes', msModes = ['secure', 'crc'], clock, random } = options
     this.#auth = auth
@@ -149,7 +158,7 @@ export class TestCluster implements AsyncDisposable {
     this.#osdContext = {
       ...daemonContext,
       watches: new Watches(now),
-      answers: new Map(),
+      completedWrites: new Map(),
       classes: this.objectClasses
     }
     this.#managerContext = { ...this.#context, ...daemonContext, managers: this.#managers }
@@ -158,7 +167,7 @@ export class TestCluster implements AsyncDisposable {
     for (const command of builtinCommands) this.commands.register(command)
     for (const command of tellCommands) this.tellCommands.register(command)
     for (const monitor of monitors) monitor.attach(this.#context)
-    this.#stopListening = state.onChange(topic => {
+    this.#unsubscribe = state.onChange(topic => {
       for (const monitor of this.#monitors) monitor.publish(topic)
     })
   }
@@ -167,34 +176,37 @@ export class TestCluster implements AsyncDisposable {
     return this.state.fsid
   }
 
-  /** All monitors, including those that do not run. */
+  /** All monitors, including stopped ones. */
   get monitors(): readonly TestMonitor[] {
     return this.#monitors
   }
 
-  /** @throws TestMonitorError when no monitor has this name */
+  /**
+   * Returns the monitor with the given name.
+   * @throws TestMonitorError if there is no such monitor
+   */
   monitor(name: string): TestMonitor {
     const monitor = this.#monitors.find(monitor => monitor.name === name)
-    if (monitor === undefined) throw new TestMonitorError(`There is no monitor ${JSON.stringify(name)}`)
+    if (monitor === undefined) throw new TestMonitorError(`No such monitor: ${JSON.stringify(name)}`)
     return monitor
   }
 
-  /** The addresses of all monitors, as `mon_host` has them. */
+  /** Addresses of all monitors, in the format of `mon_host`. */
   get monHost(): string {
     return this.#monitors.map(({ addrs }) => formatEntityAddrvec(addrs)).join(' ')
   }
 
-  /** The key of client.admin in base64. */
+  /** Secret key of client.admin in base64. */
   get adminKey(): string {
     return this.state.auth.get('client.admin')?.key.toBase64() ?? ''
   }
 
-  /** The keys of all but the monitors, as the text of a keyring. */
+  /** Keyring text with the keys of all entities except `mon.`. */
   get keyring(): string {
     return formatKeyring(this.state.auth.entries.filter(({ entity }) => entity.id !== ''))
   }
 
-  /** Returns the text of a ceph.conf that names the keyring in `dir`. */
+  /** Returns the content of a ceph.conf that refers to the keyring in `dir`. */
   formatConf(dir: string, options: ConfOptions = {}): string {
     checkOptions(options, confKinds, 'cluster.formatConf')
     const { msMode, clientDir = dir, settings } = options
@@ -210,10 +222,10 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Writes `ceph.conf` and `keyring` into a directory, for Ceph's own clients.
-   *
+   * Writes `ceph.conf` and `keyring` to a directory, for Ceph's own clients.
    * @returns the path of the ceph.conf
-   * @throws TestMonitorError for a directory of a real cluster
+   * @throws TestMonitorError if the directory belongs to a real cluster, or contains such files that no test monitor
+   *   wrote
    */
   async writeConf(dir: string, options: ConfOptions = {}): Promise<string> {
     checkOptions(options, confKinds, 'cluster.writeConf')
@@ -221,18 +233,21 @@ export class TestCluster implements AsyncDisposable {
     return join(dir, 'ceph.conf')
   }
 
-  /** Adds an entity, by default with a fresh key: `addEntity('client.app', { caps: { mon: 'allow r' } })` */
+  /**
+   * Adds an entity to the auth database, by default with a new key: `addEntity('client.app', { caps: { mon: 'allow r' }
+   * })`.
+   */
   addEntity(entity: string, change: AuthChange = {}): AuthEntry & { readonly keyText: string } {
     const entry = this.state.auth.set(entity, change)
     return { ...entry, keyText: entry.key.toBase64() }
   }
 
-  /** Writes lines into the cluster log. */
+  /** Appends entries to the cluster log. */
   log(...entries: readonly (NewLogEntry | string)[]): void {
     this.state.log.append(...entries)
   }
 
-  /** Makes a new epoch of a map without other changes. @returns the epoch */
+  /** Commits a new epoch of a map without changing its content, and returns the epoch. */
   bump(map: 'monmap' | 'osdmap' | 'mgrmap' | 'fsmap' | 'servicemap'): number {
     this.state[map].bump()
     return this.state[map].epoch
@@ -245,8 +260,7 @@ export class TestCluster implements AsyncDisposable {
 
   /**
    * Starts another monitor and adds it to the monmap.
-   *
-   * @param ports of msgr2 and msgr1. Default: any free ports
+   * @param ports msgr2 and msgr1 ports. Default: free ports
    * @throws TestMonitorError if the name or a port is in use
    */
   async addMonitor(name: string, ports: { readonly v2?: number; readonly v1?: number } = {}): Promise<TestMonitor> {
@@ -256,7 +270,7 @@ export class TestCluster implements AsyncDisposable {
       if (port > MAX_PORT) throw optionError('cluster.addMonitor', { option, message, code: 'ERR_OUT_OF_RANGE' })
     }
     if (this.#monitors.some(monitor => monitor.name === name)) {
-      throw new TestMonitorError(`There is a monitor ${JSON.stringify(name)} already`)
+      throw new TestMonitorError(`Monitor ${JSON.stringify(name)} already exists`)
     }
     const monitor = new TestMonitor({ name, ...this.#listener, ports: { v2: ports.v2 ?? 0, v1: ports.v1 ?? 0 } })
     monitor.attach(this.#context)
@@ -267,19 +281,22 @@ export class TestCluster implements AsyncDisposable {
     return monitor
   }
 
-  /** All OSDs, including those that do not run. */
+  /** All OSDs, including stopped ones. */
   get osds(): readonly TestOsd[] {
     return this.#osds
   }
 
-  /** @throws TestMonitorError when there is no such OSD */
+  /**
+   * Returns the OSD with the given ID.
+   * @throws TestMonitorError if there is no such OSD
+   */
   osd(id: number): TestOsd {
     const osd = this.#osds[id]
-    if (osd === undefined) throw new TestMonitorError(`There is no osd.${id}`)
+    if (osd === undefined) throw new TestMonitorError(`No such OSD: osd.${id}`)
     return osd
   }
 
-  /** Starts another OSD, with the next number. */
+  /** Starts another OSD with the next free ID. */
   async addOsd(): Promise<TestOsd> {
     const osd = new TestOsd(this.#osds.length, this.#osdContext)
     this.#osds.push(osd)
@@ -287,12 +304,12 @@ export class TestCluster implements AsyncDisposable {
     return osd
   }
 
-  /** All managers, including those that do not run. */
+  /** All managers, including stopped ones. */
   get managers(): readonly TestManager[] {
     return this.#managers
   }
 
-  /** Starts another manager: the first is active, the others stand by. */
+  /** Starts another manager. The first becomes active, and the others are standbys. */
   async addManager(): Promise<TestManager> {
     const number = this.#managers.length
     for (const command of managerCommands) {
@@ -306,7 +323,7 @@ export class TestCluster implements AsyncDisposable {
     return manager
   }
 
-  /** Removes a monitor from the map and stops it. */
+  /** Removes a monitor from the monmap and stops it. */
   async removeMonitor(name: string): Promise<void> {
     const monitor = this.monitor(name)
     if (this.state.monmap.rankOf(name) >= 0) this.state.monmap.removeMon(name)
@@ -315,8 +332,8 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Ignores new commands and ops, sends the replies to those that are executing, and then stops all daemons. `await using`
-   * calls it. Idempotent.
+   * Shuts down gracefully: ignores new commands and ops, replies to those in flight, then stops all daemons.
+   * Idempotent. Called by `await using`.
    */
   async close(options: CloseOptions = {}): Promise<void> {
     checkOptions(options, closeKinds, 'cluster.close')
@@ -347,9 +364,9 @@ export class TestCluster implements AsyncDisposable {
     })
   }
 
-  /** Stops all daemons at once and closes their connections. Requests in flight get no reply. */
+  /** Stops all daemons immediately and closes their connections. Requests in flight get no reply. */
   async destroy(): Promise<void> {
-    this.#stopListening()
+    this.#unsubscribe()
     this.#osdContext.watches.stop()
     await Promise.all([...this.#osds, ...this.#managers].map(daemon => daemon.stop()))
     await Promise.all(this.#monitors.map(monitor => monitor.stop()))

@@ -13,30 +13,30 @@ import type { CommandCaller } from './command/command-table.js'
 import type { ClientTicket, DaemonContext } from './connection/daemon-port.js'
 import type { ClusterContext } from './connection/mon-session.js'
 
-/** What all managers of a cluster share. */
+/** State and settings that all managers of a cluster share. */
 export interface ManagerContext extends DaemonContext, Pick<ClusterContext, 'commands' | 'limits' | 'monitors'> {
-  /** All of them, in the order in which they take over. */
+  /** All managers, in failover order. */
   readonly managers: readonly TestManager[]
 }
 
-/** Whom the manager takes a client for that has no ticket. */
-const ANYBODY: AuthEntity = { type: EntityType.Client, id: 'admin' }
+/** Entity assumed for a client that has no ticket because cephx is disabled. */
+const DEFAULT_ENTITY: AuthEntity = { type: EntityType.Client, id: 'admin' }
 
 /**
- * A manager that runs the commands of the cluster. Its caps are written as those of monitors: `allow *`, `allow r`,
- * `allow command "pg stat"`.
+ * A mock manager daemon that serves the cluster's commands. `mgr` caps use the syntax of monitor caps, such as `allow
+ * r` or `allow command "pg stat"`.
  */
 export class TestManager implements AsyncDisposable {
-  /** `x`, `y`, … */
+  /** Name of the manager, such as `x`. */
   readonly name: string
-  /** Its global_id. */
+  /** global_id of the manager. */
   readonly gid: bigint
   readonly #context: ManagerContext
   readonly #port: DaemonPort
   #stopped = new AbortController()
   #commandCount = 0
 
-  /** @internal use createTestCluster({ managers }) */
+  /** @internal Use createTestCluster({ managers }). */
   constructor(name: string, gid: bigint, context: ManagerContext) {
     this.name = name
     this.gid = gid
@@ -44,7 +44,8 @@ export class TestManager implements AsyncDisposable {
     this.#port = new DaemonPort(context, {
       service: ServiceId.Mgr,
       id: Number(gid),
-      take: (connection, message, ticket) => void context.inFlight.run(() => this.#take(connection, message, ticket))
+      onMessage: (connection, message, ticket) =>
+        void context.inFlight.run(() => this.#handleMessage(connection, message, ticket))
     })
   }
 
@@ -65,7 +66,7 @@ export class TestManager implements AsyncDisposable {
     return this.#commandCount
   }
 
-  /** Listens, and becomes the active manager if there is none. Does nothing when it runs. */
+  /** Starts listening, and becomes the active manager if there is none. Does nothing if already running. */
   async start(): Promise<void> {
     if (this.running) return
     await this.#port.open()
@@ -73,7 +74,7 @@ export class TestManager implements AsyncDisposable {
     this.#elect()
   }
 
-  /** Closes the port and all connections. The next one that runs takes over. Does nothing when it does not run. */
+  /** Closes the port and all connections; the next running standby takes over. Does nothing if already stopped. */
   async stop(): Promise<void> {
     if (!this.running) return
     this.#stopped.abort()
@@ -85,7 +86,9 @@ export class TestManager implements AsyncDisposable {
     return this.stop()
   }
 
-  /** The active manager stays it; otherwise the first that runs takes over. */
+  /**
+   * Updates the mgrmap. Keeps the active manager if it is still running, otherwise promotes the first running standby.
+   */
   #elect(): void {
     const { state, managers } = this.#context
     const { map } = state.mgrmap
@@ -103,7 +106,7 @@ export class TestManager implements AsyncDisposable {
     })
   }
 
-  async #take(connection: Connection, message: Message, ticket: ClientTicket): Promise<void> {
+  async #handleMessage(connection: Connection, message: Message, ticket: ClientTicket): Promise<void> {
     if (message.type !== mgrCommand.type) return
     this.#commandCount++
     const { state, commands, limits, monitors } = this.#context
@@ -132,7 +135,7 @@ const standbyInfo = (gid: bigint, name: string): MgrStandbyInfo => {
 function callerOf({ peer }: Connection, ticket: ClientTicket): CommandCaller {
   const caps = ticket === undefined ? 'allow *' : ticket.caps.caps.length === 0 ? '' : decode(string, ticket.caps.caps)
   return {
-    entity: ticket?.name ?? ANYBODY,
+    entity: ticket?.name ?? DEFAULT_ENTITY,
     name: peer.name,
     globalId: ticket?.globalId ?? peer.name.num,
     addrs: peer.addrs,

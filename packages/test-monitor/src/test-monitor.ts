@@ -10,31 +10,31 @@ import type { ClusterContext, MonSession } from './connection/mon-session.js'
 import type { TestMonitorInit } from './options.js'
 import type { Topic } from './state/change-feed.js'
 
-/** One monitor of a cluster. It has a port for msgr2 and one for msgr1. */
+/** One monitor of a test cluster. It listens on an msgr2 port and an msgr1 port. */
 export class TestMonitor implements AsyncDisposable {
   readonly name: string
   readonly faults: FaultSet = new FaultSet()
   readonly #init: TestMonitorInit
-  /** 0 stands for any free port. After the first start the ports stay the same. */
+  /** Listening ports; 0 selects a free port. Assigned on the first start and reused on restarts. */
   readonly #ports: { msgr2: number; msgr1: number }
   readonly #connections = new Set<MonConnection>()
   #listening: ListeningPort[] = []
-  /** While the monitor is out of the quorum. */
-  #awaited: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined
-  #stopWatching: (() => void) | undefined
+  /** Deferred promise that exists while the monitor is out of quorum and resolves when it rejoins. */
+  #rejoined: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined
+  #unsubscribe: (() => void) | undefined
   #cluster: ClusterContext | undefined
   #authFailures: AuthFailures | undefined
   #running: AbortController | undefined
   #globalSeq = 0n
 
-  /** @internal use createTestCluster() */
+  /** @internal Use createTestCluster(). */
   constructor(init: TestMonitorInit) {
     this.name = init.name
     this.#init = init
     this.#ports = { msgr2: init.ports.v2, msgr1: init.ports.v1 }
   }
 
-  /** −1 when the map does not have this monitor. */
+  /** Rank in the monmap, or −1 if the monitor is not in the monmap. */
   get rank(): number {
     return this.cluster.state.monmap.rankOf(this.name)
   }
@@ -43,7 +43,7 @@ export class TestMonitor implements AsyncDisposable {
     return this.cluster.state.monmap.map.mons.get(this.name)?.publicAddrs ?? this.bindAddrs
   }
 
-  /** Where the monitor listens, even if the map says something else. */
+  /** Addresses that the monitor is bound to, which may differ from those in the monmap. */
   get bindAddrs(): EntityAddrvec {
     const { host } = this.#init
     return [
@@ -52,7 +52,7 @@ export class TestMonitor implements AsyncDisposable {
     ]
   }
 
-  /** The address of msgr2, such as `v2:127.0.0.1:40123`. */
+  /** The monitor's msgr2 address, such as `v2:127.0.0.1:40123`. */
   get v2Addr(): NonNullable<ReturnType<typeof msgr2Addr>> {
     return msgr2Addr(this.bindAddrs)!
   }
@@ -69,12 +69,12 @@ export class TestMonitor implements AsyncDisposable {
     return this.cluster.state.quorum.has(this.name)
   }
 
-  /** Resolves when the monitor rejoins the quorum; undefined while it is a member. */
+  /** Promise that resolves when the monitor rejoins the quorum; undefined while it is in quorum. */
   get quorumAwaited(): Promise<void> | undefined {
-    return this.#awaited?.promise
+    return this.#rejoined?.promise
   }
 
-  /** `leader`, `peon`, or `probing` out of the quorum. */
+  /** Election state: `leader` or `peon` while in quorum, otherwise `probing`. */
   get state(): 'leader' | 'peon' | 'probing' {
     if (!this.inQuorum) return 'probing'
     return this.cluster.state.quorum.leader === this.name ? 'leader' : 'peon'
@@ -90,19 +90,19 @@ export class TestMonitor implements AsyncDisposable {
     return this.connections.flatMap(({ session }) => (session?.authenticated === true ? [session] : []))
   }
 
-  /** @internal */
+  /** @internal Shared state of the monitor's cluster. */
   get cluster(): ClusterContext {
-    if (this.#cluster === undefined) throw new TypeError('The monitor belongs to no cluster yet')
+    if (this.#cluster === undefined) throw new TypeError('The monitor is not attached to a cluster')
     return this.#cluster
   }
 
-  /** @internal */
+  /** @internal Attaches the monitor to its cluster. */
   attach(cluster: ClusterContext): void {
     this.#cluster = cluster
     this.#authFailures = new AuthFailures(cluster.state.time.clock, cluster.limits.maxAuthFailures)
   }
 
-  /** @internal Opens the ports. Before this, a monitor that takes any free port has no address. */
+  /** @internal Opens the ports. Until then, a monitor configured with port 0 has no address. */
   async listen(): Promise<void> {
     if (this.#listening.length > 0) return
     const { listen, host } = this.#init
@@ -119,7 +119,7 @@ export class TestMonitor implements AsyncDisposable {
     }
   }
 
-  /** Listens and joins the quorum. Does nothing when the monitor runs. */
+  /** Starts listening and joins the quorum. Does nothing if already running. */
   async start(): Promise<void> {
     if (this.running) return
     this.#running = new AbortController()
@@ -127,16 +127,16 @@ export class TestMonitor implements AsyncDisposable {
     const { signal } = this.#running
     const { state } = this.cluster
     state.quorum.markRunning(this.name)
-    this.#stopWatching = state.onChange('quorum', () => this.#followQuorum(signal))
-    this.#followQuorum(signal)
+    this.#unsubscribe = state.onChange('quorum', () => this.#onQuorumChange(signal))
+    this.#onQuorumChange(signal)
     void this.#tick(signal)
   }
 
-  /** Closes all ports and connections, as if the process had ended. Does nothing when the monitor does not run. */
+  /** Closes all ports and connections, as if the process had exited. Does nothing if already stopped. */
   async stop(): Promise<void> {
     this.#running?.abort()
     this.#running = undefined
-    this.#stopWatching?.()
+    this.#unsubscribe?.()
     this.#quorumRegained()
     const connections = this.connections
     for (const connection of connections) connection.drop()
@@ -149,7 +149,7 @@ export class TestMonitor implements AsyncDisposable {
     return this.stop()
   }
 
-  /** Separates the monitor from the other monitors, but not from its clients. */
+  /** Partitions the monitor from the other monitors, but not from its clients. */
   leaveQuorum(): void {
     this.cluster.state.quorum.leave(this.name)
   }
@@ -158,7 +158,7 @@ export class TestMonitor implements AsyncDisposable {
     this.cluster.state.quorum.join(this.name)
   }
 
-  /** @internal Sends what is new to the sessions. */
+  /** @internal Sends pending updates to the subscribers of one topic, or of all topics. */
   publish(topic?: Topic): void {
     if (!this.inQuorum) return
     for (const session of this.sessions) session.subs.check(topic)
@@ -180,7 +180,7 @@ export class TestMonitor implements AsyncDisposable {
       protocol,
       globalSeq: ++this.#globalSeq,
       monitorFaults: this.faults,
-      before: this.#authFailures?.delay(peer, signal)
+      handshakeDelay: this.#authFailures?.delay(peer, signal)
     })
     this.#connections.add(connection)
     void connection.ended.then(() => {
@@ -189,34 +189,37 @@ export class TestMonitor implements AsyncDisposable {
     })
   }
 
-  /** Out of the quorum, clients wait: src/mon/Monitor.cc, waitlist_or_zap_client. */
-  #followQuorum(signal: AbortSignal): void {
+  /**
+   * Handles a quorum change. Out of quorum, clients are waitlisted, as by `waitlist_or_zap_client()` in
+   * src/mon/Monitor.cc.
+   */
+  #onQuorumChange(signal: AbortSignal): void {
     if (this.inQuorum) {
       if (this.#quorumRegained()) this.publish()
       return
     }
-    if (this.#awaited !== undefined) return
+    if (this.#rejoined !== undefined) return
     let resolve = (): void => undefined
     const promise = new Promise<void>(done => (resolve = done))
-    this.#awaited = { promise, resolve }
-    void this.#sendElsewhere(this.#awaited, signal)
+    this.#rejoined = { promise, resolve }
+    void this.#dropClientsAfterLease(this.#rejoined, signal)
   }
 
-  /** @returns whether the monitor was out of the quorum */
+  /** Wakes the waitlisted requests. Returns whether the monitor was out of quorum. */
   #quorumRegained(): boolean {
-    const awaited = this.#awaited
-    this.#awaited = undefined
-    awaited?.resolve()
-    return awaited !== undefined
+    const rejoined = this.#rejoined
+    this.#rejoined = undefined
+    rejoined?.resolve()
+    return rejoined !== undefined
   }
 
-  /** After mon_lease, drops clients that have not authenticated; after twice that, all. */
-  async #sendElsewhere(awaited: object, signal: AbortSignal): Promise<void> {
+  /** Drops unauthenticated clients after `mon_lease` out of quorum, and all clients after twice that time. */
+  async #dropClientsAfterLease(rejoined: object, signal: AbortSignal): Promise<void> {
     const { monLease, state } = this.cluster
     try {
       for (let leases = 1; ; leases++) {
         await state.time.clock.sleep(monLease, { signal })
-        if (this.#awaited !== awaited) return
+        if (this.#rejoined !== rejoined) return
         for (const connection of this.connections) {
           if (leases >= 2 || (!connection.authenticated && connection.idle >= monLease)) connection.drop()
         }
@@ -226,7 +229,10 @@ export class TestMonitor implements AsyncDisposable {
     }
   }
 
-  /** Closes idle and unauthenticated connections, sends digests and lets blocked clients in again when their time is over. */
+  /**
+   * Runs the periodic tasks: closes idle and unauthenticated connections, sends mgr digests and expires blocklist
+   * entries.
+   */
   async #tick(signal: AbortSignal): Promise<void> {
     const { limits, digestPeriod, state } = this.cluster
     try {

@@ -13,14 +13,16 @@ import type { MemberEntry, MethodEntry } from '@cephwire/tools/api-rules'
 const properties = (names: string): Record<string, 'property'> =>
   Object.fromEntries(names.split(' ').map(name => [name, 'property']))
 const internal = (names: string): Record<string, { exempt: string }> =>
-  Object.fromEntries(names.split(' ').map(name => [name, { exempt: 'it is not in the published types' }]))
+  Object.fromEntries(
+    names.split(' ').map(name => [name, { exempt: 'internal, and stripped from the published types' }])
+  )
 
 type Call<T> = MethodEntry<T>['call']
-/** A method without options. */
+/** Describes a method that has no options. */
 const plain = <T>(call: Call<T>): MethodEntry<T> => ({ call, options: 'none' })
-/** A method whose options have no signal. */
+/** Describes a method whose options are validated but include no signal. */
 const checked = <T>(call: Call<T>): MethodEntry<T> => ({ call, options: 'checked' })
-/** A method without options that returns bytes. */
+/** Describes a method that has no options and returns bytes. */
 const bytes = <T>(call: Call<T>): MethodEntry<T> => ({ call, options: 'none', bytes: true })
 
 describe('the API conventions in @cephwire/test-monitor', () => {
@@ -53,11 +55,11 @@ describe('the API conventions in @cephwire/test-monitor', () => {
       createTestCluster: { ...checked((_, options) => api.createTestCluster(options)), wire: ['state'] },
       createTestMonitor: { ...checked((_, options) => api.createTestMonitor(options)), wire: ['state'] },
       formatJson: checked((_, options) => api.formatJson({}, options)),
-      runTestMonitor: { exempt: 'it ends only with its signal, which a test below covers' }
+      runTestMonitor: { exempt: 'settles only when its signal is aborted; covered by a test below' }
     }
   })
 
-  it('runTestMonitor() refuses an unknown or missing option, and rejects with the reason of its signal', async () => {
+  it('runTestMonitor() rejects with a TypeError for an unknown or missing option, and with the reason of an aborted signal', async () => {
     const options = { dir, signal: AbortSignal.abort(), print: () => undefined }
     const misspelled = { ...options, osd: 1 }
     expect(await rejection(api.runTestMonitor(misspelled))).to.be.instanceOf(TypeError)
@@ -65,18 +67,18 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     expect(await rejection(api.runTestMonitor(options))).to.equal(options.signal.reason)
   })
 
-  it('a CommandError has the name of its errno as its code', () => {
+  it('the code of a CommandError is the name of its errno', () => {
     expect(new api.CommandError(-api.Errno.ENOENT, 'no')).to.include({ code: 'ENOENT', errno: -2 })
   })
 
-  it('a string names a pool, even if it looks like an id', () => {
+  it('osdmap.removePool() treats a numeric string as a pool name, not an ID', () => {
     const { osdmap } = cluster.state
     osdmap.addPool('1')
     expect(osdmap.removePool('1')).to.equal(true)
     expect(osdmap.pools.map(({ name }) => name)).to.deep.equal(['data'])
   })
 
-  it('assignments and flags are checked like options', () => {
+  it('property assignments and flag names are validated like options', () => {
     const { state } = cluster
     expect(() => (cluster.osd(0).faults = { slient: true } as object)).to.throw(TypeError, 'did you mean silent?')
     expect(() => (state.usage = { ...state.usage, kb: -1 })).to.throw(RangeError)
@@ -124,7 +126,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     }
   })
 
-  /** Connects a client, which ends with the cluster, and returns the monitor's side of its connection. */
+  /** Connects a client and returns the monitor's side of the connection. Closing the cluster disconnects the client. */
   async function accepted(): Promise<api.MonConnection> {
     await TestClient.connect(cluster)
     return cluster.monitor('a').connections[0]!
@@ -147,7 +149,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     members: {
       ...properties('monitor connection auth faults features hostname ended authenticated entity globalId name addrs'),
       ...properties('conMode protocol caps subs osdEpoch configSent'),
-      ...internal('end commandStarted commandEnded roomForCommands'),
+      ...internal('end commandStarted commandEnded waitForCapacity'),
       isCapable: plain(it => it.isCapable('mon', 'r')),
       send: plain(it => it.send(monGetMap, {})),
       reply: plain(it => it.reply({ tid: 1n } as Parameters<typeof it.reply>[0], monGetMap, {}))
@@ -226,7 +228,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
       ...properties('fsid cephVersion time monmap quorum auth configKey config osdmap mgrmap fsmap servicemap'),
       ...properties('health log usage'),
       ...internal('objects io pgmap'),
-      random: { exempt: 'it is the function of the option random' },
+      random: { exempt: 'exposes the function passed as the random option' },
       now: plain(it => it.now()),
       onChange: plain(it => it.onChange(() => undefined))
     }

@@ -11,12 +11,12 @@ import type { ClientAuthenticator, TransportDial } from '@cephwire/messenger'
 import type { Socket } from 'node:net'
 import type { CommandHandler, TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
 
-/** A banner of msgr2 with the feature REVISION_1. */
+/** An msgr2 banner that advertises REVISION_1. */
 const BANNER = Buffer.concat([Buffer.from('ceph v2\n'), Buffer.from('1000', 'hex'), Buffer.from([1]), Buffer.alloc(15)])
 const TAG_AT = 0
 const PREAMBLE_BYTES = 32
 
-/** Lets the sockets of this process act. */
+/** Yields to the event loop, so that socket I/O in this process can run. */
 const nextTurn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
 describe('A monitor under attack', () => {
@@ -29,7 +29,7 @@ describe('A monitor under attack', () => {
     bystander = await TestClient.connect(cluster)
   }
 
-  /** A connection without any protocol; its bytes can be read. */
+  /** Opens a raw TCP connection to the monitor and collects the bytes that it receives. */
   const raw = async (): Promise<{ socket: Socket; received: () => Buffer; ended: Promise<unknown> }> => {
     const { host, port } = cluster.monitor('a').v2Addr
     const socket = connectTo({ host, port })
@@ -43,14 +43,14 @@ describe('A monitor under attack', () => {
   }
 
   afterEach(async () => {
-    // Whatever was done to the monitor, others did not notice.
+    // After every attack, a well-behaved client must still be served.
     expect(await bystander.command({ prefix: 'fsid' })).to.include({ code: 0 })
     await bystander.close()
     for (const socket of sockets.splice(0)) socket.destroy()
     await cluster.destroy()
   })
 
-  it('SV-01: closes those who say nothing at the end of the time for a handshake', async () => {
+  it('the monitor closes silent connections when handshakeTimeout expires', async () => {
     const clock = createFakeClock()
     await start({ limits: { handshakeTimeout: 100 }, clock })
     const mute = await Promise.all(Array.from({ length: 50 }, raw))
@@ -66,7 +66,7 @@ describe('A monitor under attack', () => {
     expect(monitor.connections).to.have.length(1)
   })
 
-  it('SV-01: closes a msgr1 connection that sends keepalives and does not authenticate', async () => {
+  it('the monitor closes an msgr1 connection that sends keepalives but never authenticates', async () => {
     const clock = createFakeClock()
     await start({ limits: { handshakeTimeout: 100 }, digestPeriod: 20, clock })
     const monitor = cluster.monitor('a')
@@ -83,7 +83,7 @@ describe('A monitor under attack', () => {
     }
   })
 
-  it('SV-01: takes no more connections than it has room for, the unauthenticated ones apart', async () => {
+  it('the monitor rejects connections beyond maxUnauthenticated and maxSockets', async () => {
     await start({ limits: { maxUnauthenticated: 5, maxSockets: 8 } })
     const mute = await Promise.all(Array.from({ length: 20 }, raw))
     const open = (): unknown[] => mute.filter(({ socket }) => !socket.destroyed)
@@ -98,8 +98,8 @@ describe('A monitor under attack', () => {
     await Promise.all(clients.map(client => client.close()))
   })
 
-  it('SV-03: closes at once what is no handshake', async () => {
-    // Its time stands still: nobody waits for a deadline.
+  it('the monitor immediately closes a connection that sends an invalid handshake', async () => {
+    // The fake clock stands still, so no timeout can close the connection.
     await start({ clock: createFakeClock() })
     const preamble = Buffer.alloc(PREAMBLE_BYTES)
     preamble[TAG_AT] = 17
@@ -117,7 +117,7 @@ describe('A monitor under attack', () => {
     }
   })
 
-  it('SV-04: says the same to a wrong key and to an unknown name', async () => {
+  it('a wrong key and an unknown entity get the same EACCES reply', async () => {
     await start()
     const key = CryptoKey.generate(CryptoKeyType.Aes).toBase64()
     const errors = [
@@ -130,7 +130,7 @@ describe('A monitor under attack', () => {
     }
   })
 
-  it('SV-04: slows down who tries again and again', async () => {
+  it('the monitor delays connections from a host after repeated authentication failures', async () => {
     const clock = createFakeClock()
     await start({ limits: { maxAuthFailures: 3 }, clock })
     const key = CryptoKey.generate(CryptoKeyType.Aes).toBase64()
@@ -152,7 +152,7 @@ describe('A monitor under attack', () => {
     }
   })
 
-  it('SV-05: a replayed AUTH_REQUEST_MORE proves nothing', async () => {
+  it('a replayed AUTH_REQUEST_MORE does not authenticate', async () => {
     await start()
     const sent: Uint8Array[] = []
     const recording: TransportDial = async (addr, options) => {
@@ -168,12 +168,12 @@ describe('A monitor under attack', () => {
     expect(tags).to.deep.equal([1, 4, 3])
   })
 
-  it('limits a command to 1 MiB in bytes, not in characters', async () => {
+  it('the 1 MiB limit on a command counts bytes, not characters', async () => {
     await start()
     expect(await bystander.command({ prefix: 'fsid', padding: 'é'.repeat(2 ** 19) })).to.include({ code: -22 })
   })
 
-  it('SV-11: keeps 64 subscriptions of a thousand, and does not even read a hundred thousand', async () => {
+  it('the monitor keeps at most 64 subscriptions per session and ignores an oversized MMonSubscribe', async () => {
     await start()
     const attacker = await TestClient.connect(cluster)
     const kept = async (what: Readonly<Record<string, number>>): Promise<number> => {
@@ -191,7 +191,7 @@ describe('A monitor under attack', () => {
     await attacker.close()
   })
 
-  it('SV-12: who may only read changes nothing', async () => {
+  it('a client with read-only caps gets EACCES for every write command', async () => {
     await start()
     cluster.addEntity('client.reader', { caps: { mon: 'allow r' } })
     const reader = await TestClient.connect(cluster, { entity: 'client.reader' })
@@ -209,7 +209,7 @@ describe('A monitor under attack', () => {
     await reader.close()
   })
 
-  it('SV-13: answers commands that are none', async () => {
+  it('malformed commands get an EINVAL reply', async () => {
     await start()
     const deep = '['.repeat(100_000) + ']'.repeat(100_000)
     const cases: [readonly string[], string][] = [
@@ -226,9 +226,9 @@ describe('A monitor under attack', () => {
       [['{"__proto__":{"x":1},"prefix":"fsid"}'], 'JSON array/object not allowed']
     ]
     for (const [cmd, status] of cases) {
-      const answer = await bystander.command(cmd)
-      expect(answer.code, status).to.equal(-22)
-      expect(answer.status).to.include(status)
+      const reply = await bystander.command(cmd)
+      expect(reply.code, status).to.equal(-22)
+      expect(reply.status).to.include(status)
     }
     expect(await bystander.command([`{"prefix":${deep}}`])).to.include({ code: -22 })
     expect(await bystander.command(['"', 'x'.repeat(2_000_000)])).to.include({ code: -22 })
@@ -237,7 +237,7 @@ describe('A monitor under attack', () => {
     expect(Object.keys(Object.prototype)).to.deep.equal([])
   })
 
-  it('SV-13: takes 64 MiB of input, and no more', async function () {
+  it('the monitor accepts 64 MiB of command input and closes the connection for more', async function () {
     this.slow(5000)
     await start()
     cluster.commands.register({ signature: 'size', handler: ({ input }) => ({ output: String(input.length) }) })
@@ -248,7 +248,7 @@ describe('A monitor under attack', () => {
     await attacker.close()
   })
 
-  it('SV-14: serves a storm of short connections', async function () {
+  it('the monitor serves bursts of short-lived connections without leaking any', async function () {
     this.slow(20_000)
     await start()
     for (let round = 0; round < 4; round++) {
@@ -259,7 +259,7 @@ describe('A monitor under attack', () => {
     expect(cluster.monitor('a').connections).to.have.length(1)
   })
 
-  it('SV-16: answers for handlers that fail', async () => {
+  it('a command handler that throws, times out or returns invalid output produces an error reply', async () => {
     await start({ limits: { handlerTimeout: 50, maxOutputBytes: 1000 } })
     const cyclic: { self?: unknown } = {}
     cyclic.self = cyclic
@@ -269,42 +269,42 @@ describe('A monitor under attack', () => {
       },
       rejects: () => Promise.reject(new Error('my fault')),
       'never settles': () => new Promise<never>(() => undefined),
-      'says too much': () => ({ output: 'x'.repeat(1001) }),
-      'says a function': () => ({ output: { f: () => 1 } as never }),
-      'says itself': () => ({ output: cyclic as never }),
-      'says a bigint': () => ({ output: { n: 2n ** 64n - 1n } })
+      'returns too much': () => ({ output: 'x'.repeat(1001) }),
+      'returns a function': () => ({ output: { f: () => 1 } as never }),
+      'returns a cycle': () => ({ output: cyclic as never }),
+      'returns a bigint': () => ({ output: { n: 2n ** 64n - 1n } })
     }
     for (const [signature, handler] of Object.entries(handlers)) cluster.commands.register({ signature, handler })
-    const ask = async (prefix: string): Promise<unknown> => {
+    const run = async (prefix: string): Promise<unknown> => {
       const { code, status, output } = await bystander.command({ prefix, format: 'json' })
       return [code, status === '' ? output : status.slice(0, 30)]
     }
-    expect(await Promise.all(Object.keys(handlers).map(ask))).to.deep.equal([
+    expect(await Promise.all(Object.keys(handlers).map(run))).to.deep.equal([
       [-5, 'my fault'],
       [-5, 'my fault'],
-      [-110, 'The handler of the command did'],
+      [-110, 'The command handler timed out'],
       [-5, 'The output of 1001 bytes is ov'],
-      [-5, 'A function has no JSON'],
+      [-5, 'Cannot serialize a value of ty'],
       [-5, 'The value is nested too deeply'],
       [0, '{"n":18446744073709551615}']
     ])
   })
 
-  it('SV-16: answers for handlers whose answer does not fit into a message', async () => {
+  it('a handler result that cannot be encoded in a reply produces an error reply', async () => {
     await start()
     const handlers: Readonly<Record<string, () => unknown>> = {
-      'half a pair': () => ({ status: 'x\ud800' }),
+      'lone surrogate': () => ({ status: 'x\ud800' }),
       'a number': () => ({ status: 404 }),
-      'too much': () => ({ code: 2 ** 31 }),
+      'huge code': () => ({ code: 2 ** 31 }),
       'a fraction': () => ({ code: -0.5 }),
-      'a word': () => ({ code: 'EPERM' }),
-      'throws half a pair': () => {
+      'a string': () => ({ code: 'EPERM' }),
+      'throws lone surrogate': () => {
         throw new CommandError(-Errno.ENOENT, 'no \udc00')
       },
-      'throws too much': () => {
+      'throws huge errno': () => {
         throw new CommandError(-(2 ** 40), 'far out')
       },
-      'throws what has no text': () => {
+      'throws unprintable': () => {
         throw Object.create(null)
       }
     }
@@ -313,27 +313,27 @@ describe('A monitor under attack', () => {
         table.register({ signature, handler: handler as CommandHandler })
       }
     }
-    const ask = async (prefix: string): Promise<unknown> => {
+    const run = async (prefix: string): Promise<unknown> => {
       const { code, status } = await bystander.command({ prefix })
       const cmd = [JSON.stringify({ prefix })]
       expect(await bystander.request(command, { fsid: cluster.fsid, cmd }, commandReply)).to.include({ r: code })
       return [code, status]
     }
-    expect(await Promise.all(Object.keys(handlers).map(ask))).to.deep.equal([
-      [-5, 'The handler answered with half a surrogate pair in its status'],
-      [-5, 'The handler answered with a number as its status, which is no text'],
-      [-5, 'The handler answered with the code 2147483648, which is no 32-bit integer'],
-      [-5, 'The handler answered with the code -0.5, which is no 32-bit integer'],
-      [-5, 'The handler answered with the code EPERM, which is no 32-bit integer'],
+    expect(await Promise.all(Object.keys(handlers).map(run))).to.deep.equal([
+      [-5, 'The command handler returned a status with a lone surrogate'],
+      [-5, 'The command handler returned a status of type number; expected a string'],
+      [-5, 'The command handler returned the code 2147483648; expected a 32-bit integer'],
+      [-5, 'The command handler returned the code -0.5; expected a 32-bit integer'],
+      [-5, 'The command handler returned the code EPERM; expected a 32-bit integer'],
       [-2, 'no \ufffd'],
       [-5, 'far out'],
-      [-5, 'The handler failed with what has no text']
+      [-5, 'The command handler threw a value that cannot be converted to a string']
     ])
   })
 
-  it('SV-16: answers clients whose own words have no UTF-8 when they are quoted', async () => {
+  it('lone surrogates in client input are replaced when an error reply quotes them', async () => {
     await start()
-    // The quotation ends between the halves of a pair.
+    // The quoted excerpt ends in the middle of a surrogate pair.
     const odd = await bystander.command([`${'x'.repeat(199)}\u{1f600}`])
     expect(odd).to.include({ code: -22, status: `unparseable JSON ${'x'.repeat(199)}\ufffd` })
     const how = 'coffee brew name=how,type=CephChoices,strings=hot|cold'
@@ -342,7 +342,7 @@ describe('A monitor under attack', () => {
     expect(half).to.include({ code: -22, status: "'\ufffd' not belong to 'hot|cold'" })
   })
 
-  it('SV-16: lets nobody write into the log what cannot be sent to those who read it', async () => {
+  it('a lone surrogate written to the cluster log reaches subscribers as U+FFFD', async () => {
     await start()
     bystander.subscribe({ 'log-info': 0 })
     const words = ['half', '\ud800']
@@ -353,7 +353,7 @@ describe('A monitor under attack', () => {
     expect(lines).to.deep.equal(['half \ufffd', 'whole'])
   })
 
-  it('SV-17: survives a hundred clients that reset their connection in the middle of an answer', async () => {
+  it('the monitor survives 100 clients that reset their connections in mid-reply', async () => {
     await start()
     cluster.commands.register({ signature: 'much', handler: () => ({ output: 'x'.repeat(1_000_000) }) })
     await Promise.all(
@@ -371,16 +371,16 @@ describe('A monitor under attack', () => {
         const { port } = proxy.address() as { port: number }
         const { v2Addr } = cluster.monitor('a')
         const client = await TestClient.connect(cluster, { connect: { addr: v2Addr, dialAddr: { ...v2Addr, port } } })
-        const answer = rejection(client.command({ prefix: 'much' }))
+        const reply = rejection(client.command({ prefix: 'much' }))
         setImmediate(reset)
-        await answer.catch(() => undefined)
+        await reply.catch(() => undefined)
         await client.close()
         await new Promise(resolve => proxy.close(resolve))
       })
     )
   })
 
-  it('SV-18: refuses methods and modes that it does not have, with those that it has', async () => {
+  it('an unsupported auth method or connection mode is rejected with the list of supported ones', async () => {
     await start()
     const authenticator = (method: number): ClientAuthenticator => ({
       method,
@@ -399,7 +399,7 @@ describe('A monitor under attack', () => {
     expect(mode.message).to.include('secure, crc')
   })
 
-  it('drops who does not take what it is sent', async () => {
+  it('the monitor drops a client that stops reading once maxBufferedBytes is exceeded', async () => {
     await start({ limits: { maxBufferedBytes: 1_000_000 } })
     cluster.commands.register({ signature: 'much', handler: () => ({ output: 'x'.repeat(1_000_000) }) })
     const held: TransportDial = async (addr, options) => {
@@ -423,7 +423,7 @@ describe('A monitor under attack', () => {
     await client.close()
   })
 
-  it('closes sessions that are silent for too long', async () => {
+  it('the monitor closes a session that is idle for idleTimeout', async () => {
     const clock = createFakeClock()
     await start({ limits: { idleTimeout: 60 }, digestPeriod: 20, clock })
     const idle = await TestClient.connect(cluster)
@@ -433,15 +433,15 @@ describe('A monitor under attack', () => {
     await idle.connection.closed
   })
 
-  it('reads no more commands of a session than may be in flight', async () => {
+  it('the monitor applies backpressure when a session reaches maxCommandsInFlight', async () => {
     await start({ limits: { maxCommandsInFlight: 3 } })
     let running = 0
-    let most = 0
+    let peak = 0
     const waiting: (() => void)[] = []
     cluster.commands.register({
       signature: 'wait',
       async handler() {
-        most = Math.max(most, ++running)
+        peak = Math.max(peak, ++running)
         await new Promise<void>(resolve => waiting.push(resolve))
         running--
         return {}
@@ -452,12 +452,12 @@ describe('A monitor under attack', () => {
     const timer = setInterval(() => waiting.shift()?.(), 1)
     await Promise.all(all)
     clearInterval(timer)
-    expect(most).to.equal(3)
+    expect(peak).to.equal(3)
     await eager.close()
   })
 })
 
-/** Tags of the frames behind a banner, in crc mode of revision 1. */
+/** Returns the tags of the frames that follow the banner, in msgr2.1 crc mode. */
 function frameTags(bytes: Buffer): number[] {
   const tags: number[] = []
   let at = 10 + bytes.readUInt16LE(8)

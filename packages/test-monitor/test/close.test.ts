@@ -31,7 +31,7 @@ describe('Closing a test cluster with a command in flight', () => {
     await client.close()
   })
 
-  it('close() sends the reply before it stops the monitors, and executes no new command', async () => {
+  it('cluster.close() replies to the command in flight before it stops the monitors, and ignores new commands', async () => {
     const closed = cluster.close()
     const late = rejection(client.command({ prefix: 'config-key set', key: 'late', val: 'x' }))
     await client.connection.keepalive2()
@@ -42,17 +42,17 @@ describe('Closing a test cluster with a command in flight', () => {
     expect(cluster.monitor('a').running).to.equal(false)
   })
 
-  it('destroy() drops the command', async () => {
+  it('cluster.destroy() drops a command in flight without a reply', async () => {
     await cluster.destroy()
     await rejection(reply)
   })
 
-  it('close() destroys the cluster after its timeout', async () => {
+  it('cluster.close() destroys the cluster when its timeout expires', async () => {
     await cluster.close({ timeout: 10 })
     await rejection(reply)
   })
 
-  it('close() destroys the cluster when its signal is aborted, and rejects with the reason', async () => {
+  it('cluster.close() destroys the cluster and rejects with the reason when its signal is aborted', async () => {
     const abort = new AbortController()
     const closed = rejection(cluster.close({ signal: abort.signal }))
     abort.abort(new Error('enough'))

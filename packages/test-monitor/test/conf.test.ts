@@ -18,7 +18,7 @@ describe('writeConfFiles()', () => {
 
   for (const name of ['keyring', 'ceph.conf']) {
     for (const isDangling of [false, true]) {
-      it(`refuses a ${isDangling ? 'dangling ' : ''}symbolic link named ${name}`, async () => {
+      it(`writeConfFiles() refuses to write through a ${isDangling ? 'dangling ' : ''}symbolic link named ${name}`, async () => {
         if (!isDangling) fs.writeFileSync(target, `${files.conf}precious`)
         fs.rmSync(join(dir, name))
         fs.symlinkSync(target, join(dir, name))
@@ -30,7 +30,7 @@ describe('writeConfFiles()', () => {
     }
   }
 
-  it('replaces a world-readable hard link with a new file of mode 0600', async () => {
+  it('writeConfFiles() replaces a world-readable hard link with a new file of mode 0600', async () => {
     const keyring = join(dir, 'keyring')
     fs.chmodSync(keyring, 0o666)
     fs.linkSync(keyring, target)

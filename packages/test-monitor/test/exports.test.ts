@@ -2,7 +2,7 @@ import * as testMonitor from '@cephwire/test-monitor'
 import { expect } from 'chai'
 
 describe('@cephwire/test-monitor', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/test-monitor exports exactly the expected names', () => {
     expect(Object.keys(testMonitor).sort()).to.deep.equal([
       'ClusterState',
       'CommandArgs',

@@ -6,7 +6,7 @@ import type { TestClusterOptions, TestCluster } from '@cephwire/test-monitor'
 import type { MemoryNetwork, VirtualClock } from '@cephwire/messenger/testing'
 import type { TestClientInit } from './test-client.js'
 
-/** Numbers from 0 to 1 that are the same in each run. */
+/** Creates a seeded pseudorandom generator of numbers from 0 to 1. */
 function seeded(seed: number): () => number {
   let state = seed
   return () => {
@@ -19,7 +19,7 @@ interface World {
   readonly clock: VirtualClock
   readonly network: MemoryNetwork
   readonly cluster: TestCluster
-  /** What has happened on the network, with the times. */
+  /** Timestamped log of all network events. */
   readonly events: readonly string[]
   readonly connect: (init?: TestClientInit) => Promise<TestClient>
 }
@@ -48,15 +48,15 @@ async function startWorld(options: TestClusterOptions = {}, seed = 1): Promise<W
   return { clock, network, cluster, events, connect }
 }
 
-/** Nothing may be left. */
+/** Destroys the cluster and verifies that no connection or timer has leaked. */
 async function endWorld({ clock, network, cluster }: World): Promise<void> {
   await clock.run(cluster.destroy())
   expect({ connections: network.connections, sleepers: clock.sleepers }).to.deep.equal({ connections: [], sleepers: 0 })
 }
 
-describe('A test cluster on a network in memory', () => {
+describe('A test cluster on an in-memory network', () => {
   for (const mode of ['secure', 'crc', 'legacy'] as const) {
-    it(`answers commands in ${mode} mode`, async () => {
+    it(`a monitor on an in-memory network replies to commands in ${mode} mode`, async () => {
       const world = await startWorld()
       const talk = async (): Promise<string> => {
         const client = await world.connect({ mode, monitor: 'c' })
@@ -69,7 +69,7 @@ describe('A test cluster on a network in memory', () => {
     })
   }
 
-  it('lets minutes pass in no time: sessions end with the quorum', async () => {
+  it('a monitor drops its sessions two leases after it loses the quorum, in virtual time', async () => {
     const world = await startWorld({ auth: 'none', monLease: 60_000 })
     const { clock, cluster, connect } = world
     const client = await clock.run(connect({ auth: 'none' }))
@@ -81,7 +81,7 @@ describe('A test cluster on a network in memory', () => {
     await endWorld(world)
   })
 
-  it('starts monitors again where they were, and more of them', async () => {
+  it('on an in-memory network, monitors restart at the same address and new monitors can be added', async () => {
     const world = await startWorld({ auth: 'none' })
     const { clock, cluster, connect } = world
     const { v2Addr } = cluster.monitor('a')
@@ -95,7 +95,7 @@ describe('A test cluster on a network in memory', () => {
     await endWorld(world)
   })
 
-  it('ends a frame where the faults say', async () => {
+  it('faults that drop or truncate frames also work on an in-memory network', async () => {
     const world = await startWorld({ auth: 'none' })
     const { clock, cluster, connect } = world
     for (const fault of [{ dropAfterFrame: 1 }, { dropAfterFrame: 0 }, { cutFrame: 2 }, { dropAfterByte: 50 }]) {
@@ -110,7 +110,7 @@ describe('A test cluster on a network in memory', () => {
     await endWorld(world)
   })
 
-  it('does the same again with the same random numbers', async () => {
+  it('a simulation with the same seed produces the same network events', async () => {
     const run = async (seed: number): Promise<readonly string[]> => {
       const world = await startWorld({}, seed)
       const { clock, connect } = world

@@ -1,5 +1,6 @@
-import { runTestMonitor } from '@cephwire/test-monitor'
+import { createTestMonitor, runTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
+import { spawn } from 'node:child_process'
 import { mkdtemp, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { once } from 'node:events'
@@ -13,7 +14,7 @@ describe('runTestMonitor()', () => {
   beforeEach(async () => (parent = await mkdtemp(join(tmpdir(), 'cephwire-'))))
   afterEach(() => rm(parent, { recursive: true, force: true }))
 
-  it('prints one line when it is ready, runs until the signal and leaves nothing behind', async () => {
+  it('runTestMonitor() prints one line when ready, runs until aborted and then removes its files', async () => {
     const dir = join(parent, 'made', 'nested')
     const end = new AbortController()
     const lines: string[] = []
@@ -25,20 +26,20 @@ describe('runTestMonitor()', () => {
     }
     const running = runTestMonitor({ dir, monitors: 3, signal: end.signal, print })
     await isReady
-    const said = JSON.parse(lines[0]!) as TestMonitorReady
-    expect(said).to.include({ auth: 'cephx', conf: join(dir, 'ceph.conf'), keyring: join(dir, 'keyring') })
-    expect(said).to.deep.include({ monitors: ['a', 'b', 'c'] })
-    expect(said.note).to.include('test monitor')
-    expect(await readFile(said.conf, 'utf8')).to.include(`mon_host = ${said.mon_host}`)
+    const info = JSON.parse(lines[0]!) as TestMonitorReady
+    expect(info).to.include({ auth: 'cephx', conf: join(dir, 'ceph.conf'), keyring: join(dir, 'keyring') })
+    expect(info).to.deep.include({ monitors: ['a', 'b', 'c'] })
+    expect(info.note).to.include('test monitor')
+    expect(await readFile(info.conf, 'utf8')).to.include(`mon_host = ${info.mon_host}`)
     end.abort()
     expect(await rejection(running)).to.equal(end.signal.reason)
     expect(lines).to.have.length(1)
     expect(await readdir(parent)).to.deep.equal([])
-    const port = Number(/v2:127\.0\.0\.1:(\d+)/.exec(said.mon_host)![1])
+    const port = Number(/v2:127\.0\.0\.1:(\d+)/.exec(info.mon_host)![1])
     expect(await rejection(once(connect({ host: '127.0.0.1', port }), 'connect'))).to.include({ code: 'ECONNREFUSED' })
   })
 
-  it('leaves what others have put into its directory', async () => {
+  it('runTestMonitor() keeps its directory on exit if it contains other files', async () => {
     const end = new AbortController()
     const dir = join(parent, 'made')
     const running = runTestMonitor({
@@ -50,28 +51,78 @@ describe('runTestMonitor()', () => {
     expect(await readdir(dir)).to.deep.equal(['theirs'])
   })
 
-  it('leaves the files of a second test monitor that was started in the same directory', async () => {
-    const dir = join(parent, 'shared')
-    const start = async (): Promise<() => Promise<unknown>> => {
-      const end = new AbortController()
-      let ended: Promise<unknown>
-      await new Promise(print => {
-        ended = rejection(runTestMonitor({ dir, signal: end.signal, print }))
-      })
-      return () => {
-        end.abort()
-        return ended
-      }
+  /** Starts a test monitor in `dir`. Resolves to a function that stops it. */
+  async function start(dir: string): Promise<() => Promise<unknown>> {
+    const end = new AbortController()
+    let ended: Promise<unknown>
+    await new Promise((print, reject) => {
+      ended = runTestMonitor({ dir, signal: end.signal, print }).catch(reject)
+    })
+    return () => {
+      end.abort()
+      return ended
     }
-    const [stopFirst, stopSecond] = [await start(), await start()]
-    await stopFirst()
-    const left = await readdir(dir).catch(() => [])
-    await stopSecond()
-    expect(left).to.have.members(['ceph.conf', 'keyring'])
-    expect(await readdir(dir)).to.deep.equal([])
+  }
+
+  const contents = (dir: string): Promise<string[]> =>
+    Promise.all(['ceph.conf', 'keyring', 'test-monitor.pid'].map(name => readFile(join(dir, name), 'utf8')))
+
+  it('runTestMonitor() rejects a directory that a test monitor in the same process is using', async () => {
+    const dir = join(parent, 'shared')
+    const stop = await start(dir)
+    try {
+      const before = await contents(dir)
+      const error = await rejection(start(dir))
+      expect(error).to.include({ code: 'ERR_CEPH_TEST_MONITOR' })
+      expect(error.message).to.include(`is in use by another test monitor (pid ${process.pid})`)
+      expect(await contents(dir)).to.deep.equal(before)
+    } finally {
+      await stop()
+    }
+    expect(await readdir(parent)).to.deep.equal([])
   })
 
-  it('does not touch a ceph.conf or a keyring that it has not written', async () => {
+  it('runTestMonitor() rejects the directory of a running process, and takes it over after SIGKILL', async function () {
+    this.timeout(60_000)
+    const program = `
+      import { runTestMonitor } from '@cephwire/test-monitor'
+      await runTestMonitor({ dir: process.argv[1], signal: new AbortController().signal, print: console.log })`
+    const args = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--input-type=module']
+    const first = spawn(process.execPath, [...args, '-e', program, parent], { stdio: ['ignore', 'pipe', 'inherit'] })
+    const exited = once(first, 'exit')
+    let before: string[]
+    try {
+      await Promise.race([once(first.stdout, 'data'), exited])
+      before = await contents(parent)
+      expect((await rejection(start(parent))).message).to.include(
+        `is in use by another test monitor (pid ${first.pid})`
+      )
+      expect(await contents(parent)).to.deep.equal(before)
+    } finally {
+      first.kill('SIGKILL')
+      await exited
+    }
+    const stop = await start(parent)
+    const after = await contents(parent).finally(stop)
+    for (const [i, text] of after.entries()) expect(text).to.not.equal(before[i])
+    expect(await readdir(parent)).to.deep.equal([])
+  })
+
+  it('runTestMonitor() takes over a stale pid file that contains its own pid, as after a container restart', async () => {
+    await writeFile(join(parent, 'test-monitor.pid'), `${process.pid}\n`)
+    const stop = await start(parent)
+    await stop()
+    expect(await readdir(parent)).to.deep.equal([])
+  })
+
+  it('runTestMonitor() keeps files that writeConf() of another cluster has replaced', async () => {
+    const stop = await start(parent)
+    const other = await createTestMonitor()
+    await other.writeConf(parent).finally(() => Promise.all([stop(), other.destroy()]))
+    expect(await readdir(parent)).to.have.members(['ceph.conf', 'keyring'])
+  })
+
+  it('runTestMonitor() refuses to overwrite a ceph.conf or keyring that no test monitor wrote', async () => {
     const signal = AbortSignal.abort()
     const print = (): void => undefined
     for (const name of ['ceph.conf', 'keyring']) {
@@ -84,12 +135,12 @@ describe('runTestMonitor()', () => {
       expect(error.message).to.include(join(dir, name))
       expect(await readFile(join(dir, name), 'utf8')).to.equal('[global]\n')
     }
-    // What is left of one that was killed.
+    // A ceph.conf left behind by a killed test monitor is accepted.
     await writeFile(join(parent, 'ceph.conf'), '# A test monitor of @cephwire/test-monitor: not a real cluster\n')
     expect(await rejection(runTestMonitor({ dir: parent, signal, print }))).to.equal(signal.reason)
   })
 
-  it('SV-15: does not touch the directory of a real cluster', async () => {
+  it('runTestMonitor() refuses to write to /etc/ceph', async () => {
     const signal = AbortSignal.abort()
     const print = (): void => undefined
     expect(await rejection(runTestMonitor({ dir: '/etc/ceph', signal, print }))).to.include({

@@ -11,16 +11,16 @@ import type { ChildProcess } from 'node:child_process'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { Victim } from './support/attackers.js'
 
-/** Commands that a well-behaved client asks during each attack. */
-const COMMANDS = Number(process.env['CEPHWIRE_SIEGE'] ?? '25')
-/** Milliseconds from one command to the next. */
-const PAUSE = 5
-/** Milliseconds for an answer that 99 of 100 may take. */
-const PROMISED = 50
+/** Number of commands that a well-behaved client sends during each attack. */
+const COMMANDS_PER_ATTACK = Number(process.env['CEPHWIRE_SIEGE'] ?? '25')
+/** Interval between commands. */
+const COMMAND_INTERVAL_MS = 5
+/** Upper bound for the 99th percentile of command latency. */
+const MAX_P99_MS = 50
 const MIB = 1024 * 1024
 
-describe('A monitor under siege', function () {
-  this.timeout(60_000 + 100 * COMMANDS * Object.keys(attacks).length).slow(20_000)
+describe('A monitor under a denial-of-service attack', function () {
+  this.timeout(60_000 + 100 * COMMANDS_PER_ATTACK * Object.keys(attacks).length).slow(20_000)
   let cluster: TestCluster
   let attackers: ChildProcess
   let bystander: TestClient
@@ -45,7 +45,7 @@ describe('A monitor under siege', function () {
   })
 
   for (const name of Object.keys(attacks)) {
-    it(`answers others in ${PROMISED} ms while ${name}`, async () => {
+    it(`p99 command latency stays under ${MAX_P99_MS} ms while ${name}`, async () => {
       const { v2Addr, v1Addr } = cluster.monitor('a')
       const victim: Victim = { fsid: cluster.fsid, adminKey: cluster.adminKey, addrs: { v2Addr, v1Addr } }
       const before = process.memoryUsage().rss
@@ -53,19 +53,19 @@ describe('A monitor under siege', function () {
       while (cluster.monitor('a').connections.length < 2) await sleep(1)
       const millis: number[] = []
       let memory = 0
-      for (let i = 0; i < COMMANDS; i++) {
+      for (let i = 0; i < COMMANDS_PER_ATTACK; i++) {
         const taken = ownTime()
         expect(await bystander.command({ prefix: 'fsid' })).to.include({ code: 0, output: `${cluster.fsid}\n` })
         millis.push(taken())
         memory = Math.max(memory, process.memoryUsage().rss - before)
-        await sleep(PAUSE)
+        await sleep(COMMAND_INTERVAL_MS)
       }
       millis.sort((a, b) => a - b)
-      const [p99, slowest] = [millis[Math.floor((COMMANDS - 1) * 0.99)]!, millis.at(-1)!]
+      const [p99, slowest] = [millis[Math.floor((COMMANDS_PER_ATTACK - 1) * 0.99)]!, millis.at(-1)!]
       const mib = Math.round(memory / MIB)
       measured(`while ${name}: p99 ${p99.toFixed(1)} ms, slowest ${slowest.toFixed(1)} ms, ${mib} MiB`)
-      // To measure the machine takes longer than all answers.
-      if (p99 >= PROMISED) expect(p99).to.be.lessThan(PROMISED * slowness())
+      // Calibrating for a slow machine takes longer than all commands together, so do it only when needed.
+      if (p99 >= MAX_P99_MS) expect(p99).to.be.lessThan(MAX_P99_MS * slowness())
       expect(mib).to.be.lessThan(256)
     })
   }

@@ -9,7 +9,7 @@ import type { ObjectStore } from '../src/state/object-store.js'
 const MIB = 2 ** 20
 const GIB = 2 ** 30
 
-/** JSON keys of Ceph 16.2.15, with three OSDs and a manager. */
+/** JSON keys recorded from a Ceph 16.2.15 cluster with three OSDs and a manager. */
 const ceph = {
   pgmap: 'pgs_by_state num_pgs num_pools num_objects data_bytes bytes_used bytes_avail bytes_total',
   df: `total_bytes total_avail_bytes total_used_bytes total_used_raw_bytes total_used_raw_ratio num_osds
@@ -68,7 +68,7 @@ describe('Statistics of a cluster with OSDs and a manager', () => {
     await cluster.close()
   })
 
-  it('status, df, osd df and pg stat have the JSON keys of Ceph, in its order', async () => {
+  it('status, df, osd df and pg stat print the same JSON keys as Ceph, in the same order', async () => {
     const df = await json<Df>('df')
     const osdDf = await json<OsdDf>('osd df', { output_method: 'tree' })
     const ours: Record<keyof typeof ceph, object> = {
@@ -86,7 +86,7 @@ describe('Statistics of a cluster with OSDs and a manager', () => {
     }
   })
 
-  it('df counts an object once as stored, and in whole blocks for each replica as used', async () => {
+  it('df counts an object once in STORED, and in whole blocks per replica in USED', async () => {
     const used = 3 * (10 * MIB + 4096)
     const { stats, pools } = await json<Df>('df')
     expect(stats).to.include({ total_bytes: 12 * GIB, total_used_bytes: used, total_avail_bytes: 12 * GIB - used })
@@ -104,7 +104,7 @@ describe('Statistics of a cluster with OSDs and a manager', () => {
     expect(summary).to.include({ min_var: 0, total_kb_used: 3 * 10244 })
   })
 
-  it('osd df prints the table of Ceph, and takes a filter', async () => {
+  it('osd df prints the same table as Ceph and accepts a filter', async () => {
     expect((await text('osd df', { filter: 'host-1' })).split('\n').map(line => line.trimEnd())).to.deep.equal([
       'ID  CLASS  WEIGHT   REWEIGHT  SIZE   RAW USE  DATA    OMAP  META  AVAIL    %USE  VAR   PGS  STATUS',
       ' 1         1.00000   1.00000  4 GiB   10 MiB  10 MiB   0 B   0 B  4.0 GiB  0.24  1.00    1      up',

@@ -17,21 +17,21 @@ import type { MessageCodec } from '@cephwire/messages'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 export interface TestClientInit {
-  /** Default a. */
+  /** Name of the monitor to connect to. Default: `a`. */
   readonly monitor?: string
-  /** Default crc. */
+  /** Messenger mode. Default: `crc`. */
   readonly mode?: 'secure' | 'crc' | 'legacy'
   readonly entity?: string
   readonly key?: string
   readonly auth?: 'cephx' | 'none'
   readonly tickets?: CephxInit['tickets']
   readonly connect?: Partial<ConnectInit>
-  /** Called with everything that comes. */
-  readonly heard?: (message: Message) => void
+  /** Callback for every message received. */
+  readonly onMessage?: (message: Message) => void
 }
 
-/** The answer to a command. */
-export interface Answer {
+/** The decoded reply to a command. */
+export interface CommandResponse {
   readonly code: number
   readonly status: string
   readonly output: string
@@ -44,34 +44,34 @@ interface Waiter {
   readonly reject: (error: Error) => void
 }
 
-/** A client of a monitor made of messenger, auth and messages, and of nothing else. */
+/** A minimal monitor client, built only on the messenger, auth and messages packages. */
 export class TestClient {
   readonly connection: Connection
   readonly fsid: string
-  /** What came and nobody has taken. */
+  /** Received messages that no caller has consumed yet. */
   readonly inbox: Message[] = []
   readonly #waiters = new Set<Waiter>()
   readonly #reading: Promise<void>
-  readonly #heard: (message: Message) => void
+  readonly #onMessage: (message: Message) => void
   #tid = 0n
   #ended: Error | undefined
 
-  private constructor(connection: Connection, fsid: string, heard: (message: Message) => void = () => undefined) {
+  private constructor(connection: Connection, fsid: string, onMessage: (message: Message) => void = () => undefined) {
     this.connection = connection
     this.fsid = fsid
-    this.#heard = heard
+    this.#onMessage = onMessage
     this.#reading = this.#read()
   }
 
   static async connect(cluster: TestCluster, init: TestClientInit = {}): Promise<TestClient> {
     const { monitor = 'a', mode = 'crc', entity = 'client.admin', auth: method = 'cephx', tickets } = init
     const { v2Addr, v1Addr } = cluster.monitor(monitor)
-    const who = parseAuthEntity(entity)
+    const authEntity = parseAuthEntity(entity)
     const key = init.key ?? cluster.state.auth.get(entity)?.key.toBase64() ?? cluster.adminKey
     const authenticator =
       method === 'none'
-        ? authNone({ entity: who })
-        : cephx({ entity: who, key: parseKey(key), ...(tickets === undefined ? {} : { tickets }) })
+        ? authNone({ entity: authEntity })
+        : cephx({ entity: authEntity, key: parseKey(key), ...(tickets === undefined ? {} : { tickets }) })
     const connection = await connect({
       addr: mode === 'legacy' ? v1Addr : v2Addr,
       authenticator,
@@ -79,7 +79,7 @@ export class TestClient {
       preferredModes: [mode === 'secure' ? ConMode.Secure : ConMode.Crc],
       ...init.connect
     })
-    const client = new TestClient(connection, cluster.fsid, init.heard)
+    const client = new TestClient(connection, cluster.fsid, init.onMessage)
     if (mode === 'legacy') await client.#authenticate(authenticator)
     return client
   }
@@ -100,7 +100,7 @@ export class TestClient {
     }
   }
 
-  /** @returns the tid */
+  /** Sends a message and returns its tid. */
   send<T>(codec: MessageCodec<T>, value: T, data?: Uint8Array): bigint {
     const tid = ++this.#tid
     const message = encodeMessage(codec, value, this.connection.peer.features)
@@ -108,26 +108,29 @@ export class TestClient {
     return tid
   }
 
-  /** The next message of a type, waited for. */
+  /** Waits for the next message of a type and decodes it. */
   async next<T>(codec: MessageCodec<T>): Promise<T> {
     return decodeFront(codec, await this.#take(message => message.type === codec.type))
   }
 
-  async request<T, R>(codec: MessageCodec<T>, value: T, answer: MessageCodec<R>): Promise<R> {
+  async request<T, R>(codec: MessageCodec<T>, value: T, replyCodec: MessageCodec<R>): Promise<R> {
     const tid = this.send(codec, value)
-    return decodeFront(answer, await this.#take(message => message.type === answer.type && message.tid === tid))
+    return decodeFront(replyCodec, await this.#take(message => message.type === replyCodec.type && message.tid === tid))
   }
 
-  /** @param cmd an object, or the strings of the message */
-  async command(cmd: object | readonly string[], input?: Uint8Array, fsid = this.fsid): Promise<Answer> {
-    const words = Array.isArray(cmd) ? (cmd as string[]) : [JSON.stringify(cmd)]
-    const tid = this.send(monCommand, { version: 0n, fsid, cmd: words }, input)
+  /**
+   * Sends a command and waits for the reply.
+   * @param cmd the command as an object, or the raw `cmd` strings of the message
+   */
+  async command(cmd: object | readonly string[], input?: Uint8Array, fsid = this.fsid): Promise<CommandResponse> {
+    const strings = Array.isArray(cmd) ? (cmd as string[]) : [JSON.stringify(cmd)]
+    const tid = this.send(monCommand, { version: 0n, fsid, cmd: strings }, input)
     const message = await this.#take(message => message.type === monCommandAck.type && message.tid === tid)
     const { r, rs } = decodeFront(monCommandAck, message)
     return { code: r, status: rs, output: new TextDecoder().decode(message.data), tid: message.tid }
   }
 
-  subscribe(what: Readonly<Record<string, number>>, onetime = false): void {
+  subscribe(what: Readonly<Record<string, number>>, { onetime = false } = {}): void {
     const flags = onetime ? SubscribeFlag.Onetime : 0
     const items = Object.entries(what).map(([name, start]) => [name, { start: BigInt(start), flags }] as const)
     this.send(monSubscribe, { what: new Map(items), hostname: 'here' })
@@ -145,9 +148,9 @@ export class TestClient {
   }
 
   async #read(): Promise<void> {
-    let error = new Error('The connection has ended')
+    let error = new Error('The connection is closed')
     try {
-      for await (const message of this.connection) this.#arrived(message)
+      for await (const message of this.connection) this.#dispatch(message)
     } catch (cause) {
       error = cause as Error
     }
@@ -155,8 +158,8 @@ export class TestClient {
     for (const { reject } of this.#waiters) reject(error)
   }
 
-  #arrived(message: Message): void {
-    this.#heard(message)
+  #dispatch(message: Message): void {
+    this.#onMessage(message)
     for (const waiter of this.#waiters) {
       if (!waiter.matches(message)) continue
       this.#waiters.delete(waiter)
@@ -167,12 +170,12 @@ export class TestClient {
   }
 }
 
-/** What a promise is rejected with. */
+/** Resolves to the reason of a rejection. Rejects if the promise is fulfilled. */
 export async function rejection(promise: Promise<unknown>): Promise<Error> {
   try {
     await promise
   } catch (error) {
     return error as Error
   }
-  throw new Error('It was not rejected')
+  throw new Error('Expected a rejection')
 }

@@ -39,7 +39,7 @@ describe('A test cluster', () => {
   })
 
   for (const mode of ['secure', 'crc', 'legacy'] as const) {
-    it(`answers commands in ${mode} mode`, async () => {
+    it(`a test cluster replies to commands in ${mode} mode`, async () => {
       const client = await open({ mode })
       expect(await client.command({ prefix: 'echo', what: mode })).to.include({ code: 0, output: mode })
       expect(cluster.monitor('a').sessions.map(({ protocol, conMode }) => `${protocol} ${conMode}`)).to.deep.equal([
@@ -48,7 +48,7 @@ describe('A test cluster', () => {
     })
   }
 
-  it('lets in the entities of its keyring with what their caps allow', async () => {
+  it('an entity from addEntity() can authenticate and is limited by its caps', async () => {
     cluster.addEntity('client.reader', { caps: { mon: 'allow r' } })
     cluster.commands.register({ ...echo, signature: 'write name=what,type=CephString', perm: 'rw' })
     const client = await open({ entity: 'client.reader' })
@@ -56,7 +56,7 @@ describe('A test cluster', () => {
     expect(await client.command({ prefix: 'write', what: 'x' })).to.include({ code: -13, status: 'access denied' })
   })
 
-  it('serves a hundred clients at once, and each of two thousand answers goes to its asker', async function () {
+  it('100 concurrent clients each receive the replies to their own 20 commands', async function () {
     this.slow(20_000)
     const modes = ['secure', 'crc', 'legacy'] as const
     const monitors = ['a', 'b', 'c']
@@ -66,17 +66,17 @@ describe('A test cluster', () => {
     const wrong: string[] = []
     await Promise.all(
       hundred.map(async (client, i) => {
-        const answers = await Promise.all(
+        const replies = await Promise.all(
           Array.from({ length: 20 }, (_, n) => client.command({ prefix: 'echo', what: `${i}/${n}` }))
         )
-        answers.forEach(({ output }, n) => output === `${i}/${n}` || wrong.push(`${i}/${n}: ${output}`))
+        replies.forEach(({ output }, n) => output === `${i}/${n}` || wrong.push(`${i}/${n}: ${output}`))
       })
     )
     expect(wrong).to.deep.equal([])
     expect(new Set(hundred.map(({ connection }) => connection.globalId)).size).to.be.at.least(67)
   })
 
-  it('gives a reconnecting client its global_id back, on any monitor', async () => {
+  it('a reconnecting client reclaims its global_id on any monitor', async () => {
     const tickets = new TicketStore()
     const first = await open({ tickets })
     await first.close()
@@ -84,7 +84,7 @@ describe('A test cluster', () => {
     expect(second.connection.globalId).to.equal(first.connection.globalId)
   })
 
-  it('gives a global_id back to nobody whose tickets have expired', async () => {
+  it('a client cannot reclaim its global_id after expireTickets()', async () => {
     const tickets = new TicketStore()
     const first = await open({ tickets })
     await first.close()
@@ -92,7 +92,7 @@ describe('A test cluster', () => {
     expect(await rejection(open({ tickets }))).to.include({ code: 'EACCES', errno: -13 })
   })
 
-  it('goes on when a monitor is stopped, and has it back when it is started, at the same address', async () => {
+  it('a stopped monitor leaves the quorum, and rejoins at the same address when restarted', async () => {
     const { bindAddrs } = cluster.monitor('a')
     const client = await open()
     await cluster.monitor('a').stop()
@@ -105,7 +105,7 @@ describe('A test cluster', () => {
     expect(await (await open()).command({ prefix: 'echo', what: 'y' })).to.include({ output: 'y' })
   })
 
-  it('adds a monitor to the map and takes it away, and tells those who want to know', async () => {
+  it('addMonitor() and removeMonitor() publish new monmap epochs to subscribers', async () => {
     const client = await open()
     client.subscribe({ monmap: 0 })
     const names = async (): Promise<readonly string[]> => {
@@ -122,7 +122,7 @@ describe('A test cluster', () => {
     expect(cluster.monitor('d').rank).to.equal(2)
   })
 
-  it('stops with connections open, twice', async () => {
+  it('cluster.destroy() closes open connections and is idempotent', async () => {
     await open()
     await cluster.destroy()
     await cluster.destroy()
@@ -133,40 +133,40 @@ describe('A test cluster', () => {
     ])
   })
 
-  describe('with a monitor out of the quorum', () => {
-    it('still answers pings of those who are connected and of anybody on msgr1', async () => {
+  describe('with a monitor out of quorum', () => {
+    it('a monitor that is out of quorum still replies to MPing on an established msgr1 connection', async () => {
       const client = await open({ mode: 'legacy' })
       cluster.monitor('a').leaveQuorum()
-      // What has to wait does not keep the ping waiting.
-      const answer = client.command({ prefix: 'echo', what: 'late' })
+      // A waitlisted command must not block the ping.
+      const reply = client.command({ prefix: 'echo', what: 'late' })
       const { text } = await client.request(ping, { text: '' }, ping)
       expect(JSON.parse(text)).to.have.nested.include({ 'mon_status.state': 'probing' })
       cluster.monitor('a').joinQuorum()
-      expect(await answer).to.include({ output: 'late' })
+      expect(await reply).to.include({ output: 'late' })
     })
 
-    it('answers commands again when it is back', async () => {
+    it('a monitor replies to waitlisted commands when it rejoins the quorum', async () => {
       const client = await open()
       cluster.monitor('a').leaveQuorum()
-      const answer = client.command({ prefix: 'echo', what: 'late' })
+      const reply = client.command({ prefix: 'echo', what: 'late' })
       cluster.monitor('a').joinQuorum()
-      expect(await answer).to.include({ output: 'late' })
+      expect(await reply).to.include({ output: 'late' })
     })
 
-    it('drops its sessions after two leases', async () => {
+    it('a monitor that is out of quorum drops its sessions after two leases', async () => {
       const client = await open()
       cluster.monitor('a').leaveQuorum()
       await client.connection.closed
       expect(cluster.monitor('a').sessions).to.deep.equal([])
     })
 
-    it('lets nobody in: authentication hangs until the lease is over', async () => {
+    it('a monitor that is out of quorum stalls authentication until the lease expires', async () => {
       cluster.monitor('a').leaveQuorum()
       expect(await rejection(open())).to.have.property('retryable', true)
       expect(await (await open({ monitor: 'b' })).command({ prefix: 'echo', what: 'b' })).to.include({ output: 'b' })
     })
 
-    it('has no quorum at all when most are gone', async () => {
+    it('there is no quorum when a majority of the monitors is stopped', async () => {
       await cluster.monitor('b').stop()
       await cluster.monitor('c').stop()
       expect(cluster.state.quorum).to.deep.include({ members: [], leader: undefined })
@@ -179,7 +179,7 @@ describe('A test cluster', () => {
     beforeEach(async () => (dir = await mkdtemp(join(tmpdir(), 'cephwire-'))))
     afterEach(() => rm(dir, { recursive: true }))
 
-    it('writes a ceph.conf and a keyring that only the owner may read', async () => {
+    it('writeConf() writes a ceph.conf, and a keyring with mode 0600', async () => {
       const conf = await cluster.writeConf(join(dir, 'deep'), { msMode: 'secure', settings: { log_file: '/dev/null' } })
       const text = await readFile(conf, 'utf8')
       expect(text).to.include(`fsid = ${cluster.fsid}`).and.include(`mon_host = ${cluster.monHost}`)
@@ -190,16 +190,16 @@ describe('A test cluster', () => {
       expect((await stat(keyring)).mode & 0o777).to.equal(0o600)
     })
 
-    it('SV-15: does not write where a real cluster has its files', async () => {
-      for (const place of ['/etc/ceph', '/etc/ceph/x', '/var/lib/ceph', '/etc/../etc/ceph/.']) {
-        expect(await rejection(cluster.writeConf(place))).to.have.property('code', 'ERR_CEPH_TEST_MONITOR')
+    it('writeConf() refuses to write to /etc/ceph or /var/lib/ceph', async () => {
+      for (const dir of ['/etc/ceph', '/etc/ceph/x', '/var/lib/ceph', '/etc/../etc/ceph/.']) {
+        expect(await rejection(cluster.writeConf(dir))).to.have.property('code', 'ERR_CEPH_TEST_MONITOR')
       }
     })
   })
 })
 
 describe('createTestCluster()', () => {
-  it('SV-15: listens on 127.0.0.1 alone and refuses a port that is taken', async () => {
+  it('a test monitor listens only on 127.0.0.1, and fails to start on a port that is in use', async () => {
     const cluster = await createTestMonitor()
     try {
       const { v2Addr } = cluster.monitor('a')
@@ -212,7 +212,7 @@ describe('createTestCluster()', () => {
     }
   })
 
-  it('refuses options that do not exist, and words that mean nothing', async () => {
+  it('createTestMonitor() rejects unknown options and invalid values with a helpful message', async () => {
     const wrong: readonly (readonly [options: object, message: string])[] = [
       [{ monitor: 3 }, 'createTestMonitor(): option monitor: unknown, did you mean monitors?'],
       [{ auth: 'cephX' }, 'createTestMonitor(): option auth: expected one of cephx, none'],
@@ -221,7 +221,7 @@ describe('createTestCluster()', () => {
     for (const [options, message] of wrong) expect(await rejection(createTestMonitor(options))).to.include({ message })
   })
 
-  it('leaves no port open when one is taken, and may try again', async () => {
+  it('a start that fails on a busy port leaks no listening socket and can be retried', async () => {
     const servers = (): number => process.getActiveResourcesInfo().filter(name => name === 'TCPServerWrap').length
     const before = servers()
     const taken = createServer().listen(0, '127.0.0.1')
@@ -247,12 +247,12 @@ describe('createTestCluster()', () => {
       taken.close()
       await once(taken, 'close')
     }
-    // Node counts them a little longer.
+    // Node lists closed servers as active resources for a short while.
     for (let i = 0; i < 100 && servers() > before; i++) await new Promise(resolve => setTimeout(resolve, 10))
     expect(servers()).to.equal(before)
   })
 
-  it('rejects an invalid option with a TypeError, and one out of range with a RangeError', async () => {
+  it('createTestCluster() rejects with a TypeError for an invalid option, and a RangeError for one out of range', async () => {
     for (const options of [{ monitors: 0 }, { monitors: 27 }, { osds: 1.5 }, { port: -1 }, { port: 65_535 }]) {
       expect(await rejection(createTestCluster(options))).to.be.instanceOf(RangeError)
     }
@@ -261,7 +261,7 @@ describe('createTestCluster()', () => {
     }
   })
 
-  it('needs no key with auth none', async () => {
+  it('with auth none, any entity can connect without a key', async () => {
     const cluster = await createTestMonitor({ auth: 'none' })
     cluster.commands.register(echo)
     const client = await TestClient.connect(cluster, { auth: 'none', entity: 'client.anybody' })
@@ -270,7 +270,7 @@ describe('createTestCluster()', () => {
     await cluster.destroy()
   })
 
-  it('makes keys of type aes256k', async () => {
+  it('with keyType aes256k, the cluster generates aes256k keys that clients can authenticate with', async () => {
     const cluster = await createTestMonitor({ keyType: 'aes256k' })
     cluster.commands.register(echo)
     const client = await TestClient.connect(cluster, { mode: 'secure' })
@@ -280,7 +280,7 @@ describe('createTestCluster()', () => {
     await cluster.destroy()
   })
 
-  it('makes the same cluster of the same random bytes, time and port-free parts', async () => {
+  it('the same random source and start time produce the same fsid, admin key and timestamps', async () => {
     const make = async (): Promise<unknown> => {
       let n = 0
       const random = (bytes: number): Uint8Array => Uint8Array.from({ length: bytes }, () => ++n & 0xff)

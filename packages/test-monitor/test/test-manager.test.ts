@@ -15,7 +15,7 @@ describe('The managers of a test cluster', () => {
     return { available, activeName, ports, standbys: Array.from(standbys.values(), ({ name }) => name) }
   }
 
-  it('take over from each other, in the order of their names', async () => {
+  it('when the active manager stops, the first running standby takes over', async () => {
     const [x, y, z] = cluster.managers
     const ports = (manager = x): readonly number[] => [manager!.addr.port]
     expect(inTheMap()).to.deep.equal({ available: true, activeName: 'x', ports: ports(x), standbys: ['y', 'z'] })

@@ -1,27 +1,27 @@
 import { words } from '../format.js'
 
 /*
-  Capabilities for the monitors              src/mon/MonCap.cc, MonCapParser
+  Monitor capabilities                        src/mon/MonCap.cc, MonCapParser
 
     allow rw | allow *                                     any service
     allow service osd r                                    one service
     allow command "osd blocklist" with addr prefix 10.     one command
-    profile rbd | allow profile rbd                        a set of the above
-    … network 10.0.0.0/8, … fsname a                       restrict the above
+    profile rbd | allow profile rbd                        a predefined set of grants
+    … network 10.0.0.0/8, … fsname a                       restrictions on a grant
 */
 
-/** How an argument is restricted. */
+/** Constraint on a command argument in an `allow command … with …` grant. */
 export interface ArgConstraint {
   readonly kind: 'equal' | 'prefix' | 'regex'
   readonly value: string
 }
 
-/** One part of a capability; commas separate the parts. */
+/** One comma-separated grant of a monitor capability (`MonCapGrant`). */
 export interface MonGrant {
   readonly kind: 'rwx' | 'service' | 'command' | 'profile'
   /** Name of the service, command or profile. */
   readonly name: string
-  /** Some of `rwx`, or `*`. */
+  /** Granted permissions: a subset of `rwx`, or `*`. */
   readonly perm: string
   readonly args: ReadonlyMap<string, ArgConstraint>
   readonly network: string | undefined
@@ -29,7 +29,7 @@ export interface MonGrant {
 
 const MAX_CAP_BYTES = 65_536
 
-/** @returns undefined for an invalid text */
+/** Parses a capability string into grants. Returns undefined if the syntax is invalid. */
 export function parseGrants(text: string): MonGrant[] | undefined {
   if (text.length > MAX_CAP_BYTES) return undefined
   const grants: MonGrant[] = []
@@ -41,7 +41,7 @@ export function parseGrants(text: string): MonGrant[] | undefined {
   return grants
 }
 
-/** The words of each grant, without quotes. `=` stands for a space. */
+/** Splits a capability string into the unquoted tokens of each grant. `=` is treated as whitespace. */
 function splitGrants(text: string): string[][] | undefined {
   const grants: string[][] = [[]]
   const pattern = /\s*(?:"([^"]*)"|'([^']*)'|([,;])|=|([^\s,;="']+))\s*/y
@@ -86,7 +86,7 @@ function parsePerm(word: string | undefined): string | undefined {
   return word !== undefined && /^r?w?x?$/.test(word) ? word : undefined
 }
 
-/** `with addr prefix 10. pool rbd` */
+/** Parses the argument constraints of a command grant, such as `with addr prefix 10. pool rbd`. */
 function parseArgs(words: readonly string[]): Map<string, ArgConstraint> | undefined {
   const args = new Map<string, ArgConstraint>()
   if (words.length === 0) return args
@@ -102,18 +102,24 @@ function parseArgs(words: readonly string[]): Map<string, ArgConstraint> | undef
   return args
 }
 
-/** `allow service mon r, allow service osd r` */
+/**
+ * Returns a capability string that grants `perm` on each service, such as `allow service mon r, allow service osd r`.
+ */
 const services = (names: string, perm = 'r'): string =>
   words(names)
     .map(name => `allow service ${name} ${perm}`)
     .join(', ')
 
-/** Only one client: the address has a nonce. Before Octopus the list had another name. */
-const shutOut = (list: string): string => `allow command "osd ${list}" with ${list}op add addr regex "[^/]+/[0-9]+"`
+/**
+ * Returns a grant that allows blocklisting a single client, identified by an address with a nonce. `list` is
+ * `blocklist`, or the legacy name `blacklist`.
+ */
+const blocklistGrant = (list: string): string =>
+  `allow command "osd ${list}" with ${list}op add addr regex "[^/]+/[0-9]+"`
 
-const DATA = services('mon osd pg')
+const CLIENT_READ_CAPS = services('mon osd pg')
 
-/** Caps by profile: src/mon/MonCap.cc, MonCapGrant::expand_profile */
+/** Grants of each capability profile (`MonCapGrant::expand_profile` in src/mon/MonCap.cc). */
 const profiles = new Map(
   Object.entries({
     'read-only': 'allow r',
@@ -122,21 +128,24 @@ const profiles = new Map(
     osd: `allow service osd *, allow service mon r, allow service pg rw, allow service log w`,
     mds: `allow service mds *, ${services('mon osd')}, allow command "osd pool rmsnap", allow command "osd blocklist", allow command "osd blacklist", allow service log w`,
     mgr: `${services('mgr auth', '*')}, ${services('log mon mds fs osd config-key config', 'rw')}, allow command "auth get-or-create", allow command "auth caps", allow command "auth rm", allow command smart, allow command heap, allow command dump_mempools`,
-    'fs-client': `${DATA}, allow service mds r`,
-    'simple-rados-client': DATA,
-    'simple-rados-client-with-blocklist': `${DATA}, ${shutOut('blocklist')}`,
+    'fs-client': `${CLIENT_READ_CAPS}, allow service mds r`,
+    'simple-rados-client': CLIENT_READ_CAPS,
+    'simple-rados-client-with-blocklist': `${CLIENT_READ_CAPS}, ${blocklistGrant('blocklist')}`,
     'rbd-mirror': 'allow command "config-key get" with key prefix rbd/mirror/',
     'rbd-mirror-peer':
       'allow command "config-key get" with key regex "rbd/mirror/[^/]+", allow command "config-key set" with key prefix rbd/mirror/peer/',
     crash: services('mon'),
-    'cephfs-mirror': `${DATA}, allow service mds r, allow command "config-key get" with key prefix cephfs/mirror/peer/`,
+    'cephfs-mirror': `${CLIENT_READ_CAPS}, allow service mds r, allow command "config-key get" with key prefix cephfs/mirror/peer/`,
     'role-definer': 'allow service mon r, allow service auth *',
     'bootstrap-osd': `${services('mon osd')}, allow command "mon getmap", allow command "osd new", allow command "osd purge-new"`
   }).map(([name, text]) => [name, parseGrants(text)!])
 )
-const rbdGrants = parseGrants(`${DATA}, ${shutOut('blocklist')}, ${shutOut('blacklist')}`)!
+const rbdGrants = parseGrants(`${CLIENT_READ_CAPS}, ${blocklistGrant('blocklist')}, ${blocklistGrant('blacklist')}`)!
 
-/** @param entity such as `osd.0`: each daemon has a private part of the config-key store */
+/**
+ * Expands a capability profile into its grants.
+ * @param entity such as `osd.0`; daemon profiles also grant access to the daemon's private config-key prefix
+ */
 export function profileGrants(name: string, entity: string): readonly MonGrant[] {
   const grants = [...(profiles.get(name) ?? []), ...(name.startsWith('rbd') ? rbdGrants : [])]
   if (!['mon', 'osd', 'mds', 'mgr'].includes(name)) return grants

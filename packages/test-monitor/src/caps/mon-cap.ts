@@ -6,17 +6,17 @@ import type { AuthEntity } from '@cephwire/auth'
 import type { ArgConstraint, MonGrant } from './grants.js'
 import type { OptionKinds } from '@cephwire/internal'
 
-/** What a request needs. */
+/** An access request to check against monitor caps. */
 export interface CapRequest {
   readonly entity: AuthEntity
-  /** Module of the command: `mon`, `osd`, `config-key`, … */
+  /** Monitor service that is accessed, such as `mon`, `osd` or `config-key`. */
   readonly service: string
-  /** Prefix of the command, if the request is one. */
+  /** Command prefix, if the request is a command. */
   readonly command?: string
   readonly args?: ReadonlyMap<string, string>
-  /** Some of `r`, `w`, `x`. */
+  /** Required permissions: a subset of `rwx`. */
   readonly perm: string
-  /** IP of the peer. */
+  /** IP address of the peer, matched against `network` restrictions. */
   readonly host?: string
 }
 
@@ -29,10 +29,12 @@ const requestKinds = {
   host: 'string'
 } as const satisfies OptionKinds<CapRequest>
 
-/** What an entity may do at the monitors: src/mon/MonCap.cc. An invalid text allows nothing. */
+/**
+ * The parsed monitor caps of an entity (`MonCap` in src/mon/MonCap.cc). An invalid capability string grants nothing.
+ */
 export class MonCap {
   readonly text: string
-  /** Whether the text could be read. */
+  /** Whether the capability string was parsed successfully. */
   readonly valid: boolean
   readonly #grants: readonly MonGrant[]
 
@@ -62,7 +64,10 @@ export class MonCap {
 const ALL = ['r', 'w', 'x']
 const NONE: readonly string[] = []
 
-/** What one grant allows a request to do. `all` stands for "*", which includes the config-key store. */
+/**
+ * Returns the permissions that one grant gives for a request. `all` stands for `allow *`, which includes the config-key
+ * store.
+ */
 function allowedBy(grant: MonGrant, request: CapRequest): readonly string[] | 'all' {
   if (grant.network !== undefined && !inNetwork(grant.network, request.host)) return NONE
   switch (grant.kind) {
@@ -74,24 +79,24 @@ function allowedBy(grant: MonGrant, request: CapRequest): readonly string[] | 'a
     case 'service':
       return grant.name === request.service ? permsOf(grant.perm) : NONE
     case 'command':
-      return grant.name === request.command && argsFit(grant, request.args) ? ALL : NONE
+      return grant.name === request.command && argsMatch(grant, request.args) ? ALL : NONE
     case 'rwx':
       if (grant.perm === '*') return 'all'
-      // A general "rw" does not open the config-key store.
+      // A blanket "allow rw" does not cover the config-key store.
       return request.service === 'config-key' ? NONE : permsOf(grant.perm)
   }
 }
 
 const permsOf = (perm: string): readonly string[] => (perm === '*' ? ALL : ALL.filter(flag => perm.includes(flag)))
 
-function argsFit({ args }: MonGrant, given: ReadonlyMap<string, string> = new Map()): boolean {
+function argsMatch({ args }: MonGrant, given: ReadonlyMap<string, string> = new Map()): boolean {
   return [...args].every(([name, constraint]) => {
     const value = given.get(name)
-    return value !== undefined && fits(constraint, value)
+    return value !== undefined && matches(constraint, value)
   })
 }
 
-function fits({ kind, value }: ArgConstraint, given: string): boolean {
+function matches({ kind, value }: ArgConstraint, given: string): boolean {
   if (kind === 'equal') return value === given
   if (kind === 'prefix') return given.startsWith(value)
   try {

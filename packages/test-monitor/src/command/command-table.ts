@@ -11,7 +11,7 @@ import type { ClusterState } from '../state/cluster-state.js'
 import type { CommandArgs, Signature } from './signature.js'
 import type { OptionKinds } from '@cephwire/internal'
 
-/** Flags of a command: src/mon/MonCommand.h */
+/** Command flags (`MonCommand::FLAG_*` in src/mon/MonCommand.h). */
 export const CommandFlag = {
   None: 0,
   Noforward: 1,
@@ -20,15 +20,15 @@ export const CommandFlag = {
   Mgr: 8,
   Poll: 16,
   Hidden: 32,
-  /** Noforward and Hidden. */
+  /** Flags of a tell command: Noforward and Hidden combined. */
   Tell: 33
 } as const
 
-/** Who sends a command. */
+/** Identity and caps of the client that sent a command. */
 export interface CommandCaller {
-  /** `client.admin` */
+  /** Auth entity, such as `client.admin`. */
   readonly entity: AuthEntity
-  /** `client.4123` */
+  /** Messenger entity name, such as `client.4123`. */
   readonly name: EntityName
   readonly globalId: bigint
   readonly addrs: EntityAddrvec
@@ -36,28 +36,28 @@ export interface CommandCaller {
   readonly caps: MonCap
 }
 
-/** A session as others see it: for `sessions` and `features`. */
+/** Description of a client session, as reported by the `sessions` and `features` commands. */
 export interface SessionInfo extends CommandCaller {
   readonly conMode: 'crc' | 'secure'
   readonly protocol: 'msgr2.1' | 'msgr2.0' | 'msgr1'
 }
 
-/** What a command may know of a monitor. */
+/** Read-only view of a monitor for command handlers. */
 export interface CommandMonitor {
   readonly name: string
-  /** −1 when the map does not have this monitor. */
+  /** Rank in the monmap, or −1 if the monitor is not in the monmap. */
   readonly rank: number
   readonly addrs: EntityAddrvec
   readonly inQuorum: boolean
-  /** `leader`, `peon` or `probing`, as mon_status has it. */
+  /** Election state as reported by `mon_status`: `leader`, `peon` or `probing`. */
   readonly state: string
   readonly sessions: readonly SessionInfo[]
 }
 
-/** What a handler gets to know. */
+/** The argument of a command handler: the request, its sender and the cluster state. */
 export interface CommandContext {
   readonly cluster: ClusterState
-  /** The monitor that was asked. */
+  /** The monitor that received the command. */
   readonly monitor: CommandMonitor
   /** All monitors of the cluster. */
   readonly monitors: readonly CommandMonitor[]
@@ -66,44 +66,47 @@ export interface CommandContext {
   readonly args: CommandArgs
   /** The input buffer, as `ceph -i` sends it. */
   readonly input: Buffer
-  /** `plain`, `json`, `json-pretty` or whatever else the client asks for. */
+  /** Requested output format: `plain`, `json`, `json-pretty` or any other string that the client sent. */
   readonly format: string
-  /** Whether the client asks for JSON. A handler that has a text for people returns it when this is false. */
+  /** Whether the client requested JSON. When false, a handler should return human-readable text if it has any. */
   readonly json: boolean
-  /** Aborted when nobody waits for the answer any more. */
+  /** Signal that is aborted when the reply is no longer needed, for example because the client disconnected. */
   readonly signal: AbortSignal
 }
 
-/** What a command prints: text and bytes go out as they are, anything else as JSON in the format that was asked for. */
+/**
+ * Output of a command. Strings and bytes are sent unchanged; any other value is serialized as JSON in the requested
+ * format.
+ */
 export type CommandOutput = JsonValue | Uint8Array
 
-/** What a handler answers: nothing at all is success. */
+/** Return value of a command handler. An empty result means success without output. */
 export interface CommandResult {
-  /** 0, or a negative errno of Linux. */
+  /** Return code: 0 (the default) or a negative Linux errno. */
   readonly code?: number | undefined
-  /** For people; `ceph` prints it on stderr. */
+  /** Human-readable status text, which `ceph` prints to stderr. */
   readonly status?: string | undefined
   readonly output?: CommandOutput
 }
 
-/** May throw a CommandError instead of answering. */
+/** Function that implements a command. It may throw a CommandError to reply with an errno. */
 export type CommandHandler = (context: CommandContext) => CommandResult | undefined | Promise<CommandResult | undefined>
 
-/** A command to register. */
+/** Definition of a command, as passed to `CommandTable.register()`. */
 export interface CommandInit {
-  /** As in Ceph's MonCommands.h: `config-key get name=key,type=CephString` */
+  /** Signature in the syntax of Ceph's MonCommands.h, such as `config-key get name=key,type=CephString`. */
   readonly signature: string
   readonly help?: string
-  /** The service whose caps the caller needs. Default: `mon`. */
+  /** Monitor service on which the caller needs caps. Default: `mon`. */
   readonly module?: string
-  /** The caps that the caller needs, some of `rwx`. Default: `r`. */
+  /** Permissions that the caller needs: a subset of `rwx`. Default: `r`. */
   readonly perm?: string
-  /** A mask of {@link CommandFlag}. */
+  /** Bit mask of {@link CommandFlag} values. Default: none. */
   readonly flags?: number
   readonly handler: CommandHandler
 }
 
-/** Makes the commands of one service that need the same caps. */
+/** Returns a factory for commands that require the same permissions on the same service. */
 export const commandsOf =
   (module: string, perm: string) =>
   (signature: string, help: string, handler: CommandHandler, flags: number = CommandFlag.None): CommandInit => ({
@@ -115,7 +118,7 @@ export const commandsOf =
     handler
   })
 
-/** A registered command. */
+/** A registered command, with its signature parsed and defaults applied. */
 export interface Command extends Required<Omit<CommandInit, 'signature'>> {
   readonly signature: Signature
 }
@@ -131,16 +134,15 @@ const commandKinds = {
 
 const MAX_DESCRIPTIONS = 16
 
-/** Commands by prefix. */
+/** Registry of commands, keyed by prefix. */
 export class CommandTable {
   readonly #commands = new Map<string, Command>()
-  /** By the features of the client, until a command is added or removed. */
+  /** Cached output of `get_command_descriptions` by client features. Cleared when a command is added or removed. */
   readonly #descriptions = new Map<Features, string>()
 
   /**
-   * Adds a command. It replaces the one with the same prefix.
-   *
-   * @throws TypeError when the signature is not valid
+   * Registers a command, replacing any command with the same prefix.
+   * @throws TypeError if the signature is invalid
    */
   register(command: CommandInit): this {
     checkOptions(command, commandKinds, 'commands.register')
@@ -151,7 +153,7 @@ export class CommandTable {
     return this
   }
 
-  /** @returns whether there was such a command */
+  /** Removes a command and returns whether it was registered. */
   unregister(prefix: string): boolean {
     this.#descriptions.clear()
     return this.#commands.delete(prefix)
@@ -161,7 +163,10 @@ export class CommandTable {
     return this.#commands.get(prefix)
   }
 
-  /** @throws CommandError −22 when there is no such command, −95 when it is obsolete */
+  /**
+   * Returns the command with the given prefix.
+   * @throws CommandError EINVAL if the command is unknown, ENOTSUP if it is obsolete
+   */
   require(prefix: string): Command {
     const command = this.lookup(prefix)
     if (command === undefined) throw fail(Errno.EINVAL, 'command not known')
@@ -171,12 +176,12 @@ export class CommandTable {
     return command
   }
 
-  /** In the order in which they were registered. */
+  /** All commands, in registration order. */
   get commands(): readonly Command[] {
     return [...this.#commands.values()]
   }
 
-  /** The output of `get_command_descriptions` for clients with these features: JSON. */
+  /** Returns the JSON output of `get_command_descriptions` for a client with the given features. */
   descriptions(features: Features): string {
     const known = this.#descriptions.get(features)
     if (known !== undefined) return known
@@ -185,7 +190,7 @@ export class CommandTable {
       { sig: describeSignature(signature, features), help, module, perm, flags }
     ])
     const descriptions = formatJson(Object.fromEntries(entries) as JsonValue)
-    // Clients choose the features that they announce, so the number of entries needs a limit.
+    // Clients control the features that they advertise, so the cache must be bounded.
     if (this.#descriptions.size < MAX_DESCRIPTIONS) this.#descriptions.set(features, descriptions)
     return descriptions
   }

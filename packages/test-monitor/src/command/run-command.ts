@@ -5,26 +5,26 @@ import { badField, validateArgs } from './signature.js'
 import type { CommandValue } from './signature.js'
 import type { Command, CommandContext, CommandOutput, CommandResult, CommandTable } from './command-table.js'
 
-/** A command that a client has sent. */
+/** A command received from a client, with the limits that apply to it. */
 interface CommandRequest extends Omit<CommandContext, 'prefix' | 'args' | 'format' | 'json'> {
-  /** Strings of the message. */
+  /** The `cmd` strings of the message. */
   readonly cmd: readonly string[]
-  /** Time for the handler, in milliseconds. */
+  /** Maximum run time of the handler in milliseconds. */
   readonly handlerTimeout: number
   readonly maxOutputBytes: number
 }
 
-/** What goes into the MMonCommandAck. */
-export interface CommandAnswer {
+/** Return code, status text and output of a command, as sent in MMonCommandAck. */
+export interface CommandReply {
   readonly code: number
   readonly status: string
   readonly output: Uint8Array
 }
 
-const NOTHING = new Uint8Array(0)
+const NO_OUTPUT = new Uint8Array(0)
 
-/** Runs a command. It always answers, whatever happens. */
-export async function runCommand(table: CommandTable, request: CommandRequest): Promise<CommandAnswer> {
+/** Parses, authorizes and executes a command. Never rejects: every failure becomes an error reply. */
+export async function runCommand(table: CommandTable, request: CommandRequest): Promise<CommandReply> {
   try {
     const parsed = parseCommand(request.cmd)
     if (parsed.prefix === 'get_command_descriptions') {
@@ -51,7 +51,10 @@ function checkCaps({ module, perm }: Command, { prefix, values }: ParsedCommand,
   if (!caller.caps.isCapable(request)) throw fail(Errno.EACCES, 'access denied')
 }
 
-/** @throws CommandError −110 when the handler takes too long */
+/**
+ * Validates the arguments and calls the command's handler.
+ * @throws CommandError ETIMEDOUT if the handler exceeds `handlerTimeout`
+ */
 async function callHandler(
   command: Command,
   { prefix, format, values }: ParsedCommand,
@@ -63,26 +66,26 @@ async function callHandler(
   const context = { cluster, monitor, monitors, caller, prefix, args, input, format, json, signal }
   const result = command.handler(context)
   if (result === undefined || !('then' in result)) return result ?? {}
-  const patience = new AbortController()
-  const tooLate = cluster.time.clock.sleep(handlerTimeout, { signal: AbortSignal.any([patience.signal, signal]) })
+  const cancelTimeout = new AbortController()
+  const timeout = cluster.time.clock.sleep(handlerTimeout, { signal: AbortSignal.any([cancelTimeout.signal, signal]) })
   try {
-    return (await Promise.race([result, tooLate.then(timedOut)])) ?? {}
+    return (await Promise.race([result, timeout.then(timedOut)])) ?? {}
   } finally {
-    patience.abort()
-    tooLate.catch(() => undefined)
+    cancelTimeout.abort()
+    timeout.catch(() => undefined)
   }
 }
 
 const timedOut = (): never => {
-  throw fail(Errno.ETIMEDOUT, 'The handler of the command did not answer in time')
+  throw fail(Errno.ETIMEDOUT, 'The command handler timed out')
 }
 
 function success(
   { code = 0, status = '', output }: CommandResult,
   format: string,
   request: CommandRequest
-): CommandAnswer {
-  checkAnswer(code, status)
+): CommandReply {
+  checkResult(code, status)
   const rendered = renderOutput(output, format)
   if (rendered.length > request.maxOutputBytes) {
     throw fail(Errno.EIO, `The output of ${rendered.length} bytes is over the limit of ${request.maxOutputBytes}`)
@@ -90,52 +93,51 @@ function success(
   return { code, status, output: rendered }
 }
 
-/** Handlers in JavaScript can return anything. */
-function checkAnswer(code: unknown, status: unknown): void {
+/** Validates the result of a handler, since a JavaScript handler can return any value. */
+function checkResult(code: unknown, status: unknown): void {
   if (!isCode(code)) {
-    throw fail(Errno.EIO, `The handler answered with the code ${String(code)}, which is no 32-bit integer`)
+    throw fail(Errno.EIO, `The command handler returned the code ${String(code)}; expected a 32-bit integer`)
   }
   if (typeof status !== 'string') {
-    throw fail(Errno.EIO, `The handler answered with a ${typeof status} as its status, which is no text`)
+    throw fail(Errno.EIO, `The command handler returned a status of type ${typeof status}; expected a string`)
   }
   if (status !== wellFormed(status)) {
-    throw fail(Errno.EIO, 'The handler answered with half a surrogate pair in its status')
+    throw fail(Errno.EIO, 'The command handler returned a status with a lone surrogate')
   }
 }
 
 const isCode = (code: unknown): boolean => Number.isInteger(code) && (code as number) === ((code as number) | 0)
 
-/** Handlers can throw anything. */
-function failure(error: unknown): CommandAnswer {
-  const status = wellFormed(textOf(error))
-  if (error instanceof CommandError && isCode(error.errno)) return { code: error.errno, status, output: NOTHING }
-  return { code: error instanceof CodecError ? -Errno.EINVAL : -Errno.EIO, status, output: NOTHING }
+/** Converts any value that a handler throws into an error reply. */
+function failure(error: unknown): CommandReply {
+  const status = wellFormed(errorText(error))
+  if (error instanceof CommandError && isCode(error.errno)) return { code: error.errno, status, output: NO_OUTPUT }
+  return { code: error instanceof CodecError ? -Errno.EINVAL : -Errno.EIO, status, output: NO_OUTPUT }
 }
 
-function textOf(error: unknown): string {
+function errorText(error: unknown): string {
   try {
     return String(isError(error) ? error.message : error)
   } catch {
-    return 'The handler failed with what has no text'
+    return 'The command handler threw a value that cannot be converted to a string'
   }
 }
 
-/** What MMonCommand and MCommand carry. */
+/** The parsed JSON command of an MMonCommand or MCommand. */
 interface ParsedCommand {
   readonly prefix: string
   readonly format: string
-  /** All values, including prefix and format. */
+  /** All fields of the command, including `prefix` and `format`. */
   readonly values: ReadonlyMap<string, CommandValue>
 }
 
-/** Bytes of all strings of a command. */
+/** Maximum total size of a command's strings in bytes. */
 const MAX_COMMAND_BYTES = 1_048_576
-const MAX_SHOWN = 200
+const MAX_EXCERPT_CHARS = 200
 
 /**
- * Reads a command. Its strings together are one JSON object of simple values.
- *
- * @throws CommandError with the monitor's words
+ * Parses a command. Its concatenated strings must form one JSON object of scalars and arrays.
+ * @throws CommandError EINVAL, with the same status text as a real monitor
  */
 function parseCommand(cmd: readonly string[]): ParsedCommand {
   if (cmd.length === 0) throw fail(Errno.EINVAL, 'no command specified')
@@ -153,25 +155,25 @@ function parseCommand(cmd: readonly string[]): ParsedCommand {
 }
 
 function toValues(text: string): Map<string, CommandValue> {
-  const shown = text.slice(0, MAX_SHOWN)
+  const excerpt = text.slice(0, MAX_EXCERPT_CHARS)
   let object: unknown
   try {
     object = JSON.parse(text)
   } catch {
-    throw fail(Errno.EINVAL, `unparseable JSON ${shown}`)
+    throw fail(Errno.EINVAL, `unparseable JSON ${excerpt}`)
   }
   const isObject = typeof object === 'object' && object !== null && !Array.isArray(object)
-  if (!isObject) throw fail(Errno.EINVAL, `not JSON object ${shown}`)
+  if (!isObject) throw fail(Errno.EINVAL, `not JSON object ${excerpt}`)
   const values = new Map<string, CommandValue>()
-  for (const [name, value] of Object.entries(object as object)) values.set(name, toValue(value, shown))
+  for (const [name, value] of Object.entries(object as object)) values.set(name, toValue(value, excerpt))
   return values
 }
 
-/** JSON can escape half a surrogate pair, which has no UTF-8. */
-function toValue(value: unknown, shown: string): CommandValue {
+/** Validates one field of a command. Replaces lone surrogates, which JSON can escape but UTF-8 cannot encode. */
+function toValue(value: unknown, excerpt: string): CommandValue {
   if (typeof value === 'string') return wellFormed(value)
   if (typeof value === 'number' || typeof value === 'boolean') return value
-  if (!Array.isArray(value)) throw fail(Errno.EINVAL, `JSON array/object not allowed ${shown}`)
+  if (!Array.isArray(value)) throw fail(Errno.EINVAL, `JSON array/object not allowed ${excerpt}`)
   const type = typeof (value as unknown[])[0]
   if (value.length > 0 && type !== 'string' && type !== 'number') {
     throw fail(Errno.EINVAL, "Can't handle arrays of types other than int, string, or double")
@@ -180,14 +182,17 @@ function toValue(value: unknown, shown: string): CommandValue {
   return type === 'string' ? (value as string[]).map(wellFormed) : (value as number[])
 }
 
-/** The text with U+FFFD for each half of a surrogate pair, which has no UTF-8. */
+/** Replaces each lone surrogate with U+FFFD, so that the text can be encoded as UTF-8. */
 function wellFormed(text: string): string {
   return text.replace(/\p{Surrogate}/gu, '\ufffd')
 }
 
-/** @throws JsonFormatError for a value that JSON cannot express */
+/**
+ * Encodes the output of a command as bytes.
+ * @throws JsonFormatError if the value cannot be serialized as JSON
+ */
 function renderOutput(output: CommandOutput, format: string): Uint8Array {
-  if (output === undefined) return NOTHING
+  if (output === undefined) return NO_OUTPUT
   if (ArrayBuffer.isView(output)) return toBytes(output)
   if (typeof output === 'string') return new TextEncoder().encode(output)
   return new TextEncoder().encode(formatJson(output, { pretty: format !== 'json' }))

@@ -10,18 +10,18 @@ import type { JsonValue } from '../format.js'
     config-key set name=key,type=CephString name=val,type=CephString,req=false
     osd pool create name=pool,type=CephPoolname -- name=size,type=CephInt,range=0,req=false
 
-  Words without "," and "=" are the prefix; arguments after "--" are not positional.
+  Tokens without "," or "=" form the prefix; arguments after "--" are not positional.
 */
 
-/** An argument of a signature. */
+/** Descriptor of one argument in a command signature. */
 interface ArgDesc {
   readonly name: string
   readonly type: string
   readonly required: boolean
-  /** Takes several values: `n=N`. */
+  /** Whether the argument accepts multiple values (`n=N`). */
   readonly many: boolean
   readonly positional: boolean
-  readonly words: ReadonlyMap<string, string>
+  readonly attributes: ReadonlyMap<string, string>
 }
 
 export interface Signature {
@@ -29,59 +29,66 @@ export interface Signature {
   readonly args: readonly ArgDesc[]
 }
 
-/** @throws TypeError when an argument has no name or type */
+/**
+ * Parses a command signature in the syntax of MonCommands.h.
+ * @throws TypeError if the prefix is empty, or an argument has no name or type
+ */
 export function parseSignature(text: string): Signature {
   const literals: string[] = []
   const args: ArgDesc[] = []
   let positional = true
-  for (const word of text.split(' ').filter(word => word !== '')) {
-    if (word === '--') positional = false
-    else if (/[,=]/.test(word)) args.push(parseArg(word, positional))
-    else literals.push(word)
+  for (const token of text.split(' ').filter(token => token !== '')) {
+    if (token === '--') positional = false
+    else if (/[,=]/.test(token)) args.push(parseArg(token, positional))
+    else literals.push(token)
   }
-  if (literals.length === 0) throw new TypeError(`A command needs a name: "${text}"`)
+  if (literals.length === 0) throw new TypeError(`Command signature has no prefix: "${text}"`)
   return { prefix: literals.join(' '), args }
 }
 
-function parseArg(word: string, positional: boolean): ArgDesc {
-  const words = new Map<string, string>()
-  for (const pair of word.split(',')) {
+function parseArg(token: string, positional: boolean): ArgDesc {
+  const attributes = new Map<string, string>()
+  for (const pair of token.split(',')) {
     const equal = pair.indexOf('=')
-    if (equal >= 0) words.set(pair.slice(0, equal), pair.slice(equal + 1))
+    if (equal >= 0) attributes.set(pair.slice(0, equal), pair.slice(equal + 1))
   }
-  const name = words.get('name')
-  const type = words.get('type')
-  if (name === undefined || type === undefined) throw new TypeError(`An argument needs name= and type=: "${word}"`)
-  return { name, type, required: words.get('req') !== 'false', many: words.has('n'), positional, words }
+  const name = attributes.get('name')
+  const type = attributes.get('type')
+  if (name === undefined || type === undefined)
+    throw new TypeError(`Argument descriptor requires name= and type=: "${token}"`)
+  return { name, type, required: attributes.get('req') !== 'false', many: attributes.has('n'), positional, attributes }
 }
 
-/** `sig` of a command's description, as clients with these features understand it. */
+/** Returns the `sig` field of a command description, in the format for a client with the given features. */
 export function describeSignature({ prefix, args }: Signature, features: Features): JsonValue[] {
   return [...prefix.split(' '), ...args.map(arg => describeArg(arg, features))]
 }
 
-/** Clients before Quincy read all values as text, clients before Nautilus a CephBool as a word with dashes. */
+/**
+ * Describes one argument. Clients before Quincy expect every attribute as a string, and clients before Nautilus expect
+ * a CephBool as a `--flag` choice.
+ */
 function describeArg(arg: ArgDesc, features: Features): JsonValue {
   const quincy = haveFeature(features, CephFeature.SERVER_QUINCY)
-  const words = new Map(arg.words)
+  const attributes = new Map(arg.attributes)
   if (arg.type === 'CephBool' && !haveFeature(features, CephFeature.SERVER_NAUTILUS)) {
-    words.set('type', 'CephChoices').set('strings', dashed(arg.name))
+    attributes.set('type', 'CephChoices').set('strings', dashed(arg.name))
   }
-  if (!arg.positional && quincy) words.set('positional', 'false')
-  const sorted = [...words].sort(([a], [b]) => (a < b ? -1 : 1))
+  if (!arg.positional && quincy) attributes.set('positional', 'false')
+  const sorted = [...attributes].sort(([a], [b]) => (a < b ? -1 : 1))
   const isBool = (key: string): boolean => quincy && (key === 'req' || key === 'positional')
   return Object.fromEntries(sorted.map(([key, value]) => [key, isBool(key) ? /^[Tt]rue$/.test(value) : value]))
 }
 
-/** `--yes-i-mean-it` for yes_i_mean_it: what old clients send for true. */
+/** Converts `yes_i_mean_it` to `--yes-i-mean-it`, the string that old clients send for true. */
 function dashed(name: string): string {
   return `--${name}`.replaceAll('_', '-')
 }
 
-/** A value of a command line: cmd_vartype of Ceph. */
+/** Value of a command argument (Ceph's `cmd_vartype`). */
 export type CommandValue = string | number | boolean | readonly string[] | readonly number[]
 
-/** The arguments of a command, checked against its signature. */
+/** The arguments of a command, validated against its signature. */
 export class CommandArgs implements Iterable<[string, CommandValue]> {
   readonly #values: ReadonlyMap<string, CommandValue>
 
@@ -97,26 +104,32 @@ export class CommandArgs implements Iterable<[string, CommandValue]> {
     return this.#values.get(name)
   }
 
-  /** @throws CommandError for a value of another type, and for a missing one without a fallback */
+  /**
+   * Returns a string argument, or `fallback` if the argument is missing.
+   * @throws CommandError EINVAL if the argument has another type, or is missing and there is no fallback
+   */
   string(name: string): string
   string<D>(name: string, fallback: D): string | D
   string(name: string, ...fallback: unknown[]): unknown {
     return this.#get(name, value => typeof value === 'string', fallback)
   }
 
-  /** @throws CommandError for a value of another type, and for a missing one without a fallback */
+  /**
+   * Returns a numeric argument, or `fallback` if the argument is missing.
+   * @throws CommandError EINVAL if the argument has another type, or is missing and there is no fallback
+   */
   number(name: string): number
   number<D>(name: string, fallback: D): number | D
   number(name: string, ...fallback: unknown[]): unknown {
     return this.#get(name, value => typeof value === 'number', fallback)
   }
 
-  /** False when it is missing. */
+  /** Returns a boolean argument, or false if the argument is missing. */
   bool(name: string): boolean {
     return this.#get(name, value => typeof value === 'boolean', [false]) as boolean
   }
 
-  /** Empty when it is missing. */
+  /** Returns a string array argument, or an empty array if the argument is missing. */
   strings(name: string): readonly string[] {
     const isStrings = (value: CommandValue): boolean => Array.isArray(value) && value.every(v => typeof v === 'string')
     return this.#get(name, isStrings, [[]]) as readonly string[]
@@ -137,10 +150,9 @@ export class CommandArgs implements Iterable<[string, CommandValue]> {
 export const badField = (name: string): CommandError => fail(Errno.EINVAL, `bad or missing field '${name}'`)
 
 /**
- * Checks arguments against a signature: src/common/cmdparse.cc, validate_cmd. As in Ceph, arguments that the signature
- * does not have pass.
- *
- * @throws CommandError with Ceph's words
+ * Validates arguments against a signature, like `validate_cmd()` in src/common/cmdparse.cc. As in Ceph, arguments that
+ * are not in the signature are accepted.
+ * @throws CommandError EINVAL, with the same status text as Ceph
  */
 export function validateArgs({ args }: Signature, values: ReadonlyMap<string, CommandValue>): CommandArgs {
   const checked = new Map(values)
@@ -167,7 +179,7 @@ function validateOne(arg: ArgDesc, value: CommandValue): CommandValue {
       if (typeof value !== 'number') throw badField(arg.name)
       return inRange(arg, value)
     case 'CephBool':
-      // Clients before Nautilus send a word.
+      // Clients before Nautilus send the flag as a string.
       if (value === dashed(arg.name)) return true
       if (typeof value !== 'boolean') throw badField(arg.name)
       return value
@@ -181,7 +193,7 @@ function validateOne(arg: ArgDesc, value: CommandValue): CommandValue {
 }
 
 function inRange(arg: ArgDesc, value: number): number {
-  const range = arg.words.get('range')
+  const range = arg.attributes.get('range')
   if (range === undefined) return value
   const bounds = range.split('|')
   const min = Number(bounds[0])
@@ -192,7 +204,7 @@ function inRange(arg: ArgDesc, value: number): number {
 
 function validateText(arg: ArgDesc, value: string): string {
   if (arg.type === 'CephChoices') {
-    const strings = arg.words.get('strings') ?? ''
+    const strings = arg.attributes.get('strings') ?? ''
     if (!strings.split('|').includes(value)) throw fail(Errno.EINVAL, `'${value}' not belong to '${strings}'`)
   }
   if (arg.type === 'CephIPAddr' && !isAddr(value)) {

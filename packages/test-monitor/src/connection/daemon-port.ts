@@ -10,10 +10,10 @@ import type { ClusterState } from '../state/cluster-state.js'
 import type { Listen, ListeningPort } from './listener.js'
 import type { InFlight } from './in-flight.js'
 
-/** What all daemons beside the monitors need of a cluster. */
+/** Cluster resources that OSDs and managers share. */
 export interface DaemonContext {
   readonly state: ClusterState
-  /** Undefined without cephx. */
+  /** Rotating service secrets for verifying authorizers; undefined without cephx. */
   readonly secrets: ServiceSecrets | undefined
   readonly modes: readonly ConMode[]
   readonly listen: Listen
@@ -21,28 +21,28 @@ export interface DaemonContext {
   readonly inFlight: InFlight
 }
 
-/** What a client has shown of itself; undefined without cephx. */
+/** The service ticket that a client presented; undefined without cephx. */
 export type ClientTicket = AuthorizerSession['ticket']
 
-/** The daemon that a port belongs to. */
+/** Identity and callbacks of the daemon that owns a port. */
 interface DaemonInit {
   readonly service: ServiceId
   readonly id: number
-  /** Whether every connection is closed at once. */
-  readonly refuses?: () => boolean
-  /** Called for each message, one at a time. */
-  readonly take: (connection: Connection, message: Message, ticket: ClientTicket) => Promise<void> | void
-  readonly disconnected?: (connection: Connection) => void
+  /** Returns whether new connections are to be closed immediately. */
+  readonly isRefusing?: () => boolean
+  /** Handles one message. The messages of a connection are dispatched sequentially. */
+  readonly onMessage: (connection: Connection, message: Message, ticket: ClientTicket) => Promise<void> | void
+  readonly onDisconnect?: (connection: Connection) => void
 }
 
-/** The port of a daemon, and its connections. */
+/** The listening msgr2 port of an OSD or manager, and its accepted connections. */
 export class DaemonPort {
   readonly #context: DaemonContext
   readonly #init: DaemonInit
   readonly #connections = new Set<Connection>()
   readonly #transports = new Set<Transport>()
   #port: ListeningPort | undefined
-  /** Stays the same after the first start. */
+  /** Port number, assigned on the first start and reused on restarts. */
   #portNumber = 0
   #nonce = 0
 
@@ -74,7 +74,7 @@ export class DaemonPort {
     this.#nonce++
   }
 
-  /** Closes all connections, too. */
+  /** Stops listening and closes all connections. */
   async close(): Promise<void> {
     const port = this.#port
     this.#port = undefined
@@ -86,10 +86,10 @@ export class DaemonPort {
   async #serve(transport: Transport): Promise<void> {
     this.#transports.add(transport)
     const { secrets, modes, state } = this.#context
-    const { service, id, refuses, take, disconnected } = this.#init
+    const { service, id, isRefusing, onMessage, onDisconnect } = this.#init
     let connection: Connection | undefined
     try {
-      if (!this.isOpen || refuses?.() === true) return
+      if (!this.isOpen || isRefusing?.() === true) return
       const authorizer = secrets && createAuthorizerServer({ service, secrets, modes, random: state.random })
       connection = await accept(transport, {
         protocol: 'msgr2',
@@ -99,13 +99,13 @@ export class DaemonPort {
         authenticator: authorizer ?? createAuthNoneServer()
       })
       this.#connections.add(connection)
-      for await (const message of connection) await take(connection, message, authorizer?.ticket)
+      for await (const message of connection) await onMessage(connection, message, authorizer?.ticket)
     } catch {
-      // The client has gone, or was not let in: it knows why.
+      // The client disconnected or was rejected. The error surfaces on the client's side.
     } finally {
       if (connection !== undefined) {
         this.#connections.delete(connection)
-        disconnected?.(connection)
+        onDisconnect?.(connection)
       }
       connection?.destroy()
       transport.destroy()

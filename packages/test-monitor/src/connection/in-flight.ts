@@ -1,9 +1,9 @@
-/** The commands and ops that the daemons of a cluster are executing, which `cluster.close()` waits for. */
+/** Tracks the commands and ops in flight in a cluster, so that `cluster.close()` can drain them. */
 export class InFlight {
   readonly #requests = new Set<Promise<void>>()
   #isDraining = false
 
-  /** Executes a request. After `drain()` the request is dropped without a reply, as by a daemon that shuts down. */
+  /** Executes a request. After `drain()`, drops the request without a reply, like a daemon that is shutting down. */
   async run(request: () => Promise<void>): Promise<void> {
     if (this.#isDraining) return
     const running = request()
@@ -15,7 +15,7 @@ export class InFlight {
     }
   }
 
-  /** Refuses new requests, and resolves when the running ones have ended. */
+  /** Stops accepting requests, and resolves when those in flight have completed. */
   async drain(): Promise<void> {
     this.#isDraining = true
     await Promise.allSettled(this.#requests)

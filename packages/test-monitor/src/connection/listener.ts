@@ -4,16 +4,16 @@ import { socketTransport } from '@cephwire/messenger'
 import type { AddressInfo } from 'node:net'
 import type { Clock, Transport } from '@cephwire/messenger'
 
-/** An open port. */
+/** Handle of a listening port. */
 export interface ListeningPort {
   readonly port: number
-  /** Takes no more connections. Resolves when the open ones are closed, too. */
+  /** Stops accepting connections. Resolves when all open connections have closed. */
   close(): Promise<void>
 }
 
 /**
- * Listens at an address, for port 0 at any free port, and hands over each connection. Its `remote` is the peer. Rejects
- * when the port is taken.
+ * Function that listens on an address and calls `onTransport` for each accepted connection. Port 0 selects a free port.
+ * The transport's `remote` is the peer's address. Rejects if the port is in use.
  */
 export type Listen = (
   at: { readonly host: string; readonly port: number },
@@ -29,7 +29,7 @@ export const listenTcp: Listen = async (at, onTransport) => {
     server.once('error', reject)
     server.listen({ host: at.host, port: at.port }, resolve)
   })
-  // An error such as too many open files must not end the process.
+  // An accept error such as EMFILE must not crash the process.
   server.on('error', () => undefined)
   return {
     port: (server.address() as AddressInfo).port,
@@ -37,18 +37,18 @@ export const listenTcp: Listen = async (at, onTransport) => {
   }
 }
 
-const WINDOW = 1000
-const DELAY = 100
-/** Hosts that are remembered. */
+const FAILURE_WINDOW_MS = 1000
+const THROTTLE_DELAY_MS = 100
+/** Maximum number of hosts whose authentication failures are tracked. */
 const MAX_HOSTS = 1024
 
-/** Slows down hosts that fail to authenticate again and again. */
+/** Rate limiter that delays connections from hosts that repeatedly fail to authenticate. */
 export class AuthFailures {
   readonly #clock: Clock
   readonly #limit: number
   readonly #byHost = new Map<string, number[]>()
 
-  /** @param limit failures of one host in a second */
+  /** @param limit maximum number of failures per host and second */
   constructor(clock: Clock, limit: number) {
     this.#clock = clock
     this.#limit = limit
@@ -65,14 +65,14 @@ export class AuthFailures {
     }
   }
 
-  /** What the next connection of a host has to wait for, if anything. */
+  /** Returns a delay that the next connection from a host must await, or undefined if the host is not throttled. */
   delay(host: string, signal: AbortSignal): Promise<void> | undefined {
     if (this.#recent(host).length < this.#limit) return undefined
-    return this.#clock.sleep(DELAY, { signal })
+    return this.#clock.sleep(THROTTLE_DELAY_MS, { signal })
   }
 
   #recent(host: string): number[] {
-    const since = this.#clock.now() - WINDOW
+    const since = this.#clock.now() - FAILURE_WINDOW_MS
     return (this.#byHost.get(host) ?? []).filter(at => at > since).slice(-this.#limit)
   }
 }

@@ -3,7 +3,7 @@ import { CodecError, EntityType } from '@cephwire/codec'
 import { MessageType } from '@cephwire/messages'
 import { MonSession } from './mon-session.js'
 import { ConnectionFaults } from '../faults/faults.js'
-import { FaultyOutput, faultyAuthenticator, faultyTransport, faultyWire } from '../faults/faulty.js'
+import { FaultyOutput, faultyAuthenticator, faultyTransport, faultyWire } from '../faults/fault-injection.js'
 import { messageHandlers, subscriptionKinds } from '../services/index.js'
 import type { AuthSession } from '@cephwire/auth/server'
 import type { Connection, Message, Transport } from '@cephwire/messenger'
@@ -13,36 +13,36 @@ import type { MonitorContext } from './mon-session.js'
 interface MonConnectionInit {
   readonly monitor: MonitorContext
   readonly transport: Transport
-  /** The protocol of the port. */
+  /** Messenger protocol of the port that accepted the connection. */
   readonly protocol: 'msgr2' | 'msgr1'
   readonly globalSeq: bigint
   readonly monitorFaults: FaultSet
-  /** What to wait for before the handshake, if anything. */
-  readonly before: Promise<void> | undefined
+  /** Delay to await before the handshake, if the peer is throttled. */
+  readonly handshakeDelay: Promise<void> | undefined
 }
 
-/** Messages that wait for their turn. Each may be large. */
+/** Maximum number of received messages queued per connection. Small, because each message may be large. */
 const MAX_QUEUED_MESSAGES = 16
 
-/** Messages that wait for the quorum. The monitor drops more. */
-const MAX_WAITING = 256
+/** Maximum number of messages queued while the monitor is out of quorum. Further messages are dropped. */
+const MAX_WAITLISTED_MESSAGES = 256
 
-/** What to do with a message. */
-type Verdict = 'handled' | 'dropped' | 'wait' | 'close'
+/** Outcome of dispatching a message. */
+type DispatchResult = 'handled' | 'dropped' | 'wait' | 'close'
 
 const knownTypes: ReadonlySet<number> = new Set(Object.values(MessageType))
 
 /**
- * Does what a message asks for: src/mon/Monitor.cc, dispatch_op.
- *
- * @returns `wait` when the monitor has to be in the quorum for it; `close` for a message that no monitor understands
+ * Dispatches a message to its handler, like `Monitor::dispatch_op()` in src/mon/Monitor.cc.
+ * @returns `wait` if the message requires a quorum that the monitor lacks; `close` if the message is unknown or
+ *   malformed
  */
-function dispatch(session: MonSession, message: Message): Verdict {
+function dispatch(session: MonSession, message: Message): DispatchResult {
   const { silentTypes } = session.faults.current
   const handler = messageHandlers.get(message.type)
   if (handler === undefined) return knownTypes.has(message.type) ? 'dropped' : 'close'
-  if (!handler.alone && session.monitor.quorumAwaited !== undefined) return 'wait'
-  if (!handler.anonymous && !session.authenticated) return 'dropped'
+  if (!handler.allowOutOfQuorum && session.monitor.quorumAwaited !== undefined) return 'wait'
+  if (!handler.allowUnauthenticated && !session.authenticated) return 'dropped'
   if (silentTypes?.includes(message.type) === true) return 'dropped'
   try {
     handler.handle(session, message)
@@ -53,20 +53,20 @@ function dispatch(session: MonSession, message: Message): Verdict {
   }
 }
 
-/** One peer of a monitor, from its first byte to its last. */
+/** The monitor's side of one client connection, from accept to close. */
 export class MonConnection {
   readonly monitor: MonitorContext
-  /** For this connection alone. */
+  /** Faults injected into this connection only. */
   readonly faults: ConnectionFaults
   readonly #transport: Transport
   readonly #auth: AuthSession
   readonly #output: FaultyOutput
-  /** Messages that only a monitor in the quorum can take. */
+  /** Messages queued until the monitor rejoins the quorum. */
   readonly #waitlist: Message[] = []
   #session: MonSession | undefined
   readonly #openedAt: number
-  #lastHeard: number
-  /** Resolves when the connection has ended; never rejects. */
+  #lastActivity: number
+  /** Promise that resolves when the connection has closed. Never rejects. */
   readonly ended: Promise<void>
 
   constructor(init: MonConnectionInit) {
@@ -75,11 +75,11 @@ export class MonConnection {
     this.#transport = init.transport
     this.#auth = init.monitor.cluster.authServer.session()
     this.#output = new FaultyOutput(this.faults)
-    this.#openedAt = this.#lastHeard = this.#now()
+    this.#openedAt = this.#lastActivity = this.#now()
     this.ended = this.#run(init).catch(() => undefined)
   }
 
-  /** Undefined during the handshake. */
+  /** The monitor session; undefined until the handshake completes. */
   get session(): MonSession | undefined {
     return this.#session
   }
@@ -93,20 +93,23 @@ export class MonConnection {
     return !this.authenticated && this.#auth.entity !== undefined
   }
 
-  /** @internal On msgr1 the handshake ends before authentication, so the messenger's timeout does not cover it. */
+  /**
+   * @internal Whether the peer has missed the deadline to authenticate. On msgr1 the handshake ends before
+   *   authentication, so the messenger's timeout does not cover it.
+   */
   get isAuthenticationOverdue(): boolean {
     const { handshakeTimeout } = this.monitor.cluster.limits
     return this.#session !== undefined && !this.authenticated && this.#now() - this.#openedAt >= handshakeTimeout
   }
 
-  /** Frames that were sent, including the banner of msgr2. */
+  /** Number of frames sent, including the msgr2 banner. */
   get framesSent(): number {
     return this.#output.frames
   }
 
-  /** Milliseconds since the peer last said anything. */
+  /** Milliseconds since data was last received from the peer. */
   get idle(): number {
-    return this.#now() - this.#lastHeard
+    return this.#now() - this.#lastActivity
   }
 
   /** Closes the connection as if the network had failed. */
@@ -115,7 +118,7 @@ export class MonConnection {
     this.#session?.connection.destroy()
   }
 
-  /** Sends a message that the peer did not ask for, of any type. */
+  /** Sends an unsolicited message of any type to the peer. */
   send(message: Parameters<Connection['send']>[0]): void {
     this.#session?.connection.send(message)
   }
@@ -126,7 +129,7 @@ export class MonConnection {
 
   async #run(init: MonConnectionInit): Promise<void> {
     try {
-      await init.before
+      await init.handshakeDelay
       const connection = await this.#accept(init)
       await this.#serve(connection)
     } finally {
@@ -138,9 +141,10 @@ export class MonConnection {
     const { cluster } = monitor
     const { v1OnV2Port = false, msgr20 = false, requiredFeatures } = this.faults.current
     const transport = faultyTransport(this.#transport, this.#output, {
-      // Without a quorum a monitor still reads from known peers, and on msgr1 from anybody: a ping needs no session.
-      held: () => (protocol === 'msgr1' || this.authenticated ? undefined : monitor.quorumAwaited),
-      alive: () => (this.#lastHeard = this.#now())
+      // Out of quorum, a monitor still reads from authenticated peers, and from all msgr1 peers: a ping needs no
+      // session.
+      waitUntilReadable: () => (protocol === 'msgr1' || this.authenticated ? undefined : monitor.quorumAwaited),
+      onData: () => (this.#lastActivity = this.#now())
     })
     return accept(transport, {
       protocol: v1OnV2Port ? 'msgr1' : protocol,
@@ -159,15 +163,18 @@ export class MonConnection {
 
   async #serve(connection: Connection): Promise<void> {
     const session = new MonSession({
-      ...{ monitor: this.monitor, connection, auth: this.#auth, faults: this.faults },
+      monitor: this.monitor,
+      connection,
+      auth: this.#auth,
+      faults: this.faults,
       kinds: subscriptionKinds
     })
     this.#session = session
     for (const type of this.faults.current.unknownMessages ?? []) connection.send({ type, front: new Uint8Array(0) })
     try {
       for await (const message of connection) {
-        if (!(await this.#take(session, message))) break
-        await session.roomForCommands()
+        if (!(await this.#handleMessage(session, message))) break
+        await session.waitForCapacity()
       }
     } finally {
       session.end()
@@ -175,26 +182,26 @@ export class MonConnection {
     }
   }
 
-  /** @returns whether the connection goes on */
-  async #take(session: MonSession, message: Message): Promise<boolean> {
+  /** Dispatches or queues one message. Resolves to false if the connection must be closed. */
+  async #handleMessage(session: MonSession, message: Message): Promise<boolean> {
     const { delay } = this.faults.current
     const { clock } = this.monitor.cluster.state.time
     if (delay !== undefined) await clock.sleep(delay, { signal: session.ended })
-    const verdict = dispatch(session, message)
-    if (verdict === 'wait' && this.#waitlist.length < MAX_WAITING) {
+    const result = dispatch(session, message)
+    if (result === 'wait' && this.#waitlist.length < MAX_WAITLISTED_MESSAGES) {
       this.#waitlist.push(message)
-      // The first one waits for all.
+      // The first queued message schedules the retry for the whole waitlist.
       if (this.#waitlist.length === 1) this.#retry(session).catch(() => session.connection.destroy())
     }
-    return verdict !== 'close'
+    return result !== 'close'
   }
 
-  /** Takes the messages that waited for the quorum, in order. */
+  /** Waits for the quorum, then dispatches the queued messages in order. */
   async #retry(session: MonSession): Promise<void> {
     await Promise.race([this.monitor.quorumAwaited, session.connection.closed])
     const waited = this.#waitlist.splice(0)
     for (const message of waited) {
-      if (session.ended.aborted || !(await this.#take(session, message))) {
+      if (session.ended.aborted || !(await this.#handleMessage(session, message))) {
         session.connection.destroy()
         return
       }

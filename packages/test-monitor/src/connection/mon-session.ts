@@ -3,7 +3,7 @@ import { EntityType } from '@cephwire/codec'
 import { encodeMessage } from '@cephwire/messages'
 import { ConMode, MessagePriority } from '@cephwire/messenger'
 import { MonCap } from '../caps/mon-cap.js'
-import { TENTACLE } from '../state/first-maps.js'
+import { TENTACLE } from '../state/initial-maps.js'
 import type { AuthEntity } from '@cephwire/auth'
 import type { AuthServer, AuthSession } from '@cephwire/auth/server'
 import type { EntityAddrvec, EntityName, Features } from '@cephwire/codec'
@@ -16,59 +16,64 @@ import type { Topic } from '../state/change-feed.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { InFlight } from './in-flight.js'
 
-/** What all monitors of a cluster share. */
+/** State and settings that all monitors of a cluster share. */
 export interface ClusterContext {
   readonly state: ClusterState
   readonly commands: CommandTable
-  /** The commands of `ceph tell mon.a`. */
+  /** Command table for `ceph tell mon.a`. */
   readonly tellCommands: CommandTable
   readonly authServer: AuthServer
   readonly limits: TestMonitorLimits
   readonly inFlight: InFlight
-  /** mon_lease in milliseconds. */
+  /** `mon_lease` in milliseconds. */
   readonly monLease: number
-  /** mon_mgr_digest_period in milliseconds. */
+  /** `mon_mgr_digest_period` in milliseconds. */
   readonly digestPeriod: number
   readonly monitors: () => readonly CommandMonitor[]
 }
 
-/** What sessions and handlers see of their monitor. */
+/** The view of a monitor that sessions and message handlers use. */
 export interface MonitorContext extends CommandMonitor {
-  /** @internal as in TestMonitor */
+  /** @internal Shared state of the monitor's cluster. */
   readonly cluster: ClusterContext
-  /** Resolves when the monitor is in the quorum; undefined when it is. */
+  /** Promise that resolves when the monitor rejoins the quorum; undefined while it is in quorum. */
   readonly quorumAwaited: Promise<void> | undefined
 }
 
-/** A subscription of a client. */
+/** A client's subscription to a map or another stream of updates. */
 interface Subscription {
   readonly name: string
   readonly onetime: boolean
-  /** The first version to send. */
+  /** Next version to send to the subscriber. */
   next: bigint
 }
 
 /**
- * Sends everything from `sub.next` on.
- *
- * @returns the version that was sent, or undefined when there is nothing new
+ * Function that sends a subscriber all updates from version `sub.next` on.
+ * @returns the last version sent, or undefined if there was no update
  */
 export type CheckSub = (session: MonSession, sub: Subscription) => bigint | number | undefined
 
-/** Something that clients can subscribe to. The monitor keeps other subscriptions, too, and never sends anything. */
+/**
+ * Definition of a supported subscription. The monitor also records subscriptions to unknown names, but never sends
+ * updates for them.
+ */
 export interface SubscriptionKind {
-  /** A name that ends with a colon or a dot stands for all names that begin with it. */
+  /** Subscription names of this kind. A name that ends with a colon or a dot is matched as a prefix. */
   readonly names: readonly string[]
-  /** The change after which there may be something new. */
+  /** State topic whose changes trigger a check for updates. */
   readonly topic: Topic
-  /** The service whose `r` the peer needs, before Tentacle besides that of `mon`; undefined when everybody may subscribe. */
+  /**
+   * Service on which the subscriber needs read caps (before Tentacle, in addition to `mon`); undefined if no caps are
+   * required.
+   */
   readonly service: string | undefined
-  /** Whether a session has one subscription of this kind at a time. */
+  /** Whether a new subscription of this kind replaces the session's previous one. */
   readonly exclusive?: boolean
   readonly check: CheckSub
 }
 
-/** The subscriptions of one session. */
+/** The set of subscriptions of one monitor session. */
 export class Subscriptions {
   readonly #session: MonSession
   readonly #kinds: readonly SubscriptionKind[]
@@ -92,7 +97,7 @@ export class Subscriptions {
     return this.#kinds.find(({ names }) => names.some(isNamed))
   }
 
-  /** Takes a subscription and sends what there is. A peer without the caps gets no answer. */
+  /** Adds a subscription and sends any available updates. A peer without the required caps gets no reply. */
   want(name: string, start: bigint, onetime: boolean): void {
     const { limits, state } = this.#session.monitor.cluster
     const { maxSubscriptions, maxSubscriptionName } = limits
@@ -107,7 +112,7 @@ export class Subscriptions {
     if (kind !== undefined) this.#check(kind, sub)
   }
 
-  /** Sends what is new of a topic, or of all. */
+  /** Sends pending updates for the subscriptions to one topic, or to all topics. */
   check(topic?: Topic): void {
     for (const sub of [...this.#subs.values()]) {
       const kind = this.#kindOf(sub.name)
@@ -132,7 +137,7 @@ interface MonSessionInit {
   readonly kinds: readonly SubscriptionKind[]
 }
 
-/** What a monitor knows of a peer: who it is, what it may do and what it subscribes to. */
+/** The monitor's state for one peer: its identity, caps and subscriptions. */
 export class MonSession implements SessionInfo {
   readonly monitor: MonitorContext
   readonly connection: Connection
@@ -140,16 +145,16 @@ export class MonSession implements SessionInfo {
   readonly faults: ConnectionFaults
   readonly subs: Subscriptions
   readonly features: Features
-  /** From MMonSubscribe. */
+  /** Host name that the peer reported in MMonSubscribe. */
   hostname = ''
-  /** The newest osdmap that the peer has. */
+  /** Latest osdmap epoch that the peer has. */
   osdEpoch = 0
-  /** The configuration that the peer has, as text. */
+  /** Serialized form of the configuration that was last sent to the peer. */
   configSent: string | undefined
   readonly #ended = new AbortController()
   #commandsInFlight = 0
   #inputInFlight = 0
-  #roomMade: (() => void) | undefined
+  #onCapacity: (() => void) | undefined
   #caps = MonCap.nothing
 
   constructor({ monitor, connection, auth, faults, kinds }: MonSessionInit) {
@@ -161,7 +166,7 @@ export class MonSession implements SessionInfo {
     this.subs = new Subscriptions(this, kinds)
   }
 
-  /** Aborted when the peer has gone. */
+  /** Signal that is aborted when the peer disconnects. */
   get ended(): AbortSignal {
     return this.#ended.signal
   }
@@ -169,11 +174,11 @@ export class MonSession implements SessionInfo {
   /** @internal */
   end(): void {
     this.#ended.abort()
-    this.#roomMade?.()
+    this.#onCapacity?.()
   }
 
   /**
-   * @internal
+   * @internal Counts a command against the session's throttle.
    * @param inputBytes size of the input that the command keeps in memory
    */
   commandStarted(inputBytes: number): void {
@@ -181,19 +186,19 @@ export class MonSession implements SessionInfo {
     this.#inputInFlight += inputBytes
   }
 
-  /** @internal */
+  /** @internal Releases a command from the session's throttle. */
   commandEnded(inputBytes: number): void {
     this.#commandsInFlight--
     this.#inputInFlight -= inputBytes
-    this.#roomMade?.()
+    this.#onCapacity?.()
   }
 
-  /** @internal Resolves when another command may be read. */
-  async roomForCommands(): Promise<void> {
+  /** @internal Applies backpressure: resolves when the session's throttle has capacity for another command. */
+  async waitForCapacity(): Promise<void> {
     const { maxCommandsInFlight, maxInputInFlight } = this.monitor.cluster.limits
     const full = (): boolean => this.#commandsInFlight >= maxCommandsInFlight || this.#inputInFlight >= maxInputInFlight
     while (full() && !this.ended.aborted) {
-      await new Promise<void>(resolve => (this.#roomMade = resolve))
+      await new Promise<void>(resolve => (this.#onCapacity = resolve))
     }
   }
 
@@ -225,7 +230,7 @@ export class MonSession implements SessionInfo {
     return this.connection.protocol
   }
 
-  /** The caps that the keyring has now. Before authentication there are none; without cephx all are allowed. */
+  /** The entity's current monitor caps from the auth database: none before authentication, `allow *` without cephx. */
   get caps(): MonCap {
     if (!this.authenticated) return MonCap.nothing
     if (this.auth.method === AuthMethod.None || this.entity.type === EntityType.Mon) return MonCap.allowAll
@@ -240,12 +245,12 @@ export class MonSession implements SessionInfo {
     return this.caps.isCapable({ entity, service, perm, ...(host === undefined ? {} : { host }) })
   }
 
-  /** Sends a message that answers no other. */
+  /** Sends an unsolicited message, with tid 0. */
   send<T>(codec: MessageCodec<T>, value: T): void {
     this.#send(codec, value, 0n)
   }
 
-  /** Answers a message. */
+  /** Sends a reply with the tid of `request`. */
   reply<T>(request: Message, codec: MessageCodec<T>, value: T, data?: Uint8Array): void {
     this.#send(codec, value, this.faults.current.tidZero === true ? 0n : request.tid, data)
   }

@@ -3,49 +3,49 @@ import type { Features, Uuid } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 
 /**
- * Faults of a monitor. Frames are those that the monitor sends over one connection, counted from 1: on msgr2 the banner
- * is the first, HELLO the second.
+ * Faults to inject into a monitor. Frame numbers count the frames that the monitor sends on one connection, starting at
+ * 1: on msgr2 the banner is frame 1 and HELLO is frame 2.
  */
 export interface Faults {
   /** Closes the connection after this many frames. */
   readonly dropAfterFrame?: number | undefined
-  /** Sends half of this frame, then closes. */
+  /** Sends half of the frame with this number, then closes the connection. */
   readonly cutFrame?: number | undefined
-  /** Flips a bit of this frame, so that its CRC or GCM tag is wrong. */
+  /** Flips a bit in the frame with this number, which invalidates its CRC or GCM tag. */
   readonly corruptFrame?: number | undefined
   /** Closes the connection after this many bytes, even inside a frame. */
   readonly dropAfterByte?: number | undefined
   /** Stops sending after this many frames. The connection stays open. */
   readonly stallAfterFrame?: number | undefined
-  /** Stops sending at the first frame of more bytes than this, like a path that loses large packets. */
+  /** Stops sending at the first frame larger than this many bytes, like an MTU black hole. */
   readonly stallAtBytes?: number | undefined
   /** Skips this many sequence numbers before every message. */
   readonly seqGap?: number | undefined
-  /** Sends every message with the sequence number of the one before. */
+  /** Sends every message with the sequence number of the previous message. */
   readonly repeatSeq?: boolean | undefined
-  /** Milliseconds before the monitor reads a request. */
+  /** Delay in milliseconds before the monitor processes each request. */
   readonly delay?: number | undefined
-  /** Never answers requests of these types: see MessageType. */
+  /** Message types (see MessageType) that the monitor drops without a reply. */
   readonly silentTypes?: readonly number[] | undefined
-  /** Never answers commands with these prefixes; '' stands for all commands. */
+  /** Command prefixes that the monitor never replies to; the empty string matches all commands. */
   readonly silentCommands?: readonly string[] | undefined
-  /** Never answers KEEPALIVE2. */
+  /** Never acknowledges KEEPALIVE2. */
   readonly silentKeepalive?: boolean | undefined
-  /** Answers with the tid 0. */
+  /** Sends replies with tid 0 instead of the request's tid. */
   readonly tidZero?: boolean | undefined
   /** Sends monmaps with this fsid. */
   readonly wrongFsid?: Uuid | undefined
-  /** Sends messages of these unknown types when a session begins. */
+  /** Unknown message types to send at the start of each session. */
   readonly unknownMessages?: readonly number[] | undefined
-  /** Features that clients must have. */
+  /** Feature bits that the monitor requires of clients. */
   readonly requiredFeatures?: Features | undefined
-  /** Refuses clients that reclaim a global_id. */
+  /** Rejects clients that try to reclaim a global_id. */
   readonly refuseReclaim?: boolean | undefined
-  /** Speaks msgr1 on the port of msgr2. */
+  /** Speaks msgr1 on the msgr2 port. */
   readonly v1OnV2Port?: boolean | undefined
-  /** Speaks msgr2.0. */
+  /** Negotiates msgr2.0 instead of msgr2.1. */
   readonly msgr20?: boolean | undefined
-  /** Closes every connection at once. */
+  /** Closes every new connection immediately. */
   readonly refuseConnections?: boolean | undefined
 }
 
@@ -72,7 +72,7 @@ const faultKinds = {
   refuseConnections: 'boolean'
 } as const satisfies OptionKinds<Faults>
 
-/** Faults of a monitor or of one connection. */
+/** The mutable set of faults injected into a monitor or a single connection. */
 export class FaultSet {
   #faults: Faults = {}
 
@@ -91,7 +91,7 @@ export class FaultSet {
   }
 }
 
-/** The faults of a connection. They override those of its monitor. */
+/** The faults injected into one connection. They override those of its monitor. */
 export class ConnectionFaults extends FaultSet {
   readonly #monitor: FaultSet
 

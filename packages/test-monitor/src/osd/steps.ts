@@ -1,5 +1,5 @@
 /*
-  What the steps of an operation do            src/osd/PrimaryLogPG.cc, do_osd_ops()
+  Execution of the steps of an OSD op           src/osd/PrimaryLogPG.cc, do_osd_ops()
 */
 import { CodecError, compareUtf8, crc32c, decode, decodeByteString, encode, Errno } from '@cephwire/codec'
 import { list, u32 } from '@cephwire/codec/struct'
@@ -42,17 +42,17 @@ import type { OsdStep } from '@cephwire/messages'
 import type { ObjectContent, ObjectName, StoredObject } from '../state/object-store.js'
 import type { ClassMethod, ClassMethodContext } from './classes/class-method.js'
 
-/** An operation on one object, which its steps change until they are all done. */
+/** Working copy of an object during an op. It is committed only if the op succeeds. */
 export interface Draft {
   readonly object: StoredObject
   readonly snapid: bigint
-  /** When the client made the change. */
+  /** Modification time that the client sent with the op. */
   readonly now: Utime
   readonly classes: ReadonlyMap<string, ClassMethod>
   readonly classContext: ClassMethodContext
-  /** Another object of the cluster. */
+  /** Looks up another object in the cluster's store. */
   readonly find: (name: ObjectName) => StoredObject
-  /** Undefined while the object does not exist. */
+  /** Current content of the object; undefined if the object does not exist. */
   content: ObjectContent | undefined
 }
 
@@ -61,19 +61,19 @@ export interface StepInput {
   readonly input: Uint8Array
 }
 
-/** What a step gives back: bytes, or a number that is not 0. */
+/** Result of one step: its output payload and its return code, if not 0. */
 export interface StepOutput {
   readonly output?: Uint8Array
   readonly rval?: number
 }
 
-type Step = (draft: Draft, given: StepInput) => StepOutput | undefined
+type Step = (draft: Draft, request: StepInput) => StepOutput | undefined
 
-/** As many entries of an omap as OSDs give at once: osd_max_omap_entries_per_request */
-const MAX_ENTRIES = 1024
+/** Maximum number of omap entries per request (`osd_max_omap_entries_per_request`). */
+const MAX_OMAP_ENTRIES = 1024
 const NO_BYTES = Buffer.alloc(0)
 
-/** The union of a step: what is behind its fields is not looked at. */
+/** Decodes the `ceph_osd_op` union of a step, ignoring the padding after its fields. */
 const argsOf = <T>(codec: Codec<T> & { readonly min: number }, { step }: StepInput): T =>
   decode(codec, step.union.subarray(0, codec.min))
 
@@ -82,38 +82,38 @@ const existing = ({ content }: Draft): ObjectContent => {
   return content
 }
 
-/** Changes the object, which comes into being if need be. */
+/** Applies changes to the working copy and updates its mtime, creating the object if it does not exist. */
 function change(draft: Draft, changed: Partial<ObjectContent> = {}): undefined {
   const { now: mtime } = draft
   draft.content = { ...(draft.content ?? emptyContent(mtime)), mtime, ...changed }
   return undefined
 }
 
-function extentOf(given: StepInput): { readonly offset: number; readonly length: number } {
-  const { offset, length } = argsOf(extentUnion, given)
+function extentOf(request: StepInput): { readonly offset: number; readonly length: number } {
+  const { offset, length } = argsOf(extentUnion, request)
   if (offset + length > BigInt(MAX_OBJECT_BYTES)) throw fail(Errno.EFBIG, 'the object would be too large')
   return { offset: Number(offset), length: Number(length) }
 }
 
-/** What an object has of an extent, which may reach far behind its end. */
-function partOf(
+/** Returns the data of an extent, clipped to the size of the object. */
+function readExtent(
   draft: Draft,
-  given: StepInput
+  request: StepInput
 ): { readonly offset: number; readonly length: number; readonly data: Buffer } {
-  const { offset: from, length } = argsOf(extentUnion, given)
+  const { offset: from, length } = argsOf(extentUnion, request)
   const offset = Number(from)
   const data = existing(draft).data.subarray(offset, length === 0n ? undefined : offset + Number(length))
   return { offset, length: data.length, data }
 }
 
-/** There are no holes. */
+/** Returns the extent map of a range: a single extent, since stored objects have no holes. */
 const extentsOf = (offset: number, length: number): ReadonlyMap<bigint, bigint> =>
   new Map(length === 0 ? [] : [[BigInt(offset), BigInt(length)]])
 
 const dataOf = ({ content }: Draft): Buffer => content?.data ?? NO_BYTES
 
-/** The data with bytes put over them; a gap is filled with zeros. */
-function written(data: Buffer, offset: number, bytes: Uint8Array): Buffer {
+/** Returns a copy of `data` with `bytes` written at `offset`. A gap is zero-filled. */
+function writeAt(data: Buffer, offset: number, bytes: Uint8Array): Buffer {
   const next = Buffer.alloc(Math.max(data.length, offset + bytes.length))
   data.copy(next)
   next.set(bytes, offset)
@@ -121,22 +121,22 @@ function written(data: Buffer, offset: number, bytes: Uint8Array): Buffer {
 }
 
 const resized = (data: Buffer, size: number): Buffer =>
-  size <= data.length ? data.subarray(0, size) : written(data, size, NO_BYTES)
+  size <= data.length ? data.subarray(0, size) : writeAt(data, size, NO_BYTES)
 
-/** Name and value of an attribute. */
-function xattrOf(given: StepInput): readonly [name: string, value: Buffer, args: ReturnType<typeof xattrArgs>] {
-  const args = xattrArgs(given)
+/** Decodes the name and value of an xattr step. */
+function xattrOf(request: StepInput): readonly [name: string, value: Buffer, args: ReturnType<typeof xattrArgs>] {
+  const args = xattrArgs(request)
   const end = args.nameLen + args.valueLen
-  // A copy: the input is a view of what was received.
+  // Copied, because the input is a view of the receive buffer.
   return [
-    decodeByteString(Buffer.from(given.input.subarray(0, args.nameLen))),
-    Buffer.from(given.input.subarray(args.nameLen, end)),
+    decodeByteString(Buffer.from(request.input.subarray(0, args.nameLen))),
+    Buffer.from(request.input.subarray(args.nameLen, end)),
     args
   ]
 }
-const xattrArgs = (given: StepInput): (typeof xattrUnion)['zero'] => argsOf(xattrUnion, given)
+const xattrArgs = (request: StepInput): (typeof xattrUnion)['zero'] => argsOf(xattrUnion, request)
 
-const compared: ReadonlyMap<number, (order: number) => boolean> = new Map([
+const comparisons: ReadonlyMap<number, (order: number) => boolean> = new Map([
   [CmpXattrOp.Eq, order => order === 0],
   [CmpXattrOp.Ne, order => order !== 0],
   [CmpXattrOp.Gt, order => order > 0],
@@ -145,9 +145,9 @@ const compared: ReadonlyMap<number, (order: number) => boolean> = new Map([
   [CmpXattrOp.Lte, order => order <= 0]
 ])
 
-/** Compares what was given with what the object has: the latter stands for text or for a number. */
-const compareXattr: Step = (draft, given) => {
-  const [name, value, { cmpOp, cmpMode }] = xattrOf(given)
+/** Executes CmpXattr: compares the operand with the stored xattr, as a string or as a decimal number. */
+const compareXattr: Step = (draft, request) => {
+  const [name, value, { cmpOp, cmpMode }] = xattrOf(request)
   const own = existing(draft).xattrs.get(name) ?? NO_BYTES
   const number = (bytes: Uint8Array): bigint => {
     const text = Buffer.from(bytes).toString('latin1')
@@ -163,19 +163,19 @@ const compareXattr: Step = (draft, given) => {
 }
 
 function check(cmpOp: number, order: number): void {
-  if (compared.get(cmpOp)?.(order) !== true) throw fail(Errno.ECANCELED, 'the comparison is false')
+  if (comparisons.get(cmpOp)?.(order) !== true) throw fail(Errno.ECANCELED, 'the comparison is false')
 }
 
-/** What a sum begins with. */
+/** Seed of CRC32C checksums. */
 const CRC_SEED = 0xffffffff
 
 const sorted = (omap: ReadonlyMap<string, Uint8Array>): readonly (readonly [string, Uint8Array])[] =>
   [...omap].sort(([a], [b]) => compareUtf8(a, b))
 
-/** One page of an omap, and whether there is more. */
+/** Returns one page of omap entries, and whether more follow. */
 function pageOf<T>(entries: readonly T[], maxReturn: bigint): { readonly page: readonly T[]; readonly more: boolean } {
-  const most = maxReturn > BigInt(MAX_ENTRIES) ? MAX_ENTRIES : Number(maxReturn)
-  return { page: entries.slice(0, most), more: entries.length > most }
+  const limit = maxReturn > BigInt(MAX_OMAP_ENTRIES) ? MAX_OMAP_ENTRIES : Number(maxReturn)
+  return { page: entries.slice(0, limit), more: entries.length > limit }
 }
 
 const without = <V>(map: ReadonlyMap<string, V>, keys: Iterable<string>): ReadonlyMap<string, V> => {
@@ -185,8 +185,8 @@ const without = <V>(map: ReadonlyMap<string, V>, keys: Iterable<string>): Readon
 }
 
 const steps: Readonly<Record<number, Step>> = {
-  [OsdOpCode.Read](draft, given) {
-    const { offset, length } = extentOf(given)
+  [OsdOpCode.Read](draft, request) {
+    const { offset, length } = extentOf(request)
     const { data } = existing(draft)
     return { output: data.subarray(offset, length === 0 ? data.length : offset + length) }
   },
@@ -194,36 +194,36 @@ const steps: Readonly<Record<number, Step>> = {
     const { data, mtime } = existing(draft)
     return { output: encode(statOutput, { size: BigInt(data.length), mtime }) }
   },
-  [OsdOpCode.MapExt](draft, given) {
-    const { offset, length } = partOf(draft, given)
+  [OsdOpCode.MapExt](draft, request) {
+    const { offset, length } = readExtent(draft, request)
     return { output: encode(mapExtOutput, extentsOf(offset, length)) }
   },
-  [OsdOpCode.SparseRead](draft, given) {
-    const { offset, length, data } = partOf(draft, given)
+  [OsdOpCode.SparseRead](draft, request) {
+    const { offset, length, data } = readExtent(draft, request)
     return { output: encode(sparseReadOutput, { extents: extentsOf(offset, length), data }) }
   },
-  [OsdOpCode.Checksum](draft, given) {
-    const { offset, length, chunkSize, type } = argsOf(checksumUnion, given)
+  [OsdOpCode.Checksum](draft, request) {
+    const { offset, length, chunkSize, type } = argsOf(checksumUnion, request)
     const all = existing(draft).data
     const end = length === 0n ? all.length : Number(offset + length)
     const data = all.subarray(Number(offset), end)
     const chunk = chunkSize === 0 ? data.length : chunkSize
     if (type !== ChecksumType.Crc32c || (chunkSize !== 0 && (length === 0n || data.length % chunk !== 0))) {
-      throw fail(Errno.EINVAL, 'no such sums')
+      throw fail(Errno.EINVAL, 'unsupported checksum type or chunk size')
     }
     const sums: number[] = []
     for (let at = 0; at < data.length; at += chunk) sums.push(crc32c(CRC_SEED, data.subarray(at, at + chunk)))
     return { output: encode(list(u32), sums) }
   },
-  [OsdOpCode.CmpExt](draft, given) {
-    const { offset } = extentOf(given)
-    const data = resized(dataOf(draft), offset + given.input.length).subarray(offset)
-    const other = data.findIndex((byte, i) => byte !== given.input[i])
-    if (other >= 0) throw new CommandError(-FIRST_MISMATCH - other, 'another byte')
+  [OsdOpCode.CmpExt](draft, request) {
+    const { offset } = extentOf(request)
+    const data = resized(dataOf(draft), offset + request.input.length).subarray(offset)
+    const other = data.findIndex((byte, i) => byte !== request.input[i])
+    if (other >= 0) throw new CommandError(-FIRST_MISMATCH - other, 'extent mismatch')
     return undefined
   },
-  [OsdOpCode.AssertVer]({ object }, given) {
-    const { ver } = argsOf(assertVerUnion, given)
+  [OsdOpCode.AssertVer]({ object }, request) {
+    const { ver } = argsOf(assertVerUnion, request)
     if (ver === 0n) throw fail(Errno.EINVAL, 'no version')
     if (ver < object.version) throw fail(Errno.ERANGE, 'the object is newer')
     if (ver > object.version) throw fail(Errno.EOVERFLOW, 'the object is older')
@@ -240,14 +240,14 @@ const steps: Readonly<Record<number, Step>> = {
   },
   [OsdOpCode.OmapGetKeys](draft, { input }) {
     const { startAfter, maxReturn } = decode(omapGetKeysInput, input)
-    const entries = sorted(existing(draft).omap).filter(([key]) => isBehind(key, startAfter))
+    const entries = sorted(existing(draft).omap).filter(([key]) => isAfter(key, startAfter))
     const { page, more } = pageOf(entries, maxReturn)
     return { output: encode(omapGetKeysOutput, { keys: page.map(([key]) => key), more }) }
   },
   [OsdOpCode.OmapGetVals](draft, { input }) {
     const { startAfter, maxReturn, filterPrefix } = decode(omapGetValsInput, input)
     const entries = sorted(existing(draft).omap).filter(
-      ([key]) => isBehind(key, startAfter) && key.startsWith(filterPrefix)
+      ([key]) => isAfter(key, startAfter) && key.startsWith(filterPrefix)
     )
     const { page, more } = pageOf(entries, maxReturn)
     return { output: encode(omapGetValsOutput, { values: new Map(page), more }) }
@@ -268,42 +268,43 @@ const steps: Readonly<Record<number, Step>> = {
     }
     return undefined
   },
-  [OsdOpCode.GetXattr](draft, given) {
-    const [name] = xattrOf(given)
+  [OsdOpCode.GetXattr](draft, request) {
+    const [name] = xattrOf(request)
     const output = existing(draft).xattrs.get(name)
     if (output === undefined) throw fail(Errno.ENODATA, `no attribute ${name}`)
     return { output }
   },
   [OsdOpCode.GetXattrs]: draft => ({ output: encode(valuesByKey, existing(draft).xattrs) }),
   [OsdOpCode.CmpXattr]: compareXattr,
-  [OsdOpCode.Write](draft, given) {
-    return change(draft, { data: written(dataOf(draft), extentOf(given).offset, given.input) })
+  [OsdOpCode.Write](draft, request) {
+    return change(draft, { data: writeAt(dataOf(draft), extentOf(request).offset, request.input) })
   },
-  [OsdOpCode.WriteFull](draft, given) {
-    extentOf(given)
-    return change(draft, { data: Buffer.from(given.input) })
+  [OsdOpCode.WriteFull](draft, request) {
+    extentOf(request)
+    return change(draft, { data: Buffer.from(request.input) })
   },
   [OsdOpCode.Append](draft, { input }) {
     const data = dataOf(draft)
     if (data.length + input.length > MAX_OBJECT_BYTES) throw fail(Errno.EFBIG, 'the object would be too large')
     return change(draft, { data: Buffer.concat([data, input]) })
   },
-  [OsdOpCode.WriteSame](draft, given) {
-    const { offset, length, dataLength } = argsOf(writeSameUnion, given)
+  [OsdOpCode.WriteSame](draft, request) {
+    const { offset, length, dataLength } = argsOf(writeSameUnion, request)
     if (length === 0n) return undefined
-    if (dataLength === 0n || length % dataLength !== 0n) throw fail(Errno.EINVAL, 'it does not fill the length')
-    return change(draft, { data: written(dataOf(draft), Number(offset), Buffer.alloc(Number(length), given.input)) })
+    if (dataLength === 0n || length % dataLength !== 0n)
+      throw fail(Errno.EINVAL, 'length is not a multiple of the data length')
+    return change(draft, { data: writeAt(dataOf(draft), Number(offset), Buffer.alloc(Number(length), request.input)) })
   },
-  [OsdOpCode.Truncate](draft, given) {
+  [OsdOpCode.Truncate](draft, request) {
     return draft.content === undefined
       ? undefined
-      : change(draft, { data: resized(dataOf(draft), extentOf(given).offset) })
+      : change(draft, { data: resized(dataOf(draft), extentOf(request).offset) })
   },
-  [OsdOpCode.Zero](draft, given) {
+  [OsdOpCode.Zero](draft, request) {
     const data = dataOf(draft)
-    const { offset, length } = extentOf(given)
+    const { offset, length } = extentOf(request)
     if (offset >= data.length) return undefined
-    // Zeros up to the end take no space.
+    // Zeroing through the end of the object truncates it.
     if (offset + length >= data.length) return change(draft, { data: resized(data, offset) })
     return change(draft, { data: Buffer.from(data).fill(0, offset, offset + length) })
   },
@@ -313,26 +314,27 @@ const steps: Readonly<Record<number, Step>> = {
     return undefined
   },
   [OsdOpCode.Create](draft, { step }) {
-    if (draft.content !== undefined && (step.flags & OsdOpFlag.Excl) !== 0) throw fail(Errno.EEXIST, 'it exists')
+    if (draft.content !== undefined && (step.flags & OsdOpFlag.Excl) !== 0)
+      throw fail(Errno.EEXIST, 'the object exists')
     return change(draft)
   },
-  [OsdOpCode.Rollback](draft, given) {
-    const content = contentAt(draft.object, argsOf(rollbackUnion, given).snapid)
+  [OsdOpCode.Rollback](draft, request) {
+    const content = contentAt(draft.object, argsOf(rollbackUnion, request).snapid)
     draft.content = content
     return content === undefined ? undefined : change(draft, { mtime: draft.now })
   },
-  [OsdOpCode.CopyFrom](draft, given) {
-    const { snapid } = argsOf(copyFromUnion, given)
-    const { oid, locator } = decode(copyFromInput, given.input)
+  [OsdOpCode.CopyFrom](draft, request) {
+    const { snapid } = argsOf(copyFromUnion, request)
+    const { oid, locator } = decode(copyFromInput, request.input)
     const { pool, nspace, key } = locator
     const source = draft.find({ pool, nspace, key, oid })
-    if (source === draft.object) throw fail(Errno.EINVAL, 'an object cannot be a copy of itself')
+    if (source === draft.object) throw fail(Errno.EINVAL, 'source and destination are the same object')
     const content = snapid === NO_SNAP ? source.head : contentAt(source, snapid)
     if (content === undefined) throw fail(Errno.ENOENT, 'no such object')
     return change(draft, content)
   },
   [OsdOpCode.OmapSetVals](draft, { input }) {
-    // Copies: they are views of what was received.
+    // Copied, because the values are views of the receive buffer.
     const values = Array.from(decode(valuesByKey, input), ([key, value]) => [key, Buffer.from(value)] as const)
     return change(draft, { omap: new Map([...(draft.content?.omap ?? []), ...values]) })
   },
@@ -346,23 +348,23 @@ const steps: Readonly<Record<number, Step>> = {
     const inside = [...omap.keys()].filter(key => compareUtf8(key, from) >= 0 && compareUtf8(key, to) < 0)
     return change(draft, { omap: without(omap, inside) })
   },
-  [OsdOpCode.SetXattr](draft, given) {
-    const [name, value] = xattrOf(given)
+  [OsdOpCode.SetXattr](draft, request) {
+    const [name, value] = xattrOf(request)
     return change(draft, { xattrs: new Map([...(draft.content?.xattrs ?? []), [name, value]]) })
   },
-  [OsdOpCode.RmXattr](draft, given) {
-    const [name] = xattrOf(given)
+  [OsdOpCode.RmXattr](draft, request) {
+    const [name] = xattrOf(request)
     return change(draft, { xattrs: without(existing(draft).xattrs, [name]) })
   },
-  // A hint for the disk.
+  // The hint is ignored, but it creates the object.
   [OsdOpCode.SetAllocHint]: draft => (draft.content === undefined ? change(draft) : undefined),
-  [OsdOpCode.Call](draft, given) {
-    const { classLen, methodLen } = argsOf(callUnion, given)
-    const text = (from: number, to: number): string => Buffer.from(given.input.subarray(from, to)).toString()
+  [OsdOpCode.Call](draft, request) {
+    const { classLen, methodLen } = argsOf(callUnion, request)
+    const text = (from: number, to: number): string => Buffer.from(request.input.subarray(from, to)).toString()
     const name = `${text(0, classLen)}.${text(classLen, classLen + methodLen)}`
     const method = draft.classes.get(name)
     if (method === undefined) throw fail(Errno.ENOTSUP, `no method ${name}`)
-    const input = toBuffer(given.input.subarray(classLen + methodLen))
+    const input = toBuffer(request.input.subarray(classLen + methodLen))
     const { output = NO_BYTES, object } = method(input, draft.content, draft.classContext)
     if (object === null) draft.content = undefined
     else if (object !== undefined) change(draft, { ...object, mtime: draft.now })
@@ -370,16 +372,19 @@ const steps: Readonly<Record<number, Step>> = {
   }
 }
 
-const isBehind = (key: string, startAfter: string): boolean => startAfter === '' || compareUtf8(key, startAfter) > 0
+const isAfter = (key: string, startAfter: string): boolean => startAfter === '' || compareUtf8(key, startAfter) > 0
 
-/** Does one step. @throws CommandError with the errno that the client gets */
-export function runStep(draft: Draft, given: StepInput): StepOutput {
-  const run = steps[given.step.op]
-  if (run === undefined) throw fail(Errno.ENOTSUP, `no operation 0x${given.step.op.toString(16)}`)
-  const isWrite = (given.step.op & OSD_OP_MODE_WR) !== 0
-  if (isWrite && draft.snapid !== NO_SNAP) throw fail(Errno.EINVAL, 'a snapshot cannot be changed')
+/**
+ * Executes one step of an op against the working copy.
+ * @throws CommandError with the errno to return to the client
+ */
+export function runStep(draft: Draft, request: StepInput): StepOutput {
+  const run = steps[request.step.op]
+  if (run === undefined) throw fail(Errno.ENOTSUP, `no operation 0x${request.step.op.toString(16)}`)
+  const isWrite = (request.step.op & OSD_OP_MODE_WR) !== 0
+  if (isWrite && draft.snapid !== NO_SNAP) throw fail(Errno.EINVAL, 'cannot write to a snapshot')
   try {
-    return run(draft, given) ?? {}
+    return run(draft, request) ?? {}
   } catch (error) {
     if (error instanceof CodecError) throw fail(Errno.EINVAL, error.message)
     throw error

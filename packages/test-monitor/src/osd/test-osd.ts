@@ -6,27 +6,26 @@ import { OSD_OP_MODE_WR, OsdFlag, OsdOpCode } from '@cephwire/messages/osd-ops'
 import { checkOptions } from '@cephwire/internal'
 import { DaemonPort } from '../connection/daemon-port.js'
 import { osdMapsMessage } from '../services/osd/map-message.js'
-import { operate } from './operate.js'
+import { executeOp } from './execute-op.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { MOSDOp, OsdStep } from '@cephwire/messages'
 import type { Connection, Message } from '@cephwire/messenger'
 import type { DaemonContext } from '../connection/daemon-port.js'
-import type { Done } from './operate.js'
-import type { ClassMethod } from './classes/class-method.js'
-import type { Client, Watches } from './watches.js'
+import type { OpContext } from './execute-op.js'
+import type { Client } from './watches.js'
 import type { OptionKinds } from '@cephwire/internal'
 
-/** Faults of an OSD. */
+/** Faults to inject into an OSD. */
 export interface OsdFaults {
-  /** Closes every connection at once. */
+  /** Closes every new connection immediately. */
   readonly refuseConnections?: boolean | undefined
-  /** Milliseconds before each operation. */
+  /** Delay in milliseconds before each op is executed. */
   readonly delay?: number | undefined
-  /** Neither executes ops nor replies to them. */
+  /** Drops ops without executing them or replying. */
   readonly silent?: boolean | undefined
-  /** Closes the connection instead of replying to every nth op. The op is executed. */
+  /** Executes every nth op but closes the connection instead of replying. */
   readonly dropReplyEvery?: number | undefined
-  /** Refuses every operation with this errno of Linux, such as `Errno.EIO`. */
+  /** Fails every op with this positive Linux errno, such as `Errno.EIO`. */
   readonly errno?: number | undefined
 }
 
@@ -38,38 +37,32 @@ const faultKinds = {
   errno: 'size'
 } as const satisfies OptionKinds<OsdFaults>
 
-/** What all OSDs of a cluster share. */
-export interface OsdContext extends DaemonContext {
-  readonly watches: Watches
-  /** What became of the last writes, by client and tid: the log of the placement groups. */
-  readonly answers: Map<string, Done>
-  /** By class and method: `lock.lock` */
-  readonly classes: ReadonlyMap<string, ClassMethod>
-}
+/** State and settings that all OSDs of a cluster share. */
+export interface OsdContext extends DaemonContext, OpContext {}
 
-/** An OSD that keeps its objects in memory. */
+/** A mock OSD that stores its objects in memory. */
 export class TestOsd implements AsyncDisposable {
   readonly id: number
   readonly #context: OsdContext
   readonly #port: DaemonPort
   #faults: OsdFaults = {}
   #served = 0
-  #stopWatching = (): void => undefined
+  #unsubscribe = (): void => undefined
 
-  /** @internal use createTestCluster({ osds }) */
+  /** @internal Use createTestCluster({ osds }). */
   constructor(id: number, context: OsdContext) {
     this.id = id
     this.#context = context
     this.#port = new DaemonPort(context, {
       service: ServiceId.Osd,
       id,
-      refuses: () => this.faults.refuseConnections === true,
-      take: (connection, message) => context.inFlight.run(() => this.#take(connection, message)),
-      disconnected: connection => context.watches.disconnected(connection)
+      isRefusing: () => this.faults.refuseConnections === true,
+      onMessage: (connection, message) => context.inFlight.run(() => this.#handleMessage(connection, message)),
+      onDisconnect: connection => context.watches.disconnected(connection)
     })
   }
 
-  /** The current faults. Assigning replaces all of them, also while the OSD runs. */
+  /** The injected faults. Assigning replaces all of them, and takes effect while the OSD is running. */
   get faults(): OsdFaults {
     return this.#faults
   }
@@ -91,21 +84,21 @@ export class TestOsd implements AsyncDisposable {
     return this.#port.connections
   }
 
-  /** Listens, and is up in the osdmap. Does nothing when the OSD runs. */
+  /** Starts listening and marks the OSD up in the osdmap. Does nothing if already running. */
   async start(): Promise<void> {
     if (this.running) return
     await this.#port.open()
     const { state } = this.#context
     state.osdmap.osdUp(this.id, [this.addr])
-    this.#stopWatching = state.onChange('osdmap', () => {
+    this.#unsubscribe = state.onChange('osdmap', () => {
       for (const connection of this.connections) this.#sendMaps(connection, state.osdmap.epoch - 1)
     })
   }
 
-  /** Closes the port and all connections, and is down in the osdmap. Does nothing when the OSD does not run. */
+  /** Closes the port and all connections, and marks the OSD down in the osdmap. Does nothing if already stopped. */
   async stop(): Promise<void> {
     if (!this.running) return
-    this.#stopWatching()
+    this.#unsubscribe()
     await this.#port.close()
     this.#context.state.osdmap.osdDown(this.id)
   }
@@ -114,7 +107,7 @@ export class TestOsd implements AsyncDisposable {
     return this.stop()
   }
 
-  async #take(connection: Connection, message: Message): Promise<void> {
+  async #handleMessage(connection: Connection, message: Message): Promise<void> {
     const { delay, silent, dropReplyEvery } = this.faults
     const { tid } = message
     if (message.type === command.type) {
@@ -127,48 +120,53 @@ export class TestOsd implements AsyncDisposable {
     const op = decodeFront(osdOp, message)
     const { epoch } = this.#context.state.osdmap
     if (op.osdmapEpoch < epoch) this.#sendMaps(connection, op.osdmapEpoch)
-    if (!this.#isMine(op)) return
-    const answer = this.#operate(op, message, connection)
+    if (!this.#shouldServe(op)) return
+    const reply = this.#execute(op, message, connection)
     if (dropReplyEvery !== undefined && ++this.#served % dropReplyEvery === 0) connection.destroy()
-    else connection.send({ ...answer, tid })
+    else connection.send({ ...reply, tid })
   }
 
-  /** An OSD says nothing to what is not for it, nor to writes into a full pool: the client waits for another map. */
-  #isMine(op: MOSDOp): boolean {
+  /**
+   * Returns whether this OSD serves an op. Misdirected ops and writes to a full pool are dropped without a reply: the
+   * client waits for a new osdmap.
+   */
+  #shouldServe(op: MOSDOp): boolean {
     const { pgid } = op.pgid
     const { map } = this.#context.state.osdmap
     if (!map.pools.has(pgid.pool)) return false
     if (this.#lacksSpace(op) && (op.flags & OsdFlag.FullTry) === 0) return false
     const { acting, actingPrimary } = osdMapPgToOsds(map, pgid)
-    const anyCopy = (op.flags & (OsdFlag.BalanceReads | OsdFlag.LocalizeReads)) !== 0 && !op.ops.some(isWrite)
-    return actingPrimary === this.id || (anyCopy && acting.includes(this.id))
+    const isReplicaRead = (op.flags & (OsdFlag.BalanceReads | OsdFlag.LocalizeReads)) !== 0 && !op.ops.some(isWrite)
+    return actingPrimary === this.id || (isReplicaRead && acting.includes(this.id))
   }
 
   #lacksSpace({ pgid: { pgid }, ops, flags }: MOSDOp): boolean {
     const pool = this.#context.state.osdmap.map.pools.get(pgid.pool)
     if (pool === undefined || (pool.flags & PoolFlag.FULL) === 0n || (flags & OsdFlag.FullForce) !== 0) return false
-    return ops.some(step => isWrite(step) && !NEED_NO_SPACE.has(step.op))
+    return ops.some(step => isWrite(step) && !ALLOWED_WHEN_FULL.has(step.op))
   }
 
-  #operate(op: MOSDOp, { tid, data }: Message, connection: Connection): ReturnType<typeof operate> {
+  #execute(op: MOSDOp, { tid, data }: Message, connection: Connection): ReturnType<typeof executeOp> {
     const { state } = this.#context
     const { peer } = connection
     const addr: EntityAddr = { ...(peer.addrs[0] ?? connection.selfAddr), type: 'any' }
     const client: Client = { globalId: peer.name.num, addr, connection }
     const { blocklist } = state.osdmap
-    const isBlocked = [addr, { ...addr, port: 0, nonce: 0 }].some(shut => blocklist.has(formatEntityAddr(shut)))
-    const errno = isBlocked ? Errno.ESHUTDOWN : this.#lacksSpace(op) ? Errno.ENOSPC : this.faults.errno
-    return operate(this.#context, { op, tid, data, client, errno })
+    const isBlocklisted = [addr, { ...addr, port: 0, nonce: 0 }].some(candidate =>
+      blocklist.has(formatEntityAddr(candidate))
+    )
+    const errno = isBlocklisted ? Errno.ESHUTDOWN : this.#lacksSpace(op) ? Errno.ENOSPC : this.faults.errno
+    return executeOp(this.#context, { op, tid, data, client, errno })
   }
 
-  #sendMaps(connection: Connection, known: number): void {
+  #sendMaps(connection: Connection, peerEpoch: number): void {
     const { state } = this.#context
     if (connection.state !== 'ready') return
-    connection.send(encodeMessage(osdMap, osdMapsMessage(state, connection.peer.features, known)))
+    connection.send(encodeMessage(osdMap, osdMapsMessage(state, connection.peer.features, peerEpoch)))
   }
 }
 
 const isWrite = ({ op }: OsdStep): boolean => (op & OSD_OP_MODE_WR) !== 0
 
 const { Delete, Truncate, OmapClear, OmapRmKeys, RmXattr, Watch } = OsdOpCode
-const NEED_NO_SPACE = new Set<number>([Delete, Truncate, OmapClear, OmapRmKeys, RmXattr, Watch])
+const ALLOWED_WHEN_FULL = new Set<number>([Delete, Truncate, OmapClear, OmapRmKeys, RmXattr, Watch])

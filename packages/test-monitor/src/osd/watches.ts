@@ -1,9 +1,9 @@
 /*
-  Who watches an object, and notifications     src/osd/Watch.cc
+  Watch/notify                                 src/osd/Watch.cc
 
-  A watch outlives the connection of its client for a while. Notifications wait for it meanwhile.
+  A watch outlives its client's connection until the watch timeout expires. Meanwhile, notifies wait for it to reconnect.
 */
-import { decode, encode, EntityType, Errno, ownBytes } from '@cephwire/codec'
+import { decode, encode, EntityType, Errno, copyBytes } from '@cephwire/codec'
 import { encodeMessage, watchNotify } from '@cephwire/messages'
 import {
   listWatchersOutput,
@@ -15,13 +15,13 @@ import {
   watchUnion
 } from '@cephwire/messages/osd-ops'
 import { setTimer } from '@cephwire/internal'
-import { CommandError, fail } from '../errors.js'
+import { fail } from '../errors.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { MWatchNotify } from '@cephwire/messages'
 import type { Clock, Connection } from '@cephwire/messenger'
 import type { StepInput, StepOutput } from './steps.js'
 
-/** Who asks. */
+/** The client that sent an op. */
 export interface Client {
   readonly globalId: bigint
   readonly addr: EntityAddr
@@ -32,30 +32,29 @@ interface Watch {
   readonly client: bigint
   readonly cookie: bigint
   readonly addr: EntityAddr
-  /** Milliseconds without a sign of life. */
+  /** Milliseconds without a ping after which the watch expires. */
   readonly timeout: number
-  /** Undefined while the client is away. */
+  /** The watcher's connection; undefined while it is disconnected. */
   connection: Connection | undefined
-  /** Stops the clock that ends the watch. */
-  keepAlive: () => void
+  /** Cancels the expiry timer of the watch. */
+  cancelExpiry: () => void
 }
 
 interface Notify {
   readonly id: bigint
   readonly object: string
-  readonly by: Client
+  readonly notifier: Client
   readonly cookie: bigint
   readonly payload: Uint8Array
-  readonly waitsFor: Set<Watch>
+  readonly pendingWatches: Set<Watch>
   readonly replies: { readonly gid: bigint; readonly cookie: bigint; readonly reply: Uint8Array }[]
-  stopWaiting: () => void
+  cancelTimeout: () => void
 }
 
-/** CEPH_WATCH_EVENT_* */
+/** Event types of MWatchNotify (`CEPH_WATCH_EVENT_*`). */
 const Event = { Notify: 1, NotifyComplete: 2, Disconnect: 3 } as const
-/** osd_client_watch_timeout */
-const WATCH_TIMEOUT = 30
-const ENOTCONN = 107
+/** Default watch timeout (`osd_client_watch_timeout`). */
+const DEFAULT_WATCH_TIMEOUT_SECONDS = 30
 
 const watchSteps: ReadonlySet<number> = new Set([
   OsdOpCode.Watch,
@@ -66,7 +65,7 @@ const watchSteps: ReadonlySet<number> = new Set([
 
 export const isWatchStep = ({ step }: StepInput): boolean => watchSteps.has(step.op)
 
-/** All watches and notifications of a cluster. */
+/** Registry of all watches and pending notifies in a cluster. */
 export class Watches {
   readonly #clock: Clock
   readonly #byObject = new Map<string, Set<Watch>>()
@@ -77,7 +76,11 @@ export class Watches {
     this.#clock = clock
   }
 
-  /** Does one of the steps about watching. @param object its key in the store @throws CommandError */
+  /**
+   * Executes a Watch, Notify, NotifyAck or ListWatchers step.
+   * @param object key of the watched object
+   * @throws CommandError with the errno to return to the client
+   */
   run(object: string, { step, input }: StepInput, client: Client): StepOutput {
     switch (step.op) {
       case OsdOpCode.Watch:
@@ -88,26 +91,26 @@ export class Watches {
         return this.#acknowledge(object, decode(notifyAckInput, input), client)
       default:
         return {
-          output: encode(listWatchersOutput, { entries: this.#listed(object) }, client.connection.peer.features)
+          output: encode(listWatchersOutput, { entries: this.#listWatchers(object) }, client.connection.peer.features)
         }
     }
   }
 
-  /** The client's connection has ended: its watches wait for another one. */
+  /** Detaches the watches of a closed connection. They stay registered until they reconnect or time out. */
   disconnected(connection: Connection): void {
     for (const watches of this.#byObject.values()) {
       for (const watch of watches) if (watch.connection === connection) watch.connection = undefined
     }
   }
 
-  /** The object is gone. */
+  /** Disconnects all watches on a deleted object. */
   removed(object: string): void {
-    for (const watch of this.#byObject.get(object) ?? []) this.#end(object, watch)
+    for (const watch of this.#byObject.get(object) ?? []) this.#disconnect(object, watch)
   }
 
   stop(): void {
-    for (const watches of this.#byObject.values()) for (const { keepAlive } of watches) keepAlive()
-    for (const { stopWaiting } of this.#notifies.values()) stopWaiting()
+    for (const watches of this.#byObject.values()) for (const { cancelExpiry } of watches) cancelExpiry()
+    for (const { cancelTimeout } of this.#notifies.values()) cancelTimeout()
     this.#byObject.clear()
     this.#notifies.clear()
   }
@@ -117,81 +120,99 @@ export class Watches {
   }
 
   #watch(object: string, { cookie, op, timeout }: (typeof watchUnion)['zero'], client: Client): StepOutput {
-    const known = this.#find(object, client.globalId, cookie)
+    const existing = this.#find(object, client.globalId, cookie)
     if (op === OsdWatchOp.Unwatch) {
-      if (known !== undefined) this.#forget(object, known)
+      if (existing !== undefined) this.#unregister(object, existing)
       return {}
     }
-    if (known === undefined && op !== OsdWatchOp.Watch) throw new CommandError(-ENOTCONN, 'there is no such watch')
-    if (op === OsdWatchOp.Ping && known!.connection !== client.connection) {
-      throw new CommandError(-Errno.ETIMEDOUT, 'the watch has another connection')
+    if (existing === undefined && op !== OsdWatchOp.Watch) throw fail(Errno.ENOTCONN, 'no such watch')
+    if (op === OsdWatchOp.Ping && existing!.connection !== client.connection) {
+      throw fail(Errno.ETIMEDOUT, 'the watch belongs to another connection')
     }
-    const watch = known ?? {
-      ...{ client: client.globalId, cookie, addr: client.addr, connection: undefined, keepAlive: () => undefined },
-      timeout: (timeout || WATCH_TIMEOUT) * 1000
+    const watch = existing ?? {
+      client: client.globalId,
+      cookie,
+      addr: client.addr,
+      connection: undefined,
+      cancelExpiry: () => undefined,
+      timeout: (timeout || DEFAULT_WATCH_TIMEOUT_SECONDS) * 1000
     }
     this.#byObject.set(object, (this.#byObject.get(object) ?? new Set()).add(watch))
     const isNew = watch.connection !== client.connection
     watch.connection = client.connection
-    watch.keepAlive()
-    watch.keepAlive = setTimer(this.#clock, watch.timeout, () => this.#end(object, watch))
-    if (isNew) for (const notify of this.#notifies.values()) if (notify.waitsFor.has(watch)) this.#tell(watch, notify)
+    watch.cancelExpiry()
+    watch.cancelExpiry = setTimer(this.#clock, watch.timeout, () => this.#disconnect(object, watch))
+    if (isNew)
+      for (const notify of this.#notifies.values())
+        if (notify.pendingWatches.has(watch)) this.#sendNotify(watch, notify)
     return {}
   }
 
-  #forget(object: string, watch: Watch): void {
-    watch.keepAlive()
+  #unregister(object: string, watch: Watch): void {
+    watch.cancelExpiry()
     this.#byObject.get(object)?.delete(watch)
     for (const notify of this.#notifies.values()) {
-      if (notify.waitsFor.delete(watch) && notify.waitsFor.size === 0) this.#complete(notify)
+      if (notify.pendingWatches.delete(watch) && notify.pendingWatches.size === 0) this.#complete(notify)
     }
   }
 
-  #end(object: string, watch: Watch): void {
+  #disconnect(object: string, watch: Watch): void {
     const { connection, cookie } = watch
-    this.#forget(object, watch)
+    this.#unregister(object, watch)
     if (connection?.state === 'ready') send(connection, { opcode: Event.Disconnect, cookie })
   }
 
-  #notify(object: string, cookie: bigint, { timeout, payload }: (typeof notifyInput)['zero'], by: Client): StepOutput {
+  #notify(
+    object: string,
+    cookie: bigint,
+    { timeout, payload }: (typeof notifyInput)['zero'],
+    notifier: Client
+  ): StepOutput {
     const id = ++this.#lastNotify
-    const waitsFor = new Set(this.#byObject.get(object) ?? [])
+    const pendingWatches = new Set(this.#byObject.get(object) ?? [])
     const notify: Notify = {
-      ...{ id, object, by, cookie, waitsFor, payload: ownBytes(payload), replies: [] },
-      stopWaiting: () => undefined
+      id,
+      object,
+      notifier,
+      cookie,
+      pendingWatches,
+      payload: copyBytes(payload),
+      replies: [],
+      cancelTimeout: () => undefined
     }
     this.#notifies.set(id, notify)
-    notify.stopWaiting = setTimer(this.#clock, timeout * 1000, () => this.#complete(notify))
-    for (const watch of waitsFor) this.#tell(watch, notify)
-    if (waitsFor.size === 0) this.#complete(notify)
+    notify.cancelTimeout = setTimer(this.#clock, timeout * 1000, () => this.#complete(notify))
+    for (const watch of pendingWatches) this.#sendNotify(watch, notify)
+    if (pendingWatches.size === 0) this.#complete(notify)
     return { output: Buffer.from(new BigUint64Array([id]).buffer) }
   }
 
-  #tell({ connection, cookie }: Watch, { id: notifyId, payload: bl, by }: Notify): void {
+  #sendNotify({ connection, cookie }: Watch, { id: notifyId, payload: bl, notifier }: Notify): void {
     if (connection?.state !== 'ready') return
-    send(connection, { opcode: Event.Notify, cookie, notifyId, bl, notifierGid: by.globalId })
+    send(connection, { opcode: Event.Notify, cookie, notifyId, bl, notifierGid: notifier.globalId })
   }
 
   #acknowledge(object: string, ack: (typeof notifyAckInput)['zero'], { globalId }: Client): StepOutput {
     const notify = this.#notifies.get(ack.notifyId)
     const watch = this.#find(object, globalId, ack.cookie)
-    if (watch === undefined) throw fail(Errno.ENOENT, 'there is no such watch')
-    if (notify?.waitsFor.delete(watch) !== true) return {}
-    notify.replies.push({ gid: globalId, cookie: ack.cookie, reply: ownBytes(ack.reply) })
-    if (notify.waitsFor.size === 0) this.#complete(notify)
+    if (watch === undefined) throw fail(Errno.ENOENT, 'no such watch')
+    if (notify?.pendingWatches.delete(watch) !== true) return {}
+    notify.replies.push({ gid: globalId, cookie: ack.cookie, reply: copyBytes(ack.reply) })
+    if (notify.pendingWatches.size === 0) this.#complete(notify)
     return {}
   }
 
-  #complete({ id: notifyId, by, cookie, replies, waitsFor, stopWaiting }: Notify): void {
+  #complete({ id: notifyId, notifier, cookie, replies, pendingWatches, cancelTimeout }: Notify): void {
     if (!this.#notifies.delete(notifyId)) return
-    stopWaiting()
-    const missed = Array.from(waitsFor, ({ client: gid, cookie }) => ({ gid, cookie }))
+    cancelTimeout()
+    const missed = Array.from(pendingWatches, ({ client: gid, cookie }) => ({ gid, cookie }))
     const returnCode = missed.length > 0 ? -Errno.ETIMEDOUT : 0
     const event = { opcode: Event.NotifyComplete, cookie, notifyId, returnCode }
-    if (by.connection.state === 'ready') send(by.connection, event, encode(notifyResult, { replies, missed }))
+    if (notifier.connection.state === 'ready')
+      send(notifier.connection, event, encode(notifyResult, { replies, missed }))
   }
 
-  #listed(object: string): (typeof listWatchersOutput)['zero']['entries'] {
+  #listWatchers(object: string): (typeof listWatchersOutput)['zero']['entries'] {
     return Array.from(this.#byObject.get(object) ?? [], ({ client: num, cookie, timeout, addr }) => {
       return { name: { type: EntityType.Client, num }, cookie, timeoutSeconds: timeout / 1000, addr }
     })
@@ -199,8 +220,12 @@ export class Watches {
 }
 
 const NO_EVENT: Omit<MWatchNotify, 'opcode' | 'cookie'> = {
-  ...{ version: 1, ver: 0n, notifyId: 0n, bl: new Uint8Array(0) },
-  ...{ returnCode: 0, notifierGid: 0n }
+  version: 1,
+  ver: 0n,
+  notifyId: 0n,
+  bl: new Uint8Array(0),
+  returnCode: 0,
+  notifierGid: 0n
 }
 
 function send(

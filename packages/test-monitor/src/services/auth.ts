@@ -15,7 +15,10 @@ import type { Service } from './service.js'
 
 const invalid = (status: string): Error => fail(Errno.EINVAL, status)
 
-/** @param status the answer when it is not the name of an entity */
+/**
+ * Parses the `entity` argument of a command.
+ * @param status error text for an invalid entity name
+ */
 function entityArg({ args }: CommandContext, status = 'bad entity name'): AuthEntity {
   try {
     return parseAuthEntity(args.string('entity'))
@@ -25,7 +28,10 @@ function entityArg({ args }: CommandContext, status = 'bad entity name'): AuthEn
   }
 }
 
-/** @param status the answer when the text is not a keyring */
+/**
+ * Parses the input of a command as a keyring.
+ * @param status error text for an invalid keyring
+ */
 function keyringArg({ input }: CommandContext, status: string): Keyring {
   try {
     return Keyring.parse(input)
@@ -38,9 +44,9 @@ function keyringArg({ input }: CommandContext, status: string): Keyring {
 const services = ['mon', 'osd', 'mds', 'mgr']
 
 /**
- * Caps by service, from words such as `mon`, `allow r`, `osd`, `allow rw`. Only those for monitors are checked.
- *
- * @throws CommandError with the monitor's words
+ * Parses the `caps` argument, such as `mon`, `allow r`, `osd`, `allow rw`, into caps by service. Only mon caps are
+ * validated.
+ * @throws CommandError EINVAL, with the same status text as a real monitor
  */
 function capsArg({ args }: CommandContext): ReadonlyMap<string, string> {
   const words = args.strings('caps')
@@ -57,11 +63,11 @@ function capsArg({ args }: CommandContext): ReadonlyMap<string, string> {
   return caps
 }
 
-/** Caps in the order of the services. */
+/** Returns an entity's caps, sorted by service. */
 const capsOf = ({ caps }: AuthEntry): [string, string][] => [...caps].sort(([a], [b]) => (a < b ? -1 : 1))
 
-/** The text of a keyring file. */
-export const formatKeyring = (entries: readonly AuthEntry[], withCaps = true): string =>
+/** Formats auth entries as a keyring file. */
+export const formatKeyring = (entries: readonly AuthEntry[], { withCaps = true } = {}): string =>
   entries
     .map(entry => {
       const lines = withCaps ? capsOf(entry).map(([service, text]) => `\tcaps ${service} = "${text}"\n`) : []
@@ -78,7 +84,10 @@ const entryJson = (entry: AuthEntry): JsonValue => ({
 const keyring = (entries: readonly AuthEntry[], json: boolean): CommandResult['output'] =>
   json ? entries.map(entryJson) : formatKeyring(entries)
 
-/** Ordered by type, then name. The monitors' own key is not listed: it is in their keyring. */
+/**
+ * Returns the entries for `auth ls`, sorted by type and name. Omits the `mon.` key, which Ceph keeps in the monitors'
+ * own keyring.
+ */
 const listed = ({ auth }: ClusterState): AuthEntry[] =>
   auth.entries.filter(({ entity }) => entity.type !== EntityType.Mon).sort((a, b) => a.entity.type - b.entity.type)
 
@@ -92,7 +101,10 @@ const list: CommandHandler = ({ cluster, json }) => {
   return { status: 'installed auth entries:\n', output: lines.join('') }
 }
 
-/** @throws CommandError −2 */
+/**
+ * Looks up the entity that a command names.
+ * @throws CommandError ENOENT if the entity does not exist
+ */
 function find(context: CommandContext, status: (name: string) => string): AuthEntry {
   const entity = entityArg(context, `invalid entity_auth ${context.args.string('entity')}`)
   const entry = context.cluster.auth.get(entity)
@@ -105,7 +117,7 @@ const get: CommandHandler = context => {
   return { status: `exported keyring for ${formatAuthEntity(entry.entity)}`, output: keyring([entry], context.json) }
 }
 
-/** How Ceph prints the key of an entity that does not exist. */
+/** The empty key, as Ceph prints it for an entity that does not exist. */
 const NO_KEY = 'AAAAAAAAAAAAAAAA'
 
 const exportKeyring: CommandHandler = context => {
@@ -116,13 +128,13 @@ const exportKeyring: CommandHandler = context => {
   return { status: `export auth(key=${entry.key.toBase64()})`, output: keyring([entry], context.json) }
 }
 
-/** Without a newline, so that the output can go into a file. */
+/** Handles `auth get-key`. The output has no trailing newline, so that it can be redirected to a key file. */
 const getKey: CommandHandler = context => {
   const key = find(context, name => `don't have ${name}`).key.toBase64()
   return { output: context.json ? { key } : key }
 }
 
-/** An existing entity must have the caps that are asked for. */
+/** Returns an entity, creating it if necessary. The caps of an existing entity must match the requested caps. */
 function getOrCreate(context: CommandContext): AuthEntry {
   const caps = capsArg(context)
   const entity = entityArg(context)
@@ -142,17 +154,20 @@ const getOrCreateKey: CommandHandler = context => {
 
 const getOrCreateKeyring: CommandHandler = context => {
   const entry = getOrCreate(context)
-  return { output: context.json ? [entryJson(entry)] : formatKeyring([entry], false) }
+  return { output: context.json ? [entryJson(entry)] : formatKeyring([entry], { withCaps: false }) }
 }
 
-/** What `auth add` asks for. */
-interface Wanted {
+/** The key and caps that `auth add` requests. */
+interface RequestedEntry {
   readonly key: CryptoKey | undefined
   readonly caps: ReadonlyMap<string, string>
 }
 
-/** The key comes from the keyring that is sent along; the caps from there or from the command. */
-function wantedEntry(context: CommandContext, entity: AuthEntity): Wanted {
+/**
+ * Parses an `auth add` request. The key comes from the input keyring; the caps come from that keyring or from the
+ * arguments.
+ */
+function requestedEntry(context: CommandContext, entity: AuthEntity): RequestedEntry {
   const caps = capsArg(context)
   if (context.input.length === 0) return { key: undefined, caps }
   const keyring = keyringArg(context, 'error decoding keyring')
@@ -163,8 +178,8 @@ function wantedEntry(context: CommandContext, entity: AuthEntity): Wanted {
   return { key, caps: caps.size > 0 ? caps : given }
 }
 
-/** Adding an entity again changes nothing. It fails when key or caps differ. */
-function checkSame(existing: AuthEntry, { key, caps }: Wanted): void {
+/** Verifies that `auth add` of an existing entity has the same key and caps, in which case the command is a no-op. */
+function checkSame(existing: AuthEntry, { key, caps }: RequestedEntry): void {
   const who = `entity ${formatAuthEntity(existing.entity)} exists but`
   if (key !== undefined && !key.equals(existing.key)) throw fail(Errno.EEXIST, `${who} key does not match`)
   if (caps.size !== existing.caps.size) throw invalid(`${who} caps do not match`)
@@ -175,13 +190,13 @@ function checkSame(existing: AuthEntry, { key, caps }: Wanted): void {
 
 const add: CommandHandler = context => {
   const entity = entityArg(context)
-  const wanted = wantedEntry(context, entity)
+  const requested = requestedEntry(context, entity)
   const existing = context.cluster.auth.get(entity)
   if (existing !== undefined) {
-    checkSame(existing, wanted)
+    checkSame(existing, requested)
     return {}
   }
-  const { key, caps } = wanted
+  const { key, caps } = requested
   context.cluster.auth.set(entity, key === undefined ? { caps } : { key, caps })
   return { status: `added key for ${formatAuthEntity(entity)}` }
 }
@@ -204,23 +219,23 @@ const setCaps: CommandHandler = context => {
   return { status: `updated caps for ${name}` }
 }
 
-/** Removing a missing entity succeeds. */
+/** Handles `auth rm`. Removing an entity that does not exist succeeds. */
 const remove: CommandHandler = context => {
   const entity = entityArg(context)
   const removed = context.cluster.auth.remove(entity)
   return { status: removed ? 'updated' : `entity ${formatAuthEntity(entity)} does not exist` }
 }
 
-/** MAuth: the whole authentication on msgr1, and the renewal of tickets on both protocols. */
+/** Handles MAuth: the whole authentication exchange on msgr1, and ticket renewal on both protocols. */
 const handleAuth = onMessage(
   auth,
   (session, { protocol, authPayload, monmapEpoch }, message) => {
-    const answer = session.auth.message({ protocol, payload: authPayload, features: session.features })
-    const { result, globalId, payload: resultBl, finished } = answer
-    session.reply(message, authReply, { protocol: answer.protocol, result, globalId, resultBl, resultMsg: '' })
+    const step = session.auth.message({ protocol, payload: authPayload, features: session.features })
+    const { result, globalId, payload: resultBl, finished } = step
+    session.reply(message, authReply, { protocol: step.protocol, result, globalId, resultBl, resultMsg: '' })
     if (finished && monmapEpoch < session.monitor.cluster.state.monmap.epoch) sendMonMap(session)
   },
-  { anonymous: true }
+  { allowUnauthenticated: true }
 )
 
 const ENTITY = 'name=entity,type=CephString'
@@ -228,31 +243,31 @@ const CAPS = 'name=caps,type=CephString,n=N'
 const read = commandsOf('auth', 'rx')
 const write = commandsOf('auth', 'rwx')
 
-/** AuthMonitor: who may log in, with which key, and what they may do. */
+/** Counterpart of Ceph's AuthMonitor: entities, their keys and their caps. */
 export const authService: Service = {
   commands: [
-    read(`auth export ${ENTITY},req=false`, 'the keyring of one entity, or of all', exportKeyring),
-    read(`auth get ${ENTITY}`, 'the keyring of an entity', get),
+    read(`auth export ${ENTITY},req=false`, 'print the keyring of one entity, or of all entities', exportKeyring),
+    read(`auth get ${ENTITY}`, 'print the keyring of an entity', get),
     ...['get-key', 'print-key', 'print_key'].map(name =>
-      read(`auth ${name} ${ENTITY}`, 'the key of an entity', getKey)
+      read(`auth ${name} ${ENTITY}`, 'print the key of an entity', getKey)
     ),
-    read('auth list', 'who may log in', list, CommandFlag.Deprecated),
-    read('auth ls', 'who may log in', list),
-    write('auth import', 'adds the entities of a keyring', importKeyring),
-    write(`auth add ${ENTITY} ${CAPS},req=false`, 'adds an entity', add),
+    read('auth list', 'list entities with their keys and caps', list, CommandFlag.Deprecated),
+    read('auth ls', 'list entities with their keys and caps', list),
+    write('auth import', 'import the entities of a keyring', importKeyring),
+    write(`auth add ${ENTITY} ${CAPS},req=false`, 'add an entity', add),
     write(
       `auth get-or-create-key ${ENTITY} ${CAPS},req=false`,
-      'the key of an entity, which may be new',
+      'print the key of an entity, creating it if necessary',
       getOrCreateKey
     ),
     write(
       `auth get-or-create ${ENTITY} ${CAPS},req=false`,
-      'the keyring of an entity, which may be new',
+      'print the keyring of an entity, creating it if necessary',
       getOrCreateKeyring
     ),
-    write(`auth caps ${ENTITY} ${CAPS}`, 'changes what an entity may do', setCaps),
-    write(`auth del ${ENTITY}`, 'removes an entity', remove, CommandFlag.Deprecated),
-    write(`auth rm ${ENTITY}`, 'removes an entity', remove)
+    write(`auth caps ${ENTITY} ${CAPS}`, 'replace the caps of an entity', setCaps),
+    write(`auth del ${ENTITY}`, 'remove an entity', remove, CommandFlag.Deprecated),
+    write(`auth rm ${ENTITY}`, 'remove an entity', remove)
   ],
   messages: [handleAuth]
 }

@@ -7,7 +7,7 @@ import type { CommandHandler } from '../command/command-table.js'
 import type { CheckSub } from '../connection/mon-session.js'
 import type { Service } from './service.js'
 
-/** mon_config_key_max_entry_size */
+/** Maximum size of a config-key value (`mon_config_key_max_entry_size`). */
 const MAX_ENTRY_BYTES = 65_536
 
 const set: CommandHandler = ({ cluster, args, input }) => {
@@ -22,7 +22,7 @@ const set: CommandHandler = ({ cluster, args, input }) => {
   return { status: `set ${key}` }
 }
 
-/** Removing a missing key succeeds. */
+/** Handles `config-key rm`. Removing a key that does not exist succeeds. */
 const remove: CommandHandler = ({ cluster, args }) => {
   cluster.configKey.delete(args.string('key'))
   return { status: 'key deleted' }
@@ -35,7 +35,7 @@ const list: CommandHandler = ({ cluster, format }) => ({
   )
 })
 
-/** Printable ASCII; anything else is not shown. */
+/** Returns whether a value is printable ASCII. `config-key dump` shows other values as a placeholder. */
 const isText = (value: Uint8Array): boolean => value.every(byte => byte >= 0x20 && byte < 0x7f)
 
 const shown = (value: Uint8Array): string =>
@@ -58,7 +58,7 @@ const dump: CommandHandler = ({ cluster, args, format }) => {
   return { output: jsonLine(Object.fromEntries(entries.map(([key, value]) => [key, shown(value)])), format) }
 }
 
-/** `kv:PREFIX`: everything under the prefix, then what changes. */
+/** Serves a `kv:PREFIX` subscription: first all entries under the prefix, then incremental changes. */
 const checkKV: CheckSub = (session, { name, next }) => {
   const { configKey } = session.monitor.cluster.state
   const { version } = configKey
@@ -77,18 +77,18 @@ const VALUE = 'name=val,type=CephString,req=false'
 const read = commandsOf('config-key', 'r')
 const write = commandsOf('config-key', 'rw')
 
-/** KVMonitor: the config-key store. */
+/** Counterpart of Ceph's KVMonitor: the config-key store. */
 export const configKeyService: Service = {
   commands: [
-    read(`config-key get ${KEY}`, 'the value of a key', get),
-    write(`config-key set ${KEY} ${VALUE}`, 'sets a key', set),
-    write(`config-key put ${KEY} ${VALUE}`, 'sets a key', set, CommandFlag.Deprecated),
-    write(`config-key del ${KEY}`, 'removes a key', remove, CommandFlag.Deprecated),
-    write(`config-key rm ${KEY}`, 'removes a key', remove),
-    read(`config-key exists ${KEY}`, 'whether there is a key', exists),
-    read('config-key list', 'all keys', list, CommandFlag.Deprecated),
-    read('config-key ls', 'all keys', list),
-    read(`config-key dump ${KEY},req=false`, 'keys that start with a text, and their values', dump)
+    read(`config-key get ${KEY}`, 'print the value of a key', get),
+    write(`config-key set ${KEY} ${VALUE}`, 'set a key', set),
+    write(`config-key put ${KEY} ${VALUE}`, 'set a key', set, CommandFlag.Deprecated),
+    write(`config-key del ${KEY}`, 'remove a key', remove, CommandFlag.Deprecated),
+    write(`config-key rm ${KEY}`, 'remove a key', remove),
+    read(`config-key exists ${KEY}`, 'check whether a key exists', exists),
+    read('config-key list', 'list all keys', list, CommandFlag.Deprecated),
+    read('config-key ls', 'list all keys', list),
+    read(`config-key dump ${KEY},req=false`, 'dump keys and values, optionally by prefix', dump)
   ],
   subscriptions: [{ names: ['kv:'], topic: 'config-key', service: 'config-key', check: checkKV }]
 }

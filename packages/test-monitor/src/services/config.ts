@@ -12,13 +12,16 @@ import type { JsonValue } from '../format.js'
 import type { ConfigEntry } from '../state/config-state.js'
 import type { Service } from './service.js'
 
-/** Who a value is for: `osd/class:ssd` → section osd, mask class:ssd. */
+/** Splits a config target such as `osd/class:ssd` into its section (`osd`) and mask (`class:ssd`). */
 function splitTarget(who: string): { readonly section: string; readonly mask: string } {
   const [section = '', ...masks] = who.split('/')
   return { section, mask: masks.join('/') }
 }
 
-/** @throws CommandError −22 when the text is not a target */
+/**
+ * Validates a config target and returns it.
+ * @throws CommandError EINVAL if the target is invalid
+ */
 function checkTarget(who: string): string {
   if (!/^(global|(mon|mgr|osd|mds|client)(\.\S+)?)(\/[a-z]+:\S+)*$/.test(who)) {
     throw fail(Errno.EINVAL, `unrecognized config target '${who}'`)
@@ -28,7 +31,7 @@ function checkTarget(who: string): string {
 
 const types = words('global mon mgr osd mds client')
 
-/** Global comes first, then each type with its daemons. */
+/** Compares config targets in the order of `config dump`: `global`, then each daemon type followed by its daemons. */
 function compareTargets(a: string, b: string): number {
   const [x, y] = [splitTarget(a).section, splitTarget(b).section]
   const rank = (section: string): number => types.indexOf(section.split('.', 1)[0]!)
@@ -37,13 +40,13 @@ function compareTargets(a: string, b: string): number {
 
 const compare = (a: string, b: string): number => (a < b ? -1 : Number(a > b))
 
-/** Narrower sections are indented more. */
+/** Returns the indentation of a section in `config dump`. More specific sections are indented further. */
 function indentOf(section: string): string {
   if (section === 'global') return ''
   return section.includes('.') ? '    ' : '  '
 }
 
-/** The parts of a mask in JSON. */
+/** Converts a config mask to its JSON fields. */
 function maskJson(mask: string): Readonly<Record<string, string>> {
   const json: Record<string, string> = {}
   for (const part of mask.split('/').filter(part => part !== '')) {
@@ -55,13 +58,13 @@ function maskJson(mask: string): Readonly<Record<string, string>> {
   return json
 }
 
-/** Options that a client needs before it can ask a monitor: flag no_mon_update. */
+/** Options flagged `no_mon_update`, which a client needs before it can contact a monitor. */
 const notStored = ['mon_host', 'mon_host_override', 'mon_dns_srv_name', 'host', 'keyring', 'key', 'keyfile']
 
-/** `rbd cache` is rbd_cache. */
+/** Normalizes an option name: `rbd cache` becomes `rbd_cache`. */
 const optionName = (name: string): string => name.replace(/[ -]/g, '_')
 
-/** A debug option has two levels: one for the log and one for memory. */
+/** Normalizes an option value. A single debug level `N` becomes `N/N`: the log level and the memory level. */
 function optionValue(name: string, value: string): string {
   return name.startsWith('debug_') && /^\d+$/.test(value) ? `${value}/${value}` : value
 }
@@ -73,10 +76,13 @@ function checkStored(name: string): string {
 
 const columns = words('WHO MASK LEVEL OPTION VALUE RO').map(heading => ({ heading, left: true }))
 
-/** The monitor does not know the options, so it reports all as advanced and changeable at runtime. */
+/**
+ * Level reported for every option. The test monitor has no option schema, so it reports all options as advanced and
+ * updatable at runtime.
+ */
 const LEVEL = 'advanced'
 
-function formatEntries(entries: readonly ConfigEntry[], indented: boolean): string {
+function formatEntries(entries: readonly ConfigEntry[], { indented }: { readonly indented: boolean }): string {
   const rows = entries.map(({ who, name, value }) => {
     const { section, mask } = splitTarget(who)
     return [(indented ? indentOf(section) : '') + section, mask, LEVEL, name, value, '']
@@ -106,7 +112,7 @@ function get({ cluster, args, json }: CommandContext): CommandResult {
     return {
       output: json
         ? Object.fromEntries(entries.map(entry => [entry.name, getJson(entry)]))
-        : formatEntries(entries, false)
+        : formatEntries(entries, { indented: false })
     }
   }
   const name = checkStored(optionName(key))
@@ -135,14 +141,14 @@ const dump: CommandHandler = ({ cluster, json }) => {
   const entries = [...cluster.config.entries].sort(
     (a, b) => compareTargets(a.who, b.who) || compare(a.name, b.name) || compare(a.who, b.who)
   )
-  return { output: json ? entries.map(dumpJson) : formatEntries(entries, true) }
+  return { output: json ? entries.map(dumpJson) : formatEntries(entries, { indented: true }) }
 }
 
-/** The values of a message, by option. */
+/** Converts effective config entries to the values by option name that MConfig carries. */
 const valuesOf = (effective: ReadonlyMap<string, ConfigEntry>): Map<string, string> =>
   new Map([...effective].map(([name, { value }]) => [name, value]))
 
-/** Sends the options of the peer when they have changed. */
+/** Serves a `config` subscription: sends the peer's effective options if they have changed. */
 const checkConfig: CheckSub = (session, { next }) => {
   const state = session.monitor.cluster.state.config
   if (next > state.version) return undefined
@@ -155,7 +161,7 @@ const checkConfig: CheckSub = (session, { next }) => {
   return state.version
 }
 
-/** MGetConfig: the options of an entity. */
+/** Handles MGetConfig: replies with the effective options of an entity. */
 const handleGetConfig = onMessage(getConfig, (session, { name, host }, message) => {
   session.reply(message, config, { config: valuesOf(session.monitor.cluster.state.config.effective(name, host)) })
 })
@@ -164,17 +170,21 @@ const WHO = 'name=who,type=CephString'
 const NAME = 'name=name,type=CephString'
 const write = commandsOf('config', 'rw')
 
-/** ConfigMonitor: the central configuration. */
+/** Counterpart of Ceph's ConfigMonitor: the centralized configuration database. */
 export const configService: Service = {
   commands: [
     write(
       `config set ${WHO} ${NAME} name=value,type=CephString name=force,type=CephBool,req=false`,
-      'sets an option in the central configuration',
+      'set an option in the configuration database',
       set
     ),
-    write(`config rm ${WHO} ${NAME}`, 'removes an option from the central configuration', remove),
-    commandsOf('config', 'r')(`config get ${WHO} name=key,type=CephString,req=false`, 'the options of an entity', get),
-    commandsOf('mon', 'r')('config dump', 'the central configuration', dump)
+    write(`config rm ${WHO} ${NAME}`, 'remove an option from the configuration database', remove),
+    commandsOf('config', 'r')(
+      `config get ${WHO} name=key,type=CephString,req=false`,
+      'show the effective options of an entity',
+      get
+    ),
+    commandsOf('mon', 'r')('config dump', 'dump the configuration database', dump)
   ],
   messages: [handleGetConfig],
   subscriptions: [{ names: ['config'], topic: 'config', service: undefined, check: checkConfig }]

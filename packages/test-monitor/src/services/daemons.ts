@@ -1,4 +1,4 @@
-/* Metadata and versions of the OSDs and managers, as the maps have them. */
+/* Metadata and versions of the OSDs and managers, derived from the maps. */
 import { Errno, formatEntityAddrvec } from '@cephwire/codec'
 import { OsdState } from '@cephwire/maps'
 import { fail } from '../errors.js'
@@ -7,10 +7,13 @@ import type { CommandHandler } from '../command/command-table.js'
 import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
 
-/** The host that monitors and managers report. */
+/** Host name that monitors and managers report. */
 export const HOSTNAME = 'localhost'
 
-/** Parts of `ceph version 16.2.15 (618f44…) pacific (stable)`; empty for a text of another form. */
+/**
+ * Parses a string such as `ceph version 16.2.15 (618f44…) pacific (stable)`. The parts are empty if the string has
+ * another format.
+ */
 export function versionParts(cephVersion: string): Readonly<Record<'version' | 'commit' | 'release', string>> {
   const [, version = '', commit = '', release = ''] = /^ceph version (\S+) \((\S*)\) (\S+)/.exec(cephVersion) ?? []
   return { version, commit, release }
@@ -29,13 +32,13 @@ export function managerNames({ mgrmap: { map } }: ClusterState): string[] {
   return [...(map.activeGid === 0n ? [] : [map.activeName]), ...Array.from(map.standbys.values(), ({ name }) => name)]
 }
 
-/** Returns the ids of the OSDs by their CRUSH host. */
+/** Returns the OSD IDs grouped by CRUSH host. */
 export function osdsByHost({ osdmap }: ClusterState): Readonly<Record<string, readonly number[]>> {
   const hosts = treeOf(osdmap.map).nodes.filter(({ fields }) => fields['type'] === 'host')
   return Object.fromEntries(hosts.map(({ name, children }) => [name, children.map(({ id }) => id)]))
 }
 
-/** `osd metadata [ID]` */
+/** Handles `osd metadata [ID]`. */
 export const osdMetadata: CommandHandler = ({ cluster, args }) => {
   const { osdState, clientAddrs } = cluster.osdmap.map
   const hosts = Object.entries(osdsByHost(cluster))
@@ -55,7 +58,7 @@ export const osdMetadata: CommandHandler = ({ cluster, args }) => {
   return { output: found }
 }
 
-/** `mgr metadata [NAME]` */
+/** Handles `mgr metadata [NAME]`. */
 export const mgrMetadata: CommandHandler = ({ cluster, args }) => {
   const all = managerNames(cluster).map(name => ({ name, ...versionMetadata(cluster), hostname: HOSTNAME }))
   const who = args.string('who', undefined)

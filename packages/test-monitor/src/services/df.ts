@@ -16,7 +16,7 @@ import type { Service } from './service.js'
 const toKib = (bytes: number): number => Math.ceil(bytes / 1024)
 const usedRatio = ({ total, used }: OsdUsage): number => (total === 0 ? 0 : Math.fround(used / total))
 
-/** Returns the figures of a pool under the names of `ceph df detail -f json`. */
+/** Returns the statistics of a pool with the field names of `ceph df detail -f json`. */
 function poolDetails({ pool, objects, bytes, allocated, omapBytes, rawUsedRate, availRaw, io }: PoolStats) {
   const dataUsed = Math.ceil(allocated * rawUsedRate)
   const omapUsed = omapBytes * pool.size
@@ -49,7 +49,7 @@ type PoolDetails = ReturnType<typeof poolDetails>
 
 const BRIEF_FIELDS = ['stored', 'objects', 'kb_used', 'bytes_used', 'percent_used', 'max_avail'] as const
 
-function dfJson({ usage, osds, pools }: PgMap, detail: boolean): JsonValue {
+function dfJson({ usage, osds, pools }: PgMap, { detail }: { readonly detail: boolean }): JsonValue {
   return {
     stats: {
       total_bytes: usage.total,
@@ -78,7 +78,7 @@ const rawColumns: readonly Column[] = [
   ...['SIZE', 'AVAIL', 'USED', 'RAW USED', '%RAW USED'].map(heading => ({ heading }))
 ]
 
-/** The columns that follow the name, id and PG count of a pool. */
+/** Columns of the pool table in `ceph df`, after the name, ID and PG count. */
 const poolColumns: readonly (Column & { readonly isDetail?: true; readonly cell: (pool: PoolDetails) => string })[] = [
   { heading: 'STORED', cell: pool => formatBytes(pool.stored) },
   { heading: '(DATA)', isDetail: true, cell: pool => formatBytes(pool.stored_data) },
@@ -96,7 +96,7 @@ const poolColumns: readonly (Column & { readonly isDetail?: true; readonly cell:
   { heading: 'UNDER COMPR', isDetail: true, cell: pool => formatBytes(pool.compress_under_bytes) }
 ]
 
-function formatDf({ usage, pools }: PgMap, detail: boolean): string {
+function formatDf({ usage, pools }: PgMap, { detail }: { readonly detail: boolean }): string {
   const sizes = [usage.total, usage.avail, usage.used, usage.used].map(formatBytes)
   const raw = formatTable(rawColumns, [['TOTAL', ...sizes, formatPercent(usedRatio(usage))]])
   const columns = poolColumns.filter(({ isDetail = false }) => detail || !isDetail)
@@ -114,7 +114,7 @@ function usageOfPool(pool: PoolStats): ClusterUsage {
   return { kb: kbUsed + kbAvail, kbUsed, kbAvail, numObjects: pool.objects }
 }
 
-/** MStatfs. Without caps, with another fsid or for a missing pool there is no reply. */
+/** Handles MStatfs. Sends no reply if the peer lacks caps, the fsid is foreign, or the pool does not exist. */
 const handleStatfs = onMessage(statfs, (session, { fsid, dataPool }, message) => {
   const { state } = session.monitor.cluster
   if (!session.isCapable('pg', 'r') || fsid !== state.fsid) return
@@ -156,7 +156,7 @@ function poolStatOf(stats: PoolStats, osdCount: number): PoolStat {
   return { ...zero, stats: { ...zero.stats, sum }, storeStats, numStoreStats: osdCount }
 }
 
-/** MGetPoolStats. Pools that do not exist, or that no manager has reported, are left out of the reply. */
+/** Handles MGetPoolStats. The reply omits pools that do not exist or that no manager has reported. */
 const handleGetPoolStats = onMessage(getPoolStats, (session, { fsid, pools: names }, message) => {
   const { state } = session.monitor.cluster
   if (!session.isCapable('pg', 'r') || fsid !== state.fsid) return
@@ -169,15 +169,15 @@ const handleGetPoolStats = onMessage(getPoolStats, (session, { fsid, pools: name
   session.reply(message, getPoolStatsReply, { version: BigInt(state.osdmap.epoch), fsid, poolStats, perPool: true })
 })
 
-/** MgrStatMonitor: the usage of the cluster and of its pools. */
+/** Counterpart of Ceph's MgrStatMonitor: cluster and pool usage. */
 export const dfService: Service = {
   commands: [
     commandsOf('mon', 'r')(
       'df name=detail,type=CephChoices,strings=detail,req=false',
-      'how full the cluster is',
+      'show cluster and pool usage',
       ({ cluster: { pgmap }, args, json, format }) => {
         const detail = args.has('detail')
-        return { output: json ? jsonLine(dfJson(pgmap, detail), format) : formatDf(pgmap, detail) }
+        return { output: json ? jsonLine(dfJson(pgmap, { detail }), format) : formatDf(pgmap, { detail }) }
       }
     )
   ],

@@ -12,7 +12,7 @@ import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { Service } from './service.js'
 
-/** src/mds/FSMap.cc, print(), with one line for each file system. */
+/** Formats the fsmap like `FSMap::print()` in src/mds/FSMap.cc, but with only one line per file system. */
 function formatFsMap(map: FSMap): string {
   const incompat = Array.from(map.defaultCompat.incompat.names, ([number, name]) => `${number}=${name}`).join(',')
   const filesystems = Array.from(map.filesystems, ([id, { mdsMap }]) => `Filesystem '${mdsMap.fsName}' (${id})`)
@@ -25,7 +25,10 @@ ${filesystems.length === 0 ? 'No filesystems configured' : filesystems.join('\n'
 `
 }
 
-/** `mdsmap.FSCID`, or `mdsmap` for the default file system. Nothing is sent for one that does not exist. */
+/**
+ * Serves a subscription to `mdsmap.FSCID`, or to `mdsmap` for the default file system. Sends nothing if the file system
+ * does not exist.
+ */
 const checkMdsMap: CheckSub = (session, { name, next }) => {
   const { fsmap, fsid } = session.monitor.cluster.state
   const fscid = name === 'mdsmap' ? fsmap.map.legacyClientFscid : Number(name.slice('mdsmap.'.length))
@@ -35,7 +38,7 @@ const checkMdsMap: CheckSub = (session, { name, next }) => {
   return map.epoch
 }
 
-/** Old epochs are not kept: they are printed with what the newest has. */
+/** Handles `fs dump`. Past epochs are not stored, so they are printed with the content of the latest. */
 const dump: CommandHandler = ({ cluster: { fsmap }, args, json, format }) => {
   const epoch = args.number('epoch', 0) || fsmap.epoch
   if (epoch > fsmap.epoch) throw fail(Errno.ENOENT, '')
@@ -46,7 +49,7 @@ const dump: CommandHandler = ({ cluster: { fsmap }, args, json, format }) => {
   }
 }
 
-/** A file system in `fs ls`. */
+/** Returns the entry of a file system in `fs ls`. */
 function listed({ osdmap }: ClusterState, { mdsMap }: Filesystem) {
   const poolName = (id: bigint): string => osdmap.map.poolNames.get(id) ?? ''
   return {
@@ -80,7 +83,7 @@ const stat: CommandHandler = ({ cluster: { fsmap }, json, format }) => {
   return { output: jsonLine({ fsmap: asJson(fsMapToJson(fsmap.map)), ...versions }, format) }
 }
 
-/** The file systems in `ceph status -f json`: src/mds/FSMap.cc, print_summary. */
+/** Returns the fsmap summary of `ceph status -f json`, like `FSMap::print_summary()`. */
 export function fsSummary({ epoch, filesystems, standbyDaemons }: FSMap): JsonValue {
   const maps = [...filesystems.values()]
   const counts = maps.map(({ fscid, mdsMap }) => {
@@ -96,24 +99,24 @@ export function fsSummary({ epoch, filesystems, standbyDaemons }: FSMap): JsonVa
   return { epoch, ...counts.at(-1), by_rank: ranks, 'up:standby': standbyDaemons.size }
 }
 
-/** What clients get to see: names and numbers. */
+/** Reduces the fsmap to the FSMapUser that clients receive: file system names and IDs. */
 const userMap = ({ epoch, legacyClientFscid, filesystems }: FSMap): FSMapUser => {
   const names = Array.from(filesystems, ([cid, { mdsMap }]) => [cid, { cid, name: mdsMap.fsName }] as const)
   return { epoch, legacyClientFscid, filesystems: new Map(names) }
 }
 
-const ofMds = commandsOf('mds', 'r')
-const ofFs = commandsOf('fs', 'r')
+const mdsCommand = commandsOf('mds', 'r')
+const fsCommand = commandsOf('fs', 'r')
 
-/** MDSMonitor: the file systems. */
+/** Counterpart of Ceph's MDSMonitor: the fsmap and the CephFS commands. */
 export const fsService: Service = {
   commands: [
-    ofMds(`fs dump ${EPOCH}`, 'the fsmap, of an epoch if one is given', dump),
-    ofFs('fs ls', 'the file systems', list),
-    ofFs('fs get name=fs_name,type=CephString', 'a file system, as JSON', get),
-    ofMds('mds stat', 'the MDSs in a line', stat, CommandFlag.Hidden),
-    ofMds('mds versions', 'which versions the MDSs run', ({ format }) => ({ output: jsonLine({}, format) })),
-    ofMds('mds metadata name=who,type=CephString,req=false', 'hosts and versions of the MDSs', ({ format }) => ({
+    mdsCommand(`fs dump ${EPOCH}`, 'dump the fsmap, optionally at a given epoch', dump),
+    fsCommand('fs ls', 'list file systems', list),
+    fsCommand('fs get name=fs_name,type=CephString', 'show a file system as JSON', get),
+    mdsCommand('mds stat', 'show a summary of the MDS daemons', stat, CommandFlag.Hidden),
+    mdsCommand('mds versions', 'count MDS daemons by version', ({ format }) => ({ output: jsonLine({}, format) })),
+    mdsCommand('mds metadata name=who,type=CephString,req=false', 'show metadata of the MDS daemons', ({ format }) => ({
       output: jsonLine([], format)
     }))
   ],

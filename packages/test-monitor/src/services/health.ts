@@ -5,8 +5,8 @@ import type { ClusterState } from '../state/cluster-state.js'
 import type { HealthState } from '../state/health-state.js'
 import type { Service } from './service.js'
 
-/** `ceph health -f json`, which the digest for managers has too: src/mon/HealthMonitor.cc, get_health_status. */
-export function healthJson({ health }: ClusterState, detail = false): JsonValue {
+/** Returns the JSON of `ceph health`, also used in the mgr digest, like `HealthMonitor::get_health_status()`. */
+export function healthJson({ health }: ClusterState, { detail = false } = {}): JsonValue {
   const checks = Array.from(health.checks, ([code, check]) => {
     return { code, ...check, count: check.count ?? Math.max(1, check.detail.length) }
   })
@@ -25,9 +25,9 @@ export function healthJson({ health }: ClusterState, detail = false): JsonValue 
 }
 
 /**
- * `HEALTH_WARN` and the reasons.
- *
- * @param first stands before the first reason, `between` before each of the others
+ * Formats the health status, such as `HEALTH_WARN`, followed by the summaries of the failed checks.
+ * @param first separator before the first summary
+ * @param between separator between summaries
  */
 export function formatHealth({ checks, status }: HealthState, first: string, between: string): string {
   const entries = [...checks]
@@ -47,16 +47,16 @@ const formatDetail = ({ checks }: HealthState): string =>
 
 const health: CommandHandler = ({ cluster, args, json }) => {
   const detail = args.has('detail')
-  if (json) return { output: healthJson(cluster, detail) }
+  if (json) return { output: healthJson(cluster, { detail }) }
   return { output: `${formatHealth(cluster.health, ' ', '; ')}\n${detail ? formatDetail(cluster.health) : ''}` }
 }
 
-/** HealthMonitor: what is wrong with the cluster. */
+/** Counterpart of Ceph's HealthMonitor: health checks. */
 export const healthService: Service = {
   commands: [
     commandsOf('mon', 'r')(
       'health name=detail,type=CephChoices,strings=detail,req=false',
-      'what is wrong with the cluster',
+      'show the health status and failed checks',
       health
     )
   ]

@@ -35,18 +35,20 @@ const services: readonly Service[] = [
   requestService
 ]
 
-/** The commands of every monitor, in the order of `ceph --help`. `get_command_descriptions` belongs to the table. */
+/**
+ * Built-in monitor commands, in the order of `ceph --help`. The command table itself serves `get_command_descriptions`.
+ */
 export const builtinCommands: readonly CommandInit[] = services.flatMap(({ commands = [] }) => commands)
 
-/** The commands that the first manager of a cluster adds. */
+/** Commands that are registered when the first manager of a cluster starts. */
 export const managerCommands: readonly CommandInit[] = [osdDfCommand, pgStatCommand]
 
-/** What a monitor does with each type of message. */
+/** The monitor's message handlers by message type. */
 export const messageHandlers: ReadonlyMap<number, MessageHandler> = new Map(
   services.flatMap(({ messages = [] }) => messages).map(handler => [handler.type, handler])
 )
 
-/** What a client can subscribe to. */
+/** All subscriptions that the monitor supports. */
 export const subscriptionKinds: readonly SubscriptionKind[] = services.flatMap(
   ({ subscriptions = [] }) => subscriptions
 )

@@ -10,7 +10,7 @@ import type { CheckSub } from '../connection/mon-session.js'
 import type { JsonValue } from '../format.js'
 import type { Service } from './service.js'
 
-/** clog_type by name: src/common/LogEntry.cc, str_to_level */
+/** Log levels by name, as in `LogEntry::str_to_level()` in src/common/LogEntry.cc. */
 const levels: Readonly<Partial<Record<string, ClogType>>> = {
   debug: ClogType.Debug,
   info: ClogType.Info,
@@ -25,7 +25,7 @@ const levelTags = ['[DBG]', '[INF]', '[SEC]', '[WRN]', '[ERR]']
 const DEFAULT_NUM = 20
 const ALL_CHANNELS = '*'
 
-/** `client.?`: commands have no global_id here. */
+/** Entity number of entries written by `ceph log`. They have no global_id and print as `client.?`. */
 const UNKNOWN_NUM = -1n
 
 const tagOf = ({ prio }: LogEntry): string => levelTags[prio] ?? '[???]'
@@ -46,7 +46,10 @@ const logEntryJson = (entry: LogEntry): JsonValue => ({
   message: entry.msg
 })
 
-/** @throws CommandError −22 */
+/**
+ * Parses the name of a log level.
+ * @throws CommandError EINVAL if the name is unknown
+ */
 function levelOf(name: string): ClogType {
   const level = levels[name.toLowerCase()]
   if (level === undefined) throw fail(Errno.EINVAL, `Invalid severity '${name}'`)
@@ -78,11 +81,17 @@ const last: CommandHandler = ({ cluster, args, json }) => {
 const subLevel = (name: string): ClogType => levelOf(name.slice('log-'.length))
 
 const skipped = (from: number, to: number, stamp: LogEntry['stamp']): LogEntry => ({
-  ...{ name: { type: EntityType.Mon, id: '' }, rank: { type: EntityType.Mon, num: 0n }, addrs: [], stamp, seq: 0n },
-  ...{ prio: ClogType.Warn, msg: `skipped log messages from ${from} to ${to}`, channel: '' }
+  name: { type: EntityType.Mon, id: '' },
+  rank: { type: EntityType.Mon, num: 0n },
+  addrs: [],
+  stamp,
+  seq: 0n,
+  prio: ClogType.Warn,
+  msg: `skipped log messages from ${from} to ${to}`,
+  channel: ''
 })
 
-/** Start 0 asks for the entries of the newest version. */
+/** Serves a `log-*` subscription. A start version of 0 requests the entries of the latest version. */
 const checkLog: CheckSub = (session, { name, next }) => {
   const { log: state, fsid, time } = session.monitor.cluster.state
   const { version } = state
@@ -95,7 +104,10 @@ const checkLog: CheckSub = (session, { name, next }) => {
   return version
 }
 
-/** MLog: entries for the cluster log. The monitor only answers when some are new: src/mon/LogMonitor.cc, preprocess_log */
+/**
+ * Handles MLog: appends entries to the cluster log. Acknowledges only if some entries are new, like
+ * `LogMonitor::preprocess_log()`.
+ */
 const handleLog = onMessage(log, (session, { fsid, entries }, message) => {
   const { state } = session.monitor.cluster
   const last = entries.at(-1)
@@ -109,13 +121,13 @@ const handleLog = onMessage(log, (session, { fsid, entries }, message) => {
 const LEVEL = 'name=level,type=CephChoices,strings=debug|info|sec|warn|error,req=false'
 const CHANNEL = 'name=channel,type=CephChoices,strings=*|cluster|audit|cephadm,req=false'
 
-/** LogMonitor: the cluster log. */
+/** Counterpart of Ceph's LogMonitor: the cluster log. */
 export const logService: Service = {
   commands: [
-    commandsOf('mon', 'rw')('log name=logtext,type=CephString,n=N', 'writes a line into the cluster log', write),
+    commandsOf('mon', 'rw')('log name=logtext,type=CephString,n=N', 'write an entry to the cluster log', write),
     commandsOf('mon', 'r')(
       `log last name=num,type=CephInt,range=1,req=false ${LEVEL} ${CHANNEL}`,
-      'the last lines of the cluster log',
+      'print the most recent cluster log entries',
       last
     )
   ],

@@ -13,7 +13,7 @@ import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { Service } from './service.js'
 
-/** Old epochs are not kept: they are printed with what the newest has. */
+/** Handles `mgr dump`. Past epochs are not stored, so they are printed with the content of the latest. */
 const dump: CommandHandler = ({ cluster: { mgrmap }, args }) => {
   const epoch = args.number('epoch', 0) || mgrmap.epoch
   return { output: epoch > mgrmap.epoch ? noMap(epoch) : asJson(mgrMapToJson({ ...mgrmap.map, epoch })) }
@@ -32,7 +32,7 @@ const listModules: CommandHandler = ({ cluster }) => {
   }
 }
 
-/** The managers in `ceph status -f json`. */
+/** Returns the mgrmap summary of `ceph status -f json`. */
 export const mgrSummary = ({ available, standbys, modules, services }: MgrMap): JsonValue => ({
   available,
   num_standbys: standbys.size,
@@ -40,7 +40,7 @@ export const mgrSummary = ({ available, standbys, modules, services }: MgrMap): 
   services: Object.fromEntries(services)
 })
 
-/** The managers in `ceph status`: src/mon/MgrMap.h, print_summary. */
+/** Formats the `mgr:` line of `ceph status`, like `MgrMap::print_summary()`. */
 export function formatMgrSummary({ mgrmap: { map }, time }: ClusterState): string {
   const { sec } = map.activeChange
   const since = sec === 0 ? '' : `since ${formatTimespan(time.millis() - sec * 1000)}`
@@ -50,36 +50,39 @@ export function formatMgrSummary({ mgrmap: { map }, time }: ClusterState): strin
   return standbys === '' ? active : `${active}, standbys: ${standbys}`
 }
 
-/** The digest has no versions. It is sent at once, when health changes and every few seconds. */
+/**
+ * Serves a `mgrdigest` subscription. The digest is unversioned: it is sent on subscription, on health changes and every
+ * few seconds.
+ */
 const checkMgrDigest: CheckSub = session => {
   const { monitor } = session
   const { state } = monitor.cluster
   const bytes = (json: JsonValue): Uint8Array => new TextEncoder().encode(formatJson(json))
   session.send(mgrDigest, {
     monStatusJson: bytes(monStatusJson(state, monitor)),
-    healthJson: bytes(healthJson(state, true))
+    healthJson: bytes(healthJson(state, { detail: true }))
   })
   return undefined
 }
 
 const read = commandsOf('mgr', 'r')
 
-/** MgrMonitor: the managers. */
+/** Counterpart of Ceph's MgrMonitor: the mgrmap and the manager commands. */
 export const mgrService: Service = {
   commands: [
-    read(`mgr dump ${EPOCH}`, 'the mgrmap, of an epoch if one is given', dump),
-    read('mgr stat', 'the managers in a line', ({ cluster: { mgrmap } }) => {
+    read(`mgr dump ${EPOCH}`, 'dump the mgrmap, optionally at a given epoch', dump),
+    read('mgr stat', 'show a summary of the managers', ({ cluster: { mgrmap } }) => {
       const { epoch, available, activeName, standbys } = mgrmap.map
       return { output: { epoch, available, active_name: activeName, num_standby: standbys.size } }
     }),
-    read('mgr module ls', 'modules of the managers', listModules),
-    read('mgr services', 'where modules serve', ({ cluster: { mgrmap } }) => ({
+    read('mgr module ls', 'list manager modules', listModules),
+    read('mgr services', 'list the service endpoints of manager modules', ({ cluster: { mgrmap } }) => ({
       output: Object.fromEntries(mgrmap.map.services)
     })),
-    read('mgr versions', 'which versions the managers run', ({ cluster }) => ({
+    read('mgr versions', 'count managers by version', ({ cluster }) => ({
       output: versionCounts(cluster, managerNames(cluster).length)
     })),
-    read('mgr metadata name=who,type=CephString,req=false', 'hosts and versions of the managers', mgrMetadata)
+    read('mgr metadata name=who,type=CephString,req=false', 'show metadata of the managers', mgrMetadata)
   ],
   subscriptions: [
     mapSubscription('mgrmap', 'mgrmap', 'mon', session => {

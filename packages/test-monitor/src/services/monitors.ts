@@ -22,7 +22,7 @@ import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { Service } from './service.js'
 
-/** Sends the monmap as the peer reads it. */
+/** Sends the monmap, encoded for the peer's features. */
 export function sendMonMap(session: MonSession): void {
   const { map } = session.monitor.cluster.state.monmap
   const { wrongFsid } = session.faults.current
@@ -30,25 +30,28 @@ export function sendMonMap(session: MonSession): void {
   session.send(monMap, { monmapBl: encode(monMapCodec, sent, session.features) })
 }
 
-/** @throws CommandError −2 when there is no such epoch */
-function wantedMap({ cluster: { monmap }, args }: CommandContext): MonMap {
+/**
+ * Returns the monmap at the epoch that a command requests, by default the latest.
+ * @throws CommandError ENOENT if there is no such epoch
+ */
+function requestedMap({ cluster: { monmap }, args }: CommandContext): MonMap {
   const epoch = args.number('epoch', 0)
   return epoch === 0 ? monmap.map : (monmap.at(epoch) ?? noMap(epoch))
 }
 
 const dump: CommandHandler = context => {
-  const map = wantedMap(context)
+  const map = requestedMap(context)
   const json = (): JsonValue => asJson({ ...monMapToJson(map), quorum: context.cluster.quorum.ranks })
   const output = context.json ? jsonLine(json(), context.format) : formatMonMap(map)
   return { status: `dumped monmap epoch ${map.epoch}`, output }
 }
 
 const getMap: CommandHandler = context => {
-  const map = wantedMap(context)
+  const map = requestedMap(context)
   return { status: `got monmap epoch ${map.epoch}`, output: encode(monMapCodec, map, context.caller.features) }
 }
 
-/** Ceph keeps the monitors in the order of their names. */
+/** Formats the output of `mon stat`. As in Ceph, the monitors are sorted by name. */
 function formatMonStat({ monmap: { map }, quorum }: ClusterState): string {
   const mons = [...monsByRank(map)].sort((a, b) => (a.name < b.name ? -1 : 1))
   const at = mons.map(({ name, publicAddrs }) => `${name}=${formatEntityAddrvec(publicAddrs)}`).join(',')
@@ -76,11 +79,11 @@ const quorumStatus: CommandHandler = ({ cluster: { monmap, quorum }, format }) =
     features: { quorum_con: String(CEPH_FEATURES_ALL), quorum_mon: monFeatureNames(monmap.map.persistentFeatures) },
     monmap: asJson(monMapToJson(monmap.map))
   }
-  // Compact unless json-pretty is asked for, unlike every other command.
+  // Unlike other commands, this prints compact JSON unless json-pretty is requested.
   return { output: jsonLine(status, format === 'json-pretty' ? format : 'json') }
 }
 
-/** `ceph tell mon.a mon_status`: src/mon/Monitor.cc, get_mon_status. */
+/** Returns the JSON of `ceph tell mon.a mon_status`, like `Monitor::get_mon_status()`. */
 export function monStatusJson({ monmap, quorum }: ClusterState, monitor: CommandMonitor): JsonValue {
   const features = monFeatureNames(monmap.map.persistentFeatures)
   return {
@@ -105,7 +108,7 @@ export function monStatusJson({ monmap, quorum }: ClusterState, monitor: Command
   }
 }
 
-/** How many peers of these monitors have which features, by type. */
+/** Counts the monitors and their peers by entity type and feature bits. */
 function featureMap(monitors: readonly CommandMonitor[]): JsonValue {
   const counts = new Map<string, Map<bigint, number>>([['mon', new Map([[CEPH_FEATURES_ALL, monitors.length]])]])
   for (const { name, features } of monitors.flatMap(({ sessions }) => sessions)) {
@@ -120,13 +123,16 @@ function featureMap(monitors: readonly CommandMonitor[]): JsonValue {
   return Object.fromEntries([...counts].map(([type, byFeatures]) => [type, groups(byFeatures)]))
 }
 
-/** ceph_release_from_features: Ceph gives newer clients the name of Luminous, too. */
+/**
+ * Returns the release name for a feature mask, like `ceph_release_from_features()`, which also reports newer clients as
+ * luminous.
+ */
 function featureRelease(features: bigint): string {
   if (haveFeature(features, CephFeature.SERVER_NAUTILUS)) return 'luminous'
   return haveFeature(features, CephFeature.SERVER_JEWEL) ? 'jewel' : 'unknown'
 }
 
-/** Names of the metadata that would tell of the machine that the test runs on. */
+/** Metadata fields that describe the host machine. They are left empty, so that output does not depend on the host. */
 const machine = words(`
   arch container_name cpu device_ids device_paths devices distro distro_description distro_version kernel_description
   kernel_version`)
@@ -166,7 +172,7 @@ const countMetadata: CommandHandler = ({ cluster, args, format }) => {
   return { output: jsonLine(counts, format) }
 }
 
-/** Lists the daemons by host. */
+/** Handles `node ls`: lists the daemons by host. */
 const listNodes: CommandHandler = ({ cluster, args, format }) => {
   const mon = { [HOSTNAME]: cluster.monmap.names }
   const managers = managerNames(cluster)
@@ -185,7 +191,7 @@ const versions: CommandHandler = ({ cluster }) => {
   return { output: { mon: count(mons), mgr: count(managers), osd: count(osds), mds: {}, overall } }
 }
 
-/** All monitors have one clock. */
+/** Handles `time-sync-status`. The skew is always 0, because all monitors share one clock. */
 const timeSyncStatus: CommandHandler = ({ cluster: { quorum } }) => {
   const skew = { skew: 0, latency: 0, health: 'HEALTH_OK' }
   return {
@@ -196,7 +202,7 @@ const timeSyncStatus: CommandHandler = ({ cluster: { quorum } }) => {
   }
 }
 
-/** MMonGetVersion. The monitor does not answer other names than these. */
+/** Handles MMonGetVersion. Sends no reply for an unknown map name. */
 const handleGetVersion = onMessage(monGetVersion, (session, { handle, what }, message) => {
   const { monmap, osdmap, fsmap } = session.monitor.cluster.state
   const maps = new Map(Object.entries({ monmap, osdmap, mdsmap: fsmap, fsmap }))
@@ -208,30 +214,32 @@ const handleGetVersion = onMessage(monGetVersion, (session, { handle, what }, me
 
 const read = commandsOf('mon', 'r')
 
-/** MonmapMonitor and Monitor: the monitors themselves. */
+/** Counterpart of Ceph's MonmapMonitor and Monitor: the monmap, the quorum and monitor metadata. */
 export const monitorService: Service = {
   commands: [
-    read('fsid', "the cluster's id", ({ cluster: { fsid }, json }) => ({ output: json ? { fsid } : `${fsid}\n` })),
-    read('time-sync-status', 'how far the clocks of the monitors are apart', timeSyncStatus),
-    read('features', 'features of the monitors and of their clients', ({ monitors }) => ({
+    read('fsid', 'print the cluster fsid', ({ cluster: { fsid }, json }) => ({
+      output: json ? { fsid } : `${fsid}\n`
+    })),
+    read('time-sync-status', 'show clock skew between monitors', timeSyncStatus),
+    read('features', 'count monitors and clients by feature bits', ({ monitors }) => ({
       output: featureMap(monitors)
     })),
-    read('version', 'the version of this monitor', ({ cluster: { cephVersion }, json, format }) => ({
+    read('version', 'show the version of this monitor', ({ cluster: { cephVersion }, json, format }) => ({
       output: json ? jsonLine({ version: cephVersion }, format) : `${cephVersion}\n`
     })),
-    read('versions', 'which versions the daemons run', versions),
-    read('mon versions', 'which versions the monitors run', ({ cluster, format }) => ({
+    read('versions', 'count daemons by version', versions),
+    read('mon versions', 'count monitors by version', ({ cluster, format }) => ({
       output: jsonLine(versionCounts(cluster, cluster.monmap.names.length), format)
     })),
-    read('node ls name=type,type=CephChoices,strings=all|osd|mon|mds|mgr,req=false', 'the daemons by host', listNodes),
-    read('mon metadata name=id,type=CephString,req=false', 'hosts and versions of the monitors', metadata),
-    read('mon count-metadata name=property,type=CephString', 'counts the values of a property', countMetadata),
-    read(`mon dump ${EPOCH}`, 'the monmap, of an epoch if one is given', dump),
-    read(`mon getmap ${EPOCH}`, 'the monmap as bytes', getMap),
-    read('mon stat', 'the monitors in a line', ({ cluster, json, format }) => ({
+    read('node ls name=type,type=CephChoices,strings=all|osd|mon|mds|mgr,req=false', 'list daemons by host', listNodes),
+    read('mon metadata name=id,type=CephString,req=false', 'show metadata of the monitors', metadata),
+    read('mon count-metadata name=property,type=CephString', 'count monitors by a metadata property', countMetadata),
+    read(`mon dump ${EPOCH}`, 'dump the monmap, optionally at a given epoch', dump),
+    read(`mon getmap ${EPOCH}`, 'get the binary monmap', getMap),
+    read('mon stat', 'show a summary of the monitors', ({ cluster, json, format }) => ({
       output: json ? jsonLine(monStatJson(cluster), format) : formatMonStat(cluster)
     })),
-    read('quorum_status', 'which monitors agree', quorumStatus)
+    read('quorum_status', 'show the monitor quorum', quorumStatus)
   ],
   messages: [handleGetVersion, onMessage(monGetMap, sendMonMap)],
   subscriptions: [mapSubscription('monmap', 'monmap', undefined, sendMonMap)]

@@ -20,7 +20,7 @@ function statesByCount({ pgsByState }: PgMap): (readonly [state: string, count: 
   return [...pgsByState].sort(([, a], [, b]) => b - a).map(([state, count]) => [pgStateName(state), count])
 }
 
-/** Returns the shares of the PGs that are unknown, and of the other PGs that are not active. */
+/** Returns the fractions of PGs that are unknown, and that are known but inactive. */
 function pgRatios({ pgsByState, pgCount }: PgMap): Readonly<Record<'unknown' | 'inactive', number>> {
   const ratio = (matches: (state: bigint) => boolean): number =>
     Math.fround(sumOf(pgsByState, ([state, count]) => (matches(state) ? count : 0)) / Math.max(1, pgCount))
@@ -53,7 +53,7 @@ const isIdle = ({ reads, writes }: IoStats): boolean => reads === 0 && writes ==
 const formatUsage = ({ usage: { used, avail, total } }: PgMap): string =>
   `${formatBytes(used)} used, ${formatBytes(avail)} / ${formatBytes(total)} avail`
 
-/** Returns `pgmap` of `ceph status -f json`. */
+/** Returns the `pgmap` section of `ceph status -f json`. */
 export function pgSummaryJson(pgmap: PgMap): JsonValue {
   const { usage, ioRate } = pgmap
   const { unknown, inactive } = pgRatios(pgmap)
@@ -75,7 +75,7 @@ export function pgSummaryJson(pgmap: PgMap): JsonValue {
   }
 }
 
-/** Returns the sections `data` and `io` of `ceph status`. */
+/** Formats the `data` and `io` sections of `ceph status`. */
 export function formatPgSummary(pgmap: PgMap): string {
   const { unknown, inactive } = pgRatios(pgmap)
   const states = statesByCount(pgmap)

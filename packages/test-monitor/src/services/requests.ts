@@ -14,15 +14,19 @@ import { runCommand } from '../command/run-command.js'
 import { monStatusJson } from './monitors.js'
 import { onMessage } from './service.js'
 import type { CommandHandler, CommandInit, CommandTable, SessionInfo } from '../command/command-table.js'
-import type { CommandAnswer } from '../command/run-command.js'
+import type { CommandReply } from '../command/run-command.js'
 import type { MonSession } from '../connection/mon-session.js'
 import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { MessageHandler, Service } from './service.js'
 
-const refusal = (errno: number, status: string): CommandAnswer => ({ code: -errno, status, output: new Uint8Array(0) })
+const errorReply = (errno: number, status: string): CommandReply => ({
+  code: -errno,
+  status,
+  output: new Uint8Array(0)
+})
 
-/** Returns the version that a reply carries: the last one committed by the service that has run the command. */
+/** Returns the version for an MMonCommandAck: the last version committed by the service that ran the command. */
 function serviceVersion(state: ClusterState, cmd: readonly string[]): number {
   const service = /"prefix"\s*:\s*"([\w-]+)/.exec(cmd[0] ?? '')?.[1]
   if (service === 'log') return state.log.version
@@ -30,32 +34,32 @@ function serviceVersion(state: ClusterState, cmd: readonly string[]): number {
   return service === 'mds' || service === 'fs' ? state.fsmap.epoch : state.osdmap.epoch
 }
 
-/** MMonCommand → MMonCommandAck */
+/** Handles MMonCommand and replies with MMonCommandAck. */
 const handleCommand = onMessage(monCommand, (session, { fsid, cmd }, message) => {
   const { state, commands } = session.monitor.cluster
-  const answer = ({ code, status, output }: CommandAnswer): void =>
+  const reply = ({ code, status, output }: CommandReply): void =>
     session.reply(
       message,
       monCommandAck,
       { version: BigInt(serviceVersion(state, cmd)), r: code, rs: status, cmd },
       output
     )
-  if (fsid !== state.fsid) answer(refusal(Errno.EPERM, 'wrong fsid'))
-  else run(session, commands, cmd, message.data, answer)
+  if (fsid !== state.fsid) reply(errorReply(Errno.EPERM, 'wrong fsid'))
+  else run(session, commands, cmd, message.data, reply)
 })
 
-/** MCommand → MCommandReply: `ceph tell mon.a`. */
+/** Handles MCommand (`ceph tell mon.a`) and replies with MCommandReply. */
 const handleTellCommand = onMessage(
   command,
   (session, { fsid, cmd }, message) => {
     const { state, tellCommands } = session.monitor.cluster
-    const answer = ({ code, status, output }: CommandAnswer): void =>
+    const reply = ({ code, status, output }: CommandReply): void =>
       session.reply(message, commandReply, { r: code, rs: status }, output)
-    if (fsid !== state.fsid) answer(refusal(Errno.EACCES, 'wrong fsid'))
-    else if (!session.isCapable('mon', 'rwx')) answer(refusal(Errno.EACCES, 'insufficient caps'))
-    else run(session, tellCommands, cmd, message.data, answer)
+    if (fsid !== state.fsid) reply(errorReply(Errno.EACCES, 'wrong fsid'))
+    else if (!session.isCapable('mon', 'rwx')) reply(errorReply(Errno.EACCES, 'insufficient caps'))
+    else run(session, tellCommands, cmd, message.data, reply)
   },
-  { anonymous: true }
+  { allowUnauthenticated: true }
 )
 
 function run(
@@ -63,7 +67,7 @@ function run(
   table: CommandTable,
   cmd: readonly string[],
   input: Uint8Array,
-  answer: (answer: CommandAnswer) => void
+  reply: (reply: CommandReply) => void
 ): void {
   if (isSilent(session, cmd)) return
   const { monitor } = session
@@ -84,7 +88,7 @@ function run(
     session.commandStarted(input.length)
     const result = await runCommand(table, request)
     session.commandEnded(input.length)
-    answer(result)
+    reply(result)
   })
 }
 
@@ -95,38 +99,38 @@ function isSilent({ faults }: MonSession, cmd: readonly string[]): boolean {
   return silentCommands.some(silent => prefix.startsWith(silent))
 }
 
-/** mon_subscribe_interval, in seconds */
-const SUBSCRIBE_INTERVAL = 86_400
+/** Renewal interval of subscriptions in seconds (`mon_subscribe_interval`). */
+const SUBSCRIBE_INTERVAL_SECONDS = 86_400
 
 const subscribe = onMessage(monSubscribe, (session, { what, hostname }, message) => {
   if (hostname !== '') session.hostname = hostname
-  let lasting = false
+  let hasContinuous = false
   for (const [name, { start, flags }] of what) {
     const onetime = (flags & SubscribeFlag.Onetime) !== 0
     if (name === 'osdmap' && session.osdEpoch > start) session.osdEpoch = 0
     session.subs.want(name, start, onetime)
-    lasting ||= !onetime && session.subs.has(name)
+    hasContinuous ||= !onetime && session.subs.has(name)
   }
-  if (lasting && !haveFeature(session.features, CephFeature.MON_STATEFUL_SUB)) {
+  if (hasContinuous && !haveFeature(session.features, CephFeature.MON_STATEFUL_SUB)) {
     const { fsid } = session.monitor.cluster.state
-    session.reply(message, monSubscribeAck, { interval: SUBSCRIBE_INTERVAL, fsid })
+    session.reply(message, monSubscribeAck, { interval: SUBSCRIBE_INTERVAL_SECONDS, fsid })
   }
 })
 
-/** Bytes of a subscription beside its name: length of the name, start and flags. */
+/** Encoded size of a subscription without its name: the name's length prefix, start and flags. */
 const ITEM_BYTES = 13
 
 const handleSubscribe: MessageHandler = {
   ...subscribe,
   handle(session, message) {
     const { maxSubscriptions, maxSubscriptionName } = session.monitor.cluster.limits
-    // Others would have to wait while a hundred thousand names are read, of which the session could keep 64.
+    // Decoding a huge message would stall other clients, and the session could keep only 64 of its names anyway.
     if (message.front.length > maxSubscriptions * (maxSubscriptionName + ITEM_BYTES)) return
     subscribe.handle(session, message)
   }
 }
 
-/** Monitor: the messages with which clients reach every other service. */
+/** The command and subscription messages, which Ceph's Monitor class routes to the other services. */
 export const requestService: Service = { messages: [handleCommand, handleTellCommand, handleSubscribe] }
 
 const sessionJson = ({ name, entity, globalId, addrs, features, conMode, caps }: SessionInfo): JsonValue => ({
@@ -142,7 +146,7 @@ const sessionJson = ({ name, entity, globalId, addrs, features, conMode, caps }:
 const tell = (name: string, help: string, handler: CommandHandler): CommandInit =>
   commandsOf('mon', 'r')(name, help, handler, CommandFlag.Tell)
 
-/** The commands of `ceph tell mon.a`. */
+/** Built-in commands of `ceph tell mon.a`. */
 export const tellCommands: readonly CommandInit[] = [
   tell('mon_status', 'report status of monitors', ({ cluster, monitor }) => ({
     output: monStatusJson(cluster, monitor)

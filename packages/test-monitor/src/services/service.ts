@@ -6,41 +6,47 @@ import type { MessageCodec } from '@cephwire/messages'
 import type { CommandInit } from '../command/command-table.js'
 import type { MonSession, SubscriptionKind } from '../connection/mon-session.js'
 
-/** What one service of a monitor answers. Its state is in the ClusterState. */
+/** The commands, messages and subscriptions that one monitor service handles. Its state lives in ClusterState. */
 export interface Service {
   readonly commands?: readonly CommandInit[]
   readonly messages?: readonly MessageHandler[]
   readonly subscriptions?: readonly SubscriptionKind[]
 }
 
-/** What a monitor does with messages of one type. */
+/** The monitor's handler for one message type. */
 export interface MessageHandler {
   readonly type: number
-  /** Whether a peer that has not authenticated may send it: authentication, ping and tell. */
-  readonly anonymous: boolean
-  /** Whether a monitor out of the quorum takes it. */
-  readonly alone: boolean
-  /** @throws CodecError when the front is not such a message */
+  /** Whether an unauthenticated peer may send the message, as with MAuth, MPing and MCommand. */
+  readonly allowUnauthenticated: boolean
+  /** Whether the monitor handles the message while it is out of quorum. */
+  readonly allowOutOfQuorum: boolean
+  /**
+   * Decodes and handles a message.
+   * @throws CodecError if the front is malformed
+   */
   readonly handle: (session: MonSession, message: Message) => void
 }
 
+/** Creates a message handler that decodes the front with `codec`. */
 export function onMessage<T>(
   codec: MessageCodec<T>,
   handle: (session: MonSession, value: T, message: Message) => void,
-  { anonymous = false, alone = false }: Partial<Pick<MessageHandler, 'anonymous' | 'alone'>> = {}
+  { allowUnauthenticated = false, allowOutOfQuorum = false }: Partial<Omit<MessageHandler, 'type' | 'handle'>> = {}
 ): MessageHandler {
   const decoded = (session: MonSession, message: Message): void => handle(session, decodeFront(codec, message), message)
-  return { type: codec.type, anonymous, alone, handle: decoded }
+  return { type: codec.type, allowUnauthenticated, allowOutOfQuorum, handle: decoded }
 }
 
-/** A subscription to a map that is always sent whole. */
+/** Defines a subscription to a map that has no incrementals and is always sent in full. */
 export const mapSubscription = (
   name: string,
   topic: 'monmap' | 'mgrmap' | 'fsmap' | 'servicemap',
   service: string | undefined,
   send: (session: MonSession) => void
 ): SubscriptionKind => ({
-  ...{ names: [name], topic, service },
+  names: [name],
+  topic,
+  service,
   check(session, { next }) {
     const { epoch } = session.monitor.cluster.state[topic]
     if (next > epoch) return undefined
@@ -49,10 +55,10 @@ export const mapSubscription = (
   }
 })
 
-/** An optional argument: the epoch of a map. */
+/** Signature of the optional `epoch` argument of map commands. */
 export const EPOCH = 'name=epoch,type=CephInt,range=0,req=false'
 
-/** @throws CommandError always */
+/** Throws the ENOENT CommandError for a map epoch that does not exist. */
 export function noMap(epoch: number): never {
   throw fail(Errno.ENOENT, `there is no map for epoch ${epoch}`)
 }

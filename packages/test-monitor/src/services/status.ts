@@ -17,7 +17,7 @@ import type { JsonValue } from '../format.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { Service } from './service.js'
 
-/** src/mon/Monitor.cc, get_cluster_status */
+/** Returns the JSON of `ceph status`, like `Monitor::get_cluster_status()`. */
 function statusJson(cluster: ClusterState): JsonValue {
   const { monmap, quorum, fsmap, servicemap, osdmap } = cluster
   return {
@@ -43,8 +43,8 @@ function statusJson(cluster: ClusterState): JsonValue {
 
 function formatStatus(cluster: ClusterState): string {
   const { monmap, quorum, health } = cluster
-  const away = monmap.names.filter(name => !quorum.has(name))
-  const out = away.length === 0 ? '' : `, out of quorum: ${away.join(', ')}`
+  const outOfQuorum = monmap.names.filter(name => !quorum.has(name))
+  const out = outOfQuorum.length === 0 ? '' : `, out of quorum: ${outOfQuorum.join(', ')}`
   return `  cluster:
     id:     ${cluster.fsid}
     health: ${formatHealth(health, '\n            ', '\n            ')}
@@ -57,7 +57,7 @@ function formatStatus(cluster: ClusterState): string {
 ${formatPgSummary(cluster.pgmap)}`
 }
 
-/** The maps of the monitors. Ceph adds placement groups and CRUSH, which are left out here. */
+/** Returns the JSON of `ceph report`. Unlike Ceph's report, it omits the PG dump and the CRUSH map. */
 function reportJson(cluster: ClusterState, tag: string): JsonValue {
   const { monmap, osdmap, fsmap, servicemap, quorum, auth } = cluster
   const { version, commit } = versionParts(cluster.cephVersion)
@@ -68,7 +68,7 @@ function reportJson(cluster: ClusterState, tag: string): JsonValue {
     commit,
     timestamp: formatUtime(cluster.now()),
     tag,
-    health: healthJson(cluster, true),
+    health: healthJson(cluster, { detail: true }),
     monmap_first_committed: monmap.firstCommitted,
     monmap_last_committed: monmap.epoch,
     monmap: asJson(monMapToJson(monmap.map)),
@@ -96,7 +96,7 @@ const report: CommandHandler = ({ cluster, args, json, format }) => {
   return { status: `report ${crc32c(0xffffffff, new TextEncoder().encode(output))}`, output }
 }
 
-/** MPing: how this monitor is, for anybody, in or out of the quorum. */
+/** Handles MPing: replies with health and mon_status, even to unauthenticated peers and while out of quorum. */
 const handlePing = onMessage(
   ping,
   (session, _ping, message) => {
@@ -105,7 +105,7 @@ const handlePing = onMessage(
     const status = { health: healthJson(state), mon_status: monStatusJson(state, monitor) }
     session.reply(message, ping, { text: formatJson(status, { pretty: true }) })
   },
-  { anonymous: true, alone: true }
+  { allowUnauthenticated: true, allowOutOfQuorum: true }
 )
 
 const read = commandsOf('mon', 'r')
@@ -113,10 +113,10 @@ const read = commandsOf('mon', 'r')
 /** The servicemap, and the commands that summarize all services. */
 export const statusService: Service = {
   commands: [
-    read('status', 'the cluster at a glance', ({ cluster, json, format }) => ({
+    read('status', 'show a summary of the cluster', ({ cluster, json, format }) => ({
       output: json ? jsonLine(statusJson(cluster), format) : formatStatus(cluster)
     })),
-    read('report name=tags,type=CephString,n=N,req=false', 'everything that the monitors know', report)
+    read('report name=tags,type=CephString,n=N,req=false', 'dump the full state of the cluster', report)
   ],
   messages: [handlePing],
   subscriptions: [

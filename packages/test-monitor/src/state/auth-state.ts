@@ -4,15 +4,15 @@ import type { AuthEntity, CryptoKeyType, RandomBytes } from '@cephwire/auth'
 import type { Notify, Timekeeper } from './change-feed.js'
 import type { OptionKinds } from '@cephwire/internal'
 
-/** An entity that may log in. */
+/** An entry of the auth database: an entity with its key and caps. */
 export interface AuthEntry {
   readonly entity: AuthEntity
   readonly key: CryptoKey
-  /** What it may do, by service: `mon` → `allow r`. */
+  /** Capability strings by service, such as `allow r` for `mon`. */
   readonly caps: ReadonlyMap<string, string>
 }
 
-/** Fields that `set` replaces. A new entity gets a fresh key and no caps by default. */
+/** Fields that `AuthState.set()` replaces. By default, a new entity gets a generated key and no caps. */
 export interface AuthChange {
   readonly key?: CryptoKey
   readonly caps?: ReadonlyMap<string, string> | Readonly<Record<string, string>>
@@ -23,12 +23,12 @@ const changeKinds = {
   caps: 'object'
 } as const satisfies OptionKinds<AuthChange>
 
-/** Ceph starts with this global_id, too. */
+/** Starting value of the global_id counter, the same as in Ceph. */
 const FIRST_GLOBAL_ID = 4100n
 
-/** The keyring of the cluster: entities, their keys and their caps. */
+/** The cluster's auth database: entities, their keys and their caps. */
 export class AuthState {
-  /** Type of new keys. */
+  /** Type of generated keys. */
   readonly keyType: CryptoKeyType
   readonly #random: RandomBytes
   readonly #time: Timekeeper
@@ -48,20 +48,19 @@ export class AuthState {
     return this.#version
   }
 
-  /** In the order of their names. */
+  /** All entries, sorted by entity name. */
   get entries(): readonly AuthEntry[] {
     return [...this.#entries.keys()].sort().map(name => this.#entries.get(name)!)
   }
 
-  /** @param entity `client.admin`, or in parts */
+  /** Returns the entry of an entity, given as an object or as a name such as `client.admin`. */
   get(entity: AuthEntity | string): AuthEntry | undefined {
     return this.#entries.get(typeof entity === 'string' ? entity : formatAuthEntity(entity))
   }
 
   /**
    * Adds an entity, or changes its key or caps.
-   *
-   * @throws AuthError when the text is not the name of an entity
+   * @throws AuthError if `entity` is not a valid entity name
    */
   set(entity: AuthEntity | string, change: AuthChange = {}): AuthEntry {
     checkOptions(change, changeKinds, 'auth.set')
@@ -79,19 +78,19 @@ export class AuthState {
     return entry
   }
 
-  /** @returns whether there was such an entity */
+  /** Removes an entity and returns whether it existed. */
   remove(entity: AuthEntity | string): boolean {
     const removed = this.#entries.delete(typeof entity === 'string' ? entity : formatAuthEntity(entity))
     if (removed) this.#changed()
     return removed
   }
 
-  /** A fresh key, which is not in the keyring. */
+  /** Generates a key without adding it to the auth database. */
   generateKey(type: CryptoKeyType = this.keyType): CryptoKey {
     return CryptoKey.generate(type, { random: this.#random, created: this.#time.now() })
   }
 
-  /** A global_id that has never been used. */
+  /** Allocates a new, unique global_id. */
   nextGlobalId(): bigint {
     this.#lastGlobalId++
     return this.#lastGlobalId

@@ -2,7 +2,7 @@ import { utimeFromMillis } from '@cephwire/codec'
 import type { Utime } from '@cephwire/codec'
 import type { Clock } from '@cephwire/messenger'
 
-/** The parts of the state. */
+/** Names of the parts of the cluster state that listeners can subscribe to. */
 export const topics = [
   'monmap',
   'quorum',
@@ -18,17 +18,17 @@ export const topics = [
 ] as const
 export type Topic = (typeof topics)[number]
 
-/** Called right after a change, in the same turn of the event loop. */
+/** Listener that is called synchronously after a change to the cluster state. */
 export type ChangeListener = (topic: Topic) => void
 
-/** Reports a change of one part of the state. */
+/** Function that reports a change to one part of the cluster state. */
 export type Notify = (topic: Topic) => void
 
-/** The listeners of the state. */
+/** Event emitter for changes to the cluster state. */
 export class ChangeFeed {
   readonly #listeners = new Set<{ readonly topic: Topic | undefined; readonly listener: ChangeListener }>()
 
-  /** @returns stops it */
+  /** Adds a listener for one topic, or for all. Returns a function that unsubscribes. */
   on(topic: Topic | undefined, listener: ChangeListener): () => void {
     const entry = { topic, listener }
     this.#listeners.add(entry)
@@ -42,20 +42,20 @@ export class ChangeFeed {
   }
 }
 
-/** The cluster's time of day. It follows the injected clock. */
+/** The cluster's wall clock, driven by the injected monotonic clock. */
 export class Timekeeper {
   readonly clock: Clock
   readonly #startMillis: number
   readonly #startClock: number
 
-  /** @param startMillis the time now, in milliseconds since 1970 */
+  /** @param startMillis current wall-clock time in milliseconds since the Unix epoch */
   constructor(clock: Clock, startMillis: number) {
     this.clock = clock
     this.#startMillis = startMillis
     this.#startClock = clock.now()
   }
 
-  /** Milliseconds since 1970. */
+  /** Returns the wall-clock time in milliseconds since the Unix epoch. */
   millis(): number {
     return this.#startMillis + this.clock.now() - this.#startClock
   }

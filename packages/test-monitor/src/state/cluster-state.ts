@@ -6,7 +6,7 @@ import { checkOptions } from '@cephwire/internal'
 import { AuthState } from './auth-state.js'
 import { ChangeFeed, Timekeeper } from './change-feed.js'
 import { ConfigKeyState, ConfigState } from './config-state.js'
-import { firstFsMap, firstMgrMap, firstMonMap, firstOsdMap, firstServiceMap } from './first-maps.js'
+import { initialFsMap, initialMgrMap, initialMonMap, initialOsdMap, initialServiceMap } from './initial-maps.js'
 import { derivedHealth, HealthState } from './health-state.js'
 import { LogState } from './log-state.js'
 import { MapState } from './map-state.js'
@@ -25,22 +25,22 @@ import type { NewMon } from './monmap-state.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { PgMap } from './pgmap.js'
 
-/** Options of the state. Each has a default. */
+/** Options of the ClusterState constructor. */
 export interface ClusterStateInit {
   readonly fsid?: Uuid | undefined
-  /** By rank. */
+  /** Initial monitors in rank order. */
   readonly mons?: readonly NewMon[] | undefined
-  /** The type of new keys. Default: aes. */
+  /** Type of generated keys. Default: AES. */
   readonly keyType?: CryptoKeyType | undefined
   readonly clock?: Clock | undefined
   readonly random?: RandomBytes | undefined
-  /** The time at the start, in milliseconds since 1970. Default: now. */
+  /** Wall-clock time at cluster start, in milliseconds since the Unix epoch. Default: the current time. */
   readonly startTime?: number | undefined
-  /** What `ceph version` says. Default: `DEFAULT_CEPH_VERSION` */
+  /** Version string that `ceph version` reports. Default: a Pacific version marked as a test monitor. */
   readonly cephVersion?: string | undefined
 }
 
-/** Has the form of a real version, because programs parse it. */
+/** Default version string. It has the format of a real Ceph version, because programs parse it. */
 const DEFAULT_CEPH_VERSION =
   'ceph version 16.2.15-cephwire (0000000000000000000000000000000000000000) pacific (test monitor)'
 
@@ -73,12 +73,12 @@ const initKinds = {
 const KIB = 1024
 
 /**
- * Everything that the monitors of a cluster agree on. Its parts change only through their methods, which count epochs
- * and versions and call the listeners.
+ * The state that all monitors of a cluster share. Each part is modified only through its methods, which increment its
+ * epoch or version and notify the listeners.
  */
 export class ClusterState {
   readonly fsid: Uuid
-  /** `ceph version 16.2.15 (…) pacific (stable)` */
+  /** Version string that the daemons report, such as `ceph version 16.2.15 (…) pacific (stable)`. */
   readonly cephVersion: string
   readonly random: RandomBytes
   readonly time: Timekeeper
@@ -93,9 +93,9 @@ export class ClusterState {
   readonly servicemap: MapState<ServiceMap>
   readonly health: HealthState
   readonly log: LogState
-  /** @internal */
+  /** @internal In-memory object store that all OSDs share. */
   readonly objects: ObjectStore = new ObjectStore()
-  /** @internal */
+  /** @internal Counters of client I/O. */
   readonly io: IoCounters
   readonly #changes = new ChangeFeed()
   #fixedUsage: ClusterUsage | undefined
@@ -110,16 +110,16 @@ export class ClusterState {
     this.time = new Timekeeper(clock, startTime)
     const now = this.time.now()
     const mons = (init.mons ?? []).map(({ name, addrs }) => newMonInfo(name, addrs))
-    this.monmap = new MonMapState(firstMonMap(this.fsid, now, mons, keyType), this.time, notify)
+    this.monmap = new MonMapState(initialMonMap(this.fsid, now, mons, keyType), this.time, notify)
     this.quorum = new QuorumState(this.monmap, this.time, notify)
     this.auth = new AuthState(keyType, random, this.time, notify)
     this.configKey = new ConfigKeyState(notify)
     this.config = new ConfigState(notify)
-    this.osdmap = new OSDMapState(firstOsdMap(this.fsid, now), this.time, notify)
-    const mgrMapFields = { ...firstMgrMap, flags: undefined, forceDisabledModules: undefined }
-    this.mgrmap = new MapState('mgrmap', mgrMapCodec, firstMgrMap, mgrMapFields, notify)
-    this.fsmap = new MapState('fsmap', fsMapCodec, firstFsMap, { ...firstFsMap, btime: undefined }, notify)
-    const servicemap = firstServiceMap(now)
+    this.osdmap = new OSDMapState(initialOsdMap(this.fsid, now), this.time, notify)
+    const mgrMapFields = { ...initialMgrMap, flags: undefined, forceDisabledModules: undefined }
+    this.mgrmap = new MapState('mgrmap', mgrMapCodec, initialMgrMap, mgrMapFields, notify)
+    this.fsmap = new MapState('fsmap', fsMapCodec, initialFsMap, { ...initialFsMap, btime: undefined }, notify)
+    const servicemap = initialServiceMap(now)
     this.servicemap = new MapState('servicemap', serviceMapCodec, servicemap, servicemap, notify)
     this.health = new HealthState(() => derivedHealth(this), notify)
     this.log = new LogState(this.time, notify)
@@ -130,8 +130,8 @@ export class ClusterState {
   }
 
   /**
-   * The usage of the cluster. It is computed from the objects while a manager is active, and is zero otherwise. A value
-   * that is assigned replaces it, until `undefined` is assigned.
+   * Cluster-wide usage. Computed from the stored objects while a manager is active, and zero otherwise. Assigning a
+   * value overrides it; assigning `undefined` removes the override.
    */
   get usage(): ClusterUsage {
     const { usage, objects: numObjects } = this.pgmap
@@ -144,7 +144,7 @@ export class ClusterState {
     this.#fixedUsage = usage
   }
 
-  /** @internal The statistics that the active manager reports. */
+  /** @internal PG and usage statistics, as the active manager reports them. */
   get pgmap(): PgMap {
     const pgmap = this.mgrmap.map.available ? computePgMap(this.osdmap.map, this.objects, this.io) : emptyPgMap
     if (this.#fixedUsage === undefined) return pgmap
@@ -153,15 +153,14 @@ export class ClusterState {
     return { ...pgmap, objects, usage: { total: kb * KIB, data: used, omap: 0, used, avail: kbAvail * KIB } }
   }
 
-  /** Returns the cluster's time of day. */
+  /** Returns the cluster's wall-clock time. */
   now(): Utime {
     return this.time.now()
   }
 
   /**
-   * Calls the listener after every change of a topic, or of all.
-   *
-   * @returns stops it
+   * Calls the listener after every change to one topic, or to any topic.
+   * @returns a function that unsubscribes
    */
   onChange(listener: ChangeListener): () => void
   onChange(topic: Topic, listener: ChangeListener): () => void
@@ -170,7 +169,7 @@ export class ClusterState {
     return this.#changes.on(topicOrListener, listener!)
   }
 
-  /** Reports a change of health when quorum or osdmap cause one. */
+  /** Emits a `health` change whenever a quorum or osdmap change affects the health checks. */
   #watchHealth(): void {
     let known = '[]'
     this.onChange(topic => {
@@ -183,7 +182,7 @@ export class ClusterState {
   }
 }
 
-/** A random UUID, version 4. */
+/** Generates a random version 4 UUID. */
 function randomUuid(random: RandomBytes): Uuid {
   const bytes = Buffer.from(random(16))
   bytes[6] = (bytes[6]! & 0x0f) | 0x40

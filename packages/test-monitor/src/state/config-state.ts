@@ -4,15 +4,15 @@ import type { AuthEntity } from '@cephwire/auth'
 import type { Notify } from './change-feed.js'
 import type { BytesLike } from '@cephwire/codec'
 
-/** One value of the central configuration. */
+/** One option value in the centralized configuration database. */
 export interface ConfigEntry {
-  /** As `ceph config set` takes it: `global`, `mon`, `client.admin`, `osd/host:a`. */
+  /** Target of the value, as in `ceph config set`: `global`, `mon`, `client.admin` or `osd/host:a`. */
   readonly who: string
   readonly name: string
   readonly value: string
 }
 
-/** The central configuration. Every change makes a new version. */
+/** The centralized configuration database. Every change increments its version. */
 export class ConfigState {
   readonly #notify: Notify
   readonly #entries = new Map<string, ConfigEntry>()
@@ -26,7 +26,7 @@ export class ConfigState {
     return this.#version
   }
 
-  /** In the order of `who`, then `name`. */
+  /** All entries, sorted by `who` and then by `name`. */
   get entries(): readonly ConfigEntry[] {
     return [...this.#entries.keys()].sort().map(key => this.#entries.get(key)!)
   }
@@ -40,14 +40,14 @@ export class ConfigState {
     this.#changed()
   }
 
-  /** @returns whether there was such a value */
+  /** Removes an option value and returns whether it existed. */
   remove(who: string, name: string): boolean {
     const removed = this.#entries.delete(keyOf(who, name))
     if (removed) this.#changed()
     return removed
   }
 
-  /** The options of an entity on a host. Narrower sections override wider ones. */
+  /** Returns the effective options of an entity on a host. More specific sections override more general ones. */
   effective(entity: AuthEntity, hostname = ''): Map<string, ConfigEntry> {
     const sections = sectionsOf(entity)
     const found = new Map<string, { readonly weight: number; readonly entry: ConfigEntry }>()
@@ -69,17 +69,19 @@ export class ConfigState {
 
 const keyOf = (who: string, name: string): string => `${who}\0${name}`
 
-/** `client.rgw.a` → global, client, client.rgw, client.rgw.a */
+/**
+ * Returns the config sections that apply to an entity. For `client.rgw.a`: global, client, client.rgw and client.rgw.a.
+ */
 function sectionsOf(entity: AuthEntity): string[] {
   const words = formatAuthEntity(entity).split('.')
   return ['global', entityTypeName(entity.type), ...words.slice(1).map((_, i) => words.slice(0, i + 2).join('.'))]
 }
 
-/** The config-key store: bytes by key. Every change makes a new version. */
+/** The config-key store: binary values by key. Every change increments its version. */
 export class ConfigKeyState {
   readonly #notify: Notify
   readonly #values = new Map<string, Buffer>()
-  /** The version in which a key was last set or removed. */
+  /** Version in which each key was last set or removed. */
   readonly #changedIn = new Map<string, number>()
   #version = 1
 
@@ -103,7 +105,7 @@ export class ConfigKeyState {
     return this.#values.has(key)
   }
 
-  /** Keys and values in the order of the keys. */
+  /** Returns the entries whose key starts with `prefix`, sorted by key. */
   entries(prefix = ''): [string, Buffer][] {
     return [...this.#values].filter(([key]) => key.startsWith(prefix)).sort(([a], [b]) => (a < b ? -1 : 1))
   }
@@ -113,14 +115,14 @@ export class ConfigKeyState {
     this.#changed(key)
   }
 
-  /** @returns whether there was such a key */
+  /** Removes a key and returns whether it existed. */
   delete(key: string): boolean {
     const deleted = this.#values.delete(key)
     if (deleted) this.#changed(key)
     return deleted
   }
 
-  /** Keys that changed after a version. The value of a removed key is undefined. */
+  /** Returns the entries under `prefix` that changed after `version`. A removed key has the value undefined. */
   changesSince(version: number, prefix: string): Map<string, Buffer | undefined> {
     const keys = [...this.#changedIn].filter(([key, changedIn]) => changedIn > version && key.startsWith(prefix))
     return new Map(keys.map(([key]) => [key, this.#values.get(key)]))

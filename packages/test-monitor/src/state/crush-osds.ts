@@ -1,12 +1,12 @@
 import { CrushBucketAlg } from '@cephwire/maps'
 import type { CrushMap } from '@cephwire/maps'
 
-/** 16.16 fixed point. */
+/** CRUSH weight 1.0 in 16.16 fixed point. */
 const ONE = 0x10000
-/** Numbers of the types in the first map. */
+/** ID of the bucket type `host` in the initial CRUSH map. */
 const HOST = 1
 
-/** Adds an OSD, on a host of its own, under the root. */
+/** Returns a copy of a CRUSH map with an OSD added under the root, in a host bucket of its own. */
 export function withOsd(crush: CrushMap, osd: number): CrushMap {
   const buckets = [...crush.buckets]
   const free = buckets.indexOf(undefined, 1)
@@ -18,7 +18,11 @@ export function withOsd(crush: CrushMap, osd: number): CrushMap {
   const items = [...root.items, id]
   buckets[0] = {
     ...common,
-    ...{ id: root.id, type: root.type, weight: ONE * items.length, items, itemWeights: items.map(() => ONE) }
+    id: root.id,
+    type: root.type,
+    weight: ONE * items.length,
+    items,
+    itemWeights: items.map(() => ONE)
   }
   return {
     ...crush,

@@ -10,14 +10,14 @@ import type { QuorumState } from './quorum-state.js'
 import type { OptionKinds } from '@cephwire/internal'
 
 export type HealthStatus = 'HEALTH_OK' | 'HEALTH_WARN' | 'HEALTH_ERR'
-/** HEALTH_OK is for a message about something that is not wrong. */
+/** Severity of a health check. HEALTH_OK marks an informational check. */
 export type HealthSeverity = HealthStatus
 
-/** One problem: an entry of `ceph health detail`. */
+/** A failed health check, as listed by `ceph health detail`. */
 export interface HealthCheck {
   readonly severity: HealthSeverity
   readonly summary: string
-  /** Default: the number of lines of detail, but at least 1. */
+  /** Number of affected items. Default: the number of detail lines, but at least 1. */
   readonly count?: number | undefined
   readonly detail: readonly string[]
   readonly muted: boolean
@@ -31,19 +31,22 @@ const checkKinds = {
   muted: 'boolean'
 } as const satisfies OptionKinds<HealthCheck>
 
-/** The problems of the cluster: those that the monitors find, and those that a test sets. */
+/** The cluster's health checks: those derived from its state, and those that a test sets. */
 export class HealthState {
   readonly #derive: () => ReadonlyMap<string, HealthCheck>
   readonly #notify: Notify
   readonly #checks = new Map<string, HealthCheck>()
 
-  /** @param derive finds the problems that follow from the rest of the state */
+  /** @param derive computes the health checks that follow from the rest of the state */
   constructor(derive: () => ReadonlyMap<string, HealthCheck>, notify: Notify) {
     this.#derive = derive
     this.#notify = notify
   }
 
-  /** By code, such as `MON_DOWN`, in the order of the codes. Checks that a test sets override others. */
+  /**
+   * Current health checks, keyed and sorted by code, such as `MON_DOWN`. A check set by a test overrides a derived
+   * check.
+   */
   get checks(): ReadonlyMap<string, HealthCheck> {
     return new Map([...this.#derive(), ...this.#checks].sort(([a], [b]) => (a < b ? -1 : 1)))
   }
@@ -60,7 +63,7 @@ export class HealthState {
     this.#notify('health')
   }
 
-  /** @returns whether there was such a check */
+  /** Removes a health check that was added with `set()`, and returns whether it existed. */
   clear(code: string): boolean {
     const cleared = this.#checks.delete(code)
     if (cleared) this.#notify('health')
@@ -68,19 +71,22 @@ export class HealthState {
   }
 }
 
-/** The parts of the state that have problems. */
+/** The parts of the cluster state from which health checks are derived. */
 interface HealthSources {
   readonly monmap: MonMapState
   readonly quorum: QuorumState
   readonly osdmap: OSDMapState
 }
 
-/** Flags that cause a warning, in Ceph's order. */
+/** Osdmap flags that raise the OSDMAP_FLAGS warning, in Ceph's order. */
 const warnFlags = words(`
   pauserd pausewr pauserec noup nodown noout noin nobackfill norebalance norecover noscrub nodeep-scrub notieragent
   nosnaptrim`)
 
-/** The problems that monitors find: monitors and OSDs that are down, flags of the osdmap, pools without copies. */
+/**
+ * Computes the health checks that monitors raise: down monitors and OSDs, osdmap flags, pools without replicas and pool
+ * scrub flags.
+ */
 export function derivedHealth({ monmap, quorum, osdmap }: HealthSources): ReadonlyMap<string, HealthCheck> {
   const checks: readonly (readonly [string, HealthCheck | undefined])[] = [
     ['MON_DOWN', monDown(monmap, quorum)],
@@ -96,7 +102,7 @@ function warning(summary: string, count: number, detail: readonly string[]): Hea
   return { severity: 'HEALTH_WARN', summary, count, detail, muted: false }
 }
 
-/** Ceph waits before it reports this. Without a quorum nobody reports it. */
+/** Returns the MON_DOWN check, without Ceph's grace period. It is not raised while there is no quorum. */
 function monDown({ map, names }: MonMapState, quorum: QuorumState): HealthCheck | undefined {
   const down = names.filter(name => !quorum.has(name))
   if (down.length === 0 || quorum.members.length === 0) return undefined
@@ -107,7 +113,7 @@ function monDown({ map, names }: MonMapState, quorum: QuorumState): HealthCheck 
   return warning(`${down.length}/${names.length} mons down, quorum ${quorum.members.join(',')}`, down.length, detail)
 }
 
-/** OSDs that are out do not count. */
+/** Returns the OSD_DOWN check. OSDs that are marked out are not counted. */
 function osdDown({ osdState, osdWeight }: OSDMap): HealthCheck | undefined {
   const detail = [...osdState].flatMap((state, osd) => {
     const isDown = (state & (OsdState.EXISTS | OsdState.UP)) === OsdState.EXISTS
@@ -116,22 +122,22 @@ function osdDown({ osdState, osdWeight }: OSDMap): HealthCheck | undefined {
   return detail.length === 0 ? undefined : warning(`${detail.length} osds down`, detail.length, detail)
 }
 
-/** The count is the length of the text, as in Ceph. */
+/** Returns the OSDMAP_FLAGS check. As in Ceph, its count is the length of the flag list as a string. */
 function osdMapFlags(flags: ReadonlySet<string>): HealthCheck | undefined {
   const set = warnFlags.filter(flag => flags.has(flag)).join(',')
   return set === '' ? undefined : warning(`${set} flag(s) set`, set.length, [])
 }
 
 function poolNoRedundancy({ pools, poolNames }: OSDMap): HealthCheck | undefined {
-  const alone = [...pools].filter(([, { type, size }]) => type === PoolType.Replicated && size === 1)
-  if (alone.length === 0) return undefined
-  const detail = alone.map(([id]) => `pool '${poolNames.get(id)}' has no replicas configured`)
-  return warning(`${alone.length} pool(s) have no replicas configured`, alone.length, detail)
+  const unreplicated = [...pools].filter(([, { type, size }]) => type === PoolType.Replicated && size === 1)
+  if (unreplicated.length === 0) return undefined
+  const detail = unreplicated.map(([id]) => `pool '${poolNames.get(id)}' has no replicas configured`)
+  return warning(`${unreplicated.length} pool(s) have no replicas configured`, unreplicated.length, detail)
 }
 
 const { NOSCRUB, NODEEP_SCRUB } = PoolFlag
 
-/** Does not change the status, because its severity is HEALTH_OK. */
+/** Returns the POOL_SCRUB_FLAGS check. Its severity is HEALTH_OK, so it does not affect the overall status. */
 function poolScrubFlags({ pools, poolNames }: OSDMap): HealthCheck | undefined {
   const found = [...pools].filter(([, { flags }]) => (flags & (NOSCRUB | NODEEP_SCRUB)) !== 0n)
   if (found.length === 0) return undefined

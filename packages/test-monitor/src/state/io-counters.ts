@@ -1,6 +1,6 @@
 import type { Clock } from '@cephwire/messenger'
 
-/** Client operations and their bytes. */
+/** Counts of client reads and writes, and of the bytes transferred. */
 export interface IoStats {
   readonly reads: number
   readonly readBytes: number
@@ -24,7 +24,7 @@ const add = (a: IoStats, b: IoStats): IoStats => ({
 export class IoCounters {
   readonly #clock: Clock
   readonly #byPool = new Map<bigint, IoStats>()
-  /** The sums of the last seconds, by the second of the clock. */
+  /** I/O totals within the rate window, in one-second buckets. */
   readonly #bySecond = new Map<number, IoStats>()
 
   constructor(clock: Clock) {
@@ -38,12 +38,12 @@ export class IoCounters {
     this.#bySecond.set(second, add(this.#bySecond.get(second) ?? noIo, op))
   }
 
-  /** Returns the I/O of a pool since it was created. */
+  /** Returns the cumulative I/O of a pool since it was created. */
   totalOf(pool: bigint): IoStats {
     return this.#byPool.get(pool) ?? noIo
   }
 
-  /** Recent I/O of all pools per second. */
+  /** Cluster-wide I/O per second, averaged over the last five seconds. */
   get rate(): IoStats {
     this.#expire()
     const { reads, readBytes, writes, writeBytes } = [...this.#bySecond.values()].reduce(add, noIo)
@@ -55,7 +55,7 @@ export class IoCounters {
     }
   }
 
-  /** Drops the seconds that have left the window, and returns the current second. */
+  /** Drops the buckets that have left the rate window, and returns the current second. */
   #expire(): number {
     const now = Math.floor(this.#clock.now() / 1000)
     for (const second of this.#bySecond.keys()) if (second <= now - RATE_WINDOW_S) this.#bySecond.delete(second)

@@ -5,19 +5,19 @@ import type { LogEntry } from '@cephwire/messages'
 import type { Notify, Timekeeper } from './change-feed.js'
 import type { OptionKinds } from '@cephwire/internal'
 
-/** An entry of the cluster log and the version of the log that brought it. */
+/** A cluster log entry and the log version in which it was committed. */
 export interface LoggedEntry {
   readonly version: number
   readonly entry: LogEntry
 }
 
-/** An entry to append. By default a monitor says it, on the channel `cluster` with the level info. */
+/** A cluster log entry to append. Defaults: sender mon.a, channel `cluster`, level info. */
 export type NewLogEntry = Pick<LogEntry, 'msg'> & Partial<LogEntry>
 
-/** Entries that are kept: mon_log_max of Ceph. */
+/** Number of log entries that are retained (`mon_log_max`). */
 const MAX_ENTRIES = 10_000
-/** The newest entries that `contains` compares with: mon_log_max_summary of Ceph. */
-const REMEMBERED = 50
+/** Number of recent entries that `contains()` checks for duplicates (`mon_log_max_summary`). */
+const DEDUP_WINDOW_ENTRIES = 50
 
 const entryKinds = {
   name: 'object',
@@ -30,7 +30,7 @@ const entryKinds = {
   msg: 'string'
 } as const satisfies OptionKinds<LogEntry>
 
-/** The cluster log. Every call of `append` makes a new version. */
+/** The cluster log. Every call to `append()` increments its version. */
 export class LogState {
   readonly #time: Timekeeper
   readonly #notify: Notify
@@ -47,25 +47,27 @@ export class LogState {
     return this.#version
   }
 
-  /** The oldest version that is kept. */
+  /** Oldest log version that has not been trimmed. */
   get firstCommitted(): number {
     return this.#entries[0]?.version ?? this.#version
   }
 
-  /** Oldest first. */
+  /** All retained log entries, oldest first. */
   get entries(): readonly LoggedEntry[] {
     return this.#entries
   }
 
-  /** Entries of versions from `version` on. */
+  /** Returns the entries committed in `version` or later. */
   since(version: number): readonly LoggedEntry[] {
     return this.#entries.filter(entry => entry.version >= version)
   }
 
-  /** Whether the log has an entry with the same writer, number and time: LogSummary::contains */
+  /**
+   * Returns whether a recent entry has the same sender, sequence number and timestamp, like `LogSummary::contains()`.
+   */
   contains({ rank, seq, stamp }: LogEntry): boolean {
     return this.#entries
-      .slice(-REMEMBERED)
+      .slice(-DEDUP_WINDOW_ENTRIES)
       .some(
         ({ entry }) =>
           entry.rank.type === rank.type &&

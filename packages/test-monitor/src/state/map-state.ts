@@ -4,10 +4,10 @@ import type { BytesLike, Codec, Features } from '@cephwire/codec'
 import type { Notify, Topic } from './change-feed.js'
 
 /**
- * Decodes a map of the caller's own. When the bytes are not a map, clients still get them, and commands answer from the
- * map before.
+ * Decodes a map that a test supplied as bytes. Returns the previous map if the bytes are malformed, so that commands
+ * keep working while clients receive the bad bytes.
  */
-export function readGiven<T>(read: (bytes: Uint8Array) => T, bytes: Uint8Array, before: T): T {
+export function decodeOrKeep<T>(read: (bytes: Uint8Array) => T, bytes: Uint8Array, before: T): T {
   try {
     return read(bytes)
   } catch (error) {
@@ -19,20 +19,23 @@ export function readGiven<T>(read: (bytes: Uint8Array) => T, bytes: Uint8Array, 
 /** An object with every field of a struct as a key, including the optional fields. */
 export type Fields<T> = Readonly<Record<Exclude<keyof T, 'encoding'>, unknown>>
 
-/** @throws TypeError if `changes` has a key that is not a field of `struct` */
+/**
+ * Validates the keys of a partial update.
+ * @throws TypeError if `changes` has a key that is not a field of `struct`
+ */
 export function checkFields(changes: object, struct: object, method: string): void {
   checkOptions(changes, Object.fromEntries(Object.keys(struct).map(field => [field, 'any' as const])), method)
 }
 
-/** A map that keeps only its newest epoch: mgrmap, fsmap, servicemap. */
+/** State of a map for which only the latest epoch is stored: the mgrmap, fsmap or servicemap. */
 export class MapState<T extends { readonly epoch: number } = { readonly epoch: number }> {
   readonly #topic: Topic
   readonly #codec: Codec<T>
   readonly #notify: Notify
   readonly #fields: Fields<T>
   #map: T
-  /** Bytes of a caller's own. */
-  #given: Uint8Array | undefined
+  /** Encoded map supplied through `set()`, which is sent verbatim. */
+  #rawBytes: Uint8Array | undefined
 
   constructor(topic: Topic, codec: Codec<T>, first: T, fields: Fields<T>, notify: Notify) {
     this.#topic = topic
@@ -42,7 +45,7 @@ export class MapState<T extends { readonly epoch: number } = { readonly epoch: n
     this.#notify = notify
   }
 
-  /** The value that commands answer from and that clients get. */
+  /** The current map, which commands report and clients receive. */
   get map(): T {
     return this.#map
   }
@@ -55,37 +58,40 @@ export class MapState<T extends { readonly epoch: number } = { readonly epoch: n
     return 1
   }
 
-  /** The map as a client of the newest release gets it. */
+  /** The map, encoded with all supported features. */
   get bytes(): Buffer {
     return this.bytesFor(CEPH_FEATURES_ALL)
   }
 
-  /** The map as a peer with these features gets it. */
+  /** Encodes the map for a peer with the given features. */
   bytesFor(features: Features): Buffer {
-    return toBuffer(this.#given ?? encode(this.#codec, this.#map, features))
+    return toBuffer(this.#rawBytes ?? encode(this.#codec, this.#map, features))
   }
 
-  /** Replaces some fields, in a new epoch. @returns the epoch */
+  /** Commits a new epoch with the given fields replaced, and returns the epoch. */
   update(changed: Partial<T>): number {
     checkFields(changed, this.#fields, `${this.#topic}.update`)
     return this.#next({ ...this.#map, ...changed, epoch: this.epoch + 1 }, undefined)
   }
 
-  /** The same map in a new epoch. */
+  /** Commits a new epoch without changes, and returns the epoch. */
   bump(): number {
     return this.update({})
   }
 
-  /** A map of the caller's own, sent byte for byte. @param epoch the one that is in it; default: the next */
+  /**
+   * Replaces the map with encoded bytes, which clients receive verbatim. Returns the new epoch.
+   * @param epoch the epoch encoded in `bytes`. Default: the next epoch
+   */
   set(bytes: BytesLike, epoch = this.epoch + 1): number {
-    const given = Uint8Array.from(toBytes(bytes))
-    const map = readGiven(bytes => decode(this.#codec, bytes), given, this.#map)
-    return this.#next({ ...map, epoch }, given)
+    const rawBytes = Uint8Array.from(toBytes(bytes))
+    const map = decodeOrKeep(bytes => decode(this.#codec, bytes), rawBytes, this.#map)
+    return this.#next({ ...map, epoch }, rawBytes)
   }
 
-  #next(map: T, given: Uint8Array | undefined): number {
+  #next(map: T, rawBytes: Uint8Array | undefined): number {
     this.#map = map
-    this.#given = given
+    this.#rawBytes = rawBytes
     this.#notify(this.#topic)
     return map.epoch
   }

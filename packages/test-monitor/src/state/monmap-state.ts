@@ -6,13 +6,13 @@ import type { MonInfo, MonMap } from '@cephwire/maps'
 import type { Notify, Timekeeper } from './change-feed.js'
 import type { Fields } from './map-state.js'
 
-/** A monitor that joins the map. */
+/** Name and addresses of a monitor to add to the monmap. */
 export interface NewMon {
   readonly name: string
   readonly addrs: EntityAddrvec
 }
 
-/** Fields that only the monmaps of Tentacle have. */
+/** Monmap fields that exist only since Tentacle. */
 const cipherFields = {
   authEpoch: undefined,
   authServiceCipher: undefined,
@@ -20,7 +20,7 @@ const cipherFields = {
   authPreferredCipher: undefined
 }
 
-/** The monmap. Every change makes a new epoch. */
+/** The monmap and its history. Every change commits a new epoch. */
 export class MonMapState {
   readonly #time: Timekeeper
   readonly #notify: Notify
@@ -46,22 +46,22 @@ export class MonMapState {
     return 1
   }
 
-  /** The map as it was in an epoch. */
+  /** Returns the monmap at an epoch, or undefined if there is no such epoch. */
   at(epoch: number): MonMap | undefined {
     return this.#history.get(epoch)
   }
 
-  /** Names in the order of their ranks. */
+  /** Monitor names in rank order. */
   get names(): readonly string[] {
     return this.#map.ranks
   }
 
-  /** −1 for one that is not in the map. */
+  /** Returns the rank of a monitor, or −1 if it is not in the monmap. */
   rankOf(name: string): number {
     return this.#map.ranks.indexOf(name)
   }
 
-  /** Replaces some fields, in a new epoch. */
+  /** Commits a new monmap epoch with the given fields replaced. */
   update(
     changed: Partial<Omit<MonMap, 'epoch' | 'lastChanged' | 'mons' | 'ranks'>> & { mons?: readonly MonInfo[] }
   ): void {
@@ -81,7 +81,7 @@ export class MonMapState {
     this.#notify('monmap')
   }
 
-  /** The same map in a new epoch. */
+  /** Commits a new monmap epoch without changes. */
   bump(): void {
     this.update({})
   }

@@ -1,16 +1,16 @@
 import type { Utime } from '@cephwire/codec'
 
-/** osd_max_object_size */
+/** Maximum size of a RADOS object (`osd_max_object_size`). */
 export const MAX_OBJECT_BYTES = 128 * 1024 * 1024
 
-/** The snapshots for which a write preserves the old content. */
+/** Snapshot context of a write: the snapshots for which the old content must be preserved. */
 export interface SnapContext {
   readonly seq: bigint
-  /** The newest first. */
+  /** Snapshot IDs, newest first. */
   readonly snaps: readonly bigint[]
 }
 
-/** Where an object is: its name, its namespace, and the locator that it was written with. */
+/** Identity of an object: pool, namespace, locator key and name. */
 export interface ObjectName {
   readonly pool: bigint
   readonly nspace: string
@@ -18,7 +18,7 @@ export interface ObjectName {
   readonly oid: string
 }
 
-/** The content of an object. Snapshots and other objects may share it, so it is replaced and never modified. */
+/** Data, xattrs and omap of an object. Immutable, because snapshots and other objects may share it. */
 export interface ObjectContent {
   readonly data: Buffer
   readonly mtime: Utime
@@ -27,26 +27,26 @@ export interface ObjectContent {
   readonly omapHeader: Buffer
 }
 
-/** An older content, kept for snapshots. */
-interface KeptClone {
-  /** The newest of its snapshots. */
+/** A clone: an earlier content of an object, preserved for snapshots. */
+interface Clone {
+  /** Clone ID: the most recent of its snapshots. */
   readonly id: bigint
-  /** The newest first. */
+  /** IDs of the snapshots that the clone belongs to, newest first. */
   readonly snaps: readonly bigint[]
   readonly content: ObjectContent
 }
 
-/** An object with its past. */
+/** An object in the store: its head and its clones. */
 export interface StoredObject {
   readonly name: ObjectName
-  /** Undefined when it was removed and only its clones are left. */
+  /** Current content; undefined if the object was deleted and only its clones remain. */
   readonly head: ObjectContent | undefined
-  /** Counts the changes. */
+  /** Object version, which increases with every write. */
   readonly version: bigint
-  /** The newest snapshot that was kept apart. */
+  /** Highest snapshot sequence number with which the object has been written. */
   readonly snapSeq: bigint
-  /** The oldest first. */
-  readonly clones: readonly KeptClone[]
+  /** Clones of the object, oldest first. */
+  readonly clones: readonly Clone[]
 }
 
 const NO_BYTES = Buffer.alloc(0)
@@ -59,7 +59,7 @@ export const emptyContent = (mtime: Utime): ObjectContent => ({
   omapHeader: NO_BYTES
 })
 
-/** The objects of a cluster, in memory. All its OSDs share them. */
+/** In-memory object store that all OSDs of a cluster share. */
 export class ObjectStore {
   readonly #objects = new Map<string, StoredObject>()
   #version = 0n
@@ -68,21 +68,23 @@ export class ObjectStore {
     return this.#objects.get(keyOf(name)) ?? { name, head: undefined, version: 0n, snapSeq: 0n, clones: [] }
   }
 
-  /** All that exist now, in no order. */
+  /** Returns the objects of a pool that have a head, in no particular order. */
   in(pool: bigint): readonly StoredObject[] {
     return this.withClones(pool).filter(({ head }) => head !== undefined)
   }
 
-  /** Returns the objects of a pool, including removed objects that snapshots still have. */
+  /** Returns the objects of a pool, including deleted objects that still have clones. */
   withClones(pool: bigint): readonly StoredObject[] {
     return [...this.#objects.values()].filter(({ name }) => name.pool === pool)
   }
 
-  /** Takes a new content, and keeps the old one for the snapshots that have come since the last change. */
+  /** Replaces the head of an object. Clones the old head first if snapshots were created since the last write. */
   put(object: StoredObject, head: ObjectContent | undefined, { seq, snaps }: SnapContext): StoredObject {
     const fresh = snaps.filter(snap => snap > object.snapSeq)
-    const isKept = object.head !== undefined && fresh.length > 0
-    const clones = isKept ? [...object.clones, { id: fresh[0]!, snaps: fresh, content: object.head }] : object.clones
+    const needsClone = object.head !== undefined && fresh.length > 0
+    const clones = needsClone
+      ? [...object.clones, { id: fresh[0]!, snaps: fresh, content: object.head }]
+      : object.clones
     const snapSeq = seq > object.snapSeq ? seq : object.snapSeq
     const changed = { name: object.name, head, version: ++this.#version, snapSeq, clones }
     if (head === undefined && clones.length === 0) this.#objects.delete(keyOf(object.name))
@@ -90,7 +92,7 @@ export class ObjectStore {
     return changed
   }
 
-  /** Forgets the objects of pools that do not exist any more. */
+  /** Discards the objects of deleted pools. */
   retain(pools: ReadonlyMap<bigint, unknown>): void {
     for (const [key, { name }] of this.#objects) if (!pools.has(name.pool)) this.#objects.delete(key)
   }
@@ -98,7 +100,10 @@ export class ObjectStore {
 
 const keyOf = ({ pool, nspace, key, oid }: ObjectName): string => [pool, nspace, key, oid].join('\0')
 
-/** The content in a snapshot: as it is now if nothing has changed since, otherwise that of the oldest clone that is not older. */
+/**
+ * Returns the content of an object at a snapshot: the head if it has not been written since, otherwise the clone that
+ * covers the snapshot.
+ */
 export function contentAt({ head, snapSeq, clones }: StoredObject, snapid: bigint): ObjectContent | undefined {
   if (snapid > snapSeq) return head
   const clone = clones.find(({ id }) => id >= snapid)

@@ -1,7 +1,7 @@
 /*
   The statistics that a manager reports      src/mon/PGMap.cc
 
-  They are computed on request from the osdmap and the object store. All OSDs share that store, so recovery takes no time.
+  They are computed on demand from the osdmap and the object store. All OSDs share that store, so recovery is instantaneous.
 */
 import { osdMapObjectToPg, osdMapPgToOsds, OsdState, PgState, PoolType } from '@cephwire/maps'
 import { noIo } from './io-counters.js'
@@ -9,28 +9,28 @@ import type { OSDMap, PgPool } from '@cephwire/maps'
 import type { IoCounters, IoStats } from './io-counters.js'
 import type { ObjectContent, ObjectStore } from './object-store.js'
 
-/** The size that each OSD reports. It is not enforced. */
+/** Capacity that each OSD reports. It is not enforced. */
 const OSD_CAPACITY_BYTES = 4 * 2 ** 30
-/** bluestore_min_alloc_size, and the stripe unit of erasure-coded pools. */
+/** Allocation unit (`bluestore_min_alloc_size`), which is also the stripe unit of erasure-coded pools. */
 const BLOCK_BYTES = 4096
 
-/** Usage of one OSD, or of several together, in bytes. */
+/** Space usage of one OSD, or the sum over several, in bytes. */
 export interface OsdUsage {
   readonly total: number
   readonly data: number
   readonly omap: number
-  /** Data and omap. */
+  /** Sum of `data` and `omap`. */
   readonly used: number
   readonly avail: number
 }
 
 /** Counters of the objects of a PG or a pool. Sizes are in bytes, for one replica. */
 interface ObjectStats {
-  /** Including clones. */
+  /** Number of objects, including clones. */
   objects: number
   clones: number
   bytes: number
-  /** `bytes`, with each object rounded up to whole blocks. */
+  /** Allocated bytes: the size of each object rounded up to whole blocks. */
   allocated: number
   omapBytes: number
 }
@@ -39,11 +39,11 @@ export interface PoolStats extends Readonly<ObjectStats> {
   readonly id: bigint
   readonly name: string
   readonly pool: PgPool
-  /** Raw bytes for each byte that is stored. */
+  /** Ratio of raw bytes to stored bytes, due to replication or erasure coding. */
   readonly rawUsedRate: number
-  /** Replicas that are missing. */
+  /** Number of missing object replicas. */
   readonly degraded: number
-  /** Raw bytes that can be written before an OSD is full. */
+  /** Raw bytes that can be written before the first OSD is full. */
   readonly availRaw: number
   readonly io: IoStats
 }
@@ -51,9 +51,9 @@ export interface PoolStats extends Readonly<ObjectStats> {
 export interface PgMap {
   readonly pools: readonly PoolStats[]
   readonly pgCount: number
-  /** Number of PGs by state, which is a mask of `PgState`. 0 is `unknown`. */
+  /** Number of PGs by state bit mask (`PgState`). The mask 0 means `unknown`. */
   readonly pgsByState: ReadonlyMap<bigint, number>
-  /** The OSDs that are in, by id. `pgs` counts the PGs that have the OSD in their acting set. */
+  /** Usage of each OSD that is in, by ID. `pgs` is the number of PGs whose acting set includes the OSD. */
   readonly osds: ReadonlyMap<number, OsdUsage & { readonly pgs: number }>
   readonly usage: OsdUsage
   readonly objects: number
@@ -127,7 +127,7 @@ const UNMAPPED: Readonly<Record<'raw' | 'acting', readonly number[]>> = { raw: [
 const inOsds = ({ osdState, osdWeight }: OSDMap): number[] =>
   [...osdState].flatMap((state, osd) => ((state & OsdState.EXISTS) !== 0 && osdWeight.at(osd) !== 0 ? [osd] : []))
 
-/** The OSDs have equal weights, so the fullest one limits all. */
+/** Returns the raw space available. All OSDs have equal weights, so the fullest OSD is the limit. */
 function availableRawBytes(osds: readonly OsdUsage[], fullRatio: number): number {
   if (osds.length === 0) return 0
   const usable = Math.min(...osds.map(({ total, used }) => total * fullRatio - used))

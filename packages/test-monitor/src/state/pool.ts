@@ -5,35 +5,35 @@ import type { Utime } from '@cephwire/codec'
 import type { PgPool, PoolOptValue } from '@cephwire/maps'
 import type { OptionKinds } from '@cephwire/internal'
 
-/** A pool of the osdmap with names instead of numbers, for tests and commands. */
+/** A view of a pool for tests and commands, with flags and options as names instead of numeric codes. */
 export interface Pool {
   readonly id: number
   readonly name: string
   readonly pgNum: number
-  /** Placement groups for placement, usually as many as pgNum. */
+  /** Number of PGs used for placement (`pgp_num`), usually equal to `pgNum`. */
   readonly pgpNum: number
   readonly size: number
   readonly minSize: number
   readonly crushRule: number
   readonly type: 'replicated' | 'erasure'
-  /** `off`, `warn` or `on`. */
+  /** PG autoscaler mode: `off`, `warn` or `on`. */
   readonly autoscaleMode: string
-  /** Such as `hashpspool`, `nodelete`. */
+  /** Names of the pool flags that are set, such as `hashpspool` or `nodelete`. */
   readonly flags: ReadonlySet<string>
-  /** Options that most pools do not have, such as `compression_mode`. */
+  /** Pool options that are set explicitly, such as `compression_mode`. */
   readonly options: ReadonlyMap<string, string | number>
   readonly created: Utime
-  /** Epoch of the last change. */
+  /** Osdmap epoch in which the pool was last modified. */
   readonly lastChange: number
   readonly applications: ReadonlyMap<string, ReadonlyMap<string, string>>
   /** Names of the pool snapshots by id. */
   readonly snapshots: ReadonlyMap<number, string>
 }
 
-/** The fields that a test or a command can choose. */
+/** Pool fields that can be set when creating or updating a pool. */
 export type PoolFields = Partial<Omit<Pool, 'id' | 'name' | 'lastChange'>>
 
-/** Options whose value has a fraction: src/osd/osd_types.cc, opt_mapping */
+/** Pool options with floating-point values (`opt_mapping` in src/osd/osd_types.cc). */
 export const fractionOptions: ReadonlySet<string> = new Set(
   words(`
   scrub_min_interval scrub_max_interval deep_scrub_interval compression_required_ratio target_size_ratio
@@ -43,7 +43,7 @@ export const fractionOptions: ReadonlySet<string> = new Set(
 const flagBits = new Map(Object.values(PoolFlag).map(flag => [poolFlagNames(flag)[0]!, flag]))
 const optKeys = new Map([...poolOptNames].map(([key, name]) => [name, key]))
 const autoscaleModes = ['off', 'warn', 'on']
-/** CEPH_STR_HASH_RJENKINS */
+/** ID of the rjenkins object name hash (`CEPH_STR_HASH_RJENKINS`). */
 const RJENKINS = 2
 
 const poolKinds = {
@@ -61,7 +61,10 @@ const poolKinds = {
   snapshots: 'object'
 } as const satisfies OptionKinds<PoolFields>
 
-/** @throws TypeError for an unknown field, flag or pool option */
+/**
+ * Validates the fields of a pool to create or update.
+ * @throws TypeError for an unknown field, flag or pool option
+ */
 export function checkPoolFields(fields: PoolFields, method: string): void {
   checkOptions(fields, poolKinds, method)
   const unknown = {
@@ -70,14 +73,22 @@ export function checkPoolFields(fields: PoolFields, method: string): void {
   }
   for (const [option, name] of Object.entries(unknown)) {
     if (name === undefined) continue
-    throw optionError(method, { option, message: `pools have no ${name}`, code: 'ERR_INVALID_ARG_VALUE' })
+    throw optionError(method, { option, message: `unknown name ${name}`, code: 'ERR_INVALID_ARG_VALUE' })
   }
 }
 
 export function poolOf(id: bigint, name: string, pool: PgPool): Pool {
   const { pgNum, pgpNum, size, minSize, crushRule, createTime: created, lastChange } = pool
   return {
-    ...{ id: Number(id), name, pgNum, pgpNum, size, minSize, crushRule, created, lastChange },
+    id: Number(id),
+    name,
+    pgNum,
+    pgpNum,
+    size,
+    minSize,
+    crushRule,
+    created,
+    lastChange,
     type: pool.type === PoolType.Erasure ? 'erasure' : 'replicated',
     autoscaleMode: autoscaleModes[pool.pgAutoscaleMode] ?? '???',
     flags: new Set(poolFlagNames(pool.flags)),
@@ -117,13 +128,16 @@ const optsOf = (options: ReadonlyMap<string, string | number>): PgPool['opts'] =
   )
 })
 
-/** The pool with some fields changed. */
+/** Returns a copy of a pool with the given fields replaced. */
 export function changedPool(base: PgPool, changed: PoolFields, now: Utime): PgPool {
   const { pgNum, pgpNum, type, autoscaleMode, flags, options, snapshots } = changed
   const { size = base.size, minSize = base.minSize, crushRule = base.crushRule } = changed
   return {
     ...base,
-    ...{ size, minSize, crushRule, encoding: undefined },
+    size,
+    minSize,
+    crushRule,
+    encoding: undefined,
     createTime: changed.created ?? base.createTime,
     applicationMetadata: changed.applications ?? base.applicationMetadata,
     ...(pgNum === undefined ? {} : { pgNum, pgNumTarget: pgNum, pgNumPending: pgNum }),
@@ -136,11 +150,17 @@ export function changedPool(base: PgPool, changed: PoolFields, now: Utime): PgPo
   }
 }
 
-/** A new pool. By default it has three copies in 32 placement groups. */
+/** Creates a `pg_pool_t`, by default with three replicas and 32 PGs. */
 export function newPool({ pgNum = 32, type = 'replicated', ...given }: PoolFields, now: Utime): PgPool {
   const base = createPgPool({
-    ...{ createTime: now, flags: PoolFlag.HASHPSPOOL, size: 3, minSize: 2, objectHash: RJENKINS, pgAutoscaleMode: 2 },
-    ...{ cacheTargetDirtyRatioMicro: 400_000, cacheTargetDirtyHighRatioMicro: 600_000 },
+    createTime: now,
+    flags: PoolFlag.HASHPSPOOL,
+    size: 3,
+    minSize: 2,
+    objectHash: RJENKINS,
+    pgAutoscaleMode: 2,
+    cacheTargetDirtyRatioMicro: 400_000,
+    cacheTargetDirtyHighRatioMicro: 600_000,
     cacheTargetFullRatioMicro: 800_000,
     ...(type === 'erasure' ? { erasureCodeProfile: 'default', stripeWidth: 8192 } : {})
   })

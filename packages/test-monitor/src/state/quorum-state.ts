@@ -3,13 +3,13 @@ import type { Utime } from '@cephwire/codec'
 import type { MonMapState } from './monmap-state.js'
 import type { Notify, Timekeeper } from './change-feed.js'
 
-/** Monitors that run, and those in the quorum. A quorum needs more than half of the monmap. */
+/** Tracks which monitors are running and which are in quorum. A quorum requires a majority of the monmap. */
 export class QuorumState {
   readonly #monmap: MonMapState
   readonly #time: Timekeeper
   readonly #notify: Notify
   readonly #running = new Set<string>()
-  readonly #away = new Set<string>()
+  readonly #partitioned = new Set<string>()
   #epoch = 0
   #members: readonly string[] = []
   #since: Utime
@@ -21,27 +21,27 @@ export class QuorumState {
     this.#since = time.now()
   }
 
-  /** Counts elections. It is even while there is a quorum. */
+  /** Election epoch. It is even while there is a quorum. */
   get epoch(): number {
     return this.#epoch
   }
 
-  /** Names of the members by rank; empty without a quorum. */
+  /** Names of the quorum members in rank order; empty without a quorum. */
   get members(): readonly string[] {
     return this.#members
   }
 
-  /** When the members last changed. */
+  /** Time of the last change in quorum membership. */
   get since(): Utime {
     return this.#since
   }
 
-  /** Ranks of the members. */
+  /** Ranks of the quorum members. */
   get ranks(): readonly number[] {
     return this.#members.map(name => this.#monmap.rankOf(name))
   }
 
-  /** The member of the lowest rank; undefined without a quorum. */
+  /** Name of the leader, which is the lowest-ranked quorum member; undefined without a quorum. */
   get leader(): string | undefined {
     return this.#members[0]
   }
@@ -59,33 +59,33 @@ export class QuorumState {
     return this.#running.has(name)
   }
 
-  /** Records that a monitor runs. `monitor.start()` calls it. */
+  /** Records that a monitor is running. Called by `monitor.start()`. */
   markRunning(name: string): void {
     this.#running.add(name)
     this.elect()
   }
 
-  /** Records that a monitor has stopped. `monitor.stop()` calls it. */
+  /** Records that a monitor has stopped. Called by `monitor.stop()`. */
   markStopped(name: string): void {
     this.#running.delete(name)
     this.elect()
   }
 
-  /** Separates a running monitor from the others. */
+  /** Partitions a running monitor from its peers, which removes it from the quorum. */
   leave(name: string): void {
-    this.#away.add(name)
+    this.#partitioned.add(name)
     this.elect()
   }
 
   join(name: string): void {
-    this.#away.delete(name)
+    this.#partitioned.delete(name)
     this.elect()
   }
 
-  /** @internal Finds the members. Called after every change, also of the monmap. */
+  /** @internal Recomputes the quorum. Called after every change to the monitors or the monmap. */
   elect(): void {
     const { names } = this.#monmap
-    const present = names.filter(name => this.#running.has(name) && !this.#away.has(name))
+    const present = names.filter(name => this.#running.has(name) && !this.#partitioned.has(name))
     const members = present.length > names.length / 2 ? present : []
     if (members.join() === this.#members.join()) return
     this.#members = members

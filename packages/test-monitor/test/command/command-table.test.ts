@@ -4,7 +4,7 @@ import { parseAuthEntity } from '@cephwire/auth'
 import { expect } from 'chai'
 import { runCommand } from '../../src/command/run-command.js'
 import type { CommandHandler } from '@cephwire/test-monitor'
-import type { CommandAnswer } from '../../src/command/run-command.js'
+import type { CommandReply } from '../../src/command/run-command.js'
 
 const PACIFIC = CEPH_FEATURES_ALL & ~(1n << 33n) & ~(1n << 31n)
 const MIMIC = PACIFIC & ~CephFeature.SERVER_NAUTILUS & ~(1n << 2n)
@@ -12,7 +12,7 @@ const MIMIC = PACIFIC & ~CephFeature.SERVER_NAUTILUS & ~(1n << 2n)
 const cluster = new ClusterState()
 const monitor = { name: 'a', rank: 0, addrs: [], inQuorum: true, state: 'leader', sessions: [] }
 
-const run = (table: CommandTable, cmd: object, cap = 'allow *'): Promise<CommandAnswer> =>
+const run = (table: CommandTable, cmd: object, cap = 'allow *'): Promise<CommandReply> =>
   runCommand(table, {
     cluster,
     monitor,
@@ -36,7 +36,7 @@ describe('CommandTable', () => {
   const nothing: CommandHandler = () => undefined
   const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 
-  it('takes a command in two lines, and finds it by its prefix', () => {
+  it('register() applies defaults, and lookup() finds the command by its full prefix', () => {
     const table = new CommandTable()
     table.register({ signature: 'coffee brew name=cups,type=CephInt', handler: nothing })
     expect(table.lookup('coffee brew')).to.include({ perm: 'r', module: 'mon', flags: 0 })
@@ -45,7 +45,7 @@ describe('CommandTable', () => {
     expect(table.commands).to.deep.equal([])
   })
 
-  it('refuses a signature that is none', () => {
+  it('register() throws a TypeError for an invalid signature', () => {
     for (const signature of ['', 'name=x,type=CephString', 'x name=y', 'x type=CephString']) {
       expect(() => new CommandTable().register({ signature, handler: nothing }), signature).to.throw(TypeError)
     }
@@ -64,7 +64,7 @@ describe('CommandTable', () => {
     const sig = (features: bigint): unknown =>
       (JSON.parse(table.descriptions(features)) as { cmd000: { sig: unknown } }).cmd000.sig
 
-    it('says everything that a client needs', () => {
+    it('a command description contains the signature, help, module, permissions and flags', () => {
       expect(JSON.parse(table.descriptions(CEPH_FEATURES_ALL))).to.deep.equal({
         cmd000: {
           sig: [
@@ -82,7 +82,7 @@ describe('CommandTable', () => {
       })
     })
 
-    it('says req in words to clients before Quincy, and CephBool as a choice to those before Nautilus', () => {
+    it('command descriptions encode req as a string before Quincy, and CephBool as CephChoices before Nautilus', () => {
       expect(sig(PACIFIC)).to.deep.include({ name: 'sure', req: 'false', type: 'CephBool' })
       expect(sig(PACIFIC)).to.deep.include({ name: 'o', type: 'CephString' })
       expect(sig(MIMIC)).to.deep.include({ name: 'sure', req: 'false', strings: '--sure', type: 'CephChoices' })
@@ -111,7 +111,7 @@ describe('CommandTable', () => {
       })
       .register({ signature: 'write', perm: 'rw', module: 'osd', handler: nothing })
 
-    it('checks arguments against their types, with the words of Ceph', async () => {
+    it("invalid command arguments are rejected with EINVAL and Ceph's status text", async () => {
       const cases: [object, string][] = [
         [{ prefix: 'do', id: '3' }, "bad or missing field 'id'"],
         [{ prefix: 'do', id: 1.5 }, "bad or missing field 'id'"],
@@ -127,7 +127,7 @@ describe('CommandTable', () => {
       for (const [cmd, status] of cases) expect(await run(table, cmd)).to.include({ code: -22, status })
     })
 
-    it('hands over what is right, booleans of old clients too', async () => {
+    it('valid arguments reach the handler, including the --flag booleans of old clients', async () => {
       const cmd = { prefix: 'do', id: 5, f: 1, how: 'fast', sure: '--sure', who: ['a', 'b'], format: 'json' }
       expect(JSON.parse(text((await run(table, cmd)).output))).to.deep.equal({
         id: 5,
@@ -139,7 +139,7 @@ describe('CommandTable', () => {
       })
     })
 
-    it('refuses who may not, what is obsolete and what is not known', async () => {
+    it('unauthorized, obsolete, unknown and failing commands each return their errno', async () => {
       expect(await run(table, { prefix: 'write' }, 'allow r')).to.include({ code: -13, status: 'access denied' })
       expect(await run(table, { prefix: 'write' }, 'allow service osd rw')).to.include({ code: 0 })
       expect(await run(table, { prefix: 'old' })).to.include({ code: -95 })
@@ -147,11 +147,11 @@ describe('CommandTable', () => {
       expect(await run(table, { prefix: 'fail' })).to.include({ code: -2, status: 'there is none' })
     })
 
-    it('looks at caps before arguments, as a monitor does', async () => {
+    it('caps are checked before arguments, as in a real monitor', async () => {
       expect(await run(table, { prefix: 'need' }, 'allow w')).to.include({ code: -13 })
     })
 
-    it('tells its commands to those who may do nothing', async () => {
+    it('get_command_descriptions requires no caps', async () => {
       const { code, output } = await run(table, { prefix: 'get_command_descriptions' }, '')
       expect(code).to.equal(0)
       expect(text(output).length).to.be.below(2000).and.above(500)

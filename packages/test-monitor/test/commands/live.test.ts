@@ -17,20 +17,20 @@ describe('Commands', () => {
   const json = async (prefix: string, args: object = {}): Promise<unknown> =>
     JSON.parse(await replay.text({ prefix, format: 'json', ...args }))
 
-  describe('show what the state has', () => {
-    it('the monmap, in old epochs too', async () => {
+  describe('reflect the cluster state', () => {
+    it('mon dump prints the current monmap or a given past epoch', async () => {
       replay.cluster.monmap.bump()
       expect(await json('mon dump')).to.include({ epoch: 2, fsid: init.fsid })
       expect(await json('mon dump', { epoch: 1 })).to.include({ epoch: 1 })
     })
 
-    it('the epochs of all maps', async () => {
+    it('osd dump, mgr dump and fs dump report the current epoch', async () => {
       const { osdmap, mgrmap, fsmap } = replay.cluster
       for (const map of [osdmap, mgrmap, fsmap]) map.bump()
       for (const prefix of ['osd dump', 'mgr dump', 'fs dump']) expect(await json(prefix)).to.include({ epoch: 2 })
     })
 
-    it('a health check that a test sets, and its end', async () => {
+    it('health reports a check from health.set() until it is cleared', async () => {
       const { health } = replay.cluster
       health.set('SLOW_OPS', { severity: 'HEALTH_ERR', summary: '2 slow ops', detail: ['osd.0', 'osd.1'] })
       expect(await replay.text({ prefix: 'health', detail: 'detail' })).to.equal(
@@ -40,7 +40,7 @@ describe('Commands', () => {
       expect(await replay.text({ prefix: 'health' })).to.equal('HEALTH_OK\n')
     })
 
-    it('a muted check, which leaves the status alone', async () => {
+    it('a muted health check is listed but does not affect the status', async () => {
       replay.cluster.health.set('SLOW_OPS', { summary: '2 slow ops', muted: true })
       expect(await replay.text({ prefix: 'health' })).to.equal('HEALTH_OK (muted: SLOW_OPS)\n')
       expect(await json('health')).to.deep.include({
@@ -49,7 +49,7 @@ describe('Commands', () => {
       })
     })
 
-    it('how full the cluster is', async () => {
+    it('df and status report the usage that a test assigns', async () => {
       replay.cluster.usage = { kb: 4096, kbUsed: 1536, kbAvail: 2560, numObjects: 3 }
       const [, heading, total] = (await replay.text({ prefix: 'df' })).split('\n')
       expect(heading).to.equal('CLASS   SIZE    AVAIL     USED  RAW USED  %RAW USED')
@@ -57,7 +57,7 @@ describe('Commands', () => {
       expect(await replay.text({ prefix: 'status' })).to.include('usage:   1.5 MiB used, 2.5 MiB / 4 MiB avail')
     })
 
-    it('lines of the log, the newest last, as many as are asked for', async () => {
+    it('log last prints the requested number of entries, newest last', async () => {
       replay.cluster.log.append('one', 'two', { msg: 'three', channel: 'audit' })
       const lines = async (args: object): Promise<string[]> =>
         (await replay.text({ prefix: 'log last', ...args })).trimEnd().split('\n')
@@ -66,7 +66,7 @@ describe('Commands', () => {
       expect(await lines({ channel: '*' })).to.have.lengthOf(3)
     })
 
-    it('pools and blocked clients in the osdmap that commands made', async () => {
+    it('osd dump shows the pools and blocklist entries that commands created', async () => {
       await replay.run({ prefix: 'osd pool create', pool: 'rbd' })
       await replay.run({ prefix: 'osd blocklist', blocklistop: 'add', addr: '1.2.3.4:0/9', expire: 60 })
       const dump = (await json('osd dump')) as { pools: { pool_name: string }[]; blocklist: object }
@@ -74,7 +74,7 @@ describe('Commands', () => {
       expect(Object.keys(dump.blocklist)).to.deep.equal(['1.2.3.4:0/9'])
     })
 
-    it('a blocked client until its time is over', async () => {
+    it('a blocklist entry is listed only until it expires', async () => {
       const { status } = await replay.run({ prefix: 'osd blocklist', blocklistop: 'add', addr: '1.2.3.4', expire: 60 })
       const until = parseUtime(/until (\S+)/.exec(status)?.[1] ?? '')
       expect(until - replay.cluster.time.millis()).to.be.within(59_000, 60_000)
@@ -82,35 +82,35 @@ describe('Commands', () => {
       expect((await replay.run({ prefix: 'osd blocklist ls' })).status).to.equal('listed 0 entries')
     })
 
-    it('the maps as bytes', async () => {
+    it('osd getmap and mon getmap return the binary maps', async () => {
       const { status, output } = await replay.run({ prefix: 'osd getmap' })
       expect(status).to.equal('got osdmap epoch 1')
       expect(output).to.deep.equal(replay.cluster.osdmap.full(1))
       expect((await replay.run({ prefix: 'mon getmap' })).output.length).to.be.greaterThan(100)
     })
 
-    it('a report of everything', async () => {
+    it('ceph report includes the version and tags, and a checksum in its status', async () => {
       const { status } = await replay.run({ prefix: 'report' })
       expect(status).to.match(/^report \d+$/)
       expect(await json('report', { tags: ['a', 'b'] })).to.include({ version: '16.2.15-cephwire', tag: 'a b' })
     })
 
-    it('binary values of config-key unchanged', async () => {
+    it('config-key stores and returns binary values unchanged', async () => {
       const value = Uint8Array.from({ length: 256 }, (_, i) => i)
       await replay.run({ prefix: 'config-key set', key: 'k' }, { input: value })
       expect((await replay.run({ prefix: 'config-key get', key: 'k' })).output).to.deep.equal(value)
     })
 
-    it('no more of a value than fits', async () => {
+    it('config-key set fails with EFBIG for a value over 64 KiB', async () => {
       const { code } = await replay.run({ prefix: 'config-key set', key: 'k', val: 'x'.repeat(65_537) })
       expect(code).to.equal(-27)
     })
   })
 
-  describe('ask for caps', () => {
+  describe('enforce caps', () => {
     const refused = { code: -13, status: 'access denied' }
 
-    it('of their module: who reads does not write', async () => {
+    it('"allow r" permits read commands and denies write and auth commands', async () => {
       expect(await replay.run({ prefix: 'osd pool ls' }, { caps: 'allow r' })).to.include({ code: 0 })
       for (const cmd of [
         { prefix: 'config-key set', key: 'k', val: 'v' },
@@ -122,14 +122,14 @@ describe('Commands', () => {
       }
     })
 
-    it('and let those in who may run one command', async () => {
+    it('"allow command" permits only the named command', async () => {
       const caps = 'allow command "osd pool ls"'
       expect(await replay.run({ prefix: 'osd pool ls' }, { caps })).to.include({ code: 0 })
       expect(await replay.run({ prefix: 'osd dump' }, { caps })).to.include(refused)
     })
   })
 
-  it('are all described', () => {
+  it('every built-in command has a signature and help text', () => {
     const descriptions = JSON.parse(replay.table.descriptions(~0n)) as Record<string, { help: string; sig: unknown[] }>
     const entries = Object.values(descriptions)
     expect(entries).to.have.lengthOf.greaterThan(80)

@@ -1,4 +1,4 @@
-/** What differs from one cluster to the next: times, keys, elections, and what clients can do. */
+/** Patterns for output that varies between clusters: timestamps, keys, election epochs and feature bits. */
 const volatile: readonly (readonly [RegExp, string])[] = [
   [/AQ[A-Za-z0-9+/]{36}==/g, 'KEY'],
   [/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(\+0000|Z)/g, 'TIME'],
@@ -13,21 +13,21 @@ const volatile: readonly (readonly [RegExp, string])[] = [
   [/("quorum_con": ?)"\d+"/g, '$1"FEATURES"']
 ]
 
-/** What a cluster without OSDs cannot do: its pools are being created for ever. Here they are at once. */
+/** Patterns that remove the pool flag `creating`, which never clears in the recorded cluster because it has no OSDs. */
 const creating: readonly (readonly [RegExp, string])[] = [
   [/hashpspool((?:,noscrub)?),creating/g, 'hashpspool$1'],
   [/("flags": ?)32769/g, '$11'],
   [/("flags": ?)33025/g, '$1257']
 ]
 
-/** What a monitor says of the machine that it runs on. */
+/** Patterns for the metadata that a monitor reports about its host. */
 const machine: readonly (readonly [RegExp, string])[] = [[/("(?:hostname|mem_total_kb)": ?)"[^"]*"/g, '$1""']]
 
 export function normalise(text: string): string {
-  return [...volatile, ...creating, ...machine].reduce((result, [from, to]) => result.replace(from, to), text)
+  return [...volatile, ...creating, ...machine].reduce((output, [from, to]) => output.replace(from, to), text)
 }
 
-/** Epochs of the osdmap, and those in which pools changed. */
+/** Masks osdmap epochs and the `last_change` epochs of pools. */
 export function withoutEpochs(text: string): string {
   return text
     .replace(/^epoch \d+/, 'epoch EPOCH')

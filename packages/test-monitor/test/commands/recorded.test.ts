@@ -4,27 +4,40 @@ import { normalise, withoutEpochs } from './normalise.js'
 import type { Recorded } from './replay.js'
 
 const families = [
-  ...['cluster', 'mon', 'mon-down', 'mgr-fs', 'osd', 'blocklist', 'pool', 'config-key', 'config', 'auth', 'log']
+  'cluster',
+  'mon',
+  'mon-down',
+  'mgr-fs',
+  'osd',
+  'blocklist',
+  'pool',
+  'config-key',
+  'config',
+  'auth',
+  'log'
 ]
 
-/** Who logs in to a new cluster beside client.admin. */
+/** Bootstrap entities that a new cluster has in addition to client.admin. */
 const bootstrap = ['mds', 'mgr', 'osd', 'rbd', 'rbd-mirror', 'rgw'].map(name => `bootstrap-${name}`)
 
-/** What is in a map without order: Ceph lists blocked clients as its hash table has them. */
+/** Returns the sorted tokens of an output. Ceph lists blocklist entries in hash table order. */
 const inAnyOrder = (text: string): unknown =>
   text
     .split(/[\n,[\]{}]+/)
     .filter(Boolean)
     .sort()
 
-/** How outputs of a family compare, where bytes do not. */
+/** Normalizers for the command families whose output cannot be compared byte for byte. */
 const comparable: Readonly<Partial<Record<string, (text: string) => unknown>>> = {
   blocklist: inAnyOrder,
-  // To Ceph a pool that could not be made is an epoch too.
+  // Ceph commits an epoch even when a pool creation fails.
   pool: withoutEpochs
 }
 
-/** The table refuses a word that is none of the choices itself, in other words than Pacific's handlers. */
+/**
+ * Returns whether signature validation rejects the command, whose status text then differs from that of Pacific's
+ * handler.
+ */
 const refusedByTable = ({ status }: Recorded): boolean => status.startsWith('unrecognized flag')
 
 describe('Commands', () => {
@@ -32,7 +45,7 @@ describe('Commands', () => {
     const fixture = loadFixture(family)
     const compare = comparable[family] ?? ((text: string) => text)
 
-    describe(`of ${family}, as ${fixture.recorded.replace('by record.py from ', '')} answers them`, () => {
+    describe(`${family}, recorded from ${fixture.recorded.replace('by record.py from ', '')}`, () => {
       let replay: Replay
       before(() => {
         replay = new Replay(fixture)
@@ -44,7 +57,7 @@ describe('Commands', () => {
         const { prefix, ...args } = recorded.cmd
         const title = Object.keys(args).length === 0 ? prefix : `${prefix} ${JSON.stringify(args)}`
 
-        it(title, async () => {
+        it(`the reply to \`${title}\` matches that of a real monitor`, async () => {
           const input = Buffer.from(recorded.input ?? '', 'base64')
           const { code, status, output } = await replay.run(recorded.cmd, { input })
           expect(code).to.equal(recorded.code)

@@ -4,26 +4,26 @@ import { CEPH_FEATURES_ALL, parseEntityAddrvec } from '@cephwire/codec'
 import { ClusterState, CommandTable, MonCap } from '@cephwire/test-monitor'
 import { builtinCommands } from '../../src/services/index.js'
 import { runCommand } from '../../src/command/run-command.js'
-import type { CommandAnswer } from '../../src/command/run-command.js'
+import type { CommandReply } from '../../src/command/run-command.js'
 import type { CommandMonitor, SessionInfo } from '@cephwire/test-monitor'
 
-/** A command, and what a real monitor answered. */
+/** A command and the reply that a real monitor sent. */
 export interface Recorded {
   readonly cmd: { readonly prefix: string; readonly format?: string; readonly [arg: string]: unknown }
-  /** Base64. */
+  /** Input of the command in base64. */
   readonly input?: string
   readonly code: number
   readonly status: string
   readonly output?: string
-  /** Base64 of what is no text. */
+  /** Binary output of the command in base64. */
   readonly outputBytes?: string
 }
 
 export interface Fixture {
-  /** Which release answered. */
+  /** Ceph version from which the replies were recorded. */
   readonly recorded: string
   readonly fsid: string
-  /** Addresses by name. */
+  /** Monitor addresses by name. */
   readonly mons: Readonly<Record<string, string>>
   readonly replies: readonly Recorded[]
 }
@@ -38,13 +38,13 @@ export function loadFixture(name: string): Fixture {
 
 export interface RunOptions {
   readonly input?: Uint8Array
-  /** For monitors. */
+  /** Monitor caps of the caller. Default: `allow *`. */
   readonly caps?: string
 }
 
 const NOTHING = new Uint8Array(0)
 
-/** A cluster of state alone, without sockets, and what can be asked of it. */
+/** Runs commands directly against a ClusterState, without sockets. */
 export class Replay {
   readonly cluster: ClusterState
   readonly table = new CommandTable()
@@ -74,7 +74,7 @@ export class Replay {
     }))
   }
 
-  run(cmd: object, { input = NOTHING, caps = 'allow *' }: RunOptions = {}): Promise<CommandAnswer> {
+  run(cmd: object, { input = NOTHING, caps = 'allow *' }: RunOptions = {}): Promise<CommandReply> {
     const entity = parseAuthEntity('client.admin')
     const caller: SessionInfo = {
       entity,
@@ -105,7 +105,7 @@ export class Replay {
   }
 }
 
-/** Somebody of whom the recorded cluster knew. */
+/** Adds an entity that existed in the recorded cluster. */
 export function addEntity({ cluster }: Replay, entity: string, caps: Readonly<Record<string, string>>): void {
   cluster.auth.set(entity, { caps, key: CryptoKey.generate(cluster.auth.keyType) })
 }

@@ -13,12 +13,12 @@ describe('formatTimespan()', () => {
     [100 * DAY, '3M'],
     [800 * DAY, '2y']
   ] as const) {
-    it(`says ${text}`, () => expect(formatTimespan(millis)).to.equal(text))
+    it(`formatTimespan() formats ${millis} ms as ${text}`, () => expect(formatTimespan(millis)).to.equal(text))
   }
 })
 
 describe('formatBytes()', () => {
-  // Those with a fraction are from a real `ceph df`.
+  // The rounded values are from a real `ceph df`.
   for (const [bytes, text] of [
     [0n, '0 B'],
     [1023n, '1023 B'],
@@ -28,12 +28,12 @@ describe('formatBytes()', () => {
     [1n << 40n, '1 TiB'],
     [3n << 29n, '1.5 GiB']
   ] as const) {
-    it(`says ${text}`, () => expect(formatBytes(Number(bytes))).to.equal(text))
+    it(`formatBytes() formats ${bytes} bytes as ${text}`, () => expect(formatBytes(Number(bytes))).to.equal(text))
   }
 })
 
 describe('formatTable()', () => {
-  it('puts columns under their headings, two spaces apart', () => {
+  it('formatTable() aligns cells under their headings, two spaces apart', () => {
     const columns = [{ heading: 'A' }, { heading: 'NAME', left: true }]
     expect(formatTable(columns, [['10', 'x']])).to.equal(' A  NAME\n10  x   \n')
   })

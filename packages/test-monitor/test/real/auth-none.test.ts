@@ -4,9 +4,9 @@ import { expect } from 'chai'
 import { RealClient } from './real-client.js'
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`clients of ${release}, without authentication`, { release, programs: ['ceph'] }, () => {
+  describeWithCeph(`Ceph ${release} clients with auth none`, { release, programs: ['ceph'] }, () => {
     for (const mode of ['legacy', 'crc'] as const) {
-      it(`ceph fsid, ${mode}`, async () => {
+      it(`ceph fsid succeeds without authentication in ${mode} mode`, async () => {
         const cluster = await createTestMonitor({ auth: 'none' })
         const client = await RealClient.create(release, cluster, mode)
         try {

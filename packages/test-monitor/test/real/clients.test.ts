@@ -5,7 +5,7 @@ import { RealClient } from './real-client.js'
 import type { MsMode, TestCluster } from '@cephwire/test-monitor'
 import type { Release } from '@cephwire/tools/ceph'
 
-/** Connects, asks for everything that librados has of its own, loses its monitor and asks again. */
+/** Python program that exercises the monitor requests of librados, stops its monitor, and sends another command. */
 const program = `
 import json, sys, time, rados
 cluster = rados.Rados(conffile=sys.argv[1], name='client.admin')
@@ -35,7 +35,7 @@ cluster.shutdown()
 print(json.dumps(answers))
 `
 
-/** What librados knows from the osdmap that it was sent. */
+/** Python program that prints the pools in the osdmap that librados received. */
 const poolProgram = `
 import json, sys, rados
 cluster = rados.Rados(conffile=sys.argv[1], name='client.admin')
@@ -45,7 +45,7 @@ print(json.dumps({'pools': cluster.list_pools(), 'id': id, 'name': cluster.pool_
 cluster.shutdown()
 `
 
-interface Answers {
+interface Results {
   readonly fsid: string
   readonly stats: Readonly<Record<string, number>>
   readonly instance: number
@@ -74,9 +74,9 @@ function addCommands(cluster: TestCluster): void {
     })
 }
 
-/** The commands of the seed's tasks, on this release and in this mode. */
+/** Defines the tests of the real clients for one release and messenger mode. */
 function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' = 'aes'): void {
-  const title = `clients of ${release}, ${mode}${keyType === 'aes' ? '' : `, ${keyType}`}`
+  const title = `Ceph ${release} clients, ${mode}${keyType === 'aes' ? '' : `, ${keyType}`}`
   describeWithCeph(title, { release, programs: ['ceph'] }, () => {
     let cluster: TestCluster
     let client: RealClient
@@ -92,17 +92,17 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
       await cluster.destroy()
     })
 
-    it('ceph fsid', async () => {
+    it('ceph fsid prints the fsid', async () => {
       expect(await client.ceph(['fsid'])).to.deep.include({ code: 0, stdout: `${cluster.fsid}\n` })
     })
 
-    it('ceph -s', async () => {
+    it('ceph -s reports the fsid and the quorum', async () => {
       const { code, stdout } = await client.ceph(['-s', '-f', 'json'])
       expect(code).to.equal(0)
       expect(JSON.parse(stdout)).to.deep.include({ fsid: cluster.fsid, quorum_names: ['a', 'b', 'c'] })
     })
 
-    it('ceph mon dump', async () => {
+    it('ceph mon dump lists all monitors', async () => {
       const { code, stdout } = await client.ceph(['mon', 'dump', '-f', 'json'])
       const { mons } = JSON.parse(stdout) as { mons: { name: string; addr: string }[] }
       expect(code).to.equal(0)
@@ -111,14 +111,14 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
       )
     })
 
-    it('ceph ping mon.b', async () => {
+    it('ceph ping returns the status of a peon', async () => {
       const { code, stdout } = await client.ping('mon.b')
       expect(code).to.equal(0)
       expect(JSON.parse(stdout)).to.have.nested.include({ 'health.status': 'HEALTH_OK', 'mon_status.state': 'peon' })
     })
 
     if (mode === 'legacy') {
-      it('ceph ping mon.c, which is out of the quorum', async () => {
+      it('ceph ping gets a reply from a monitor that is out of quorum', async () => {
         cluster.monitor('c').leaveQuorum()
         const { code, stdout } = await client.ping('mon.c')
         cluster.monitor('c').joinQuorum()
@@ -127,17 +127,17 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
       })
     }
 
-    it('ceph osd dump, and the map that librados asks for itself', async () => {
+    it('ceph osd dump prints the current osdmap', async () => {
       const { code, stdout } = await client.ceph(['osd', 'dump', '-f', 'json'])
       expect(code).to.equal(0)
       expect(JSON.parse(stdout)).to.include({ fsid: cluster.fsid, epoch: cluster.state.osdmap.epoch })
     })
 
-    it('ceph osd pool create, whose pool librados finds in its osdmap, and the status shows', async () => {
+    it('a pool from ceph osd pool create is visible to librados and in ceph -s', async () => {
       expect(await client.ceph(['osd', 'pool', 'create', 'x', '8'])).to.include({ code: 0 })
-      const said = await client.python(poolProgram)
-      expect(said).to.include({ code: 0 }, said.stderr)
-      expect(JSON.parse(said.stdout)).to.deep.equal({ pools: ['x'], id: 1, name: 'x' })
+      const result = await client.python(poolProgram)
+      expect(result).to.include({ code: 0 }, result.stderr)
+      expect(JSON.parse(result.stdout)).to.deep.equal({ pools: ['x'], id: 1, name: 'x' })
       expect((await client.ceph(['osd', 'dump'])).stdout).to.include("pool 1 'x' replicated")
       const { mgrmap, osdmap } = cluster.state
       mgrmap.update({ activeGid: 4100n, activeName: 'm', available: true })
@@ -146,7 +146,7 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
       osdmap.removePool(1)
     })
 
-    it('ceph config-key, with bytes that are no text', async () => {
+    it('ceph config-key round-trips a binary value', async () => {
       const bytes = Uint8Array.from({ length: 256 }, (_, i) => i)
       expect(await client.ceph(['config-key', 'set', 'binary', '-i', '-'], bytes)).to.include({ code: 0 })
       expect(cluster.state.configKey.get('binary')).to.deep.equal(bytes)
@@ -155,14 +155,14 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
       expect(Buffer.from(stdout, 'latin1').subarray(0, 256)).to.deep.equal(Buffer.from(bytes))
     })
 
-    it('ceph log and ceph log last', async () => {
+    it('ceph log last shows an entry written with ceph log', async () => {
       expect(await client.ceph(['log', 'written by ceph'])).to.include({ code: 0 })
       const { code, stdout } = await client.ceph(['log', 'last', '5'])
       expect(code).to.equal(0)
       expect(stdout).to.include('written by ceph')
     })
 
-    it('ceph -w, which sees what is logged from elsewhere', async () => {
+    it('ceph -w shows new cluster log entries', async () => {
       const enough = new AbortController()
       const timer = setInterval(() => cluster.log('logged from elsewhere'), 200)
       try {
@@ -178,7 +178,7 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
       }
     })
 
-    it('is refused with a wrong key', async () => {
+    it('the ceph CLI exits with EACCES when its key is wrong', async () => {
       const stranger = await createTestCluster({ keyType, fsid: cluster.fsid })
       const wrong = await RealClient.create(release, cluster, mode, stranger.keyring)
       try {
@@ -189,7 +189,7 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
       }
     })
 
-    it('is denied what its caps do not allow', async () => {
+    it('the ceph CLI gets "access denied" for a command that its caps do not allow', async () => {
       const { code, stderr } = await client.ceph(['greet', 'x'])
       expect({ code, stderr }).to.deep.equal({ code: 0, stderr: '' })
       cluster.state.auth.set('client.admin', { caps: { mon: 'allow command fsid' } })
@@ -204,10 +204,10 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
       }
     })
 
-    it('a program with python3-rados, which moves to another monitor', async () => {
-      const said = await client.python(program)
-      expect(said).to.deep.include({ code: 0 }, said.stderr)
-      const answers = JSON.parse(said.stdout) as Answers
+    it('python3-rados runs commands and fails over to another monitor', async () => {
+      const result = await client.python(program)
+      expect(result).to.deep.include({ code: 0 }, result.stderr)
+      const answers = JSON.parse(result.stdout) as Results
       expect(answers).to.deep.include({
         fsid: cluster.fsid,
         stats: { kb: 0, kb_used: 0, kb_avail: 0, num_objects: 0 },

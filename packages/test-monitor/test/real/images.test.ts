@@ -5,7 +5,7 @@ import { RealClient } from './real-client.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`the rbd command of ${release} with test OSDs`, { release, programs: ['ceph'] }, () => {
+  describeWithCeph(`rbd (${release}) against test OSDs`, { release, programs: ['ceph'] }, () => {
     let cluster: TestCluster
     let client: RealClient
 
@@ -24,7 +24,7 @@ for (const release of releasesUnderTest()) {
       return stdout
     }
 
-    it('rbd lists the sample images, and finds that their object maps match their objects', async () => {
+    it('rbd lists the sample images, and rbd object-map check finds no errors', async () => {
       expect(await rbd('ls -l vms')).to.match(/^web@monday +256 MiB +rbd\/debian@golden +2/m)
       expect(await rbd('children debian@golden')).to.equal('vms/web\n')
       expect(await rbd('du vms/db')).to.match(/^db@monday +512 MiB +48 MiB\ndb +512 MiB +24 MiB/m)
@@ -45,7 +45,7 @@ for (const release of releasesUnderTest()) {
       expect(await rbd('ls')).to.equal('child\ndebian\nscratch\n')
     })
 
-    it('rbd cannot take a lock that another client holds', async () => {
+    it("rbd lock add fails with EBUSY until the other client's lock is removed", async () => {
       await rbd('lock add scratch first')
       expect(await client.rbd(['lock', 'add', 'scratch', 'second'])).to.include({ code: 16 })
       const [locker] = /client\.\d+/.exec(await rbd('lock ls scratch'))!

@@ -6,7 +6,7 @@ import type { MsMode, TestCluster } from '@cephwire/test-monitor'
 
 for (const release of releasesUnderTest()) {
   for (const mode of ['crc', 'secure'] as const satisfies readonly MsMode[]) {
-    describeWithCeph(`ceph of ${release} with test managers, ${mode}`, { release, programs: ['ceph'] }, () => {
+    describeWithCeph(`ceph (${release}, ${mode} mode) against test managers`, { release, programs: ['ceph'] }, () => {
       let cluster: TestCluster
       let client: RealClient
 
@@ -24,7 +24,7 @@ for (const release of releasesUnderTest()) {
         await cluster.destroy()
       })
 
-      it('sends commands of the manager to the one that is active', async () => {
+      it('the ceph CLI sends manager commands to the active manager, and to the standby after a failover', async () => {
         const taken = (): readonly number[] => cluster.managers.map(({ commandCount }) => commandCount)
         expect(await client.ceph(['greet', 'me'])).to.include({ code: 0, stdout: 'hello me0', stderr: 'greeted\n' })
         expect(taken()).to.deep.equal([1, 0])

@@ -6,7 +6,7 @@ import type { MsMode, TestCluster } from '@cephwire/test-monitor'
 
 for (const release of releasesUnderTest()) {
   for (const mode of ['crc', 'secure'] as const satisfies readonly MsMode[]) {
-    describeWithCeph(`the rados command of ${release} with test OSDs, ${mode}`, { release, programs: ['ceph'] }, () => {
+    describeWithCeph(`rados (${release}, ${mode} mode) against test OSDs`, { release, programs: ['ceph'] }, () => {
       let cluster: TestCluster
       let client: RealClient
 
@@ -26,7 +26,7 @@ for (const release of releasesUnderTest()) {
         return stdout
       }
 
-      it('keeps an object, with its attributes and its omap', async () => {
+      it('the rados CLI writes and reads object data, xattrs and omap entries', async () => {
         const content = Buffer.alloc(5_000_000, 'content')
         await rados('put page -', content)
         expect(Buffer.from(await rados('get page -'), 'latin1').equals(content)).to.equal(true)
@@ -40,7 +40,7 @@ for (const release of releasesUnderTest()) {
         expect(await rados('get page -')).to.equal('content')
       })
 
-      it('lists every object once, in several placement groups', async () => {
+      it('rados ls lists every object exactly once across several PGs', async () => {
         const names = Array.from({ length: 20 }, (_, i) => `o${i}`)
         for (const name of names) await rados(`create ${name}`)
         expect((await rados('ls')).trim().split('\n').sort()).to.deep.equal([...names, 'page'].sort())
@@ -48,7 +48,7 @@ for (const release of releasesUnderTest()) {
         expect(await rados('ls')).to.equal('page\n')
       })
 
-      it('keeps snapshots, and lets others be notified', async () => {
+      it('the rados CLI can read and roll back pool snapshots, and send a notify', async () => {
         await rados('mksnap monday')
         await rados('put page -', Buffer.from('new'))
         expect(await rados('-s monday get page -')).to.match(/content$/)
@@ -58,7 +58,7 @@ for (const release of releasesUnderTest()) {
         await rados('notify page hello')
       })
 
-      it('goes on when an OSD goes, and when answers are lost', async () => {
+      it('rados append is applied exactly once when an OSD stops and replies are dropped', async () => {
         await cluster.osd(0).stop()
         for (const osd of cluster.osds) osd.faults = { dropReplyEvery: 2 }
         await rados('rm page')

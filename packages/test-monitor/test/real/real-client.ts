@@ -7,22 +7,22 @@ import { cephReleases } from '@cephwire/tools/ceph'
 import type { Release } from '@cephwire/tools/ceph'
 import type { MsMode, TestCluster } from '@cephwire/test-monitor'
 
-/** Exit codes from here on are those of a program that a signal has ended. */
+/** Lowest exit code of a process that was killed by a signal. */
 const KILLED = 128
 const MAX_PINGS = 5
 
-/** What a program of Ceph's said. */
-export interface Said {
+/** Exit code and output of a Ceph CLI program. */
+export interface ProcessResult {
   readonly code: number
   readonly stdout: string
   readonly stderr: string
 }
 
-/** Ceph's own clients of one release, with a ceph.conf for a test cluster. */
+/** Runs the Ceph CLI programs of one release with a ceph.conf for a test cluster. */
 export class RealClient {
   readonly #root: string
   readonly #dir: string
-  /** The directory as the client sees it. */
+  /** Path of the configuration directory inside the chroot. */
   readonly #inside: string
 
   private constructor(root: string, dir: string) {
@@ -31,7 +31,10 @@ export class RealClient {
     this.#inside = root === '/' ? dir : dir.slice(root.length)
   }
 
-  /** @param keyring in place of the cluster's */
+  /**
+   * Creates a client with its own configuration directory.
+   * @param keyring keyring text to use instead of the cluster's
+   */
   static async create(release: Release, cluster: TestCluster, msMode: MsMode, keyring?: string): Promise<RealClient> {
     // Binds /proc and /dev into the chroots, which the clients need.
     cephReleases()
@@ -49,37 +52,37 @@ export class RealClient {
   }
 
   /** Runs `ceph`. */
-  ceph(args: readonly string[], input?: Uint8Array): Promise<Said> {
+  ceph(args: readonly string[], input?: Uint8Array): Promise<ProcessResult> {
     return this.#run(['ceph', '-c', `${this.#inside}/ceph.conf`, '--connect-timeout', '15', ...args], input)
   }
 
   /** Runs `rados`. */
-  rados(args: readonly string[], input?: Uint8Array): Promise<Said> {
+  rados(args: readonly string[], input?: Uint8Array): Promise<ProcessResult> {
     return this.#run(['rados', '-c', `${this.#inside}/ceph.conf`, ...args], input)
   }
 
   /** Runs `rbd`. */
-  rbd(args: readonly string[], input?: Uint8Array): Promise<Said> {
+  rbd(args: readonly string[], input?: Uint8Array): Promise<ProcessResult> {
     return this.#run(['rbd', '-c', `${this.#inside}/ceph.conf`, ...args], input)
   }
 
   /**
-   * Runs `ceph ping`, again when the program itself dies: librados ends about one ping in fifty with a segmentation
-   * fault, with a real monitor too.
+   * Runs `ceph ping`, retrying if the process crashes: librados segfaults on about one ping in fifty, with real
+   * monitors too.
    */
-  async ping(monitor: string): Promise<Said> {
+  async ping(monitor: string): Promise<ProcessResult> {
     for (let tries = 1; ; tries++) {
-      const said = await this.ceph(['ping', monitor])
-      if (said.code < KILLED || tries === MAX_PINGS) return said
+      const result = await this.ceph(['ping', monitor])
+      if (result.code < KILLED || tries === MAX_PINGS) return result
     }
   }
 
-  /** Runs a program in Python, whose first argument is the ceph.conf. */
-  python(program: string): Promise<Said> {
+  /** Runs a Python program with the path of the ceph.conf as its first argument. */
+  python(program: string): Promise<ProcessResult> {
     return this.#run(['/usr/bin/python3', '-c', program, `${this.#inside}/ceph.conf`])
   }
 
-  /** Starts `ceph` and hands out what it prints, line by line. */
+  /** Starts `ceph` and yields its stdout line by line. */
   async *lines(args: readonly string[], signal: AbortSignal): AsyncGenerator<string, void, undefined> {
     const [program, ...rest] = this.#command(['ceph', '-c', `${this.#inside}/ceph.conf`, ...args])
     const child = spawn(program!, rest, { stdio: ['ignore', 'pipe', 'inherit'], signal, killSignal: 'SIGKILL' })
@@ -92,7 +95,7 @@ export class RealClient {
     }
   }
 
-  async #run(command: readonly string[], input?: Uint8Array): Promise<Said> {
+  async #run(command: readonly string[], input?: Uint8Array): Promise<ProcessResult> {
     const [program, ...args] = this.#command(command)
     const child = spawn(program!, args, { stdio: ['pipe', 'pipe', 'pipe'] })
     const timer = setTimeout(() => child.kill('SIGKILL'), 40_000)

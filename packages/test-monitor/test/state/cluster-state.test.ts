@@ -14,7 +14,7 @@ describe('ClusterState', () => {
     return topics
   }
 
-  it('tells of every change, and of those to one topic to who asks for it', () => {
+  it('onChange() reports every change, or only the changes to a given topic', () => {
     const state = new ClusterState({ mons })
     const all = seen(state)
     let epochs = 0
@@ -30,7 +30,7 @@ describe('ClusterState', () => {
     expect(epochs).to.equal(1)
   })
 
-  it('says nothing of what did not change', () => {
+  it('onChange() listeners are not called for operations that change nothing', () => {
     const state = new ClusterState({ mons })
     const all = seen(state)
     expect(state.configKey.delete('none')).to.equal(false)
@@ -43,7 +43,7 @@ describe('ClusterState', () => {
     expect(all).to.deep.equal([])
   })
 
-  it('keeps the time of its clock', async () => {
+  it('cluster time and blocklist expiry follow the injected clock', async () => {
     const clock = createFakeClock()
     const state = new ClusterState({ clock, startTime: 1_700_000_000_000 })
     await clock.advance(1500)
@@ -55,7 +55,7 @@ describe('ClusterState', () => {
   })
 
   describe('#quorum', () => {
-    it('is there while more than half of the map agrees, led by the lowest rank', () => {
+    it('a quorum requires a majority of the monmap, and its leader is the lowest rank', () => {
       const { quorum } = new ClusterState({ mons })
       quorum.markRunning('c')
       expect(quorum).to.deep.include({ members: [], leader: undefined })
@@ -74,7 +74,7 @@ describe('ClusterState', () => {
       expect(quorum.epoch % 2).to.equal(1)
     })
 
-    it('is that of the map: removing the dead helps', () => {
+    it('removing stopped monitors from the monmap restores the quorum', () => {
       const { quorum, monmap } = new ClusterState({ mons })
       quorum.markRunning('a')
       monmap.removeMon('b')
@@ -86,19 +86,19 @@ describe('ClusterState', () => {
   })
 
   describe('#auth', () => {
-    it('keeps the key when caps change, and never shows it', () => {
+    it('auth.set() keeps the key when caps change, and JSON of the entries does not reveal it', () => {
       const { auth } = new ClusterState()
       const { key } = auth.set('client.x', { caps: { mon: 'allow r' } })
       expect(auth.set('client.x', { caps: { mon: 'allow rw' } }).key).to.equal(key)
       expect(auth.get(parseAuthEntity('client.x'))?.caps.get('mon')).to.equal('allow rw')
       expect(JSON.stringify(auth.entries)).to.not.include(key.toBase64())
-      expect(() => auth.set('nobody')).to.throw('nobody')
+      expect(() => auth.set('untyped')).to.throw('untyped')
       expect(auth.nextGlobalId()).to.not.equal(auth.nextGlobalId())
     })
   })
 
   describe('#config', () => {
-    it('lets the narrower section win', () => {
+    it('config.effective() prefers the most specific section', () => {
       const { config } = new ClusterState()
       for (const who of ['client.rgw.a', 'client.rgw', 'client', 'global', 'client/host:h']) config.set(who, who, who)
       for (const who of ['global', 'client', 'client.rgw']) config.set(who, 'x', who)
@@ -111,18 +111,18 @@ describe('ClusterState', () => {
   })
 
   describe('#osdmap', () => {
-    it('keeps 500 old epochs of ten thousand', () => {
+    it('only the last 500 past osdmap epochs are retained', () => {
       const { osdmap } = new ClusterState()
       for (let epoch = 1; epoch < 10_000; epoch++) osdmap.bump()
       expect(osdmap).to.include({ epoch: 10_000, firstCommitted: 9500 })
       expect(osdmap.at(9500)?.epoch).to.equal(9500)
       expect(osdmap.at(9499)).to.equal(undefined)
-      expect(() => osdmap.full(9499)).to.throw('There is no osdmap of epoch 9499')
+      expect(() => osdmap.full(9499)).to.throw('No osdmap for epoch 9499')
     })
   })
 
   describe('#log', () => {
-    it('forgets the oldest, and knows which those are', () => {
+    it('the cluster log trims its oldest entries and advances firstCommitted', () => {
       const { log } = new ClusterState()
       for (let i = 0; i < 20_001; i++) log.append(`line ${i}`)
       expect(log.entries).to.have.length(10_000)

@@ -1,5 +1,5 @@
 /*
-  The maps of epoch 1 as a monitor of Ceph 16.2.15 made them for a fresh cluster without OSDs and managers.
+  The epoch 1 maps of a new Ceph 16.2.15 cluster without OSDs or managers, captured from its monitor.
 */
 import { fromHex } from '@cephwire/codec/testing'
 

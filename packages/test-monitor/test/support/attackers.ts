@@ -6,31 +6,31 @@ import { TestClient } from '../test-client.js'
 import type { Socket } from 'node:net'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-/** What attackers know of a monitor: also the key, since some of them are its users. */
+/** Connection details of the monitor under attack, including a key for the attacks by authenticated clients. */
 export type Victim = Pick<TestCluster, 'fsid' | 'adminKey'> & {
   readonly addrs: Pick<ReturnType<TestCluster['monitor']>, 'v2Addr' | 'v1Addr'>
 }
 
-/** Attacks until the signal. */
+/** Function that attacks a monitor until the signal is aborted. */
 type Attack = (victim: Victim, until: AbortSignal) => void
 
-/** The same again and again, many times side by side, whatever comes of it. */
-const lanes =
+/** Creates an attack that repeats an action in `count` concurrent loops, ignoring errors. */
+const loops =
   (count: number, act: (victim: Victim, until: AbortSignal) => Promise<unknown>): Attack =>
   (victim, until) => {
-    const lane = async (): Promise<void> => {
+    const loop = async (): Promise<void> => {
       while (!until.aborted) await act(victim, until).catch(() => undefined)
     }
-    for (let i = 0; i < count; i++) void lane()
+    for (let i = 0; i < count; i++) void loop()
   }
 
-/** A connection without a protocol. Resolves when the monitor has closed it, or with the signal. */
-async function raw({ addrs }: Victim, until: AbortSignal, speak: (socket: Socket) => void): Promise<void> {
+/** Opens a raw TCP connection. Settles when the monitor closes it or the signal is aborted. */
+async function raw({ addrs }: Victim, until: AbortSignal, send: (socket: Socket) => void): Promise<void> {
   const socket = connectTo(addrs.v2Addr)
   socket.on('error', () => undefined).resume()
   const ended = once(socket, 'close', { signal: until })
   try {
-    speak(socket)
+    send(socket)
     await ended
   } finally {
     socket.destroy()
@@ -42,11 +42,11 @@ const connect = ({ fsid, adminKey, addrs }: Victim, key = adminKey): Promise<Tes
   return TestClient.connect({ fsid, adminKey, state, monitor: () => addrs } as unknown as TestCluster, { key })
 }
 
-/** As a user, with one session for all that is sent. */
+/** Creates an attack that repeats an action on one authenticated session. */
 const asUser =
   (act: (user: TestClient) => Promise<unknown>): Attack =>
   (victim, until) =>
-    lanes(1, async () => {
+    loops(1, async () => {
       const user = await connect(victim)
       try {
         while (!until.aborted) await act(user)
@@ -60,30 +60,30 @@ const NOISE = Buffer.concat([BANNER, Buffer.alloc(65_536, 0xff)])
 const MANY = new Map(Array.from({ length: 100_000 }, (_, i) => [`x${i}`, { start: 0n, flags: 0 }] as const))
 const DEEP = `{"prefix":${'['.repeat(100_000)}${']'.repeat(100_000)}}`
 
-/** By what they do, for titles. */
+/** The attacks, keyed by the description that appears in test titles. */
 export const attacks: Readonly<Record<string, Attack>> = {
-  'a thousand say one byte a second': lanes(1000, (victim, until) =>
+  '1000 connections send one byte per second': loops(1000, (victim, until) =>
     raw(victim, until, socket => {
-      let said = 0
-      const timer = setInterval(() => socket.write(BANNER.subarray(said, ++said)), 1000)
+      let sent = 0
+      const timer = setInterval(() => socket.write(BANNER.subarray(sent, ++sent)), 1000)
       socket.once('close', () => clearInterval(timer))
     })
   ),
-  'fifty send noise for frames': lanes(50, (victim, until) => raw(victim, until, socket => socket.write(NOISE))),
-  'twenty try wrong keys': lanes(20, victim => connect(victim, CryptoKey.generate(CryptoKeyType.Aes).toBase64())),
-  'twenty come and go': lanes(20, async victim => (await connect(victim)).close()),
-  'a user subscribes to a hundred thousand things': asUser(user => {
+  '50 connections send garbage frames': loops(50, (victim, until) => raw(victim, until, socket => socket.write(NOISE))),
+  '20 clients try wrong keys': loops(20, victim => connect(victim, CryptoKey.generate(CryptoKeyType.Aes).toBase64())),
+  '20 clients connect and disconnect in a loop': loops(20, async victim => (await connect(victim)).close()),
+  'a client subscribes to 100,000 names': asUser(user => {
     user.send(monSubscribe, { what: MANY, hostname: '' })
     return user.command({ prefix: 'fsid' })
   }),
-  'a user nests commands a hundred thousand deep': asUser(user => user.command([DEEP])),
-  'a user has two hundred commands in flight': asUser(user =>
+  'a client sends JSON nested 100,000 levels deep': asUser(user => user.command([DEEP])),
+  'a client keeps 200 commands in flight': asUser(user =>
     Promise.all(Array.from({ length: 200 }, () => user.command({ prefix: 'fsid' })))
   ),
-  'a user sends inputs of a megabyte': asUser(user => user.command({ prefix: 'fsid' }, new Uint8Array(1_048_576)))
+  'a client sends 1 MiB command inputs': asUser(user => user.command({ prefix: 'fsid' }, new Uint8Array(1_048_576)))
 }
 
-// Started by the test as a process of its own, so that their work is not the monitor's.
+// The test forks this module, so that the attackers do not share the monitor's event loop.
 if (process.argv[1] === import.meta.filename) {
   let attack: AbortController | undefined
   process.on('message', ({ name, victim }: { readonly name: string; readonly victim: Victim }) => {

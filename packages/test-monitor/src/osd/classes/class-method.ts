@@ -9,17 +9,17 @@ import { emptyContent } from '../../state/object-store.js'
 import type { Codec, EntityAddr, EntityName, Utime } from '@cephwire/codec'
 import type { ObjectContent } from '../../state/object-store.js'
 
-/** The circumstances of a call to a class method. */
+/** Context of a call to an object class method: the caller, the time and the snapshot sequence. */
 export interface ClassMethodContext {
   /** The calling client. Counterpart of `cls_get_request_origin()`. */
   readonly caller: { readonly name: EntityName; readonly addr: EntityAddr }
-  /** The cluster's time of day. */
+  /** Current wall-clock time of the cluster. */
   readonly now: Utime
   /** The sequence number of the snapshot context with which the object was last written. */
   readonly snapSeq: bigint
 }
 
-/** The reply of a class method, and its changes to the object. */
+/** Output of an object class method, and its changes to the object. */
 export interface ClassMethodResult {
   readonly output?: Uint8Array
   /** Fields to replace. The object is created if it does not exist. `null` removes it. */
@@ -36,10 +36,13 @@ export type ClassMethod = (
   context: ClassMethodContext
 ) => ClassMethodResult
 
-/** The object that a built-in method works on. Each change replaces `content`, so the stored object stays untouched. */
+/**
+ * The object that a built-in class method operates on. Changes are copy-on-write: each replaces `content` and leaves
+ * the stored object untouched.
+ */
 export class ClassObject {
   readonly context: ClassMethodContext
-  /** Undefined while the object does not exist. */
+  /** Current content of the object; undefined if the object does not exist. */
   content: ObjectContent | undefined
 
   constructor(content: ObjectContent | undefined, context: ClassMethodContext) {
@@ -62,7 +65,10 @@ export class ClassObject {
     return bytes && codec.decode(new Reader(bytes))
   }
 
-  /** @throws CommandError ENOENT if the key is missing */
+  /**
+   * Returns the decoded value of an omap key.
+   * @throws CommandError ENOENT if the key is missing
+   */
   require<T>(key: string, codec: Codec<T>): T {
     if (!this.has(key)) throw fail(Errno.ENOENT, `no key ${key}`)
     return this.get(key, codec)!
@@ -87,23 +93,23 @@ export class ClassObject {
   }
 }
 
-/** The input of a method that lists entries. */
+/** Pagination arguments of a class method that lists omap entries. */
 interface Page {
   readonly startAfter: string
   readonly maxReturn: bigint
 }
 
-/** A built-in method with decoded input and output. */
+/** A built-in object class method, callable with either decoded or encoded input. */
 export interface Method<I, O> {
   readonly run: (object: ClassObject, input: I) => O
-  /** The method on encoded input and output. */
+  /** Wrapper of `run` that decodes the input and encodes the output. */
   readonly call: ClassMethod
 }
 
-/** The input of a method without arguments. */
+/** Input codec of a class method without arguments. */
 export const noInput = record({})
 
-/** Declares a method that reads an existing object. */
+/** Declares a class method that reads an existing object. */
 export function reader<I, O>(
   input: Codec<I>,
   output: Codec<O>,
@@ -112,12 +118,12 @@ export function reader<I, O>(
   return { run, call: requireObject(withCodecs(input, output, run)) }
 }
 
-/** Declares a method that changes an existing object. */
+/** Declares a class method that modifies an existing object. */
 export function writer<I>(input: Codec<I>, run: (object: ClassObject, input: I) => void): Method<I, void> {
   return { run, call: requireObject(withCodecs(input, undefined, run)) }
 }
 
-/** Declares a method that changes an object, creating it if it does not exist. */
+/** Declares a class method that modifies an object, creating it if it does not exist. */
 export function creator<I>(input: Codec<I>, run: (object: ClassObject, input: I) => void): Method<I, void> {
   return { run, call: withCodecs(input, undefined, run) }
 }
@@ -129,7 +135,7 @@ function requireObject(method: ClassMethod): ClassMethod {
   }
 }
 
-/** As in Ceph, input that follows the known fields is ignored. */
+/** Wraps a typed method with its input and output codecs. As in Ceph, input after the known fields is ignored. */
 function withCodecs<I, O>(input: Codec<I>, output: Codec<O> | undefined, run: Method<I, O>['run']): ClassMethod {
   return (bytes, content, context) => {
     const object = new ClassObject(content, context)

@@ -21,25 +21,25 @@ import { creator, noInput, reader, writer } from './class-method.js'
 import type { Value } from '@cephwire/codec/struct'
 import type { ClassObject } from './class-method.js'
 
-/** ClsLockType. Releasing an ephemeral lock removes its object. */
+/** Lock types (`ClsLockType`). Releasing an ephemeral lock removes its object. */
 const LockType = { None: 0, Exclusive: 1, Shared: 2, ExclusiveEphemeral: 3 } as const
-/** LOCK_FLAG_* */
+/** Lock renewal flags (`LOCK_FLAG_*`). */
 const LockFlag = { MayRenew: 1, MustRenew: 2 } as const
 const XATTR_PREFIX = 'lock.'
 const V1 = { v: 1, compat: 1 } as const
 
-/** locker_id_t */
+/** Codec for `locker_id_t`: the client and cookie that identify a lock holder. */
 const lockerId = versioned(V1, { locker: entityNameCodec, cookie: string })
 type LockerId = Value<typeof lockerId>
 
-/** locker_info_t. An expiration of zero means that the lock does not expire. */
+/** Codec for `locker_info_t`. An expiration of zero means that the lock does not expire. */
 const lockerInfo = versioned(V1, { expiration: utimeCodec, addr: entityAddrCodec, description: string })
 
-/** lock_info_t, and cls_lock_get_info_reply */
+/** Codec for `lock_info_t` and `cls_lock_get_info_reply`, which have the same layout. */
 const lockInfo = versioned(V1, { lockers: list(record({ id: lockerId, info: lockerInfo })), type: u8, tag: string })
 type LockInfo = Value<typeof lockInfo>
 
-/** cls_lock_lock_op */
+/** Input of `lock.lock` (`cls_lock_lock_op`). */
 const lockOp = versioned(V1, {
   name: string,
   type: u8,
@@ -50,7 +50,7 @@ const lockOp = versioned(V1, {
   flags: u8
 })
 
-/** cls_lock_assert_op */
+/** Input fields of `lock.assert_locked` (`cls_lock_assert_op`). */
 const assertFields = { name: string, type: u8, cookie: string, tag: string }
 const assertOp = versioned(V1, assertFields)
 
@@ -59,7 +59,7 @@ const isSameLocker = (a: LockerId, b: LockerId): boolean =>
 
 const callerId = ({ context }: ClassObject, cookie: string): LockerId => ({ locker: context.caller.name, cookie })
 
-/** Returns a lock without its expired lockers. */
+/** Reads the state of a lock from its xattr, omitting expired lockers. */
 function readLock({ content, context }: ClassObject, name: string): LockInfo {
   const bytes = content?.xattrs.get(XATTR_PREFIX + name)
   if (bytes === undefined) return { lockers: [], type: LockType.None, tag: '' }
@@ -111,7 +111,10 @@ function release(object: ClassObject, name: string, id: LockerId): void {
   else writeLock(object, name, { ...lock, lockers })
 }
 
-/** @throws CommandError EBUSY unless the caller holds the lock with this type, tag and cookie */
+/**
+ * Verifies that the caller holds the lock with the given type, tag and cookie.
+ * @throws CommandError EBUSY otherwise
+ */
 function assertLocked(object: ClassObject, { name, type, cookie, tag }: Value<typeof assertOp>): void {
   checkLock(name, type)
   const lock = readLock(object, name)

@@ -11,17 +11,20 @@ import { creator, noInput, reader, writer } from './class-method.js'
 import { MAX_OBJECT_BYTES } from '../../state/object-store.js'
 import type { ClassObject } from './class-method.js'
 
-/** OBJECT_*: src/include/rbd/object_map_types.h. A clean object has not changed since the last snapshot. */
+/**
+ * States of an object in an RBD object map (`OBJECT_*` in src/include/rbd/object_map_types.h). A clean object has not
+ * changed since the last snapshot.
+ */
 export const ObjectState = { Nonexistent: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
-/** MAX_OBJECT_MAP_OBJECT_COUNT */
+/** Maximum number of entries in an object map (`MAX_OBJECT_MAP_OBJECT_COUNT`). */
 const MAX_OBJECTS = 256_000_000
-/** Bytes that one CRC of the footer covers. */
+/** Number of data bytes that each CRC in the footer covers. */
 const CRC_BLOCK_BYTES = 4096
 
 const bitVectorHeader = versioned({ v: 1, compat: 1 }, { count: u64 })
 const bitVectorFooter = record({ headerCrc: u32, dataCrcs: list(u32) })
 
-/** ceph::BitVector<2> */
+/** An RBD object map, encoded as `ceph::BitVector<2>`. */
 class ObjectMap {
   readonly count: number
   readonly #bits: Uint8Array
@@ -33,7 +36,10 @@ class ObjectMap {
     if (bits !== undefined) this.#bits.set(bits.subarray(0, this.#bits.length))
   }
 
-  /** @throws CommandError EINVAL if the bytes have CRCs that do not match */
+  /**
+   * Decodes an object map and verifies its CRCs, if present.
+   * @throws CommandError EINVAL on a CRC mismatch
+   */
   static decode(bytes: Uint8Array): ObjectMap {
     const r = new Reader(bytes)
     const count = Number(decode(bitVectorHeader, r.blob()).count)
@@ -89,7 +95,7 @@ export const objectMapMethods = {
     const map = (object.content?.data.length ?? 0) === 0 ? new ObjectMap(0) : load(object)
     save(object, map.resize(Number(count), state))
   }),
-  /** With `current`, only objects in that state change. */
+  /** Sets the state of a range of objects. If `current` is given, only objects in that state change. */
   object_map_update: writer(
     record({ start: u64, end: u64, state: u8, current: optional(u8) }),
     (object, { start, end, state, current }) => {
@@ -106,7 +112,7 @@ export const objectMapMethods = {
     map.update(0, map.count, state => (state === ObjectState.Exists ? ObjectState.ExistsClean : state))
     save(object, map)
   }),
-  /** Takes the map of the removed snapshot, whose changes now count as changes of this map. */
+  /** Merges the object map of a removed snapshot: objects that changed in that snapshot lose their clean state. */
   object_map_snap_remove: writer(rest, (object, bytes) => {
     const [removed, map] = [ObjectMap.decode(bytes), load(object)]
     const wasChanged = (at: number): boolean => at >= removed.count || removed.get(at) === ObjectState.Exists
@@ -117,11 +123,11 @@ export const objectMapMethods = {
   })
 }
 
-/** AssertSnapcSeqState */
+/** Comparisons of `assert_snapc_seq` (`AssertSnapcSeqState`). */
 const SnapcSeq = { Greater: 0, LessOrEqual: 1 } as const
 
 export const dataMethods = {
-  /** Gives a clone's object the data of its parent, unless the object exists. */
+  /** Writes the parent's data to a clone's object, unless the object already exists. */
   copyup: creator(rest, (object, data) => {
     if (object.content === undefined) object.update({ data: Buffer.from(data) })
   }),

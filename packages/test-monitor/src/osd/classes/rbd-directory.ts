@@ -1,8 +1,8 @@
 /*
-  The object class `rbd`: objects of a pool  src/cls/rbd/cls_rbd.h, src/cls/rbd/cls_rbd_types.h
+  The object class `rbd`: per-pool metadata   src/cls/rbd/cls_rbd.h, src/cls/rbd/cls_rbd_types.h
 
-  `rbd_directory` maps image names to ids and back, and `rbd_id.NAME` has the id of one image. `rbd_trash`,
-  `rbd_namespace` and `rbd_children` list trashed images, namespaces and clones of format 1.
+  `rbd_directory` maps image names to IDs and back, and `rbd_id.NAME` stores the ID of one image. `rbd_trash`,
+  `rbd_namespace` and `rbd_children` list trashed images, namespaces and v1 clones.
 */
 import { decode, decodeByteString, encode, Errno, utimeCodec } from '@cephwire/codec'
 import { list, map, record, rest, s64, set, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
@@ -15,10 +15,10 @@ import type { ClassObject } from './class-method.js'
 export const pageInput = record({ startAfter: string, maxReturn: u64 })
 const nameAndId = record({ name: string, id: string })
 
-/** DIRECTORY_STATE_* */
+/** States of an RBD directory (`DIRECTORY_STATE_*`). */
 const DirectoryState = { Ready: 0, AddDisabled: 1 } as const
 
-/** cls::rbd::TrashImageSpec */
+/** Codec for `cls::rbd::TrashImageSpec`: an entry of the RBD trash. */
 const trashSpec = versioned(
   { v: 2, compat: 1 },
   { source: u8, name: string, deletionTime: utimeCodec, defermentEndTime: utimeCodec, state: u8 }
@@ -26,7 +26,7 @@ const trashSpec = versioned(
 
 const parentSnapshot = record({ pool: s64, imageId: string, snapId: u64 })
 const childInput = record({ parent: parentSnapshot, childId: string })
-/** The key is the encoded parent. */
+/** Returns the omap key in `rbd_children` for a parent snapshot, which is the encoded parent. */
 const childrenKey = (parent: Value<typeof parentSnapshot>): string => decodeByteString(encode(parentSnapshot, parent))
 
 function checkId(id: string): void {
@@ -130,7 +130,7 @@ export const directoryMethods = {
     else object.set(childrenKey(parent), set(string), children)
   }),
 
-  // Mirroring cannot be enabled. Clients still read `rbd_mirroring`, and ENOENT tells them that it is disabled.
+  // Mirroring cannot be enabled. Clients still read `rbd_mirroring`, and interpret ENOENT as disabled.
   mirror_mode_get: reader(noInput, u32, object => object.require('mirror_mode', u32)),
   mirror_image_get: reader(string, rest, (object, id) => object.require(`image_${id}`, rest))
 }

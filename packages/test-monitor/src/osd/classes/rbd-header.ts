@@ -1,7 +1,7 @@
 /*
   The object class `rbd`: image headers      src/cls/rbd/cls_rbd.h, src/cls/rbd/cls_rbd_types.h
 
-  The omap of `rbd_header.ID` has the size, features, parent, snapshots and metadata of an image, under Ceph's keys.
+  The omap of `rbd_header.ID` stores the size, features, parent, snapshots and metadata of an image, under Ceph's keys.
 */
 import { encode, Errno, utimeCodec } from '@cephwire/codec'
 import {
@@ -26,7 +26,7 @@ import { pageInput } from './rbd-directory.js'
 import type { Value } from '@cephwire/codec/struct'
 import type { ClassObject } from './class-method.js'
 
-/** RBD_FEATURE_*: src/include/rbd/features.h */
+/** RBD image feature bits (`RBD_FEATURE_*` in src/include/rbd/features.h). */
 export const RbdFeature = {
   Layering: 1n << 0n,
   Striping: 1n << 1n,
@@ -39,22 +39,24 @@ export const RbdFeature = {
   DirtyCache: 1n << 11n
 } as const
 const ALL_FEATURES = (1n << 12n) - 1n
-/** Features that a client must support to read an image. To write, it must support all of them. */
+/**
+ * Features that a client must support to open an image read-only. Writing requires support for all enabled features.
+ */
 const READ_INCOMPATIBLE = RbdFeature.Layering | RbdFeature.Striping | RbdFeature.DataPool | RbdFeature.DirtyCache
 
-/** RBD_OPERATION_FEATURE_* */
+/** RBD operation feature bits (`RBD_OPERATION_FEATURE_*`). */
 export const OpFeature = { CloneParent: 1n, CloneChild: 2n, SnapTrash: 8n } as const
-/** SNAPSHOT_NAMESPACE_TYPE_* */
+/** Types of RBD snapshot namespace (`SNAPSHOT_NAMESPACE_TYPE_*`). */
 export const SnapshotNamespaceType = { User: 0, Trash: 2 } as const
-/** RBD_PROTECTION_STATUS_* */
+/** Protection states of an RBD snapshot (`RBD_PROTECTION_STATUS_*`). */
 export const ProtectionStatus = { Unprotected: 0, Unprotecting: 1, Protected: 2 } as const
 const NO_LIMIT = 2n ** 64n - 1n
 const V1 = { v: 1, compat: 1 } as const
 
-/** cls::rbd::SnapshotNamespace. The fields after the type depend on the type. */
+/** Codec for `cls::rbd::SnapshotNamespace`. The fields after `type` depend on the type and stay opaque. */
 const snapshotNamespace = versioned(V1, { type: u32, fields: rest })
 
-/** cls_rbd_snap */
+/** Codec for `cls_rbd_snap`: a snapshot as stored in the image header. */
 const snapshotRecord = versioned(
   { v: 8, compat: 8 },
   {
@@ -71,7 +73,7 @@ const snapshotRecord = versioned(
 )
 type Snapshot = Value<typeof snapshotRecord>
 
-/** cls::rbd::SnapshotInfo */
+/** Codec for `cls::rbd::SnapshotInfo`: a snapshot as returned by `snapshot_get`. */
 const snapshotInfo = versioned(V1, {
   id: u64,
   namespace: snapshotNamespace,
@@ -82,19 +84,22 @@ const snapshotInfo = versioned(V1, {
 })
 
 const parentFields = { pool: s64, namespace: string, imageId: string, snapId: u64 }
-/** cls::rbd::ParentImageSpec */
+/** Codec for `cls::rbd::ParentImageSpec`: the parent snapshot of a clone. */
 const parentSpec = versioned(V1, parentFields)
-/** cls_rbd_parent. After a flatten it has no overlap, and stays as long as snapshots need it. */
+/**
+ * Codec for `cls_rbd_parent`. After a flatten the record has no head overlap, and remains as long as snapshots refer to
+ * it.
+ */
 const parentRecord = versioned({ v: 2, compat: 2 }, { ...parentFields, headOverlap: optional(u64) })
 const NO_PARENT: Value<typeof parentSpec> = { pool: -1n, namespace: '', imageId: '', snapId: NO_SNAP }
 
-/** cls::rbd::ChildImageSpec */
+/** Codec for `cls::rbd::ChildImageSpec`: a clone of a snapshot. */
 const childSpec = versioned({ v: 2, compat: 1 }, { pool: s64, imageId: string, namespace: string })
 type ChildSpec = Value<typeof childSpec>
 const childInput = record({ snapId: u64, child: childSpec })
 const stripe = record({ unit: u64, count: u64 })
 
-/** Returns a snapshot id or an object number as it appears in keys and object names. */
+/** Formats a snapshot ID or an object number as 16 hex digits, as in omap keys and object names. */
 export const hex16 = (id: bigint | number): string => id.toString(16).padStart(16, '0')
 const snapshotKey = (id: bigint): string => `snapshot_${hex16(id)}`
 const childrenKey = (id: bigint): string => `snap_children_${hex16(id)}`
@@ -114,7 +119,7 @@ function requireFeature(header: ClassObject, feature: bigint): void {
   if (!hasFeature(header, feature)) throw fail(Errno.ENOEXEC, 'the image lacks the feature')
 }
 
-/** Changes op features. The image has the feature `operations` as long as it has any of them. */
+/** Updates the op features of an image. The `operations` feature is set as long as any op feature is. */
 function setOpFeatures(header: ClassObject, bits: bigint, mask: bigint): void {
   const opFeatures = masked(header.get('op_features', u64) ?? 0n, bits, mask)
   const operations = opFeatures === 0n ? 0n : RbdFeature.Operations
@@ -123,7 +128,7 @@ function setOpFeatures(header: ClassObject, bits: bigint, mask: bigint): void {
   else header.set('op_features', u64, opFeatures)
 }
 
-/** Removes the parent if neither the image nor a snapshot overlaps it. */
+/** Removes the parent link if neither the image nor any snapshot overlaps the parent. */
 function dropUnusedParent(header: ClassObject): void {
   if (header.get('parent', parentRecord)?.headOverlap !== undefined) return
   if (snapshotsOf(header).some(({ parentOverlap }) => parentOverlap !== undefined)) return
@@ -220,7 +225,7 @@ const imageMethods = {
     for (const [key, value] of values) header.set(`metadata_${key}`, rest, value)
   }),
   metadata_remove: writer(string, (header, key) => header.delete(`metadata_${key}`)),
-  // Groups are not implemented, so no image is in one.
+  // Groups are not implemented, so no image belongs to a group.
   image_group_get: reader(noInput, versioned(V1, { pool: s64, groupId: string }), () => ({ pool: -1n, groupId: '' }))
 }
 

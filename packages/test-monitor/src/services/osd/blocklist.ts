@@ -5,13 +5,12 @@ import { formatJson } from '../../format.js'
 import type { CommandContext, CommandHandler, CommandInit, CommandResult } from '../../command/command-table.js'
 import type { Service } from '../service.js'
 
-/** mon_osd_blocklist_default_expire */
+/** Default duration of a blocklist entry (`mon_osd_blocklist_default_expire`). */
 const DEFAULT_EXPIRE_SECONDS = 3600
 
 /**
- * Of a client, whichever protocol it speaks: `1.2.3.4:0/123`.
- *
- * @throws CommandError −22
+ * Normalizes a client address to its protocol-independent form, such as `1.2.3.4:0/123`.
+ * @throws CommandError EINVAL if the address is invalid
  */
 function parseClientAddr(text: string): string {
   try {
@@ -29,18 +28,25 @@ function add({ cluster, args }: CommandContext, addr: string): CommandResult {
   return { status: `blocklisting ${addr} until ${formatUtime(until)} (${Number(seconds.toPrecision(6))} sec)` }
 }
 
-/** @param op the argument that says what to do */
+/**
+ * Creates the handler of `osd blocklist add|rm`.
+ * @param op name of the argument that holds `add` or `rm`
+ */
 const change =
   (op: string): CommandHandler =>
   context => {
-    if (context.args.has('range')) throw fail(Errno.ENOTSUP, 'a test monitor shuts out no ranges of addresses')
+    if (context.args.has('the test monitor does not support blocklisting address ranges'))
+      throw fail(Errno.ENOTSUP, 'a test monitor shuts out no ranges of addresses')
     const addr = parseClientAddr(context.args.string('addr'))
     if (context.args.string(op) === 'add') return add(context, addr)
     const removed = context.cluster.osdmap.blocklistRemove(addr)
     return { status: removed ? `un-blocklisting ${addr}` : `${addr} isn't blocklisted` }
   }
 
-/** In JSON it is two lists behind each other, one of addresses and one of ranges, as the monitors since Pacific send them. */
+/**
+ * Handles `osd blocklist ls`. As in monitors since Pacific, the JSON output is two concatenated arrays: addresses, then
+ * ranges.
+ */
 const list: CommandHandler = ({ cluster, json, format }) => {
   const entries = [...cluster.osdmap.blocklist].map(([addr, time]) => ({ addr, until: formatUtime(time) }))
   const pretty = format === 'json-pretty'
@@ -62,18 +68,25 @@ const RANGE = 'name=range,type=CephString,goodchars=[range],req=false '
 const read = commandsOf('osd', 'r')
 const write = commandsOf('osd', 'rw')
 
-/** @param name before Octopus the list had another name, which clients still use */
-function commandsNamed(name: string, range: string, flags: number, help = 'the old spelling'): CommandInit[] {
+/**
+ * Returns the blocklist commands under one name: `blocklist`, or the legacy `blacklist` that older clients still use.
+ */
+function commandsNamed(
+  name: string,
+  range: string,
+  flags: number,
+  help = 'deprecated alias of osd blocklist'
+): CommandInit[] {
   const op = `${name}op`
   const add = `osd ${name} ${range}name=${op},type=CephChoices,strings=add|rm ${ADDR}`
   return [
-    write(add, flags === 0 ? 'keeps a client out, or lets it in again' : help, change(op), flags),
-    read(`osd ${name} ls`, flags === 0 ? 'who is kept out' : help, list, flags),
-    write(`osd ${name} clear`, flags === 0 ? 'lets everybody in again' : help, clear, flags)
+    write(add, flags === 0 ? 'add a client to the blocklist, or remove it' : help, change(op), flags),
+    read(`osd ${name} ls`, flags === 0 ? 'list blocklisted clients' : help, list, flags),
+    write(`osd ${name} clear`, flags === 0 ? 'remove all blocklist entries' : help, clear, flags)
   ]
 }
 
-/** OSDMonitor: clients that the osdmap shuts out. */
+/** The blocklist commands of Ceph's OSDMonitor. */
 export const blocklistService: Service = {
   commands: [
     ...commandsNamed('blocklist', RANGE, CommandFlag.None),

@@ -12,13 +12,13 @@ import type { Column, JsonValue } from '../../format.js'
 import type { OsdUsage } from '../../state/pgmap.js'
 import type { TreeNode } from './osd-tree.js'
 
-/** An OSD or a bucket with its usage. */
+/** One row of `ceph osd df`: an OSD or a CRUSH bucket with its usage. */
 interface Row {
   readonly node: TreeNode
   readonly usage: OsdUsage
-  /** In percent. */
+  /** Used space as a percentage of the capacity. */
   readonly utilization: number
-  /** `utilization` relative to the average. */
+  /** Ratio of `utilization` to the cluster average. */
   readonly variance: number
   readonly pgs: number
 }
@@ -99,7 +99,7 @@ const formatRatio = (value: number): string => (value < 0 ? '-' : value < 0.001 
 const usageCells = ({ total, used, data, omap, avail }: OsdUsage): string[] =>
   [total, used, data, omap, 0, avail].map(formatBytes)
 
-function formatOsdDf(rows: readonly Row[], summary: Summary, isTree: boolean): string {
+function formatOsdDf(rows: readonly Row[], summary: Summary, { isTree }: { readonly isTree: boolean }): string {
   const cells = rows.map(
     ({ node: { id, deviceClass, crushWeight, osd, label }, usage, utilization, variance, pgs }) => [
       String(id),
@@ -137,7 +137,7 @@ const osdDf: CommandHandler = context => {
       return { node, usage, utilization, variance, pgs: pgmap.osds.get(node.id)?.pgs ?? 0 }
     })
   const summary = summarize(rows, total)
-  if (!context.json) return { output: formatOsdDf(rows, summary, isTree) }
+  if (!context.json) return { output: formatOsdDf(rows, summary, { isTree }) }
   const jsonOf = (all: readonly TreeNode[]): JsonValue => rows.filter(({ node }) => all.includes(node)).map(rowJson)
   const json = { nodes: jsonOf(nodes), stray: jsonOf(stray), summary: summaryJson(summary) }
   return { output: jsonLine(json, context.format) }

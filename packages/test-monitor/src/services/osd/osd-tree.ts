@@ -14,12 +14,12 @@ export interface TreeNode {
   readonly name: string
   readonly deviceClass: string
   readonly crushWeight: number
-  /** The cell of the column TYPE NAME, indented by the node's depth. */
+  /** Text of the TYPE NAME column, indented by the node's depth. */
   readonly label: string
   /** The JSON fields that `osd tree` and `osd df` have in common. */
   readonly fields: Readonly<Record<string, JsonValue>>
   readonly children: readonly TreeNode[]
-  /** Undefined for a bucket. */
+  /** State and weights of the OSD; undefined for a bucket. */
   readonly osd?: {
     readonly exists: boolean
     readonly status: 'up' | 'down'
@@ -35,9 +35,8 @@ const columns = words('ID CLASS WEIGHT TYPE_NAME STATUS REWEIGHT PRI-AFF').map(n
 export const formatWeight = (weight: number): string => (weight === 0 ? '0' : weight.toFixed(5))
 
 /**
- * Returns the CRUSH hierarchy in depth-first order, and the OSDs that are not in it.
- *
- * @param states lists only OSDs in one of these states, such as `up` or `out`; without any, all OSDs
+ * Returns the CRUSH hierarchy in depth-first order, and the stray OSDs that are in no bucket.
+ * @param states includes only OSDs in one of these states, such as `up` or `out`. Default: all OSDs
  */
 export function treeOf(
   map: OSDMap,
@@ -89,7 +88,7 @@ export function treeOf(
 
   const buckets = crush.buckets.filter(bucket => bucket !== undefined)
   const placed = new Set(buckets.flatMap(({ items }) => items))
-  // Names with a tilde are those of the shadow trees of device classes.
+  // Names with a tilde belong to the shadow trees of device classes.
   const roots = buckets.filter(({ id }) => !placed.has(id) && !nameOf(id).includes('~'))
   const strays = [...map.osdState].flatMap((state, osd) => {
     return (state & OsdState.EXISTS) === 0 || placed.has(osd) ? [] : [osd]

@@ -13,7 +13,7 @@ import { monGetOSDMap, osdMap } from '@cephwire/messages'
 import { commandsOf } from '../../command/command-table.js'
 import { fail } from '../../errors.js'
 import { asJson, formatTimespan, jsonLine } from '../../format.js'
-import { PACIFIC } from '../../state/first-maps.js'
+import { PACIFIC } from '../../state/initial-maps.js'
 import { buildMaps, MAX_MAPS } from './map-message.js'
 import { osdTree } from './osd-tree.js'
 import { EPOCH, noMap, onMessage } from '../service.js'
@@ -25,35 +25,39 @@ import type { CommandContext, CommandHandler } from '../../command/command-table
 import type { CheckSub, MonSession } from '../../connection/mon-session.js'
 import type { JsonValue } from '../../format.js'
 import type { ClusterState } from '../../state/cluster-state.js'
+import type { MapEncoding } from './map-message.js'
 import type { Service } from '../service.js'
 
-/** @throws CommandError −2 for an epoch that is not kept */
-function wantedMap({ cluster: { osdmap }, args }: CommandContext): OSDMap {
+/**
+ * Returns the osdmap at the epoch that a command requests, by default the latest.
+ * @throws CommandError ENOENT if the epoch is trimmed or does not exist
+ */
+function requestedMap({ cluster: { osdmap }, args }: CommandContext): OSDMap {
   const epoch = args.number('epoch', 0) || osdmap.epoch
   return osdmap.at(epoch) ?? noMap(epoch)
 }
 
-/** Numbers of the OSDs whose state has all of these bits. */
+/** Returns the IDs of the OSDs whose state has all the given bits set. */
 const osdsWith = ({ osdState }: OSDMap, bits: number): number[] =>
   [...osdState].flatMap((state, osd) => ((state & bits) === bits ? [osd] : []))
 
-/** The object of `ceph osd dump -f json`. */
+/** Returns the JSON of `ceph osd dump`. */
 export const osdDumpJson = (map: OSDMap): JsonValue => asJson(osdMapToJson(map, { release: PACIFIC }))
 
 const dump: CommandHandler = context => {
-  const map = wantedMap(context)
-  // Monitors leave out the empty lines.
+  const map = requestedMap(context)
+  // Monitors omit the empty lines.
   const text = (): string => formatOsdMap(map, { release: PACIFIC }).replace(/\n+/g, '\n')
   return { output: context.json ? jsonLine(osdDumpJson(map), context.format) : text() }
 }
 
 const list: CommandHandler = context => {
-  const osds = osdsWith(wantedMap(context), OsdState.EXISTS)
+  const osds = osdsWith(requestedMap(context), OsdState.EXISTS)
   return { output: context.json ? jsonLine(osds, context.format) : osds.map(osd => `${osd}\n`).join('') }
 }
 
 const getMap: CommandHandler = context => {
-  const { epoch } = wantedMap(context)
+  const { epoch } = requestedMap(context)
   return { status: `got osdmap epoch ${epoch}`, output: context.cluster.osdmap.full(epoch, context.caller.features) }
 }
 
@@ -62,7 +66,7 @@ const listRules: CommandHandler = ({ cluster: { osdmap }, json }) => {
   return { output: json ? names : names.map(name => `${name}\n`).join('') }
 }
 
-/** Flags that every map has since Pacific, which summaries leave out: CEPH_OSDMAP_SEMIHIDDEN_FLAGS */
+/** CEPH_OSDMAP_SEMIHIDDEN_FLAGS: flags that are always set since Pacific, and that summaries omit. */
 const SEMIHIDDEN =
   OSDMapFlag.SORTBITWISE | OSDMapFlag.RECOVERY_DELETES | OSDMapFlag.PURGED_SNAPDIRS | OSDMapFlag.PGLOG_HARDLIMIT
 
@@ -78,7 +82,7 @@ export function countOsds(map: OSDMap): OSDCounts {
   return { exist: existing.length, up, in: existing.filter(osd => map.osdWeight.at(osd) !== 0).length }
 }
 
-/** `osd stat` as JSON, which `status` has too: src/osd/OSDMap.cc, print_summary. */
+/** Returns the JSON of `osd stat`, also used in `status`, like `OSDMap::print_summary()`. */
 export function osdSummary(map: OSDMap): JsonValue {
   const osds = countOsds(map)
   return {
@@ -92,7 +96,10 @@ export function osdSummary(map: OSDMap): JsonValue {
   }
 }
 
-/** The same as text. @param prefix stands before the line of flags */
+/**
+ * Formats the OSD summary of `osd stat` and `status` as text.
+ * @param prefix indentation of the flags line
+ */
 export function formatOSDSummary({ osdmap: { map }, time }: ClusterState, prefix = '', epoch = ''): string {
   const osds = countOsds(map)
   const since = ({ sec }: Utime): string => (sec === 0 ? '' : ` (since ${formatTimespan(time.millis() - sec * 1000)})`)
@@ -106,9 +113,12 @@ export function formatOSDSummary({ osdmap: { map }, time }: ClusterState, prefix
 const settable =
   'pause|noup|nodown|noout|noin|nobackfill|norebalance|norecover|noscrub|nodeep-scrub|notieragent|nosnaptrim'
 
-/** `pause` is two flags. A flag that every map has can be set again, but not unset. */
+/**
+ * Creates the handler of `osd set` or `osd unset`. `pause` stands for two flags. `pglog_hardlimit` is always set: it
+ * can be set again, but not unset.
+ */
 const setFlag =
-  (on: boolean): CommandHandler =>
+  ({ on }: { readonly on: boolean }): CommandHandler =>
   ({ cluster, args }) => {
     const key = args.string('key')
     if (!settable.split('|').includes(key) && !(on && key === 'pglog_hardlimit')) {
@@ -119,85 +129,92 @@ const setFlag =
     return { status: `${flags.join(',')} is ${on ? 'set' : 'unset'}` }
   }
 
-function sendMaps(session: MonSession, first: number, last: number, full: boolean): void {
+function sendMaps(session: MonSession, first: number, last: number, encoding: MapEncoding): void {
   session.osdEpoch = last
-  session.send(osdMap, buildMaps(session.monitor.cluster.state, session.features, first, last, full))
+  session.send(osdMap, buildMaps(session.monitor.cluster.state, session.features, first, last, encoding))
 }
 
-/** Start 0 asks for the newest map in full. Otherwise the peer gets what follows its epoch, 40 maps to a message. */
+/**
+ * Serves an `osdmap` subscription. A start epoch of 0 requests the latest full map; otherwise the peer gets the
+ * incrementals after its epoch, up to 40 per message.
+ */
 const checkOSDMap: CheckSub = (session, { next, onetime }) => {
   const { osdmap } = session.monitor.cluster.state
   if (next > osdmap.epoch) return undefined
   if (next === 0n) {
-    sendMaps(session, osdmap.epoch, osdmap.epoch, true)
+    sendMaps(session, osdmap.epoch, osdmap.epoch, 'full')
     return osdmap.epoch
   }
   let first = Math.max(Number(next), session.osdEpoch + 1)
   if (first < osdmap.firstCommitted) {
     first = osdmap.firstCommitted
-    sendMaps(session, first, first, true)
+    sendMaps(session, first, first, 'full')
     first++
   }
   while (first <= osdmap.epoch) {
     const last = Math.min(first + MAX_MAPS - 1, osdmap.epoch)
-    sendMaps(session, first, last, false)
+    sendMaps(session, first, last, 'incremental')
     first = last + 1
-    // Peers with this feature ask again for the rest.
+    // Peers with this feature subscribe again for the remaining epochs.
     if (onetime && haveFeature(session.features, CephFeature.INCSUBOSDMAP)) break
   }
   return osdmap.epoch
 }
 
-/** MMonGetOSDMap → MOSDMap, without the tid of the question. A last epoch of 0 asks for none. */
+/** Handles MMonGetOSDMap. The MOSDMap reply does not carry the request's tid. A last epoch of 0 requests no maps. */
 const handleGetOSDMap = onMessage(monGetOSDMap, (session, { fullFirst, fullLast, incFirst, incLast }) => {
   const { state } = session.monitor.cluster
   const { firstCommitted, epoch } = state.osdmap
-  const build = (first: number, last: number, full: boolean): MOSDMap => {
+  const build = (first: number, last: number, encoding: MapEncoding): MOSDMap => {
     const from = Math.max(first, firstCommitted)
     const to = last === 0 ? 0 : Math.min(last, epoch, from + MAX_MAPS - 1)
-    return buildMaps(state, session.features, from, to, full)
+    return buildMaps(state, session.features, from, to, encoding)
   }
-  const answer = build(incFirst, incLast, false)
-  // The peer waits for an incremental of every epoch. As in Ceph, that of an epoch without a predecessor holds the full map.
-  const incrementalMaps = new Map(answer.incrementalMaps)
-  for (const [epoch, fullmap] of answer.maps) {
+  const reply = build(incFirst, incLast, 'incremental')
+  // The peer expects an incremental for every epoch. As in Ceph, an epoch without a predecessor embeds its full map.
+  const incrementalMaps = new Map(reply.incrementalMaps)
+  for (const [epoch, fullmap] of reply.maps) {
     const incremental = createOsdMapIncremental({ fsid: state.fsid, epoch, fullmap })
     incrementalMaps.set(epoch, encode(osdMapIncrementalCodec, incremental, session.features))
   }
-  session.send(osdMap, { ...answer, incrementalMaps, maps: build(fullFirst, fullLast, true).maps })
+  session.send(osdMap, { ...reply, incrementalMaps, maps: build(fullFirst, fullLast, 'full').maps })
 })
 
 const read = commandsOf('osd', 'r')
 const write = commandsOf('osd', 'rw')
 const STATES = 'name=states,type=CephChoices,strings=up|down|in|out|destroyed,n=N,req=false'
 
-/** OSDMonitor: the osdmap. Pools and blocked clients have files of their own. */
+/** Counterpart of Ceph's OSDMonitor: the osdmap. Pools and the blocklist are separate services. */
 export const osdService: Service = {
   commands: [
-    read(`osd dump ${EPOCH}`, 'the osdmap', dump),
-    read(`osd tree ${EPOCH} ${STATES}`, 'OSDs by where they are', context => osdTree(context, wantedMap(context))),
-    read(`osd ls ${EPOCH}`, 'numbers of the OSDs', list),
-    read(`osd getmap ${EPOCH}`, 'the osdmap as bytes', getMap),
-    read('osd getmaxosd', 'how many OSDs there can be', ({ cluster: { osdmap }, json }) => {
+    read(`osd dump ${EPOCH}`, 'dump the osdmap', dump),
+    read(`osd tree ${EPOCH} ${STATES}`, 'show the CRUSH hierarchy', context => osdTree(context, requestedMap(context))),
+    read(`osd ls ${EPOCH}`, 'list OSD IDs', list),
+    read(`osd getmap ${EPOCH}`, 'get the binary osdmap', getMap),
+    read('osd getmaxosd', 'show max_osd', ({ cluster: { osdmap }, json }) => {
       const { epoch, maxOsd } = osdmap.map
       return { output: json ? { epoch, max_osd: maxOsd } : `max_osd = ${maxOsd} in epoch ${epoch}\n` }
     }),
-    read('osd metadata name=id,type=CephOsdName,req=false', 'what the OSDs say of themselves', osdMetadata),
-    read('osd versions', 'which versions the OSDs run', ({ cluster }) => ({
+    read('osd metadata name=id,type=CephOsdName,req=false', 'show metadata of the OSDs', osdMetadata),
+    read('osd versions', 'count OSDs by version', ({ cluster }) => ({
       output: versionCounts(cluster, countOsds(cluster.osdmap.map).up)
     })),
-    read('osd crush rule ls', 'names of the CRUSH rules', listRules),
-    read('osd stat', 'the OSDs in a line', ({ cluster, json }) => ({
+    read('osd crush rule ls', 'list CRUSH rules', listRules),
+    read('osd stat', 'show a summary of the OSDs', ({ cluster, json }) => ({
       output: json
         ? osdSummary(cluster.osdmap.map)
         : `${formatOSDSummary(cluster, '', `; epoch: e${cluster.osdmap.epoch}`)}\n`
     })),
     write(
       `osd set name=key,type=CephChoices,strings=full|${settable}|pglog_hardlimit name=yes_i_really_mean_it,type=CephBool,req=false`,
-      'sets a flag of the osdmap',
-      setFlag(true)
+      'set an osdmap flag',
+      setFlag({ on: true })
     ),
-    write(`osd unset name=key,type=CephChoices,strings=full|${settable}`, 'unsets a flag of the osdmap', setFlag(false))
+    write(
+      `osd unset name=key,type=CephChoices,strings=full|${settable}`,
+      'unset an osdmap flag',
+      setFlag({ on: false })
+    )
   ],
   messages: [handleGetOSDMap],
   subscriptions: [{ names: ['osdmap'], topic: 'osdmap', service: 'osd', check: checkOSDMap }]

@@ -1,5 +1,5 @@
 /*
-  The variables of a pool: `ceph osd pool get` and `set`       src/mon/OSDMonitor.cc
+  Pool variables:          `ceph osd pool get` and `set`       src/mon/OSDMonitor.cc
 */
 import { Errno } from '@cephwire/codec'
 import { fail } from '../../errors.js'
@@ -16,12 +16,12 @@ const options = words(`
   scrub_min_interval scrub_max_interval deep_scrub_interval recovery_priority recovery_op_priority scrub_priority
   compression_mode compression_algorithm compression_required_ratio compression_max_blob_size compression_min_blob_size
   csum_type csum_max_block csum_min_block fingerprint_algorithm`)
-/** Options that \`ceph osd pool get all\` prints after the mode of the autoscaler. */
+/** Options that `ceph osd pool get all` prints after `pg_autoscale_mode`. */
 const autoscaleOptions = words(`
   pg_num_min pg_num_max target_size_bytes target_size_ratio pg_autoscale_bias
   dedup_tier dedup_chunk_algorithm dedup_cdc_chunk_size`)
 const allOptions = [...options, ...autoscaleOptions]
-const wordOptions = words(
+const stringOptions = words(
   'compression_mode compression_algorithm csum_type fingerprint_algorithm dedup_chunk_algorithm'
 )
 const compressionChoices: Readonly<Record<string, readonly string[]>> = {
@@ -30,7 +30,7 @@ const compressionChoices: Readonly<Record<string, readonly string[]>> = {
 }
 const erasureVariables = ['erasure_code_profile', 'allow_ec_overwrites']
 
-/** Checksums by number, from 1 on: src/common/Checksummer.h */
+/** Names of the checksum types, numbered from 1 (src/common/Checksummer.h). */
 const csumTypes = words('none xxhash32 xxhash64 crc32c crc32c_16 crc32c_8')
 
 const settable = words(`
@@ -42,7 +42,7 @@ const settable = words(`
   fingerprint_algorithm pg_autoscale_mode pg_autoscale_bias pg_num_min pg_num_max target_size_bytes target_size_ratio
   dedup_tier dedup_chunk_algorithm dedup_cdc_chunk_size bulk`).join('|')
 
-/** Choices of the two commands, in the order in which Ceph describes them: src/mon/MonCommands.h */
+/** Variable names that `osd pool set` and `osd pool get` accept, in the order of src/mon/MonCommands.h. */
 export const variableChoices = {
   set: settable,
   get: settable
@@ -52,15 +52,15 @@ export const variableChoices = {
     .replace('|min_write_', '|all|min_write_')
 }
 
-/** A variable of a pool, as text and in JSON. */
+/** Name and value of a pool variable, as printed by `osd pool get`. */
 interface Variable {
   readonly name: string
   readonly value: string | number | boolean
-  /** Where the text differs from the value in JSON. */
+  /** Plain-text form of the value, if it differs from the JSON form. */
   readonly text?: string
 }
 
-/** Every variable that has a value. */
+/** Returns all variables of a pool that have a value. */
 function variablesOf(pool: Pool): Variable[] {
   const flag = (name: string): Variable => ({ name, value: pool.flags.has(name) })
   const option = (name: string): Variable[] => {
@@ -84,7 +84,10 @@ function variablesOf(pool: Pool): Variable[] {
   ]
 }
 
-/** @throws CommandError for a name without a value, which says why */
+/**
+ * Returns a variable of a pool.
+ * @throws CommandError if the variable is unknown, unset or not applicable to the pool
+ */
 function findVariable(pool: Pool, name: string): Variable {
   const found = variablesOf(pool).find(other => other.name === name)
   if (found !== undefined) return found
@@ -92,12 +95,12 @@ function findVariable(pool: Pool, name: string): Variable {
     fail(Errno.EACCES, `pool '${pool.name}' is not a ${kind} pool: variable not applicable`)
   if (erasureVariables.includes(name)) throw notApplicable('erasure')
   if (allOptions.includes(name)) throw fail(Errno.ENOENT, `option '${name}' is not set on pool '${pool.name}'`)
-  // Everything else that Ceph knows is for cache tiers.
+  // All remaining variables apply only to cache tiers.
   if (variableChoices.get.split('|').includes(name)) throw notApplicable('tier')
   throw fail(Errno.EINVAL, `pool '${pool.name}': invalid variable: '${name}'`)
 }
 
-/** Answers `osd pool get`. */
+/** Handles `osd pool get`. */
 export function getVariable({ args, json }: CommandContext, pool: Pool): CommandResult {
   const name = args.string('var')
   const found = name === 'all' ? variablesOf(pool) : [findVariable(pool, name)]
@@ -106,7 +109,7 @@ export function getVariable({ args, json }: CommandContext, pool: Pool): Command
   return { output: { pool: pool.name, pool_id: pool.id, ...values } }
 }
 
-/** Answers `osd pool set`. */
+/** Handles `osd pool set`. */
 export function setVariable({ cluster, args }: CommandContext, pool: Pool): CommandResult {
   const [name, value] = [args.string('var'), args.string('val')]
   cluster.osdmap.updatePool(pool.id, changeOf(pool, name, value, args.bool('yes_i_really_mean_it')))
@@ -114,17 +117,16 @@ export function setVariable({ cluster, args }: CommandContext, pool: Pool): Comm
 }
 
 /**
- * What changes when `ceph osd pool set` sets a variable.
- *
- * @throws CommandError with the monitor's words
+ * Validates the value of `osd pool set` and returns the pool fields to change.
+ * @throws CommandError with the same status text as a real monitor
  */
-function changeOf(pool: Pool, name: string, text: string, sure: boolean): PoolFields {
-  if (name === 'bulk' || flags.includes(name)) return flagChange(pool, name, text, sure)
+function changeOf(pool: Pool, name: string, text: string, yesIReallyMeanIt: boolean): PoolFields {
+  if (name === 'bulk' || flags.includes(name)) return flagChange(pool, name, text, yesIReallyMeanIt)
   switch (name) {
     case 'size':
-      return sizeChange(pool, toInteger(text), sure)
+      return sizeChange(pool, toInteger(text), yesIReallyMeanIt)
     case 'min_size':
-      return { minSize: inSize(toInteger(text), pool.size) }
+      return { minSize: checkMinSize(toInteger(text), pool.size) }
     case 'pg_num':
     case 'pgp_num':
       return pgChange(pool, name, toInteger(text))
@@ -141,8 +143,8 @@ function changeOf(pool: Pool, name: string, text: string, sure: boolean): PoolFi
   }
 }
 
-function flagChange(pool: Pool, name: string, text: string, sure: boolean): PoolFields {
-  if (name === 'hashpspool' && !sure) {
+function flagChange(pool: Pool, name: string, text: string, yesIReallyMeanIt: boolean): PoolFields {
+  if (name === 'hashpspool' && !yesIReallyMeanIt) {
     const remaps = 'this will remap all placement groups in this pool, this triggers large data movement'
     throw fail(Errno.EPERM, `are you SURE?  ${remaps}, pass --yes-i-really-mean-it if you really do.`)
   }
@@ -153,13 +155,13 @@ function flagChange(pool: Pool, name: string, text: string, sure: boolean): Pool
   return { flags: changed }
 }
 
-function sizeChange(pool: Pool, size: number, sure: boolean): PoolFields {
+function sizeChange(pool: Pool, size: number, yesIReallyMeanIt: boolean): PoolFields {
   if (pool.flags.has('nosizechange')) {
     throw fail(Errno.EPERM, 'pool size change is disabled; you must unset nosizechange flag for the pool first')
   }
   if (pool.type === 'erasure') throw fail(Errno.ENOTSUP, 'can not change the size of an erasure-coded pool')
   checkSize(size)
-  if (size === 1 && !sure) throw fail(Errno.EPERM, 'configuring pool size as 1 is disabled by default.')
+  if (size === 1 && !yesIReallyMeanIt) throw fail(Errno.EPERM, 'configuring pool size as 1 is disabled by default.')
   return { size, minSize: defaultMinSize(size) }
 }
 
@@ -168,12 +170,14 @@ export function checkSize(size: number): number {
   throw fail(Errno.EINVAL, `pool size must be between 1 and ${MAX_SIZE}`)
 }
 
-/** osd_pool_default_min_size 0: more than half of the copies. */
+/**
+ * Returns the default `min_size` for a replica count: half of it, rounded up, as with `osd_pool_default_min_size` 0.
+ */
 export function defaultMinSize(size: number): number {
   return size - Math.floor(size / 2)
 }
 
-function inSize(minSize: number, size: number): number {
+function checkMinSize(minSize: number, size: number): number {
   if (minSize >= 1 && minSize <= size) return minSize
   throw fail(Errno.EINVAL, `pool min_size must be between 1 and size, which is set to ${size}`)
 }
@@ -213,7 +217,7 @@ function optionValue(name: string, text: string): string | number {
   if (text !== 'unset' && compressionChoices[name]?.includes(text) === false) {
     throw fail(Errno.EINVAL, `unrecognized ${name.replace('_mode', ' mode')} '${text}'`)
   }
-  if (wordOptions.includes(name)) return text
+  if (stringOptions.includes(name)) return text
   if (!fractionOptions.has(name)) return toInteger(text)
   const ratio = Number(text)
   if (text.trim() === '' || !Number.isFinite(ratio)) {

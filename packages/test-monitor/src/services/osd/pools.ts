@@ -4,7 +4,7 @@ import { poolOp, PoolOpCode, poolOpReply } from '@cephwire/messages'
 import { CommandFlag, commandsOf } from '../../command/command-table.js'
 import { CommandError, fail } from '../../errors.js'
 import { asJson, jsonLine } from '../../format.js'
-import { PACIFIC } from '../../state/first-maps.js'
+import { PACIFIC } from '../../state/initial-maps.js'
 import { checkPgNum, checkSize, defaultMinSize, getVariable, setVariable, variableChoices } from './pool-variables.js'
 import { onMessage } from '../service.js'
 import type { MPoolOp } from '@cephwire/messages'
@@ -16,7 +16,10 @@ import type { Pool } from '../../state/pool.js'
 import type { Service } from '../service.js'
 import type { ClusterState } from '../../state/cluster-state.js'
 
-/** @throws CommandError −2 */
+/**
+ * Returns the pool that a command argument names.
+ * @throws CommandError ENOENT if there is no such pool
+ */
 function poolArg({ cluster, args }: CommandContext, arg = 'pool'): Pool {
   const name = args.string(arg)
   const pool = cluster.osdmap.pool(name)
@@ -28,7 +31,7 @@ const ERASURE_SIZE = 4
 const ERASURE_MIN_SIZE = 3
 const numberOptions = ['pg_num_min', 'pg_num_max', 'target_size_bytes', 'target_size_ratio']
 
-/** An argument that is missing, or 0, stands for the default. */
+/** Handles `osd pool create`. A numeric argument that is missing or 0 selects the default. */
 function create({ cluster, args }: CommandContext): CommandResult {
   const name = args.string('pool')
   if (cluster.osdmap.pool(name) !== undefined) return { status: `pool '${name}' already exists` }
@@ -44,14 +47,17 @@ function create({ cluster, args }: CommandContext): CommandResult {
     const reason = "there is no 'plugin' entry in the erasure_code_profile {}"
     throw fail(Errno.EINVAL, `cannot determine the erasure code plugin because ${reason}`)
   }
-  // A replicated pool has no profile, so the word in that position names its rule.
+  // A replicated pool has no erasure code profile, so the argument in that position names its CRUSH rule.
   const rule = args.string('rule', '') || (isErasure ? '' : profile)
   if (rule !== '' && rule !== (isErasure ? 'erasure-code' : 'replicated_rule')) {
     throw fail(Errno.ENOENT, `specified rule ${rule} doesn't exist`)
   }
   const size = isErasure ? ERASURE_SIZE : checkSize(args.number('size', 0) || 3)
   cluster.osdmap.addPool(name, {
-    ...{ pgNum, pgpNum, size, minSize: isErasure ? ERASURE_MIN_SIZE : defaultMinSize(size) },
+    pgNum,
+    pgpNum,
+    size,
+    minSize: isErasure ? ERASURE_MIN_SIZE : defaultMinSize(size),
     type: isErasure ? 'erasure' : 'replicated',
     flags: new Set(['hashpspool', ...(args.bool('bulk') ? ['bulk'] : [])]),
     options: new Map(numberOptions.filter(option => args.has(option)).map(option => [option, args.number(option)])),
@@ -60,15 +66,15 @@ function create({ cluster, args }: CommandContext): CommandResult {
   return { status: `pool '${name}' created` }
 }
 
-/** Deleting a missing pool succeeds. */
+/** Handles `osd pool rm`. Deleting a pool that does not exist succeeds. */
 const remove: CommandHandler = ({ cluster: { osdmap }, args }) => {
   const name = args.string('pool')
   const pool = osdmap.pool(name)
   if (pool === undefined) return { status: `pool '${name}' does not exist` }
-  const isSure =
+  const isConfirmed =
     args.bool('yes_i_really_really_mean_it_not_faking') ||
     (args.bool('yes_i_really_really_mean_it') && args.string('pool2', '') === name)
-  if (!isSure) {
+  if (!isConfirmed) {
     const destroys = `WARNING: this will *PERMANENTLY DESTROY* all data stored in pool ${name}.`
     const how = 'pass the pool name *twice*, followed by --yes-i-really-really-mean-it.'
     throw fail(Errno.EPERM, `${destroys}  If you are *ABSOLUTELY CERTAIN* that is what you want, ${how}`)
@@ -101,7 +107,7 @@ const list: CommandHandler = ({ cluster: { osdmap }, args, json }) => {
   return { output: `${pools.map(pool => `${formatPgPool(pool)}\n`).join('')}\n` }
 }
 
-const listNumbers: CommandHandler = ({ cluster: { osdmap }, json, format }) => {
+const listIds: CommandHandler = ({ cluster: { osdmap }, json, format }) => {
   const pools = [...osdmap.map.poolNames]
   if (!json) return { output: pools.map(([id, name]) => `${id} ${name}\n`).join('') }
   return {
@@ -141,35 +147,38 @@ interface PoolOpResult {
   readonly responseData?: Uint8Array
 }
 
-const DONE: PoolOpResult = { replyCode: 0 }
-/** Snapshots whose numbers the users of a pool keep. */
+const SUCCESS: PoolOpResult = { replyCode: 0 }
+/** Pool opcodes for self-managed snapshots. */
 const unmanaged = new Set<number>([PoolOpCode.CreateUnmanagedSnap, PoolOpCode.DeleteUnmanagedSnap])
 
-/** What an operation on snapshots changes, or why it fails: src/osd/osd_types.cc, pg_pool_t::add_snap and others. */
+/**
+ * Computes the pool changes of a snapshot operation, or its error code, like `pg_pool_t::add_snap()` and related
+ * methods.
+ */
 function changeSnaps(
   pool: PgPool,
   { op, name, snapid }: PoolOpRequest,
   now: PgPool['createTime']
-): { readonly changed: Partial<PgPool>; readonly removed?: bigint; readonly made?: bigint } | PoolOpResult {
+): { readonly changed: Partial<PgPool>; readonly removed?: bigint; readonly created?: bigint } | PoolOpResult {
   const snaps = new Map(pool.snaps)
   const snapSeq = pool.snapSeq + 1n
   const old = [...snaps.values()].find(snap => snap.name === name)
-  // A pool has snapshots of one kind only.
+  // Pool snapshots and self-managed snapshots are mutually exclusive.
   const other = unmanaged.has(op) ? PoolFlag.POOL_SNAPS : PoolFlag.SELFMANAGED_SNAPS
   if ((pool.flags & other) !== 0n) return { replyCode: -Errno.EINVAL }
   switch (op) {
     case PoolOpCode.CreateSnap:
-      if (old !== undefined) return DONE
+      if (old !== undefined) return SUCCESS
       snaps.set(snapSeq, { snapid: snapSeq, stamp: now, name })
       return { changed: { snaps, snapSeq, flags: pool.flags | PoolFlag.POOL_SNAPS } }
     case PoolOpCode.DeleteSnap:
-      if (old === undefined) return DONE
+      if (old === undefined) return SUCCESS
       snaps.delete(old.snapid)
       return { changed: { snaps, snapSeq }, removed: old.snapid }
     case PoolOpCode.CreateUnmanagedSnap: {
-      // The first number is 2.
-      const made = pool.snapSeq === 0n ? 2n : snapSeq
-      return { changed: { snapSeq: made, flags: pool.flags | PoolFlag.SELFMANAGED_SNAPS }, made }
+      // Self-managed snapshot IDs start at 2.
+      const created = pool.snapSeq === 0n ? 2n : snapSeq
+      return { changed: { snapSeq: created, flags: pool.flags | PoolFlag.SELFMANAGED_SNAPS }, created }
     }
     case PoolOpCode.DeleteUnmanagedSnap:
       if (snapid > pool.snapSeq) return { replyCode: -Errno.ENOENT }
@@ -184,24 +193,24 @@ function performPoolOp(osdmap: OSDMapState, request: PoolOpRequest, now: PgPool[
   if (op === PoolOpCode.Create) {
     if (name === '') return { replyCode: -Errno.EINVAL }
     if (osdmap.pool(name) === undefined) osdmap.addPool(name)
-    return DONE
+    return SUCCESS
   }
   const key = BigInt(id)
   const pool = osdmap.map.pools.get(key)
   if (op === PoolOpCode.Delete) {
     osdmap.removePool(id)
-    return DONE
+    return SUCCESS
   }
   if (pool === undefined) return { replyCode: -Errno.ENOENT }
   const result = changeSnaps(pool, request, now)
   if ('replyCode' in result) return result
-  const { changed, removed, made } = result
+  const { changed, removed, created } = result
   const changes: OSDMapChanges = {
     newPools: new Map([[key, { ...pool, ...changed, snapEpoch: osdmap.epoch + 1 }]]),
     ...(removed === undefined ? {} : { newRemovedSnaps: new Map([[key, [{ start: removed, length: 1n }]]]) })
   }
   osdmap.change(changes)
-  return made === undefined ? DONE : { replyCode: 0, responseData: new Writer().u64(made).finish() }
+  return created === undefined ? SUCCESS : { replyCode: 0, responseData: new Writer().u64(created).finish() }
 }
 
 /** Allocates the id of a self-managed snapshot, as librbd does for an image. */
@@ -210,7 +219,7 @@ export function createSelfManagedSnapshot({ osdmap, time }: ClusterState, pool: 
   return osdmap.map.pools.get(pool)!.snapSeq
 }
 
-/** Answers `osd pool mksnap` or `rmsnap`: only the words say whether it has done something. */
+/** Creates the handler of `osd pool mksnap` or `rmsnap`. A no-op also succeeds; only the status text differs. */
 const changeSnap =
   (op: number, done: string, nothingToDo: string): CommandHandler =>
   context => {
@@ -225,19 +234,19 @@ const changeSnap =
     }
   }
 
-/** Whether capabilities for OSDs let somebody write into a pool, such as `profile rbd pool=images` or `allow rw`. */
+/** Returns whether OSD caps, such as `profile rbd pool=images` or `allow rw`, permit writing to a pool. */
 const mayWrite = (caps: string, pool: string): boolean =>
   caps.split(/[,;]/).some(part => {
     const of = /\bpool[=\s]+["']?([^\s"']+)/.exec(part)?.[1] ?? pool
     return of === pool && /\ballow\s+(\*|all\b|r?wx?\b)|\bprofile\s+rbd(?!-)/.test(part)
   })
 
-/** MPoolOp → MPoolOpReply: src/mon/OSDMonitor.cc, prepare_pool_op. */
+/** Handles MPoolOp, like `OSDMonitor::prepare_pool_op()`. */
 const handlePoolOp = onMessage(poolOp, (session, request, message) => {
   const { osdmap, fsid, time } = session.monitor.cluster.state
   const pool = osdmap.map.poolNames.get(BigInt(request.pool)) ?? ''
-  const ofOsds = session.monitor.cluster.state.auth.get(session.entity)?.caps.get('osd') ?? ''
-  const isAllowed = session.isCapable('osd', 'w') || (unmanaged.has(request.op) && mayWrite(ofOsds, pool))
+  const osdCaps = session.monitor.cluster.state.auth.get(session.entity)?.caps.get('osd') ?? ''
+  const isAllowed = session.isCapable('osd', 'w') || (unmanaged.has(request.op) && mayWrite(osdCaps, pool))
   const result =
     isAllowed && request.fsid === fsid ? performPoolOp(osdmap, request, time.now()) : { replyCode: -Errno.EPERM }
   session.reply(message, poolOpReply, { version: BigInt(osdmap.epoch), fsid, epoch: osdmap.epoch, ...result })
@@ -248,57 +257,61 @@ const POOL = 'name=pool,type=CephPoolname'
 const SURE = 'name=yes_i_really_mean_it,type=CephBool,req=false'
 const REMOVE = `${POOL} name=pool2,type=CephPoolname,req=false name=yes_i_really_really_mean_it,type=CephBool,req=false name=yes_i_really_really_mean_it_not_faking,type=CephBool,req=false`
 const CREATE = [
-  ...[POOL, int('pg_num'), int('pgp_num'), 'name=pool_type,type=CephChoices,strings=replicated|erasure,req=false'],
+  POOL,
+  int('pg_num'),
+  int('pgp_num'),
+  'name=pool_type,type=CephChoices,strings=replicated|erasure,req=false',
   'name=erasure_code_profile,type=CephString,req=false,goodchars=[A-Za-z0-9-_.]',
   'name=rule,type=CephString,req=false',
   ...['expected_num_objects', 'size', 'pg_num_min', 'pg_num_max'].map(int),
   'name=autoscale_mode,type=CephChoices,strings=on|off|warn,req=false',
-  ...['name=bulk,type=CephBool,req=false', int('target_size_bytes')],
+  'name=bulk,type=CephBool,req=false',
+  int('target_size_bytes'),
   'name=target_size_ratio,type=CephFloat,range=0.0,req=false'
 ].join(' ')
 
 const read = commandsOf('osd', 'r')
 const write = commandsOf('osd', 'rw')
 
-/** OSDMonitor: the pools of the osdmap. */
+/** The pool commands and messages of Ceph's OSDMonitor. */
 export const poolService: Service = {
   commands: [
-    read('osd pool ls name=detail,type=CephChoices,strings=detail,req=false', 'the pools', list),
-    read('osd lspools', 'the pools with their numbers', listNumbers, CommandFlag.Deprecated),
+    read('osd pool ls name=detail,type=CephChoices,strings=detail,req=false', 'list pools', list),
+    read('osd lspools', 'list pools with their IDs', listIds, CommandFlag.Deprecated),
     read(
       `osd pool get ${POOL} name=var,type=CephChoices,strings=${variableChoices.get}`,
-      'a variable of a pool',
+      'get a pool variable',
       context => getVariable(context, poolArg(context))
     ),
     write(
       `osd pool set ${POOL} name=var,type=CephChoices,strings=${variableChoices.set} name=val,type=CephString ${SURE}`,
-      'sets a variable of a pool',
+      'set a pool variable',
       context => setVariable(context, poolArg(context))
     ),
-    write(`osd pool create ${CREATE}`, 'makes a pool', create),
-    write(`osd pool delete ${REMOVE}`, 'removes a pool', remove, CommandFlag.Deprecated),
-    write(`osd pool rm ${REMOVE}`, 'removes a pool', remove),
+    write(`osd pool create ${CREATE}`, 'create a pool', create),
+    write(`osd pool delete ${REMOVE}`, 'delete a pool', remove, CommandFlag.Deprecated),
+    write(`osd pool rm ${REMOVE}`, 'delete a pool', remove),
     write(
       `osd pool mksnap ${POOL} name=snap,type=CephString`,
-      'makes a snapshot of a pool',
+      'create a pool snapshot',
       changeSnap(PoolOpCode.CreateSnap, 'created', 'already exists')
     ),
     write(
       `osd pool rmsnap ${POOL} name=snap,type=CephString`,
-      'removes a snapshot of a pool',
+      'remove a pool snapshot',
       changeSnap(PoolOpCode.DeleteSnap, 'removed', 'does not exist')
     ),
-    write(
-      'osd pool rename name=srcpool,type=CephPoolname name=destpool,type=CephPoolname',
-      'gives a pool another name',
-      rename
-    ),
+    write('osd pool rename name=srcpool,type=CephPoolname name=destpool,type=CephPoolname', 'rename a pool', rename),
     write(
       `osd pool application enable ${POOL} name=app,type=CephString,goodchars=[A-Za-z0-9-_.] ${SURE}`,
-      'says what a pool is for',
+      'enable an application on a pool',
       enableApplication
     ),
-    read(`osd pool application get ${POOL},req=false`, 'what pools are for', getApplications)
+    read(
+      `osd pool application get ${POOL},req=false`,
+      'show the applications of one pool, or of all pools',
+      getApplications
+    )
   ],
   messages: [handlePoolOp]
 }

@@ -15,7 +15,7 @@ describe('osd tree', () => {
   })
   replay.cluster.osdmap.set(map, 111)
 
-  it('prints the hierarchy of a map as osdmaptool --tree does', async () => {
+  it('osd tree prints the same CRUSH hierarchy as osdmaptool --tree', async () => {
     expect(await replay.text({ prefix: 'osd tree' })).to.equal(`\
 ID  CLASS  WEIGHT   TYPE NAME      STATUS  REWEIGHT  PRI-AFF
 -1         0.00060  root default                            
@@ -31,16 +31,31 @@ ID  CLASS  WEIGHT   TYPE NAME      STATUS  REWEIGHT  PRI-AFF
     }
     expect(nodes.map(({ id }) => id)).to.deep.equal([-1, -3, 1, 2, 0])
     expect(nodes[1]).to.deep.equal({
-      ...{ id: -3, name: 'vm', type: 'host', type_id: 1, pool_weights: {}, children: [0, 2, 1] }
+      id: -3,
+      name: 'vm',
+      type: 'host',
+      type_id: 1,
+      pool_weights: {},
+      children: [0, 2, 1]
     })
     expect(nodes[2]).to.deep.equal({
-      ...{ id: 1, device_class: 'hdd', name: 'osd.1', type: 'osd', type_id: 0, crush_weight: 0.0001983642578125 },
-      ...{ depth: 2, pool_weights: {}, exists: 1, status: 'up', reweight: 0.75, primary_affinity: 0.5 }
+      id: 1,
+      device_class: 'hdd',
+      name: 'osd.1',
+      type: 'osd',
+      type_id: 0,
+      crush_weight: 0.0001983642578125,
+      depth: 2,
+      pool_weights: {},
+      exists: 1,
+      status: 'up',
+      reweight: 0.75,
+      primary_affinity: 0.5
     })
     expect(stray).to.have.length(1)
   })
 
-  it('leaves out buckets without OSDs in the states that are asked for', async () => {
+  it('osd tree with a state filter omits buckets that have no matching OSD', async () => {
     const lines = (await replay.text({ prefix: 'osd tree', states: ['down'] })).trimEnd().split('\n')
     expect(lines.slice(1)).to.deep.equal([' 3              0  osd.3        down   1.00000  1.00000'])
   })

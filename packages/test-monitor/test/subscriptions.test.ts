@@ -35,7 +35,7 @@ import type { TestCluster } from '@cephwire/test-monitor'
 
 const EPOCH_AT = 28
 
-/** Epochs that the bytes say; their checksums must be right. */
+/** Returns the epochs encoded in the maps of an MOSDMap, and verifies the CRCs of the full maps. */
 function epochsOf({ maps, incrementalMaps }: MOSDMap): { full: number[]; incremental: number[] } {
   const epoch = (bytes: Uint8Array): number => Buffer.from(bytes).readUInt32LE(EPOCH_AT)
   for (const bytes of maps.values()) {
@@ -59,14 +59,14 @@ describe('A monitor', () => {
     await cluster.destroy()
   })
 
-  /** What was sent up to now: everything before the answer to a command has come when it has. */
+  /** Returns the types of all messages received so far. A command round trip serves as the barrier. */
   const settled = async (): Promise<number[]> => {
     await client.command({ prefix: 'fsid' })
     return client.inbox.splice(0).map(({ type }) => type)
   }
 
-  describe('subscribed to', () => {
-    it('monmap: sends it when it is at least as new as asked, then as it changes', async () => {
+  describe('subscriptions', () => {
+    it('a monmap subscription delivers every epoch from its start epoch on', async () => {
       client.subscribe({ monmap: 2 })
       expect(await settled()).to.deep.equal([])
       cluster.bump('monmap')
@@ -75,14 +75,14 @@ describe('A monitor', () => {
       expect(decode(monMapCodec, (await client.next(monMap)).monmapBl)).to.include({ epoch: 3 })
     })
 
-    it('monmap once: sends it once', async () => {
-      client.subscribe({ monmap: 0 }, true)
+    it('a onetime monmap subscription delivers exactly one map', async () => {
+      client.subscribe({ monmap: 0 }, { onetime: true })
       await client.next(monMap)
       cluster.bump('monmap')
       expect(await settled()).to.deep.equal([])
     })
 
-    it('config: sends what holds for the entity, and again when that has changed', async () => {
+    it("a config subscription delivers the entity's effective options, and again only when they change", async () => {
       cluster.state.config.set('global', 'log_level', '1')
       cluster.state.config.set('client', 'log_level', '2')
       cluster.state.config.set('client.admin', 'rbd_cache', 'true')
@@ -100,7 +100,7 @@ describe('A monitor', () => {
       expect((await client.next(config)).config.get('log_level')).to.equal('1')
     })
 
-    it('osdmap from 0: sends the newest in full, then increments', async () => {
+    it('an osdmap subscription from epoch 0 delivers the latest full map, then incrementals', async () => {
       cluster.bump('osdmap')
       client.subscribe({ osdmap: 0 })
       expect(epochsOf(await client.next(osdMap))).to.deep.equal({ full: [2], incremental: [] })
@@ -108,7 +108,7 @@ describe('A monitor', () => {
       expect(epochsOf(await client.next(osdMap))).to.deep.equal({ full: [], incremental: [3] })
     })
 
-    it('osdmap from an epoch: sends what leads on from there, forty at a time', async () => {
+    it('an osdmap subscription from a past epoch delivers incrementals in batches of 40', async () => {
       for (let epoch = 1; epoch < 100; epoch++) cluster.bump('osdmap')
       client.subscribe({ osdmap: 2 })
       const counts = [await client.next(osdMap), await client.next(osdMap), await client.next(osdMap)].map(map => {
@@ -122,28 +122,28 @@ describe('A monitor', () => {
       ])
     })
 
-    it('osdmap once: sends one batch to those who know that there may be more', async () => {
+    it('a onetime osdmap subscription delivers one batch to a client with INCSUBOSDMAP', async () => {
       for (let epoch = 1; epoch < 100; epoch++) cluster.bump('osdmap')
-      client.subscribe({ osdmap: 2 }, true)
+      client.subscribe({ osdmap: 2 }, { onetime: true })
       expect(epochsOf(await client.next(osdMap)).incremental).to.have.length(40)
       expect(await settled()).to.deep.equal([])
     })
 
-    it('osdmap from long ago: begins with the oldest map there is in full', async () => {
+    it('an osdmap subscription from a trimmed epoch starts with the oldest retained full map', async () => {
       for (let epoch = 1; epoch < 510; epoch++) cluster.bump('osdmap')
       client.subscribe({ osdmap: 1 })
       expect(epochsOf(await client.next(osdMap))).to.deep.equal({ full: [10], incremental: [] })
       expect(epochsOf(await client.next(osdMap)).incremental[0]).to.equal(11)
     })
 
-    it('osdmap: sends in full what a test has set', async () => {
+    it('an osdmap supplied through set() is delivered as a full map', async () => {
       const bytes = Uint8Array.from(cluster.state.osdmap.full(1))
       cluster.state.osdmap.set(bytes)
       client.subscribe({ osdmap: 2 })
       expect((await client.next(osdMap)).maps).to.deep.equal(new Map([[2, Buffer.from(bytes)]]))
     })
 
-    it('mgrmap, fsmap, fsmap.user, servicemap: sends them with their epochs', async () => {
+    it('mgrmap, fsmap, fsmap.user and servicemap subscriptions deliver each new epoch', async () => {
       client.subscribe({ mgrmap: 0, fsmap: 0, 'fsmap.user': 0, servicemap: 0 })
       const epoch = (bytes: Uint8Array): number => Buffer.from(bytes).readUInt32LE(6)
       const all = async (): Promise<number[]> => [
@@ -157,7 +157,7 @@ describe('A monitor', () => {
       expect(await all()).to.deep.equal([2, 2, 2, 2])
     })
 
-    it('log-*: sends entries of the level and above, of one level at a time', async () => {
+    it('a log subscription delivers entries at or above its level, and replaces the previous log subscription', async () => {
       cluster.log('old', { msg: 'older', prio: ClogType.Error })
       client.subscribe({ 'log-debug': 0 })
       expect((await client.next(log)).entries.map(({ msg }) => msg)).to.deep.equal(['old', 'older'])
@@ -169,7 +169,7 @@ describe('A monitor', () => {
       expect(await settled()).to.deep.equal([])
     })
 
-    it('kv:PREFIX: sends everything under it, then what changes', async () => {
+    it('a kv:PREFIX subscription delivers all entries under the prefix, then incremental changes', async () => {
       const { configKey } = cluster.state
       configKey.set('mgr/a', 'one')
       configKey.set('other', 'x')
@@ -182,7 +182,7 @@ describe('A monitor', () => {
       expect(second).to.deep.include({ incremental: true, data: new Map([['mgr/a', undefined]]) })
     })
 
-    it('mgrdigest: sends one at once, one every few seconds, and one when health changes', async () => {
+    it('a mgrdigest subscription delivers a digest immediately, periodically and on health changes', async () => {
       client.subscribe({ mgrdigest: 0 })
       const status = async (): Promise<string> => {
         const { healthJson, monStatusJson } = await client.next(mgrDigest)
@@ -196,12 +196,12 @@ describe('A monitor', () => {
       expect(last).to.equal('HEALTH_WARN')
     })
 
-    it('what nobody knows, the mdsmap of no file system: says nothing', async () => {
+    it('subscriptions to unknown names or to the mdsmap of a missing file system get no reply', async () => {
       client.subscribe({ mdsmap: 0, 'mdsmap.1': 0, nonsense: 0, osd_pg_creates: 0, NVMeofGw: 0 })
       expect(await settled()).to.deep.equal([])
     })
 
-    it('anything: acknowledges it to those alone who do not know that sessions are kept', async () => {
+    it('MMonSubscribeAck is sent only to clients without MON_STATEFUL_SUB', async () => {
       const old = await TestClient.connect(cluster, {
         connect: { features: CEPH_FEATURES_ALL & ~CephFeature.MON_STATEFUL_SUB }
       })
@@ -213,23 +213,23 @@ describe('A monitor', () => {
     })
   })
 
-  describe('asked by somebody who may nothing but one command', () => {
-    it('sends monmap and config, and answers nothing else', async () => {
+  describe('clients with restricted caps', () => {
+    it('a client whose caps allow a single command receives only the monmap and config', async () => {
       cluster.addEntity('client.poor', { caps: { mon: 'allow command fsid' } })
-      const poor = await TestClient.connect(cluster, { entity: 'client.poor' })
+      const restricted = await TestClient.connect(cluster, { entity: 'client.poor' })
       const { fsid } = cluster
       const names = ['osdmap', 'mgrmap', 'fsmap', 'servicemap', 'mgrdigest', 'log-info', 'kv:', 'monmap', 'config']
-      poor.subscribe(Object.fromEntries(names.map(name => [name, 0])))
-      poor.send(monGetVersion, { handle: 1n, what: 'monmap' })
-      poor.send(statfs, { version: 0n, fsid })
-      poor.send(getPoolStats, { version: 0n, fsid, pools: [] })
-      expect(await poor.command({ prefix: 'fsid' })).to.include({ code: 0 })
-      expect(await poor.command({ prefix: 'status' })).to.include({ code: -13 })
-      expect(poor.inbox.map(({ type }) => type)).to.have.members([monMap.type, config.type])
-      await poor.close()
+      restricted.subscribe(Object.fromEntries(names.map(name => [name, 0])))
+      restricted.send(monGetVersion, { handle: 1n, what: 'monmap' })
+      restricted.send(statfs, { version: 0n, fsid })
+      restricted.send(getPoolStats, { version: 0n, fsid, pools: [] })
+      expect(await restricted.command({ prefix: 'fsid' })).to.include({ code: 0 })
+      expect(await restricted.command({ prefix: 'status' })).to.include({ code: -13 })
+      expect(restricted.inbox.map(({ type }) => type)).to.have.members([monMap.type, config.type])
+      await restricted.close()
     })
 
-    it('SV-11: does not hand the config-key store to those who may only read', async () => {
+    it('a client with "allow r" cannot subscribe to the config-key store', async () => {
       cluster.state.configKey.set('mgr/secret', 'x')
       cluster.addEntity('client.reader', { caps: { mon: 'allow r' } })
       const reader = await TestClient.connect(cluster, { entity: 'client.reader' })
@@ -241,8 +241,8 @@ describe('A monitor', () => {
     })
   })
 
-  describe('asked', () => {
-    it('for versions: answers for four maps, and for no others', async () => {
+  describe('requests', () => {
+    it('MMonGetVersion is answered only for monmap, osdmap, mdsmap and fsmap', async () => {
       cluster.bump('osdmap')
       client.send(monGetVersion, { handle: 7n, what: 'nonsense' })
       for (const [what, version] of [
@@ -256,7 +256,7 @@ describe('A monitor', () => {
       }
     })
 
-    it('for statistics: answers for its own fsid', async () => {
+    it("MStatfs is answered only for the cluster's own fsid and existing pools", async () => {
       cluster.state.usage = { kb: 100, kbUsed: 40, kbAvail: 60, numObjects: 3 }
       client.send(statfs, { version: 0n, fsid: '11111111-1111-1111-1111-111111111111' })
       client.send(statfs, { version: 0n, fsid: cluster.fsid, dataPool: 9n })
@@ -267,7 +267,7 @@ describe('A monitor', () => {
       expect(client.inbox).to.deep.equal([])
     })
 
-    it('for old osdmaps: sends them', async () => {
+    it('MMonGetOSDMap returns past full maps and incrementals', async () => {
       for (let epoch = 1; epoch < 9; epoch++) cluster.bump('osdmap')
       client.send(monGetOSDMap, { version: 0n, fullFirst: 2, fullLast: 3, incFirst: 4, incLast: 99 })
       expect(epochsOf(await client.next(osdMap))).to.deep.equal({ full: [2, 3], incremental: [4, 5, 6, 7, 8, 9] })
@@ -275,14 +275,14 @@ describe('A monitor', () => {
       expect(epochsOf(await client.next(osdMap))).to.deep.equal({ full: [], incremental: [1] })
     })
 
-    it('for the configuration of somebody: answers what holds for them', async () => {
+    it('MGetConfig returns the effective options of the named entity', async () => {
       cluster.state.config.set('osd.1', 'debug_osd', '20')
       const name = parseAuthEntity('osd.1')
       const { config: values } = await client.request(getConfig, { name, host: '', deviceClass: '' }, config)
       expect(values).to.deep.equal(new Map([['debug_osd', '20']]))
     })
 
-    it('to log: keeps the entries and says so', async () => {
+    it('MLog entries are appended to the cluster log and acknowledged', async () => {
       cluster.log('first')
       const entry = cluster.state.log.entries[0]!.entry
       const entries = [{ ...entry, seq: 41n, msg: 'from elsewhere' }]
@@ -291,37 +291,37 @@ describe('A monitor', () => {
       expect(cluster.state.log.entries.at(-1)?.entry.msg).to.equal('from elsewhere')
     })
 
-    it('to log what is known: is silent, and keeps what is new', async () => {
+    it('duplicate MLog entries are dropped, and acknowledged only along with new entries', async () => {
       cluster.log('first')
       const { entry } = cluster.state.log.entries[0]!
-      const said = (...msgs: string[]): { version: bigint; fsid: string; entries: (typeof entry)[] } => ({
+      const mlog = (...msgs: string[]): { version: bigint; fsid: string; entries: (typeof entry)[] } => ({
         version: 0n,
         fsid: cluster.fsid,
         entries: msgs.map((msg, i) => ({ ...entry, seq: 41n, stamp: { sec: 7, nsec: i }, msg }))
       })
-      await client.request(log, said('one'), logAck)
-      client.send(log, said('one'))
-      await client.request(log, said('one', 'two'), logAck)
+      await client.request(log, mlog('one'), logAck)
+      client.send(log, mlog('one'))
+      await client.request(log, mlog('one', 'two'), logAck)
       expect(client.inbox).to.deep.equal([])
       expect(cluster.state.log.entries.map(({ entry }) => entry.msg)).to.deep.equal(['first', 'one', 'two'])
     })
 
-    it('to make and delete pools and snapshots: does so', async () => {
-      const ask = async (op: number, pool: number, name: string, snapid = 0n): Promise<number> => {
+    it('MPoolOp creates and deletes pools and pool snapshots', async () => {
+      const sendPoolOp = async (op: number, pool: number, name: string, snapid = 0n): Promise<number> => {
         const request = { version: 0n, fsid: cluster.fsid, pool, op, snapid, name, crushRule: -1 }
         return (await client.request(poolOp, request, poolOpReply)).replyCode
       }
       const { osdmap } = cluster.state
-      expect(await ask(PoolOpCode.Create, 0, 'rbd')).to.equal(0)
-      // As by real monitors: a request may come twice.
-      expect(await ask(PoolOpCode.Create, 0, 'rbd')).to.equal(0)
-      expect(await ask(PoolOpCode.Create, 0, '')).to.equal(-22)
-      expect(await ask(PoolOpCode.CreateSnap, 1, 's1')).to.equal(0)
+      expect(await sendPoolOp(PoolOpCode.Create, 0, 'rbd')).to.equal(0)
+      // As in real monitors, a resent request succeeds.
+      expect(await sendPoolOp(PoolOpCode.Create, 0, 'rbd')).to.equal(0)
+      expect(await sendPoolOp(PoolOpCode.Create, 0, '')).to.equal(-22)
+      expect(await sendPoolOp(PoolOpCode.CreateSnap, 1, 's1')).to.equal(0)
       expect(osdmap.pool('rbd')?.snapshots).to.deep.equal(new Map([[1, 's1']]))
-      expect(await ask(PoolOpCode.CreateUnmanagedSnap, 1, '')).to.equal(-22)
-      expect(await ask(PoolOpCode.DeleteSnap, 1, 's1')).to.equal(0)
-      expect(await ask(PoolOpCode.CreateSnap, 9, 's1')).to.equal(-2)
-      expect(await ask(PoolOpCode.Delete, 1, '')).to.equal(0)
+      expect(await sendPoolOp(PoolOpCode.CreateUnmanagedSnap, 1, '')).to.equal(-22)
+      expect(await sendPoolOp(PoolOpCode.DeleteSnap, 1, 's1')).to.equal(0)
+      expect(await sendPoolOp(PoolOpCode.CreateSnap, 9, 's1')).to.equal(-2)
+      expect(await sendPoolOp(PoolOpCode.Delete, 1, '')).to.equal(0)
       expect(osdmap.pools).to.deep.equal([])
     })
   })

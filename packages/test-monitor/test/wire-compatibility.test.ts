@@ -20,31 +20,31 @@ import type { Message } from '@cephwire/messenger'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 /*
-  The test monitor is built on the codecs that the clients in these tests are built on, so that a mistake in a codec
-  would agree with itself. Here stands, for each message that it sends, who else has read it.
+  The test monitor and the clients in these tests share their codecs, so a codec bug would go unnoticed. This file lists
+  independent evidence for each message type that the monitor sends.
 */
 
-/** A test in real/clients.test.ts in which a client of Ceph reads the message, and shows that it has. */
+/** Evidence by a test in real/clients.test.ts in which a real Ceph client decodes the message. */
 const readBy = (title: string): Proof => ({ kind: 'client', title })
-/** The codec reproduces a front that a real monitor sent: packages/messages/test/monitors.test.ts. */
+/** Evidence by a captured message that the codec round-trips: packages/messages/test/monitors.test.ts. */
 const recorded: Proof = { kind: 'recorded' }
 
 type Proof = { readonly kind: 'client'; readonly title: string } | { readonly kind: 'recorded' }
 
-const python = readBy('a program with python3-rados, which moves to another monitor')
+const python = readBy('python3-rados runs commands and fails over to another monitor')
 
 const proofs: Readonly<Record<string, readonly Proof[]>> = {
-  MMonMap: [readBy('ceph mon dump'), recorded],
-  MConfig: [readBy('ceph fsid'), recorded],
-  MMonCommandAck: [readBy('ceph osd dump, and the map that librados asks for itself'), recorded],
+  MMonMap: [readBy('ceph mon dump lists all monitors'), recorded],
+  MConfig: [readBy('ceph fsid prints the fsid'), recorded],
+  MMonCommandAck: [readBy('ceph osd dump prints the current osdmap'), recorded],
   MOSDMap: [python, recorded],
   MMgrMap: [python, recorded],
   MStatfsReply: [python, recorded],
   MMonGetVersionReply: [python, recorded],
   MPoolOpReply: [python, recorded],
-  MLog: [readBy('ceph -w, which sees what is logged from elsewhere'), recorded],
-  MPing: [readBy('ceph ping mon.b')],
-  MAuthReply: [readBy('ceph fsid'), recorded],
+  MLog: [readBy('ceph -w shows new cluster log entries'), recorded],
+  MPing: [readBy('ceph ping returns the status of a peon')],
+  MAuthReply: [readBy('ceph fsid prints the fsid'), recorded],
   MLogAck: [recorded],
   MFSMap: [recorded],
   MFSMapUser: [recorded],
@@ -59,12 +59,20 @@ const proofs: Readonly<Record<string, readonly Proof[]>> = {
 const textOf = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
 
 const names = [
-  ...['monmap', 'config', 'osdmap', 'mgrmap', 'fsmap', 'fsmap.user', 'servicemap', 'log-info'],
-  ...['kv:', 'mgrdigest']
+  'monmap',
+  'config',
+  'osdmap',
+  'mgrmap',
+  'fsmap',
+  'fsmap.user',
+  'servicemap',
+  'log-info',
+  'kv:',
+  'mgrdigest'
 ]
 
-/** Asks for everything that a monitor can be asked for. */
-function ask(client: TestClient, { fsid, state }: TestCluster): void {
+/** Sends every kind of request that a monitor replies to. */
+function sendAllRequests(client: TestClient, { fsid, state }: TestCluster): void {
   const what = new Map(names.map(name => [name, { start: 0n, flags: 0 }] as const))
   client.send(monSubscribe, { what, hostname: 'here' })
   client.send(monCommand, { version: 0n, fsid, cmd: ['{"prefix":"fsid"}'] })
@@ -77,28 +85,28 @@ function ask(client: TestClient, { fsid, state }: TestCluster): void {
   client.send(command, { fsid, cmd: ['{"prefix":"version"}'] })
 }
 
-describe('Each message that a test monitor sends', () => {
-  it('has been read by a client of Ceph, or written by a monitor of Ceph in the same way', async () => {
+describe('Wire compatibility of the test monitor', () => {
+  it('every message type that the test monitor sends is listed as verified against real Ceph', async () => {
     const cluster = await createTestMonitor()
-    cluster.log('a line, for who asks for the log')
-    const said = new Set<string>()
+    cluster.log('an entry for log subscribers')
+    const seen = new Set<string>()
     await new Promise<void>((resolve, reject) => {
-      const heard = ({ type }: Message): void => {
-        said.add(messageTypeName(type))
-        if (Object.keys(proofs).every(name => said.has(name))) resolve()
+      const onMessage = ({ type }: Message): void => {
+        seen.add(messageTypeName(type))
+        if (Object.keys(proofs).every(name => seen.has(name))) resolve()
       }
-      // Who does not know that sessions are kept is told that a subscription has been understood.
+      // Only clients without MON_STATEFUL_SUB receive MMonSubscribeAck.
       const features = CEPH_FEATURES_ALL & ~CephFeature.MON_STATEFUL_SUB
       Promise.all([
-        TestClient.connect(cluster, { mode: 'legacy', heard }),
-        TestClient.connect(cluster, { heard, connect: { features } })
-      ]).then(clients => clients.forEach(client => ask(client, cluster)), reject)
+        TestClient.connect(cluster, { mode: 'legacy', onMessage }),
+        TestClient.connect(cluster, { onMessage, connect: { features } })
+      ]).then(clients => clients.forEach(client => sendAllRequests(client, cluster)), reject)
     }).finally(() => cluster.destroy())
-    expect([...said].sort()).to.deep.equal(Object.keys(proofs).sort())
+    expect([...seen].sort()).to.deep.equal(Object.keys(proofs).sort())
   })
 
   for (const [name, kinds] of Object.entries(proofs)) {
-    it(`${name}: ${kinds.map(proof => (proof.kind === 'client' ? `read in "${proof.title}"` : 'recorded')).join(', ')}`, () => {
+    it(`${name} is verified against ${kinds.map(({ kind }) => (kind === 'client' ? 'a real Ceph client' : 'a captured message')).join(' and ')}`, () => {
       for (const proof of kinds) {
         if (proof.kind === 'client') expect(textOf('real/clients.test.ts')).to.include(`it('${proof.title}'`)
         else {

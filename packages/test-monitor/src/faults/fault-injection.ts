@@ -3,14 +3,14 @@ import type { Transport } from '@cephwire/messenger'
 import type { ServerAuthenticator, Wire } from '@cephwire/messenger/accept'
 import type { ConnectionFaults } from './faults.js'
 
-/** What the connection sends instead of a frame. */
-interface FrameFate {
+/** The bytes to send for a frame after faults have been applied. */
+interface FrameOutcome {
   readonly pieces: readonly Uint8Array[]
-  /** Whether the connection closes after it. */
+  /** Whether the connection closes after this frame. */
   readonly last: boolean
 }
 
-/** Counts the frames of a connection and applies the faults to each. */
+/** Counts the outgoing frames of a connection and applies the injected faults to each. */
 export class FaultyOutput {
   readonly #faults: ConnectionFaults
   #frames = 0
@@ -26,16 +26,16 @@ export class FaultyOutput {
     return this.#frames
   }
 
-  frame(pieces: readonly Uint8Array[]): FrameFate {
+  frame(pieces: readonly Uint8Array[]): FrameOutcome {
     if (this.#ended) return { pieces: [], last: true }
     this.#frames++
-    const fate = this.#fateOf(this.#frames, pieces)
-    this.#bytes += lengthOf(fate.pieces)
-    this.#ended = fate.last
-    return fate
+    const outcome = this.#applyFaults(this.#frames, pieces)
+    this.#bytes += lengthOf(outcome.pieces)
+    this.#ended = outcome.last
+    return outcome
   }
 
-  #fateOf(n: number, pieces: readonly Uint8Array[]): FrameFate {
+  #applyFaults(n: number, pieces: readonly Uint8Array[]): FrameOutcome {
     const { dropAfterFrame, cutFrame, corruptFrame, stallAfterFrame, stallAtBytes, dropAfterByte } =
       this.#faults.current
     this.#stalled ||= stallAtBytes !== undefined && lengthOf(pieces) > stallAtBytes
@@ -56,10 +56,10 @@ function firstBytes(pieces: readonly Uint8Array[], length: number): Uint8Array[]
   return [Buffer.concat(pieces).subarray(0, length)]
 }
 
-/** ceph_msg_footer, which begins with the checksum of the front. */
+/** Size of `ceph_msg_footer`, which begins with the CRC of the front. */
 const FOOTER_BYTES = 21
 
-/** Flips a bit that a checksum or a tag covers. In a message of msgr1 it is a bit of a checksum. */
+/** Flips one bit that a CRC or GCM tag covers. In an msgr1 message, the bit is in the front CRC itself. */
 function corrupted(pieces: readonly Uint8Array[]): Uint8Array[] {
   const bytes = Uint8Array.from(Buffer.concat(pieces))
   const at = Math.max(0, bytes.length - FOOTER_BYTES)
@@ -67,32 +67,34 @@ function corrupted(pieces: readonly Uint8Array[]): Uint8Array[] {
   return [bytes]
 }
 
-/** The transport of a monitor's connection. */
+/** A transport with fault injection, used for the monitor's connections. */
 interface FaultyTransport extends Transport {
-  /** Ends the handshake, in which each write is a frame. After it, faultyWire() counts the frames. */
+  /**
+   * Marks the end of the handshake, during which each write is one frame. From then on, faultyWire() counts the frames.
+   */
   established(): void
-  /** Closes after the next write. */
+  /** Closes the transport after the next write. */
   finish(): void
-  /** Closes after the write that is pending, or without one if none is. */
+  /** Closes the transport after the pending write, or right away if no write is pending. */
   finishPending(): void
 }
 
-/** How a connection reads from its peer. */
-interface Hearing {
-  /** What to wait for before reading on. */
-  readonly held: () => Promise<void> | undefined
-  /** Called whenever the peer sends something. */
-  readonly alive: () => void
+/** Hooks into the read side of a connection. */
+interface ReadHooks {
+  /** Returns a promise to await before delivering more data, or undefined to continue reading. */
+  readonly waitUntilReadable: () => Promise<void> | undefined
+  /** Called whenever data arrives from the peer. */
+  readonly onData: () => void
 }
 
-/** Applies the faults to the frames of a handshake, where each write is a frame. */
-export function faultyTransport(transport: Transport, output: FaultyOutput, hearing: Hearing): FaultyTransport {
+/** Wraps a transport to inject faults into the handshake, where each write is one frame. */
+export function faultyTransport(transport: Transport, output: FaultyOutput, hooks: ReadHooks): FaultyTransport {
   let handshaking = true
   let finishing = false
   let writing = false
   return {
     remote: transport.remote,
-    chunks: heard(transport.chunks, hearing),
+    chunks: withReadHooks(transport.chunks, hooks),
     async write(bytes) {
       const { pieces, last } = handshaking ? output.frame([bytes]) : { pieces: [bytes], last: false }
       finishing ||= last
@@ -107,19 +109,19 @@ export function faultyTransport(transport: Transport, output: FaultyOutput, hear
     finishPending() {
       if (finishing) return
       finishing = true
-      // Frames of this turn begin their write on the next tick.
+      // Frames queued in this tick start their write on the next tick.
       process.nextTick(() => writing || transport.destroy())
     }
   }
 }
 
-async function* heard(
+async function* withReadHooks(
   chunks: AsyncIterable<Uint8Array>,
-  { held, alive }: Hearing
+  { waitUntilReadable, onData }: ReadHooks
 ): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const chunk of chunks) {
-    alive()
-    await held()
+    onData()
+    await waitUntilReadable()
     yield chunk
   }
 }
@@ -130,15 +132,15 @@ interface FaultyWireInit {
   readonly transport: FaultyTransport
 }
 
-/** Applies the faults to the frames after the handshake. */
+/** Wraps a Wire to inject faults into the frames that follow the handshake. */
 export function faultyWire(wire: Wire, { faults, output, transport }: FaultyWireInit): Wire {
   let shift = 0n
   transport.established()
   const send = (pieces: readonly Uint8Array[]): Uint8Array[] => {
-    const fate = output.frame(pieces)
-    if (fate.last && lengthOf(fate.pieces) > 0) transport.finish()
-    else if (fate.last) transport.finishPending()
-    return [...fate.pieces]
+    const outcome = output.frame(pieces)
+    if (outcome.last && lengthOf(outcome.pieces) > 0) transport.finish()
+    else if (outcome.last) transport.finishPending()
+    return [...outcome.pieces]
   }
   return {
     ...wire,
@@ -152,11 +154,11 @@ export function faultyWire(wire: Wire, { faults, output, transport }: FaultyWire
   }
 }
 
-/** An AUTH_REQUEST is u8 mode, u32 type, string id, u64 global_id: the id starts here. */
-const ID_AT = 5
+/** Offset of the entity ID in an AUTH_REQUEST payload (u8 mode, u32 type, string id, u64 global_id). */
+const ENTITY_ID_OFFSET = 5
 const EACCES = -13
 
-/** Refuses peers that reclaim a global_id, when the faults say so. */
+/** Wraps an auth session to reject peers that reclaim a global_id while the `refuseReclaim` fault is set. */
 export function faultyAuthenticator(session: AuthSession, faults: ConnectionFaults): ServerAuthenticator {
   return {
     begin(request) {
@@ -170,6 +172,9 @@ export function faultyAuthenticator(session: AuthSession, faults: ConnectionFaul
 
 function reclaims(payload: Uint8Array): boolean {
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength)
-  const at = payload.length < ID_AT + 4 ? payload.length : ID_AT + 4 + view.getUint32(ID_AT, true)
+  const at =
+    payload.length < ENTITY_ID_OFFSET + 4
+      ? payload.length
+      : ENTITY_ID_OFFSET + 4 + view.getUint32(ENTITY_ID_OFFSET, true)
   return at + 8 <= payload.length && view.getBigUint64(at, true) !== 0n
 }

@@ -2,26 +2,26 @@ import { ClusterState } from '@cephwire/test-monitor'
 import { crc32c, decode, encode, uuidCodec } from '@cephwire/codec'
 import { decodeOsdMap, encodingFeatures, fsMapCodec, mgrMapCodec, osdMapCodec, serviceMapCodec } from '@cephwire/maps'
 import { expect } from 'chai'
-import { firstFsMap, firstMgrMap, firstOsdMap, firstServiceMap, PACIFIC } from '../../src/state/first-maps.js'
+import { initialFsMap, initialMgrMap, initialOsdMap, initialServiceMap, PACIFIC } from '../../src/state/initial-maps.js'
 import * as recorded from './recorded-maps.js'
 
 const fsid = '11111111-2222-4333-8444-555555555555'
 const fullCrc = (bytes: Uint8Array): number => crc32c(0xffffffff, bytes.subarray(0, bytes.length - 4))
 
-describe('The first maps', () => {
+describe('The initial maps', () => {
   const { osdmap, mgrmap, fsmap, servicemap } = new ClusterState({ fsid })
   const view = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
-  it('are byte for byte those of Ceph 16.2.15, with the checksum that it gave the osdmap', () => {
+  it('the initial maps are byte-identical to those of Ceph 16.2.15, including the osdmap CRC', () => {
     const { fsid, created } = decodeOsdMap(recorded.osdmap)
-    expect(encode(osdMapCodec, firstOsdMap(fsid, created), encodingFeatures(PACIFIC))).to.deep.equal(recorded.osdmap)
-    expect(encode(mgrMapCodec, firstMgrMap)).to.deep.equal(recorded.mgrmap)
-    expect(encode(fsMapCodec, firstFsMap)).to.deep.equal(recorded.fsmap)
+    expect(encode(osdMapCodec, initialOsdMap(fsid, created), encodingFeatures(PACIFIC))).to.deep.equal(recorded.osdmap)
+    expect(encode(mgrMapCodec, initialMgrMap)).to.deep.equal(recorded.mgrmap)
+    expect(encode(fsMapCodec, initialFsMap)).to.deep.equal(recorded.fsmap)
     const { modified } = decode(serviceMapCodec, recorded.servicemap)
-    expect(encode(serviceMapCodec, firstServiceMap(modified))).to.deep.equal(recorded.servicemap)
+    expect(encode(serviceMapCodec, initialServiceMap(modified))).to.deep.equal(recorded.servicemap)
   })
 
-  it('say the fsid and the epoch that they are asked for', () => {
+  it("encoded maps contain the cluster's fsid and their current epoch", () => {
     for (let i = 0; i < 4; i++) osdmap.bump()
     const bytes = osdmap.full()
     expect(decode(uuidCodec, bytes.subarray(12, 28))).to.equal(fsid)
@@ -32,7 +32,7 @@ describe('The first maps', () => {
     }
   })
 
-  it('lead from one epoch to the next with checksums of both', () => {
+  it('an osdmap incremental carries its own CRC and that of the full map', () => {
     const incremental = osdmap.incremental(3)!
     const end = incremental.length
     expect(view(incremental).getUint32(end - 4, true)).to.equal(fullCrc(osdmap.full(3)))

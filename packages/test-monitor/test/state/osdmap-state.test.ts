@@ -3,18 +3,18 @@ import { CEPH_FEATURES_ALL, CephFeature, encode } from '@cephwire/codec'
 import { applyIncremental, createOsdMap, decodeOsdMap, decodeOsdMapIncremental, osdMapCodec } from '@cephwire/maps'
 import { osdMap } from '@cephwire/messages'
 import { expect } from 'chai'
-import { TestClient } from './test-client.js'
+import { TestClient } from '../test-client.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { OSDMap, OSDMapIncremental } from '@cephwire/maps'
 
-/** Applies an increment, and expects that the map has the checksum that the monitor promises. */
+/** Applies an incremental and verifies the resulting map against its `full_crc`. */
 function nextMap(map: OSDMap, inc: OSDMapIncremental): OSDMap {
   const next = applyIncremental(map, inc)
   expect(decodeOsdMap(encode(osdMapCodec, next, inc.encodeFeatures)).crc).to.equal(inc.fullCrc)
   return next
 }
 
-/** What a client knows that follows the osdmap as librados does; every checksum is checked. */
+/** Receives the next MOSDMap and applies it as librados does, verifying every CRC. */
 async function follow(client: TestClient, map: OSDMap | undefined): Promise<OSDMap> {
   const { maps, incrementalMaps } = await client.next(osdMap)
   const full = [...maps.values()].map(bytes => decodeOsdMap(bytes))
@@ -38,7 +38,7 @@ describe('The osdmap of a test monitor', () => {
     await cluster.destroy()
   })
 
-  it('rejects pool settings that it would not apply, and stays unchanged', async () => {
+  it('invalid pool settings are rejected and leave the osdmap unchanged', async () => {
     await text('osd pool create', { pool: 'ec', pool_type: 'erasure' })
     const { epoch } = cluster.state.osdmap
     for (const args of [
@@ -59,7 +59,7 @@ describe('The osdmap of a test monitor', () => {
     expect(cluster.state.osdmap.epoch).to.equal(epoch + 1)
   })
 
-  it('is one: a pool that a command makes is in the map that clients get, in every dump and in the status', async () => {
+  it('a pool from osd pool create appears in the subscribed osdmap, osd dump, status and df', async () => {
     client.subscribe({ osdmap: 0 })
     const before = await follow(client, undefined)
     await text('osd pool create', { pool: 'x', pg_num: 8 })
@@ -69,7 +69,7 @@ describe('The osdmap of a test monitor', () => {
     expect(await text('osd dump')).to.include("pool 1 'x' replicated size 3")
     expect(await text('osd pool ls', { detail: 'detail' })).to.include("pool 1 'x' replicated size 3")
     expect(JSON.parse(await text('status', { format: 'json' }))).to.have.nested.include({ 'osdmap.epoch': 2 })
-    // Monitors count pools when a manager does.
+    // Pools are counted only while a manager is active.
     cluster.state.mgrmap.update({ activeGid: 4100n, activeName: 'm', available: true })
     expect(await text('status'))
       .to.include('pools:   1 pools, 8 pgs')
@@ -77,7 +77,7 @@ describe('The osdmap of a test monitor', () => {
     expect(await text('df')).to.match(/^x +1 +8 +0 B/m)
   })
 
-  it('shuts out blocked clients in the map itself, until their time is over', async () => {
+  it('blocklist entries appear in the subscribed osdmap until they expire', async () => {
     client.subscribe({ osdmap: 0 })
     const before = await follow(client, undefined)
     await text('osd blocklist', { blocklistop: 'add', addr: '10.0.0.1:0/7', expire: 60 })
@@ -94,8 +94,8 @@ describe('The osdmap of a test monitor', () => {
     ['Pacific', CephFeature.SERVER_TENTACLE | CephFeature.SERVER_REEF],
     ['Mimic', CephFeature.SERVER_TENTACLE | CephFeature.SERVER_REEF | CephFeature.SERVER_NAUTILUS]
   ] as const) {
-    it(`leads clients of ${release} from epoch to epoch, with checksums that fit`, async () => {
-      // The lowest bit is that of the release; those above are shared by all features of its age.
+    it(`a ${release} client receives osdmap incrementals with valid CRCs`, async () => {
+      // Keep the incarnation bits, which all features of the same generation share.
       const features = CEPH_FEATURES_ALL & ~(missing & ~(CephFeature.SERVER_LUMINOUS | CephFeature.SERVER_OCTOPUS))
       const old = await TestClient.connect(cluster, { connect: { features } })
       old.subscribe({ osdmap: 0 })
@@ -110,7 +110,7 @@ describe('The osdmap of a test monitor', () => {
     })
   }
 
-  it('says what the bytes of a map say that a test has set, and goes on from there', async () => {
+  it('commands report an osdmap supplied through set(), and later epochs build on it', async () => {
     const { osdmap, fsid } = cluster.state
     const map = createOsdMap({ fsid, epoch: 7, osdState: [3, 1], osdWeight: [0x10000, 0], crush: osdmap.map.crush })
     osdmap.set(encode(osdMapCodec, map), 7)
@@ -124,7 +124,7 @@ describe('The osdmap of a test monitor', () => {
     expect((await follow(client, undefined)).poolNames.size).to.equal(1)
   })
 
-  it('is sent as it is when it is no map, while commands keep to the last one that was', async () => {
+  it('a malformed osdmap from set() is sent verbatim, while commands report the last valid map', async () => {
     const { osdmap } = cluster.state
     osdmap.addPool('x')
     osdmap.set(Uint8Array.of(1, 2, 3))

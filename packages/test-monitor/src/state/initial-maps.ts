@@ -1,5 +1,5 @@
 /*
-  The maps of a new cluster of Pacific. They equal those of Ceph 16.2.15 byte for byte, as a test shows.
+  The initial maps of a new Pacific cluster. A test verifies that they are byte-identical to those of Ceph 16.2.15.
 */
 import { encode } from '@cephwire/codec'
 import { CryptoKeyType } from '@cephwire/auth'
@@ -17,14 +17,14 @@ import { words } from '../format.js'
 import type { FSMap, MgrMap, MonInfo, MonMap, OSDMap, ServiceMap } from '@cephwire/maps'
 import type { Utime, Uuid } from '@cephwire/codec'
 
-/** CEPH_RELEASE_* */
+/** Ceph release numbers (`CEPH_RELEASE_*`). */
 const NAUTILUS = 14
 const OCTOPUS = 15
 export const PACIFIC = 16
 export const TENTACLE = 20
 const LUMINOUS = 12
 
-/** What monitors of Pacific agree on. */
+/** Persistent monitor features of a Pacific cluster. */
 const PACIFIC_FEATURES =
   MonFeature.KRAKEN |
   MonFeature.LUMINOUS |
@@ -42,8 +42,8 @@ const TENTACLE_FEATURES =
   MonFeature.TENTACLE |
   MonFeature.CEPHX_AUTH_AES256K
 
-/** Keys of type aes256k need monitors of Tentacle. */
-export function firstMonMap(fsid: Uuid, now: Utime, mons: readonly MonInfo[], keyType: CryptoKeyType): MonMap {
+/** Creates the initial monmap: that of Pacific, or that of Tentacle if the key type is aes256k. */
+export function initialMonMap(fsid: Uuid, now: Utime, mons: readonly MonInfo[], keyType: CryptoKeyType): MonMap {
   const ciphers =
     keyType === CryptoKeyType.Aes256k
       ? {
@@ -60,11 +60,11 @@ export function firstMonMap(fsid: Uuid, now: Utime, mons: readonly MonInfo[], ke
 
 const bucketTypes = words('osd host chassis rack row pdu pod room datacenter zone region root')
 const ROOT = { id: -1, type: bucketTypes.indexOf('root'), hash: 0, weight: 0, items: [] }
-/** Ceph makes room for as many buckets at once. */
+/** Size of the initial CRUSH bucket array, as Ceph allocates it. */
 const BUCKET_SLOTS = 8
 
-/** An empty root, and the rule that puts each copy on a host of its own. */
-function firstCrush(): Uint8Array {
+/** Encodes the initial CRUSH map: an empty root, and a replicated rule with the host as failure domain. */
+function initialCrushMap(): Uint8Array {
   return encode(crushMapCodec, {
     buckets: Array.from({ length: BUCKET_SLOTS }, (_, slot) =>
       slot === 0 ? { ...ROOT, alg: CrushBucketAlg.Straw2, itemWeights: [] } : undefined
@@ -103,8 +103,8 @@ function firstCrush(): Uint8Array {
   })
 }
 
-/** No OSDs and no pools. */
-export function firstOsdMap(fsid: Uuid, now: Utime): OSDMap {
+/** Creates the initial osdmap, without OSDs or pools. */
+export function initialOsdMap(fsid: Uuid, now: Utime): OSDMap {
   const { SORTBITWISE, RECOVERY_DELETES, PURGED_SNAPDIRS, PGLOG_HARDLIMIT } = OSDMapFlag
   return createOsdMap({
     fsid,
@@ -113,7 +113,7 @@ export function firstOsdMap(fsid: Uuid, now: Utime): OSDMap {
     modified: now,
     poolMax: 0,
     flags: SORTBITWISE | RECOVERY_DELETES | PURGED_SNAPDIRS | PGLOG_HARDLIMIT,
-    crush: firstCrush(),
+    crush: initialCrushMap(),
     erasureCodeProfiles: new Map([
       ['default', new Map(Object.entries({ k: '2', m: '2', plugin: 'jerasure', technique: 'reed_sol_van' }))]
     ]),
@@ -128,8 +128,8 @@ export function firstOsdMap(fsid: Uuid, now: Utime): OSDMap {
 const commonModules = 'balancer crash devicehealth progress rbd_support status volumes'
 const octopusModules = new Set(words(`${commonModules} orchestrator pg_autoscaler telemetry`))
 
-/** No manager has ever run. */
-export const firstMgrMap: MgrMap = {
+/** The initial mgrmap, before any manager has run. */
+export const initialMgrMap: MgrMap = {
   epoch: 1,
   activeAddrs: [],
   activeGid: 0n,
@@ -150,7 +150,7 @@ export const firstMgrMap: MgrMap = {
   clients: []
 }
 
-/** Features that an MDS must know, by number: src/mds/MDSMap.cc */
+/** Incompat features that an MDS must support, by feature number (src/mds/MDSMap.cc). */
 const incompat = new Map([
   [1n, 'base v0.20'],
   [2n, 'client writeable ranges'],
@@ -164,8 +164,8 @@ const incompat = new Map([
 ])
 const NO_FEATURES = { mask: 0n, names: new Map<bigint, string>() }
 
-/** No file systems and no MDS daemons. */
-export const firstFsMap: FSMap = {
+/** The initial fsmap, without file systems or MDS daemons. */
+export const initialFsMap: FSMap = {
   epoch: 1,
   nextFilesystemId: 1n,
   legacyClientFscid: -1,
@@ -182,4 +182,4 @@ export const firstFsMap: FSMap = {
   standbyEpochs: new Map()
 }
 
-export const firstServiceMap = (now: Utime): ServiceMap => ({ epoch: 1, modified: now, services: new Map() })
+export const initialServiceMap = (now: Utime): ServiceMap => ({ epoch: 1, modified: now, services: new Map() })
