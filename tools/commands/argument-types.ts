@@ -14,9 +14,14 @@ export function argumentTypes(answers: ReadonlyMap<string, string>): string {
     ]
   })
   return `/* Written by tools/programs/record-commands.mts from the descriptions of real monitors. */
-import type { Int, NoArguments } from '../command.js'
 
-/** The arguments of each command, by its prefix. */
+/** Integer argument of a command. Use a bigint for values above 2⁵³. */
+export type Int = number | bigint
+
+/** Argument type of a command that accepts no arguments. */
+export type NoArguments = object
+
+/** Arguments of each command of the supported Ceph releases, by prefix. */
 export interface KnownArguments {
 ${lines.join('\n')}
 }
@@ -30,11 +35,11 @@ function commentOf({ releases, ofModule, deprecated }: Command, all: readonly st
   return facts.length === 0 ? '' : `/** ${facts.join(' ')} */`
 }
 
-/** Returns a note such as `Not in Pacific.`, or '' if all releases have the item. */
+/** Returns a note such as `Not available in Ceph Pacific.`, or '' if all releases have the item. */
 function availability(releases: readonly string[], all: readonly string[]): string {
   const missing = all.filter(release => !releases.includes(release))
   const names = missing.map(name => name[0]!.toUpperCase() + name.slice(1))
-  return names.length === 0 ? '' : `Not in ${names.join(' and ')}.`
+  return names.length === 0 ? '' : `Not available in Ceph ${names.join(' or ')}.`
 }
 
 function typeOf({ name, forms, releases, alwaysRequired }: MergedArgument, command: Command): string {

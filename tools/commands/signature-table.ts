@@ -2,7 +2,7 @@ import { argumentsOf, commandsOf, repeats } from './signatures.js'
 import type { Argument, MergedArgument } from './signatures.js'
 
 /*
-  A line for each command that monitors of all releases run    read by packages/commands/src/known.ts
+  A line for each command that monitors of all releases run    read by packages/commands/src/builtin-signatures.ts
 
     osd pool create pool:s! pg_num:i0 pool_type:creplicated|erasure …
     ?osd dump epoch:i0
@@ -29,7 +29,7 @@ export function signatureTable(answers: ReadonlyMap<string, string>): string {
   )
   return `/* Written by tools/programs/record-commands.mts from the descriptions of real monitors. */
 
-/** What monitors of all releases take; tools/commands/signature-table.ts describes the form. */
+/** Signatures of the monitor commands common to all releases, in the format of tools/commands/signature-table.ts. */
 export const signatures = \`
 ${[DESCRIBE, ...lines].join('\n')}
 \`

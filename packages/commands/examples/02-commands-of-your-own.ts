@@ -1,6 +1,6 @@
 import type { Command } from '@cephwire/commands'
 
-// Commands of a module, or of a test monitor, that the types do not have yet.
+// Add the commands of a mgr module or a test monitor by module augmentation.
 declare module '@cephwire/commands' {
   interface CommandArguments {
     'tea brew': { cups: number }

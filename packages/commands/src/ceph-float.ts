@@ -1,25 +1,28 @@
 import { InvalidCommandError } from './errors.js'
 
 /**
- * A float that may be a whole number: monitors refuse `1` where they want `1.0`, and JSON of JavaScript writes no other.
- * Arguments of commands that this package knows need it not: there a number is enough.
+ * Command argument that is always serialized as a float. Monitors reject `1` where they expect `1.0`, and
+ * `JSON.stringify()` cannot write the latter. Needed only in `custom()` commands: typed commands accept a plain number.
  */
 export class CephFloat {
   readonly value: number
 
-  /** @throws InvalidCommandError for a number that is not finite */
+  /**
+   * Wraps a number as a float argument.
+   * @throws InvalidCommandError if `value` is NaN or infinite
+   */
   constructor(value: number) {
     if (!Number.isFinite(value)) throw new InvalidCommandError(`A float argument cannot be ${value}`)
     this.value = value
   }
 
-  /** As JSON has it. */
+  /** JSON representation of the value, such as `1.0` or `0.5`. */
   get text(): string {
     return Number.isInteger(this.value) && Math.abs(this.value) < 1e21 ? `${this.value}.0` : String(this.value)
   }
 }
 
-/** A float as it has to be sent: JSON of JavaScript needs help only with whole numbers. */
+/** Prepares a float argument for serialization: wraps whole numbers in `CephFloat`, and returns others unchanged. */
 export function asFloat(value: number): number | CephFloat {
   return Number.isInteger(value) ? new CephFloat(value) : value
 }

@@ -1,50 +1,46 @@
 import type { KnownArguments } from './generated/arguments.js'
 import type { KnownResults } from './results/index.js'
 
-/** An integer. Beyond 2⁵³ only a bigint is exact. */
-export type Int = number | bigint
-
-/** For commands that have none. */
-export type NoArguments = object
-
-/** The formats that all commands have. Some have more: see the manual of `ceph`. */
+/** Output formats that every command accepts. Some commands support more: see ceph(8). */
 type Format = 'plain' | 'json' | 'json-pretty' | 'xml' | 'xml-pretty' | (string & {})
 
 /**
- * The arguments of each command, by its prefix. To add commands, of a module or of your test monitor:
- *
- *     declare module '@cephwire/commands' {
- *       interface CommandArguments { 'coffee brew': { cups: number } }
- *     }
+ * Arguments of each Ceph command, by prefix. Use module augmentation to add the commands of a mgr module or a test
+ * monitor:
+ * ```ts
+ * declare module '@cephwire/commands' {
+ *   interface CommandArguments { 'coffee brew': { cups: number } }
+ * }
+ * ```
  */
 export interface CommandArguments extends KnownArguments {}
 
-/** What the JSON of a command holds, by its prefix. Can be added to like CommandArguments. */
+/** Type of the JSON output of each command, by prefix. Extensible by module augmentation, like `CommandArguments`. */
 export interface CommandResults extends KnownResults {}
 
-/** `status`, `osd pool create`, … */
+/** Union of all known command prefixes, such as `status` and `osd pool create`. */
 export type CommandPrefix = keyof CommandArguments
 
-/** A command as an object: its prefix, and its arguments by name. */
+/** Typed command object: the `prefix` and the named arguments, as in the JSON that `rados_mon_command()` accepts. */
 export type Command<P extends CommandPrefix = CommandPrefix> = {
   readonly prefix: P
   readonly format?: Format | undefined
 } & CommandArguments[P]
 
-/** What the JSON of a command holds; unknown unless CommandResults has it. */
+/** Type of the JSON output of the command with prefix `P`, or `unknown` if `CommandResults` has no entry for it. */
 export type CommandResult<P extends CommandPrefix> = [P] extends [never]
   ? unknown
   : P extends keyof CommandResults
     ? CommandResults[P]
     : unknown
 
-/** The fields of any command, as they are sent. */
+/** Untyped command object: a `prefix` and arbitrary named arguments. */
 export interface CommandFields {
   readonly prefix: string
   readonly [argument: string]: unknown
 }
 
-/** Made by custom(). */
+/** Opaque wrapper, created by {@link custom}, that exempts a command from type checks and validation. */
 export class CustomCommand {
   readonly #fields: CommandFields
 
@@ -52,13 +48,16 @@ export class CustomCommand {
     this.#fields = fields
   }
 
-  /** The fields of a custom command; undefined for anything else. */
+  /** Returns the fields of a `CustomCommand`, or undefined for any other object. */
   static fieldsOf(command: object): CommandFields | undefined {
     return #fields in command ? command.#fields : undefined
   }
 }
 
-/** A command that the types do not know, such as one of another release. It is sent as it is, without any check. */
+/** Command in any accepted form: a `ceph` command line, a JSON string, a command object, or the result of `custom()`. */
+export type CommandInput = string | CommandFields | CustomCommand
+
+/** Wraps a command that the types do not cover, such as one from another release, so that it is sent unvalidated. */
 export function custom(fields: CommandFields): CustomCommand {
   return new CustomCommand(fields)
 }

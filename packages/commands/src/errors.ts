@@ -6,14 +6,14 @@ interface InvalidCommandInit extends ErrorOptions {
   readonly allowed?: string | undefined
 }
 
-/** `ERR_CEPH_INVALID_COMMAND`: the command is not what the cluster describes. Nothing was sent. */
+/** Error for a command that fails client-side validation (`ERR_CEPH_INVALID_COMMAND`). The command was not sent. */
 export class InvalidCommandError extends CephError {
   override readonly code = 'ERR_CEPH_INVALID_COMMAND'
-  /** Of the command, if it is known. */
+  /** Prefix of the invalid command, if it was recognized. */
   readonly prefix: string | undefined
-  /** The argument that is wrong or missing, if it is one. */
+  /** Name of the invalid or missing argument, if the error concerns an argument. */
   readonly argument: string | undefined
-  /** What the argument takes, in the words of `ceph`: `<int[0-]>`, `replicated|erasure`. */
+  /** Values that the argument accepts, in the notation of `ceph`: `<int[0-]>`, `replicated|erasure`. */
   readonly allowed: string | undefined
 
   constructor(message: string, { prefix, argument, allowed, ...options }: InvalidCommandInit = {}) {

@@ -1,4 +1,4 @@
-/** The types of Ceph's commands and of their answers, and what checks commands before they are sent. */
+/** TypeScript types for Ceph commands and their JSON output, and client-side command validation. */
 export { CephFloat } from './ceph-float.js'
 export { custom } from './command.js'
 export type {
@@ -8,11 +8,12 @@ export type {
   CommandPrefix,
   CommandResult,
   CommandResults,
-  CustomCommand,
-  Int
+  CustomCommand
 } from './command.js'
+export type { Int } from './generated/arguments.js'
 export { InvalidCommandError } from './errors.js'
-export { commandPrefix, isReadOnly, knownCommand } from './known.js'
+export { commandPrefix, isReadOnly, matchBuiltinSignature } from './builtin-signatures.js'
+export type { BuiltinMatch } from './builtin-signatures.js'
 
 export type { FsDump, FsNames, MdsInfo, MdsMap, MdsStat } from './results/filesystems.js'
 export type { Health, HealthCheck, HealthMute, HealthStatus } from './results/health.js'
@@ -44,7 +45,7 @@ export type {
   OsdUtilization,
   SafeToDestroy
 } from './results/osds.js'
-export type { Address, AddressVector, CompatSet, HostMetadata } from './results/parts.js'
+export type { Address, AddressVector, CompatSet, HostMetadata } from './results/common.js'
 export type { ObjectCounts, PgDump, PgInfo, PgList, PgMap, PgMapping, PgStat } from './results/pgs.js'
 export type { PoolActivity, PoolDetail, PoolSettings } from './results/pools.js'
 export type { AuthList, ConfigEntry } from './results/settings.js'

@@ -6,10 +6,9 @@ import { shellWords } from './words/shell-words.js'
 import type { CommandDescription } from './words/descriptions.js'
 
 /**
- * Turns a line into the command that `ceph` sends for it.
- *
- * @param line as after `ceph` in a shell, with quotes where needed; `-f` and `--format` count
- * @throws InvalidCommandError
+ * Parses a command line into the JSON command that `ceph` would send.
+ * @param line the arguments of `ceph`, with shell quoting; `-f` and `--format` are the only flags recognized
+ * @throws InvalidCommandError if the line matches no command description
  */
 export function commandOfLine(
   line: string,
@@ -22,10 +21,10 @@ export function commandOfLine(
     const json = commandToJson(format === undefined ? command : new Map([...command, ['format', format]]))
     return { json, description }
   }
-  const { advice, wrong } = found
-  const prefix = wrong && prefixOf(wrong.description.sig).join(' ')
-  const { argument, allowed } = wrong?.error ?? {}
-  throw new InvalidCommandError(advice.join('\n'), { prefix, argument, allowed, cause: wrong?.error })
+  const { advice, invalid } = found
+  const prefix = invalid && prefixOf(invalid.description.sig).join(' ')
+  const { argument, allowed } = invalid?.error ?? {}
+  throw new InvalidCommandError(advice.join('\n'), { prefix, argument, allowed, cause: invalid?.error })
 }
 
 function wordsOf(line: string): readonly string[] {
@@ -37,7 +36,7 @@ function wordsOf(line: string): readonly string[] {
   }
 }
 
-/** `-f json`, `-fjson`, `--format json` and `--format=json` stand anywhere before `--`. The last one counts. */
+/** Extracts `-f json`, `-fjson`, `--format json` or `--format=json` from anywhere before `--`. The last one wins. */
 function takeFormat(words: readonly string[]): {
   readonly words: readonly string[]
   readonly format: string | undefined
@@ -51,7 +50,7 @@ function takeFormat(words: readonly string[]): {
       const joined = word.replace(/^(?:-f=?|--format=?)/, '')
       format = joined === '' ? words[++i] : joined
       if (format === undefined)
-        throw new InvalidCommandError('Invalid command: a format is missing', { argument: 'format' })
+        throw new InvalidCommandError('Invalid command: --format requires a value', { argument: 'format' })
     } else {
       rest.push(word)
     }

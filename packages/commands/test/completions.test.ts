@@ -15,7 +15,7 @@ let text = start
 let version = 0
 let service: ts.LanguageService
 
-/** What an editor offers at the bar in a line. */
+/** Returns the editor completions at the position of `|` in a line. */
 function offered(line: string): readonly string[] {
   text = start + line.replace('|', '')
   version++
@@ -23,7 +23,7 @@ function offered(line: string): readonly string[] {
   return completions?.entries.map(({ name }) => name) ?? []
 }
 
-describe('an editor', function () {
+describe('editor completion', function () {
   this.slow(20_000)
 
   before(() => {
@@ -31,7 +31,7 @@ describe('an editor', function () {
     const { config } = ts.readConfigFile(base, path => readFileSync(path, 'utf8')) as { config?: unknown }
     const { options } = ts.parseJsonConfigFileContent(config, ts.sys, directory)
     service = ts.createLanguageService({
-      // Without the types of Node, which take as long to read as all else.
+      // Skip Node's types, which take as long to load as everything else.
       getCompilationSettings: () => ({ ...options, types: [] }),
       getCurrentDirectory: () => directory,
       getDefaultLibFileName: ts.getDefaultLibFilePath,
@@ -45,16 +45,16 @@ describe('an editor', function () {
 
   after(() => service.dispose())
 
-  it('offers the prefixes of commands', () => {
+  it('the TypeScript language service completes command prefixes', () => {
     expect(offered("command({ prefix: '|' })")).to.include.members(['status', 'osd pool create'])
   })
 
-  it('offers the arguments of the command', () => {
+  it('the TypeScript language service completes only the arguments of the given command', () => {
     const names = offered("command({ prefix: 'osd pool create', pool: 'k8s', | })")
     expect(names).to.include.members(['pg_num', 'autoscale_mode', 'format']).and.not.include('dumpcontents')
   })
 
-  it('offers the words that an argument takes', () => {
+  it('the TypeScript language service completes the values of a CephChoices argument', () => {
     const words = offered("command({ prefix: 'osd pool create', pool: 'k8s', autoscale_mode: '|' })")
     expect(words).to.have.members(['on', 'off', 'warn'])
   })

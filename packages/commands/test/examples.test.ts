@@ -4,7 +4,7 @@ describeExamples(
   import.meta.url,
   {
     '01-words-to-a-command.ts': [
-      { command: '{"prefix": "coffee brew", "cups": 2}', ofManager: true },
+      { command: '{"prefix": "coffee brew", "cups": 2}', isMgrCommand: true },
       'cups',
       '<int[1-9]>'
     ],

@@ -3,33 +3,33 @@ import * as words from '@cephwire/commands/words'
 import { expect } from 'chai'
 
 describe('@cephwire/commands', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/commands exports exactly the expected names', () => {
     expect(Object.keys(commands).sort()).to.deep.equal([
       'CephFloat',
       'InvalidCommandError',
       'commandPrefix',
       'custom',
       'isReadOnly',
-      'knownCommand'
+      'matchBuiltinSignature'
     ])
   })
 })
 
 describe('@cephwire/commands/words', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/commands/words exports exactly the expected names', () => {
     expect(Object.keys(words).sort()).to.deep.equal([
       'ArgumentError',
       'CommandFlag',
-      'UNSEEN',
+      'UNLISTED_FLAGS',
       'cephName',
       'commandList',
       'commandToJson',
       'complete',
-      'describedCommand',
       'didYouMean',
       'findCommand',
       'parseDescriptions',
       'prefixOf',
+      'resolveCommand',
       'shellWords',
       'usageOf',
       'validateCommand',

@@ -2,15 +2,15 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { argumentTypes, signatureTable } from '@cephwire/tools/commands'
 import { expect } from 'chai'
-import { custom, knownCommand } from '@cephwire/commands'
+import { custom, matchBuiltinSignature } from '@cephwire/commands'
 import {
   CommandFlag,
   commandToJson,
-  describedCommand,
+  resolveCommand,
   parseDescriptions,
   validateCommand
 } from '@cephwire/commands/words'
-import { checkKnown, isWholeCommand } from '../src/known.js'
+import { validateBuiltin, isCompleteCommand } from '../src/builtin-signatures.js'
 import { seeded, validValue } from './support/calls.js'
 import type { CommandFields } from '@cephwire/commands'
 import type { ArgDesc, CommandDescription } from '@cephwire/commands/words'
@@ -25,14 +25,14 @@ const recorded = new Map(
 const releases = [...recorded].map(([release, text]) => [release, parseDescriptions(text)] as const)
 
 describe('the generated files', () => {
-  it('are what the recorded descriptions make', () => {
+  it('the generated types and signatures are up to date with the recorded command descriptions', () => {
     const advice = 'run tools/programs/record-commands.mts none'
     expect(argumentTypes(recorded) === file('src/generated/arguments.ts').toString(), advice).to.equal(true)
     expect(signatureTable(recorded) === file('src/generated/signatures.ts').toString(), advice).to.equal(true)
   })
 })
 
-/** A command as an object, with all its arguments or only those that it needs. */
+/** Builds a command object from a signature, with all arguments or only the required ones. */
 function fieldsOf(sig: readonly ArgDesc[], all: boolean, pick: (n: number) => number): CommandFields {
   const prefix = prefixOf(sig)
   const args = sig
@@ -50,9 +50,9 @@ const prefixOf = (sig: readonly ArgDesc[]): string =>
 for (const [release, descriptions] of releases) {
   const used = descriptions.filter(({ flags }) => (flags & CommandFlag.Obsolete) === 0)
 
-  describe(`what goes out without a question, to monitors of ${release}`, () => {
-    it('is of lines only what ceph takes for a command without arguments', () => {
-      const whole = used.map(({ sig }) => prefixOf(sig)).filter(isWholeCommand)
+  describe(`built-in signatures against the descriptions of ${release}`, () => {
+    it('every built-in command without required arguments is a complete command for ceph', () => {
+      const whole = used.map(({ sig }) => prefixOf(sig)).filter(isCompleteCommand)
       expect(whole).to.include.members(['status', 'osd dump', 'osd pool ls']).and.not.include('osd pool create')
       for (const prefix of whole) {
         const { command } = validateCommand(descriptions, prefix.split(' '))
@@ -60,36 +60,37 @@ for (const [release, descriptions] of releases) {
       }
     })
 
-    it('is nothing that the manager runs', () => {
-      const ofManager = used.filter(({ flags }) => (flags & CommandFlag.Mgr) !== 0).map(({ sig }) => prefixOf(sig))
-      expect(ofManager).to.include.members(['osd purge', 'osd destroy', 'pg scrub', 'config show'])
-      for (const prefix of ofManager) expect(knownCommand(custom({ prefix })), prefix).to.equal(undefined)
+    it('no manager command matches a built-in signature', () => {
+      const isMgrCommand = used.filter(({ flags }) => (flags & CommandFlag.Mgr) !== 0).map(({ sig }) => prefixOf(sig))
+      expect(isMgrCommand).to.include.members(['osd purge', 'osd destroy', 'pg scrub', 'config show'])
+      for (const prefix of isMgrCommand)
+        expect(matchBuiltinSignature(custom({ prefix })).kind, prefix).to.equal('needs-descriptions')
     })
 
-    it('is the same for lines that the descriptions know as whole commands', () => {
+    it('resolveCommand() returns a complete command without arguments as its prefix or as equivalent JSON', () => {
       for (const { sig } of used) {
         const prefix = prefixOf(sig)
         const { command } = validateCommand(descriptions, prefix.split(' '))
         if (command?.size !== 1) continue
-        expect(describedCommand(prefix, descriptions).command, prefix).to.be.oneOf([prefix, commandToJson(command)])
+        expect(resolveCommand(prefix, descriptions).command, prefix).to.be.oneOf([prefix, commandToJson(command)])
       }
     })
 
-    it('is of objects only what the descriptions allow', () => {
-      const counts = { known: 0, asked: 0 }
+    it('a command object that matches a built-in signature also passes the cluster descriptions unchanged', () => {
+      const counts = { matched: 0, unmatched: 0 }
       const pick = seeded(7)
       const check = ({ sig }: CommandDescription, all: boolean): void => {
         const fields = fieldsOf(sig, all, pick)
-        const described = describedCommand(fields, descriptions).command
-        const known = checkKnown(fields)
+        const described = resolveCommand(fields, descriptions).command
+        const known = validateBuiltin(fields)
         if (known !== undefined) expect(known, JSON.stringify(fields.prefix)).to.deep.equal(described)
-        counts[known === undefined ? 'asked' : 'known']++
+        counts[known === undefined ? 'unmatched' : 'matched']++
       }
       for (const description of used) {
         check(description, false)
         check(description, true)
       }
-      expect(counts.known).to.be.greaterThan(500)
+      expect(counts.matched).to.be.greaterThan(500)
     })
   })
 }

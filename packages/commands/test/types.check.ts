@@ -1,7 +1,7 @@
-/** Compiled, never run: commands that the types take, and mistakes that they refuse. */
+/** Type tests, compiled but never run: commands that must type-check, and mistakes that must not. */
 import type { Command, CommandPrefix, CommandResult, CustomCommand, OsdPerf, PoolDetail } from '@cephwire/commands'
 
-/** The shape of MonClient.command(). */
+/** Stub with the signature of `MonClient.command()`. */
 declare function command<const P extends CommandPrefix = never>(
   cmd: string | CustomCommand | Command<P>
 ): { json: () => CommandResult<P> }
@@ -66,37 +66,37 @@ export function right(flag: 'osd set' | 'osd unset'): void {
 }
 
 export function wrong(anything: string, fields: { prefix: string }): void {
-  // @ts-expect-error a typing mistake in the prefix
+  // @ts-expect-error misspelled prefix
   command({ prefix: 'osd pool craete', pool: 'k8s' })
-  // @ts-expect-error another typing mistake
+  // @ts-expect-error misspelled one-word prefix
   command({ prefix: 'stauts' })
   // @ts-expect-error the prefix is missing
   command({ pool: 'k8s' })
-  // @ts-expect-error nothing at all
+  // @ts-expect-error empty object
   command({})
-  // @ts-expect-error any text is no prefix
+  // @ts-expect-error a plain string is not a prefix
   command({ prefix: anything })
-  // @ts-expect-error any fields: custom() takes them
+  // @ts-expect-error untyped fields require custom()
   command(fields)
-  // @ts-expect-error a number is no command
+  // @ts-expect-error a number is not a command
   command(7)
   // @ts-expect-error a command of a custom module needs its arguments
   command({ prefix: 'coffee brew' })
-  // @ts-expect-error a typing mistake in the name of an argument
+  // @ts-expect-error misspelled argument name
   command({ prefix: 'osd pool create', pool: 'k8s', pgnum: 128 })
-  // @ts-expect-error a dash in it
+  // @ts-expect-error dash instead of underscore in an argument name
   command({ prefix: 'osd pool create', pool: 'k8s', 'pg-num': 128 })
   // @ts-expect-error the pool is missing
   command({ prefix: 'osd pool create', pg_num: 128 })
-  // @ts-expect-error a number as text
+  // @ts-expect-error string instead of a number
   command({ prefix: 'osd pool create', pool: 'k8s', pg_num: '128' })
   // @ts-expect-error no such mode
   command({ prefix: 'osd pool create', pool: 'k8s', autoscale_mode: 'maybe' })
-  // @ts-expect-error text for a boolean
+  // @ts-expect-error string instead of a boolean
   command({ prefix: 'osd pool create', pool: 'k8s', bulk: 'true' })
   // @ts-expect-error no such setting
   command({ prefix: 'osd pool set', pool: 'k8s', var: 'sise', val: '3' })
-  // @ts-expect-error the value of a setting is text
+  // @ts-expect-error the value of a setting is a string
   command({ prefix: 'osd pool set', pool: 'k8s', var: 'size', val: 3 })
   // @ts-expect-error the value is missing
   command({ prefix: 'osd pool set', pool: 'k8s', var: 'size' })
@@ -104,13 +104,13 @@ export function wrong(anything: string, fields: { prefix: string }): void {
   command({ prefix: 'osd pool rename', srcpool: 'a' })
   // @ts-expect-error a confirmation is a boolean
   command({ prefix: 'osd pool delete', pool: 'a', pool2: 'a', yes_i_really_really_mean_it: 'yes' })
-  // @ts-expect-error an OSD by its name
+  // @ts-expect-error OSD name instead of its id
   command({ prefix: 'osd reweight', id: 'osd.0', weight: 1 })
-  // @ts-expect-error a weight as text
+  // @ts-expect-error string instead of a float
   command({ prefix: 'osd reweight', id: 0, weight: '1.0' })
-  // @ts-expect-error one id where there is a list
+  // @ts-expect-error single value instead of an array
   command({ prefix: 'osd out', ids: '0' })
-  // @ts-expect-error a list of numbers where there is one of texts
+  // @ts-expect-error numbers instead of strings in an array
   command({ prefix: 'osd out', ids: [0] })
   // @ts-expect-error no such flag
   command({ prefix: 'osd set', key: 'noup!' })
@@ -118,7 +118,7 @@ export function wrong(anything: string, fields: { prefix: string }): void {
   command({ prefix: 'osd tree', states: ['sleeping'] })
   // @ts-expect-error no such operation
   command({ prefix: 'osd blocklist', blocklistop: 'delete', addr: '10.0.0.1:0/1' })
-  // @ts-expect-error a number for a placement group
+  // @ts-expect-error number instead of a pgid string
   command({ prefix: 'pg repair', pgid: 1.2 })
   // @ts-expect-error no such part
   command({ prefix: 'pg dump', dumpcontents: ['everything'] })
@@ -126,24 +126,24 @@ export function wrong(anything: string, fields: { prefix: string }): void {
   command({ prefix: 'auth get-or-create', entity: 'client.x', caps: { mon: 'allow r' } })
   // @ts-expect-error the entity is missing
   command({ prefix: 'auth get' })
-  // @ts-expect-error who it is for is missing
+  // @ts-expect-error the `who` argument is missing
   command({ prefix: 'config set', name: 'debug_osd', value: '10' })
   // @ts-expect-error the key is missing
   command({ prefix: 'config-key get' })
   // @ts-expect-error the data pool is missing
   command({ prefix: 'fs new', fs_name: 'files', metadata: 'meta' })
-  // @ts-expect-error the text of the log is a list of words
+  // @ts-expect-error logtext is an array of strings
   command({ prefix: 'log', logtext: 'deployed' })
-  // @ts-expect-error the epoch as text
+  // @ts-expect-error string instead of an epoch number
   command({ prefix: 'mon dump', epoch: '3' })
-  // @ts-expect-error a typing mistake in the format
+  // @ts-expect-error misspelled `format`
   command({ prefix: 'status', fromat: 'json' })
   // @ts-expect-error an argument of another command
   command({ prefix: 'status', pool: 'k8s' })
-  // @ts-expect-error no such field in the answer
+  // @ts-expect-error no such field in the output
   command({ prefix: 'status' }).json().pgmap.pgs
-  // @ts-expect-error the answer has numbers there
+  // @ts-expect-error the output is an array of numbers
   command({ prefix: 'osd ls' }).json() satisfies string[]
-  // @ts-expect-error nobody knows what this answers
+  // @ts-expect-error this command has no result type
   command({ prefix: 'osd pool create', pool: 'k8s' }).json().pool
 }

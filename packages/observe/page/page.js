@@ -1,7 +1,7 @@
 /* The live page. All text from the cluster goes through text nodes, never through markup. */
 const at = id => document.getElementById(id)
 
-/** Characters that control the display are shown by their number. */
+/** Escapes control and format characters as `\uXXXX`. */
 const clean = text =>
   String(text).replace(/[\p{Cc}\p{Cf}]/gu, c => `\\u${c.codePointAt(0).toString(16).padStart(4, '0')}`)
 
@@ -21,11 +21,10 @@ const bytes = value => scaled(value, 1024, [' B', ' KiB', ' MiB', ' GiB', ' TiB'
 const count = value => scaled(value, 1000, ['', 'k', 'M', 'G', 'T'])
 const percent = share => `${(share * 100).toFixed(1)} %`
 
-/** `active+clean` may break after the plus. */
+/** Splits a PG state so that it can wrap after each `+`. */
 const breakable = state => state.split('+').flatMap((word, i) => (i === 0 ? [word] : ['+', make('wbr'), word]))
 
 const severity = { HEALTH_OK: 'good', HEALTH_WARN: 'warn', HEALTH_ERR: 'bad' }
-const words = { HEALTH_OK: 'Healthy', HEALTH_WARN: 'Warning', HEALTH_ERR: 'Error' }
 
 function bar(parts) {
   const element = make('div', 'bar')
@@ -42,11 +41,11 @@ function card(title, big, classes, ...more) {
 }
 
 const trend = []
-/** How much clients have read and written in the last minutes. */
+/** Draws a sparkline of the client throughput over the last minutes. */
 function trendLine({ at, client }) {
   if (trend.at(-1)?.at !== at) trend.push({ at, rate: client.readBytes + client.writeBytes })
   if (trend.length > 120) trend.shift()
-  const most = Math.max(1, ...trend.map(({ rate }) => rate))
+  const maxRate = Math.max(1, ...trend.map(({ rate }) => rate))
   const space = 'http://www.w3.org/2000/svg'
   const picture = document.createElementNS(space, 'svg')
   picture.setAttribute('class', 'trend')
@@ -54,7 +53,7 @@ function trendLine({ at, client }) {
   picture.setAttribute('preserveAspectRatio', 'none')
   picture.setAttribute('aria-hidden', 'true')
   const line = document.createElementNS(space, 'polyline')
-  const points = trend.map(({ rate }, i) => `${119 - trend.length + 1 + i},${(29 - (rate / most) * 28).toFixed(1)}`)
+  const points = trend.map(({ rate }, i) => `${119 - trend.length + 1 + i},${(29 - (rate / maxRate) * 28).toFixed(1)}`)
   line.setAttribute('points', points.join(' '))
   line.setAttribute('fill', 'none')
   line.setAttribute('stroke', 'currentColor')
@@ -68,21 +67,21 @@ function monitorCard({ monitors }) {
   const classes = inside.length === monitors.length ? 'good' : inside.length === 0 ? 'bad' : 'warn'
   const each = monitors.map(({ name, state, inQuorum, roundTrip, unreachable }) => {
     const time = roundTrip === undefined ? '' : `, ${roundTrip.toFixed(1)} ms`
-    const what = unreachable ? 'does not answer' : (state ?? (inQuorum ? 'in quorum' : 'not asked yet'))
+    const what = unreachable ? 'unreachable' : (state ?? (inQuorum ? 'in quorum' : 'not pinged yet'))
     return make('p', '', make('b', 'text', name), ' ', make('span', inQuorum ? 'good' : 'bad', what), time)
   })
   return card('Monitors', `${inside.length} of ${monitors.length} in quorum`, classes, ...each)
 }
 
 function mgrCard({ mgr }) {
-  if (!mgr) return card('Manager', 'not known yet', 'dim')
-  const standbys = mgr.standbys.length === 0 ? 'no standby' : `standby: ${mgr.standbys.join(', ')}`
-  if (mgr.active === '') return card('Manager', 'none', 'bad')
+  if (!mgr) return card('Manager', 'waiting for data', 'dim')
+  const standbys = mgr.standbys.length === 0 ? 'no standbys' : `standbys: ${mgr.standbys.join(', ')}`
+  if (mgr.active === '') return card('Manager', 'no active mgr', 'bad')
   return card('Manager', mgr.active, 'text', make('p', 'dim', mgr.available ? 'active' : 'starting', '; ', standbys))
 }
 
 function osdCard({ osds }) {
-  if (!osds) return card('OSDs', 'not known yet', 'dim')
+  if (!osds) return card('OSDs', 'waiting for data', 'dim')
   const classes = osds.up < osds.total ? 'bad' : osds.in < osds.total ? 'warn' : 'good'
   const flags = osds.flags.length === 0 ? [] : [make('p', 'warn', `flags: ${osds.flags.join(', ')}`)]
   const down = osds.down.slice(0, 4).map(({ host, osds: ids }) => {
@@ -96,42 +95,43 @@ function osdCard({ osds }) {
 }
 
 function usageCards({ usage, usageError, isUsageCurrent }) {
-  if (!usage) return usageError ? [card('Data', 'refused', 'warn', make('p', 'text', usageError))] : []
-  if (!isUsageCurrent) return [card('Data', 'out of date', 'warn', make('p', 'dim', 'No current usage is reported.'))]
+  if (!usage) return usageError ? [card('Usage', 'unavailable', 'warn', make('p', 'text', usageError))] : []
+  if (!isUsageCurrent)
+    return [card('Usage', 'stale', 'warn', make('p', 'dim', 'No current statistics from the manager.'))]
   const share = usage.total > 0 ? usage.used / usage.total : 0
   const level = share >= 0.85 ? 'bad' : share >= 0.7 ? 'warn' : 'good'
   const clean = ([state]) => /^active\+clean(\+scrubbing)?(\+deep)?$/.test(state)
   const broken = ([state]) => /down|incomplete|inconsistent|stale|unknown|unfound|toofull/.test(state)
   const kind = state => (clean(state) ? 'good' : broken(state) ? 'bad' : 'warn')
-  const well = usage.states.filter(clean).reduce((sum, [, number]) => sum + number, 0)
+  const cleanPgs = usage.states.filter(clean).reduce((sum, [, number]) => sum + number, 0)
   const { recovery, client } = usage
-  const wrong = [
+  const unhealthy = [
     [recovery.degraded, 'degraded', 'warn'],
     [recovery.misplaced, 'misplaced', 'warn'],
     [recovery.unfound, 'unfound', 'bad']
   ].filter(([number]) => number > 0)
   return [
     card(
-      'Space',
+      'Capacity',
       `${percent(share)} used`,
       level === 'good' ? '' : level,
       bar([[share, level]]),
-      make('p', 'dim', `${bytes(usage.avail)} of ${bytes(usage.total)} free; ${count(usage.objects)} objects`)
+      make('p', 'dim', `${bytes(usage.avail)} of ${bytes(usage.total)} available; ${count(usage.objects)} objects`)
     ),
     card(
       'Placement groups',
-      usage.pgs === 0 ? 'none' : `${well} of ${usage.pgs} clean`,
-      well === usage.pgs ? 'good' : 'warn',
+      usage.pgs === 0 ? 'none' : `${cleanPgs} of ${usage.pgs} active+clean`,
+      cleanPgs === usage.pgs ? 'good' : 'warn',
       bar(usage.states.map(state => [state[1] / Math.max(1, usage.pgs), kind(state)])),
       ...usage.states.slice(0, 4).map(([state, number]) => make('p', 'dim text', `${number} `, ...breakable(state))),
-      ...wrong.map(([number, what, classes]) => make('p', classes, `${count(number)} copies ${what}`))
+      ...unhealthy.map(([number, what, classes]) => make('p', classes, `${count(number)} objects ${what}`))
     ),
     card(
-      'Clients',
+      'Client I/O',
       `${bytes(client.readBytes + client.writeBytes)}/s`,
       '',
       trendLine(usage),
-      make('p', 'dim', `${count(client.reads)} reads/s, ${count(client.writes)} writes/s`)
+      make('p', 'dim', `${count(client.reads)} op/s rd, ${count(client.writes)} op/s wr`)
     )
   ]
 }
@@ -139,7 +139,7 @@ function usageCards({ usage, usageError, isUsageCurrent }) {
 const open = new Set()
 function showHealth({ health }) {
   const status = at('status')
-  status.textContent = health ? (words[health.status] ?? clean(health.status)) : '…'
+  status.textContent = health ? clean(health.status) : '…'
   status.className = `badge ${(health && severity[health.status]) ?? ''}`
   const checks = health?.checks ?? []
   at('health').hidden = checks.length === 0
@@ -164,7 +164,7 @@ function showHealth({ health }) {
 function showPools({ usage, isUsageCurrent }) {
   const pools = isUsageCurrent ? usage.pools : []
   at('pools').hidden = pools.length === 0
-  const head = ['Pool', 'PGs', 'Stored', 'Objects', 'Used', 'Free', 'Read/s', 'Written/s']
+  const head = ['Pool', 'PGs', 'Stored', 'Objects', '% used', 'Max avail', 'Read/s', 'Write/s']
   const rows = pools.map(({ name, pgs, stored, objects, usedRatio, avail, io }) => {
     const cells = [
       make('span', 'text', name),
@@ -197,19 +197,24 @@ function showLog({ log }) {
     )
 }
 
-/** Whether anything inside is down. */
-const isHurt = node => ('id' in node ? !node.up : node.children.some(isHurt))
+/** Returns whether a CRUSH node is or contains a down OSD. */
+const hasDownOsd = node => ('id' in node ? !node.up : node.children.some(hasDownOsd))
 
 function nodeOf(node) {
   if ('id' in node) {
     const state = `${node.up ? 'up' : 'down'} ${node.weight > 0 ? 'in' : 'out'}`
     const element = make('span', `osd ${state}`, node.id)
-    element.title = `${clean(node.name)}: ${state}`
+    element.title = `${clean(node.name)}: ${state.replace(' ', '/')}`
     return element
   }
   const inside = node.children.every(child => 'id' in child) ? 'inside osds' : 'inside'
   const title = make('span', 'text', make('b', '', node.name), make('span', 'dim', ` ${node.type}`))
-  return make('div', isHurt(node) ? 'bucket bad' : 'bucket', title, make('div', inside, ...node.children.map(nodeOf)))
+  return make(
+    'div',
+    hasDownOsd(node) ? 'bucket bad' : 'bucket',
+    title,
+    make('div', inside, ...node.children.map(nodeOf))
+  )
 }
 
 function showTree(tree) {
@@ -217,7 +222,7 @@ function showTree(tree) {
   at('tree').replaceChildren(...(tree?.roots ?? []).map(nodeOf))
 }
 
-/** Dims the page and withdraws the health status, also from the title of the tab. */
+/** Dims the page and replaces the health status with `Unknown`, also in the tab title. */
 function showStale(reason) {
   document.body.classList.add('stale')
   at('session').textContent = clean(reason)
@@ -229,23 +234,23 @@ function showStale(reason) {
 function showState(model) {
   const { session, fsid, release, stale } = model
   at('name').replaceChildren(make('span', 'text', `Ceph ${release}`), ' ', make('small', 'dim text', fsid))
-  document.title = `${words[model.health?.status] ?? 'Ceph'} · ${clean(fsid).slice(0, 8)}`
+  document.title = `${model.health ? clean(model.health.status) : 'Ceph'} · ${clean(fsid).slice(0, 8)}`
   showHealth(model)
   at('cards').replaceChildren(monitorCard(model), osdCard(model), mgrCard(model), ...usageCards(model))
   showPools(model)
   showLog(model)
-  if (session.state !== 'have_session') showStale(`No monitor answers${session.cause ? `: ${session.cause}` : ''}`)
-  else if (stale !== null) showStale(`Not current: ${stale}`)
+  if (session.state !== 'have_session') showStale(`No monitor session${session.cause ? `: ${session.cause}` : ''}`)
+  else if (stale !== null) showStale(`Stale: ${stale}`)
   else {
     document.body.classList.remove('stale')
     at('session').textContent = `live from mon.${clean(session.monitor)}`
   }
 }
 
-/** A current model changes at least every 12 s, so a longer silence means that the server or the connection hangs. */
+/** Idle timeout of the event stream. A live model changes at least every 12 s, so a longer gap means a hang. */
 const SILENCE_MS = 15_000
 const RETRY_MS = 5000
-const NO_SERVER = 'The server does not answer. Trying again.'
+const NO_SERVER = 'Lost the connection to the server. Retrying.'
 
 function subscribe() {
   const updates = new EventSource(`${location.pathname.replace(/\/$/, '')}/events`)

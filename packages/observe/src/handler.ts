@@ -5,7 +5,7 @@ import { formatMetrics } from './metrics.js'
 import { staleReason } from './model.js'
 import { loadPage } from './page.js'
 import { servedState } from './state.js'
-import { Viewers } from './viewers.js'
+import { EventStreams } from './event-streams.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { OptionKinds } from '@cephwire/internal'
 import type { ClusterModel } from './model.js'
@@ -20,7 +20,7 @@ export interface HandlerOptions {
    */
   readonly hosts?: readonly string[] | undefined
   /**
-   * Receives an error that occurred while serving a request. The request gets status 500, or its connection is closed if the
+   * Callback for an error while serving a request. The request gets status 500, or its connection is closed if the
    * response has begun. Default: `process.emitWarning()`.
    */
   readonly onError?: ((error: unknown) => void) | undefined
@@ -63,48 +63,48 @@ export function createHandler(observation: Observation, options: HandlerOptions 
   const { base = '', hosts = [], onError = warn } = options
   // Node's server does not catch: an exception from a request listener would end the process.
   const fail = (response: ServerResponse, error: unknown): void => {
-    if (!response.headersSent) answer(response, 500, 'Internal server error.\n')
+    if (!response.headersSent) respond(response, 500, 'Internal server error.\n')
     else if (!response.writableEnded) response.destroy()
     onError(error)
   }
-  const viewers = new Viewers(observation, fail)
+  const streams = new EventStreams(observation, fail)
   const names = new Set(['localhost', ...hosts.map(name => name.toLowerCase().replace(/:\d+$/, ''))])
-  const routes: Readonly<Record<string, (response: ServerResponse, isHead: boolean) => void>> = {
+  const routes: Readonly<Record<string, (response: ServerResponse, options: { readonly isHead: boolean }) => void>> = {
     '/'(response) {
       const { html, contentSecurityPolicy } = loadPage()
       response.setHeader('Content-Security-Policy', contentSecurityPolicy)
-      answer(response, 200, html, 'text/html; charset=utf-8')
+      respond(response, 200, html, 'text/html; charset=utf-8')
     },
-    '/events': (response, isHead) => viewers.add(response, isHead),
+    '/events': (response, options) => streams.add(response, options),
     '/state': response =>
-      answer(
+      respond(
         response,
         200,
         JSON.stringify({ ...servedState(observation.model), tree: observation.tree }),
         'application/json'
       ),
-    '/metrics': response => answer(response, 200, formatMetrics(observation.model, observation.tree), METRICS),
-    '/healthz': response => answer(response, 200, 'ok\n'),
+    '/metrics': response => respond(response, 200, formatMetrics(observation.model, observation.tree), METRICS),
+    '/healthz': response => respond(response, 200, 'ok\n'),
     '/readyz'(response) {
-      const reason = unready(observation.model)
-      answer(response, reason === undefined ? 200 : 503, `${reason ?? 'ok'}\n`)
+      const reason = notReadyReason(observation.model)
+      respond(response, reason === undefined ? 200 : 503, `${reason ?? 'ok'}\n`)
     }
   }
   const handle: Handler = (request, response) => {
     response.setHeader('Cache-Control', 'no-store')
     response.setHeader('X-Content-Type-Options', 'nosniff')
     response.setHeader('Referrer-Policy', 'no-referrer')
-    if (!isKnownHost(request.headers.host, names)) {
-      return answer(response, 421, 'This server does not know itself by that name. Name it with the option hosts.\n')
+    if (!isAllowedHost(request.headers.host, names)) {
+      return respond(response, 421, 'Unknown host name. Add it to the hosts option.\n')
     }
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       response.setHeader('Allow', 'GET, HEAD')
-      return answer(response, 405, 'Only GET and HEAD are allowed.\n')
+      return respond(response, 405, 'Only GET and HEAD are allowed.\n')
     }
     const [path = ''] = (request.url ?? '').split('?')
     const inside = path.startsWith(base) ? path.slice(base.length) || '/' : ''
-    if (Object.hasOwn(routes, inside)) routes[inside]!(response, request.method === 'HEAD')
-    else answer(response, 404, 'There is nothing here.\n')
+    if (Object.hasOwn(routes, inside)) routes[inside]!(response, { isHead: request.method === 'HEAD' })
+    else respond(response, 404, 'Not found.\n')
   }
   return (request, response) => {
     try {
@@ -119,22 +119,22 @@ function warn(error: unknown): void {
   process.emitWarning(isError(error) ? error : String(error))
 }
 
-function answer(response: ServerResponse, status: number, text: string, type = TEXT): void {
+function respond(response: ServerResponse, status: number, text: string, type = TEXT): void {
   const bytes = Buffer.from(text)
   response.writeHead(status, { 'Content-Type': type, 'Content-Length': bytes.length }).end(bytes)
 }
 
 /**
- * Addresses are always right: only a name can resolve to something else. Browsers always say a host, load balancers may
- * not.
+ * Returns whether a Host header is allowed. IP addresses always are, since DNS rebinding needs a name. So is a missing
+ * header, which load balancers may omit but browsers never do.
  */
-function isKnownHost(host: string | undefined, names: ReadonlySet<string>): boolean {
+function isAllowedHost(host: string | undefined, names: ReadonlySet<string>): boolean {
   if (host === undefined) return true
   const [, name = ''] = /^(\[[^\]]*\]|[^:]*)(?::\d+)?$/.exec(host) ?? []
   return names.has(name.toLowerCase()) || isIP(name.replace(/^\[|\]$/g, '')) !== 0
 }
 
 /** Returns why the server is not ready, or undefined. A lost session counts at once, before the model is stale. */
-function unready(model: ClusterModel): string | undefined {
-  return model.session.state === 'have_session' ? staleReason(model) : 'no monitor answers'
+function notReadyReason(model: ClusterModel): string | undefined {
+  return model.session.state === 'have_session' ? staleReason(model) : 'no monitor session'
 }

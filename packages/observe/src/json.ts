@@ -22,9 +22,9 @@ export function text(value: unknown): string {
 
 /** A health check with its details, as in `ceph health detail`. */
 export interface HealthCheck {
-  /** `MON_DOWN` */
+  /** Health check code, such as `MON_DOWN`. */
   readonly code: string
-  /** `HEALTH_WARN` or `HEALTH_ERR` */
+  /** Severity of the check: `HEALTH_WARN` or `HEALTH_ERR`. */
   readonly severity: string
   readonly message: string
   readonly detail: readonly string[]

@@ -3,17 +3,16 @@ import { isUsageCurrent, staleReason } from './model.js'
 import type { ClusterModel, OsdTree, TreeNode } from './model.js'
 
 /*
-  Metrics have the names of Ceph's own exporter, and its labels:
-                                             src/pybind/mgr/prometheus/module.py
-  But states of placement groups are counted for the whole cluster: monitors do not have them for each pool.
-  Where Ceph's name breaks a rule of Prometheus, such as a counter without `_total`, the type is left open.
+  Metric names and labels follow Ceph's own exporter, src/pybind/mgr/prometheus/module.py, with two differences:
+  - PG states are counted cluster-wide, because the monitors do not report them per pool.
+  - A metric whose Ceph name breaks a Prometheus convention, such as a counter without `_total`, is `untyped`.
 */
 
 type Labels = Readonly<Record<string, string | number>>
 type Sample = readonly [value: number, labels?: Labels]
 
 const HEALTH: Readonly<Record<string, number>> = { HEALTH_OK: 0, HEALTH_WARN: 1, HEALTH_ERR: 2 }
-/** Flags that have a metric of their own, also while they are not set. */
+/** Osdmap flags that each have a metric, which is 0 while the flag is unset. */
 const FLAGS = [
   'noup',
   'nodown',
@@ -27,10 +26,11 @@ const FLAGS = [
 ] as const
 
 /**
- * Returns the state of a cluster in the text format of Prometheus, version 0.0.4.
+ * Formats the cluster model in the Prometheus text exposition format, version 0.0.4.
  *
- * If the last health report is 12 s old, the text has only `cephwire_up 0`: an alert can detect missing samples, but not stale
- * ones. For the same reason, usage is omitted if it is that old or no manager is available.
+ * If the last health report is 12 s old, the output has only `cephwire_up 0`, because an alert can detect missing
+ * samples but not stale ones. For the same reason, usage is omitted if it is that old or no manager is available.
+ * @param tree CRUSH hierarchy, required for the per-OSD metrics
  */
 export function formatMetrics(model: ClusterModel, tree?: OsdTree): string {
   const isUp = staleReason(model) === undefined
@@ -48,8 +48,10 @@ function healthMetrics({ health }: ClusterModel): string[] {
   return [
     status === undefined
       ? ''
-      : metric('ceph_health_status', 'untyped', 'Health: 0 is OK, 1 is a warning, 2 an error.', [[status]]),
-    metric('ceph_health_detail', 'gauge', 'Health checks that have failed.', checks)
+      : metric('ceph_health_status', 'untyped', 'Cluster health: 0 is HEALTH_OK, 1 HEALTH_WARN, 2 HEALTH_ERR.', [
+          [status]
+        ]),
+    metric('ceph_health_detail', 'gauge', 'Active health checks.', checks)
   ]
 }
 
@@ -62,25 +64,25 @@ function daemonMetrics({ monitors, mgr, osds }: ClusterModel, tree: OsdTree | un
     metric(
       'ceph_mon_quorum_status',
       'gauge',
-      'Whether a monitor is in the quorum.',
+      'Whether the monitor is in quorum.',
       monitors.map(({ name, inQuorum }) => [inQuorum ? 1 : 0, { ceph_daemon: `mon.${name}` }])
     ),
     metric(
       'ceph_mon_metadata',
       'untyped',
-      'Addresses of the monitors; always 1.',
+      'Monitor metadata; always 1.',
       monitors.map(({ name, addr }) => [1, { ceph_daemon: `mon.${name}`, public_addr: addr }])
     ),
     metric(
       'ceph_osd_metadata',
       'untyped',
-      'Hosts of the OSDs; always 1.',
+      'OSD metadata; always 1.',
       each.map(({ id, host }) => [1, { ceph_daemon: `osd.${id}`, hostname: host }])
     ),
     metric(
       'ceph_mgr_status',
       'gauge',
-      'Whether a manager is the active one.',
+      'Whether the manager is active (1) or standby (0).',
       names.map(name => [name === mgr?.active ? 1 : 0, { ceph_daemon: `mgr.${name}` }])
     ),
     metric(
@@ -98,7 +100,7 @@ function daemonMetrics({ monitors, mgr, osds }: ClusterModel, tree: OsdTree | un
     metric(
       'ceph_osd_weight',
       'untyped',
-      'The part of its data that an OSD gets, from 0 to 1.',
+      'OSD reweight, from 0 (out) to 1 (fully in).',
       ofOsds(osd => osd.weight)
     ),
     ...(osds === undefined ? [] : FLAGS.map(flag => flagMetric(flag, osds.flags.includes(flag))))
@@ -124,41 +126,37 @@ function usageMetrics(model: ClusterModel): string[] {
     metric(`ceph_pool_${name}`, 'untyped', help, ofPools(read))
   const one = (name: string, help: string, value: number): string => metric(`ceph_${name}`, 'gauge', help, [[value]])
   return [
-    one('cluster_total_bytes', 'Size of all OSDs.', usage.total),
-    one('cluster_total_used_bytes', 'What is used of it.', usage.used),
+    one('cluster_total_bytes', 'Raw capacity of the cluster in bytes.', usage.total),
+    one('cluster_total_used_bytes', 'Raw capacity used in bytes.', usage.used),
     metric(
       'ceph_pool_metadata',
       'untyped',
-      'Names of the pools; always 1.',
+      'Pool metadata; always 1.',
       pools.map(({ id, name }) => [1, { pool_id: id, name }])
     ),
-    pool('stored', 'Bytes of data in a pool.', ({ stored }) => stored),
-    pool('objects', 'Objects in a pool.', ({ objects }) => objects),
-    pool('bytes_used', 'Bytes that a pool takes with all copies.', ({ used }) => used),
-    pool('percent_used', 'How full a pool is, from 0 to 1.', ({ usedRatio }) => usedRatio),
-    pool('max_avail', 'Bytes that still fit into a pool.', ({ avail }) => avail),
-    pool('rd', 'Reads from a pool since it was made.', ({ ioTotals }) => ioTotals.reads),
-    pool('rd_bytes', 'Bytes read from a pool since it was made.', ({ ioTotals }) => ioTotals.readBytes),
-    pool('wr', 'Writes to a pool since it was made.', ({ ioTotals }) => ioTotals.writes),
-    pool('wr_bytes', 'Bytes written to a pool since it was made.', ({ ioTotals }) => ioTotals.writeBytes),
+    pool('stored', 'Bytes stored in the pool, before replication.', ({ stored }) => stored),
+    pool('objects', 'Number of objects in the pool.', ({ objects }) => objects),
+    pool('bytes_used', 'Raw bytes used by the pool, including replicas.', ({ used }) => used),
+    pool('percent_used', 'Used fraction of the pool, from 0 to 1.', ({ usedRatio }) => usedRatio),
+    pool('max_avail', 'Bytes that can still be stored in the pool.', ({ avail }) => avail),
+    pool('rd', 'Total read ops of the pool.', ({ ioTotals }) => ioTotals.reads),
+    pool('rd_bytes', 'Total bytes read from the pool.', ({ ioTotals }) => ioTotals.readBytes),
+    pool('wr', 'Total write ops of the pool.', ({ ioTotals }) => ioTotals.writes),
+    pool('wr_bytes', 'Total bytes written to the pool.', ({ ioTotals }) => ioTotals.writeBytes),
     metric(
       'ceph_pg_total',
       'untyped',
-      'Placement groups of a pool.',
+      'Number of PGs in the pool.',
       ofPools(({ pgs }) => pgs)
     ),
     ...pgMetrics(usage.states),
-    one('num_objects_degraded', 'Copies of objects that are missing.', recovery.degraded),
-    one(
-      'num_objects_misplaced',
-      'Copies of objects that are in another place than they should be.',
-      recovery.misplaced
-    ),
-    one('num_objects_unfound', 'Objects of which no copy is found.', recovery.unfound)
+    one('num_objects_degraded', 'Number of degraded object replicas.', recovery.degraded),
+    one('num_objects_misplaced', 'Number of misplaced object replicas.', recovery.misplaced),
+    one('num_objects_unfound', 'Number of unfound objects.', recovery.unfound)
   ]
 }
 
-/** A placement group in the state `active+clean` counts for both words. */
+/** Formats one gauge per PG state. A PG that is `active+clean` counts towards both `active` and `clean`. */
 function pgMetrics(states: readonly (readonly [state: string, count: number])[]): string[] {
   const counts = new Map(Object.values(PgState).map(bit => [pgStateName(bit), 0]))
   for (const [state, count] of states) {
@@ -167,13 +165,13 @@ function pgMetrics(states: readonly (readonly [state: string, count: number])[])
   return [...counts]
     .filter(([word]) => /^[a-z_-]+$/.test(word))
     .map(([word, count]) =>
-      metric(`ceph_pg_${word.replaceAll('-', '_')}`, 'gauge', `Placement groups that are ${word}.`, [[count]])
+      metric(`ceph_pg_${word.replaceAll('-', '_')}`, 'gauge', `Number of PGs in state ${word}.`, [[count]])
     )
 }
 
 type Leaf = Extract<TreeNode, { readonly id: number }> & { readonly host: string }
 
-/** Each OSD once, by its number: it may be in several places of the hierarchy. */
+/** Returns the OSDs of a CRUSH tree sorted by id, each once even if it appears under several buckets. */
 function leaves(nodes: readonly TreeNode[]): Leaf[] {
   const found = new Map<number, Leaf>()
   const visit = (node: TreeNode, host: string): void => {
@@ -184,7 +182,7 @@ function leaves(nodes: readonly TreeNode[]): Leaf[] {
   return [...found.values()].sort((a, b) => a.id - b.id)
 }
 
-/** Empty if there are no samples. */
+/** Formats a metric with its HELP and TYPE lines. Returns `''` if there are no samples. */
 function metric(name: string, type: 'gauge' | 'untyped', help: string, samples: readonly Sample[]): string {
   if (samples.length === 0) return ''
   const lines = samples.map(([value, labels = {}]) => {

@@ -13,22 +13,22 @@ export interface ClusterModel {
   /** Ceph version of the monitor, such as `16.2.15 pacific`. */
   readonly release: string
   readonly session: SessionView
-  /** Undefined until the first health report. */
+  /** Latest health report, or undefined until the first one arrives. */
   readonly health: HealthView | undefined
   readonly monitors: readonly MonitorView[]
-  /** Undefined until the first mgrmap. */
+  /** Summary of the mgrmap, or undefined until the first mgrmap arrives. */
   readonly mgr: MgrView | undefined
-  /** Undefined until the first osdmap. */
+  /** Summary of the osdmap, or undefined until the first osdmap arrives. */
   readonly osds: OsdsView | undefined
-  /** Undefined until the first reply to `status` and `df`. */
+  /** PG, pool and capacity statistics, or undefined until the first reply to `status` and `df`. */
   readonly usage: UsageView | undefined
-  /** Error with which the monitors refused the last request for the usage, such as `EACCES: access denied`. */
+  /** Error of the last `status` or `df` request if the monitors rejected it, such as `EACCES: access denied`. */
   readonly usageError: string | undefined
   /** Tail of the cluster log, oldest entry first. */
   readonly log: readonly LogView[]
 }
 
-/** State of the monitor session, and the time since which it holds. */
+/** State of the monitor session, with the time at which it entered that state. */
 export type SessionView =
   | {
       readonly state: 'have_session'
@@ -41,7 +41,7 @@ export type SessionView =
   | {
       readonly state: 'hunting'
       readonly since: number
-      /** Message of the error that ended the session, or that failed the last attempt. */
+      /** Message of the error that ended the session or failed the last connection attempt. */
       readonly cause: string | undefined
       readonly previousMonitor: string | undefined
     }
@@ -50,7 +50,7 @@ export type SessionView =
 export interface HealthView {
   /** Time at which the report arrived. */
   readonly at: number
-  /** `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
+  /** Overall health: `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
   readonly status: string
   readonly checks: readonly HealthCheck[]
 }
@@ -60,11 +60,11 @@ export interface MonitorView {
   readonly name: string
   readonly addr: string
   readonly inQuorum: boolean
-  /** Such as `leader`, `peon` or `electing`; undefined until the monitor has replied. */
+  /** Monitor state, such as `leader`, `peon` or `electing`; undefined until the monitor has replied. */
   readonly state: string | undefined
   /** Round-trip time in milliseconds; undefined unless the monitor has replied to the last ping. */
   readonly roundTrip: number | undefined
-  /** Set while pings fail: the time of the first failure, and the message of the last. */
+  /** Time of the first failed ping and message of the latest one; undefined while the monitor is reachable. */
   readonly unreachable: { readonly since: number; readonly reason: string } | undefined
 }
 
@@ -84,23 +84,23 @@ export interface OsdsView {
   readonly total: number
   readonly up: number
   readonly in: number
-  /** Number of OSDs in each state other than up/in, such as `['down in', 3]`. */
+  /** Number of OSDs in each state other than up/in, such as `['down/in', 3]`. */
   readonly states: readonly (readonly [state: string, count: number])[]
-  /** Flags that an operator has set, such as `noout`. */
+  /** Osdmap flags that an operator has set, such as `noout`. */
   readonly flags: readonly string[]
-  /** Down OSDs by host, the host with the most first. */
+  /** Down OSDs grouped by host, starting with the host that has the most. */
   readonly down: readonly DownView[]
 }
 
 /** The down OSDs of one host. */
 export interface DownView {
-  /** Empty for OSDs that are not in the CRUSH map. */
+  /** Name of the host bucket, or `''` for OSDs that are not in the CRUSH map. */
   readonly host: string
-  /** Ids in ascending order. */
+  /** Ids of the down OSDs, in ascending order. */
   readonly osds: readonly number[]
   /** Number of OSDs on the host, up or down. */
   readonly total: number
-  /** Time at which the last of these OSDs went down; 0 if they were never up. */
+  /** Time at which an OSD of this host last went down; 0 if the down OSDs were never up. */
   readonly since: number
 }
 
@@ -148,7 +148,7 @@ export interface UsageView {
   readonly progress: readonly ProgressView[]
 }
 
-/** Bytes and ops that were read and written, as rates or as totals. */
+/** Read and write counters in bytes and ops, either as rates per second or as totals. */
 export interface IoView {
   readonly readBytes: number
   readonly writeBytes: number
@@ -175,7 +175,7 @@ export interface RecoveryView {
 export interface PoolView {
   readonly name: string
   readonly id: number
-  /** `pg_num`; undefined until the osdmap has the pool. */
+  /** `pg_num` of the pool; undefined until the pool appears in the osdmap. */
   readonly pgs: number | undefined
   /** Stored bytes, before replication. */
   readonly stored: number
@@ -185,9 +185,9 @@ export interface PoolView {
   /** Used fraction of the pool's capacity, from 0 to 1. */
   readonly usedRatio: number
   readonly avail: number
-  /** I/O per second; undefined until there are two reports. */
+  /** Client I/O per second; undefined until two samples have been taken. */
   readonly io: IoView | undefined
-  /** I/O since the pool was created. */
+  /** Cumulative client I/O since the pool was created. */
   readonly ioTotals: IoView
 }
 
@@ -203,7 +203,7 @@ export interface LogView {
   readonly at: number
   /** Entity that logged the entry, such as `mon.a`. */
   readonly who: string
-  /** Such as `[WRN]`. */
+  /** Log level tag, such as `[INF]` or `[WRN]`. */
   readonly priority: string
   readonly message: string
 }
@@ -211,17 +211,17 @@ export interface LogView {
 /** Age in milliseconds at which a report is stale. Monitors send a health report every five seconds. */
 export const STALE_AFTER_MS = 12_000
 
-/** Returns whether a time is less than `millis` ago. A time far in the future means that the clock was set back: its age is unknown. */
+/** Returns whether `at` is within `millis` of `now`. A time far in the future is not recent: the clock was set back. */
 export const isRecent = (at: number, now: number, millis = STALE_AFTER_MS): boolean => Math.abs(now - at) < millis
 
 /**
- * Returns why the model is out of date, or undefined if the last health report is less than {@link STALE_AFTER_MS} ms old. A session
- * alone proves nothing: a monitor whose main thread hangs still answers keepalives.
+ * Returns the reason why the model is stale, or undefined if the last health report is less than {@link STALE_AFTER_MS}
+ * ms old. An open session is not enough: a monitor whose main thread hangs still acks keepalives.
  */
 export function staleReason({ health, session, now }: ClusterModel): string | undefined {
   if (health !== undefined && isRecent(health.at, now)) return undefined
-  if (session.state !== 'have_session') return 'no monitor answers'
-  if (health === undefined) return 'the monitors have not sent the health yet'
+  if (session.state !== 'have_session') return 'no monitor session'
+  if (health === undefined) return 'no health report received yet'
   return `mon.${session.monitor} has sent no health report for ${STALE_AFTER_MS / 1000} s or more`
 }
 

@@ -1,21 +1,21 @@
 import { formatAuthEntity } from '@cephwire/auth'
 import { checkInstance, checkOptions, onAbort } from '@cephwire/internal'
 import { logTag } from '@cephwire/messages'
-import { Known, logKey } from './known.js'
+import { ClusterState, logKey } from './cluster-state.js'
 import { STALE_AFTER_MS } from './model.js'
 import { OsdReader } from './osds.js'
-import { Pings } from './pings.js'
-import { Questions } from './usage.js'
+import { MonitorPinger } from './pings.js'
+import { Poller } from './usage.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ClusterModel, OsdTree } from './model.js'
 
-/** Timers can fire slightly early by the wall clock. */
+/** Extra delay for the staleness timer, because timers can fire slightly early by the wall clock. */
 const TIMER_SLACK_MS = 50
 
 /** Options of `observe()`. */
 export interface ObserveOptions {
-  /** Aborts the observation: `ended` rejects with the signal's reason. */
+  /** Signal that aborts the observation: `ended` then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
   /** Returns the time in milliseconds since the Unix epoch. Default: `Date.now`. */
   readonly now?: (() => number) | undefined
@@ -39,8 +39,8 @@ export interface Observation extends AsyncDisposable {
   /** Ends the observation and leaves the client open. Idempotent; never rejects. */
   close(): Promise<void>
   /**
-   * Resolves after `close()`. Rejects with the signal's reason, with the exception of a listener, or with the error of a
-   * subscription. The rejection does not count as unhandled.
+   * Promise that resolves after `close()`. It rejects with the signal's reason, a listener's exception or a
+   * subscription error, and never causes an unhandled rejection.
    */
   readonly ended: Promise<void>
 }
@@ -58,11 +58,11 @@ export function observe(client: MonClient, options: ObserveOptions = {}): Observ
   const { signal, now = Date.now } = options
   signal?.throwIfAborted()
   const stopped = new AbortController()
-  const known = new Known(client.monmap, now)
+  const cluster = new ClusterState(client.monmap, now)
   const osds = new OsdReader()
   const listeners = new Set<() => void>()
   let failure: { readonly error: unknown } | undefined
-  // The first cause counts: errors that result from stopping are not failures.
+  // Keep only the first error. Later errors are a consequence of stopping.
   const fail = (error: unknown): void => {
     if (!stopped.signal.aborted) failure = { error }
     stopped.abort()
@@ -76,7 +76,7 @@ export function observe(client: MonClient, options: ObserveOptions = {}): Observ
     }
   }
   const unsubscribe = onAbort(signal, () => fail(signal!.reason))
-  const ended = follow(client, known, osds, changed, stopped.signal, now)
+  const ended = follow(client, cluster, osds, changed, stopped.signal, now)
     .catch(fail)
     .then(() => {
       unsubscribe()
@@ -89,7 +89,7 @@ export function observe(client: MonClient, options: ObserveOptions = {}): Observ
   }
   return {
     get model() {
-      return known.model
+      return cluster.model
     },
     get tree() {
       return osds.tree
@@ -104,18 +104,18 @@ export function observe(client: MonClient, options: ObserveOptions = {}): Observ
   }
 }
 
-/** Keeps `known` up to date until the signal. */
+/** Runs the subscriptions, pings and polls that update the cluster state, until the signal aborts. */
 async function follow(
   client: MonClient,
-  known: Known,
+  cluster: ClusterState,
   osds: OsdReader,
   changed: () => void,
   signal: AbortSignal,
   now: () => number
 ): Promise<void> {
   const { watch } = client
-  const pings = new Pings(client, known, changed)
-  const questions = new Questions(client, known, now)
+  const pinger = new MonitorPinger(client, cluster, changed)
+  const poller = new Poller(client, cluster, now)
   const each = async <T>(updates: AsyncIterable<T>, take: (update: T) => void): Promise<void> => {
     for await (const update of updates) {
       take(update)
@@ -124,37 +124,37 @@ async function follow(
   }
   const log = async (): Promise<void> => {
     const entries = watch.log('info', { signal, channel: 'cluster' })
-    await questions.past(signal)
+    await poller.logTail(signal)
     changed()
     await each(entries, ({ name, seq, stamp, prio, msg }) => {
       const who = formatAuthEntity(name)
       const millis = stamp.sec * 1000 + Math.floor(stamp.nsec / 1e6)
-      known.log(logKey(who, seq, millis), { at: millis, who, priority: logTag(prio), message: msg })
+      cluster.log(logKey(who, seq, millis), { at: millis, who, priority: logTag(prio), message: msg })
     })
   }
-  // Going stale is a change that no message announces.
+  // No message announces that the model has gone stale, so notify the listeners from a timer.
   const staleTimer = setTimeout(changed, STALE_AFTER_MS + TIMER_SLACK_MS).unref()
   await Promise.all([
-    pings.run(signal),
+    pinger.run(signal),
     log(),
     each(client.watchState({ signal }), status => {
-      known.status(status)
-      pings.poke()
-      if (status.state === 'have_session') void questions.version(signal).then(changed)
+      cluster.status(status)
+      pinger.trigger()
+      if (status.state === 'have_session') void poller.version(signal).then(changed)
     }),
     each(watch.monmap({ signal }), ({ map }) => {
-      known.monmap(map)
-      pings.poke()
+      cluster.monmap(map)
+      pinger.trigger()
     }),
     each(watch.health({ signal }), ({ health, monStatus }) => {
-      if (known.digest(health, monStatus)) pings.poke()
+      if (cluster.digest(health, monStatus)) pinger.trigger()
       staleTimer.refresh()
-      void questions.usage(signal).then(isNew => isNew && changed())
+      void poller.usage(signal).then(isNew => isNew && changed())
     }),
-    each(watch.mgrmap({ signal }), ({ map }) => known.mgrmap(map)),
+    each(watch.mgrmap({ signal }), ({ map }) => cluster.mgrmap(map)),
     each(watch.osdmap({ signal }), ({ map }) => {
-      questions.osdmap = map
-      known.osds = osds.read(map)
+      poller.osdmap = map
+      cluster.osds = osds.read(map)
     })
   ]).finally(() => clearTimeout(staleTimer))
 }

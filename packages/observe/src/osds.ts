@@ -3,8 +3,8 @@ import { crushMapCodec, OSD_IN, OSDMapFlag, OsdState, osdMapFlagNames, osdStateN
 import type { CrushMap, OSDMap } from '@cephwire/maps'
 import type { DownView, OsdsView, OsdTree, TreeNode } from './model.js'
 
-/** Flags for features of the cluster. Operators do not set them. */
-const CAPABILITIES =
+/** Mask of the osdmap flags that record cluster features rather than operator settings. */
+const FEATURE_FLAGS =
   OSDMapFlag.SORTBITWISE |
   OSDMapFlag.RECOVERY_DELETES |
   OSDMapFlag.PURGED_SNAPDIRS |
@@ -59,12 +59,12 @@ export class OsdReader {
       up,
       in: isIn,
       states: [...states],
-      flags: osdMapFlagNames(map.flags & ~CAPABILITIES),
+      flags: osdMapFlagNames(map.flags & ~FEATURE_FLAGS),
       down: this.#byHost(map, down, perHost)
     }
   }
 
-  /** OSDs that are down, by host. The host with the most of them comes first. */
+  /** Groups the down OSDs by host, starting with the host that has the most. */
   #byHost(map: OSDMap, down: readonly number[], perHost: ReadonlyMap<string, number>): DownView[] {
     const hosts = new Map<string, number[]>()
     for (const osd of down) {
@@ -83,14 +83,14 @@ export class OsdReader {
   }
 }
 
-/** States of an OSD that are worth mentioning. An OSD that is simply up and in has none. */
+/** Returns the notable states of an OSD, such as `down/in` or `nearfull`. A healthy up/in OSD has none. */
 function namesOf(state: number, isUp: boolean, isIn: boolean): readonly string[] {
-  const unsaid = OsdState.EXISTS | OsdState.UP | OsdState.AUTOOUT
-  const others = osdStateNames(state & ~unsaid)
-  return isUp && isIn ? others : [`${isUp ? 'up' : 'down'} ${isIn ? 'in' : 'out'}`, ...others]
+  const ignored = OsdState.EXISTS | OsdState.UP | OsdState.AUTOOUT
+  const others = osdStateNames(state & ~ignored)
+  return isUp && isIn ? others : [`${isUp ? 'up' : 'down'}/${isIn ? 'in' : 'out'}`, ...others]
 }
 
-/** Undefined if the map cannot be read. */
+/** Decodes a CRUSH map. Returns undefined if it is empty or malformed. */
 function crushOf(bytes: Uint8Array): CrushMap | undefined {
   if (bytes.length === 0) return undefined
   try {
@@ -100,10 +100,10 @@ function crushOf(bytes: Uint8Array): CrushMap | undefined {
   }
 }
 
-/** Each device class has a shadow of the tree, with the same hosts: `node1~hdd`. */
+/** Returns whether a bucket belongs to the shadow tree of a device class, such as `node1~hdd`. */
 const isShadow = (name: string): boolean => name.includes('~')
 
-/** The name of the bucket that each OSD is in. */
+/** Maps each OSD id to the name of its parent CRUSH bucket. */
 function hostsIn(crush: CrushMap | undefined): ReadonlyMap<number, string> {
   const hosts = new Map<number, string>()
   for (const bucket of crush?.buckets ?? []) {
@@ -114,7 +114,7 @@ function hostsIn(crush: CrushMap | undefined): ReadonlyMap<number, string> {
   return hosts
 }
 
-/** The deepest hierarchy that is read. Ceph has eleven types of buckets. */
+/** Maximum depth of the CRUSH hierarchy that is traversed. Ceph has eleven bucket types. */
 const MAX_DEPTH = 16
 
 function treeOf(map: OSDMap, { buckets, nameMap, typeMap }: CrushMap): OsdTree {
@@ -142,7 +142,7 @@ function treeOf(map: OSDMap, { buckets, nameMap, typeMap }: CrushMap): OsdTree {
   return { epoch: map.epoch, roots: [...roots, ...strays] }
 }
 
-/** Undefined if there is no such OSD. */
+/** Returns the tree node of an OSD, or undefined if the OSD does not exist in the osdmap. */
 function leafOf(map: OSDMap, id: number, name = `osd.${id}`): TreeNode | undefined {
   const state = map.osdState.at(id) ?? 0
   if ((state & OsdState.EXISTS) === 0) return undefined

@@ -3,20 +3,20 @@ import { pageFiles } from './page-files.js'
 
 export interface Page {
   readonly html: string
-  /** Allows the page's own script and style, and connections to where it came from. */
+  /** Content-Security-Policy that allows only the page's inline script and style, and same-origin connections. */
   readonly contentSecurityPolicy: string
 }
 
 let page: Page | undefined
 
-/** The page as one document. */
+/** Returns the web page as a single HTML document with inline CSS and JavaScript. The result is cached. */
 export function loadPage(): Page {
   page ??= assemble(pageFiles())
   return page
 }
 
 function assemble({ html, css, js }: ReturnType<typeof pageFiles>): Page {
-  // As functions: `$&` in a replacement text has a meaning.
+  // Use replacer functions, because `$&` is special in a replacement string.
   const whole = html
     .replace('<style></style>', () => `<style>${css}</style>`)
     .replace('<script></script>', () => `<script>${js}</script>`)

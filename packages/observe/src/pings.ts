@@ -2,72 +2,72 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { text, fields } from './json.js'
 import type { MonClient } from '@cephwire/mon-client'
-import type { Known } from './known.js'
+import type { ClusterState } from './cluster-state.js'
 
-/** Milliseconds between two rounds. A new session or quorum starts one at once. */
-const PERIOD = 10_000
-/** Milliseconds for an answer. */
-const TIMEOUT = 4000
-/** The most monitors that are asked at the same time. */
-const PARALLEL = 8
+/** Interval between ping rounds. A new session or a quorum change starts a round immediately. */
+const PING_INTERVAL_MS = 10_000
+/** Timeout for one monitor ping. */
+const TIMEOUT_MS = 4000
+/** Maximum number of monitors pinged concurrently. */
+const PING_CONCURRENCY = 8
 
-export type Pinged = Pick<MonClient, 'ping' | 'keepalive' | 'session' | 'monmap'>
+export type PingClient = Pick<MonClient, 'ping' | 'keepalive' | 'session' | 'monmap'>
 
-/** Pings all monitors again and again. This works without a quorum. */
-export class Pings {
-  readonly #client: Pinged
-  readonly #known: Known
+/** Pings every monitor periodically, which works even without a quorum. */
+export class MonitorPinger {
+  readonly #client: PingClient
+  readonly #cluster: ClusterState
   readonly #changed: () => void
-  #poke: (() => void) | undefined
-  #pokes = 0
+  #wake: (() => void) | undefined
+  #triggerCount = 0
 
-  constructor(client: Pinged, known: Known, changed: () => void) {
+  constructor(client: PingClient, cluster: ClusterState, changed: () => void) {
     this.#client = client
-    this.#known = known
+    this.#cluster = cluster
     this.#changed = changed
   }
 
-  /** Starts a round now, or after the current one. */
-  poke(): void {
-    this.#pokes++
-    this.#poke?.()
+  /** Starts a ping round immediately, or as soon as the current round ends. */
+  trigger(): void {
+    this.#triggerCount++
+    this.#wake?.()
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const trips = new RoundTrips()
     try {
       while (!signal.aborted) {
-        const pokes = this.#pokes
+        const triggerCount = this.#triggerCount
         const names = this.#client.monmap.ranks
-        for (let i = 0; i < names.length; i += PARALLEL) {
-          await Promise.all(names.slice(i, i + PARALLEL).map(name => this.#ask(name, trips, signal)))
+        for (let i = 0; i < names.length; i += PING_CONCURRENCY) {
+          await Promise.all(names.slice(i, i + PING_CONCURRENCY).map(name => this.#request(name, trips, signal)))
         }
-        if (this.#pokes === pokes) await rest(PERIOD, signal, wake => (this.#poke = wake))
+        if (this.#triggerCount === triggerCount) await sleep(PING_INTERVAL_MS, signal, wake => (this.#wake = wake))
       }
     } finally {
       trips.close()
     }
   }
 
-  async #ask(name: string, trips: RoundTrips, signal: AbortSignal): Promise<void> {
+  async #request(name: string, trips: RoundTrips, signal: AbortSignal): Promise<void> {
     try {
-      // The monitor of the session reports its state itself, so a keepalive is enough.
-      if (this.#client.session?.monitor === name && this.#known.isFresh) {
-        this.#known.answered(name, await this.#client.keepalive({ signal }))
+      // The session's monitor reports its state with each health report, so a keepalive is enough.
+      if (this.#client.session?.monitor === name && this.#cluster.isFresh) {
+        this.#cluster.replied(name, await this.#client.keepalive({ signal }))
       } else {
-        const { answer, millis } = await trips.measure(() => this.#client.ping(name, { signal, timeout: TIMEOUT }))
-        this.#known.answered(name, millis, text(fields(fields(answer)['mon_status'])['state']) || undefined)
+        const { reply, millis } = await trips.measure(() => this.#client.ping(name, { signal, timeout: TIMEOUT_MS }))
+        this.#cluster.replied(name, millis, text(fields(fields(reply)['mon_status'])['state']) || undefined)
       }
     } catch (error) {
       if (signal.aborted) return
-      this.#known.unreachable(name, (error as Error).message)
+      this.#cluster.unreachable(name, (error as Error).message)
     }
     this.#changed()
   }
 }
 
-/** Waits until the time is over, the signal is aborted or `wake` is called. */
-function rest(millis: number, signal: AbortSignal, given: (wake: () => void) => void): Promise<void> {
+/** Sleeps until the delay elapses, the signal aborts or `wake` is called. */
+function sleep(millis: number, signal: AbortSignal, given: (wake: () => void) => void): Promise<void> {
   return new Promise(resolve => {
     const end = (): void => {
       clearTimeout(timer)
@@ -81,7 +81,7 @@ function rest(millis: number, signal: AbortSignal, given: (wake: () => void) => 
   })
 }
 
-/** Tags of frames with a message: src/msg/async/frames_v2.h MESSAGE, src/include/msgr.h CEPH_MSGR_TAG_MSG */
+/** Tags of message frames: msgr2 MESSAGE (src/msg/async/frames_v2.h) and CEPH_MSGR_TAG_MSG (src/include/msgr.h). */
 const MESSAGE_TAGS: ReadonlySet<number> = new Set([17, 7])
 
 interface Trip {
@@ -90,8 +90,8 @@ interface Trip {
 }
 
 /**
- * Measures round trips of questions that open a connection of their own. Connecting and authenticating does not count:
- * the time runs from the last message that is sent to the answer.
+ * Measures the round-trip time of requests that open their own connection. The time runs from the last outgoing message
+ * to the reply, so it excludes connecting and authenticating.
  */
 export class RoundTrips {
   readonly #trips = new AsyncLocalStorage<Trip>()
@@ -112,12 +112,14 @@ export class RoundTrips {
     subscribe('ceph:msgr:frame:in', this.#in)
   }
 
-  /** @returns milliseconds, and what `ask` gives; of a question without frames, all of its time */
-  async measure<T>(ask: () => Promise<T>): Promise<{ readonly answer: T; readonly millis: number }> {
+  /**
+   * Runs a request and returns its reply and round-trip time in milliseconds, or its total time if it sent no frames.
+   */
+  async measure<T>(request: () => Promise<T>): Promise<{ readonly reply: T; readonly millis: number }> {
     const trip: Trip = { sent: undefined, millis: undefined }
     const began = performance.now()
-    const answer = await this.#trips.run(trip, ask)
-    return { answer, millis: trip.millis ?? performance.now() - began }
+    const reply = await this.#trips.run(trip, request)
+    return { reply, millis: trip.millis ?? performance.now() - began }
   }
 
   close(): void {

@@ -3,12 +3,12 @@ import type { ClusterModel } from './model.js'
 
 /** The model as `/state` and `/events` serve it. */
 interface ServedState extends ClusterModel {
-  /** The reason why the whole model is out of date, or null. */
+  /** Reason why the model is stale, or null if it is current. */
   readonly stale: string | null
   readonly isUsageCurrent: boolean
 }
 
-/** Returns the model with its staleness, so that a consumer of the JSON needs neither a clock nor the bound. */
+/** Adds the staleness fields to the model, so that JSON consumers need neither a clock nor the staleness threshold. */
 export function servedState(model: ClusterModel): ServedState {
   return { stale: staleReason(model) ?? null, isUsageCurrent: isUsageCurrent(model), ...model }
 }

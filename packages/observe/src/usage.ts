@@ -1,47 +1,47 @@
 import { MonCommandError } from '@cephwire/mon-client'
 import { fields, list, text, number } from './json.js'
-import { logKey } from './known.js'
+import { logKey } from './cluster-state.js'
 import { isRecent } from './model.js'
 import type { Command, CommandPrefix } from '@cephwire/commands'
 import type { MonClient } from '@cephwire/mon-client'
 import type { OSDMap } from '@cephwire/maps'
-import type { Known } from './known.js'
+import type { ClusterState } from './cluster-state.js'
 import type { IoView, PoolView, ProgressView, UsageView } from './model.js'
 
-/** Milliseconds for an answer. */
-const TIMEOUT = 10_000
-/** The shortest time between two questions, in milliseconds. */
-const LEAST_GAP = 2000
-/** How many old lines of the log are asked for. */
-const PAST = 100
+/** Timeout for one monitor command. */
+const TIMEOUT_MS = 10_000
+/** Minimum interval between two usage polls. */
+const MIN_POLL_INTERVAL_MS = 2000
+/** Number of past cluster log entries fetched at start. */
+const LOG_TAIL_ENTRIES = 100
 
 /**
- * Asks the monitors for what they do not send themselves: PGs, pools and I/O. It is called when health arrives, and asks
- * only one question at a time.
+ * Polls the monitors for data that has no subscription: PG, pool and I/O statistics, the version and past log entries.
+ * A usage poll is triggered by each health report, with at most one in flight.
  */
-export class Questions {
+export class Poller {
   readonly #client: Pick<MonClient, 'command'>
-  readonly #known: Known
+  readonly #cluster: ClusterState
   readonly #now: () => number
   readonly #rates = new PoolRates()
-  #open = false
+  #isInFlight = false
   #last = -Infinity
   osdmap: OSDMap | undefined
 
-  constructor(client: Pick<MonClient, 'command'>, known: Known, now: () => number) {
+  constructor(client: Pick<MonClient, 'command'>, cluster: ClusterState, now: () => number) {
     this.#client = client
-    this.#known = known
+    this.#cluster = cluster
     this.#now = now
   }
 
-  /** Asks for PGs, pools and I/O. Returns whether the model has changed. */
+  /** Polls `status` and `df` for PG, pool and I/O statistics. Returns whether the model has changed. */
   async usage(signal: AbortSignal): Promise<boolean> {
-    if (this.#open || isRecent(this.#last, this.#now(), LEAST_GAP)) return false
-    this.#open = true
+    if (this.#isInFlight || isRecent(this.#last, this.#now(), MIN_POLL_INTERVAL_MS)) return false
+    this.#isInFlight = true
     try {
       const [status, df] = await Promise.all([
-        this.#ask({ prefix: 'status', format: 'json' }, signal),
-        this.#ask({ prefix: 'df', detail: 'detail', format: 'json' }, signal)
+        this.#request({ prefix: 'status', format: 'json' }, signal),
+        this.#request({ prefix: 'df', detail: 'detail', format: 'json' }, signal)
       ])
       const at = this.#now()
       this.#last = at
@@ -53,41 +53,47 @@ export class Questions {
         ioOf: (pool, counters) => this.#rates.add(pool, counters)
       })
       this.#rates.keep(new Set(usage.pools.map(({ id }) => id)))
-      this.#known.usage = usage
-      this.#known.usageError = undefined
+      this.#cluster.usage = usage
+      this.#cluster.usageError = undefined
       return true
     } catch (error) {
       if (!(error instanceof MonCommandError)) return false
-      this.#known.usageError = `${error.code}: ${error.status}`
+      this.#cluster.usageError = `${error.code}: ${error.status}`
       return true
     } finally {
-      this.#open = false
+      this.#isInFlight = false
     }
   }
 
-  /** Asks for the release of the monitor. */
+  /** Fetches the Ceph version of the session's monitor. */
   async version(signal: AbortSignal): Promise<void> {
     try {
-      this.#known.version((await this.#client.command('version', { signal, timeout: TIMEOUT })).text())
+      this.#cluster.version((await this.#client.command('version', { signal, timeout: TIMEOUT_MS })).text())
     } catch {
-      // The model then shows the oldest release, which the monmap has.
+      // The model falls back to `min_mon_release` from the monmap.
     }
   }
 
-  /** Asks for the last lines of the log. */
-  async past(signal: AbortSignal): Promise<void> {
-    const cmd = { prefix: 'log last', num: PAST, level: 'info', channel: 'cluster', format: 'json' } as const
-    const lines: unknown = await this.#ask(cmd, signal).catch(() => undefined)
+  /** Fetches the tail of the cluster log with `log last`. */
+  async logTail(signal: AbortSignal): Promise<void> {
+    const cmd = {
+      prefix: 'log last',
+      num: LOG_TAIL_ENTRIES,
+      level: 'info',
+      channel: 'cluster',
+      format: 'json'
+    } as const
+    const lines: unknown = await this.#request(cmd, signal).catch(() => undefined)
     for (const line of list(lines)) {
       const { name, stamp, seq, priority, message } = fields(line)
       const millis = Date.parse(text(stamp).replace(/\+(\d\d)(\d\d)$/, '+$1:$2'))
       if (typeof name !== 'string' || typeof message !== 'string' || Number.isNaN(millis)) continue
-      this.#known.log(logKey(name, seq, millis), { at: millis, who: name, priority: text(priority), message })
+      this.#cluster.log(logKey(name, seq, millis), { at: millis, who: name, priority: text(priority), message })
     }
   }
 
-  async #ask<P extends CommandPrefix>(cmd: Command<P>, signal: AbortSignal): Promise<unknown> {
-    return (await this.#client.command(cmd, { signal, timeout: TIMEOUT })).json()
+  async #request<P extends CommandPrefix>(cmd: Command<P>, signal: AbortSignal): Promise<unknown> {
+    return (await this.#client.command(cmd, { signal, timeout: TIMEOUT_MS })).json()
   }
 }
 
@@ -96,16 +102,16 @@ export class Questions {
                                               dump_pool_stats_full()
 */
 
-/** Counters of a pool, which only grow. */
+/** Sample of the cumulative I/O counters of a pool. */
 type PoolCounters = IoView & { readonly at: number }
 
 interface UsageInit {
-  /** The time of the question, in milliseconds since 1970. */
+  /** Time at which the replies arrived, in milliseconds since the Unix epoch. */
   readonly at: number
-  /** The answers. Fields that are missing or have another type count as 0. */
+  /** JSON output of `ceph status`. Missing or mistyped fields read as 0, as they do in `df`. */
   readonly status: unknown
   readonly df: unknown
-  /** By number of the pool. */
+  /** Returns the `pg_num` of a pool by id. */
   readonly pgsOf: (pool: number) => number | undefined
   readonly ioOf: (pool: number, counters: PoolCounters) => IoView | undefined
 }
@@ -175,19 +181,22 @@ function progressOf(value: unknown): ProgressView {
   return { message: text(message).trim(), ratio: Math.min(1, Math.max(0, number(progress))) }
 }
 
-/** Rates are means over this time, since the manager updates the counters only now and then. Milliseconds. */
-const WINDOW = 20_000
+/** Window over which pool I/O rates are averaged, because the manager updates the counters only periodically. */
+const RATE_WINDOW_MS = 20_000
 
-/** Computes the rates of pools from their counters. */
+/** Computes per-pool I/O rates from samples of the cumulative counters. */
 export class PoolRates {
   readonly #samples = new Map<number, PoolCounters[]>()
 
-  /** @returns undefined for the first counters of a pool, and after they were reset */
+  /** Adds a sample and returns the pool's rates, or undefined for the first sample and after a counter reset. */
   add(pool: number, counters: PoolCounters): IoView | undefined {
     const before = this.#samples.get(pool) ?? []
     const last = before.at(-1)
     const reset = last !== undefined && (counters.reads < last.reads || counters.writes < last.writes)
-    const samples = [...(reset ? [] : before.filter(({ at }) => Math.abs(counters.at - at) <= WINDOW)), counters]
+    const samples = [
+      ...(reset ? [] : before.filter(({ at }) => Math.abs(counters.at - at) <= RATE_WINDOW_MS)),
+      counters
+    ]
     this.#samples.set(pool, samples)
     const first = samples[0]!
     const seconds = (counters.at - first.at) / 1000
@@ -201,7 +210,7 @@ export class PoolRates {
     }
   }
 
-  /** Forgets all other pools. */
+  /** Drops the samples of every pool that is not in `pools`. */
   keep(pools: ReadonlySet<number>): void {
     for (const pool of this.#samples.keys()) if (!pools.has(pool)) this.#samples.delete(pool)
   }

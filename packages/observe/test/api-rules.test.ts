@@ -72,7 +72,7 @@ describe('the API conventions in @cephwire/observe', () => {
     }
   })
 
-  it('an abort rejects `ended` with the reason, and disposal resolves it', async () => {
+  it('Observation.ended rejects with the abort reason, and resolves after disposal', async () => {
     const controller = new AbortController()
     const aborted = api.observe(client, { signal: controller.signal })
     await new Promise<void>(resolve => aborted.onChange(resolve))
@@ -83,13 +83,13 @@ describe('the API conventions in @cephwire/observe', () => {
     await observation.ended
   })
 
-  it('observe() and createHandler() refuse another object as their first argument', () => {
+  it('observe() and createHandler() throw a TypeError for the wrong first argument', () => {
     expect(() => api.observe({ mon: client } as never)).to.throw(TypeError, 'expected a MonClient')
     expect(() => api.observe(Promise.resolve(client) as never)).to.throw(TypeError, 'not a promise: await it')
     expect(() => api.createHandler(client as never)).to.throw(TypeError, 'expected an Observation')
   })
 
-  it('createHandler() refuses a base or hosts that would match no request', () => {
+  it('createHandler() throws a TypeError for an invalid base or hosts option', () => {
     for (const options of [{ base: 'ceph' }, { base: '/ceph/' }, { hosts: 'ceph' }, { hosts: [1] }, { hosts: {} }]) {
       expect(() => api.createHandler(observation, options as never)).to.throw(TypeError, Object.keys(options)[0])
     }

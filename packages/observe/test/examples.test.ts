@@ -5,7 +5,7 @@ import { createTestCluster } from '@cephwire/test-monitor'
 import { describeExamples } from '@cephwire/tools/examples'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-// packages/cli/test/real/documents.test.ts runs the server, which does not end by itself.
+// The server example never exits, so packages/cli/test/real/documents.test.ts runs it.
 describe('with a cluster', () => {
   let folder: string
   let cluster: TestCluster

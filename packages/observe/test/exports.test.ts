@@ -3,7 +3,7 @@ import * as json from '@cephwire/observe/json'
 import { expect } from 'chai'
 
 describe('@cephwire/observe', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/observe and its json subpath export exactly the expected names', () => {
     expect(Object.keys(observe).sort()).to.deep.equal([
       'OsdReader',
       'STALE_AFTER_MS',

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
 import { fields, list, number, text } from '../src/json.js'
 
-describe('JSON of which nothing is known', () => {
-  it('is read where it has the type that is looked for', () => {
+describe('lenient JSON accessors', () => {
+  it('fields(), list(), number() and text() return a value of the expected type unchanged', () => {
     expect([fields({ a: 1 })['a'], list([1]), number(1.5), text('a')]).to.deep.equal([1, [1], 1.5, 'a'])
   })
 
-  it('counts as empty where it has another', () => {
+  it('fields(), list(), number() and text() return an empty value for any other type', () => {
     for (const value of [undefined, null, true, Infinity]) {
       expect([fields(value), list(value), number(value), text(value)]).to.deep.equal([{}, [], 0, ''])
     }

@@ -3,12 +3,12 @@ import { formatMetrics, OsdReader } from '@cephwire/observe'
 import { osdMapOf } from './support/osd-maps.js'
 import { model } from './support/models.js'
 
-/** The lines of one metric. */
+/** Returns the sample lines of one metric. */
 const linesOf = (text: string, name: string): string[] =>
   text.split('\n').filter(line => new RegExp(`^${name}[ {]`).test(line))
 
 describe('formatMetrics()', () => {
-  it('has the names and labels of the exporter of Ceph', () => {
+  it('formatMetrics() uses the metric names and labels of the mgr prometheus module', () => {
     const osds = new OsdReader()
     const view = osds.read(osdMapOf({ count: 2, perHost: 2, down: [1], out: [1] }))
     const text = formatMetrics({ ...model, osds: view }, osds.tree)
@@ -33,7 +33,7 @@ describe('formatMetrics()', () => {
     expect(linesOf(text, 'ceph_pg_inconsistent')).to.deep.equal(['ceph_pg_inconsistent 0'])
   })
 
-  it('escapes what the cluster calls its things', () => {
+  it('formatMetrics() escapes quotes, backslashes and newlines in label values', () => {
     const name = 'a"b\\c\nceph_health_status 0'
     const text = formatMetrics({ ...model, usage: { ...model.usage!, pools: [{ ...model.usage!.pools[0]!, name }] } })
     expect(linesOf(text, 'ceph_pool_metadata')).to.deep.equal([
@@ -42,7 +42,7 @@ describe('formatMetrics()', () => {
     expect(linesOf(text, 'ceph_health_status')).to.deep.equal(['ceph_health_status 1'])
   })
 
-  it('has only cephwire_up 0 once the last health report is 12 s old, or the clock was set back', () => {
+  it('formatMetrics() prints only cephwire_up 0 when health is 12 s old or the clock was set back', () => {
     const session = { state: 'hunting', since: model.now, cause: 'reset', previousMonitor: 'a' } as const
     const textAt = (age: number): string =>
       formatMetrics({ ...model, session, health: { ...model.health!, at: model.now - age } })

@@ -4,7 +4,7 @@ import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 
 describe('observe()', () => {
-  it('rejects `ended` and stops when a listener throws, without an unhandled rejection', async () => {
+  it('an exception in an onChange() listener rejects Observation.ended without an unhandled rejection', async () => {
     const cluster = await createTestMonitor()
     const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     try {

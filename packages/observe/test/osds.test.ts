@@ -3,14 +3,14 @@ import { OsdReader } from '@cephwire/observe'
 import { osdMapOf } from './support/osd-maps.js'
 
 describe('OsdReader', () => {
-  it('counts OSDs by state, and those that are down by host, the worst host first', () => {
+  it('OsdReader.read() counts OSDs by state and groups down OSDs by host, worst host first', () => {
     const down = [...Array.from({ length: 20 }, (_, i) => 40 + i), 71, 73, 74, 4999]
     const view = new OsdReader().read(osdMapOf({ count: 5000, perHost: 20, down, out: [71] }))
     expect(view).to.deep.include({ epoch: 7, total: 5000, up: 4976, in: 4999, flags: [] })
     expect(new Map(view.states)).to.deep.equal(
       new Map([
-        ['down in', 23],
-        ['down out', 1]
+        ['down/in', 23],
+        ['down/out', 1]
       ])
     )
     expect(view.down.map(({ host, osds, total }) => [host, osds.length, total])).to.deep.equal([
@@ -20,7 +20,7 @@ describe('OsdReader', () => {
     ])
   })
 
-  it('gives the hierarchy with the state of each OSD, until the next map', () => {
+  it('OsdReader.tree returns the CRUSH hierarchy with OSD states, cached until the next osdmap', () => {
     const reader = new OsdReader()
     expect(reader.tree).to.equal(undefined)
     const map = osdMapOf({ count: 3, perHost: 2, down: [1], out: [2] })
@@ -45,7 +45,7 @@ describe('OsdReader', () => {
     expect(reader.tree).to.not.equal(tree)
   })
 
-  it('has no hierarchy where the CRUSH map cannot be read, and still counts', () => {
+  it('OsdReader still counts OSDs when the CRUSH map is malformed, but has no tree', () => {
     const reader = new OsdReader()
     const view = reader.read({
       ...osdMapOf({ count: 3, perHost: 2, down: [1], out: [] }),

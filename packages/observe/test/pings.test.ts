@@ -2,19 +2,19 @@ import { channel } from 'node:diagnostics_channel'
 import FakeTimers from '@sinonjs/fake-timers'
 import { createMonMap } from '@cephwire/maps'
 import { expect } from 'chai'
-import { Known } from '../src/known.js'
-import { Pings, RoundTrips } from '../src/pings.js'
-import type { Pinged } from '../src/pings.js'
+import { ClusterState } from '../src/cluster-state.js'
+import { MonitorPinger, RoundTrips } from '../src/pings.js'
+import type { PingClient } from '../src/pings.js'
 
 const [frameOut, frameIn] = ['ceph:msgr:frame:out', 'ceph:msgr:frame:in'].map(name => channel(name))
 const message = { peer: 'x', tag: 17, lengths: [] }
 
-describe('round trips', () => {
+describe('RoundTrips', () => {
   let clock: ReturnType<typeof FakeTimers.install>
   beforeEach(() => void (clock = FakeTimers.install()))
   afterEach(() => clock.uninstall())
 
-  /** Waits, and then publishes a frame in the context of who waits. */
+  /** Waits, then publishes a frame event in the caller's async context. */
   async function frame(after: number, to: typeof frameOut, tag = 17): Promise<void> {
     const waited = new Promise(resolve => setTimeout(resolve, after))
     await clock.tickAsync(after)
@@ -22,9 +22,9 @@ describe('round trips', () => {
     to!.publish({ ...message, tag })
   }
 
-  it('are from the last message out to the first one in, whatever else is sent', async () => {
+  it('the round-trip time runs from the last outgoing message to its reply, ignoring control frames', async () => {
     const trips = new RoundTrips()
-    const { answer, millis } = await trips.measure(async () => {
+    const { reply, millis } = await trips.measure(async () => {
       await frame(100, frameOut)
       await frame(50, frameIn)
       await frame(10, frameOut)
@@ -34,11 +34,11 @@ describe('round trips', () => {
       return 'answer'
     })
     trips.close()
-    expect({ answer, millis }).to.deep.equal({ answer: 'answer', millis: 5 })
+    expect({ reply, millis }).to.deep.equal({ reply: 'answer', millis: 5 })
     expect(frameOut!.hasSubscribers || frameIn!.hasSubscribers).to.equal(false)
   })
 
-  it('do not count what others send', async () => {
+  it('the round-trip time is the total request time when the request sent no message', async () => {
     const trips = new RoundTrips()
     const { millis } = await trips.measure(async () => {
       await frame(7, frameIn)
@@ -49,47 +49,47 @@ describe('round trips', () => {
   })
 })
 
-describe('pings', () => {
-  it('ask each monitor every ten seconds and when poked, the one of the session by a keepalive while it pushes', async () => {
+describe('MonitorPinger', () => {
+  it('monitors are pinged every 10 s and on demand, with a keepalive for the session monitor while its health is fresh', async () => {
     const clock = FakeTimers.install({ now: 100_000 })
     try {
       const mons = ['a', 'b', 'c'].map(name => ({ name, publicAddrs: [], priority: 0, weight: 0, crushLoc: new Map() }))
       const monmap = createMonMap({ fsid: '4180c1ff-6a1d-46f0-9360-a2e085628383', mons })
-      const asked: string[] = []
-      const client: Pinged = {
+      const sent: string[] = []
+      const client: PingClient = {
         monmap,
-        session: { monitor: 'a' } as Pinged['session'],
+        session: { monitor: 'a' } as PingClient['session'],
         keepalive() {
-          asked.push('keepalive')
+          sent.push('keepalive')
           return Promise.resolve(0.5)
         },
         ping(name) {
-          asked.push(name)
+          sent.push(name)
           return name === 'c'
             ? Promise.reject(new Error('refused'))
             : Promise.resolve({ mon_status: { state: 'peon' } })
         }
       }
-      const known = new Known(monmap, Date.now)
+      const cluster = new ClusterState(monmap, Date.now)
       let changes = 0
-      const pings = new Pings(client, known, () => changes++)
+      const pinger = new MonitorPinger(client, cluster, () => changes++)
       const stop = new AbortController()
-      const done = pings.run(stop.signal)
+      const done = pinger.run(stop.signal)
       await clock.tickAsync(1)
-      expect(asked.splice(0)).to.deep.equal(['a', 'b', 'c'])
-      known.digest({ status: 'HEALTH_OK', checks: {}, mutes: [] }, { quorum: [0, 1] })
+      expect(sent.splice(0)).to.deep.equal(['a', 'b', 'c'])
+      cluster.digest({ status: 'HEALTH_OK', checks: {}, mutes: [] }, { quorum: [0, 1] })
       await clock.tickAsync(9000)
-      expect(asked).to.deep.equal([])
-      pings.poke()
+      expect(sent).to.deep.equal([])
+      pinger.trigger()
       await clock.tickAsync(1)
-      expect(asked.splice(0)).to.deep.equal(['keepalive', 'b', 'c'])
+      expect(sent.splice(0)).to.deep.equal(['keepalive', 'b', 'c'])
       await clock.tickAsync(10_000)
-      expect(asked.splice(0)).to.deep.equal(['a', 'b', 'c'])
+      expect(sent.splice(0)).to.deep.equal(['a', 'b', 'c'])
       stop.abort()
       await done
       expect(clock.countTimers()).to.equal(0)
       expect(changes).to.equal(9)
-      expect(known.model.monitors.map(({ unreachable }) => unreachable?.reason)).to.deep.equal([
+      expect(cluster.model.monitors.map(({ unreachable }) => unreachable?.reason)).to.deep.equal([
         undefined,
         undefined,
         'refused'

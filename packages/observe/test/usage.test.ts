@@ -1,13 +1,13 @@
 import { expect } from 'chai'
 import { MonCommandError } from '@cephwire/mon-client'
 import { createMonMap } from '@cephwire/maps'
-import { Known } from '../src/known.js'
-import { PoolRates, readUsage, Questions } from '../src/usage.js'
+import { ClusterState } from '../src/cluster-state.js'
+import { PoolRates, readUsage, Poller } from '../src/usage.js'
 import type { CommandReply, MonClient, MonCommand } from '@cephwire/mon-client'
 
 const nothing = { pgsOf: () => undefined, ioOf: () => undefined }
 
-// As ceph 16.2.15 answered "status" and "df detail", cut short.
+// Abridged output of `status` and `df detail` from Ceph 16.2.15.
 const status = {
   pgmap: {
     pgs_by_state: [
@@ -37,8 +37,8 @@ const df = {
   ]
 }
 
-describe('what top reads of status and df', () => {
-  it('is what Ceph prints there, with 0 for what it leaves out', () => {
+describe('readUsage()', () => {
+  it('readUsage() reads the output of status and df, with 0 for omitted fields', () => {
     const io = { readBytes: 1, writeBytes: 2, reads: 3, writes: 4 }
     expect(readUsage({ at: 5, status, df, pgsOf: pool => pool * 8, ioOf: () => io })).to.deep.equal({
       at: 5,
@@ -89,7 +89,7 @@ describe('what top reads of status and df', () => {
     { pgmap: [], pools: {} },
     { pgmap: { pgs_by_state: [7, null] } }
   ]) {
-    it(`makes something of anything: ${JSON.stringify(odd)}`, () => {
+    it(`readUsage() returns empty statistics for the malformed output ${JSON.stringify(odd)}`, () => {
       const usage = readUsage({ at: 5, status: odd, df: odd, ...nothing })
       expect(usage).to.include({ pgs: 0, objects: 0 })
       expect(usage.pools).to.deep.equal([])
@@ -97,7 +97,7 @@ describe('what top reads of status and df', () => {
   }
 })
 
-describe('rates of pools', () => {
+describe('PoolRates', () => {
   const counters = (at: number, n: number) => ({
     at,
     readBytes: n * 1000,
@@ -106,7 +106,7 @@ describe('rates of pools', () => {
     writes: n
   })
 
-  it('are those of the last twenty seconds', () => {
+  it('pool I/O rates are averaged over the last 20 seconds', () => {
     const rates = new PoolRates()
     expect(rates.add(1, counters(0, 0))).to.equal(undefined)
     expect(rates.add(1, counters(5000, 10))).to.deep.equal({ readBytes: 2000, writeBytes: 200, reads: 20, writes: 2 })
@@ -115,7 +115,7 @@ describe('rates of pools', () => {
     expect(rates.add(1, counters(25_000, 40))?.writes).to.equal(1.5)
   })
 
-  it('begin anew when counters do, and with a pool that was away', () => {
+  it('pool I/O rates restart after a counter reset or after the pool is dropped', () => {
     const rates = new PoolRates()
     rates.add(1, counters(0, 50))
     expect(rates.add(1, counters(5000, 3))).to.equal(undefined)
@@ -124,7 +124,7 @@ describe('rates of pools', () => {
     expect(rates.add(1, counters(15_000, 9))).to.equal(undefined)
   })
 
-  it('begin anew when somebody has set the clock back', () => {
+  it('pool I/O rates restart when the clock is set back', () => {
     const rates = new PoolRates()
     rates.add(1, counters(86_400_000, 0))
     expect(rates.add(1, counters(0, 5))).to.equal(undefined)
@@ -134,77 +134,77 @@ describe('rates of pools', () => {
 
 const signal = new AbortController().signal
 
-describe('what top asks', () => {
+describe('Poller', () => {
   let now: number
-  let asked: string[]
-  let answer: (prefix: string) => unknown
-  let known: Known
-  let questions: Questions
+  let sent: string[]
+  let reply: (prefix: string) => unknown
+  let cluster: ClusterState
+  let poller: Poller
 
   beforeEach(() => {
     now = 100_000
-    asked = []
-    answer = () => ({})
-    known = new Known(createMonMap({ fsid: '4180c1ff-6a1d-46f0-9360-a2e085628383', mons: [] }), () => now)
+    sent = []
+    reply = () => ({})
+    cluster = new ClusterState(createMonMap({ fsid: '4180c1ff-6a1d-46f0-9360-a2e085628383', mons: [] }), () => now)
     const client = {
       async command(cmd: MonCommand): Promise<Pick<CommandReply, 'json' | 'text'>> {
         const prefix = typeof cmd === 'string' ? cmd : cmd.prefix
-        asked.push(prefix)
-        const given = await Promise.resolve(answer(prefix))
+        sent.push(prefix)
+        const given = await Promise.resolve(reply(prefix))
         if (given instanceof Error) throw given
         return { json: <T>() => given as T, text: () => given as string }
       }
     }
-    questions = new Questions(client as Pick<MonClient, 'command'>, known, () => now)
+    poller = new Poller(client as Pick<MonClient, 'command'>, cluster, () => now)
   })
 
-  it('are status and df, one after the other and not more often than every two seconds', async () => {
-    answer = prefix => (prefix === 'status' ? { pgmap: { num_pgs: 9 } } : {})
-    const both = [questions.usage(signal), questions.usage(signal)]
+  it('the usage poll sends status and df at most every two seconds, with one poll in flight', async () => {
+    reply = prefix => (prefix === 'status' ? { pgmap: { num_pgs: 9 } } : {})
+    const both = [poller.usage(signal), poller.usage(signal)]
     expect(await Promise.all(both)).to.deep.equal([true, false])
-    expect(asked.splice(0)).to.deep.equal(['status', 'df'])
+    expect(sent.splice(0)).to.deep.equal(['status', 'df'])
     now += 1999
-    expect(await questions.usage(signal)).to.equal(false)
+    expect(await poller.usage(signal)).to.equal(false)
     now += 1
-    expect(await questions.usage(signal)).to.equal(true)
-    expect(known.usage).to.include({ at: 102_000, pgs: 9 })
-    // Somebody sets the clock back.
+    expect(await poller.usage(signal)).to.equal(true)
+    expect(cluster.usage).to.include({ at: 102_000, pgs: 9 })
+    // The clock is set back.
     now -= 86_400_000
-    expect(await questions.usage(signal)).to.equal(true)
+    expect(await poller.usage(signal)).to.equal(true)
   })
 
-  it('keep what was told when there is no answer, and say what was refused', async () => {
-    await questions.usage(signal)
+  it('a failed usage poll keeps the last statistics, and records EACCES in usageError', async () => {
+    await poller.usage(signal)
     now += 5000
-    answer = () => new Error('lost')
-    expect(await questions.usage(signal)).to.equal(false)
-    answer = () => new MonCommandError({ code: -13, status: 'access denied' }, 'status')
-    expect(await questions.usage(signal)).to.equal(true)
-    expect(known.usage).to.include({ at: 100_000 })
-    expect(known.usageError).to.equal('EACCES: access denied')
+    reply = () => new Error('lost')
+    expect(await poller.usage(signal)).to.equal(false)
+    reply = () => new MonCommandError({ code: -13, status: 'access denied' }, 'status')
+    expect(await poller.usage(signal)).to.equal(true)
+    expect(cluster.usage).to.include({ at: 100_000 })
+    expect(cluster.usageError).to.equal('EACCES: access denied')
   })
 
-  it('are the release and the last lines of the log, as far as they make sense', async () => {
+  it('the poller fetches the version and past log entries, skipping malformed entries', async () => {
     const line = { name: 'mon.a', stamp: '2026-11-22T15:22:44.500000+0000', seq: 66, priority: '[WRN]', message: 'm' }
-    // The monitor was started again, and begins with the same numbers.
+    // A restarted monitor reuses its sequence numbers.
     const again = { ...line, stamp: '2026-11-22T15:23:44.500000+0000', message: 'n' }
-    answer = prefix =>
+    reply = prefix =>
       prefix === 'version'
         ? 'ceph version 16.2.15 (x) pacific (stable)'
         : [line, {}, null, { ...line, stamp: 7 }, again]
-    await questions.version(signal)
-    await questions.past(signal)
-    expect(known.model.release).to.equal('16.2.15 pacific')
+    await poller.version(signal)
+    await poller.logTail(signal)
+    expect(cluster.model.release).to.equal('16.2.15 pacific')
     const [who, priority] = ['mon.a', '[WRN]']
-    expect(known.model.log).to.deep.equal([
+    expect(cluster.model.log).to.deep.equal([
       { at: 1795360964500, who, priority, message: 'm' },
       { at: 1795361024500, who, priority, message: 'n' }
     ])
-    answer = () => 'text'
-    await questions.past(signal)
-    answer = () => new Error('lost')
-    await questions.past(signal)
-    await questions.version(signal)
-    expect(known.model.log).to.have.length(2)
+    reply = () => 'text'
+    await poller.logTail(signal)
+    reply = () => new Error('lost')
+    await poller.logTail(signal)
+    await poller.version(signal)
+    expect(cluster.model.log).to.have.length(2)
   })
 })

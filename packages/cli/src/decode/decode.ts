@@ -2,39 +2,42 @@ import { CEPH_FEATURES_ALL, CephError, CephFeature } from '@cephwire/codec'
 import { parseOwnFlags } from '../argparse/own-flags.js'
 import { ExitCode, OutputError, UsageError } from '../errors.js'
 import { readInput } from '../files.js'
-import { tell, write, writeData } from '../io.js'
+import { printStderr, write, writeData } from '../io.js'
 import { escapeLine, stringify } from '../terminal/escape.js'
 import { explanation } from './explain.js'
 import { decodableTypes } from './types.js'
 import type { Io } from '../io.js'
 import type { Decodable, Decoded } from './types.js'
 
-/** What to print of each object. */
+/** Output mode for each object: JSON, JSON with a re-encoding check, or a field table. */
 type Mode = 'json' | 'check' | 'explain'
 
-/** Prints encoded objects. Those that do not decode are reported on stderr, and the others are still printed. */
+/**
+ * Runs `cephwire decode`, the counterpart of `ceph-dencoder`. A file that fails to decode is reported on stderr, and
+ * the remaining files are still printed.
+ */
 export async function decodeCommand(args: readonly string[], io: Io): Promise<number> {
-  const { values, words } = parseOwnFlags('decode', args)
+  const { values, positionals } = parseOwnFlags('decode', args)
   const { list = false, check = false, explain = false, pcap, format } = values
   if ([list, check, explain, pcap !== undefined].filter(Boolean).length > 1) {
-    throw new UsageError('decode: takes one of --list, --check, --explain and --pcap')
+    throw new UsageError('decode: --list, --check, --explain and --pcap are mutually exclusive')
   }
   if (pcap !== undefined) {
-    if (pcap === '' || words.length > 0) throw new UsageError('decode: expected --pcap FILE')
+    if (pcap === '' || positionals.length > 0) throw new UsageError('decode: expected --pcap FILE')
     return (await import('../pcap/decode-pcap.js')).decodePcap(pcap, format ?? 'plain', io)
   }
-  if (format !== undefined) throw new UsageError('decode: --format needs --pcap')
+  if (format !== undefined) throw new UsageError('decode: --format requires --pcap')
   if (list) {
-    if (words.length > 0) throw new UsageError('decode: --list takes no words')
+    if (positionals.length > 0) throw new UsageError('decode: --list takes no arguments')
     await write(io.stdout, [...decodableTypes.keys(), ''].join('\n'))
     return ExitCode.Ok
   }
-  const [typeName, ...files] = words
+  const [typeName, ...files] = positionals
   if (explain && files.length === 0) files.push('-')
   if (typeName === undefined || files.length === 0) throw new UsageError('decode: expected TYPE FILE...')
-  if (files.filter(file => file === '-').length > 1) throw new UsageError('decode: - can be given once')
+  if (files.filter(file => file === '-').length > 1) throw new UsageError('decode: stdin (-) can be given only once')
   const type = decodableTypes.get(typeName)
-  if (type === undefined) throw new UsageError(`decode: no type ${typeName}; "cephwire decode --list" names them`)
+  if (type === undefined) throw new UsageError(`decode: unknown type ${typeName}; see "cephwire decode --list"`)
   let exitCode: number = ExitCode.Ok
   for (const file of files) {
     if (!(await decodeFile(type, file, explain ? 'explain' : check ? 'check' : 'json', io))) exitCode = ExitCode.Failed
@@ -42,50 +45,54 @@ export async function decodeCommand(args: readonly string[], io: Io): Promise<nu
   return exitCode
 }
 
-/** @returns whether it decoded and, for `check`, encodes to the same bytes */
+/** Decodes and prints one file. Returns whether it decoded and, in `check` mode, re-encoded to the same bytes. */
 async function decodeFile(type: Decodable, file: string, mode: Mode, io: Io): Promise<boolean> {
   try {
     const bytes = await readInput(file, io)
-    // The table comes first, so that it shows the fields up to a fault.
+    // Print the table first, so that it shows the fields up to a decoding error.
     if (mode === 'explain') await writeData(io.stdout, `${explanation(type, bytes).join('\n')}\n`)
     const decoded = type.decode(bytes)
     if (mode !== 'explain') await writeData(io.stdout, `${stringify(decoded.json)}\n`)
     if (mode !== 'check') return true
     const difference = firstDifference(decoded)
-    const verdict = difference === undefined ? 'the same bytes' : `other bytes from offset ${difference}`
-    await tell(io, escapeLine(`${file}: encodes to ${verdict}`))
+    const verdict = difference === undefined ? 'the same bytes' : `different bytes from offset ${difference}`
+    await printStderr(io, escapeLine(`${file}: encodes to ${verdict}`))
     return difference === undefined
   } catch (error) {
     if (!CephError.isCephError(error) || error instanceof OutputError) throw error
-    const message = error.code === 'ERR_CEPH_CLI_FILE' ? error.message : `${file}: no ${type.name}: ${error.message}`
-    await tell(io, escapeLine(message))
+    const message =
+      error.code === 'ERR_CEPH_CLI_FILE' ? error.message : `${file}: cannot decode ${type.name}: ${error.message}`
+    await printStderr(io, escapeLine(message))
     return false
   }
 }
 
-/** Peers with different encodings: current releases, before Nautilus, before addresses had versions, the oldest. */
-const peers = [
+/** Peer feature sets that select different encodings: current, pre-Nautilus, pre-MSG_ADDR2, and none. */
+const peerFeatureSets = [
   CEPH_FEATURES_ALL,
   CEPH_FEATURES_ALL & ~CephFeature.SERVER_NAUTILUS,
   CEPH_FEATURES_ALL & ~CephFeature.SERVER_NAUTILUS & ~CephFeature.MSG_ADDR2,
   0n
 ]
 
-/** The offset from which the value encodes to other bytes, for the peer that fits best. Undefined if it does not. */
+/**
+ * Re-encodes a value with each feature set. Returns undefined if one encoding matches the input, otherwise the offset
+ * of the first differing byte in the closest encoding.
+ */
 function firstDifference(decoded: Decoded): number | undefined {
   const { bytes } = decoded
   let best = 0
-  for (const features of peers) {
-    let again: Uint8Array
+  for (const features of peerFeatureSets) {
+    let encoded: Uint8Array
     try {
-      again = decoded.encode(features)
+      encoded = decoded.encode(features)
     } catch (error) {
       if (!CephError.isCephError(error)) throw error
       continue
     }
     let same = 0
-    while (same < bytes.length && bytes[same] === again[same]) same++
-    if (same === bytes.length && same === again.length) return undefined
+    while (same < bytes.length && bytes[same] === encoded[same]) same++
+    if (same === bytes.length && same === encoded.length) return undefined
     best = Math.max(best, same)
   }
   return best

@@ -5,10 +5,10 @@ import { table } from '../terminal/table.js'
 import type { ExplainedField } from '@cephwire/codec'
 import type { Decodable } from './types.js'
 
-/** The most bytes of a field that are printed. */
+/** Maximum number of bytes printed per field. */
 const MAX_BYTES = 8
-/** The most characters of a value that are printed. */
-const MAX_VALUE = 100
+/** Maximum number of characters printed per value. */
+const MAX_VALUE_LENGTH = 100
 
 interface Row {
   readonly name: string
@@ -24,7 +24,7 @@ interface Row {
  */
 export function explanation(type: Decodable, bytes: Uint8Array): readonly string[] {
   const { fields: all, offset, remaining } = type.explain(bytes)
-  // A field that this version of the struct does not have takes no bytes.
+  // A field that is absent in this struct version has length 0.
   const fields = all.filter(({ length, path }) => length > 0 || path.length === 1)
   let before: readonly string[] = []
   const rows = fields.flatMap((field, i): readonly Row[] => {
@@ -33,7 +33,7 @@ export function explanation(type: Decodable, bytes: Uint8Array): readonly string
     let shared = 0
     while (shared < depth && before[shared] === path[shared]) shared++
     before = path
-    // Container elements, and structs that a fault cut short, are not in `fields`. They get a row with only their name.
+    // Container elements and structs truncated by a decoding error are not in `fields`. Their rows have only a name.
     const elements = path.slice(shared, -1).map((name, j) => ({ name, depth: shared + j }))
     const next = fields[i + 1]?.path ?? []
     const isStruct = next.length > path.length && path.every((name, j) => name === next[j])
@@ -58,9 +58,9 @@ function contentOf({ path, offset, length, value }: ExplainedField, whole: Uint8
     return { bytes: `${length} bytes`, value: 'hidden' }
   const bytes = formatBytes(whole.subarray(offset, offset + length))
   if (value instanceof Uint8Array) return { bytes, value: `${value.length} bytes` }
-  // Fields that nobody uses any more have a symbol for a value.
+  // Obsolete fields decode to a symbol.
   if (value === undefined || typeof value === 'symbol') return { bytes }
-  return { bytes, value: cut(stringify(toJson(value)), MAX_VALUE) }
+  return { bytes, value: cut(stringify(toJson(value)), MAX_VALUE_LENGTH) }
 }
 
 function formatBytes(bytes: Uint8Array): string {

@@ -7,28 +7,37 @@ import { blob, record, u16, u32, u64, u8 } from '@cephwire/codec/struct'
 import type { Codec, Explanation, Features, Json } from '@cephwire/codec'
 import type { EncodedMessage, MessageCodec } from '@cephwire/messages'
 
-/** One decoded object. */
+/** Result of decoding one object for `cephwire decode`. */
 export interface Decoded {
   readonly json: Json
-  /** @throws CodecError when the value cannot be written for a peer with these features */
+  /**
+   * Re-encodes the value for a peer with the given features.
+   * @throws CodecError if the value has no encoding for these features
+   */
   encode(features: Features): Uint8Array
-  /** What `encode` should return. */
+  /** Original bytes, which `encode()` is expected to reproduce. */
   readonly bytes: Uint8Array
 }
 
 /** A type that `cephwire decode` can print. */
 export interface Decodable {
-  /** Ceph's name: `entity_addr_t`. */
+  /** Ceph's type name, such as `entity_addr_t`. */
   readonly name: string
-  /** @throws CodecError */
+  /**
+   * Decodes one object of this type.
+   * @throws CodecError if the bytes are malformed
+   */
   decode(bytes: Uint8Array): Decoded
-  /** Returns the fields up to the first fault. If the object decodes, the first field is the whole object. */
+  /** Returns the fields up to the first decoding error. On success, the first field spans the whole object. */
   explain(bytes: Uint8Array): Explanation
   /** Whether the encoding contains a key, so that bytes which do not decode must not be printed. */
   readonly hasSecret?: boolean
 }
 
-/** @param print returns plain data; the default prints all fields by their names */
+/**
+ * Wraps a codec as a {@link Decodable}.
+ * @param print converts the value to JSON; by default every field is printed under its name
+ */
 function decodable<T>(name: string, codec: Codec<T>, print: (value: T) => object | Json = toJson): Decodable {
   return {
     name,
@@ -40,7 +49,7 @@ function decodable<T>(name: string, codec: Codec<T>, print: (value: T) => object
   }
 }
 
-/** src/msg/Message.cc, encode_message(): a whole message as `ceph-dencoder` reads it. */
+/** Complete message with header and footer, as `ceph-dencoder` reads it. See encode_message() in src/msg/Message.cc. */
 const encodedMessage = record({
   seq: u64,
   tid: u64,
@@ -65,7 +74,7 @@ const encodedMessage = record({
   data: blob
 })
 
-/** A message: the whole of it, or only a front section, which is then read as one of the newest version. */
+/** Wraps a message codec. Accepts a complete message, or a bare front section, which is decoded as the head version. */
 function messageType(codec: MessageCodec<unknown>): Decodable {
   const { name, type, headVersion: version, compatVersion } = codec
   const messageIn = (bytes: Uint8Array): EncodedMessage => {
@@ -94,7 +103,7 @@ function messageType(codec: MessageCodec<unknown>): Decodable {
   }
 }
 
-/** Keys show their type, and never the secret. */
+/** Table of decodable types. Keys are printed with their type, never with their secret. */
 const types: readonly Decodable[] = [
   // @cephwire/codec
   decodable('entity_addr_t', base.entityAddrCodec, base.entityAddrToJson),
@@ -193,7 +202,7 @@ const typesWithSecrets: ReadonlySet<string> = new Set([
   'EntityAuth'
 ])
 
-/** All types, by Ceph's name. */
+/** All types that `cephwire decode` supports, keyed and sorted by Ceph's type name. */
 export const decodableTypes: ReadonlyMap<string, Decodable> = new Map(
   types
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))

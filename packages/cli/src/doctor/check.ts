@@ -3,7 +3,7 @@ import { MessengerError } from '@cephwire/messenger'
 import { messageOf } from '../errors.js'
 import type { EntityAddr } from '@cephwire/codec'
 
-/** What doctor checks, in the order of its report. */
+/** Names of the checks of `cephwire doctor`, in report order. */
 export type CheckName =
   | 'node'
   | 'configuration'
@@ -26,79 +26,81 @@ export type CheckName =
 
 export type CheckResult = 'ok' | 'warning' | 'failed' | 'skipped'
 
-/** One finding: what was seen, what it means and what to do. It never contains a secret. */
+/** Result of one doctor check, with an explanation and advice if it found a problem. Never contains a secret. */
 export interface Check {
   readonly check: CheckName
-  /** The address, when several are checked. */
+  /** Monitor address that the check applies to, when several are checked. */
   readonly subject?: string
   readonly result: CheckResult
-  /** A name for the problem, for programs: `wrong-fsid`. */
+  /** Machine-readable problem code, such as `wrong-fsid`. */
   readonly problem?: string
-  readonly seen: string
-  /** Details, a line each. */
-  readonly evidence?: readonly string[]
-  readonly meaning?: string
-  /** What to do, a line each. Commands and lines of files are indented by two spaces. */
+  /** One-line description of the finding. */
+  readonly summary: string
+  /** Supporting details, one per line. */
+  readonly details?: readonly string[]
+  /** Likely cause or consequence of the problem. */
+  readonly explanation?: string
+  /** Remediation steps, one per line. Shell commands and configuration lines are indented by two spaces. */
   readonly advice?: readonly string[]
 }
 
-/** A problem, without the name of the check and its result. */
-export type Trouble = Omit<Check, 'check' | 'result'> & Required<Pick<Check, 'problem' | 'meaning' | 'advice'>>
+/** Description of a problem: a {@link Check} without its name and result. */
+export type Problem = Omit<Check, 'check' | 'result'> & Required<Pick<Check, 'problem' | 'explanation' | 'advice'>>
 
-export function ok(check: CheckName, seen: string, more: Pick<Check, 'subject' | 'evidence'> = {}): Check {
-  return { check, result: 'ok', seen, ...more }
+export function ok(check: CheckName, summary: string, more: Pick<Check, 'subject' | 'details'> = {}): Check {
+  return { check, result: 'ok', summary, ...more }
 }
 
-export function skipped(check: CheckName, seen: string, more: Pick<Check, 'subject'> = {}): Check {
-  return { check, result: 'skipped', seen, ...more }
+export function skipped(check: CheckName, summary: string, more: Pick<Check, 'subject'> = {}): Check {
+  return { check, result: 'skipped', summary, ...more }
 }
 
-export function warning(check: CheckName, trouble: Trouble): Check {
-  return { check, result: 'warning', ...trouble }
+export function warning(check: CheckName, finding: Problem): Check {
+  return { check, result: 'warning', ...finding }
 }
 
-export function failed(check: CheckName, trouble: Trouble): Check {
-  return { check, result: 'failed', ...trouble }
+export function failed(check: CheckName, finding: Problem): Check {
+  return { check, result: 'failed', ...finding }
 }
 
-/** `3 monitors`, `1 monitor` */
-export function count(n: number, what: string): string {
+/** Formats a count with its pluralized noun: `3 monitors`, `1 monitor`. */
+export function formatCount(n: number, what: string): string {
   return `${n} ${what}${n === 1 ? '' : what.endsWith('s') ? 'es' : 's'}`
 }
 
-/** `a, b and c` */
-export function joined(words: readonly string[]): string {
+/** Joins words into an English list: `a, b and c`. */
+export function formatList(words: readonly string[]): string {
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)!}`
 }
 
-/** An address as in mon_host: `v2:10.0.0.1:3300`. */
+/** Formats an address in mon_host syntax, omitting a zero nonce: `v2:10.0.0.1:3300`. */
 export function address(addr: EntityAddr): string {
   return formatEntityAddr(addr).replace(/\/0$/, '')
 }
 
-/** The message of an error, without the address and phase of the connection. The report shows those elsewhere. */
+/** Returns an error message without the peer address and connection phase, which the report shows separately. */
 export function reason(error: unknown): string {
   return messageOf(error).replace(/ \(v[12]:[^()]*, [A-Z_0-9]+\).*$/s, '')
 }
 
-/** The code of a connection error: `ERR_CEPH_MSGR_CON_MODE`; empty for others. */
+/** Returns the code of a `MessengerError`, such as `ERR_CEPH_MSGR_CON_MODE`, or `''` for any other error. */
 export function errorCode(error: unknown): string {
   return error instanceof MessengerError ? error.code : ''
 }
 
 const ciphers: readonly string[] = ['none', 'aes', 'aes256k']
 
-/** The name of a CEPH_CRYPTO_* number: `aes` */
+/** Returns the name of a CEPH_CRYPTO_* key type, such as `aes`. */
 export function cipherName(type: number): string {
   return ciphers[type] ?? `type ${type}`
 }
 
-/** Where a value of the configuration comes from, in words. */
+/** Describes the source of a configuration value for the report, such as `the command line`. */
 export function source(from: string | undefined): string {
   return from === undefined || from === 'default' ? 'the default' : from === 'options' ? 'the command line' : from
 }
 
-/** A word that can be copied into a shell, quoted if necessary. */
+/** Quotes a word for a POSIX shell if it contains special characters. */
 export function shellWord(text: string): string {
   return /^[\w.@:/-]+$/.test(text) ? text : quoted(text)
 }

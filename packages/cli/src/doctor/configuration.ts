@@ -1,17 +1,16 @@
 import { readFile } from 'node:fs/promises'
 import { ConfigError, parseCephConf, resolveConfig } from '@cephwire/mon-client'
 import { configMessage, isInvalidOption } from '../errors.js'
-import { failed, ok, warning, joined, source } from './check.js'
+import { failed, ok, warning, formatList, source } from './check.js'
 import type { Environment, MonClientOptions, ResolvedConfig } from '@cephwire/mon-client'
-import type { ConfigMistake } from '../errors.js'
-import type { Check, Trouble } from './check.js'
+import type { ConfigErrorFields } from '../errors.js'
+import type { Check, Problem } from './check.js'
 
 /**
- * Reads the configuration like every other command, and reports where its values come from.
- *
- * @returns a config that is undefined if there is a mistake in it
+ * Resolves the configuration as every other command does, and reports the source of each value.
+ * @returns the checks and the resolved configuration, which is undefined if it is invalid
  */
-export async function examineConfiguration(
+export async function checkConfiguration(
   options: MonClientOptions,
   env: Environment
 ): Promise<{ readonly checks: readonly Check[]; readonly config: ResolvedConfig | undefined }> {
@@ -20,14 +19,17 @@ export async function examineConfiguration(
     config = await resolveConfig(options, env)
   } catch (error) {
     if (!(error instanceof ConfigError || isInvalidOption(error))) throw error
-    return { checks: [failed('configuration', trouble(error))], config: undefined }
+    return { checks: [failed('configuration', finding(error))], config: undefined }
   }
   const file = config.confFile ?? 'no configuration file'
-  const checks = [ok('configuration', `${file}, as ${config.entity.name}`, { evidence: evidence(config) })]
-  return { checks: [...checks, ...(await oddSections(config.confFile)), ...exposedKey(options, config)], config }
+  const checks = [ok('configuration', `${file}, as ${config.entity.name}`, { details: details(config) })]
+  return {
+    checks: [...checks, ...(await checkSections(config.confFile)), ...checkKeyExposure(options, config)],
+    config
+  }
 }
 
-function evidence({ sources, msMode, fsid, authMethods }: ResolvedConfig): readonly string[] {
+function details({ sources, msMode, fsid, authMethods }: ResolvedConfig): readonly string[] {
   return [
     `monitors: ${source(sources['monitors'])}`,
     `key: ${source(sources['key'])}`,
@@ -37,18 +39,18 @@ function evidence({ sources, msMode, fsid, authMethods }: ResolvedConfig): reado
   ]
 }
 
-function trouble(error: ConfigMistake & { readonly line?: number | undefined }): Trouble {
+function finding(error: ConfigErrorFields & { readonly line?: number | undefined }): Problem {
   const { file, line, option } = error
-  const seen = configMessage(error)
-  if (seen.startsWith('No such configuration file')) {
+  const summary = configMessage(error)
+  if (summary.startsWith('No such configuration file')) {
     return {
       problem: 'conf-missing',
-      seen,
-      meaning: 'The file that you named does not exist, and no other is read in its place.',
+      summary,
+      explanation: 'The specified file does not exist, and there is no fallback to the default locations.',
       advice: [
-        'Correct the path after -c or in CEPH_CONF, or copy the file from a host of the cluster:',
+        'Correct the path in -c or CEPH_CONF, or copy the file from a cluster host:',
         '  scp HOST:/etc/ceph/ceph.conf .',
-        'or use none:',
+        'or run without a configuration file:',
         '  cephwire --no-config-file -m ADDRESS -k KEYRING status'
       ]
     }
@@ -56,67 +58,68 @@ function trouble(error: ConfigMistake & { readonly line?: number | undefined }):
   if (file === undefined) {
     return {
       problem: 'option-invalid',
-      seen,
-      meaning: 'An option has an invalid value.',
-      advice: [`Correct ${option === undefined ? 'it' : option} at the place above.`]
+      summary,
+      explanation: 'An option has an invalid value.',
+      advice: [`Correct ${option === undefined ? 'it' : option} at the location shown above.`]
     }
   }
   if (line === undefined) {
     return {
       problem: 'conf-unreadable',
-      seen,
-      meaning: 'The file exists but cannot be read.',
+      summary,
+      explanation: 'The file exists but cannot be read.',
       advice: ['Check its type and permissions:', `  ls -l ${file}`]
     }
   }
   return {
     problem: 'conf-malformed',
-    seen,
-    meaning: 'Ceph refuses the whole file because of this line.',
+    summary,
+    explanation: 'Ceph rejects the whole file because of this line.',
     advice: [`Correct line ${line} of ${file}:`, `  sed -n ${line}p ${file}`]
   }
 }
 
 const SECTION = /^(global|(mon|mgr|osd|mds|client|auth)(\..+)?)$/
 
-/** Ceph ignores sections with unknown names. If a name is misspelt, the options in the section have no effect. */
-async function oddSections(file: string | undefined): Promise<readonly Check[]> {
+/** Warns about unknown section names in ceph.conf. Ceph ignores such sections, so a typo disables their options. */
+async function checkSections(file: string | undefined): Promise<readonly Check[]> {
   if (file === undefined) return []
-  const odd = parseCephConf(await readFile(file, 'utf8'), file).sections.filter(name => !SECTION.test(name))
-  if (odd.length === 0) return []
+  const unknown = parseCephConf(await readFile(file, 'utf8'), file).sections.filter(name => !SECTION.test(name))
+  if (unknown.length === 0) return []
   return [
     warning('configuration', {
       problem: 'unknown-section',
-      seen: `${file} has ${joined(odd.map(name => `[${name}]`))}`,
-      meaning: 'Ceph ignores sections with this name, and the options in them.',
-      advice: ['Name it [global], [client], [mon] …, or after one entity: [client.admin].']
+      summary: `${file} has ${formatList(unknown.map(name => `[${name}]`))}`,
+      explanation: 'Ceph ignores sections with this name, and the options in them.',
+      advice: ['Rename it to [global], [client], [mon] … or to an entity name such as [client.admin].']
     })
   ]
 }
 
-function exposedKey({ config: given = {} }: MonClientOptions, { keySource, sources }: ResolvedConfig): Check[] {
+function checkKeyExposure({ config: given = {} }: MonClientOptions, { keySource, sources }: ResolvedConfig): Check[] {
   if (keySource.kind !== 'key' || (given['key'] === undefined && sources['key'] !== 'CEPH_ARGS')) return []
   return [
     warning('configuration', {
       problem: 'key-exposed',
-      seen: 'The key is on the command line or in CEPH_ARGS',
-      meaning: 'Other users of this host can see it.',
-      advice: ['Save it in a file that only you can read, and name that file:', '  cephwire --keyfile FILE …']
+      summary: 'The key is on the command line or in CEPH_ARGS',
+      explanation: 'Other users of this host can see it.',
+      advice: ['Store it in a file that only you can read, and pass that file:', '  cephwire --keyfile FILE …']
     })
   ]
 }
 
-/** The oldest version in package.json. */
-const OLDEST = [20, 19] as const
+/** Minimum Node version as `[major, minor]`. Must match `engines` in package.json. */
+const MIN_NODE_VERSION = [20, 19] as const
 
-/** @param version such as `20.19.0` */
-export function examineNode(version: string): Check {
+/** Checks that a Node version, such as `20.19.0`, is supported. */
+export function checkNode(version: string): Check {
   const [major = 0, minor = 0] = version.split('.').map(Number)
-  if (major > OLDEST[0] || (major === OLDEST[0] && minor >= OLDEST[1])) return ok('node', `Node ${version}`)
+  if (major > MIN_NODE_VERSION[0] || (major === MIN_NODE_VERSION[0] && minor >= MIN_NODE_VERSION[1]))
+    return ok('node', `Node ${version}`)
   return failed('node', {
     problem: 'old-node',
-    seen: `Node ${version}`,
-    meaning: `This program is made for Node ${OLDEST.join('.')} or newer.`,
+    summary: `Node ${version}`,
+    explanation: `cephwire requires Node ${MIN_NODE_VERSION.join('.')} or later.`,
     advice: ['Install a newer Node: https://nodejs.org/en/download']
   })
 }

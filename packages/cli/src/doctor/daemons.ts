@@ -1,14 +1,14 @@
-import { CommandFlag, UNSEEN } from '@cephwire/commands/words'
+import { CommandFlag, UNLISTED_FLAGS } from '@cephwire/commands/words'
 import { fields, list, number, text } from '@cephwire/observe/json'
 import { cut } from '../terminal/escape.js'
-import { count, failed, joined, ok, skipped, warning } from './check.js'
+import { formatCount, failed, formatList, ok, skipped, warning } from './check.js'
 import { detailsOf, healthCheck } from './health.js'
-import type { Answer, Answers } from './answers.js'
-import type { Check, Trouble } from './check.js'
+import type { QueryResult, QueryResults } from './queries.js'
+import type { Check, Problem } from './check.js'
 
-/** Checks whether all daemons have the same version. */
-export function examineVersions({ versions }: Pick<Answers, 'versions'>): Check {
-  if (!('value' in versions)) return skipped('versions', 'The cluster did not say')
+/** Checks that all daemons run the same Ceph version. */
+export function checkVersions({ versions }: Pick<QueryResults, 'versions'>): Check {
+  if (!('value' in versions)) return skipped('versions', 'The query failed or was denied')
   const { overall, ...services } = fields(versions.value)
   const all = Object.keys(fields(overall))
   if (all.length <= 1) return ok('versions', all.map(short).join(''))
@@ -17,102 +17,103 @@ export function examineVersions({ versions }: Pick<Answers, 'versions'>): Check 
   )
   return warning('versions', {
     problem: 'mixed-versions',
-    seen: joined(each),
-    meaning: 'An upgrade is not finished. Until then the cluster has only the features of its oldest version.',
+    summary: formatList(each),
+    explanation:
+      'An upgrade is incomplete. Until it finishes, the cluster is limited to the features of its oldest version.',
     advice: [
-      'Finish the upgrade: monitors first, then managers, OSDs and the others. Which daemon is of which version:',
+      'Finish the upgrade: monitors first, then managers, OSDs and the remaining daemons. To list the versions:',
       '  ceph versions'
     ]
   })
 }
 
-/** `16.2.15 pacific` for `ceph version 16.2.15 (0123…) pacific (stable)` */
+/** Shortens `ceph version 16.2.15 (0123…) pacific (stable)` to `16.2.15 pacific`. */
 function short(version: string): string {
   return cut(version, 256).replace(/^ceph version (\S+) \([^)]*\) (\S+).*$/, '$1 $2')
 }
 
 /**
- * Checks whether a manager is active, since monitors pass some commands on to it. A new cluster has none until it has
- * OSDs. The monitors judge the same way, but warn only after two minutes: mon_mgr_mkfs_grace.
+ * Checks that a manager is active, since monitors forward some commands to it. A new cluster needs no manager until it
+ * has OSDs. The monitors apply the same rule, but warn only after two minutes (mon_mgr_mkfs_grace).
  */
-export function examineManager({
+export function checkManager({
   mgrStat,
   osdStat,
   health,
   commands
-}: Pick<Answers, 'mgrStat' | 'osdStat' | 'health' | 'commands'>): Check {
-  if (!('value' in mgrStat)) return skipped('manager', 'The cluster did not say')
+}: Pick<QueryResults, 'mgrStat' | 'osdStat' | 'health' | 'commands'>): Check {
+  if (!('value' in mgrStat)) return skipped('manager', 'The query failed or was denied')
   const { available, active_name: active, num_standby: standby } = fields(mgrStat.value)
   const name = text(active) === '' ? undefined : `mgr.${cut(text(active))}`
-  if (available === true) return ok('manager', `${name ?? 'One'} is active, ${number(standby)} on standby`)
-  const waiting = commandsOfManager(commands)
-  const missed = healthCheck(health, 'MGR_DOWN')
+  if (available === true) return ok('manager', `${name ?? 'A manager'} is active, ${number(standby)} on standby`)
+  const blocked = describeManagerCommands(commands)
+  const downCheck = healthCheck(health, 'MGR_DOWN')
   const hasOsds = 'value' in osdStat && number(fields(osdStat.value)['num_osds']) > 0
-  if (name === undefined && (missed === undefined ? !hasOsds : missed.muted)) {
-    return ok('manager', `None is active; until one is, nobody answers ${waiting}`)
+  if (name === undefined && (downCheck === undefined ? !hasOsds : downCheck.muted)) {
+    return ok('manager', `No active manager; ${blocked} will block until one is active`)
   }
-  const trouble: Trouble = {
+  const finding: Problem = {
     problem: 'no-manager',
-    seen: name === undefined ? 'No manager is active' : `${name} is to be the active manager, and is not ready`,
-    meaning: `Until one is, nobody answers ${waiting}.`,
+    summary: name === undefined ? 'No active manager' : `${name} is active, but still starting`,
+    explanation: `Until a manager is available, ${blocked} will block.`,
     advice: [
-      'Start one on its host, or look at its state there (with cephadm: ceph-FSID@mgr.ID):',
+      'Start a manager on its host, or check its log there (with cephadm: ceph-FSID@mgr.ID):',
       '  systemctl start ceph-mgr@ID',
       '  journalctl -u ceph-mgr@ID'
     ]
   }
-  return missed?.severity === 'HEALTH_ERR' ? failed('manager', trouble) : warning('manager', trouble)
+  return downCheck?.severity === 'HEALTH_ERR' ? failed('manager', finding) : warning('manager', finding)
 }
 
-/** Commands of the manager that people use most. They are named first. */
-const familiar: readonly string[] = ['df', 'pg stat', 'osd df']
+/** Commonly used manager commands, which the report lists first as examples. */
+const commonCommands: readonly string[] = ['df', 'pg stat', 'osd df']
 const MAX_EXAMPLES = 3
 
-/** `"ceph pg stat", "ceph osd df" and 48 other commands` */
-function commandsOfManager(commands: Answer): string {
+/** Summarizes the commands that need a manager: `"ceph pg stat", "ceph osd df" and 48 other commands`. */
+function describeManagerCommands(commands: QueryResult): string {
   const names = Object.values(fields('value' in commands ? commands.value : undefined)).flatMap(description => {
     const { sig, flags } = fields(description)
-    if ((number(flags) & (CommandFlag.Mgr | UNSEEN)) !== CommandFlag.Mgr) return []
+    if ((number(flags) & (CommandFlag.Mgr | UNLISTED_FLAGS)) !== CommandFlag.Mgr) return []
     return [
       list(sig)
         .filter(word => typeof word === 'string')
         .join(' ')
     ]
   })
-  const all = new Set([...familiar.filter(name => names.includes(name)), ...names])
+  const all = new Set([...commonCommands.filter(name => names.includes(name)), ...names])
   const examples = [...all].slice(0, MAX_EXAMPLES).map(name => `"ceph ${cut(name)}"`)
   const others = all.size - examples.length
-  if (all.size === 0) return 'the commands of the manager'
-  return joined(others === 0 ? examples : [...examples, count(others, 'other command')])
+  if (all.size === 0) return 'manager commands'
+  return formatList(others === 0 ? examples : [...examples, formatCount(others, 'other command')])
 }
 
-/** Checks whether OSDs are down. The monitors do not warn about those that are out, since others have their data. */
-export function examineOsds({ osdStat, health }: Pick<Answers, 'osdStat' | 'health'>): Check {
-  if (!('value' in osdStat)) return skipped('osds', 'The cluster did not say')
+/** Checks for OSDs that are down/in. Monitors do not warn about down/out OSDs, whose data has been remapped. */
+export function checkOsds({ osdStat, health }: Pick<QueryResults, 'osdStat' | 'health'>): Check {
+  if (!('value' in osdStat)) return skipped('osds', 'The query failed or was denied')
   const { num_osds: osds, num_up_osds: up } = fields(osdStat.value)
   const all = number(osds)
-  const missed = healthCheck(health, 'OSD_DOWN')
-  if (missed === undefined) {
-    const seen = all === 0 ? 'There are none yet' : `${number(up)} of ${all} are up`
-    // Without the health nobody knows whether the others are out.
+  const downCheck = healthCheck(health, 'OSD_DOWN')
+  if (downCheck === undefined) {
+    const summary = all === 0 ? 'No OSDs yet' : `${number(up)} of ${all} are up`
+    // Without the health report, down/in OSDs cannot be distinguished from down/out OSDs.
     return 'value' in health || number(up) === all
-      ? ok('osds', seen)
-      : skipped('osds', `${seen}; the cluster did not say more`)
+      ? ok('osds', summary)
+      : skipped('osds', `${summary}; health is unavailable`)
   }
-  const evidence = detailsOf(missed)
+  const details = detailsOf(downCheck)
   // `3 osds down`
-  const down = Number.parseInt(missed.message) || evidence.length
-  const example = /^osd\.\d+/.exec(evidence[0] ?? '')?.[0] ?? 'osd.ID'
-  const trouble: Trouble = {
+  const down = Number.parseInt(downCheck.message) || details.length
+  const example = /^osd\.\d+/.exec(details[0] ?? '')?.[0] ?? 'osd.ID'
+  const finding: Problem = {
     problem: 'osds-down',
-    seen: `${down} of ${count(all, 'OSD')} ${down === 1 ? 'is' : 'are'} down`,
-    evidence,
-    meaning: `Nobody answers "ceph tell ${example}"; I/O to PGs of which fewer copies are left than min_size waits.`,
+    summary: `${down} of ${formatCount(all, 'OSD')} ${down === 1 ? 'is' : 'are'} down`,
+    details,
+    explanation: `"ceph tell ${example}" gets no reply, and I/O blocks on PGs with fewer than min_size replicas up.`,
     advice: [
-      'Start what is down, each on its host (with cephadm: ceph-FSID@osd.ID):',
+      'Start each down OSD on its host (with cephadm: ceph-FSID@osd.ID):',
       '  ceph osd tree down',
       `  systemctl start ceph-osd@${example.slice('osd.'.length)}`
     ]
   }
-  return missed.severity === 'HEALTH_ERR' ? failed('osds', trouble) : warning('osds', trouble)
+  return downCheck.severity === 'HEALTH_ERR' ? failed('osds', finding) : warning('osds', finding)
 }

@@ -5,90 +5,89 @@ import { openSink } from '../files.js'
 import { write } from '../io.js'
 import { redactStrings } from '../redact.js'
 import { cut, escapeJson } from '../terminal/escape.js'
-import { whileWaiting } from '../terminal/progress.js'
+import { withSpinner } from '../terminal/progress.js'
 import { wantsColour } from '../terminal/span.js'
-import { askCluster, examineCaps } from './answers.js'
-import { examineAuthentication, examineMode } from './authentication.js'
+import { queryCluster, checkCaps } from './queries.js'
+import { checkAuthentication, checkMode } from './authentication.js'
 import { failed, skipped } from './check.js'
-import { examineConfiguration, examineNode } from './configuration.js'
-import { examineManager, examineOsds, examineVersions } from './daemons.js'
-import { examineEncryption } from './encryption.js'
-import { examineClocks, examineHealth } from './health.js'
-import { examineKeyring } from './keyring.js'
-import { examineFsid, examineMonMap, examineQuorum, examineSession } from './membership.js'
-import { examineMonHost, targetsOf } from './mon-host.js'
+import { checkConfiguration, checkNode } from './configuration.js'
+import { checkManager, checkOsds, checkVersions } from './daemons.js'
+import { checkEncryption } from './encryption.js'
+import { checkClocks, checkHealth } from './health.js'
+import { checkKeyring } from './keyring.js'
+import { checkFsid, checkMonMap, checkQuorum, checkSession } from './membership.js'
+import { checkMonHost, targetsOf } from './mon-host.js'
 import { probe, viewOf } from './probe.js'
-import { examineProxy } from './proxy.js'
-import { examineAddresses } from './reachability.js'
+import { checkProxy } from './proxy.js'
+import { checkAddresses } from './reachability.js'
 import { formatChecks, verdict } from './report.js'
 import type { Credentials, MonClientOptions, ResolvedConfig } from '@cephwire/mon-client'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
-import type { Answers } from './answers.js'
+import type { QueryResults } from './queries.js'
 import type { Check, CheckName } from './check.js'
 import type { EstablishedSession } from './encryption.js'
 import type { Target } from './mon-host.js'
 import type { ClusterView, Probe } from './probe.js'
 
 /**
- * Finds out why the cluster cannot be reached, and what to do.
- *
- * @returns 1 if a check has failed
- * @throws UsageError; FileError if the file of -o cannot be written
+ * Runs `cephwire doctor`, which diagnoses connection problems and prints remediation advice.
+ * @returns exit code 1 if any check failed, otherwise 0
+ * @throws UsageError for extra arguments
+ * @throws FileError if the `-o` file cannot be written
  */
 export async function doctorCommand(line: CommandLine, io: Io): Promise<number> {
-  const { flags, words } = line
+  const { flags, args } = line
   const { format = 'plain' } = flags
-  if (words.length > 1) throw new UsageError(`doctor: what is '${words[1]!}'?`)
-  const checks = redactStrings(await whileWaiting('asking the monitors', io, examine(line, io)))
-  const plain = (colour: boolean): string => reportOf(checks, colour)
+  if (args.length > 1) throw new UsageError(`doctor: unexpected argument '${args[1]!}'`)
+  const checks = redactStrings(await withSpinner('probing the monitors', io, runChecks(line, io)))
   const json = (): string => `${escapeJson(JSON.stringify(checks, undefined, format === 'json' ? 0 : 4))}\n`
-  // Without a format, since the output of commands in JSON starts with an empty line.
+  // The format is cleared because the sink prefixes JSON output with an empty line, as `ceph` does.
   const sink = await openSink({ ...flags, format: undefined }, io)
   try {
     const colour = flags.outFile === undefined && wantsColour(io.stdout, io.env)
-    if (format === 'plain' && colour) await write(io.stdout, plain(true))
-    else await sink.put(new TextEncoder().encode(format === 'plain' ? plain(false) : json()))
+    if (format === 'plain' && colour) await write(io.stdout, formatReport(checks, { colour }))
+    else await sink.put(new TextEncoder().encode(format === 'plain' ? formatReport(checks, { colour: false }) : json()))
   } finally {
     await sink.close()
   }
   return checks.some(({ result }) => result === 'failed') ? ExitCode.Failed : ExitCode.Ok
 }
 
-/** What `cephwire doctor` prints. */
+/** Runs all checks and returns the plain-text report of `cephwire doctor`, with secrets redacted. */
 export async function doctorReport(line: CommandLine, io: Pick<Io, 'env' | 'signal'>): Promise<string> {
-  return reportOf(redactStrings(await examine(line, io)), false)
+  return formatReport(redactStrings(await runChecks(line, io)), { colour: false })
 }
 
-function reportOf(checks: readonly Check[], colour: boolean): string {
-  return [...formatChecks(checks, colour), '', verdict(checks), ''].join('\n')
+function formatReport(checks: readonly Check[], options: { readonly colour: boolean }): string {
+  return [...formatChecks(checks, options), '', verdict(checks), ''].join('\n')
 }
 
-/** Milliseconds for everything, if the command line does not say or sets no limit. ceph.conf does not count here. */
-const DEFAULT_TIMEOUT = 10_000
-/** The part of the time that can be over at the end of each step. */
-const DNS_BY = 0.3
-const PROBES_BY = 0.6
-const OTHERS_BY = 0.8
-/** The least time for a step, in milliseconds. */
-const LEAST = 500
-/** The most addresses that are tried. No cluster has more. */
+/** Total time budget if `--connect-timeout` is absent or 0. A longer timeout in ceph.conf is ignored. */
+const DEFAULT_TIMEOUT_MS = 10_000
+/** Deadline of each stage, as a fraction of the total time budget. */
+const DNS_DEADLINE = 0.3
+const PROBES_DEADLINE = 0.6
+const MONMAP_PROBES_DEADLINE = 0.8
+/** Minimum time granted to a stage, even if the time budget is exhausted. */
+const MIN_STAGE_MS = 500
+/** Maximum number of monitor addresses to probe. No real cluster has more. */
 const MAX_ADDRESSES = 1024
 
-/** Checks everything between this program and the cluster, in order. A check is skipped if one that it needs has failed. */
-async function examine(line: CommandLine, { env, signal }: Pick<Io, 'env' | 'signal'>): Promise<readonly Check[]> {
-  const { proxy, checks: proxyChecks, isInvalid } = await examineProxy(line.flags, env)
+/** Runs all checks in order, from the local configuration to cluster health. Skips checks whose prerequisite failed. */
+async function runChecks(line: CommandLine, { env, signal }: Pick<Io, 'env' | 'signal'>): Promise<readonly Check[]> {
+  const { proxy, checks: proxyChecks, isInvalid } = await checkProxy(line.flags, env)
   const options = { ...connectionOptions(line, env), ...(proxy && { dial: proxy.dial }) }
-  const { checks, config } = await examineConfiguration(options, options.env!)
-  const before = [examineNode(process.versions.node), ...checks]
+  const { checks, config } = await checkConfiguration(options, options.env!)
+  const before = [checkNode(process.versions.node), ...checks]
   if (config === undefined || isInvalid) return [...before, ...proxyChecks([])]
-  const timeout = (options.connectTimeout ?? Math.min(config.connectTimeout, DEFAULT_TIMEOUT)) || DEFAULT_TIMEOUT
+  const timeout = (options.connectTimeout ?? Math.min(config.connectTimeout, DEFAULT_TIMEOUT_MS)) || DEFAULT_TIMEOUT_MS
   const started = performance.now()
-  const left = (part: number): number => Math.max(LEAST, timeout * part - (performance.now() - started))
+  const remainingMs = (part: number): number => Math.max(MIN_STAGE_MS, timeout * part - (performance.now() - started))
 
   const [monHost, keys] = await Promise.all([
-    inTime(left(DNS_BY), signal, signal => examineMonHost(config, { signal })),
-    examineKeyring(config)
+    withTimeout(remainingMs(DNS_DEADLINE), signal, signal => checkMonHost(config, { signal })),
+    checkKeyring(config)
   ])
   const { credentials } = keys
   const entity = parseAuthEntity(config.entity.name)
@@ -99,28 +98,35 @@ async function examine(line: CommandLine, { env, signal }: Pick<Io, 'env' | 'sig
         .map(target => probe(target, { credentials, entity, msMode: config.msMode, proxy, timeout, signal }))
     )
   const targets = targetsOf(monHost.monitors, config.msMode)
-  const named = await probeAll(targets, left(PROBES_BY))
-  const all = [...named, ...(await probeAll(othersOf(viewOf(named), targets, config), left(OTHERS_BY)))]
+  const named = await probeAll(targets, remainingMs(PROBES_DEADLINE))
+  const all = [
+    ...named,
+    ...(await probeAll(unlistedTargets(viewOf(named), targets, config), remainingMs(MONMAP_PROBES_DEADLINE)))
+  ]
   const view = viewOf(all)
   const connection = [
     ...before,
     ...monHost.checks,
     ...keys.checks,
     ...proxyChecks(all),
-    ...examineAddresses(all, view),
-    ...(all.length === 0 ? [] : examineProbes(named, all, view, credentials, config))
+    ...checkAddresses(all, view),
+    ...(all.length === 0 ? [] : checkProbes(named, all, view, credentials, config))
   ]
-  const { checks: cluster, session } = await examineCluster(options, config, connection, left(1), signal)
-  // The probes show what each address offers. A client may move from there to another one, as from msgr1 to msgr2.
-  const mode = session && examineEncryption(session, view.authenticated[0]?.method === 'cephx')
+  const { checks: cluster, session } = await checkCluster(options, config, connection, remainingMs(1), signal)
+  // Probes show what each address offers, but a real client may switch addresses, e.g. from msgr1 to msgr2.
+  const mode = session && checkEncryption(session, { usesCephx: view.authenticated[0]?.method === 'cephx' })
   return [...connection.map(check => (check.check === 'connection-mode' ? (mode ?? check) : check)), ...cluster]
 }
 
-async function inTime<T>(timeout: number, signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const late = new AbortController()
-  const timer = setTimeout(() => late.abort(new Error('Not in time')), timeout)
+async function withTimeout<T>(
+  timeout: number,
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => Promise<T>
+): Promise<T> {
+  const expired = new AbortController()
+  const timer = setTimeout(() => expired.abort(new Error('Timed out')), timeout)
   try {
-    const result = await work(AbortSignal.any([late.signal, signal]))
+    const result = await work(AbortSignal.any([expired.signal, signal]))
     signal.throwIfAborted()
     return result
   } finally {
@@ -128,15 +134,15 @@ async function inTime<T>(timeout: number, signal: AbortSignal, work: (signal: Ab
   }
 }
 
-/** Addresses that are in the monmap but not in the configuration. */
-function othersOf(view: ClusterView, known: readonly Target[], config: ResolvedConfig): readonly Target[] {
+/** Returns the monitor addresses that are in the monmap but not in the configuration. */
+function unlistedTargets(view: ClusterView, known: readonly Target[], config: ResolvedConfig): readonly Target[] {
   const { cluster, fsids } = view
   if (cluster === undefined || fsids.length !== 1 || (config.fsid !== undefined && config.fsid !== fsids[0])) return []
   const monitors = cluster.monitors.map(({ name, addrvec }) => ({ name, addrs: addrvec, priority: 0, weight: 0 }))
   return targetsOf(monitors, config.msMode).filter(({ text }) => !known.some(target => target.text === text))
 }
 
-function examineProbes(
+function checkProbes(
   named: readonly Probe[],
   all: readonly Probe[],
   view: ClusterView,
@@ -144,60 +150,60 @@ function examineProbes(
   config: ResolvedConfig
 ): readonly Check[] {
   const { entity, msMode, fsid } = config
-  const asker = { name: entity.name, credentials, msMode, fsid }
-  const mode = examineMode(all, asker)
-  const authentication = examineAuthentication(all, view, asker)
-  const quorum = examineQuorum(all, view)
-  const explained =
+  const identity = { name: entity.name, credentials, msMode, fsid }
+  const mode = checkMode(all, identity)
+  const authentication = checkAuthentication(all, view, identity)
+  const quorum = checkQuorum(all, view)
+  const isExplained =
     credentials === undefined || [mode, authentication, quorum].some(({ result }) => result === 'failed')
   return [
     mode,
     authentication,
-    examineSession(all, view, explained),
-    examineFsid(view, all, config),
-    ...examineMonMap(view, named, config),
+    checkSession(all, view, { isExplained }),
+    checkFsid(view, all, config),
+    ...checkMonMap(view, named, config),
     quorum
   ]
 }
 
-/** Checks that need answers of the cluster. */
-const examinations: readonly [CheckName, (answers: Answers, entity: string) => Check | readonly Check[]][] = [
-  ['caps', examineCaps],
-  ['clocks', examineClocks],
-  ['versions', examineVersions],
-  ['manager', examineManager],
-  ['osds', examineOsds],
-  ['health', examineHealth]
+/** Checks that evaluate replies to monitor commands, and so need a session. */
+const clusterChecks: readonly [CheckName, (results: QueryResults, entity: string) => Check | readonly Check[]][] = [
+  ['caps', checkCaps],
+  ['clocks', checkClocks],
+  ['versions', checkVersions],
+  ['manager', checkManager],
+  ['osds', checkOsds],
+  ['health', checkHealth]
 ]
 
-async function examineCluster(
+async function checkCluster(
   options: MonClientOptions,
   config: ResolvedConfig,
   before: readonly Check[],
   timeout: number,
   signal: AbortSignal
 ): Promise<{ readonly checks: readonly Check[]; readonly session?: EstablishedSession | undefined }> {
-  const unasked = examinations.map(([name]) => skipped(name, 'There is no session to ask in'))
-  // The answers of the wrong cluster, or to another client, would only confuse.
+  const skippedChecks = clusterChecks.map(([name]) => skipped(name, 'No monitor session'))
+  // Replies from the wrong cluster, or for a different entity, would be misleading.
   const isOk = (name: CheckName): boolean => before.some(({ check, result }) => check === name && result === 'ok')
   if (!(['mon-host', 'connection-mode', 'authentication', 'session', 'fsid'] as const).every(isOk))
-    return { checks: unasked }
+    return { checks: skippedChecks }
   const entity = config.entity.name
-  const asked = await askCluster(options, entity, timeout, signal)
-  if ('failure' in asked) return { checks: [noAnswer(asked.failure), ...unasked] }
-  const { answers, session } = asked
-  if ('failure' in answers.quorumStatus)
-    return { checks: [noAnswer(answers.quorumStatus.failure), ...unasked], session }
-  return { checks: examinations.flatMap(([, examine]) => examine(answers, entity)), session }
+  const outcome = await queryCluster(options, entity, timeout, signal)
+  if ('failure' in outcome) return { checks: [commandTimeout(outcome.failure), ...skippedChecks] }
+  const { results, session } = outcome
+  if ('failure' in results.quorumStatus)
+    return { checks: [commandTimeout(results.quorumStatus.failure), ...skippedChecks], session }
+  return { checks: clusterChecks.flatMap(([, runChecks]) => runChecks(results, entity)), session }
 }
 
-function noAnswer(failure: string): Check {
+function commandTimeout(failure: string): Check {
   return failed('session', {
-    problem: 'no-answer',
-    seen: cut(failure, 512),
-    meaning: 'A monitor accepts this client but does not answer its commands in time.',
+    problem: 'command-timeout',
+    summary: cut(failure, 512),
+    explanation: 'A monitor accepts this client, but its commands time out.',
     advice: [
-      'Try again with a longer --connect-timeout. Then look at each monitor on its host:',
+      'Retry with a longer --connect-timeout, then check the ops in flight on each monitor host:',
       '  cephwire --connect-timeout 60 doctor',
       '  ceph daemon mon.ID ops'
     ]

@@ -3,23 +3,23 @@ import { ok, source, warning } from './check.js'
 import type { ResolvedConfig, SessionInfo } from '@cephwire/mon-client'
 import type { Check } from './check.js'
 
-/** The session that a client ended up with, and the configuration that it had then. */
+/** Protocol and mode of the monitor session that a client established, with its effective configuration. */
 export interface EstablishedSession extends Pick<SessionInfo, 'protocol' | 'conMode'> {
   readonly config: Pick<ResolvedConfig, 'msMode' | 'clientMsMode' | 'sources'>
 }
 
 /** Checks whether the session with the monitor is encrypted. */
-export function examineEncryption(session: EstablishedSession, usesCephx: boolean): Check {
+export function checkEncryption(session: EstablishedSession, { usesCephx }: { readonly usesCephx: boolean }): Check {
   const { protocol, conMode, config } = session
-  const seen = `${conModeName(conMode)} on ${protocol}`
+  const summary = `${conModeName(conMode)} on ${protocol}`
   const osdMode = config.msMode === 'legacy' ? 'msMode' : 'clientMsMode'
-  const evidence = [`OSDs and MDS daemons: mode ${config[osdMode]}, from ${source(config.sources[osdMode])}`]
-  if (conMode === ConMode.Secure) return ok('connection-mode', seen, { evidence })
+  const details = [`OSDs and MDS daemons: mode ${config[osdMode]}, from ${source(config.sources[osdMode])}`]
+  if (conMode === ConMode.Secure) return ok('connection-mode', summary, { details })
   return warning('connection-mode', {
     problem: 'not-encrypted',
-    seen: `${seen}: the session is not encrypted`,
-    evidence,
-    meaning: 'Commands and their output, including the keys that "auth get" returns, can be read on the network.',
+    summary: `${summary}: the session is not encrypted`,
+    details,
+    explanation: 'Commands and their output, including the keys that "auth get" returns, can be read on the network.',
     advice: adviceFor(session, usesCephx)
   })
 }

@@ -1,12 +1,12 @@
 import { ConfigError, DnsError, resolveMonitors } from '@cephwire/mon-client'
 import { configMessage, isInvalidOption } from '../errors.js'
-import { failed, ok, warning, count, source, address } from './check.js'
+import { failed, ok, warning, formatCount, source, address } from './check.js'
 import type { DnsSrvOptions, NamedMonitor, ResolvedConfig, MsMode } from '@cephwire/mon-client'
 import type { EntityAddr } from '@cephwire/codec'
-import type { Check, Trouble } from './check.js'
+import type { Check, Problem } from './check.js'
 
-/** Finds the addresses of the monitors, in mon_host, in sections of ceph.conf or in DNS. */
-export async function examineMonHost(
+/** Resolves the monitor addresses from mon_host, from `[mon.*]` sections of ceph.conf or from DNS SRV records. */
+export async function checkMonHost(
   config: ResolvedConfig,
   dns: DnsSrvOptions
 ): Promise<{ readonly checks: readonly Check[]; readonly monitors: readonly NamedMonitor[] }> {
@@ -15,32 +15,32 @@ export async function examineMonHost(
     const { monitors, errors } = await resolveMonitors(config, dns)
     const addresses = monitors.flatMap(({ addrs }) => addrs)
     const where = config.monitorSource.kind === 'dns_srv' ? `DNS SRV ${config.monitorSource.srvName}` : from
-    const found = ok('mon-host', `${count(addresses.length, 'address')} to try, from ${where}`)
+    const found = ok('mon-host', `${formatCount(addresses.length, 'address')} to try, from ${where}`)
     const lost = errors.map(error => warning('mon-host', unresolved(error, from)))
     const isUsable = targetsOf(monitors, config.msMode).some(({ use }) => use !== 'never')
     return { checks: [isUsable ? found : failed('mon-host', wrongProtocol(config, where)), ...lost], monitors }
   } catch (error) {
-    return { checks: [failed('mon-host', trouble(error, config, from, dns.signal))], monitors: [] }
+    return { checks: [failed('mon-host', finding(error, config, from, dns.signal))], monitors: [] }
   }
 }
 
-function wrongProtocol({ msMode }: ResolvedConfig, where: string): Trouble {
+function wrongProtocol({ msMode }: ResolvedConfig, where: string): Problem {
   const [needed, example] = msMode === 'legacy' ? ['msgr1', 'v1:10.0.0.1:6789'] : ['msgr2', 'v2:10.0.0.1:3300']
   return {
     problem: 'mon-host-protocol',
-    seen: `No ${needed} address, from ${where}`,
-    meaning: `In mode ${msMode}, a client connects only to ${needed} addresses.`,
-    advice: [`Give the ${needed} addresses of the monitors:`, `  mon_host = ${example}`]
+    summary: `No ${needed} address, from ${where}`,
+    explanation: `In mode ${msMode}, a client connects only to ${needed} addresses.`,
+    advice: [`Specify the ${needed} addresses of the monitors:`, `  mon_host = ${example}`]
   }
 }
 
-function trouble(error: unknown, config: ResolvedConfig, from: string, signal: AbortSignal | undefined): Trouble {
+function finding(error: unknown, config: ResolvedConfig, from: string, signal: AbortSignal | undefined): Problem {
   if (signal?.aborted === true) {
     return {
       problem: 'dns-timeout',
-      seen: `The names of ${from} were not resolved in time`,
-      meaning: 'The DNS server of this host does not answer.',
-      advice: ['Check the servers in /etc/resolv.conf, or give addresses instead of names:', '  mon_host = 10.0.0.1']
+      summary: `Timed out resolving the host names from ${from}`,
+      explanation: 'The DNS server is not responding.',
+      advice: ['Check the name servers in /etc/resolv.conf, or use IP addresses:', '  mon_host = 10.0.0.1']
     }
   }
   if (error instanceof DnsError) {
@@ -52,38 +52,38 @@ function trouble(error: unknown, config: ResolvedConfig, from: string, signal: A
   if (config.monitorSource.kind === 'dns_srv') {
     return {
       problem: 'mon-host-missing',
-      seen: `${nowhere(config)}, and DNS has no record for ${config.monitorSource.srvName}`,
-      meaning: 'The addresses of the monitors are not configured.',
+      summary: `${describeMissingMonHost(config)}, and DNS has no record for ${config.monitorSource.srvName}`,
+      explanation: 'No monitor addresses are configured.',
       advice: [
-        'Give them on the command line:',
+        'Specify them on the command line:',
         '  cephwire -m ADDRESS,ADDRESS …',
-        'or in section [global] of /etc/ceph/ceph.conf:',
+        'or in the [global] section of /etc/ceph/ceph.conf:',
         '  mon_host = ADDRESS,ADDRESS'
       ]
     }
   }
   return {
     problem: 'mon-host-malformed',
-    seen: `${configMessage(error)}, from ${from}`,
-    meaning: 'These are not addresses of monitors.',
+    summary: `${configMessage(error)}, from ${from}`,
+    explanation: 'The value is not a valid list of monitor addresses.',
     advice: [
-      'Write them like this:',
+      'Use one of these forms:',
       '  mon_host = 10.0.0.1,10.0.0.2',
       '  mon_host = [v2:10.0.0.1:3300,v1:10.0.0.1:6789]'
     ]
   }
 }
 
-function nowhere({ confFile }: ResolvedConfig): string {
+function describeMissingMonHost({ confFile }: ResolvedConfig): string {
   return confFile === undefined ? 'There is no configuration file and no -m' : `${confFile} has no mon_host`
 }
 
-function unresolved(error: DnsError, from: string): Trouble {
+function unresolved(error: DnsError, from: string): Problem {
   return {
     problem: 'name-unresolved',
-    seen: error.message.replace(/: check .*$/, ''),
-    meaning: `A name of ${from} has no address on this host.`,
-    advice: ['Correct the name, or give addresses instead of names. How this host resolves it:', ...lookups(error)]
+    summary: error.message.replace(/: check .*$/, ''),
+    explanation: `A host name from ${from} does not resolve on this host.`,
+    advice: ['Correct the name, or use IP addresses. To test name resolution:', ...lookups(error)]
   }
 }
 
@@ -91,29 +91,29 @@ const lookups = ({ names }: DnsError): readonly string[] => names.slice(0, 3).ma
 
 function srvAdvice({ names }: DnsError): readonly string[] {
   return [
-    'Correct mon_dns_srv_name, or add records to DNS, one for each monitor:',
+    'Correct mon_dns_srv_name, or add an SRV record for each monitor:',
     ...names.slice(0, 1).map(name => `  ${name} 3600 IN SRV 10 60 3300 MONITOR`),
-    'What there is:',
+    'To list the existing records:',
     ...names.slice(0, 1).map(name => `  dig +short SRV ${name}`)
   ]
 }
 
-/** One address to try. */
+/** Monitor address to probe. */
 export interface Target {
   readonly addr: EntityAddr
-  /** The address as in mon_host. */
+  /** Address in mon_host syntax. */
   readonly text: string
-  /** A name that is the same for all addresses of one monitor. */
+  /** Monitor name, shared by all addresses of the same monitor. */
   readonly monitor: string
-  /** Whether mon_host does not say which protocol the address is for. */
+  /** Whether the protocol was guessed because mon_host gives no `v1:` or `v2:` prefix. */
   readonly guessed: boolean
-  /** Whether clients in this mode try the address first, only if the monitor has no other, or never. */
+  /** Use of the address in the configured ms_mode: preferred, fallback after msgr2, or never. */
   readonly use: 'first' | 'fallback' | 'never'
 }
 
-/** All different addresses. */
+/** Returns the distinct addresses of the monitors as probe targets. */
 export function targetsOf(monitors: readonly NamedMonitor[], msMode: MsMode): readonly Target[] {
-  // An address without protocol and port is two monitors in the configuration: `noname-a` and `noname-a-legacy`.
+  // An address without protocol and port expands to two monitors: `noname-a` and `noname-a-legacy`.
   const nameOf = ({ name }: NamedMonitor): string => name.replace(/-legacy$/, '')
   const targets = new Map<string, Target>()
   for (const monitor of new Set(monitors.map(nameOf))) {

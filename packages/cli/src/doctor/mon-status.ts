@@ -5,59 +5,60 @@ import { address } from './check.js'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { MonMap } from '@cephwire/maps'
 
-/** The cluster as one of its monitors knows it. */
-export interface KnownCluster {
+/** Summary of the monmap as reported by one monitor. */
+export interface MonMapSummary {
   readonly fsid: string
   readonly epoch: number
-  /** By rank. */
-  readonly monitors: readonly KnownMonitor[]
-  /** Types of keys that the cluster accepts; undefined if the monitor does not say. */
+  /** Monitors in rank order. */
+  readonly monitors: readonly MonitorInfo[]
+  /** Allowed CEPH_CRYPTO_* key types, or undefined if the monitor does not report them. */
   readonly ciphers: readonly number[] | undefined
-  /** The oldest release that its monitors may have; 0 if the monitor does not say. */
+  /** `min_mon_release` of the monmap, or 0 if the monitor does not report it. */
   readonly release: number
 }
 
-export interface KnownMonitor {
+export interface MonitorInfo {
   readonly name: string
   readonly addrvec: EntityAddrvec
-  /** The same in the form of mon_host. */
+  /** Addresses of the monitor in mon_host syntax. */
   readonly addrs: readonly string[]
 }
 
-/** The answer of a monitor to MPing. */
+/** `mon_status` of a monitor, parsed from its reply to MPing. */
 export interface MonStatus {
   readonly name: string
-  /** `leader`, `peon`, `electing` … */
+  /** Monitor state, such as `leader`, `peon` or `electing`. */
   readonly state: string
-  /** Names. */
+  /** Names of the monitors in quorum. */
   readonly quorum: readonly string[]
-  readonly cluster: KnownCluster | undefined
+  readonly cluster: MonMapSummary | undefined
 }
 
 export const isInQuorum = ({ state }: MonStatus): boolean => state === 'leader' || state === 'peon'
 
-/** The first release with keys of type aes256k. */
+/** Release number of Tentacle, the first release with aes256k keys. */
 export const TENTACLE = 20
 const AES = 1
 
 const ciphersOf = (allowed: readonly number[] | undefined, release: number): readonly number[] | undefined =>
   allowed ?? (release > 0 && release < TENTACLE ? [AES] : undefined)
 
-const knownMonitor = (name: string, addrvec: EntityAddrvec): KnownMonitor => ({
+const monitorInfo = (name: string, addrvec: EntityAddrvec): MonitorInfo => ({
   name,
   addrvec,
   addrs: addrvec.map(address)
 })
 
-/** The most monitors that are read. No cluster has more, and anybody could send this answer. */
-const MOST = 255
+/** Maximum number of monitors accepted in a ping reply. The reply is unauthenticated, and no real cluster has more. */
+const MAX_MONITORS = 255
 
-/** @returns undefined if the text is not a status */
+/** Parses the JSON of a monitor's ping reply. Returns undefined if it is not a valid `mon_status`. */
 export function parseMonStatus(text: string): MonStatus | undefined {
   try {
     const { name, state, quorum, monmap } = fields(fields(JSON.parse(text))['mon_status'])
     const mons = fields(monmap)['mons']
-    if (typeof state !== 'string' || list(quorum).length > MOST || list(mons).length > MOST) return undefined
+    if (typeof state !== 'string' || list(quorum).length > MAX_MONITORS || list(mons).length > MAX_MONITORS)
+      return undefined
     const cluster = Array.isArray(mons) ? clusterOf(fields(monmap)) : undefined
     const nameOf = (rank: unknown): string => cluster?.monitors[Number(rank)]?.name ?? String(rank)
     return { name: cut(String(name)), state: cut(state), quorum: list(quorum).map(nameOf), cluster }
@@ -66,13 +67,13 @@ export function parseMonStatus(text: string): MonStatus | undefined {
   }
 }
 
-function clusterOf(monmap: Readonly<Record<string, unknown>>): KnownCluster {
+function clusterOf(monmap: Readonly<Record<string, unknown>>): MonMapSummary {
   const { fsid, epoch, mons, auth_allowed_ciphers: allowed, min_mon_release: release } = monmap
   const monitors = list(mons)
     .map(fields)
     .sort((a, b) => Number(a['rank']) - Number(b['rank']))
     .map(({ name, public_addrs: addrs }) =>
-      knownMonitor(cut(String(name)), list(fields(addrs)['addrvec']).map(parseAddr))
+      monitorInfo(cut(String(name)), list(fields(addrs)['addrvec']).map(parseAddr))
     )
   const ciphers = Array.isArray(allowed) ? allowed.map(cipher => Number(fields(cipher)['value'])) : undefined
   return {
@@ -89,8 +90,15 @@ function parseAddr(json: unknown): EntityAddrvec[number] {
   return parseEntityAddr(`${String(type)}:${String(addr)}/${Number(nonce ?? 0)}`)
 }
 
-export function knownClusterOf({ fsid, epoch, ranks, mons, authAllowedCiphers, minMonRelease }: MonMap): KnownCluster {
-  const monitors = ranks.map(name => knownMonitor(name, mons.get(name)!.publicAddrs))
+export function summarizeMonMap({
+  fsid,
+  epoch,
+  ranks,
+  mons,
+  authAllowedCiphers,
+  minMonRelease
+}: MonMap): MonMapSummary {
+  const monitors = ranks.map(name => monitorInfo(name, mons.get(name)!.publicAddrs))
   const ciphers = ciphersOf(authAllowedCiphers, minMonRelease)
   return { fsid, epoch, monitors, ciphers, release: minMonRelease }
 }

@@ -4,46 +4,46 @@ import { monMapCodec } from '@cephwire/maps'
 import { SubscribeFlag, decodeFront, encodeMessage, monMap, monSubscribe, ping } from '@cephwire/messages'
 import { ConMode, connect } from '@cephwire/messenger'
 import { authenticateLegacy } from '@cephwire/mon-client'
-import { isInQuorum, knownClusterOf, parseMonStatus } from './mon-status.js'
+import { isInQuorum, summarizeMonMap, parseMonStatus } from './mon-status.js'
 import type { Message } from '@cephwire/messenger'
 import type { AuthMethod, Credentials, MsMode } from '@cephwire/mon-client'
 import type { Proxy } from '../proxy.js'
 import type { Target } from './mon-host.js'
-import type { KnownCluster, KnownMonitor, MonStatus } from './mon-status.js'
+import type { MonMapSummary, MonitorInfo, MonStatus } from './mon-status.js'
 
-/** What an attempt to connect to one address has found out. */
-interface Facts {
+/** State collected while probing one monitor address. */
+interface ProbeState {
   readonly target: Target
   readonly method: AuthMethod
-  /** The last phase: one of the messenger's, then PING, MAUTH, MAUTH_MORE, MONMAP, and DONE if all went well. */
+  /** Last phase reached: a messenger phase, then PING, MAUTH, MAUTH_MORE, MONMAP, and DONE on success. */
   phase: string
-  /** `msgr2.1`; undefined before the end of the handshake. */
+  /** Negotiated protocol, such as `msgr2.1`. Undefined until the handshake completes. */
   protocol: string | undefined
   conMode: ConMode | undefined
-  /** The answer to a ping. On msgr1 monitors answer anybody. */
+  /** Parsed ping reply. Over msgr1, monitors reply to pings without authentication. */
   status: MonStatus | undefined
-  /** The cluster by the monmap of the session. */
-  cluster: KnownCluster | undefined
+  /** Summary of the monmap received in the session. */
+  cluster: MonMapSummary | undefined
 }
 
-export interface Probe extends Readonly<Facts> {
-  /** Why it ended early. */
+export interface Probe extends Readonly<ProbeState> {
+  /** Error that ended the probe early, if any. */
   readonly error: unknown
-  /** Whether it ran into the timeout. */
-  readonly silent: boolean
+  /** Whether the probe timed out. */
+  readonly timedOut: boolean
   readonly millis: number
   /** Whether the connection went through a proxy. */
   readonly isProxied: boolean
 }
 
 interface ProbeInit {
-  /** Undefined without a key. */
+  /** Client credentials, or undefined if no key could be loaded. */
   readonly credentials: Credentials | undefined
   readonly entity: Credentials['entity']
   readonly msMode: MsMode
-  /** Undefined without a proxy. */
+  /** SOCKS5 proxy to connect through, or undefined for a direct connection. */
   readonly proxy: Proxy | undefined
-  /** Milliseconds. */
+  /** Timeout for each auth method, in milliseconds. */
   readonly timeout: number
   readonly signal: AbortSignal
 }
@@ -51,9 +51,8 @@ interface ProbeInit {
 const ENOTSUP = -95
 
 /**
- * Tries one address, with each authentication method until one is accepted.
- *
- * @throws only the reason of `signal`
+ * Probes one monitor address, trying each auth method until the monitor supports one. Failures are returned in `error`.
+ * @throws only the reason of `init.signal`
  */
 export async function probe(target: Target, init: ProbeInit): Promise<Probe> {
   const [first = 'none', ...others] = init.credentials?.methods ?? ['none' as const]
@@ -67,7 +66,7 @@ export async function probe(target: Target, init: ProbeInit): Promise<Probe> {
 }
 
 async function probeBy(method: AuthMethod, target: Target, init: ProbeInit): Promise<Probe> {
-  const facts: Facts = {
+  const state: ProbeState = {
     target,
     method,
     phase: 'CONNECTING',
@@ -76,20 +75,20 @@ async function probeBy(method: AuthMethod, target: Target, init: ProbeInit): Pro
     status: undefined,
     cluster: undefined
   }
-  const late = new AbortController()
-  const timer = setTimeout(() => late.abort(new Error('Nothing came in time')), init.timeout)
+  const expired = new AbortController()
+  const timer = setTimeout(() => expired.abort(new Error('Timed out')), init.timeout)
   const started = performance.now()
   let error: unknown
   try {
-    await converse(facts, init, AbortSignal.any([late.signal, init.signal]))
+    await runProbe(state, init, AbortSignal.any([expired.signal, init.signal]))
   } catch (cause) {
     error = cause
   } finally {
     clearTimeout(timer)
   }
-  const silent = error !== undefined && late.signal.aborted
+  const timedOut = error !== undefined && expired.signal.aborted
   const isProxied = init.proxy?.isUsedFor(target.addr) === true
-  return { ...facts, error, silent, isProxied, millis: Math.round(performance.now() - started) }
+  return { ...state, error, timedOut, isProxied, millis: Math.round(performance.now() - started) }
 }
 
 const conModes: Readonly<Record<MsMode, readonly ConMode[]>> = {
@@ -100,66 +99,70 @@ const conModes: Readonly<Record<MsMode, readonly ConMode[]>> = {
   'prefer-secure': [ConMode.Secure, ConMode.Crc]
 }
 
-/** Connects, pings the monitor, authenticates and asks for the monmap. */
-async function converse(facts: Facts, init: ProbeInit, signal: AbortSignal): Promise<void> {
+/** Connects, pings the monitor, authenticates and requests the monmap, recording the progress in `state`. */
+async function runProbe(state: ProbeState, init: ProbeInit, signal: AbortSignal): Promise<void> {
   const { credentials, entity, msMode, proxy } = init
-  const key = facts.method === 'none' ? undefined : credentials?.key
+  const key = state.method === 'none' ? undefined : credentials?.key
   const authenticator = key === undefined ? authNone({ entity }) : cephx({ entity, key })
-  const onPhase = (phase: string): void => void (facts.phase = phase)
+  const onPhase = (phase: string): void => void (state.phase = phase)
   const connection = await connect({
-    addr: facts.target.addr,
+    addr: state.target.addr,
     authenticator,
     peerType: EntityType.Mon,
-    preferredModes: facts.method === 'none' ? [ConMode.Crc] : conModes[msMode],
+    preferredModes: state.method === 'none' ? [ConMode.Crc] : conModes[msMode],
     onPhase,
     signal,
     ...(proxy && { dial: proxy.dial })
   })
-  facts.protocol = connection.protocol
-  facts.conMode = connection.conMode
+  state.protocol = connection.protocol
+  state.conMode = connection.conMode
   const abort = (): void => connection.destroy(signal.reason as Error)
   signal.addEventListener('abort', abort, { once: true })
   if (signal.aborted) abort()
   try {
     const messages = connection[Symbol.asyncIterator]()
-    // Monitors answer this even without a quorum.
-    facts.phase = 'PING'
+    // Monitors reply to a ping even without a quorum.
+    state.phase = 'PING'
     connection.send(encodeMessage(ping, { text: '' }))
-    facts.status = parseMonStatus(decodeFront(ping, await take(messages, ping.type)).text)
+    state.status = parseMonStatus(decodeFront(ping, await nextMessage(messages, ping.type)).text)
     if (connection.protocol === 'msgr1') {
-      await authenticateLegacy(connection, messages, authenticator, { maxEarly: MAX_OTHERS, monmapEpoch: 0, onPhase })
+      await authenticateLegacy(connection, messages, authenticator, {
+        maxEarly: MAX_SKIPPED_MESSAGES,
+        monmapEpoch: 0,
+        onPhase
+      })
     }
-    facts.phase = 'MONMAP'
+    state.phase = 'MONMAP'
     const what = new Map([['monmap', { start: 0n, flags: SubscribeFlag.Onetime }]])
     connection.send(encodeMessage(monSubscribe, { what, hostname: '' }))
-    const { monmapBl } = decodeFront(monMap, await take(messages, monMap.type))
-    facts.cluster = knownClusterOf(decode(monMapCodec, monmapBl))
-    facts.phase = 'DONE'
+    const { monmapBl } = decodeFront(monMap, await nextMessage(messages, monMap.type))
+    state.cluster = summarizeMonMap(decode(monMapCodec, monmapBl))
+    state.phase = 'DONE'
   } finally {
     signal.removeEventListener('abort', abort)
     connection.destroy()
   }
 }
 
-/** The most messages that may come before an expected one. */
-const MAX_OTHERS = 64
+/** Maximum number of unrelated messages to skip while waiting for a reply. */
+const MAX_SKIPPED_MESSAGES = 64
 
-async function take(messages: AsyncIterator<Message>, type: number): Promise<Message> {
-  for (let others = 0; others <= MAX_OTHERS; others++) {
+async function nextMessage(messages: AsyncIterator<Message>, type: number): Promise<Message> {
+  for (let others = 0; others <= MAX_SKIPPED_MESSAGES; others++) {
     const next = await messages.next()
     if (next.done === true) break
     if (next.value.type === type) return next.value
   }
-  throw new CodecError('The monitor sends other messages but no answer')
+  throw new CodecError('The monitor sent other messages, but not the expected reply')
 }
 
-/** What all probes together say about the cluster. */
+/** Cluster state aggregated from all probes. */
 export interface ClusterView {
-  /** By the newest monmap; undefined if no monitor has answered. */
-  readonly cluster: KnownCluster | undefined
-  /** Ids of all clusters that were found. */
+  /** Summary of the newest monmap, or undefined if no monitor replied. */
+  readonly cluster: MonMapSummary | undefined
+  /** Distinct fsids that the monitors reported. */
   readonly fsids: readonly string[]
-  /** One for each monitor that has answered a ping. */
+  /** Status of each monitor that replied to a ping. */
   readonly statuses: readonly MonStatus[]
   readonly authenticated: readonly Probe[]
 }
@@ -177,16 +180,16 @@ export function viewOf(probes: readonly Probe[]): ClusterView {
   }
 }
 
-/** On msgr2 the handshake includes authentication. On msgr1 messages follow for it. */
+/** Returns whether a probe authenticated: during the handshake on msgr2, or through MAuth messages on msgr1. */
 export function isAuthenticated({ phase, protocol }: Probe): boolean {
   return protocol === 'msgr1' ? phase === 'MONMAP' || phase === 'DONE' : protocol !== undefined
 }
 
-export function monitorAt(cluster: KnownCluster | undefined, address: string): KnownMonitor | undefined {
+export function monitorAt(cluster: MonMapSummary | undefined, address: string): MonitorInfo | undefined {
   return cluster?.monitors.find(({ addrs }) => addrs.includes(address))
 }
 
-/** The names in the quorum; undefined if no monitor is in one. */
+/** Returns the names of the monitors in quorum, or undefined if no probed monitor is in quorum. */
 export function quorumOf({ statuses }: ClusterView): readonly string[] | undefined {
   return statuses.find(isInQuorum)?.quorum
 }

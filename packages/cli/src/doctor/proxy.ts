@@ -4,31 +4,34 @@ import { failed, ok, warning } from './check.js'
 import type { Environment } from '@cephwire/mon-client'
 import type { Flags } from '../argparse/flags.js'
 import type { Proxy } from '../proxy.js'
-import type { Check, Trouble } from './check.js'
+import type { Check, Problem } from './check.js'
 import type { Probe } from './probe.js'
 
 const SSH_COMMANDS = ['  ssh -N -D 1080 BASTION', '  cephwire --proxy socks5://127.0.0.1:1080 …']
 
 /** Advice for an address that this host cannot reach directly. */
 export const bastionAdvice: readonly string[] = [
-  'If this host is outside the network of the cluster, connect through a host that is inside:',
+  'If this host is outside the public network of the cluster, connect through a bastion host:',
   ...SSH_COMMANDS
 ]
 
 /** The proxy that the probes use, and its checks. */
-interface ProxyExamination {
+interface ProxySetup {
   readonly proxy: Proxy | undefined
-  /** Returns the checks of the proxy, given the probes that have run. There are none without a proxy. */
+  /** Returns the proxy checks for the completed probes, or an empty array if no proxy is configured. */
   readonly checks: (probes: readonly Probe[]) => readonly Check[]
   /** Whether the proxy setting is malformed, so that no connection may be attempted. */
   readonly isInvalid: boolean
 }
 
-/** @throws UsageError for a malformed --proxy */
-export async function examineProxy(flags: Flags, env: Environment): Promise<ProxyExamination> {
+/**
+ * Resolves the proxy setting from the flags and the environment.
+ * @throws UsageError for a malformed `--proxy`
+ */
+export async function checkProxy(flags: Flags, env: Environment): Promise<ProxySetup> {
   const warnings: Check[] = []
   try {
-    const proxy = await proxyOf(flags, env, seen => warnings.push(warning('proxy', { ...ignored, seen })))
+    const proxy = await proxyOf(flags, env, summary => warnings.push(warning('proxy', { ...ignored, summary })))
     return { proxy, checks: probes => [...warnings, ...(proxy ? checksOf(proxy, probes) : [])], isInvalid: false }
   } catch (error) {
     if (!(error instanceof ProxyError)) throw error
@@ -38,7 +41,7 @@ export async function examineProxy(flags: Flags, env: Environment): Promise<Prox
 
 const ignored = {
   problem: 'proxy-ignored',
-  meaning: 'Only SOCKS5 proxies are supported.',
+  explanation: 'Only SOCKS5 proxies are supported.',
   advice: bastionAdvice
 }
 
@@ -51,8 +54,8 @@ function checksOf(proxy: Proxy, probes: readonly Probe[]): readonly Check[] {
 function unusable(error: ProxyError): Check {
   return failed('proxy', {
     problem: 'proxy-unusable',
-    seen: messageOf(error),
-    meaning: 'Connections must go through this proxy, so no daemon can be reached.',
+    summary: messageOf(error),
+    explanation: 'Connections must go through this proxy, so no daemon can be reached.',
     advice: ['Start the proxy or correct its URL. For a proxy over SSH:', ...SSH_COMMANDS]
   })
 }
@@ -64,13 +67,13 @@ export function proxyErrorOf({ error }: Probe): ProxyError | undefined {
 }
 
 /** Describes a monitor that sent no banner through the proxy. `ssh -D` reports success before it connects, and hides the cause. */
-export function unreachableThroughProxy({ target, silent, millis }: Probe, failure: string): Trouble {
+export function unreachableThroughProxy({ target, timedOut, millis }: Probe, failure: string): Problem {
   return {
     problem: 'proxy-unreachable',
-    seen: silent ? `no answer through the proxy in ${millis} ms` : failure,
-    meaning: 'The proxy cannot reach this address, forwarding is not permitted there, or the monitor is down.',
+    summary: timedOut ? `no response through the proxy in ${millis} ms` : failure,
+    explanation: 'The proxy cannot reach this address, forwarding is not permitted there, or the monitor is down.',
     advice: [
-      'Look at the messages of the proxy (for ssh: "open failed"), and try the port from its host:',
+      `Check the proxy's log (for ssh: "open failed"), and test the port from the proxy host:`,
       `  nc -vz ${target.addr.host} ${target.addr.port}`
     ]
   }

@@ -8,89 +8,100 @@ import {
   validateCommand
 } from '@cephwire/commands/words'
 import { MonTimeoutError } from '@cephwire/mon-client'
-import { DESCRIBE } from '../commands/endpoint.js'
-import { answer, mistake } from './answer.js'
-import { isPermitted, permit, settingsCommands } from './permitted.js'
+import { GET_DESCRIPTIONS } from '../commands/endpoint.js'
+import { toolResult, errorResult } from './tool-result.js'
+import { isPermitted, permit, settingsCommands } from './allowlist.js'
 import { settings } from './settings.js'
 import type { CommandDescription } from '@cephwire/commands/words'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Observation } from '@cephwire/observe'
-import type { Answer, Part } from './answer.js'
+import type { ToolResult, Paging } from './tool-result.js'
 
 const NO_MANAGER =
-  'is a command of the manager, and none is active, so nobody would answer. cluster_state shows what the monitors know, ' +
-  'and doctor says how to start a manager.'
+  'is a manager command, and no manager is active, so it would block. cluster_state shows what the monitors report, ' +
+  'and doctor explains how to start a manager.'
 
 const LOST_MANAGER =
-  'is a command of the manager, which may be dead: the monitors only notice that after half a minute. cluster_state shows ' +
-  'what they know.'
+  'is a manager command, and the manager may be down: the monitors detect that only after 30 seconds. cluster_state ' +
+  'shows what the monitors report.'
 
 type Client = Pick<MonClient, 'command'>
 
-/** A command as an assistant gives it. */
-export interface Asked extends Part {
-  /** The words after `ceph`: `osd pool get rbd size` */
+/** Input of the `ceph` MCP tool. */
+export interface CephToolInput extends Paging {
+  /** Command line without the leading `ceph`, such as `osd pool get rbd size`. */
   readonly command: string
-  /** More arguments, by name. Lists are for arguments that repeat. */
+  /** Additional arguments by name. Use an array for a repeated argument. */
   readonly arguments?: Readonly<Record<string, unknown>> | undefined
   readonly format?: 'plain' | 'json' | undefined
 }
 
-/** Runs a command of the cluster, if permitted.ts has it. @throws what client.command() throws */
+/**
+ * Validates a command, runs it if it is on the allowlist, and returns its output as a tool result.
+ * @throws any error of `client.command()`
+ */
 export async function runCommand(
   { client, observation }: { readonly client: Client; readonly observation: Pick<Observation, 'model'> },
-  asked: Asked,
+  input: CephToolInput,
   signal: AbortSignal
-): Promise<Answer> {
+): Promise<ToolResult> {
   const descriptions = await describe(client, signal)
-  const found = validateCommand(descriptions, wordsOf(asked))
+  const found = validateCommand(descriptions, toArgv(input))
   if (found.command === undefined)
-    return mistake(`${found.advice.join('\n')}\nceph_commands has the usage of commands.`)
-  // Some commands of modules have no plain format, and print JSON if they are not asked.
-  const format = asked.format === 'json' ? 'json-pretty' : undefined
+    return errorResult(`${found.advice.join('\n')}\nceph_commands lists the available commands and their usage.`)
+  // No explicit `plain` format: some mgr module commands do not support it, and default to JSON.
+  const format = input.format === 'json' ? 'json-pretty' : undefined
   const permission = permit(found.command, found.description, format)
-  if ('refused' in permission) return mistake(permission.refused)
+  if ('refused' in permission) return errorResult(permission.refused)
   const prefix = prefixOf(found.description.sig).join(' ')
   const isForManager = (found.description.flags & CommandFlag.Mgr) !== 0
-  if (isForManager && observation.model.mgr?.active === '') return mistake(`"${prefix}" ${NO_MANAGER}`)
-  if (settingsCommands.has(prefix)) return answer(await settings(client, permission.command, signal), asked)
+  if (isForManager && observation.model.mgr?.active === '') return errorResult(`"${prefix}" ${NO_MANAGER}`)
+  if (settingsCommands.has(prefix)) return toolResult(await settings(client, permission.command, signal), input)
   let reply
   try {
     reply = await client.command(commandToJson(permission.command), { signal })
   } catch (error) {
     if (!isForManager || !(error instanceof MonTimeoutError)) throw error
-    return mistake(`${error.message}\n"${prefix}" ${LOST_MANAGER}`)
+    return errorResult(`${error.message}\n"${prefix}" ${LOST_MANAGER}`)
   }
   const text = reply.text()
-  const whole = [reply.status, format === undefined ? text : narrow(text)].filter(part => part.trim() !== '').join('\n')
-  return answer(whole === '' ? 'Done: the command printed nothing.' : whole, asked, `arguments of the command`)
+  const whole = [reply.status, format === undefined ? text : compactJson(text)]
+    .filter(part => part.trim() !== '')
+    .join('\n')
+  return toolResult(whole === '' ? 'The command succeeded with no output.' : whole, input, 'command arguments')
 }
 
-/** The permitted commands of the cluster. @throws what client.command() throws */
-export async function listCommands(client: Client, part: Part, signal: AbortSignal): Promise<Answer> {
+/**
+ * Lists the cluster's commands that are on the allowlist, with usage and help.
+ * @throws any error of `client.command()`
+ */
+export async function listCommands(client: Client, paging: Paging, signal: AbortSignal): Promise<ToolResult> {
   const lines = (await describe(client, signal))
     .filter(isPermitted)
     .map(({ sig, help }) => `${usageOf(sig)}  -- ${help.replace(/\s+/g, ' ')}`)
-  return answer(lines.sort().join('\n'), part)
+  return toolResult(lines.sort().join('\n'), paging)
 }
 
 async function describe(client: Client, signal: AbortSignal): Promise<readonly CommandDescription[]> {
-  const { output } = await client.command(DESCRIBE, { signal })
+  const { output } = await client.command(GET_DESCRIPTIONS, { signal })
   return parseDescriptions(output)
 }
 
-/** @throws ArgumentError for a quote that is not closed */
-function wordsOf({ command, arguments: more = {} }: Asked): readonly string[] {
+/**
+ * Converts the tool input to argv.
+ * @throws ArgumentError for an unterminated quote
+ */
+function toArgv({ command, arguments: more = {} }: CephToolInput): readonly string[] {
   const [first, ...rest] = shellWords(command)
   const words = first === 'ceph' || first === undefined ? rest : [first, ...rest]
   const named = Object.entries(more).flatMap(([name, value]) =>
-    // A switch only takes a value in the same word, and only a value in a word of its own can be empty.
+    // A boolean flag needs the form `--name=value`, whereas an empty value must be a separate argument.
     [value].flat().flatMap(one => (typeof one === 'boolean' ? [`--${name}=${one}`] : [`--${name}`, String(one)]))
   )
   return [...words, ...named]
 }
 
-/** JSON with one space for each level, where Ceph prints four. */
-function narrow(json: string): string {
+/** Reduces JSON indentation from Ceph's four spaces to one, to save tokens. */
+function compactJson(json: string): string {
   return json.replace(/^ +/gm, indent => ' '.repeat(indent.length / 4))
 }

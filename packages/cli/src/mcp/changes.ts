@@ -4,49 +4,49 @@ import { kindOf } from '../watch/kinds.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Change } from '../watch/kinds.js'
 
-/** What is watched. The log is not: its audit channel has the commands of others. */
+/** Watched sources. The cluster log is excluded because its audit channel contains other clients' commands. */
 const watched = ['health', 'monmap', 'osdmap', 'mgrmap', 'fsmap', 'servicemap'] as const
 
-/** The most changes that are kept. */
+/** Maximum number of changes kept in the history. */
 export const MAX_CHANGES = 1000
 
-/** A change in words, with its place in the order of all changes. */
+/** Description of a change with its sequence number. */
 interface NumberedChange {
   readonly number: number
   readonly text: string
 }
 
-/** The last changes of a cluster, as the monitors report them. */
-export class Changes {
+/** Bounded history of the health and map changes that the monitors report. */
+export class ChangeHistory {
   #changes: readonly NumberedChange[] = []
   #last = 0
   readonly #listeners = new Set<() => void>()
-  /** What has not been reported yet, and will be. There may be no services. */
+  /** Sources whose initial state is still pending. The servicemap is not awaited, since there may be no services. */
   readonly #expected = new Set<string>(watched.filter(name => name !== 'servicemap'))
 
-  /** The number of the newest change; 0 if there is none. */
+  /** Sequence number of the newest change, or 0 if there is none. */
   get last(): number {
     return this.#last
   }
 
-  /** Whether the state in which the cluster was found is complete. */
+  /** Whether the initial state of every awaited source has arrived. */
   get hasStarted(): boolean {
     return this.#expected.size === 0
   }
 
-  /** Keeps changes until the signal. The first ones are the state in which the cluster was found. */
+  /** Records changes until the signal aborts. The first entries describe the initial state of the cluster. */
   async follow(client: MonClient, signal: AbortSignal): Promise<void> {
     const watching = { client, signal, now: Date.now, warn: () => Promise.resolve() }
     const follow = (name: (typeof watched)[number]): Promise<void> => {
-      const emit = ({ stamp, subject, words }: Change): Promise<void> => {
+      const emit = ({ stamp, subject, lines }: Change): Promise<void> => {
         this.#expected.delete(name)
-        this.add(words.map(text => `${stamp} ${subject}: ${text}`))
+        this.add(lines.map(text => `${stamp} ${subject}: ${text}`))
         return Promise.resolve()
       }
       return kindOf(name, 'info')!
         .watch({ ...watching, emit })
         .catch((error: unknown) => {
-          // Without the caps for one map, the others can still be followed.
+          // If the client lacks the caps for one map, keep watching the other maps.
           if (!(error instanceof MonCommandError)) throw error
           this.#expected.delete(name)
           this.add([`${name}: ${withoutErrnoText(error)}`])
@@ -61,13 +61,13 @@ export class Changes {
     for (const listener of this.#listeners) listener()
   }
 
-  /** Calls back after each change. @returns stops that */
+  /** Registers a listener that is called after each change. Returns an unsubscribe function. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
 
-  /** The changes after one, the oldest first. Those that are no longer kept are missing. */
+  /** Returns the retained changes with a sequence number above `number`, oldest first. */
   after(number: number): readonly NumberedChange[] {
     return this.#changes.filter(change => change.number > number)
   }

@@ -2,26 +2,26 @@ import { abortable, setTimer, systemClock } from '@cephwire/internal'
 import { observe } from '@cephwire/observe'
 import { connectCluster } from '../client.js'
 import { messageOf } from '../errors.js'
-import { tell } from '../io.js'
-import { Changes } from './changes.js'
+import { printStderr } from '../io.js'
+import { ChangeHistory } from './changes.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Observation } from '@cephwire/observe'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
-/** Milliseconds for one command, if the command line does not say. The client then says why there is no answer. */
-const COMMAND_TIMEOUT = 20_000
+/** Command timeout unless `--rados-mon-op-timeout` is given. The timeout error reports the cause. */
+const COMMAND_TIMEOUT_MS = 20_000
 
-/** A cluster with a session, and what is known about it. */
+/** Connected client with the cluster observation and change history that it feeds. */
 export interface Connected {
   readonly client: MonClient
   readonly observation: Observation
-  readonly changes: Changes
+  readonly changes: ChangeHistory
 }
 
 /**
- * The cluster that the command line names. It is connected when it is first needed. If that fails, the next call tries
- * again: the server outlives a cluster that is down.
+ * Lazy cluster connection of the MCP server. It connects on first use, and a failed attempt is retried on the next
+ * call, so the server survives a cluster outage.
  */
 export class Cluster {
   readonly #line: CommandLine
@@ -34,10 +34,13 @@ export class Cluster {
     this.#io = io
   }
 
-  /** @throws what connect() of mon-client throws; the signal's reason */
+  /**
+   * Returns the shared connection, connecting first if necessary.
+   * @throws any error of mon-client's `connect()`, or the signal's reason
+   */
   connected(signal: AbortSignal): Promise<Connected> {
     this.#connected ??= this.#connect()
-    // Others may wait for the same session.
+    // Other tool calls may await the same attempt, so the signal aborts only this caller's wait.
     const shared = this.#connected
     return abortable(signal, (resolve, reject) => {
       shared.then(resolve, reject)
@@ -50,13 +53,13 @@ export class Cluster {
     const { signal } = this.#closed
     try {
       const isSet = overrides.some(({ option }) => option === 'rados_mon_op_timeout')
-      const time = isSet ? {} : { commandTimeout: COMMAND_TIMEOUT }
+      const time = isSet ? {} : { commandTimeout: COMMAND_TIMEOUT_MS }
       const client = await connectCluster(this.#line, this.#io, { ...time, signal })
       const observation = observe(client, { signal })
-      const changes = new Changes()
+      const changes = new ChangeHistory()
       for (const ended of [observation.ended, changes.follow(client, signal)]) {
         ended.catch((error: unknown) => {
-          if (!signal.aborted) void tell(this.#io, `The cluster is no longer followed: ${messageOf(error)}`)
+          if (!signal.aborted) void printStderr(this.#io, `Stopped watching the cluster: ${messageOf(error)}`)
         })
       }
       return { client, observation, changes }
@@ -69,29 +72,28 @@ export class Cluster {
   async close(): Promise<void> {
     const connected = this.#connected
     this.#closed.abort()
-    // A connection that failed needs no end.
+    // A failed connection attempt needs no cleanup.
     await connected?.then(({ client }) => client.destroy()).catch(() => undefined)
   }
 }
 
 /**
- * Resolves when something holds, which is looked at after each change, or when the time is up.
- *
- * @param timeout milliseconds
+ * Waits until a condition is true or the timeout expires. The condition is evaluated after each change of `subject`.
+ * @param timeout maximum wait in milliseconds
  * @throws the signal's reason
  */
 export async function until(
-  holds: () => boolean,
+  condition: () => boolean,
   subject: { onChange(listener: () => void): () => void },
   timeout: number,
   signal: AbortSignal
 ): Promise<void> {
-  if (holds() || timeout <= 0) return
+  if (condition() || timeout <= 0) return
   let stop: (() => void)[] = []
   try {
     await abortable<undefined>(signal, resolve => {
       const done = (): void => resolve(undefined)
-      stop = [setTimer(systemClock, timeout, done), subject.onChange(() => holds() && done())]
+      stop = [setTimer(systemClock, timeout, done), subject.onChange(() => condition() && done())]
       return () => undefined
     })
   } finally {

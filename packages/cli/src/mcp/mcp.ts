@@ -1,8 +1,8 @@
 import { Readable, Writable } from 'node:stream'
 import { onAbort } from '@cephwire/internal'
-import { warnOfKey } from '../client.js'
+import { warnAboutKey } from '../client.js'
 import { messageOf, ExitCode, OutputError, UsageError } from '../errors.js'
-import { tell } from '../io.js'
+import { printStderr } from '../io.js'
 import { version } from '../version.js'
 import { Cluster } from './cluster.js'
 import { instructions, registerTools } from './tools.js'
@@ -10,20 +10,20 @@ import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
 /**
- * Shows the cluster to an assistant: a server of the Model Context Protocol on stdin and stdout. It ends when stdin ends,
- * or at the signal. It starts without a cluster, too: then the tools say what is wrong.
+ * Runs `cephwire mcp`, a Model Context Protocol server on stdin and stdout, until stdin closes or the signal aborts.
+ * The server starts even if the cluster is unreachable; the tools then report the error.
  */
 export async function mcpCommand(line: CommandLine, io: Io): Promise<number> {
-  const { words } = line
-  if (words.length > 1) throw new UsageError(`mcp: ${words.slice(1).join(' ')} makes no sense here`)
-  await warnOfKey(line, io)
+  const { args } = line
+  if (args.length > 1) throw new UsageError(`mcp: unexpected argument '${args[1]!}'`)
+  await warnAboutKey(line, io)
   const sdk = await import('./sdk.js')
   const cluster = new Cluster(line, io)
   const input = Readable.from(io.stdin)
   const output = writable(io)
   const transport = new sdk.StdioServerTransport(input, output)
   const report = (error: Error): void => {
-    if (!io.signal.aborted) void tell(io, `mcp: ${messageOf(error)}`)
+    if (!io.signal.aborted) void printStderr(io, `mcp: ${messageOf(error)}`)
   }
   const serve = (): InstanceType<typeof sdk.McpServer> => {
     const server = new sdk.McpServer({ name: 'cephwire', version: version() }, { instructions })
@@ -47,7 +47,7 @@ export async function mcpCommand(line: CommandLine, io: Io): Promise<number> {
   return ExitCode.Ok
 }
 
-/** stdout as the SDK needs it. */
+/** Wraps stdout in the `Writable` that the MCP SDK requires. */
 function writable({ stdout }: Io): Writable {
   return new Writable({
     write(chunk: Uint8Array, _, written) {

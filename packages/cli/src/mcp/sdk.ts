@@ -1,6 +1,6 @@
 /*
-  Everything that `cephwire mcp` uses of other people's packages. This module has no code of its own and is imported
-  dynamically. So the bundle keeps it in a file of its own, minified, which no other command loads.
+  Third-party exports that `cephwire mcp` needs. This module has no code of its own and is imported dynamically, so the
+  bundler puts these dependencies into a separate minified chunk that no other command loads.
 */
 export { McpServer } from '@modelcontextprotocol/server'
 export { StdioServerTransport, serveStdio } from '@modelcontextprotocol/server/stdio'

@@ -4,26 +4,34 @@ import type { CommandObject } from '@cephwire/commands/words'
 import type { MonClient } from '@cephwire/mon-client'
 
 /**
- * Types of options that cannot hold a password or a key: src/common/options.h Option::type_to_c_type_str(). A text can.
- * Options of modules have these types, too.
+ * Config option types that cannot hold a password or key, unlike strings. Mgr module options use the same types. See
+ * Option::type_to_c_type_str() in src/common/options.h.
  */
-const harmless: ReadonlySet<string> = new Set([
-  ...['uint', 'int', 'float', 'bool', 'size', 'secs', 'millisecs', 'addr', 'addrvec', 'uuid']
+const nonSecretTypes: ReadonlySet<string> = new Set([
+  'uint',
+  'int',
+  'float',
+  'bool',
+  'size',
+  'secs',
+  'millisecs',
+  'addr',
+  'addrvec',
+  'uuid'
 ])
 
-const HIDDEN = '(a text, hidden because it could be a secret)'
+const REDACTED = '(redacted: may contain a secret)'
 
 /**
- * The output of `config dump`, `config get` or `config show` without values that could be secrets.
- *
- * @throws what client.command() throws
+ * Runs `config dump`, `config get` or `config show`, and returns the output with possible secrets redacted.
+ * @throws any error of `client.command()`
  */
 export async function settings(
   client: Pick<MonClient, 'command'>,
   command: CommandObject,
   signal: AbortSignal
 ): Promise<string> {
-  const isHarmless = async (option: string): Promise<boolean> => {
+  const isNonSecret = async (option: string): Promise<boolean> => {
     const help = new Map([
       ['prefix', 'config help'],
       ['key', option],
@@ -31,7 +39,7 @@ export async function settings(
     ])
     try {
       const answer = (await client.command(commandToJson(help), { signal })).json()
-      return harmless.has(text(fields(answer)['type']))
+      return nonSecretTypes.has(text(fields(answer)['type']))
     } catch {
       signal.throwIfAborted()
       return false
@@ -39,7 +47,7 @@ export async function settings(
   }
   const key = command.get('key')
   if (typeof key === 'string') {
-    if (!(await isHarmless(key))) return `${key} = ${HIDDEN}`
+    if (!(await isNonSecret(key))) return `${key} = ${REDACTED}`
     return `${key} = ${(await client.command(commandToJson(command), { signal })).text().trim()}`
   }
   const json = (await client.command(commandToJson(new Map([...command, ['format', 'json']])), { signal })).json()
@@ -50,11 +58,11 @@ export async function settings(
         name
       }))
   const names = [...new Set(entries.map(({ name }) => text(name)))]
-  const shown = new Set(await Promise.all(names.map(async name => ((await isHarmless(name)) ? name : ''))))
+  const shown = new Set(await Promise.all(names.map(async name => ((await isNonSecret(name)) ? name : ''))))
   return entries
     .map(({ section, mask, name, value }) => {
-      const place = [section, mask].map(text).filter(part => part !== '')
-      return `${[...place, text(name)].join(' ')} = ${shown.has(text(name)) ? String(value) : HIDDEN}`
+      const scope = [section, mask].map(text).filter(part => part !== '')
+      return `${[...scope, text(name)].join(' ')} = ${shown.has(text(name)) ? String(value) : REDACTED}`
     })
     .join('\n')
 }

@@ -1,26 +1,26 @@
 import { FileError } from '../errors.js'
 import * as headers from './headers.js'
-import type { BytesIn } from '../bytes-in.js'
+import type { ByteReader } from '../byte-reader.js'
 
 /** One captured packet. */
 export interface Packet {
-  /** Microseconds since 1970. */
+  /** Capture time in microseconds since the Unix epoch. */
   readonly at: number
-  /** LINKTYPE_*: the kind of its first header. */
+  /** Link-layer header type (LINKTYPE_*). */
   readonly linkType: number
   readonly bytes: Uint8Array
-  /** The length on the wire. The capture may have fewer bytes. */
+  /** Packet length on the wire. `bytes` is shorter if the snapshot length truncated the packet. */
   readonly originalLength: number
 }
 
 type Order = 'little' | 'big'
 
-/** The most bytes of a packet, or of a block of pcapng. */
+/** Maximum size of a packet or a pcapng block. */
 const MAX_BLOCK_BYTES = 16 * 1024 * 1024
-/** The most interfaces in one section of pcapng. */
+/** Maximum number of interfaces in one pcapng section. */
 const MAX_INTERFACES = 4096
 
-/** Time units per second in a pcap, by its magic number. */
+/** Timestamp resolution of a pcap file in units per second, by magic number. */
 const pcapMagics: ReadonlyMap<number, number> = new Map([
   [0xa1b2c3d4, 1e6],
   [0xa1b23c4d, 1e9]
@@ -28,64 +28,63 @@ const pcapMagics: ReadonlyMap<number, number> = new Map([
 
 const Block = { Interface: 1, SimplePacket: 3, EnhancedPacket: 6, Section: 0x0a0d0d0a } as const
 const BYTE_ORDER_MAGIC = 0x1a2b3c4d
-/** The option of an interface with its time unit. */
+/** Code of the pcapng interface option that sets the timestamp resolution. */
 const IF_TSRESOL = 9
 
 /**
- * The packets of a pcap or pcapng file.
- *
- * @throws FileError for other files, and at the place where a file is cut off
+ * Yields the packets of a pcap or pcapng file.
+ * @throws FileError if the file has another format, is malformed or is truncated
  */
-export async function* packetsOf(input: BytesIn): AsyncGenerator<Packet, void> {
-  const first = await input.take(headers.magic.little.size)
-  if (first === undefined) throw new FileError('it is empty')
+export async function* packetsOf(input: ByteReader): AsyncGenerator<Packet, void> {
+  const first = await input.read(headers.magic.little.size)
+  if (first === undefined) throw new FileError('empty file')
   if (headers.magic.little.read(first)!.magic === Block.Section) return yield* packetsOfPcapng(input, first)
   for (const order of ['little', 'big'] as const) {
     const fractions = pcapMagics.get(headers.magic[order].read(first)!.magic)
     if (fractions !== undefined) return yield* packetsOfPcap(input, first, order, fractions)
   }
-  throw new FileError('it is neither pcap nor pcapng')
+  throw new FileError('not a pcap or pcapng file')
 }
 
 async function* packetsOfPcap(
-  input: BytesIn,
+  input: ByteReader,
   magic: Uint8Array,
   order: Order,
   fractions: number
 ): AsyncGenerator<Packet, void> {
   const rest = await take(input, headers.pcapFile[order].size - magic.length)
-  // The upper half is about the check sequences of Ethernet.
+  // The upper 16 bits describe the Ethernet frame check sequence.
   const linkType = headers.pcapFile[order].read(Buffer.concat([magic, rest]))!.linkType & 0xffff
   const packet = headers.pcapPacket[order]
   for (;;) {
-    const head = input.now(packet.size) ?? (await input.take(packet.size))
+    const head = input.readBuffered(packet.size) ?? (await input.read(packet.size))
     if (head === undefined) return
     const { seconds, fraction, capturedLength, originalLength } = packet.read(head)!
     checkLength(capturedLength)
-    const bytes = input.now(capturedLength) ?? (await take(input, capturedLength))
+    const bytes = input.readBuffered(capturedLength) ?? (await take(input, capturedLength))
     yield { at: seconds * 1e6 + Math.floor((fraction / fractions) * 1e6), linkType, bytes, originalLength }
   }
 }
 
-/** An interface of a section. */
+/** Capture interface, from a pcapng Interface Description Block. */
 interface Interface {
   readonly linkType: number
   readonly snapLen: number
-  /** Time units per second. */
+  /** Timestamp resolution in units per second. */
   readonly units: bigint
 }
 
-async function* packetsOfPcapng(input: BytesIn, magic: Uint8Array): AsyncGenerator<Packet, void> {
+async function* packetsOfPcapng(input: ByteReader, magic: Uint8Array): AsyncGenerator<Packet, void> {
   let order: Order = 'little'
   let interfaces: Interface[] = []
   let at = 0
   for (let begun: Uint8Array | undefined = magic; ; begun = undefined) {
-    const head = begun ?? input.now(4) ?? (await input.take(4))
+    const head = begun ?? input.readBuffered(4) ?? (await input.read(4))
     if (head === undefined) return
     let length = await take(input, 4)
     let inside = new Uint8Array(0)
     if (headers.magic.little.read(head)!.magic === Block.Section) {
-      // The byte order of the length is only known from what follows.
+      // The byte order of the block length is known only from the byte-order magic that follows it.
       inside = Uint8Array.from(await take(input, 4))
       order = orderOf(inside)
       interfaces = []
@@ -93,14 +92,14 @@ async function* packetsOfPcapng(input: BytesIn, magic: Uint8Array): AsyncGenerat
     const { type, totalLength } = headers.block[order].read(Buffer.concat([head, length]))!
     checkLength(totalLength)
     const bodyLength = totalLength - 12 - inside.length
-    if (bodyLength < 0 || totalLength % 4 !== 0) throw new FileError(`it has a block of ${totalLength} bytes`)
-    const body = input.now(bodyLength) ?? (await take(input, bodyLength))
+    if (bodyLength < 0 || totalLength % 4 !== 0) throw new FileError(`invalid block length ${totalLength}`)
+    const body = input.readBuffered(bodyLength) ?? (await take(input, bodyLength))
     length = await take(input, 4)
     if (headers.magic[order].read(length)!.magic !== totalLength) {
-      throw new FileError('it has a block whose two lengths differ')
+      throw new FileError('invalid block: the leading and trailing lengths differ')
     }
     if (type === Block.Interface) {
-      if (interfaces.length === MAX_INTERFACES) throw new FileError(`it has more than ${MAX_INTERFACES} interfaces`)
+      if (interfaces.length === MAX_INTERFACES) throw new FileError(`too many interfaces (limit: ${MAX_INTERFACES})`)
       interfaces.push(interfaceOf(body, order))
     } else if (type === Block.EnhancedPacket) {
       const packet = enhancedPacket(body, order, interfaces)
@@ -112,14 +111,14 @@ async function* packetsOfPcapng(input: BytesIn, magic: Uint8Array): AsyncGenerat
 
 function orderOf(bytes: Uint8Array): Order {
   const order = (['little', 'big'] as const).find(order => headers.magic[order].read(bytes)!.magic === BYTE_ORDER_MAGIC)
-  if (order === undefined) throw new FileError('it has a section without a byte order')
+  if (order === undefined) throw new FileError('invalid byte-order magic in a section header')
   return order
 }
 
 function interfaceOf(body: Uint8Array, order: Order): Interface {
   const head = headers.interfaceDescription[order]
-  const said = head.read(body)
-  if (said === undefined) throw new FileError('it has an interface that is not described')
+  const fields = head.read(body)
+  if (fields === undefined) throw new FileError('invalid interface description block')
   let units = 1_000_000n
   for (let at = head.size; ;) {
     const option = headers.option[order].read(body, at)
@@ -130,41 +129,41 @@ function interfaceOf(body: Uint8Array, order: Order): Interface {
       units = resolution < 0x80 ? 10n ** BigInt(resolution) : 1n << BigInt(resolution & 0x7f)
     at += Math.ceil(option.length / 4) * 4
   }
-  return { linkType: said.linkType, snapLen: said.snapLen, units }
+  return { linkType: fields.linkType, snapLen: fields.snapLen, units }
 }
 
 function enhancedPacket(body: Uint8Array, order: Order, interfaces: readonly Interface[]): Packet {
   const head = headers.enhancedPacket[order]
-  const said = head.read(body)
-  const { linkType, units } = interfaces[said?.interfaceId ?? -1] ?? {}
+  const fields = head.read(body)
+  const { linkType, units } = interfaces[fields?.interfaceId ?? -1] ?? {}
   if (
-    said === undefined ||
+    fields === undefined ||
     linkType === undefined ||
     units === undefined ||
-    head.size + said.capturedLength > body.length
+    head.size + fields.capturedLength > body.length
   ) {
-    throw new FileError('it has a packet that is longer than its block, or of no interface')
+    throw new FileError('invalid packet block: longer than its block, or from an unknown interface')
   }
-  const time = (BigInt(said.timestampHigh) << 32n) | BigInt(said.timestampLow)
-  const bytes = body.subarray(head.size, head.size + said.capturedLength)
-  return { at: Number((time * 1_000_000n) / units), linkType, bytes, originalLength: said.originalLength }
+  const time = (BigInt(fields.timestampHigh) << 32n) | BigInt(fields.timestampLow)
+  const bytes = body.subarray(head.size, head.size + fields.capturedLength)
+  return { at: Number((time * 1_000_000n) / units), linkType, bytes, originalLength: fields.originalLength }
 }
 
-/** It has no time, so it gets that of the packet before. */
+/** Parses a pcapng Simple Packet Block. It has no timestamp, so it inherits that of the previous packet. */
 function simplePacket(body: Uint8Array, order: Order, first: Interface | undefined, at: number): Packet {
   const originalLength = headers.magic[order].read(body)?.magic
-  if (first === undefined || originalLength === undefined) throw new FileError('it has a packet of no interface')
+  if (first === undefined || originalLength === undefined)
+    throw new FileError('invalid packet block: unknown interface')
   const captured = Math.min(originalLength, first.snapLen === 0 ? Infinity : first.snapLen, body.length - 4)
   return { at, linkType: first.linkType, bytes: body.subarray(4, 4 + captured), originalLength }
 }
 
 function checkLength(bytes: number): void {
-  if (bytes > MAX_BLOCK_BYTES)
-    throw new FileError(`it has a packet of ${bytes} bytes, over the limit of ${MAX_BLOCK_BYTES}`)
+  if (bytes > MAX_BLOCK_BYTES) throw new FileError(`packet of ${bytes} bytes exceeds the limit of ${MAX_BLOCK_BYTES}`)
 }
 
-async function take(input: BytesIn, length: number): Promise<Uint8Array> {
-  const bytes = await input.take(length)
+async function take(input: ByteReader, length: number): Promise<Uint8Array> {
+  const bytes = await input.read(length)
   if (bytes === undefined) throw new FileError('it ends inside a packet')
   return bytes
 }

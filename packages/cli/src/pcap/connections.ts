@@ -2,25 +2,25 @@ import { formatSockaddr, parseEntityAddr } from '@cephwire/codec'
 import { RecordedSession } from '@cephwire/messenger/recorded'
 import { FileError } from '../errors.js'
 import { TcpFlag } from './segment.js'
-import { Stream } from './stream.js'
+import { TcpStream } from './stream.js'
 import type { Side } from '@cephwire/messenger/frames'
 import type { RecordedEvent } from '@cephwire/messenger/recorded'
 import type { Endpoint, Segment } from './segment.js'
-import type { Piece } from './stream.js'
+import type { Chunk } from './stream.js'
 
-/** An event on a connection, with sender and receiver. */
-export interface Heard {
+/** Messenger event in a capture, with the addresses of its sender and receiver. */
+export interface CapturedEvent {
   readonly event: RecordedEvent
-  /** `10.0.0.1:50000` */
+  /** Sender address, such as `10.0.0.1:50000`. */
   readonly from: string
   readonly to: string
 }
 
-/** Limits for a capture (docs/limits.md). */
+/** Resource limits for decoding a capture (see docs/limits.md). */
 interface ConnectionLimits {
-  /** The most connections at the same time. If there are more, the one that was silent for longest is ended. */
+  /** Maximum number of tracked connections. Beyond it, the least recently active connection is evicted. */
   readonly maxConnections: number
-  /** The most bytes that wait in all connections: segments out of order and unfinished frames. */
+  /** Maximum number of bytes buffered across all connections, in out-of-order segments and incomplete frames. */
   readonly maxHeldBytes: number
 }
 
@@ -30,62 +30,61 @@ const defaultLimits: ConnectionLimits = { maxConnections: 10_000, maxHeldBytes: 
 interface Connection {
   readonly client: Endpoint
   readonly names: Readonly<Record<Side, string>>
-  readonly streams: Readonly<Record<Side, Stream>>
+  readonly streams: Readonly<Record<Side, TcpStream>>
   readonly session: RecordedSession
-  /** The first sequence number of the client, if it was captured. */
+  /** Initial sequence number of the client, if its SYN was captured. */
   readonly syn: number | undefined
   heldBytes: number
 }
 
-/** All connections of a capture. */
+/** Tracks the TCP connections of a capture and decodes their messenger frames. */
 export class Connections {
-  /** The connection that was silent for longest comes first. */
+  /** Open connections, least recently active first. */
   readonly #open = new Map<string, Connection>()
   readonly #limits: ConnectionLimits
   #heldBytes = 0
-  /** The number of connections of Ceph. */
-  ofCeph = 0
+  /** Number of connections identified as msgr1 or msgr2. */
+  cephConnectionCount = 0
 
   constructor(limits: ConnectionLimits = defaultLimits) {
     this.#limits = limits
   }
 
   /**
-   * Takes a segment and returns the events that it completes.
-   *
-   * @throws FileError when too many bytes wait
+   * Processes a TCP segment and returns the events that it completes.
+   * @throws FileError if the buffered bytes exceed `maxHeldBytes`
    */
-  push(segment: Segment): readonly Heard[] {
-    const heard: Heard[] = []
+  push(segment: Segment): readonly CapturedEvent[] {
+    const captured: CapturedEvent[] = []
     const key = keyOf(segment)
     let connection = this.#open.get(key)
     const isSyn = (segment.flags & (TcpFlag.Syn | TcpFlag.Ack)) === TcpFlag.Syn
     if (connection !== undefined && isSyn && connection.syn !== segment.sequence) {
-      // A new connection uses the same addresses.
-      heard.push(...this.#end(key, connection))
+      // A new connection reuses the same addresses and ports.
+      captured.push(...this.#end(key, connection))
       connection = undefined
     }
     connection ??= open(segment)
-    // Moves it to the end.
+    // Reinsert the connection to mark it as the most recently active.
     this.#open.delete(key)
     this.#open.set(key, connection)
-    if (!connection.session.foreign) heard.push(...this.#follow(connection, segment))
+    if (!connection.session.foreign) captured.push(...this.#reassemble(connection, segment))
     const { client, server } = connection.streams
     if ((segment.flags & TcpFlag.Rst) !== 0 || (client.finished && server.finished))
-      heard.push(...this.#end(key, connection))
+      captured.push(...this.#end(key, connection))
     if (this.#open.size > this.#limits.maxConnections) {
       const [oldest] = this.#open
-      heard.push(...this.#end(...oldest!))
+      captured.push(...this.#end(...oldest!))
     }
-    return heard
+    return captured
   }
 
-  /** Ends all connections and returns what was left. */
-  end(): readonly Heard[] {
+  /** Closes all connections and returns the events for their remaining buffered data. */
+  end(): readonly CapturedEvent[] {
     return [...this.#open].flatMap(([key, connection]) => this.#end(key, connection))
   }
 
-  #follow(connection: Connection, segment: Segment): readonly Heard[] {
+  #reassemble(connection: Connection, segment: Segment): readonly CapturedEvent[] {
     const { streams, client } = connection
     const { sequence, acknowledgment, flags, payload, missing } = segment
     const from = isSame(segment.source, client) ? 'client' : 'server'
@@ -94,35 +93,37 @@ export class Connections {
     const isSyn = (flags & TcpFlag.Syn) !== 0
     if (isSyn) stream.begin(sequence + 1)
     const first = isSyn ? (sequence + 1) >>> 0 : sequence
-    const heard = this.#say(connection, from, stream.push(first, payload, missing))
+    const captured = this.#decode(connection, from, stream.push(first, payload, missing))
     if ((flags & TcpFlag.Fin) !== 0) stream.finish(first + payload.length + missing)
     if ((flags & TcpFlag.Ack) !== 0) other.acknowledge(acknowledgment)
     if (connection.session.foreign) for (const stream of Object.values(streams)) stream.end()
     this.#count(connection, streams.client.heldBytes + streams.server.heldBytes + connection.session.heldBytes)
     const { maxHeldBytes } = this.#limits
     if (this.#heldBytes > maxHeldBytes) {
-      throw new FileError(`more than ${maxHeldBytes} bytes of it wait for others that are missing`)
+      throw new FileError(`too much data is waiting for missing segments (limit: ${maxHeldBytes} bytes)`)
     }
-    return heard
+    return captured
   }
 
-  #say(connection: Connection, from: Side, pieces: readonly Piece[]): readonly Heard[] {
+  #decode(connection: Connection, from: Side, chunks: readonly Chunk[]): readonly CapturedEvent[] {
     const { session } = connection
     const before = session.protocol
-    const events = pieces.flatMap(({ bytes, missing }) => [
+    const events = chunks.flatMap(({ bytes, missing }) => [
       ...(bytes.length === 0 ? [] : session.push(from, bytes)),
       ...(missing === 0 ? [] : session.lose(from, missing))
     ])
-    if (session.protocol !== before) this.ofCeph++
+    if (session.protocol !== before) this.cephConnectionCount++
     return events.map(event => named(connection, event))
   }
 
-  #end(key: string, connection: Connection): readonly Heard[] {
+  #end(key: string, connection: Connection): readonly CapturedEvent[] {
     const { streams, session } = connection
     this.#open.delete(key)
     this.#count(connection, 0)
-    const heard = (['client', 'server'] as const).flatMap(from => this.#say(connection, from, streams[from].end()))
-    return [...heard, ...session.end().map(event => named(connection, event))]
+    const captured = (['client', 'server'] as const).flatMap(from =>
+      this.#decode(connection, from, streams[from].end())
+    )
+    return [...captured, ...session.end().map(event => named(connection, event))]
   }
 
   #count(connection: Connection, heldBytes: number): void {
@@ -131,31 +132,31 @@ export class Connections {
   }
 }
 
-function named({ names }: Connection, event: RecordedEvent): Heard {
+function named({ names }: Connection, event: RecordedEvent): CapturedEvent {
   return { event, from: names[event.from], to: names[event.from === 'client' ? 'server' : 'client'] }
 }
 
-/** Starts a connection with its first segment, or with the first that was captured. */
+/** Creates the state of a connection from its first captured segment. */
 function open(segment: Segment): Connection {
   const { source, destination, sequence, flags } = segment
   const isSyn = (flags & TcpFlag.Syn) !== 0
-  const isAnswer = (flags & TcpFlag.Ack) !== 0
-  // The port of a client is usually the higher one.
-  const fromClient = isSyn ? !isAnswer : source.port >= destination.port
+  const hasAck = (flags & TcpFlag.Ack) !== 0
+  // Without a SYN, assume that the client has the higher (ephemeral) port.
+  const fromClient = isSyn ? !hasAck : source.port >= destination.port
   const [client, server] = fromClient ? [source, destination] : [destination, source]
-  const streams = { client: new Stream(), server: new Stream() }
-  if (isSyn && isAnswer) streams.client.begin(segment.acknowledgment)
+  const streams = { client: new TcpStream(), server: new TcpStream() }
+  if (isSyn && hasAck) streams.client.begin(segment.acknowledgment)
   return {
     client,
     names: { client: nameOf(client), server: nameOf(server) },
     streams,
     session: new RecordedSession({ fromStart: isSyn }),
-    syn: isSyn && !isAnswer ? sequence : undefined,
+    syn: isSyn && !hasAck ? sequence : undefined,
     heldBytes: 0
   }
 }
 
-/** A key that is the same for both directions. */
+/** Returns a connection key that is the same for both directions. */
 function keyOf({ source, destination }: Segment): string {
   const a = textOf(source)
   const b = textOf(destination)
@@ -168,7 +169,7 @@ function isSame(a: Endpoint, b: Endpoint): boolean {
   return a.port === b.port && Buffer.compare(a.address, b.address) === 0
 }
 
-/** `10.0.0.1:3300`, `[fd00::1]:3300` */
+/** Formats an endpoint as `10.0.0.1:3300` or `[fd00::1]:3300`. */
 function nameOf({ address, port }: Endpoint): string {
   if (address.length === 4) return `${address.join('.')}:${port}`
   const words = Buffer.from(address).toString('hex').match(/.{4}/g)!

@@ -2,39 +2,38 @@ import { createReadStream } from 'node:fs'
 import { FileError, OutputError, ExitCode } from '../errors.js'
 import { fileMessage } from '../files.js'
 import { writeData } from '../io.js'
-import { BytesIn } from '../bytes-in.js'
+import { ByteReader } from '../byte-reader.js'
 import { packetsOf } from './capture.js'
 import { Connections } from './connections.js'
 import { entryOf, jsonLine, plainLine } from './entry.js'
 import { isKnownLink, segmentOf } from './segment.js'
 import type { Io } from '../io.js'
-import type { Heard } from './connections.js'
+import type { CapturedEvent } from './connections.js'
 
 const printers = { plain: plainLine, json: jsonLine } as const
 
 /**
- * Prints the frames in a network capture, a line for each.
- *
- * @throws FileError if the capture cannot be read to the end, and if it has no connection of Ceph
+ * Runs `cephwire decode --pcap`: prints one line per messenger frame in a network capture.
+ * @throws FileError if the capture is malformed or truncated, or contains no Ceph connection
  */
 export async function decodePcap(file: string, format: keyof typeof printers, io: Io): Promise<number> {
   const print = printers[format]
-  const input = new BytesIn(file === '-' ? io.stdin : createReadStream(file, { signal: io.signal }), 'a packet')
+  const input = new ByteReader(file === '-' ? io.stdin : createReadStream(file, { signal: io.signal }), 'a packet')
   const connections = new Connections()
-  let began: number | undefined
+  let startedAt: number | undefined
   let time = 0
-  const say = async (heard: readonly Heard[]): Promise<void> => {
-    if (heard.length > 0) await writeData(io.stdout, heard.map(one => `${print(entryOf(one, time))}\n`).join(''))
+  const printEvents = async (captured: readonly CapturedEvent[]): Promise<void> => {
+    if (captured.length > 0) await writeData(io.stdout, captured.map(one => `${print(entryOf(one, time))}\n`).join(''))
   }
   let failure: unknown
-  let strange: number | undefined
+  let unknownLinkType: number | undefined
   try {
     for await (const packet of packetsOf(input)) {
-      began ??= packet.at
-      time = (packet.at - began) / 1e6
-      if (!isKnownLink(packet.linkType)) strange = packet.linkType
+      startedAt ??= packet.at
+      time = (packet.at - startedAt) / 1e6
+      if (!isKnownLink(packet.linkType)) unknownLinkType = packet.linkType
       const segment = segmentOf(packet)
-      if (segment !== undefined) await say(connections.push(segment))
+      if (segment !== undefined) await printEvents(connections.push(segment))
     }
   } catch (error) {
     if (error instanceof OutputError) throw error
@@ -43,9 +42,9 @@ export async function decodePcap(file: string, format: keyof typeof printers, io
     await input.close()
   }
   io.signal.throwIfAborted()
-  await say(connections.end())
+  await printEvents(connections.end())
   if (failure !== undefined) throw new FileError(`${file}: ${fileMessage(failure)}`, { cause: failure })
-  if (connections.ofCeph > 0) return ExitCode.Ok
-  const link = strange === undefined ? '' : `; packets of link type ${strange} are not read`
-  throw new FileError(`${file}: no connection of Ceph was found in it${link}`)
+  if (connections.cephConnectionCount > 0) return ExitCode.Ok
+  const link = unknownLinkType === undefined ? '' : `; link type ${unknownLinkType} is not supported`
+  throw new FileError(`${file}: no Ceph connection found${link}`)
 }

@@ -16,14 +16,14 @@ const methodNames: ReadonlyMap<number, string> = new Map(
   Object.entries(AuthMethod).map(([name, method]) => [method, name.toLowerCase()])
 )
 
-/** `cephx`; `method(N)` for an unknown number. */
+/** Returns the name of an auth method, such as `cephx`, or `method(N)` for an unknown number. */
 export function authMethodName(method: number): string {
   return methodNames.get(method) ?? `method(${method})`
 }
 
 const seq = (bytes: Uint8Array): string => `seq=${decode(seqCodec, bytes)}`
 
-/** Summaries of frames of msgr2 that are not messages. Of cephx payloads they show only the size. */
+/** Summary formatters for msgr2 control frames, by tag. For cephx payloads they show only the size. */
 const texts: Readonly<Partial<Record<number, (bytes: Uint8Array) => string>>> = {
   [Tag.Hello]: bytes => entityTypeName(decode(helloCodec, bytes).entityType),
   [Tag.AuthRequest](bytes) {
@@ -48,7 +48,10 @@ const texts: Readonly<Partial<Record<number, (bytes: Uint8Array) => string>>> = 
   [Tag.Ack]: seq
 }
 
-/** The summary of a frame of msgr2. Throws a CodecError if the frame does not decode. */
+/**
+ * Summarizes a msgr2 control frame.
+ * @throws CodecError if the frame is malformed
+ */
 export function frameText(tag: number, bytes: Uint8Array): string {
   return texts[tag]?.(bytes) ?? ''
 }

@@ -1,5 +1,5 @@
 /*
-  Headers of captures and of the packets in them, read by binary-parser.
+  Headers of capture files and of the captured packets, decoded with binary-parser.
 
   pcap      https://www.ietf.org/archive/id/draft-ietf-opsawg-pcap-05.html
   pcapng    https://www.ietf.org/archive/id/draft-ietf-opsawg-pcapng-03.html
@@ -22,16 +22,16 @@ function header<const F extends PackedFields>(fields: F): Header<F> {
   return { size, read: (bytes, at = 0) => (at + size > bytes.length ? undefined : parser.decodeAt(bytes, at)) }
 }
 
-/** Headers in the byte order of the host that captures. */
+/** Pair of header decoders, one per byte order. Capture files use the byte order of the capturing host. */
 export type Ordered<F extends PackedFields> = Readonly<Record<'little' | 'big', Header<F>>>
 
 function ordered<const F extends Readonly<Record<string, 'u16' | 'u32'>>>(fields: F): Ordered<F> {
   const big = Object.fromEntries(Object.entries(fields).map(([name, kind]) => [name, `${kind}be`] as const))
-  // Both have the same names.
+  // Both byte orders have the same field names.
   return { little: header(fields), big: header(big) as unknown as Header<F> }
 }
 
-/** The first bytes of a file in either format. */
+/** Magic number at the start of a pcap or pcapng file. */
 export const magic = ordered({ magic: 'u32' })
 
 export const pcapFile = ordered({

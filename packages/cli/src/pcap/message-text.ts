@@ -9,14 +9,14 @@ import type { JsonObject } from '@cephwire/codec'
 import type { DecodedMessage, MOSDMap } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
 
-/** Summaries of messages, by name. Of content that can be secret they show only the size. */
+/** Summary formatters by message name. For content that may be secret they show only the size. */
 type Texts = {
   readonly [D in DecodedMessage as D['name']]?: (value: D['value'], message: Message) => string
 }
 
 const reply = ({ r }: { readonly r: number }, { data }: Message): string => `r=${r} ${data.length} bytes`
 const command = ({ cmd }: { readonly cmd: readonly string[] }): string => commandText(cmd)
-/** Names of the steps of an operation: `OmapGetVals`. */
+/** Names of OSD op codes, such as `OmapGetVals`. */
 const stepNames = new Map(Object.entries(OsdOpCode).map(([name, code]): readonly [number, string] => [code, name]))
 const stepName = (op: number): string => stepNames.get(op) ?? `0x${op.toString(16)}`
 
@@ -59,19 +59,18 @@ const texts: Texts = {
 }
 
 /**
- * The summary of a message. Empty if only its name is known.
- *
- * @throws CodecError if the message does not decode
+ * Returns a one-line summary of a message, or `''` if its type has no formatter.
+ * @throws CodecError if the message is malformed
  */
 export function messageText(message: Message): string {
   const decoded = decodeMessage(message)
   if (decoded === undefined) return ''
-  // Name and value belong together, which a union cannot express.
+  // TypeScript cannot correlate `name` and `value` across the union.
   const text = texts[decoded.name] as ((value: unknown, message: Message) => string) | undefined
   return text?.(decoded.value, message) ?? ''
 }
 
-/** `full 12`, `incremental 13..15` */
+/** Summarizes the epochs in an MOSDMap: `full 12`, `incremental 13..15`. */
 function osdMapText({ maps, incrementalMaps }: MOSDMap): string {
   return [['full', maps] as const, ['incremental', incrementalMaps] as const]
     .filter(([, maps]) => maps.size > 0)
@@ -85,30 +84,30 @@ function range(epochs: readonly number[]): string {
   return first === last ? `${first}` : `${first}..${last}`
 }
 
-/** Words that appear in commands with secrets: `config-key set`, `registry-login` with a password, `rgw_secret`. */
-const secretive = /pass|secret|key|token|cred|cert/i
+/** Pattern for commands that may carry a secret, such as `config-key set`, `registry-login` or `rgw_secret` options. */
+const SENSITIVE = /pass|secret|key|token|cred|cert/i
 
-/** Arguments that are only names. So is the `key` of config-key. */
+/** Command arguments that hold only identifiers and are always shown, as is the `key` of `config-key` commands. */
 const names: ReadonlySet<string> = new Set(['prefix', 'name', 'who', 'entity', 'format', 'target'])
 
-/** A command as JSON. If it may contain a secret, arguments show only their length. */
+/** Formats a command as JSON. If it may contain a secret, argument values are replaced by their length. */
 function commandText(cmd: readonly string[]): string {
-  return cmd.map(oneCommand).join(' ')
+  return cmd.map(formatCommand).join(' ')
 }
 
-function oneCommand(text: string): string {
+function formatCommand(text: string): string {
   try {
-    return knownCommand(text, JSON.parse(text))
+    return redactedCommand(text, JSON.parse(text))
   } catch {
-    // No JSON, or so deep that it cannot be printed.
+    // Not JSON, or nested too deeply to print.
     return `${text.length} characters`
   }
 }
 
-function knownCommand(text: string, parsed: unknown): string {
+function redactedCommand(text: string, parsed: unknown): string {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) return `${text.length} characters`
   const json = toJson(parsed) as JsonObject
-  if (!secretive.test(text)) return stringify(json)
+  if (!SENSITIVE.test(text)) return stringify(json)
   const ofConfigKey = stringify(json['prefix'] ?? '').startsWith('"config-key ')
   const shown = Object.entries(json).map(([name, value]) => {
     if (names.has(name) || (ofConfigKey && name === 'key')) return [name, value] as const

@@ -16,60 +16,60 @@ export interface Segment {
   /** A mask of {@link TcpFlag}. */
   readonly flags: number
   readonly payload: Uint8Array
-  /** The number of bytes that were not captured. */
+  /** Number of payload bytes that were cut off by the snapshot length. */
   readonly missing: number
 }
 
 export const TcpFlag = { Fin: 1, Syn: 2, Rst: 4, Ack: 16 } as const
 
-/** LINKTYPE_* */
+/** Supported link-layer header types (LINKTYPE_*). */
 const Link = { Null: 0, Ethernet: 1, Raw: 101, Loop: 108, LinuxSll: 113, Ipv4: 228, Ipv6: 229, LinuxSll2: 276 } as const
 const knownLinks: ReadonlySet<number> = new Set(Object.values(Link))
 
 const EtherType = { Ipv4: 0x0800, Vlan: 0x8100, Ipv6: 0x86dd, ServiceVlan: 0x88a8 } as const
 const Protocol = { HopByHop: 0, Tcp: 6, Routing: 43, Fragment: 44, Authentication: 51, Destination: 60 } as const
 
-/** The most tags or extension headers that are skipped. */
+/** Maximum number of VLAN tags or IPv6 extension headers to skip. */
 const MAX_NESTED = 8
 
 export function isKnownLink(linkType: number): boolean {
   return knownLinks.has(linkType)
 }
 
-/** The TCP segment in a packet. Undefined for other packets and for fragments. */
+/** Extracts the TCP segment from a captured packet. Returns undefined for non-TCP packets and IP fragments. */
 export function segmentOf({ linkType, bytes, originalLength }: Packet): Segment | undefined {
   const at = networkAt(linkType, bytes)
   if (at === undefined) return undefined
-  // The length is in the IP header, since padding can follow the packet.
+  // The packet may be padded, so the length in the IP header takes precedence.
   const onWire = Math.max(originalLength, bytes.length) - at
   const version = (bytes[at] ?? 0) >> 4
   if (version === 4) return overIpv4(bytes.subarray(at), onWire)
   return version === 6 ? overIpv6(bytes.subarray(at), onWire) : undefined
 }
 
-/** The offset of the IP header. */
+/** Returns the offset of the IP header, or undefined if the packet is not IP. */
 function networkAt(linkType: number, bytes: Uint8Array): number | undefined {
   switch (linkType) {
     case Link.Null:
     case Link.Loop:
-      // The header has an address family, which differs between systems. The version in the IP header does not.
+      // The address family in this header varies between operating systems, so rely on the IP version field instead.
       return 4
     case Link.Raw:
     case Link.Ipv4:
     case Link.Ipv6:
       return 0
     case Link.Ethernet:
-      return behindTags(bytes, headers.ethernet.size, headers.ethernet.read(bytes)?.etherType)
+      return skipVlanTags(bytes, headers.ethernet.size, headers.ethernet.read(bytes)?.etherType)
     case Link.LinuxSll:
-      return behindTags(bytes, headers.linuxCooked.size, headers.linuxCooked.read(bytes)?.protocol)
+      return skipVlanTags(bytes, headers.linuxCooked.size, headers.linuxCooked.read(bytes)?.protocol)
     case Link.LinuxSll2:
-      return behindTags(bytes, headers.linuxCooked2.size, headers.linuxCooked2.read(bytes)?.protocol)
+      return skipVlanTags(bytes, headers.linuxCooked2.size, headers.linuxCooked2.read(bytes)?.protocol)
     default:
       return undefined
   }
 }
 
-function behindTags(bytes: Uint8Array, start: number, first: number | undefined): number | undefined {
+function skipVlanTags(bytes: Uint8Array, start: number, first: number | undefined): number | undefined {
   let at = start
   let type = first
   for (let tags = 0; tags < MAX_NESTED && (type === EtherType.Vlan || type === EtherType.ServiceVlan); tags++) {
@@ -81,11 +81,11 @@ function behindTags(bytes: Uint8Array, start: number, first: number | undefined)
 
 function overIpv4(bytes: Uint8Array, onWire: number): Segment | undefined {
   const ip = headers.ipv4.read(bytes)
-  // The lower bits are the offset of a fragment. The next bit says that more fragments follow.
+  // The mask covers the fragment offset and the More Fragments flag.
   if (ip?.protocol !== Protocol.Tcp || (ip.fragment & 0x3fff) !== 0) return undefined
   const length = (ip.versionAndLength & 0xf) * 4
   if (length < headers.ipv4.size) return undefined
-  // 0 if the network card splits a larger packet later.
+  // The total length is 0 with TCP segmentation offload.
   const total = ip.totalLength === 0 ? onWire : ip.totalLength
   return overTcp(bytes, length, total, ip.source, ip.destination)
 }
@@ -106,7 +106,7 @@ function overIpv6(bytes: Uint8Array, onWire: number): Segment | undefined {
   return overTcp(bytes, at, total, ip.source, ip.destination)
 }
 
-/** Skips an extension header. Undefined for other headers and for fragments. */
+/** Returns the size of an IPv6 extension header in bytes, or undefined for unknown headers and fragments. */
 function extensionBytes(
   type: number,
   { length, fragment }: { readonly length: number; readonly fragment: number }
@@ -126,9 +126,10 @@ function extensionBytes(
 }
 
 /**
- * @param bytes from the IP header on
- * @param at where the TCP header is
- * @param total bytes from the IP header to the end of the payload
+ * Parses the TCP header and payload of an IP packet.
+ * @param bytes the packet, starting at the IP header
+ * @param at offset of the TCP header
+ * @param total length of the IP packet in bytes
  */
 function overTcp(
   bytes: Uint8Array,

@@ -1,139 +1,139 @@
-import { ownBytes } from '@cephwire/codec'
+import { copyBytes } from '@cephwire/codec'
 
-/** Bytes in their order, and the number of bytes after them that were not captured. */
-export interface Piece {
+/** In-order stream bytes, followed by a gap of `missing` bytes that were not captured. */
+export interface Chunk {
   readonly bytes: Uint8Array
   readonly missing: number
 }
 
-/** A segment that waits for an earlier one. */
-interface Waiting extends Piece {
+/** Out-of-order TCP segment, buffered until the gap before it is filled. */
+interface BufferedSegment extends Chunk {
   readonly sequence: number
 }
 
-/** The most bytes that wait for missing segments. */
-const MAX_WAITING_BYTES = 4 * 1024 * 1024
-/** The memory for a segment besides its bytes. */
-const SEGMENT_BYTES = 256
+/** Maximum number of out-of-order bytes buffered per direction. */
+const MAX_BUFFERED_BYTES = 4 * 1024 * 1024
+/** Estimated memory overhead per buffered segment, in bytes. */
+const SEGMENT_OVERHEAD_BYTES = 256
 
-const NOTHING = new Uint8Array(0)
+const EMPTY = new Uint8Array(0)
 
-/** How far `a` is after `b`. Sequence numbers start again after 2^32. */
+/** Returns the signed distance `a - b` between TCP sequence numbers, which wrap at 2^32. */
 const distance = (a: number, b: number): number => (a - b) | 0
 
 /**
- * Puts one direction of a TCP connection together. Repeated bytes count once, and segments wait for earlier ones. Bytes
- * that the peer has acknowledged and the capture does not have are lost.
+ * Reassembles one direction of a TCP connection. Drops retransmitted bytes and buffers out-of-order segments. Bytes
+ * that the peer acknowledged but the capture lacks are reported as a gap.
  */
-export class Stream {
-  /** The sequence number of the next byte, once it is known. */
+export class TcpStream {
+  /** Next expected sequence number, once known. */
   #next: number | undefined
-  /** In order. */
-  #waiting: Waiting[] = []
+  /** Out-of-order segments, sorted by sequence number. */
+  #buffered: BufferedSegment[] = []
   #acknowledged: number | undefined
-  /** The sequence number of the FIN, which counts like a byte. */
+  /** Sequence number of the FIN, which occupies one sequence number itself. */
   #end: number | undefined
   #heldBytes = 0
 
-  /** The memory of all segments that wait. */
+  /** Memory used by buffered out-of-order segments, in bytes. */
   get heldBytes(): number {
     return this.#heldBytes
   }
 
-  /** Whether all bytes up to the end have arrived. */
+  /** Whether all bytes up to the FIN have arrived. */
   get finished(): boolean {
     return this.#end !== undefined && this.#next !== undefined && distance(this.#end, this.#next) <= 0
   }
 
-  /** Sets the number of the first byte, unless there were bytes before. */
+  /** Sets the initial sequence number, unless data has already been seen. */
   begin(sequence: number): void {
     this.#next ??= sequence >>> 0
   }
 
-  /** Sets the end. */
+  /** Records the sequence number of the FIN. */
   finish(sequence: number): void {
     this.#end = sequence >>> 0
   }
 
-  /** The peer has acknowledged all bytes before this number. */
+  /** Records that the peer has acknowledged all bytes before `sequence`. */
   acknowledge(sequence: number): void {
-    const behindEnd = this.#end !== undefined && distance(sequence, this.#end) > 0
-    this.#acknowledged = behindEnd ? this.#end : sequence
+    const isAfterFin = this.#end !== undefined && distance(sequence, this.#end) > 0
+    this.#acknowledged = isAfterFin ? this.#end : sequence
   }
 
-  /** Takes a segment. Returns the bytes that are now in order. */
-  push(sequence: number, payload: Uint8Array, missing: number): readonly Piece[] {
+  /** Adds a TCP segment and returns the bytes that are now in order. */
+  push(sequence: number, payload: Uint8Array, missing: number): readonly Chunk[] {
     const length = payload.length + missing
     if (this.#next === undefined) {
       if (length === 0) return []
       this.#next = sequence
     }
-    const pieces: Piece[] = []
+    const chunks: Chunk[] = []
     if (length > 0) {
-      // Copied, since the packet may be much longer.
-      const segment = { sequence, bytes: ownBytes(payload), missing }
-      if (distance(sequence, this.#next) <= 0) this.#take(segment, pieces)
-      else this.#wait(segment)
+      // Copy the payload so that it does not retain the much larger packet buffer.
+      const segment = { sequence, bytes: copyBytes(payload), missing }
+      if (distance(sequence, this.#next) <= 0) this.#append(segment, chunks)
+      else this.#buffer(segment)
     }
-    this.#takeWaiting(pieces)
+    this.#drainBuffered(chunks)
     const lost = this.#acknowledged === undefined ? 0 : distance(this.#acknowledged, this.#next)
-    if (lost > 0) this.#skipTo(this.#acknowledged!, pieces)
-    while (this.#heldBytes > MAX_WAITING_BYTES) this.#skipTo(this.#waiting[0]!.sequence, pieces)
-    return pieces
+    if (lost > 0) this.#skipTo(this.#acknowledged!, chunks)
+    while (this.#heldBytes > MAX_BUFFERED_BYTES) this.#skipTo(this.#buffered[0]!.sequence, chunks)
+    return chunks
   }
 
-  /** Ends the stream. Returns all bytes that have waited, with the gaps between them. */
-  end(): readonly Piece[] {
-    const pieces: Piece[] = []
-    while (this.#waiting.length > 0) this.#skipTo(this.#waiting[0]!.sequence, pieces)
-    if (this.#acknowledged !== undefined && this.#next !== undefined) this.#skipTo(this.#acknowledged, pieces)
-    return pieces
+  /** Flushes the stream: returns all buffered bytes, with the gaps between them. */
+  end(): readonly Chunk[] {
+    const chunks: Chunk[] = []
+    while (this.#buffered.length > 0) this.#skipTo(this.#buffered[0]!.sequence, chunks)
+    if (this.#acknowledged !== undefined && this.#next !== undefined) this.#skipTo(this.#acknowledged, chunks)
+    return chunks
   }
 
-  /** The new bytes of a segment that does not start after the next byte. */
-  #take({ sequence, bytes, missing }: Waiting, pieces: Piece[]): void {
+  /** Appends the unseen bytes of a segment that starts at or before the next expected sequence number. */
+  #append({ sequence, bytes, missing }: BufferedSegment, chunks: Chunk[]): void {
     const known = -distance(sequence, this.#next!)
     const length = bytes.length + missing
     if (known >= length) return
     const fresh = bytes.subarray(known)
-    pieces.push({ bytes: fresh, missing: length - Math.max(known, bytes.length) })
+    chunks.push({ bytes: fresh, missing: length - Math.max(known, bytes.length) })
     this.#next = (sequence + length) >>> 0
   }
 
-  #wait(segment: Waiting): void {
+  #buffer(segment: BufferedSegment): void {
     let low = 0
-    let high = this.#waiting.length
+    let high = this.#buffered.length
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (distance(this.#waiting[middle]!.sequence, segment.sequence) < 0) low = middle + 1
+      if (distance(this.#buffered[middle]!.sequence, segment.sequence) < 0) low = middle + 1
       else high = middle
     }
-    this.#waiting.splice(low, 0, segment)
-    this.#heldBytes += segment.bytes.length + SEGMENT_BYTES
+    this.#buffered.splice(low, 0, segment)
+    this.#heldBytes += segment.bytes.length + SEGMENT_OVERHEAD_BYTES
   }
 
-  #takeWaiting(pieces: Piece[]): void {
+  #drainBuffered(chunks: Chunk[]): void {
     let taken = 0
-    for (; taken < this.#waiting.length; taken++) {
-      const segment = this.#waiting[taken]!
+    for (; taken < this.#buffered.length; taken++) {
+      const segment = this.#buffered[taken]!
       if (distance(segment.sequence, this.#next!) > 0) break
-      this.#take(segment, pieces)
-      this.#heldBytes -= segment.bytes.length + SEGMENT_BYTES
+      this.#append(segment, chunks)
+      this.#heldBytes -= segment.bytes.length + SEGMENT_OVERHEAD_BYTES
     }
-    if (taken > 0) this.#waiting.splice(0, taken)
+    if (taken > 0) this.#buffered.splice(0, taken)
   }
 
-  /** Gives up the bytes that are missing before `sequence`. */
-  #skipTo(sequence: number, pieces: Piece[]): void {
+  /** Advances to `sequence`, reporting the missing bytes as gaps. */
+  #skipTo(sequence: number, chunks: Chunk[]): void {
     for (;;) {
-      const first = this.#waiting[0]?.sequence
+      const first = this.#buffered[0]?.sequence
       const until = first !== undefined && distance(first, sequence) < 0 ? first : sequence
       const missing = distance(until, this.#next!)
       if (missing > 0) {
-        pieces.push({ bytes: NOTHING, missing })
+        chunks.push({ bytes: EMPTY, missing })
         this.#next = until
       }
-      this.#takeWaiting(pieces)
+      this.#drainBuffered(chunks)
       if (distance(sequence, this.#next!) <= 0) return
     }
   }

@@ -2,28 +2,32 @@ import { escapeLine } from '../terminal/escape.js'
 import { span } from '../terminal/span.js'
 import { flow, table } from '../terminal/table.js'
 import { formatMillis, formatTimespan } from '../terminal/units.js'
-import { shortened, outside } from './layout.js'
+import { shortened, escapedSpan } from './layout.js'
 import type { Line, Style } from '../terminal/span.js'
 import type { Section } from './layout.js'
 import type { MonitorView, ClusterModel, DownView, OsdsView } from '@cephwire/observe'
 
 const RANK = 2
-/** The most lines for monitors that are not in a table. */
-const MONITOR_LINES = 4
+/** Maximum number of lines for the compact monitor list. */
+const MAX_MONITOR_LINES = 4
 
-export function monitorSection(model: ClusterModel, columns: number, roomy: boolean): Section {
+export function monitorSection(
+  model: ClusterModel,
+  columns: number,
+  { spacious }: { readonly spacious: boolean }
+): Section {
   const { monitors, now } = model
-  const each = roomy
+  const each = spacious
     ? monitorTable(model, columns)
     : flow(
         monitors.map(mon => piece(mon, now)),
         columns,
-        MONITOR_LINES
+        MAX_MONITOR_LINES
       )
   return shortened(RANK, 2, [monitorSummary(monitors), ...each])
 }
 
-/** The same words as in `ceph status`. */
+/** Summarizes the monitors and the quorum in the wording of `ceph status`. */
 function monitorSummary(monitors: readonly MonitorView[]): Line {
   const names = (inQuorum: boolean): string =>
     monitors.flatMap(mon => (mon.inQuorum === inQuorum ? [mon.name] : [])).join(',')
@@ -31,20 +35,20 @@ function monitorSummary(monitors: readonly MonitorView[]): Line {
   const daemons = `${monitors.length} daemon${monitors.length === 1 ? '' : 's'}, `
   return [
     span(daemons),
-    quorum === '' ? span('no quorum', 'bad') : outside(`quorum ${quorum}`),
-    ...(others === '' || quorum === '' ? [] : [outside(`, out of quorum: ${others}`, 'bad')])
+    quorum === '' ? span('no quorum', 'bad') : escapedSpan(`quorum ${quorum}`),
+    ...(others === '' || quorum === '' ? [] : [escapedSpan(`, out of quorum: ${others}`, 'bad')])
   ]
 }
 
 function piece(mon: MonitorView, now: number): Line {
   const { name, roundTrip } = mon
   const time = roundTrip === undefined ? '' : ` ${formatMillis(roundTrip)}`
-  return [outside(name, 'bold'), outside(` ${stateOf(mon, now)}`, styleOf(mon)), span(time)]
+  return [escapedSpan(name, 'bold'), escapedSpan(` ${stateOf(mon, now)}`, styleOf(mon)), span(time)]
 }
 
 function stateOf({ state, unreachable, inQuorum }: MonitorView, now: number): string {
-  if (unreachable !== undefined) return `silent for ${formatTimespan((now - unreachable.since) / 1000)}`
-  if (state === undefined) return inQuorum ? 'in quorum' : 'not asked yet'
+  if (unreachable !== undefined) return `unreachable for ${formatTimespan((now - unreachable.since) / 1000)}`
+  if (state === undefined) return inQuorum ? 'in quorum' : 'not pinged yet'
   return inQuorum ? state : `${state}, out of quorum`
 }
 
@@ -57,7 +61,7 @@ function monitorTable({ monitors, now }: ClusterModel, columns: number): Line[] 
   return table(
     monitors,
     [
-      { title: 'MON', text: ({ name }) => escapeLine(name), style: () => 'bold', least: 8 },
+      { title: 'MON', text: ({ name }) => escapeLine(name), style: () => 'bold', minWidth: 8 },
       { title: 'STATE', text: mon => escapeLine(stateOf(mon, now)), style: styleOf },
       {
         title: 'ROUND TRIP',
@@ -65,36 +69,36 @@ function monitorTable({ monitors, now }: ClusterModel, columns: number): Line[] 
         align: 'right'
       },
       { title: 'ADDRESS', text: ({ addr }) => escapeLine(addr), rank: 1 },
-      { title: '', text: ({ unreachable }) => escapeLine(unreachable?.reason ?? ''), least: 0 }
+      { title: '', text: ({ unreachable }) => escapeLine(unreachable?.reason ?? ''), minWidth: 0 }
     ],
     columns
   )
 }
 
 export function mgrLine({ mgr, now }: ClusterModel): Line[] {
-  if (mgr === undefined) return [[span('not told yet', 'dim')]]
+  if (mgr === undefined) return [[span('waiting for data', 'dim')]]
   const since = mgr.since > 0 ? `since ${formatTimespan((now - mgr.since) / 1000)}` : ''
   if (mgr.active === '') return [[span('no daemons active', 'bad'), span(since === '' ? '' : ` (${since})`)]]
   const standbys = mgr.standbys.length === 0 ? '' : `, standbys: ${mgr.standbys.join(', ')}`
   const state = `${mgr.available ? 'active' : 'active, starting'}${since === '' ? '' : `, ${since}`}`
-  return [[outside(mgr.active, 'bold'), outside(`(${state})${standbys}`)]]
+  return [[escapedSpan(mgr.active, 'bold'), escapedSpan(`(${state})${standbys}`)]]
 }
 
-/** The most lines for OSDs that are down. */
-const OSD_LINES = 12
+/** Maximum number of lines for listing down OSDs. */
+const MAX_OSD_LINES = 12
 
 export function osdSection({ osds, now }: ClusterModel, columns: number): Section {
-  if (osds === undefined) return shortened(RANK, 1, [[span('not told yet', 'dim')]])
+  if (osds === undefined) return shortened(RANK, 1, [[span('waiting for data', 'dim')]])
   const down = osds.down.map(host => downPiece(host, now))
   const fixedLines = flow([osdSummary(osds), ...osds.states.map(statePiece)], columns, 3)
-  const most = flow(down, columns, OSD_LINES)
+  const downLines = flow(down, columns, MAX_OSD_LINES)
   return {
     rank: RANK,
-    least: Math.min(2, fixedLines.length + most.length),
-    most: fixedLines.length + most.length,
+    minRows: Math.min(2, fixedLines.length + downLines.length),
+    maxRows: fixedLines.length + downLines.length,
     lines: rows => {
-      const room = rows - fixedLines.length
-      return room > 0 ? [...fixedLines, ...flow(down, columns, room)] : fixedLines.slice(0, rows)
+      const space = rows - fixedLines.length
+      return space > 0 ? [...fixedLines, ...flow(down, columns, space)] : fixedLines.slice(0, rows)
     }
   }
 }
@@ -107,22 +111,22 @@ function osdSummary({ total, up, in: isIn, epoch, flags }: OsdsView): Line {
     span(', '),
     span(`${isIn} in`, isIn < total ? 'warning' : 'plain'),
     span(`; epoch ${epoch}`),
-    ...(flags.length === 0 ? [] : [outside(`; flags ${flags.join(',')}`, 'warning')])
+    ...(flags.length === 0 ? [] : [escapedSpan(`; flags ${flags.join(',')}`, 'warning')])
   ]
 }
 
 function statePiece([state, count]: readonly [string, number]): Line {
-  return [outside(`${count} ${state}`, state.startsWith('down') ? 'bad' : 'warning')]
+  return [escapedSpan(`${count} ${state}`, state.startsWith('down') ? 'bad' : 'warning')]
 }
 
 function downPiece({ host, osds, total, since }: DownView, now: number): Line {
   const time = since > 0 ? ` for ${formatTimespan((now - since) / 1000)}` : ''
-  const place = host === '' ? '' : ` on ${host}`
+  const location = host === '' ? '' : ` on ${host}`
   const all = osds.length > 1 ? ` (${osds.length} of ${total})` : ''
-  return [outside(`osd.${ranges(osds)} down`, 'bad'), outside(`${place}${all}${time}`)]
+  return [escapedSpan(`osd.${ranges(osds)} down`, 'bad'), escapedSpan(`${location}${all}${time}`)]
 }
 
-/** `0-3,7` */
+/** Formats sorted numbers as ranges: `0-3,7`. */
 function ranges(numbers: readonly number[]): string {
   const runs: [number, number][] = []
   for (const n of numbers) {

@@ -1,71 +1,71 @@
 import { utimeFromMillis } from '@cephwire/codec'
 import { isUsageCurrent, staleReason } from '@cephwire/observe'
-import { tell, writeData } from '../io.js'
+import { printStderr, writeData } from '../io.js'
 import { escapeLine } from '../terminal/escape.js'
-import { Canvas, Pace, Terminal } from '../terminal/screen.js'
+import { Canvas, Throttle, Terminal } from '../terminal/screen.js'
 import { wantsColour } from '../terminal/span.js'
 import { formatLocal, formatBytes } from '../terminal/units.js'
 import { clientRates } from './data-lines.js'
 import { Views } from './views.js'
 import type { Io } from '../io.js'
 import type { ClusterModel } from '@cephwire/observe'
-import type { Subject } from './views.js'
+import type { ClusterSource } from './views.js'
 
-/** The shortest time between two drawings, in milliseconds. */
-const INTERVAL = 200
-/** Milliseconds after which the clock on the screen moves. */
-const TICK = 1000
+/** Minimum interval between two redraws. */
+const REDRAW_INTERVAL_MS = 200
+/** Interval at which the on-screen clock is updated. */
+const CLOCK_TICK_MS = 1000
 
-/** Shows the state of a cluster. */
+/** Output of `top`: the full-screen view, or one line per change. */
 export interface Display {
-  /** Must be called when the model has changed. */
+  /** Schedules a redraw. Must be called whenever the model changes. */
   changed: () => void
   close: () => void
 }
 
 interface DisplayInit {
   readonly io: Io
-  readonly subject: Subject
+  readonly cluster: ClusterSource
   /** Called when the user quits. */
   readonly quit: () => void
   /** Called when a write to stdout fails. */
   readonly fail: (error: unknown) => void
-  /** Called when the terminal is gone. */
+  /** Called when the terminal hangs up (SIGHUP). */
   readonly hungUp: () => void
 }
 
 const QUIT: ReadonlySet<string> = new Set(['q', 'Q', '\x03', '\x04'])
 const REDRAW = '\x0c'
 
-/** @returns undefined if stdout is not a terminal */
-export function openLiveScreen({ io, subject, quit, hungUp }: DisplayInit): Display | undefined {
+/** Opens the full-screen view of `top`. Returns undefined if stdout is not a terminal. */
+export function openLiveScreen({ io, cluster, quit, hungUp }: DisplayInit): Display | undefined {
   const canvas = new Canvas()
-  const views = new Views(subject, () => pace.ask())
+  const views = new Views(cluster, () => pace.request())
   const colour = wantsColour(io.stdout, io.env)
   const terminal = Terminal.of(io, {
     key(key) {
       if (QUIT.has(key)) return quit()
       if (key === REDRAW) canvas.clear()
       else if (!views.press(key)) return
-      pace.now()
+      pace.runNow()
     },
     resized() {
       canvas.clear()
-      pace.now()
+      pace.runNow()
     },
     hungUp
   })
   if (terminal === undefined) return undefined
-  const pace = new Pace(INTERVAL, () => {
+  const pace = new Throttle(REDRAW_INTERVAL_MS, () => {
     const { size } = terminal
     const lines = views.render(size, { colour })
     terminal.write(canvas.draw([...lines, ...new Array<string>(size.rows - lines.length).fill('')]))
   })
   terminal.open()
-  const tick = setInterval(() => pace.ask(), TICK)
-  pace.now()
+  const tick = setInterval(() => pace.request(), CLOCK_TICK_MS)
+  pace.runNow()
   return {
-    changed: () => pace.ask(),
+    changed: () => pace.request(),
     close() {
       clearInterval(tick)
       pace.stop()
@@ -74,36 +74,36 @@ export function openLiveScreen({ io, subject, quit, hungUp }: DisplayInit): Disp
   }
 }
 
-/** The shortest time between two lines, in milliseconds. */
-const LINE_INTERVAL = 1000
-/** Milliseconds without an answer after which the caps may be the reason. */
-const SILENCE = 10_000
-const SILENT = 'No health yet: monitors are silent to a client without the caps "mon r"'
+/** Minimum interval between two output lines. */
+const LINE_INTERVAL_MS = 1000
+/** Time without a health report after which `top` hints at missing caps. */
+const NO_HEALTH_TIMEOUT_MS = 10_000
+const NO_HEALTH_HINT = 'No health report yet: monitors send none to a client without the caps "mon r"'
 
-/** Prints a line for each change. */
-export function openLineDisplay({ io, subject, quit, fail }: DisplayInit): Display {
+/** Opens the non-terminal output of `top`, which prints one status line per change. */
+export function openLineDisplay({ io, cluster, quit, fail }: DisplayInit): Display {
   let before: string | undefined
-  const pace = new Pace(LINE_INTERVAL, () => {
-    const now = subject.sources().model
+  const pace = new Throttle(LINE_INTERVAL_MS, () => {
+    const now = cluster.sources().model
     const text = escapeLine(partsOf(now).join('; '))
     if (text === before || now.health === undefined) return
     before = text
     const time = formatLocal(utimeFromMillis(now.now), now.utcOffset)
     writeData(io.stdout, `${time} ${text}\n`).catch(fail)
   })
-  const silence = setTimeout(() => {
-    if (subject.sources().model.health === undefined) tell(io, SILENT).catch(quit)
-  }, SILENCE)
+  const hintTimer = setTimeout(() => {
+    if (cluster.sources().model.health === undefined) printStderr(io, NO_HEALTH_HINT).catch(quit)
+  }, NO_HEALTH_TIMEOUT_MS)
   return {
-    changed: () => pace.ask(),
+    changed: () => pace.request(),
     close() {
-      clearTimeout(silence)
+      clearTimeout(hintTimer)
       pace.stop()
     }
   }
 }
 
-/** The state of the cluster in a few words. */
+/** Returns the parts of the one-line cluster status. */
 function partsOf(model: ClusterModel): string[] {
   const { health, session, monitors, mgr, osds, usage } = model
   const checks = (health?.checks ?? []).filter(({ muted }) => !muted).map(({ code }) => code)

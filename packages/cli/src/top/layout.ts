@@ -2,28 +2,28 @@ import { escapeLine } from '../terminal/escape.js'
 import { clipLine, span } from '../terminal/span.js'
 import type { Line, Span, Style } from '../terminal/span.js'
 
-/** A part of the screen. Its height depends on the room. */
+/** Section of the `top` screen, whose height adapts to the available rows. */
 export interface Section {
-  /** 0 is the most important. */
+  /** Priority when rows are scarce; 0 is the highest. */
   readonly rank: number
-  /** The fewest rows with which it is useful. */
-  readonly least: number
-  readonly most: number
-  /** @returns no more lines than `rows` */
+  /** Minimum useful height in rows. */
+  readonly minRows: number
+  readonly maxRows: number
+  /** Renders the section into at most `rows` lines. */
   readonly lines: (rows: number) => readonly Line[]
 }
 
-/** A section of lines that are cut off at the end if there is no room. */
+/** Creates a section of static lines, which is truncated if it gets too few rows. */
 export function fixed(rank: number, lines: readonly Line[]): Section {
-  return { rank, least: lines.length, most: lines.length, lines: rows => lines.slice(0, rows) }
+  return { rank, minRows: lines.length, maxRows: lines.length, lines: rows => lines.slice(0, rows) }
 }
 
-/** The same, but the last line says how many more there are. */
-export function shortened(rank: number, least: number, lines: readonly Line[], what = 'lines'): Section {
+/** Creates a section of static lines that ends with `… N more lines` when it is truncated. */
+export function shortened(rank: number, minRows: number, lines: readonly Line[], what = 'lines'): Section {
   return {
     rank,
-    least: Math.min(least, lines.length),
-    most: lines.length,
+    minRows: Math.min(minRows, lines.length),
+    maxRows: lines.length,
     lines: rows => {
       const hidden = lines.length - rows
       return hidden <= 0
@@ -33,40 +33,40 @@ export function shortened(rank: number, least: number, lines: readonly Line[], w
   }
 }
 
-const GUTTER = 9
+const GUTTER_COLUMNS = 9
 
-/** A section with a title to the left of its first line. */
+/** Wraps a section in a left gutter that shows its title on the first line. */
 export function gutter(title: string, columns: number, inner: (columns: number) => Section): Section {
-  const room = Math.max(0, columns - GUTTER)
-  const section = inner(room)
+  const space = Math.max(0, columns - GUTTER_COLUMNS)
+  const section = inner(space)
   return {
     ...section,
     lines: rows =>
       section
         .lines(rows)
-        .map((line, i) => [span((i === 0 ? title : '').padEnd(GUTTER), 'dim'), ...clipLine(line, room)])
+        .map((line, i) => [span((i === 0 ? title : '').padEnd(GUTTER_COLUMNS), 'dim'), ...clipLine(line, space)])
   }
 }
 
-/** Shares rows among sections. Each gets its least first, the most important ones before the others. */
+/** Lays out sections in `rows` rows. Minimum heights are granted first, in priority order, then the rest is shared. */
 export function allot(sections: readonly Section[], rows: number): Line[] {
   const byRank = sections.map((section, i) => ({ ...section, i })).sort((a, b) => a.rank - b.rank)
   let left = Math.max(0, rows)
-  const least = byRank.map(({ least }) => {
-    const given = Math.min(least, left)
+  const minRows = byRank.map(({ minRows }) => {
+    const given = Math.min(minRows, left)
     left -= given
     return given
   })
-  const most = byRank.map(({ most }) => most)
-  const given = new Map(share(left, most, least).map((count, rank) => [byRank[rank]!.i, count]))
+  const maxRows = byRank.map(({ maxRows }) => maxRows)
+  const given = new Map(share(left, maxRows, minRows).map((count, rank) => [byRank[rank]!.i, count]))
   return sections.flatMap(({ lines }, i) => (given.get(i) === 0 ? [] : lines(given.get(i)!).slice(0, given.get(i))))
 }
 
-/** Gives one row more to each in turn, until no rows are left or each has the most that it can use. */
-export function share(rows: number, most: readonly number[], least = most.map(() => 0)): readonly number[] {
-  const given = [...least]
+/** Distributes rows round-robin until none are left or every section has reached its maximum. */
+export function share(rows: number, maxRows: readonly number[], minRows = maxRows.map(() => 0)): readonly number[] {
+  const given = [...minRows]
   for (let left = rows; left > 0;) {
-    const wanting = given.flatMap((count, i) => (count < most[i]! ? [i] : []))
+    const wanting = given.flatMap((count, i) => (count < maxRows[i]! ? [i] : []))
     if (wanting.length === 0) break
     for (const i of wanting.slice(0, left)) given[i]!++
     left -= Math.min(left, wanting.length)
@@ -74,7 +74,7 @@ export function share(rows: number, most: readonly number[], least = most.map(()
   return given
 }
 
-/** What keys do, for the last line of the screen. */
+/** Renders the key bindings for the footer. */
 export function keysLine(keys: Readonly<Record<string, string>>): Line {
   return Object.entries(keys).flatMap(([key, what], i) => [
     span(`${i === 0 ? ' ' : '  '}${key}`, 'bold'),
@@ -82,8 +82,8 @@ export function keysLine(keys: Readonly<Record<string, string>>): Line {
   ])
 }
 
-/** Text from the cluster. It is escaped, so that it cannot control the terminal. */
-export function outside(text: string, style: Style = 'plain'): Span {
+/** Creates a span from untrusted cluster text, escaping terminal control characters. */
+export function escapedSpan(text: string, style: Style = 'plain'): Span {
   return span(escapeLine(text), style)
 }
 
@@ -92,7 +92,7 @@ export function severityStyle(severity: string): Style {
   return severity === 'HEALTH_WARN' ? 'warning' : 'bad'
 }
 
-/** A local time: `15:25:07` */
+/** Formats a timestamp as a local time of day: `15:25:07`. */
 export function clock(millis: number, utcOffset: number): string {
   const moved = new Date(millis + utcOffset * 60_000)
   return Number.isNaN(moved.getTime()) ? '--:--:--' : moved.toISOString().slice(11, 19)

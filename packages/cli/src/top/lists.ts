@@ -1,43 +1,43 @@
 import { fields, list, number } from '@cephwire/observe/json'
 import { escapeLine } from '../terminal/escape.js'
 import { formatBytes } from '../terminal/units.js'
-import { byBusyness, poolColumns } from './data-lines.js'
+import { byActivity, poolColumns } from './data-lines.js'
 import type { ClusterModel, OsdTree, PoolView, TreeNode } from '@cephwire/observe'
 import type { Column } from '../terminal/table.js'
 
-/** What lists are made of. */
+/** Data from which the pool and OSD lists are built. */
 export interface Sources {
   readonly model: ClusterModel
   readonly tree: OsdTree | undefined
-  /** The answer to `osd df` as JSON; undefined until there is one. */
+  /** Parsed JSON output of `osd df`, or undefined until the first reply. */
   readonly osdDf: unknown
 }
 
-/** A command that reads. */
-export type Question = Readonly<Record<string, string | number>> & { readonly prefix: string }
+/** Read-only monitor command that a view sends to fetch details. */
+export type Query = Readonly<Record<string, string | number>> & { readonly prefix: string }
 
 interface Order<Row> {
   readonly name: string
   readonly compare: (a: Row, b: Row) => number
 }
 
-/** A list on the whole screen. */
+/** Definition of a full-screen list in `top`, such as the pools or the OSDs. */
 export interface List<Row> {
   readonly title: string
   readonly columns: readonly Column<Row>[]
-  /** The orders that `s` goes through, by name. */
+  /** Sort orders that the `s` key cycles through. */
   readonly orders: readonly Order<Row>[]
   readonly rows: (sources: Sources) => readonly Row[]
-  /** `pool rbd`, `osd.1` */
+  /** Returns the display name of a row, such as `pool rbd` or `osd.1`. */
   readonly nameOf: (row: Row) => string
-  /** The command whose answer shows more about a row. */
-  readonly details: (row: Row) => Question
+  /** Returns the command that fetches the details of a row. */
+  readonly details: (row: Row) => Query
 }
 
 const poolOrders: readonly Order<PoolView>[] = [
-  { name: 'I/O', compare: byBusyness },
-  { name: 'use', compare: (a, b) => b.used - a.used },
-  { name: 'share in use', compare: (a, b) => b.usedRatio - a.usedRatio },
+  { name: 'I/O', compare: byActivity },
+  { name: 'used', compare: (a, b) => b.used - a.used },
+  { name: '%used', compare: (a, b) => b.usedRatio - a.usedRatio },
   { name: 'objects', compare: (a, b) => b.objects - a.objects },
   { name: 'name', compare: (a, b) => compareText(a.name, b.name) }
 ]
@@ -51,14 +51,14 @@ export const poolList: List<PoolView> = {
   details: ({ name }) => ({ prefix: 'osd pool get', pool: name, var: 'all' })
 }
 
-/** An OSD, from the CRUSH map and, while there is a manager, from `osd df`. */
+/** Row of the OSD list, from the CRUSH map and, if a manager is active, from `osd df`. */
 interface OsdRow {
   readonly id: number
   readonly host: string
   readonly up: boolean
   readonly weight: number
   readonly df:
-    { readonly pgs: number; readonly size: number; readonly used: number; readonly share: number } | undefined
+    { readonly pgs: number; readonly size: number; readonly used: number; readonly utilization: number } | undefined
 }
 
 const ofDf =
@@ -68,10 +68,10 @@ const ofDf =
 
 const osdOrders: readonly Order<OsdRow>[] = [
   { name: 'state', compare: (a, b) => Number(a.up) - Number(b.up) || a.weight - b.weight || a.id - b.id },
-  { name: 'share in use', compare: (a, b) => (b.df?.share ?? 0) - (a.df?.share ?? 0) || a.id - b.id },
+  { name: '%used', compare: (a, b) => (b.df?.utilization ?? 0) - (a.df?.utilization ?? 0) || a.id - b.id },
   { name: 'PGs', compare: (a, b) => (b.df?.pgs ?? 0) - (a.df?.pgs ?? 0) || a.id - b.id },
   { name: 'host', compare: (a, b) => compareText(a.host, b.host) || a.id - b.id },
-  { name: 'number', compare: (a, b) => a.id - b.id }
+  { name: 'id', compare: (a, b) => a.id - b.id }
 ]
 
 export const osdList: List<OsdRow> = {
@@ -80,19 +80,19 @@ export const osdList: List<OsdRow> = {
     { title: 'OSD', text: ({ id }) => `osd.${id}`, style: () => 'bold' },
     {
       title: 'STATE',
-      text: ({ up, weight }) => `${up ? 'up' : 'down'} ${weight > 0 ? 'in' : 'out'}`,
+      text: ({ up, weight }) => `${up ? 'up' : 'down'}/${weight > 0 ? 'in' : 'out'}`,
       style: ({ up, weight }) => (!up ? 'bad' : weight > 0 ? 'good' : 'warning')
     },
-    { title: 'HOST', text: ({ host }) => escapeLine(host), least: 8, rank: 2 },
+    { title: 'HOST', text: ({ host }) => escapeLine(host), minWidth: 8, rank: 2 },
     { title: 'REWEIGHT', text: ({ weight }) => weight.toFixed(2), align: 'right', rank: 1 },
     { title: 'PGS', text: ofDf(({ pgs }) => String(pgs)), align: 'right' },
     { title: 'SIZE', text: ofDf(({ size }) => formatBytes(size)), align: 'right', rank: 3 },
     { title: 'USED', text: ofDf(({ used }) => formatBytes(used)), align: 'right' },
     {
       title: '%USED',
-      text: ofDf(({ share }) => (share * 100).toFixed(2)),
+      text: ofDf(({ utilization }) => (utilization * 100).toFixed(2)),
       align: 'right',
-      style: ({ df }) => ((df?.share ?? 0) >= 0.85 ? 'bad' : (df?.share ?? 0) >= 0.7 ? 'warning' : 'plain')
+      style: ({ df }) => ((df?.utilization ?? 0) >= 0.85 ? 'bad' : (df?.utilization ?? 0) >= 0.7 ? 'warning' : 'plain')
     }
   ],
   orders: osdOrders,
@@ -109,21 +109,26 @@ function osdsIn(node: TreeNode, parent: string): readonly Omit<OsdRow, 'df'>[] {
   return [{ id: node.id, host: parent, up: node.up, weight: node.weight }]
 }
 
-/** A node of `ceph osd df -f json`: src/mgr/DaemonServer.cc OSDUtilizationFormatDumper */
+/** Parses one node of `ceph osd df -f json`. See OSDUtilizationFormatDumper in src/mgr/DaemonServer.cc. */
 function dfOf(node: Readonly<Record<string, unknown>> | undefined): OsdRow['df'] {
   if (node === undefined) return undefined
   const kib = (name: string): number => number(node[name]) * 1024
-  return { pgs: number(node['pgs']), size: kib('kb'), used: kib('kb_used'), share: number(node['utilization']) / 100 }
+  return {
+    pgs: number(node['pgs']),
+    size: kib('kb'),
+    used: kib('kb_used'),
+    utilization: number(node['utilization']) / 100
+  }
 }
 
 const compareText = (a: string, b: string): number => (a < b ? -1 : Number(a > b))
 
 /**
- * The fields of an answer to `details`, which is text (`size: 3`) or JSON over several lines (`"hostname": "node1",`).
- * Empty ones are left out.
+ * Extracts name-value pairs from command output in plain text (`size: 3`) or pretty-printed JSON (`"hostname":
+ * "node1",`). Omits empty values.
  */
-export function detailsOf(answer: string): readonly (readonly [name: string, value: string])[] {
-  return answer.split('\n').flatMap(line => {
+export function detailsOf(output: string): readonly (readonly [name: string, value: string])[] {
+  return output.split('\n').flatMap(line => {
     const [, name, value = ''] = /^\s*"?([\w.-]+)"?: "?(.*?)"?,?$/.exec(line) ?? []
     return name === undefined || value === '' ? [] : [[name, value] as const]
   })

@@ -3,7 +3,7 @@ import { formatTimespan } from '../terminal/units.js'
 import { severityTag } from '../watch/health.js'
 import { monitorSection, osdSection, mgrLine } from './daemon-lines.js'
 import { poolSection, dataLines, pgSection, progressLines } from './data-lines.js'
-import { allot, gutter, fixed, clock, keysLine, outside, severityStyle, shortened, share } from './layout.js'
+import { allot, gutter, fixed, clock, keysLine, escapedSpan, severityStyle, shortened, share } from './layout.js'
 import { staleReason } from '@cephwire/observe'
 import type { Line, Style } from '../terminal/span.js'
 import type { HealthCheck } from '@cephwire/observe/json'
@@ -16,8 +16,8 @@ interface RenderOptions {
   readonly colour: boolean
 }
 
-/** Rows from which there is room for blank lines and for a table of the monitors. */
-const ROOMY = 40
+/** Minimum terminal height for blank separator lines and the monitor table. */
+const MIN_SPACIOUS_ROWS = 40
 
 /** Minimum height with a footer. A smaller terminal needs every row for the cluster. */
 const MIN_ROWS_WITH_FOOTER = 8
@@ -28,16 +28,20 @@ const FOOTER = keysLine({ p: 'pools', o: 'OSDs', w: 'all warnings', '^L': 'redra
 export function render(model: ClusterModel, { columns, rows, colour }: RenderOptions): readonly string[] {
   const hasFooter = rows >= MIN_ROWS_WITH_FOOTER
   const bodyRows = hasFooter ? rows - 1 : rows
-  const lines = allot(sectionsOf(model, columns, rows >= ROOMY), bodyRows)
+  const lines = allot(sectionsOf(model, columns, { spacious: rows >= MIN_SPACIOUS_ROWS }), bodyRows)
   if (hasFooter) while (lines.length < bodyRows) lines.push([])
   return [...lines, ...(hasFooter ? [FOOTER] : [])]
     .slice(-Math.max(0, rows))
     .map(line => paint(clipLine(line, columns), colour))
 }
 
-/** From the top down. */
-function sectionsOf(model: ClusterModel, columns: number, roomy: boolean): readonly Section[] {
-  const blank = fixed(9, roomy ? [[]] : [])
+/** Returns the sections of the overview from top to bottom. */
+function sectionsOf(
+  model: ClusterModel,
+  columns: number,
+  { spacious }: { readonly spacious: boolean }
+): readonly Section[] {
+  const blank = fixed(9, spacious ? [[]] : [])
   const { data, io } = dataLines(model)
   return [
     fixed(0, [headerLine(model, columns)]),
@@ -45,14 +49,14 @@ function sectionsOf(model: ClusterModel, columns: number, roomy: boolean): reado
     blank,
     gutter('health', columns, () => healthSection(model)),
     blank,
-    gutter('mon', columns, columns => monitorSection(model, columns, roomy)),
+    gutter('mon', columns, columns => monitorSection(model, columns, { spacious })),
     gutter('mgr', columns, () => fixed(4, mgrLine(model))),
     gutter('osd', columns, columns => osdSection(model, columns)),
     blank,
     gutter('pgs', columns, columns => pgSection(model, columns)),
     gutter('data', columns, () => fixed(5, data)),
     gutter('io', columns, () => fixed(3, io)),
-    gutter('busy', columns, columns => fixed(6, progressLines(model, columns))),
+    gutter('progress', columns, columns => fixed(6, progressLines(model, columns))),
     blank,
     poolSection(model, columns),
     blank,
@@ -62,15 +66,16 @@ function sectionsOf(model: ClusterModel, columns: number, roomy: boolean): reado
 
 export function headerLine(model: ClusterModel, columns: number): Line {
   const { health, fsid, release, now, utcOffset } = model
-  const status = health === undefined ? span('HEALTH …', 'dim') : outside(health.status, severityStyle(health.status))
+  const status =
+    health === undefined ? span('HEALTH …', 'dim') : escapedSpan(health.status, severityStyle(health.status))
   const age = now - (health?.at ?? now)
   const isStale = health !== undefined && staleReason(model) !== undefined
   const old = isStale
     ? [span(' '), span(age > 0 ? ` STALE: ${formatTimespan(age / 1000)} ago ` : ' STALE ', 'alarm')]
     : []
-  const left = [status, ...old, span('  '), outside(fsid)]
+  const left = [status, ...old, span('  '), escapedSpan(fsid)]
   const time = [span(clock(now, utcOffset))]
-  const whole = spread([...left, span('  '), outside(release, 'dim')], time, columns)
+  const whole = spread([...left, span('  '), escapedSpan(release, 'dim')], time, columns)
   // The clock shows that the screen is up to date, so it matters more than the release.
   return whole.at(-1) === time[0] ? whole : spread(left, time, columns)
 }
@@ -79,26 +84,27 @@ function sessionLine({ session, now }: ClusterModel): Line {
   const since = formatTimespan((now - session.since) / 1000)
   if (session.state === 'have_session') {
     const before =
-      session.previousMonitor === undefined ? [] : [outside(`, before that mon.${session.previousMonitor}`)]
-    return [outside(`mon.${session.monitor}`, 'bold'), outside(` at ${session.addr} for ${since}`), ...before]
+      session.previousMonitor === undefined ? [] : [escapedSpan(`, previously mon.${session.previousMonitor}`)]
+    return [escapedSpan(`mon.${session.monitor}`, 'bold'), escapedSpan(` at ${session.addr} for ${since}`), ...before]
   }
-  const cause = session.cause === undefined ? [] : [outside(`: ${session.cause}`, 'bad')]
-  return [span(` NO SESSION for ${since} `, 'alarm'), span(' looking for a monitor'), ...cause]
+  const cause = session.cause === undefined ? [] : [escapedSpan(`: ${session.cause}`, 'bad')]
+  return [span(` NO SESSION for ${since} `, 'alarm'), span(' hunting for a monitor'), ...cause]
 }
 
 const HEALTH_RANK = 1
 
-/** The checks as `ceph health detail` prints them. Without enough room, details are left out first. */
+/** Builds the health section in the format of `ceph health detail`. Details are dropped first when rows are scarce. */
 function healthSection({ health }: ClusterModel): Section {
-  if (health === undefined) return shortened(HEALTH_RANK, 1, [[span('not told yet', 'dim')]])
-  const checks = byWeight(health.checks)
-  if (checks.length === 0) return shortened(HEALTH_RANK, 1, [[outside(health.status, severityStyle(health.status))]])
-  const most = checks.reduce((sum, { detail }) => sum + 1 + detail.length, 0)
-  return { rank: HEALTH_RANK, least: Math.min(checks.length, 3), most, lines: rows => checkLines(checks, rows) }
+  if (health === undefined) return shortened(HEALTH_RANK, 1, [[span('waiting for data', 'dim')]])
+  const checks = bySeverity(health.checks)
+  if (checks.length === 0)
+    return shortened(HEALTH_RANK, 1, [[escapedSpan(health.status, severityStyle(health.status))]])
+  const maxRows = checks.reduce((sum, { detail }) => sum + 1 + detail.length, 0)
+  return { rank: HEALTH_RANK, minRows: Math.min(checks.length, 3), maxRows, lines: rows => checkLines(checks, rows) }
 }
 
-/** Errors come first, muted checks last. */
-export function byWeight(checks: readonly HealthCheck[]): readonly HealthCheck[] {
+/** Sorts health checks by severity: errors first, muted checks last. */
+export function bySeverity(checks: readonly HealthCheck[]): readonly HealthCheck[] {
   return checks.toSorted((a, b) => weight(a) - weight(b))
 }
 
@@ -116,13 +122,13 @@ export function checkLines(checks: readonly HealthCheck[], rows: number): readon
 
 function headLine({ code, severity, message, muted }: HealthCheck): Line {
   const style = muted ? 'dim' : severityStyle(severity)
-  return [outside(`${muted ? '(MUTED) ' : ''}${severityTag(severity)} ${code}`, style), outside(`: ${message}`)]
+  return [escapedSpan(`${muted ? '(MUTED) ' : ''}${severityTag(severity)} ${code}`, style), escapedSpan(`: ${message}`)]
 }
 
 function detailLines(detail: readonly string[], rows: number): readonly Line[] {
   const hidden = detail.length - rows
   const shown = hidden > 0 ? detail.slice(0, Math.max(0, rows - 1)) : detail
-  const lines = shown.map(text => [outside(`    ${text.trim()}`)])
+  const lines = shown.map(text => [escapedSpan(`    ${text.trim()}`)])
   return hidden > 0 && rows > 0 ? [...lines, [span(`    … ${hidden + 1} more`, 'dim')]] : lines
 }
 
@@ -134,18 +140,23 @@ const styles: ReadonlyMap<string, Style> = new Map([
   ['[ERR]', 'bad']
 ])
 
-/** The end of the cluster log. */
+/** Builds the section with the tail of the cluster log. */
 function logSection({ log, utcOffset }: ClusterModel): Section {
   const title: Line = [span('LOG', 'dim')]
   return {
     rank: LOG_RANK,
-    least: Math.min(3, log.length + 1),
-    most: log.length + 1,
+    minRows: Math.min(3, log.length + 1),
+    maxRows: log.length + 1,
     lines: rows => [title, ...(rows > 1 ? log.slice(1 - rows) : []).map(line => logLine(line, utcOffset))]
   }
 }
 
 function logLine({ at, who, priority, message }: LogView, utcOffset: number): Line {
   const head = span(`${clock(at, utcOffset)} `, 'dim')
-  return [head, outside(`${who} `), outside(priority, styles.get(priority) ?? 'plain'), outside(` ${message}`)]
+  return [
+    head,
+    escapedSpan(`${who} `),
+    escapedSpan(priority, styles.get(priority) ?? 'plain'),
+    escapedSpan(` ${message}`)
+  ]
 }

@@ -3,18 +3,18 @@ import { observe } from '@cephwire/observe'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { openLineDisplay, openLiveScreen } from './display.js'
-import type { Question } from './lists.js'
+import type { Query } from './lists.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
-/** Shows the cluster on the whole screen until `q` or ^C. Without a terminal it prints a line for each change. */
+/** Runs `cephwire top`, a full-screen cluster view, until `q` or ^C. Without a terminal it prints a line per change. */
 export async function topCommand(line: CommandLine, io: Io): Promise<number> {
-  const { words } = line
-  if (words.length > 1) throw new UsageError(`top: ${words.slice(1).join(' ')} makes no sense here`)
+  const { args } = line
+  if (args.length > 1) throw new UsageError(`top: unexpected argument '${args[1]!}'`)
   const terminal = { hungUp: false }
   const exitCode = await withClient(line, io, client => top(client, io, () => (terminal.hungUp = true)))
-  // The terminal may be gone. Node would try to reset it in exit(), and abort.
+  // After a hangup, Node would abort while trying to reset the missing terminal in exit().
   if (terminal.hungUp) process.kill(process.pid, 'SIGHUP')
   return exitCode
 }
@@ -25,9 +25,9 @@ async function top(client: MonClient, io: Io, hungUp: () => void): Promise<numbe
   const failed = new AbortController()
   const init = {
     io,
-    subject: {
+    cluster: {
       sources: () => observation,
-      ask: async (question: Question) => (await client.command(custom(question), { signal: io.signal })).text()
+      send: async (query: Query) => (await client.command(custom(query), { signal: io.signal })).text()
     },
     quit,
     fail(error: unknown) {
@@ -44,7 +44,7 @@ async function top(client: MonClient, io: Io, hungUp: () => void): Promise<numbe
   try {
     await observation.ended
   } catch (error) {
-    // The signal is a normal way to quit.
+    // Aborting through the signal is a normal exit.
     if (!io.signal.aborted) throw error
   } finally {
     quit()

@@ -1,17 +1,17 @@
 import { clipLine, paint, span } from '../terminal/span.js'
 import { table } from '../terminal/table.js'
-import { keysLine, outside } from './layout.js'
+import { keysLine, escapedSpan } from './layout.js'
 import { detailsOf, osdList, poolList } from './lists.js'
-import { byWeight, checkLines, headerLine, render } from './render.js'
+import { bySeverity, checkLines, headerLine, render } from './render.js'
 import type { Line } from '../terminal/span.js'
-import type { List, Question, Sources } from './lists.js'
+import type { List, Query, Sources } from './lists.js'
 
-/** What the screen needs to know of the cluster. */
-export interface Subject {
-  /** What is known now. */
+/** Access to the cluster for the views of `top`. */
+export interface ClusterSource {
+  /** Returns the current cluster model and OSD tree. */
   readonly sources: () => Omit<Sources, 'osdDf'>
-  /** The answer to a command. */
-  readonly ask: (question: Question) => Promise<string>
+  /** Sends a monitor command and resolves with its output. */
+  readonly send: (query: Query) => Promise<string>
 }
 
 interface Size {
@@ -19,14 +19,14 @@ interface Size {
   readonly rows: number
 }
 
-/** A part of the cluster on the whole screen, below the line with the health. */
+/** Full-screen view below the health header, such as a list or a detail page. */
 interface View {
   readonly keys: Readonly<Record<string, string>>
-  /** The lines that are visible in this room. */
-  readonly lines: (room: Size) => readonly Line[]
-  /** @returns another view, or whether the key has changed something */
+  /** Renders the lines that are visible at the given size. */
+  readonly lines: (space: Size) => readonly Line[]
+  /** Handles a key press. Returns a view to open, or whether a redraw is needed. */
   readonly press: (key: string) => View | boolean
-  /** Called before each drawing. */
+  /** Called before each redraw. */
   readonly refresh?: () => void
 }
 
@@ -36,30 +36,33 @@ const BACK: ReadonlySet<string> = new Set(['\x1b', '\x7f', '\b', '\x1b[D', '\x1b
 const ENTER: ReadonlySet<string> = new Set(['\r', '\n', '\x1b[C', '\x1bOC'])
 const PAGE: Readonly<Record<string, number>> = { '\x1b[5~': -10, '\x1b[6~': 10 }
 
-/** How far a key moves; undefined for other keys. */
+/** Returns the number of rows that a navigation key moves, or undefined for other keys. */
 function stepOf(key: string): number | undefined {
   return UP.has(key) ? -1 : DOWN.has(key) ? 1 : PAGE[key]
 }
 
-/** Milliseconds between two questions for `osd df`. */
-const INTERVAL = 5000
+/** Interval between two `osd df` requests. */
+const OSD_DF_INTERVAL_MS = 5000
 
-/** The overview of `top`, and the views that keys open. */
+/** Navigation state of `top`: the overview, and the stack of views opened from it. */
 export class Views {
-  readonly #subject: Subject
+  readonly #cluster: ClusterSource
   readonly #changed: () => void
-  /** The last one is on the screen; none for the overview. */
+  /** Stack of open views. The last one is shown; an empty stack shows the overview. */
   #open: readonly View[] = []
   #osdDf: unknown
-  #askedAt = -Infinity
+  #requestedAt = -Infinity
 
-  /** @param changed called when an answer has come */
-  constructor(subject: Subject, changed: () => void) {
-    this.#subject = subject
+  /**
+   * Creates the views of a cluster.
+   * @param changed called when a command reply requires a redraw
+   */
+  constructor(cluster: ClusterSource, changed: () => void) {
+    this.#cluster = cluster
     this.#changed = changed
   }
 
-  /** @returns whether the screen has to be drawn */
+  /** Handles a key press and returns whether a redraw is needed. */
   press(key: string): boolean {
     const view = this.#open.at(-1)
     if (BACK.has(key)) {
@@ -73,7 +76,7 @@ export class Views {
   }
 
   render({ columns, rows }: Size, { colour }: { readonly colour: boolean }): string[] {
-    const { model } = this.#subject.sources()
+    const { model } = this.#cluster.sources()
     const view = this.#open.at(-1)
     if (view === undefined) return [...render(model, { columns, rows, colour })]
     view.refresh?.()
@@ -86,14 +89,14 @@ export class Views {
   #viewOf(key: string): View | boolean {
     if (key === 'w') return this.#warnings()
     if (key === 'p') return this.#list(poolList)
-    if (key === 'o') return this.#list(osdList, () => this.#askOsdDf())
+    if (key === 'o') return this.#list(osdList, () => this.#requestOsdDf())
     return false
   }
 
   #warnings(): View {
     return scrolled(() => {
-      const checks = byWeight(this.#subject.sources().model.health?.checks ?? [])
-      return checks.length === 0 ? [[span('There are no warnings')]] : checkLines(checks, Infinity)
+      const checks = bySeverity(this.#cluster.sources().model.health?.checks ?? [])
+      return checks.length === 0 ? [[span('No health warnings')]] : checkLines(checks, Infinity)
     })
   }
 
@@ -101,18 +104,18 @@ export class Views {
     let selected = 0
     let order = 0
     const rows = (): readonly Row[] => {
-      const found = list.rows({ ...this.#subject.sources(), osdDf: this.#osdDf }).toSorted(list.orders[order]!.compare)
+      const found = list.rows({ ...this.#cluster.sources(), osdDf: this.#osdDf }).toSorted(list.orders[order]!.compare)
       selected = Math.max(0, Math.min(selected, found.length - 1))
       return found
     }
     return {
-      keys: { '↑↓': 'choose', Enter: 'open', s: 'sort differently' },
+      keys: { '↑↓': 'select', Enter: 'details', s: 'sort' },
       refresh,
       lines: size => {
         const all = rows()
-        const room = Math.max(1, size.rows - 2)
-        const from = Math.max(0, Math.min(selected - Math.floor(room / 2), all.length - room))
-        const [titles, ...shown] = table(all.slice(from, from + room), list.columns, size.columns - 2)
+        const space = Math.max(1, size.rows - 2)
+        const from = Math.max(0, Math.min(selected - Math.floor(space / 2), all.length - space))
+        const [titles, ...shown] = table(all.slice(from, from + space), list.columns, size.columns - 2)
         return [
           [span(`${list.title}: ${all.length}, by ${list.orders[order]!.name}`, 'dim')],
           [span('  '), ...titles!],
@@ -132,39 +135,39 @@ export class Views {
     }
   }
 
-  /** One row of a list, with what the cluster answers about it. */
+  /** Creates the detail page of a list row, and requests its details from the cluster. */
   #page<Row>(list: List<Row>, row: Row): View {
     const name = list.nameOf(row)
-    let answer: readonly Line[] = [[span('asking the cluster…', 'dim')]]
-    this.#subject.ask(list.details(row)).then(
+    let output: readonly Line[] = [[span('loading…', 'dim')]]
+    this.#cluster.send(list.details(row)).then(
       text => {
-        answer = detailsOf(text).map(([name, value]) => [outside(`${name}: `, 'dim'), outside(value)])
+        output = detailsOf(text).map(([name, value]) => [escapedSpan(`${name}: `, 'dim'), escapedSpan(value)])
         this.#changed()
       },
       (error: unknown) => {
-        answer = [[outside(String(error), 'bad')]]
+        output = [[escapedSpan(String(error), 'bad')]]
         this.#changed()
       }
     )
     return scrolled(columns => {
-      const rows = list.rows({ ...this.#subject.sources(), osdDf: this.#osdDf })
+      const rows = list.rows({ ...this.#cluster.sources(), osdDf: this.#osdDf })
       const now = rows.filter(row => list.nameOf(row) === name)
-      const gone: Line = [span(' is gone', 'bad')]
+      const gone: Line = [span(' no longer exists', 'bad')]
       return [
-        [outside(name, 'bold'), ...(now.length === 0 ? gone : [])],
+        [escapedSpan(name, 'bold'), ...(now.length === 0 ? gone : [])],
         ...table(now, list.columns, columns),
         [],
-        ...answer
+        ...output
       ]
     })
   }
 
-  #askOsdDf(): void {
-    if (performance.now() - this.#askedAt < INTERVAL) return
-    this.#askedAt = performance.now()
-    // Without a manager there is no answer, and the list says what the maps have.
-    const asked = this.#subject.ask({ prefix: 'osd df', format: 'json' }).then(text => JSON.parse(text) as unknown)
-    asked.then(
+  #requestOsdDf(): void {
+    if (performance.now() - this.#requestedAt < OSD_DF_INTERVAL_MS) return
+    this.#requestedAt = performance.now()
+    // Without a manager the command gets no reply, and the list shows only the data from the maps.
+    const sent = this.#cluster.send({ prefix: 'osd df', format: 'json' }).then(text => JSON.parse(text) as unknown)
+    sent.then(
       osdDf => {
         this.#osdDf = osdDf
         this.#changed()
@@ -174,7 +177,7 @@ export class Views {
   }
 }
 
-/** Lines that can be scrolled. */
+/** Creates a view that scrolls through lines. */
 function scrolled(linesOf: (columns: number) => readonly Line[]): View {
   let at = 0
   let last = 0

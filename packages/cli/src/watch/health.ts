@@ -8,17 +8,20 @@ const tags: ReadonlyMap<string, string> = new Map([
   ['HEALTH_ERR', '[ERR]']
 ])
 
-/** A severity as in the cluster log and in `ceph health detail`: `[WRN]` */
+/** Returns the tag of a health severity as in the cluster log and `ceph health detail`, such as `[WRN]`. */
 export function severityTag(severity: string): string {
   return tags.get(severity) ?? '[???]'
 }
 
-/** The differences between two states of health, in the words of the cluster log. The first time: the whole state. */
+/**
+ * Describes the changes between two health reports in cluster log wording, or the whole report if `before` is
+ * undefined.
+ */
 export function healthChanges(before: Health | undefined, after: Health): string[] {
   const old = new Map((before === undefined ? [] : checksOf(before)).map(check => [check.code, check]))
   const checks = checksOf(after)
   const cleared = [...old.values()].filter(({ code }) => !checks.some(check => check.code === code))
-  if (before === undefined) return [after.status, ...checks.flatMap(checkWords)]
+  if (before === undefined) return [after.status, ...checks.flatMap(formatCheck)]
   return [
     ...(before.status === after.status ? [] : [`${before.status} → ${after.status}`]),
     ...checks.flatMap(check => checkChanges(old.get(check.code), check)),
@@ -26,8 +29,8 @@ export function healthChanges(before: Health | undefined, after: Health): string
   ]
 }
 
-/** In the words of `ceph health detail`. */
-function checkWords({ code, severity, message, detail, muted }: HealthCheck): string[] {
+/** Formats a health check as `ceph health detail` does. */
+function formatCheck({ code, severity, message, detail, muted }: HealthCheck): string[] {
   return [
     `${muted ? '(MUTED) ' : ''}${severityTag(severity)} ${code}: ${message}`,
     ...detail.map(text => `${code}: ${text.trim()}`)
@@ -37,11 +40,11 @@ function checkWords({ code, severity, message, detail, muted }: HealthCheck): st
 function checkChanges(before: HealthCheck | undefined, after: HealthCheck): string[] {
   const { code, severity, message, detail, muted } = after
   const known = new Set(before?.detail)
-  const said = `${severityTag(severity)} ${message} (${code})`
+  const summary = `${severityTag(severity)} ${message} (${code})`
   const updated = before !== undefined && (before.message !== message || before.severity !== severity)
   return [
-    ...(before === undefined ? [`Health check failed: ${said}`] : []),
-    ...(updated ? [`Health check update: ${said}`] : []),
+    ...(before === undefined ? [`Health check failed: ${summary}`] : []),
+    ...(updated ? [`Health check update: ${summary}`] : []),
     ...((before?.muted ?? false) === muted ? [] : [`Health check ${muted ? 'muted' : 'unmuted'}: ${code}`]),
     ...detail.filter(text => !known.has(text)).map(text => `${code}: ${text.trim()}`)
   ]

@@ -3,7 +3,7 @@ import { MonCommandError } from '@cephwire/mon-client'
 import { fsMapToJson, mgrMapToJson, monMapToJson, serviceMapToJson } from '@cephwire/maps'
 import { formatLocal } from '../terminal/units.js'
 import { healthChanges } from './health.js'
-import { logEntryToJson, logWords, lostWarning } from './log-entry.js'
+import { logEntryToJson, formatLogText, lostWarning } from './log-entry.js'
 import {
   configChanges,
   fsMapChanges,
@@ -18,55 +18,57 @@ import {
 import type { Json } from '@cephwire/codec'
 import type { KVUpdate, LogLevel, MapUpdate, MonClient, WatchOptions } from '@cephwire/mon-client'
 
-/** A change that the monitors have reported. */
+/** Cluster change for `cephwire watch` to print, as text and as JSON. */
 export interface Change {
   /** Local time as Ceph prints it: `2026-11-22T15:22:44.190457+0000`. */
   readonly stamp: string
-  /** `health`, `osdmap e31` */
+  /** Source of the change, such as `health` or `osdmap e31`. */
   readonly subject: string
-  /** A line for each change, not escaped yet. */
-  readonly words: readonly string[]
-  /** The new state, as Ceph prints it. */
+  /** Human-readable description, one unescaped line per difference. */
+  readonly lines: readonly string[]
+  /** New state as JSON, in Ceph's format. */
   readonly json: Json
 }
 
-interface Watching {
+interface WatchContext {
   readonly client: MonClient
   readonly signal: AbortSignal
-  /** Milliseconds since 1970. */
+  /** Returns the current time in milliseconds since the Unix epoch. */
   readonly now: () => number
   readonly emit: (change: Change) => Promise<void>
-  /** Writes to stderr. */
+  /** Writes a warning to stderr. */
   readonly warn: (text: string) => Promise<void>
 }
 
-/** Something that can be watched. */
+/** Source that `cephwire watch` can follow, such as health, a map or the cluster log. */
 export interface Kind {
-  /** Emits each change until the client ends. @throws MonCommandError without the caps; the signal's reason */
-  readonly watch: (watching: Watching) => Promise<void>
+  /**
+   * Emits each change until the client closes.
+   * @throws MonCommandError if the client lacks the caps, or the signal's reason
+   */
+  readonly watch: (context: WatchContext) => Promise<void>
 }
 
-/** Returns the options of a watcher. */
-const until = ({ signal }: Watching): WatchOptions => ({ signal })
+const watchOptions = ({ signal }: WatchContext): WatchOptions => ({ signal })
 
-function report({ now, emit }: Watching, subject: string, words: readonly string[], json: unknown): Promise<void> {
-  return emit({ stamp: formatLocal(utimeFromMillis(now())), subject, words, json: json as Json })
+function report({ now, emit }: WatchContext, subject: string, lines: readonly string[], json: unknown): Promise<void> {
+  return emit({ stamp: formatLocal(utimeFromMillis(now())), subject, lines, json: json as Json })
 }
 
-/** A kind of map that always arrives whole. */
+/** Creates the watch source for a map type that is always sent in full, never as an incremental. */
 function mapKind<T>(
   name: string,
-  updates: (watching: Watching) => AsyncIterable<MapUpdate<T>>,
+  updates: (context: WatchContext) => AsyncIterable<MapUpdate<T>>,
   changes: (before: T | undefined, after: T) => readonly string[],
   print: (map: T) => object
 ): Kind {
   return {
-    async watch(watching) {
+    async watch(context) {
       let before: T | undefined
-      for await (const { epoch, map } of updates(watching)) {
-        const words = changes(before, map)
+      for await (const { epoch, map } of updates(context)) {
+        const lines = changes(before, map)
         before = map
-        await report(watching, `${name} e${epoch}`, words, print(map))
+        await report(context, `${name} e${epoch}`, lines, print(map))
       }
     }
   }
@@ -74,71 +76,76 @@ function mapKind<T>(
 
 const kinds: Readonly<Record<string, Kind>> = {
   health: {
-    async watch(watching) {
+    async watch(context) {
       let before: Parameters<typeof healthChanges>[0]
-      for await (const { health, changed } of watching.client.watch.health(until(watching))) {
+      for await (const { health, changed } of context.client.watch.health(watchOptions(context))) {
         if (!changed) continue
-        const words = healthChanges(before, health)
+        const lines = healthChanges(before, health)
         before = health
-        await report(watching, 'health', words, health)
+        await report(context, 'health', lines, health)
       }
     }
   },
   monmap: { watch: watchMonMap },
   osdmap: {
-    async watch(watching) {
-      for await (const { epoch, map, diff } of watching.client.watch.osdmap(until(watching))) {
+    async watch(context) {
+      for await (const { epoch, map, diff } of context.client.watch.osdmap(watchOptions(context))) {
         const json = { ...osdStatJson(map), ...(diff === undefined ? {} : { changes: toJson(diff.changes) }) }
-        await report(watching, `osdmap e${epoch}`, osdMapChanges(map, diff), json)
+        await report(context, `osdmap e${epoch}`, osdMapChanges(map, diff), json)
       }
     }
   },
-  mgrmap: mapKind('mgrmap', w => w.client.watch.mgrmap(until(w)), mgrMapChanges, mgrMapToJson),
-  fsmap: mapKind('fsmap', w => w.client.watch.fsmap(until(w)), fsMapChanges, fsMapToJson),
-  servicemap: mapKind('servicemap', w => w.client.watch.servicemap(until(w)), serviceMapChanges, serviceMapToJson),
+  mgrmap: mapKind('mgrmap', w => w.client.watch.mgrmap(watchOptions(w)), mgrMapChanges, mgrMapToJson),
+  fsmap: mapKind('fsmap', w => w.client.watch.fsmap(watchOptions(w)), fsMapChanges, fsMapToJson),
+  servicemap: mapKind(
+    'servicemap',
+    w => w.client.watch.servicemap(watchOptions(w)),
+    serviceMapChanges,
+    serviceMapToJson
+  ),
   config: {
-    async watch(watching) {
+    async watch(context) {
       let before: ReadonlyMap<string, string> | undefined
-      for await (const config of watching.client.watch.config(until(watching))) {
-        const words = configChanges(before, config)
+      for await (const config of context.client.watch.config(watchOptions(context))) {
+        const lines = configChanges(before, config)
         before = config
-        await report(watching, 'config', words, Object.fromEntries(config))
+        await report(context, 'config', lines, Object.fromEntries(config))
       }
     }
   }
 }
 
-/** Watches the monmap, and the quorum, which is not in the map. */
-async function watchMonMap(watching: Watching): Promise<void> {
-  const { client } = watching
+/** Watches the monmap and also the quorum, which the monmap does not contain. */
+async function watchMonMap(context: WatchContext): Promise<void> {
+  const { client } = context
   let map = client.monmap
   let quorum: readonly string[] | undefined
-  // As `ceph mon dump -f json` prints it.
+  // Same shape as `ceph mon dump -f json`.
   const json = (): object => {
     const ranks = quorum?.map(name => map.ranks.indexOf(name))
     return { ...monMapToJson(map), ...(ranks === undefined ? {} : { quorum: ranks }) }
   }
   const maps = async (): Promise<void> => {
     let before: typeof map | undefined
-    for await (const update of client.watch.monmap(until(watching))) {
+    for await (const update of client.watch.monmap(watchOptions(context))) {
       map = update.map
-      const words = monMapChanges(before, map)
+      const lines = monMapChanges(before, map)
       before = map
-      await report(watching, `monmap e${update.epoch}`, words, json())
+      await report(context, `monmap e${update.epoch}`, lines, json())
     }
   }
   const quorums = async (): Promise<void> => {
-    for await (const { monStatus } of client.watch.health(until(watching))) {
+    for await (const { monStatus } of client.watch.health(watchOptions(context))) {
       const after = quorumNames(monStatus, map)
-      const words = quorumChanges(quorum, after, map.ranks)
+      const lines = quorumChanges(quorum, after, map.ranks)
       quorum = after
-      if (words.length > 0) await report(watching, 'quorum', words, json())
+      if (lines.length > 0) await report(context, 'quorum', lines, json())
     }
   }
-  // Everybody may see the monmap, but not the quorum.
+  // Any client may read the monmap, but the quorum requires caps.
   const refused = async (error: unknown): Promise<void> => {
     if (!(error instanceof MonCommandError)) throw error
-    await watching.warn(`Warning: no word of the quorum: ${error.status}\n`)
+    await context.warn(`Warning: cannot watch the quorum: ${error.status}\n`)
   }
   await Promise.all([maps(), quorums().catch(refused)])
 }
@@ -150,7 +157,7 @@ const logKind = (level: LogLevel): Kind => ({
       await emit({
         stamp: formatLocal(entry.stamp),
         subject: entry.channel === 'cluster' ? '' : entry.channel,
-        words: [logWords(entry)],
+        lines: [formatLogText(entry)],
         json: logEntryToJson(entry)
       })
     }
@@ -158,38 +165,40 @@ const logKind = (level: LogLevel): Kind => ({
 })
 
 const kvKind = (prefix: string): Kind => ({
-  async watch(watching) {
-    for await (const update of watching.client.watch.kv(prefix, { signal: watching.signal })) {
-      await report(watching, `kv v${update.version}`, kvChanges(update, prefix), kvToJson(update))
+  async watch(context) {
+    for await (const update of context.client.watch.kv(prefix, { signal: context.signal })) {
+      await report(context, `kv v${update.version}`, kvChanges(update, prefix), kvToJson(update))
     }
   }
 })
 
 const KV = 'kv:'
 
-/** For messages and for completion. */
+/** Arguments that `cephwire watch` accepts, for error messages and shell completion. */
 export const kindNames = [...Object.keys(kinds), `${KV}PREFIX`, 'log [LEVEL]'] as const
 
-/** @returns undefined if there is no such kind */
+/** Returns the watch source with the given name, or undefined if the name is unknown. */
 export function kindOf(word: string, level: LogLevel): Kind | undefined {
   if (word === 'log') return logKind(level)
   if (word.startsWith(KV)) return kvKind(word.slice(KV.length))
   return Object.hasOwn(kinds, word) ? kinds[word] : undefined
 }
 
-/** Keys of the config-key store that have changed, or all of them if the update is not incremental. */
+/** Describes the changed config-key entries, or all entries if the update is not incremental. */
 export function kvChanges({ incremental, data }: KVUpdate, prefix: string): string[] {
-  const words = [...data].map(([key, value]) => (value === undefined ? `${key} gone` : `${key} = ${valueText(value)}`))
-  return !incremental && words.length === 0 ? [`no keys begin with ${prefix}`] : words
+  const lines = [...data].map(([key, value]) =>
+    value === undefined ? `${key} removed` : `${key} = ${valueText(value)}`
+  )
+  return !incremental && lines.length === 0 ? [`no keys with prefix ${prefix}`] : lines
 }
 
-/** A key that is gone has the value null. */
+/** Converts a config-key update to JSON. A removed key has the value null. */
 export function kvToJson({ version, incremental, data }: KVUpdate): Json {
   const entries = [...data].map(([key, value]) => [key, value === undefined ? null : valueText(value)])
   return { version, incremental, data: Object.fromEntries(entries) as Json }
 }
 
-/** A value as `ceph config-key dump` prints it. Of binary data it prints only the length. */
+/** Formats a value as `ceph config-key dump` does, which prints only the length of binary data. */
 function valueText(value: Uint8Array): string {
   const binary = value.some(byte => (byte < 0x20 && byte !== 0x0a && byte !== 0x09) || byte >= 0x7f)
   return binary ? `<<< binary blob of length ${value.length} >>>` : new TextDecoder('latin1').decode(value)

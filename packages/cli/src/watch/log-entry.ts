@@ -5,17 +5,17 @@ import { formatLocal } from '../terminal/units.js'
 import type { Json } from '@cephwire/codec'
 import type { LogEntry } from '@cephwire/messages'
 
-/** A line as `ceph -w` prints it: `2024-05-31T12:11:12.345678+0200 mon.a [INF] …` */
+/** Formats a cluster log entry as `ceph -w` does: `2024-05-31T12:11:12.345678+0200 mon.a [INF] …`. */
 export function formatLogEntry(entry: LogEntry): string {
-  return `${formatLocal(entry.stamp)} ${logWords(entry)}`
+  return `${formatLocal(entry.stamp)} ${formatLogText(entry)}`
 }
 
-/** The same without the time. */
-export function logWords({ name, prio, msg }: LogEntry): string {
+/** Formats a cluster log entry without its timestamp. */
+export function formatLogText({ name, prio, msg }: LogEntry): string {
   return `${formatAuthEntity(name)} ${logTag(prio)} ${msg}`
 }
 
-/** An entry as `ceph log last -f json` prints it, in local time. */
+/** Converts a cluster log entry to the JSON of `ceph log last -f json`, in local time. */
 export function logEntryToJson({ name, rank, addrs, stamp, seq, channel, prio, msg }: LogEntry): Json {
   return {
     name: formatAuthEntity(name),
@@ -29,7 +29,7 @@ export function logEntryToJson({ name, rank, addrs, stamp, seq, channel, prio, m
   }
 }
 
-/** For stderr, when entries arrived faster than they could be written. */
+/** Returns the stderr warning about log entries that were dropped or trimmed before they could be printed. */
 export function lostWarning(lost: number): string {
-  return `Warning: ${lost} lines of the log are missing: they came too fast, or were trimmed\n`
+  return `Warning: ${lost} log entries were lost: they arrived too fast, or the monitors trimmed them\n`
 }

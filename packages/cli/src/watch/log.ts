@@ -2,28 +2,28 @@ import { isJson } from '../argparse/flags.js'
 import { withClient } from '../client.js'
 import { monitors, withProgress } from '../commands/endpoint.js'
 import { UsageError } from '../errors.js'
-import { tell, write, writeData } from '../io.js'
+import { printStderr, write, writeData } from '../io.js'
 import { forTerminal, stringify } from '../terminal/escape.js'
 import { formatLogEntry, logEntryToJson, lostWarning } from './log-entry.js'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
-/** `-w`: prints the status, then the cluster log as it grows, until ^C. It goes on when a session is lost. */
+/** Implements `ceph -w`: prints the status, then follows the cluster log until ^C, across monitor failovers. */
 export async function watchLog(line: CommandLine, io: Io): Promise<number> {
   const { watch = { level: 'info', channel: 'cluster' }, format } = line.flags
-  if (line.words.length > 0) throw new UsageError(`-w: ${line.words.join(' ')} makes no sense here`)
+  if (line.args.length > 0) throw new UsageError(`-w: unexpected argument '${line.args[0]!}'`)
   const json = isJson(format)
   return withClient(line, io, async client => {
-    // Opened first: a script that waits for the status and then causes a line must not miss that line.
+    // Subscribe first, so that a script that waits for the status and then logs a line does not miss that line.
     const channel = watch.channel === '*' ? undefined : watch.channel
     const entries = client.watch.log(watch.level, { signal: io.signal, channel })
     const command = JSON.stringify({ prefix: 'status', ...(json ? { format: 'json' } : {}) })
     const { errno, status, output } = await withProgress(monitors(client), io).send(command, undefined, io.signal)
     if (errno > 0) {
-      await tell(io, `status query failed:  ${status}`)
+      await printStderr(io, `status query failed:  ${status}`)
       return errno
     }
-    await writeData(io.stdout, `${forTerminal(io.stdout, output, json)}\n`)
+    await writeData(io.stdout, `${forTerminal(io.stdout, output, { json })}\n`)
     try {
       for await (const entry of entries) {
         if (entry.lost > 0) await write(io.stderr, lostWarning(entry.lost))
@@ -31,7 +31,7 @@ export async function watchLog(line: CommandLine, io: Io): Promise<number> {
         await writeData(io.stdout, `${text}\n`)
       }
     } catch (error) {
-      // ^C is the normal end.
+      // ^C is the normal way to exit.
       if (!io.signal.aborted || error !== io.signal.reason) throw error
     }
     return errno

@@ -18,55 +18,54 @@ import type { Json } from '@cephwire/codec'
 import type { FSMap, MdsInfo, MgrMap, MonMap, OSDMap, OSDMapDiff, ServiceDaemon, ServiceMap } from '@cephwire/maps'
 
 /*
-  The differences between two maps in words. Without a map before, the words describe the whole map.
+  Human-readable differences between two epochs of a map. If there is no previous map, the whole map is described.
 */
 
-/** Compares two maps by their keys: first what is gone, then what is new or may have changed. */
+/** Diffs two `Map`s by key: first the removed entries, then the added and possibly changed ones. */
 function differences<K, V>(
   before: ReadonlyMap<K, V>,
   after: ReadonlyMap<K, V>,
-  gone: (key: K, was: V) => string,
+  removed: (key: K, was: V) => string,
   changed: (key: K, is: V, was: V | undefined) => readonly string[]
 ): string[] {
   return [
-    ...[...before].filter(([key]) => !after.has(key)).map(([key, was]) => gone(key, was)),
+    ...[...before].filter(([key]) => !after.has(key)).map(([key, was]) => removed(key, was)),
     ...[...after].flatMap(([key, is]) => changed(key, is, before.get(key)))
   ]
 }
 
 /**
- * The differences between two objects, field by field: `name 1 → 2`, `features.optional changed`.
- *
- * @param unsaid fields with words of their own, and those that change with every map
+ * Diffs two objects field by field: `name 1 → 2`, `features.optional changed`.
+ * @param ignored fields that are reported separately or change in every epoch
  */
-export function fieldWords(before: object, after: object, unsaid: readonly string[] = []): string[] {
+export function fieldChanges(before: object, after: object, ignored: readonly string[] = []): string[] {
   const [old, now] = [fields(before), fields(after)]
   return Object.keys({ ...old, ...now }).flatMap(name => {
     const [from, to] = [old[name], now[name]]
-    if (unsaid.includes(name) || from === to || jsonOf(from) === jsonOf(to)) return []
+    if (ignored.includes(name) || from === to || jsonOf(from) === jsonOf(to)) return []
     const field = name.replace(/: $/, '')
-    if (isObject(from) && isObject(to)) return fieldWords(from, to).map(words => `${field}.${words}`)
-    const [was, is] = [wordOf(from), wordOf(to)]
-    return [was === is || was.length + is.length > MAX_VALUES ? `${field} changed` : `${field} ${was} → ${is}`]
+    if (isObject(from) && isObject(to)) return fieldChanges(from, to).map(lines => `${field}.${lines}`)
+    const [was, is] = [formatValue(from), formatValue(to)]
+    return [was === is || was.length + is.length > MAX_VALUES_LENGTH ? `${field} changed` : `${field} ${was} → ${is}`]
   })
 }
 
-/** Characters of two values that are shown. Longer ones would hide what else has changed. */
-const MAX_VALUES = 160
+/** Maximum combined length of an old and a new value. Longer values are omitted so that other changes stay visible. */
+const MAX_VALUES_LENGTH = 160
 
 const jsonOf = (value: unknown = null): string => stringify(value as Json)
 
 const isObject = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Of a list, the names. */
-function wordOf(value: unknown): string {
-  if (Array.isArray(value)) return value.length === 0 ? '(none)' : value.map(wordOf).join(',')
+/** Formats a field value compactly: arrays are joined with commas, and named objects are shown by name. */
+function formatValue(value: unknown): string {
+  if (Array.isArray(value)) return value.length === 0 ? '(none)' : value.map(formatValue).join(',')
   if (isObject(value)) return text(fields(value)['name']) || jsonOf(value)
   return value === undefined || value === '' ? '(none)' : `${value as string | number | boolean | bigint}`
 }
 
-/** Options of the configuration. */
+/** Describes the config options that were set, changed or removed. */
 export function configChanges(
   before: ReadonlyMap<string, string> | undefined,
   after: ReadonlyMap<string, string>
@@ -75,19 +74,19 @@ export function configChanges(
   return differences(
     before ?? new Map<string, string>(),
     after,
-    name => `${name} no longer set`,
+    name => `${name} removed`,
     (name, is, was) => (was === is ? [] : [was === undefined ? `${name} = ${is}` : `${name} ${was} → ${is}`])
   )
 }
 
 export function monMapChanges(before: MonMap | undefined, after: MonMap): string[] {
-  const placesOf = (map: MonMap): ReadonlyMap<string, { readonly addrs: string; readonly rank: number }> =>
+  const monitorsOf = (map: MonMap): ReadonlyMap<string, { readonly addrs: string; readonly rank: number }> =>
     new Map(
       monsByRank(map).map(({ name, publicAddrs }, rank) => [name, { addrs: formatEntityAddrvec(publicAddrs), rank }])
     )
-  const now = placesOf(after)
+  const now = monitorsOf(after)
   if (before === undefined) return [`mons ${Array.from(now, ([name, { addrs }]) => `${name} at ${addrs}`).join(', ')}`]
-  const old = placesOf(before)
+  const old = monitorsOf(before)
   const kept = [...now].flatMap(([name, is]) => {
     const was = old.get(name)
     return was === undefined ? [] : [{ name, is, was }]
@@ -101,32 +100,32 @@ export function monMapChanges(before: MonMap | undefined, after: MonMap): string
       was.addrs === is.addrs ? [] : [`mon.${name} address ${was.addrs} → ${is.addrs}`]
     ),
     ...kept.flatMap(({ name, is, was }) => (was.rank === is.rank ? [] : [`mon.${name} rank ${was.rank} → ${is.rank}`])),
-    ...changesByName(monMapToJson(before).mons, monMapToJson(after).mons, MON_UNSAID, 'mon'),
-    ...fieldWords(monMapToJson(before), monMapToJson(after), ['epoch', 'modified', 'mons'])
+    ...changesByName(monMapToJson(before).mons, monMapToJson(after).mons, MON_IGNORED_FIELDS, 'mon'),
+    ...fieldChanges(monMapToJson(before), monMapToJson(after), ['epoch', 'modified', 'mons'])
   ]
 }
 
-const MON_UNSAID = ['rank', 'addr', 'public_addr', 'public_addrs']
+const MON_IGNORED_FIELDS = ['rank', 'addr', 'public_addr', 'public_addrs']
 
 interface Named {
   readonly name: string
 }
 
-/** What has changed of daemons that are in both lists: `mon.a weight 0 → 10` */
+/** Describes the changed fields of the daemons that are in both lists: `mon.a weight 0 → 10`. */
 function changesByName(
   before: readonly Named[],
   after: readonly Named[],
-  unsaid: readonly string[],
+  ignored: readonly string[],
   type: string
 ): string[] {
   const old = new Map(before.map(one => [one.name, one]))
   return after.flatMap(is => {
     const was = old.get(is.name)
-    return was === undefined ? [] : fieldWords(was, is, unsaid).map(words => `${type}.${is.name} ${words}`)
+    return was === undefined ? [] : fieldChanges(was, is, ignored).map(lines => `${type}.${is.name} ${lines}`)
   })
 }
 
-/** The names of the monitors in the quorum. */
+/** Returns the names of the monitors in quorum, given a `mon_status` and the monmap. */
 export function quorumNames(monStatus: unknown, map: MonMap): readonly string[] {
   return list(fields(monStatus)['quorum']).map(rank => map.ranks[Number(rank)] ?? `rank ${Number(rank)}`)
 }
@@ -141,21 +140,21 @@ export function quorumChanges(
   const missing = all.filter(name => !after.includes(name))
   const quorum = after.length === 0 ? 'no quorum' : `quorum ${after.join(',')}`
   const changes = [
-    ...old.filter(name => !after.includes(name)).map(name => `mon.${name} has left`),
-    ...after.filter(name => !old.includes(name)).map(name => `mon.${name} has joined`),
+    ...old.filter(name => !after.includes(name)).map(name => `mon.${name} left`),
+    ...after.filter(name => !old.includes(name)).map(name => `mon.${name} joined`),
     ...(missing.length > 0 ? [`out of quorum: ${missing.join(', ')}`] : [])
   ]
   return [changes.length === 0 ? quorum : `${quorum}; ${changes.join(', ')}`]
 }
 
-/** If nothing has changed that has words, the number of OSDs. */
+/** Describes the changes of an osdmap epoch, or the OSD counts if there are none to report. */
 export function osdMapChanges(map: OSDMap, diff: OSDMapDiff | undefined): readonly string[] {
-  if (diff !== undefined && diff.words.length > 0) return diff.words
+  if (diff !== undefined && diff.lines.length > 0) return diff.lines
   const { total, up, in: isIn } = countOsds(map)
   return [`${total} total, ${up} up, ${isIn} in`]
 }
 
-/** As `ceph osd stat -f json` prints it. */
+/** Returns the OSD counts of an osdmap in the format of `ceph osd stat -f json`. */
 export function osdStatJson(map: OSDMap): { readonly [name: string]: Json } {
   const { total, up, in: isIn } = countOsds(map)
   return {
@@ -182,25 +181,35 @@ function countOsds({ osdState, osdWeight }: OSDMap): { total: number; up: number
   return counts
 }
 
-/** Fields of the mgrmap that have words of their own, or change with every map. */
-const MGR_UNSAID = [
-  ...['epoch', 'active_gid', 'active_name', 'active_addr', 'active_addrs', 'active_change', 'active_mgr_features'],
-  ...['available', 'flags', 'standbys', 'modules', 'services']
+/** Mgrmap fields that are reported separately or change in every epoch. */
+const MGR_IGNORED_FIELDS = [
+  'epoch',
+  'active_gid',
+  'active_name',
+  'active_addr',
+  'active_addrs',
+  'active_change',
+  'active_mgr_features',
+  'available',
+  'flags',
+  'standbys',
+  'modules',
+  'services'
 ]
 
 export function mgrMapChanges(before: MgrMap | undefined, after: MgrMap): string[] {
   const standbysOf = (map: MgrMap): readonly string[] => [...map.standbys.values()].map(({ name }) => name)
   const standbys = standbysOf(after)
-  const active = activeWords(after)
+  const active = describeActiveMgr(after)
   if (before === undefined) return [active + (standbys.length > 0 ? `, standbys: ${standbys.join(', ')}` : '')]
   const old = standbysOf(before)
   const [was, is] = [before, after].map(({ flags = 0n }) => (flags & MgrMapFlag.Down) !== 0n)
   return [
-    ...(activeWords(before) === active && before.activeGid === after.activeGid ? [] : [active]),
+    ...(describeActiveMgr(before) === active && before.activeGid === after.activeGid ? [] : [active]),
     ...old
       .filter(name => !standbys.includes(name) && name !== after.activeName)
-      .map(name => `mgr.${name} no longer stands by`),
-    ...standbys.filter(name => !old.includes(name)).map(name => `mgr.${name} stands by`),
+      .map(name => `mgr.${name} is no longer standby`),
+    ...standbys.filter(name => !old.includes(name)).map(name => `mgr.${name} is standby`),
     ...[...after.modules].filter(name => !before.modules.has(name)).map(name => `module ${name} enabled`),
     ...[...before.modules].filter(name => !after.modules.has(name)).map(name => `module ${name} disabled`),
     ...differences(
@@ -211,21 +220,29 @@ export function mgrMapChanges(before: MgrMap | undefined, after: MgrMap): string
     ),
     ...(was === is ? [] : [is ? 'flag down set: no mgr may be active' : 'flag down unset']),
     ...changesByName(mgrMapToJson(before).standbys, mgrMapToJson(after).standbys, [], 'mgr'),
-    ...fieldWords(mgrMapToJson(before), mgrMapToJson(after), MGR_UNSAID)
+    ...fieldChanges(mgrMapToJson(before), mgrMapToJson(after), MGR_IGNORED_FIELDS)
   ]
 }
 
-function activeWords({ activeName, activeGid, available }: MgrMap): string {
+function describeActiveMgr({ activeName, activeGid, available }: MgrMap): string {
   if (activeName === '' || activeGid === 0n) return 'no active mgr'
   return `mgr.${activeName} is ${available ? 'active' : 'active (starting)'}`
 }
 
-/** Fields of a file system that have words of their own, or change with every map. */
-const FS_UNSAID = [
-  ...['epoch', 'modified', 'created', 'last_failure', 'last_failure_osd_epoch', 'fs_name', 'in', 'up', 'info']
+/** File system fields that are reported separately or change in every epoch. */
+const FS_IGNORED_FIELDS = [
+  'epoch',
+  'modified',
+  'created',
+  'last_failure',
+  'last_failure_osd_epoch',
+  'fs_name',
+  'in',
+  'up',
+  'info'
 ]
-/** The same of a daemon. */
-const MDS_UNSAID = ['name', 'rank', 'incarnation', 'state', 'state_seq', 'laggy_since']
+/** MDS daemon fields that are reported separately or change in every epoch. */
+const MDS_IGNORED_FIELDS = ['name', 'rank', 'incarnation', 'state', 'state_seq', 'laggy_since']
 
 export function fsMapChanges(before: FSMap | undefined, after: FSMap): string[] {
   const filesystems = differences(
@@ -239,25 +256,25 @@ export function fsMapChanges(before: FSMap | undefined, after: FSMap): string[] 
       const was = old.mdsMap
       const renamed = was.fsName === is.fsName ? [] : [`fs ${fscid} ${was.fsName} renamed to ${is.fsName}`]
       const changed = [
-        ...fieldWords(mdsMapToJson(was), mdsMapToJson(is), FS_UNSAID),
-        ...fieldWords(filesystemToJson(old), filesystemToJson(fs), ['mdsmap'])
+        ...fieldChanges(mdsMapToJson(was), mdsMapToJson(is), FS_IGNORED_FIELDS),
+        ...fieldChanges(filesystemToJson(old), filesystemToJson(fs), ['mdsmap'])
       ]
-      return [...renamed, ...changed.map(words => `${name}: ${words}`)]
+      return [...renamed, ...changed.map(lines => `${name}: ${lines}`)]
     }
   )
   const daemons = differences(
     before === undefined ? new Map<bigint, never>() : daemonsOf(before),
     daemonsOf(after),
-    (_gid, { name, role }) => `mds.${name} gone (was ${role})`,
+    (_gid, { name, role }) => `mds.${name} removed (was ${role})`,
     (_gid, { name, role, info }, was) => {
       if (was === undefined) return [`mds.${name} ${role}`]
-      const changed = fieldWords(mdsInfoToJson(was.info), mdsInfoToJson(info), MDS_UNSAID)
-      return [...(was.role === role ? [] : [`${was.role} → ${role}`]), ...changed].map(words => `mds.${name} ${words}`)
+      const changed = fieldChanges(mdsInfoToJson(was.info), mdsInfoToJson(info), MDS_IGNORED_FIELDS)
+      return [...(was.role === role ? [] : [`${was.role} → ${role}`]), ...changed].map(lines => `mds.${name} ${lines}`)
     }
   )
   const none = before === undefined && filesystems.length === 0 ? ['no file systems'] : []
-  const unsaid = ['epoch', 'btime', 'standbys', 'filesystems']
-  const others = before === undefined ? [] : fieldWords(fsMapToJson(before), fsMapToJson(after), unsaid)
+  const ignored = ['epoch', 'btime', 'standbys', 'filesystems']
+  const others = before === undefined ? [] : fieldChanges(fsMapToJson(before), fsMapToJson(after), ignored)
   return [...none, ...filesystems, ...daemons, ...others]
 }
 
@@ -266,12 +283,12 @@ interface MdsDaemon extends Named {
   readonly info: MdsInfo
 }
 
-/** The MDS daemons by global_id, with what they do: `up:active, cephfs rank 0`. */
+/** Returns the MDS daemons by global_id, each with its role, such as `up:active, cephfs rank 0`. */
 function daemonsOf(map: FSMap): ReadonlyMap<bigint, MdsDaemon> {
   const daemon = (info: MdsInfo, fs = ''): MdsDaemon => {
-    const place = fs === '' ? '' : `, ${fs}${info.rank >= 0 ? ` rank ${info.rank}` : ''}`
+    const assignment = fs === '' ? '' : `, ${fs}${info.rank >= 0 ? ` rank ${info.rank}` : ''}`
     const laggy = info.laggySince.sec > 0 ? ', laggy' : ''
-    return { info, name: info.name, role: `${mdsStateName(info.state)}${place}${laggy}` }
+    return { info, name: info.name, role: `${mdsStateName(info.state)}${assignment}${laggy}` }
   }
   return new Map([
     ...[...map.standbyDaemons].map(([gid, info]) => [gid, daemon(info)] as const),
@@ -284,20 +301,20 @@ function daemonsOf(map: FSMap): ReadonlyMap<bigint, MdsDaemon> {
 export function serviceMapChanges(before: ServiceMap | undefined, after: ServiceMap): string[] {
   const [old, now] = [before?.services, after.services]
   const none: ReadonlyMap<string, ServiceDaemon> = new Map()
-  const words = [...new Set([...(old?.keys() ?? []), ...now.keys()])].sort().flatMap(kind => {
+  const lines = [...new Set([...(old?.keys() ?? []), ...now.keys()])].sort().flatMap(kind => {
     const [was, is] = [old?.get(kind), now.get(kind)]
     const { summary = '' } = is ?? {}
     return [
       ...differences(
         was?.daemons ?? none,
         is?.daemons ?? none,
-        name => `${kind}.${name} gone`,
+        name => `${kind}.${name} removed`,
         (name, daemon, was) => daemonChanges(`${kind}.${name}`, daemon, was)
       ),
       ...(was?.summary === summary || summary === '' ? [] : [`${kind}: ${summary}`])
     ]
   })
-  return before === undefined && words.length === 0 ? ['no services'] : words
+  return before === undefined && lines.length === 0 ? ['no services'] : lines
 }
 
 function daemonChanges(name: string, is: ServiceDaemon, was: ServiceDaemon | undefined): string[] {
@@ -310,6 +327,6 @@ function daemonChanges(name: string, is: ServiceDaemon, was: ServiceDaemon | und
   const tasks = tasksOf(is)
   return [
     ...(tasksOf(was) === tasks ? [] : [`${name} ${tasks === '' ? 'has no tasks' : tasks}`]),
-    ...fieldWords(serviceDaemonToJson(was), serviceDaemonToJson(is), ['task_status']).map(words => `${name} ${words}`)
+    ...fieldChanges(serviceDaemonToJson(was), serviceDaemonToJson(is), ['task_status']).map(lines => `${name} ${lines}`)
   ]
 }

@@ -2,7 +2,7 @@ import { LogLevel } from '@cephwire/mon-client'
 import { parseOwnFlags } from '../argparse/own-flags.js'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
-import { tell, write, writeData } from '../io.js'
+import { printStderr, write, writeData } from '../io.js'
 import { escapeLine, stringify } from '../terminal/escape.js'
 import { formatTimespan } from '../terminal/units.js'
 import { kindNames, kindOf } from './kinds.js'
@@ -11,14 +11,14 @@ import type { CommandLine } from '../client.js'
 import type { Io, Output } from '../io.js'
 import type { Change, Kind } from './kinds.js'
 
-/** Prints a line for each change that the monitors report, until ^C. */
+/** Runs `cephwire watch`: prints a line for each change that the monitors report, until ^C. */
 export async function watchCommand(line: CommandLine, io: Io): Promise<number> {
   const { kind, count, print } = parse(line)
   return withClient(line, io, async client => {
     const enough = new AbortController()
     const end = (): void => enough.abort()
     const signal = AbortSignal.any([io.signal, enough.signal])
-    const told = tellSession(client, io.stderr, Date.now).catch(end)
+    const reported = reportSession(client, io.stderr, Date.now).catch(end)
     let left = count
     try {
       await kind.watch({
@@ -36,43 +36,47 @@ export async function watchCommand(line: CommandLine, io: Io): Promise<number> {
       if (!signal.aborted || error !== signal.reason) throw error
     } finally {
       await client.destroy()
-      await told
+      await reported
     }
     return ExitCode.Ok
   })
 }
 
-interface Asked {
+interface WatchArguments {
   readonly kind: Kind
-  /** Changes after which to end. */
+  /** Number of changes after which to exit (`--count`). */
   readonly count: number
   readonly print: (change: Change) => string
 }
 
-/** @throws UsageError */
-function parse({ flags, words: [, ...args] }: CommandLine): Asked {
+/**
+ * Parses the arguments of `cephwire watch`.
+ * @throws UsageError if they are invalid
+ */
+function parse({ flags, args: [, ...args] }: CommandLine): WatchArguments {
   const { format = 'plain' } = flags
-  const { values, words } = parseOwnFlags('watch', args)
-  const [name, ...others] = words
+  const { values, positionals } = parseOwnFlags('watch', args)
+  const [name, ...others] = positionals
   if (name === undefined) throw new UsageError(`watch: expected one of ${kindNames.join(', ')}`)
   const [word = 'info'] = name === 'log' ? others.splice(0, 1) : []
   const level = Object.values(LogLevel).find(level => level === word)
-  if (level === undefined) throw new UsageError(`watch: no level ${word}, only ${Object.values(LogLevel).join(', ')}`)
+  if (level === undefined)
+    throw new UsageError(`watch: unknown level ${word}, expected one of ${Object.values(LogLevel).join(', ')}`)
   const kind = kindOf(name, level)
-  if (kind === undefined) throw new UsageError(`watch: cannot watch ${name}, only ${kindNames.join(', ')}`)
-  if (others.length > 0) throw new UsageError(`watch: ${others.join(' ')} makes no sense here`)
+  if (kind === undefined) throw new UsageError(`watch: cannot watch ${name}, expected one of ${kindNames.join(', ')}`)
+  if (others.length > 0) throw new UsageError(`watch: unexpected argument '${others[0]!}'`)
   const count = values.count === undefined ? Infinity : /^\d{1,9}$/.test(values.count) ? Number(values.count) : 0
-  if (count < 1) throw new UsageError('watch: --count takes a number of changes')
+  if (count < 1) throw new UsageError('watch: --count requires a positive integer')
   return { kind, count, print: format === 'plain' ? plainLines : ({ json }) => `${stringify(json)}\n` }
 }
 
-function plainLines({ stamp, subject, words }: Change): string {
+function plainLines({ stamp, subject, lines }: Change): string {
   const head = subject === '' ? stamp : `${stamp} ${subject}`
-  return words.map(text => `${escapeLine(`${head} ${text}`)}\n`).join('')
+  return lines.map(text => `${escapeLine(`${head} ${text}`)}\n`).join('')
 }
 
-/** Reports when the session is lost, and when there is a new one. Returns when the client is closed. */
-export async function tellSession(
+/** Reports on stderr when the monitor session is lost and re-established. Resolves when the client closes. */
+export async function reportSession(
   client: Pick<MonClient, 'watchState'>,
   stderr: Output,
   now: () => number
@@ -82,11 +86,11 @@ export async function tellSession(
     if (status.state === 'hunting') {
       lostAt ??= now()
       const cause = status.cause === undefined ? '' : `: ${status.cause.message}`
-      await tell({ stderr }, escapeLine(`Session lost${cause}; looking for a monitor`))
+      await printStderr({ stderr }, escapeLine(`Session lost${cause}; hunting for a monitor`))
     } else if (status.state === 'have_session' && lostAt !== undefined) {
       const after = formatTimespan((now() - lostAt) / 1000)
       lostAt = undefined
-      await tell({ stderr }, escapeLine(`Session with mon.${status.monitor} after ${after}`))
+      await printStderr({ stderr }, escapeLine(`Reconnected to mon.${status.monitor} after ${after}`))
     }
   }
 }

@@ -7,7 +7,7 @@ import { fakeIo } from '../support/io.js'
 
 const corpus = process.env['CEPH_OBJECT_CORPUS']
 
-/** Types of which older releases wrote what nobody writes any more: those of the newest release are compared. */
+/** Types whose older encodings are no longer written. Only objects of the newest release are re-encoded. */
 const changed = new Set([
   'AuthTicket',
   'CephXAuthenticate',
@@ -17,7 +17,7 @@ const changed = new Set([
   'LogEntry'
 ])
 
-/** Messages of which ceph-object-corpus has old versions only. */
+/** Messages for which ceph-object-corpus has only old versions. */
 const outdated = new Set(['MLog', 'MMDSMap', 'MMgrReport', 'MMonSubscribe', 'MOSDMap', 'MStatfs'])
 
 const expected = [
@@ -41,7 +41,7 @@ interface CorpusObjects {
   readonly files: readonly string[]
 }
 
-/** RELEASE/TYPE/HASH, or RELEASE/objects/TYPE/HASH as ceph-object-corpus itself has it; the oldest release first. */
+/** Finds the corpus files of a type under RELEASE/TYPE or RELEASE/objects/TYPE, oldest release first. */
 function objectsOf(root: string, type: string): CorpusObjects[] {
   const releases = readdirSync(root).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
   return releases.flatMap(release => {
@@ -58,8 +58,8 @@ const decodeAll = async (flags: readonly string[], files: readonly string[]) => 
 
 describe('ceph-object-corpus through cephwire decode', () => {
   if (corpus === undefined) {
-    it('is skipped: set CEPH_OBJECT_CORPUS to a folder with RELEASE/TYPE/HASH', function () {
-      console.log('      CEPH_OBJECT_CORPUS is not set: decode was not tried on what Ceph itself encoded')
+    it('the corpus tests are skipped unless CEPH_OBJECT_CORPUS names a folder with RELEASE/TYPE/HASH', function () {
+      console.log('      CEPH_OBJECT_CORPUS is not set: decode was not tested against objects encoded by Ceph')
       this.skip()
     })
     return
@@ -67,20 +67,20 @@ describe('ceph-object-corpus through cephwire decode', () => {
   const found = [...decodableTypes.keys()].map(type => ({ type, objects: objectsOf(corpus, type) }))
   const some = found.filter(({ objects }) => objects.length > 0)
 
-  it('has cluster maps', () => {
+  it('ceph-object-corpus contains samples of every cluster map type', () => {
     expect(some.map(({ type }) => type)).to.include.members(expected)
   })
 
   for (const { type, objects } of some) {
     const files = objects.flatMap(({ files }) => files)
-    it(`${type}: ${files.length} objects of ${objects.length} releases are a line of JSON each`, async () => {
+    it(`decode prints one JSON line for each of ${files.length} ${type} objects from ${objects.length} releases`, async () => {
       const { exitCode, stderr, lines } = await decodeAll([type], files)
       expect({ exitCode, stderr, lines: lines.length }).to.deep.equal({ exitCode: 0, stderr: '', lines: files.length })
       for (const line of lines) expect(JSON.parse(line)).to.be.an('object')
     })
     if (outdated.has(type)) continue
     const compared = changed.has(type) ? objects.at(-1)!.files : files
-    it(`${type}: ${compared.length} objects encode to the same bytes`, async () => {
+    it(`decode --check re-encodes ${compared.length} ${type} objects to the same bytes`, async () => {
       const { exitCode, stderr } = await decodeAll(['--check', type], compared)
       expect({ exitCode, stderr }).to.deep.equal({
         exitCode: 0,

@@ -14,7 +14,7 @@ const FSID = '4180c1ff-6a1d-46f0-9360-a2e085628383'
 describe('cephwire decode', () => {
   const file = temporaryDirectory()
 
-  it('prints a line of JSON for each file', async () => {
+  it('decode prints one line of JSON per file', async () => {
     const io = fakeIo()
     const path = file('uuid', encode(uuidCodec, FSID))
     expect(await run(['decode', 'uuid_d', path, path], io)).to.equal(0)
@@ -22,7 +22,7 @@ describe('cephwire decode', () => {
     expect(io.stderr.text()).to.equal('')
   })
 
-  it('reads stdin', async () => {
+  it('decode reads stdin when the file is -', async () => {
     const addrs = parseEntityAddrvec('[v2:10.0.0.1:3300/0,v1:[::1]:6789/7]')
     const io = fakeIo({ stdin: encode(entityAddrvecCodec, addrs) })
     expect(await run(['decode', 'entity_addrvec_t', '-'], io)).to.equal(0)
@@ -34,7 +34,7 @@ describe('cephwire decode', () => {
     })
   })
 
-  it('tells what does not decode with its place, and prints the others', async () => {
+  it('decode reports a malformed file with the offset, and still prints the other files', async () => {
     const io = fakeIo()
     const bad = file('bad', new Uint8Array(3))
     const good = file('good', encode(uuidCodec, FSID))
@@ -42,17 +42,17 @@ describe('cephwire decode', () => {
     expect(io.stdout.text()).to.equal(`{"uuid":"${FSID}"}\n`)
     const lines = io.stderr.text().trimEnd().split('\n')
     expect(lines).to.have.lengthOf(2)
-    expect(lines[0]).to.match(/bad: no uuid_d: .* at offset 0/)
+    expect(lines[0]).to.match(/bad: cannot decode uuid_d: .* at offset 0/)
     expect(lines[1]).to.include('absent')
   })
 
-  it('takes words behind -- as they are', async () => {
+  it('decode treats arguments after -- as positional', async () => {
     const io = fakeIo()
     expect(await run(['decode', '--', 'uuid_d', '--check'], io)).to.equal(1)
     expect(io.stderr.text()).to.equal("Can't open input file --check: ENOENT: no such file or directory\n")
   })
 
-  it('never shows a secret', async () => {
+  it('decode prints the type of a CryptoKey but not its secret', async () => {
     const key = CryptoKey.generate(1)
     const io = fakeIo({ stdin: encode(cryptoKeyCodec, key) })
     expect(await run(['decode', 'CryptoKey', '-'], io)).to.equal(0)
@@ -60,7 +60,7 @@ describe('cephwire decode', () => {
     expect(io.stdout.text()).to.not.include(Buffer.from(key.exportSecret()).toString('hex'))
   })
 
-  it('reads the front of a message', async () => {
+  it('decode accepts the bare front section of a message', async () => {
     const front = encode(monCommand, { version: 0n, fsid: FSID, cmd: ['{"prefix":"status"}'] })
     const io = fakeIo({ stdin: front })
     expect(await run(['decode', '--check', 'MMonCommand', '-'], io)).to.equal(0)
@@ -68,10 +68,10 @@ describe('cephwire decode', () => {
     expect(io.stderr.text()).to.equal('-: encodes to the same bytes\n')
   })
 
-  it('says where a message is encoded otherwise', async () => {
+  it('decode --check reports the first offset at which re-encoding differs', async () => {
     const entry = { name: { type: 8, id: 'admin' }, rank: { type: 8, num: 4n }, addrs: [], stamp: { sec: 1, nsec: 0 } }
     const bytes = encode(logEntryCodec, { ...entry, seq: 7n, prio: 3, msg: 'hi', channel: 'audit' })
-    // What a newer release appends is not kept: the length differs.
+    // Bytes appended by a newer release are dropped, so the struct length differs.
     const io = fakeIo({ stdin: Buffer.concat([bytes.subarray(0, 2), u32(bytes.length - 5), bytes.subarray(6), u8(0)]) })
     expect(await run(['decode', '--check', 'LogEntry', '-'], io)).to.equal(1)
     expect(JSON.parse(io.stdout.text())).to.deep.equal({
@@ -84,16 +84,16 @@ describe('cephwire decode', () => {
       priority: '[WRN]',
       message: 'hi'
     })
-    expect(io.stderr.text()).to.equal('-: encodes to other bytes from offset 2\n')
+    expect(io.stderr.text()).to.equal('-: encodes to different bytes from offset 2\n')
   })
 
-  it('keeps integers of 64 bits', async () => {
+  it('decode prints 64-bit integers without losing precision', async () => {
     const io = fakeIo({ stdin: Buffer.from('01ffffffffffffffff', 'hex') })
     await run(['decode', 'CephXServerChallenge', '-'], io)
     expect(io.stdout.text()).to.equal('{"server_challenge":18446744073709551615}\n')
   })
 
-  it('names its types', async () => {
+  it('decode --list prints the supported type names', async () => {
     const io = fakeIo()
     expect(await run(['decode', '--list'], io)).to.equal(0)
     expect(io.stdout.text().split('\n')).to.include.members([
@@ -107,7 +107,7 @@ describe('cephwire decode', () => {
   })
 
   for (const args of [[], ['uuid_d'], ['no_such_t', '-'], ['--bogus', 'uuid_d', '-'], ['uuid_d', '-', '-']]) {
-    it(`refuses "decode ${args.join(' ')}" as a usage error`, async () => {
+    it(`"decode ${args.join(' ')}" exits with 2 as a usage error`, async () => {
       const io = fakeIo()
       expect(await run(['decode', ...args], io)).to.equal(2)
       expect(io.stdout.text()).to.equal('')

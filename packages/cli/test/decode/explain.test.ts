@@ -34,7 +34,7 @@ async function explained(type: string, bytes: Uint8Array): Promise<string> {
 describe('cephwire decode --explain', () => {
   const file = temporaryDirectory()
 
-  it('prints offset, bytes, name and value of each field, indented by depth', async () => {
+  it('decode --explain prints the offset, bytes, name and value of each field, indented by depth', async () => {
     const addrs = parseEntityAddrvec('[v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/7]')
     expect(await explained('entity_addrvec_t', encode(entityAddrvecCodec, addrs))).to.equal(
       [
@@ -59,7 +59,7 @@ describe('cephwire decode --explain', () => {
     )
   })
 
-  it('reads files, cuts long fields, and counts offsets from the start of a whole message', async () => {
+  it('decode --explain truncates long fields and counts offsets from the start of the message header', async () => {
     const front = encode(monCommand, { version: 0n, fsid: FSID, cmd: [`{"prefix":"${'x'.repeat(200)}"}`] })
     const whole = Buffer.concat([new Uint8Array(66), Uint8Array.of(front.length, 0, 0, 0), front, new Uint8Array(8)])
     whole.writeUInt16LE(50, 16)
@@ -75,7 +75,7 @@ describe('cephwire decode --explain', () => {
     expect(of('cmd')[0]).to.match(/ {2}\["\{\\"prefix\\":\\"x+…$/)
   })
 
-  it('agrees with a second, independent reader', async () => {
+  it('decode --explain reports the same offsets and values as an independent decoder', async () => {
     const bytes = fromHex('0100 f3ffffff')
     const view = createView({ request_type: 'u16', status: 's32' })(bytes)
     const lines = (await explained('CephXResponseHeader', bytes)).split('\n').slice(2, -1)
@@ -100,13 +100,13 @@ describe('cephwire decode --explain', () => {
     ['CephXServiceTicketInfo', encode(cephXServiceTicketInfoCodec, { ticket: authTicketCodec.zero, sessionKey: key })],
     ['CephXAuthorizeReply', encode(cephXAuthorizeReplyCodec, { noncePlusOne: 1n, connectionSecret: secret })]
   ] as const) {
-    it(`never shows a secret: ${type}`, async () => {
+    it(`decode --explain hides the secret in a ${type}`, async () => {
       const text = await explained(type, bytes)
       expect(text).to.match(/secret +hidden/)
       expect(text).to.not.match(/a[0-9a-f] ?a[0-9a-f]/)
     })
 
-    it(`never shows a secret of a truncated ${type}`, () => {
+    it(`decode --explain hides the secret in a ${type} truncated at any byte`, () => {
       for (let end = 0; end < bytes.length; end++) {
         const lines = explanation(decodableTypes.get(type)!, bytes.subarray(0, end))
         expect(lines.join('\n'), String(end)).to.not.match(/\ba[0-9a-f] ?a[0-9a-f]/)
@@ -114,7 +114,7 @@ describe('cephwire decode --explain', () => {
     })
   }
 
-  it('knows each type that decode knows', () => {
+  it('decode --explain supports every type of decode --list', () => {
     const vector = (name: string): Uint8Array =>
       fromHex(readFileSync(new URL(`../../../maps/test/vectors/${name}.hex`, import.meta.url), 'utf8'))
     const [filesystem] = decode(maps.fsMapCodec, vector('fsmap-18.2.7')).filesystems.values()
@@ -122,13 +122,33 @@ describe('cephwire decode --explain', () => {
     const pgid = { pgid: { pool: 1n, seed: 2 }, shard: -1 }
     const [begin, oloc] = [hobjectCodec.zero, objectLocatorCodec.zero]
     const operation = {
-      ...{ pgid, hash: 0, osdmapEpoch: 1, flags: 0, mtime: { sec: 0, nsec: 0 }, oloc, oid: '', ops: [] },
-      ...{ snapid: 0n, snapSeq: 0n, snaps: [], retryAttempt: 0, features: 0n }
+      pgid,
+      hash: 0,
+      osdmapEpoch: 1,
+      flags: 0,
+      mtime: { sec: 0, nsec: 0 },
+      oloc,
+      oid: '',
+      ops: [],
+      snapid: 0n,
+      snapSeq: 0n,
+      snaps: [],
+      retryAttempt: 0,
+      features: 0n
     }
     const version = { version: 1n, epoch: 1 }
     const reply = {
-      ...{ oid: '', pgid: pgid.pgid, flags: 0n, result: 0, badReplayVersion: version, osdmapEpoch: 1, ops: [] },
-      ...{ retryAttempt: 0, rvals: [], replayVersion: version, userVersion: 1n }
+      oid: '',
+      pgid: pgid.pgid,
+      flags: 0n,
+      result: 0,
+      badReplayVersion: version,
+      osdmapEpoch: 1,
+      ops: [],
+      retryAttempt: 0,
+      rvals: [],
+      replayVersion: version,
+      userVersion: 1n
     }
     const examples: Readonly<Record<string, Uint8Array>> = {
       AuthTicket: encode(authTicketCodec, authTicketCodec.zero),
@@ -154,7 +174,7 @@ describe('cephwire decode --explain', () => {
     }
   })
 
-  it('prints the fields up to a fault and the remaining bytes, then the error, and exits with 1', async () => {
+  it('decode --explain prints the fields before a decoding error and the remaining bytes, then exits with 1', async () => {
     const bytes = encode(monCommand, { version: 0n, fsid: FSID, cmd: ['status'] })
     const io = fakeIo({ stdin: bytes.subarray(0, -2) })
     expect(await run(['decode', '--explain', 'MMonCommand'], io)).to.equal(1)
@@ -164,25 +184,25 @@ describe('cephwire decode --explain', () => {
       ''
     ])
     expect(io.stderr.text()).to.equal(
-      '-: no MMonCommand: A string of 6 bytes is declared, have 4 at offset 42 (MMonCommand.cmd[0])\n'
+      '-: cannot decode MMonCommand: A string of 6 bytes is declared, have 4 at offset 42 (MMonCommand.cmd[0])\n'
     )
   })
 
-  it('shows the bytes that a later release appended to a message, and exits with 0', async () => {
+  it('decode --explain shows bytes that a later release appended to a message, and exits with 0', async () => {
     const bytes = Uint8Array.of(...encode(monCommand, { version: 0n, fsid: FSID, cmd: [] }), 7, 8)
     expect(await explained('MMonCommand', bytes)).to.match(/\n +38 {2}07 08 +\(not decoded\) {2}2 bytes\n$/)
   })
 
-  it('tells what does not decode, and takes no other flag', async () => {
+  it('decode --explain exits with 1 for malformed input, and with 2 for --check or a missing type', async () => {
     const io = fakeIo({ stdin: new Uint8Array(3) })
     expect(await run(['decode', '--explain', 'uuid_d'], io)).to.equal(1)
-    expect(io.stderr.text()).to.match(/^-: no uuid_d: .* at offset 0/)
+    expect(io.stderr.text()).to.match(/^-: cannot decode uuid_d: .* at offset 0/)
     expect(await run(['decode', '--explain', '--check', 'uuid_d', '-'], fakeIo())).to.equal(2)
     expect(await run(['decode', '--explain'], fakeIo())).to.equal(2)
   })
 })
 
-/** Zeros after a header that suits the type. */
+/** Returns a zero-filled encoding with a struct header that the type accepts. */
 function zeros(type: Decodable): Uint8Array | undefined {
   const heads = [[], [1], [2], [3], ...Array.from({ length: 10 }, (_, v) => [v + 1, 1, 0, 8])]
   return heads

@@ -10,7 +10,7 @@ import type { Codec } from '@cephwire/codec'
 const print = <T>(name: string, codec: Codec<T>, value: T): unknown =>
   JSON.parse(stringify(decodableTypes.get(name)!.decode(encode(codec, value)).json))
 
-/** Of packages/maps: bytes of a real monitor, and what it prints of them. */
+/** Reads a test vector of packages/maps: an encoding from a real monitor, or the JSON that it prints. */
 const vector = (name: string): string =>
   readFileSync(new URL(`../../../maps/test/vectors/${name}`, import.meta.url), 'utf8')
 
@@ -63,8 +63,8 @@ const optionJson = {
   see_also: []
 }
 
-describe('parts of maps', () => {
-  it('are printed as in their map: ServiceMap::Service and ServiceMap::Daemon', () => {
+describe('cephwire decode: structs nested in maps', () => {
+  it('decode prints ServiceMap::Service and ServiceMap::Daemon as they appear in a servicemap dump', () => {
     expect(print('ServiceMap::Daemon', maps.serviceDaemonCodec, daemon)).to.deep.equal(daemonJson)
     const service = { daemons: new Map([['x', daemon]]), summary: '1 daemon' }
     expect(print('ServiceMap::Service', maps.serviceCodec, service)).to.deep.equal({
@@ -72,7 +72,7 @@ describe('parts of maps', () => {
     })
   })
 
-  it('are printed as a real monitor does: Filesystem, MDSMap, MDSMap::mds_info_t, CompatSet', () => {
+  it('decode prints Filesystem, MDSMap, mds_info_t and CompatSet as a real monitor does', () => {
     const { filesystems, standbyDaemons, defaultCompat } = decode(maps.fsMapCodec, fromHex(vector('fsmap-18.2.7.hex')))
     const real = JSON.parse(vector('fsmap-18.2.7.json')) as {
       readonly compat: unknown
@@ -88,7 +88,7 @@ describe('parts of maps', () => {
     expect(mdsMaps).to.deep.equal(real.filesystems.map(({ mdsmap }) => mdsmap))
   })
 
-  it('are printed as a real manager does: pool_stat_t, object_stat_collection_t, object_stat_sum_t', () => {
+  it('decode prints pool_stat_t, object_stat_collection_t and object_stat_sum_t as a real manager does', () => {
     const stat = decode(maps.poolStatCodec, fromHex(vector('pool-stat-18.2.7.hex')))
     const real = JSON.parse(vector('pool-stat-18.2.7.json')) as Record<string, unknown>
     expect(print('pool_stat_t', maps.poolStatCodec, stat)).to.deep.equal(real)
@@ -99,7 +99,7 @@ describe('parts of maps', () => {
     })
   })
 
-  it('are printed as in their map: MgrMap::ModuleInfo and MgrMap::ModuleOption', () => {
+  it('decode prints MgrMap::ModuleInfo and MgrMap::ModuleOption as they appear in a mgrmap dump', () => {
     expect(print('MgrMap::ModuleOption', maps.mgrModuleOptionCodec, option)).to.deep.equal(optionJson)
     const info = { name: 'm', canRun: true, errorString: '', moduleOptions: new Map([['log_level', option]]) }
     expect(print('MgrMap::ModuleInfo', maps.mgrModuleInfoCodec, info)).to.deep.equal({
@@ -110,7 +110,7 @@ describe('parts of maps', () => {
     })
   })
 
-  it('are printed as in their map: a pool of an increment', () => {
+  it('decode prints a new pool in an OSDMap::Incremental in the format of pg_pool_t', () => {
     const pool = maps.createPgPool({ size: 2 })
     const newPools = new Map([[1n, pool]])
     const printed = print(
@@ -123,7 +123,7 @@ describe('parts of maps', () => {
     expect(printed['new_pools']).to.deep.equal({ 1: print('pg_pool_t', maps.pgPoolCodec, pool) })
   })
 
-  it('are in hexadecimal where they cannot be read: the CRUSH map of an increment', () => {
+  it('decode prints an undecodable CRUSH map in an OSDMap::Incremental as hex', () => {
     const crush = Uint8Array.of(1, 2, 3)
     const inc = maps.createOsdMapIncremental({ fsid: FSID, epoch: 2, crush })
     expect(print('OSDMap::Incremental', maps.osdMapIncrementalCodec, inc)).to.deep.include({ crush: '010203' })

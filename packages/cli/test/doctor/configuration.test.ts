@@ -1,27 +1,27 @@
 import { expect } from 'chai'
-import { examineConfiguration } from '../../src/doctor/configuration.js'
-import { diagnose, troubleOf } from '../support/doctor.js'
+import { checkConfiguration } from '../../src/doctor/configuration.js'
+import { diagnose, problemOf } from '../support/doctor.js'
 import { temporaryDirectory } from '../support/files.js'
 
-/** Nothing listens there, and nobody waits for it. */
-const NOWHERE = 'v2:127.0.0.1:1'
+/** Address with no listener, so that connections are refused immediately. */
+const CLOSED_PORT = 'v2:127.0.0.1:1'
 
-describe('cephwire doctor, of the configuration', function () {
+describe('cephwire doctor: configuration', function () {
   this.slow(1000)
   const file = temporaryDirectory()
 
-  it('says where each value came from', async () => {
+  it('doctor reports the source of each configuration value', async () => {
     const conf = file(
       'ceph.conf',
       '[global]\nfsid = 11111111-2222-3333-4444-555555555555\nmon_host = 10.0.0.1\n[client.x]\nms_mon_client_mode = crc\n'
     )
-    const { checks } = await examineConfiguration({ conf, name: 'client.x' }, { CEPH_KEYRING: '/k' })
+    const { checks } = await checkConfiguration({ conf, name: 'client.x' }, { CEPH_KEYRING: '/k' })
     expect(checks).to.deep.equal([
       {
         check: 'configuration',
         result: 'ok',
-        seen: `${conf}, as client.x`,
-        evidence: [
+        summary: `${conf}, as client.x`,
+        details: [
           `monitors: ${conf}:3 [global]`,
           'key: CEPH_KEYRING',
           'authentication cephx, none: the default',
@@ -40,50 +40,50 @@ describe('cephwire doctor, of the configuration', function () {
     advice: string
   }[] = [
     {
-      title: 'a file that is not there',
+      title: 'a missing ceph.conf',
       conf: () => file('missing.conf'),
       problem: 'conf-missing',
       advice: '  scp HOST:/etc/ceph/ceph.conf .'
     },
     {
-      title: 'a directory in its place',
+      title: 'a directory given as ceph.conf',
       conf: () => file('.'),
       problem: 'conf-unreadable',
       advice: 'Check its type and permissions:'
     },
     {
-      title: 'a line that is none',
+      title: 'a syntax error in ceph.conf',
       conf: () => file('garbled.conf', '[global]\nmon_host 10.0.0.1\n'),
       problem: 'conf-malformed',
       advice: 'Correct line 2 of '
     },
     {
-      title: 'a value that makes no sense',
+      title: 'an invalid option value',
       conf: () => file('value.conf', '[global]\nms_mon_client_mode = fast\n'),
       problem: 'option-invalid',
-      advice: 'Correct ms_mon_client_mode at the place above.'
+      advice: 'Correct ms_mon_client_mode at the location shown above.'
     }
   ]
   for (const { title, conf, problem, advice } of broken) {
-    it(`tells ${title}`, async () => {
-      const found = await diagnose(['-c', conf(), '-m', NOWHERE])
-      expect(found.troubles).to.deep.equal([`configuration: ${problem}`])
+    it(`doctor reports ${title} and exits with 1`, async () => {
+      const found = await diagnose(['-c', conf(), '-m', CLOSED_PORT])
+      expect(found.problems).to.deep.equal([`configuration: ${problem}`])
       expect(found.checks.map(({ check }) => check)).to.deep.equal(['node', 'configuration'])
       expect(found.exitCode).to.equal(1)
-      expect(troubleOf(found, 'configuration').advice?.some(line => line.startsWith(advice))).to.equal(true)
+      expect(problemOf(found, 'configuration').advice?.some(line => line.startsWith(advice))).to.equal(true)
     })
   }
 
-  it('tells a section that nobody reads', async () => {
+  it('doctor warns about a misspelled section name in ceph.conf', async () => {
     const conf = file('odd.conf', '[global]\n[clinet.admin]\nkeyring = /k\n[osd.1]\n[mon]\n')
-    const { checks } = await examineConfiguration({ conf }, {})
+    const { checks } = await checkConfiguration({ conf }, {})
     expect(checks[1]).to.deep.equal({
       check: 'configuration',
       result: 'warning',
       problem: 'unknown-section',
-      seen: `${conf} has [clinet.admin]`,
-      meaning: 'Ceph ignores sections with this name, and the options in them.',
-      advice: ['Name it [global], [client], [mon] …, or after one entity: [client.admin].']
+      summary: `${conf} has [clinet.admin]`,
+      explanation: 'Ceph ignores sections with this name, and the options in them.',
+      advice: ['Rename it to [global], [client], [mon] … or to an entity name such as [client.admin].']
     })
   })
 })

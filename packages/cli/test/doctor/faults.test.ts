@@ -2,14 +2,14 @@ import { chmodSync } from 'node:fs'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { ownTime } from '@cephwire/tools/own-time'
 import { expect } from 'chai'
-import { diagnose, troubleOf } from '../support/doctor.js'
+import { diagnose, problemOf } from '../support/doctor.js'
 import { temporaryDirectory } from '../support/files.js'
 import type { Faults, TestCluster } from '@cephwire/test-monitor'
 import type { Diagnosis } from '../support/doctor.js'
 
 const PING = 2
 
-/** Frames that a handshake and the first questions have. */
+/** Numbers of the frames that make up the handshake and the first requests. */
 const frames = [1, 2, 3, 4, 5, 6, 7, 8]
 const faults: readonly Faults[] = [
   ...frames.map(n => ({ stallAfterFrame: n })),
@@ -25,7 +25,7 @@ const faults: readonly Faults[] = [
   { refuseReclaim: true }
 ]
 
-describe('cephwire doctor of a monitor that goes wrong', function () {
+describe('cephwire doctor: monitor fault injection', function () {
   this.slow(10_000)
   const file = temporaryDirectory()
 
@@ -45,43 +45,45 @@ describe('cephwire doctor of a monitor that goes wrong', function () {
   }
 
   for (const protocol of ['v1', 'v2'] as const) {
-    it(`calls nothing well that does not work, in time (${protocol})`, async () => {
+    it(`doctor finishes in time and never reports success for a faulty monitor that is unusable (${protocol})`, async () => {
       const taken = ownTime()
       const all = await Promise.all(faults.map((fault, i) => diagnosed(protocol, fault, i)))
-      for (const [i, { exitCode, checks, troubles }] of all.entries()) {
+      for (const [i, { exitCode, checks, problems }] of all.entries()) {
         const works = checks.some(({ check, result }) => check === 'caps' && result === 'ok')
-        const about = `${Object.entries(faults[i]!).join(' ')}: ${troubles.join(', ')}`
-        const told = checks.some(({ result }) => result === 'failed')
-        expect({ told, exitCode }, about).to.deep.equal(told ? { told, exitCode: 1 } : { told, exitCode: 0 })
-        expect(told || works, about).to.equal(true)
-        // Each thing is told once.
-        expect(new Set(troubles).size, about).to.equal(troubles.length)
+        const about = `${Object.entries(faults[i]!).join(' ')}: ${problems.join(', ')}`
+        const hasFailed = checks.some(({ result }) => result === 'failed')
+        expect({ hasFailed, exitCode }, about).to.deep.equal(
+          hasFailed ? { hasFailed, exitCode: 1 } : { hasFailed, exitCode: 0 }
+        )
+        expect(hasFailed || works, about).to.equal(true)
+        // Each problem is reported once.
+        expect(new Set(problems).size, about).to.equal(problems.length)
       }
       expect(taken()).to.be.below(10_000)
     })
   }
 
   const named: readonly (readonly [string, Faults, readonly string[]])[] = [
-    ['that stops in the greeting', { stallAfterFrame: 1 }, ['monitor: silent']],
-    ['that stops in the authentication', { stallAfterFrame: 2 }, ['quorum: no-quorum']],
-    ['whose AUTH_DONE is lost on the way', { stallAtBytes: 900 }, ['session: packets-lost']],
-    ['whose answer to a ping is lost on the way', { stallAfterFrame: 6 }, ['session: packets-lost']],
-    ['that lets in and serves nobody', { stallAfterFrame: 7 }, ['session: no-session']],
-    ['that answers no commands', { silentCommands: [''] }, ['session: no-answer']],
-    ['whose bytes are changed on the way', { corruptFrame: 3 }, ['authentication: broken-authentication']],
-    ['that is too new', { requiredFeatures: 1n << 62n }, ['connection-mode: features']]
+    ['that stalls during the handshake', { stallAfterFrame: 1 }, ['monitor: unresponsive']],
+    ['that stalls during authentication', { stallAfterFrame: 2 }, ['quorum: no-quorum']],
+    ['whose AUTH_DONE frame is dropped', { stallAtBytes: 900 }, ['session: large-packets-dropped']],
+    ['whose ping reply is dropped', { stallAfterFrame: 6 }, ['session: large-packets-dropped']],
+    ['that authenticates the client but sends no monmap', { stallAfterFrame: 7 }, ['session: no-session']],
+    ['that does not reply to commands', { silentCommands: [''] }, ['session: command-timeout']],
+    ['whose auth frame is corrupted in transit', { corruptFrame: 3 }, ['authentication: authentication-failed']],
+    ['that requires an unsupported feature', { requiredFeatures: 1n << 62n }, ['connection-mode: missing-features']]
   ]
-  for (const [title, fault, troubles] of named) {
-    it(`tells one ${title}`, async () => {
-      expect((await diagnosed('v2', fault, faults.length)).troubles).to.deep.equal(troubles)
+  for (const [title, fault, problems] of named) {
+    it(`doctor diagnoses a monitor ${title}`, async () => {
+      expect((await diagnosed('v2', fault, faults.length)).problems).to.deep.equal(problems)
     })
   }
 
-  it('says how to find out which packets are lost, on msgr1 too', async () => {
+  it('doctor suggests an MTU test when large msgr1 replies are dropped', async () => {
     const found = await diagnosed('v1', { stallAtBytes: 900 }, faults.length)
-    expect(found.troubles).to.deep.equal(['session: packets-lost'])
-    const { meaning, advice } = troubleOf(found, 'session')
-    expect(meaning).to.include('MTU')
+    expect(found.problems).to.deep.equal(['session: large-packets-dropped'])
+    const { explanation, advice } = problemOf(found, 'session')
+    expect(explanation).to.include('MTU')
     expect(advice).to.include('  ping -M do -s 1472 127.0.0.1')
   })
 })

@@ -7,8 +7,8 @@ const status = (mons: number, quorum: number): string => {
   return JSON.stringify({ mon_status: { name: 'm0', state: 'leader', quorum: ranks, monmap } })
 }
 
-describe('what a monitor says of itself', () => {
-  it('is read for as many monitors as a cluster can have, and not for more', () => {
+describe('parseMonStatus()', () => {
+  it('parseMonStatus() accepts up to 255 monitors and rejects more', () => {
     expect(parseMonStatus(status(255, 255))?.quorum).to.have.length(255)
     expect(parseMonStatus(status(256, 1))).to.equal(undefined)
     expect(parseMonStatus(status(1, 256))).to.equal(undefined)

@@ -1,7 +1,7 @@
 import { run } from '@cephwire/cli'
 import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
-import { MAX_ANSWER } from '../../src/mcp/answer.js'
+import { MAX_RESULT_LENGTH } from '../../src/mcp/tool-result.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import { Assistant } from '../support/mcp.js'
@@ -25,7 +25,7 @@ describe('cephwire mcp', function () {
     await cluster.destroy()
   })
 
-  it('has a few tools, which only read', async () => {
+  it('the MCP server lists five tools, all annotated as read-only', async () => {
     const { tools } = await assistant.client.listTools()
     expect(tools.map(({ name }) => name)).to.deep.equal([
       'cluster_state',
@@ -40,13 +40,13 @@ describe('cephwire mcp', function () {
     }
   })
 
-  it('also speaks the protocol of 2026', async () => {
+  it('the MCP server supports protocol version 2026-07-28', async () => {
     const modern = await Assistant.start(['-c', conf], { versionNegotiation: { mode: { pin: '2026-07-28' } } })
     expect(await modern.call('ceph', { command: 'fsid' })).to.deep.equal({ text: cluster.fsid, isError: false })
     await modern.close()
   })
 
-  it('shows the state of the cluster, with the reasons, and without a manager', async () => {
+  it('cluster_state shows health details and the quorum when no manager is active', async () => {
     cluster.state.health.set('SLOW_OPS', { summary: '3 slow ops\x1b[2J', detail: ['osd.1 has slow ops'] })
     const { text, isError } = await assistant.call('cluster_state')
     expect(isError).to.equal(false)
@@ -58,7 +58,7 @@ describe('cephwire mcp', function () {
       .and.include('no daemons active')
   })
 
-  it('reports changes as they happen', async () => {
+  it('cluster_changes waits for the next change and returns it', async () => {
     const { text } = await assistant.call('cluster_changes')
     for (const subject of ['health', 'monmap e1', 'osdmap e1', 'mgrmap e1', 'fsmap e1'])
       expect(text).to.include(` ${subject}: `)
@@ -68,7 +68,7 @@ describe('cephwire mcp', function () {
     expect((await next).text).to.match(new RegExp(`^${last + 1} .* health: .*something is new`, 'm'))
   })
 
-  it('runs commands that read, with words or with arguments by name', async () => {
+  it('the MCP ceph tool accepts positional and named arguments', async () => {
     const words = await assistant.call('ceph', { command: 'mon metadata b', format: 'json' })
     expect(JSON.parse(words.text)).to.have.property('ceph_version')
     const named = await assistant.call('ceph', { command: 'mon metadata', arguments: { id: 'b' }, format: 'json' })
@@ -76,31 +76,27 @@ describe('cephwire mcp', function () {
   })
 
   const refused = [
-    ...[
-      'osd pool create x',
-      'config-key get a',
-      'config-key ls',
-      'config-key set a b',
-      'auth ls',
-      'auth get client.admin'
-    ],
-    ...[
-      'auth get-key client.admin',
-      'config set global debug_ms 1',
-      'log last 5 info audit',
-      'config-key rm a',
-      'osd set noout'
-    ]
+    'osd pool create x',
+    'config-key get a',
+    'config-key ls',
+    'config-key set a b',
+    'auth ls',
+    'auth get client.admin',
+    'auth get-key client.admin',
+    'config set global debug_ms 1',
+    'log last 5 info audit',
+    'config-key rm a',
+    'osd set noout'
   ]
   for (const command of refused) {
-    it(`refuses ${command}`, async () => {
+    it(`the MCP ceph tool denies "${command}"`, async () => {
       const { text, isError } = await assistant.call('ceph', { command })
       expect(isError).to.equal(true)
-      expect(text).to.match(/is refused|can print secrets/)
+      expect(text).to.match(/is not allowed|can print secrets/)
     })
   }
 
-  it('does not send JSON, which nobody has checked', async () => {
+  it('the MCP ceph tool rejects raw JSON and a prefix argument, which would bypass the allowlist', async () => {
     const command = '{"prefix": "osd set", "key": "noout"}'
     expect(await assistant.call('ceph', { command })).to.have.property('isError', true)
     expect(await assistant.call('ceph', { command: 'fsid', arguments: { prefix: 'osd set' } })).to.include({
@@ -109,56 +105,56 @@ describe('cephwire mcp', function () {
     expect([...cluster.state.osdmap.flags]).to.not.include('noout')
   })
 
-  it('gives advice for wrong words', async () => {
+  it('the MCP ceph tool suggests a correction for a misspelled command', async () => {
     const { text, isError } = await assistant.call('ceph', { command: 'osd pol ls' })
     expect(isError).to.equal(true)
     expect(text).to.include('Did you mean "osd pool ls"?')
   })
 
-  it('passes on what the cluster refuses', async () => {
+  it('the MCP ceph tool returns the errno and message of a failed command', async () => {
     const { text, isError } = await assistant.call('ceph', { command: 'fs get nothing' })
     expect(isError).to.equal(true)
     expect(text).to.match(/ENOENT: .*nothing/)
   })
 
-  it('lists the permitted commands', async () => {
+  it('ceph_commands lists only the commands on the allowlist', async () => {
     const { text } = await assistant.call('ceph_commands', { contains: 'metadata' })
-    expect(text.split('\n')).to.include('mon metadata [<id>]  -- hosts and versions of the monitors')
+    expect(text.split('\n')).to.include('mon metadata [<id>]  -- show metadata of the monitors')
     expect((await assistant.call('ceph_commands')).text).to.not.match(/^(auth|config-key|osd set)\b/m)
   })
 
-  it('says at once that a command needs a manager when there is none', async () => {
+  it('the MCP ceph tool fails a manager command immediately when no manager is active', async () => {
     cluster.commands.register({ signature: 'pg stat', flags: CommandFlag.Mgr, handler: () => undefined })
     const { text, isError } = await assistant.call('ceph', { command: 'pg stat' })
     cluster.commands.unregister('pg stat')
     expect(isError).to.equal(true)
-    expect(text).to.include('none is active').and.include('cluster_state')
+    expect(text).to.include('no manager is active').and.include('cluster_state')
   })
 
-  it('says in time that nobody answers, and what to do', async () => {
-    // The monitors do not know yet that the manager is dead.
+  it('the MCP ceph tool reports a timeout with advice when the monitor or manager does not reply', async () => {
+    // The monitors have not yet detected that the manager is down.
     const activeAddrs = [{ type: 'msgr2', nonce: 1, host: '127.0.0.1', port: 1 }] as const
     cluster.state.mgrmap.update({ activeGid: 4100n, activeName: 'x', activeAddrs, available: true })
     cluster.commands.register({ signature: 'pg stat', flags: CommandFlag.Mgr, handler: () => undefined })
     for (const monitor of cluster.monitors) monitor.faults.set({ silentCommands: ['mon stat'] })
     const impatient = await Assistant.start(['-c', conf, '--rados-mon-op-timeout', '1'])
-    const ofMonitor = await impatient.call('ceph', { command: 'mon stat' })
-    const ofManager = await impatient.call('ceph', { command: 'pg stat' })
+    const fromMonitor = await impatient.call('ceph', { command: 'mon stat' })
+    const fromManager = await impatient.call('ceph', { command: 'pg stat' })
     await impatient.close()
     for (const monitor of cluster.monitors) monitor.faults.clear()
     cluster.commands.unregister('pg stat')
     cluster.state.mgrmap.update({ activeGid: 0n, activeName: '', activeAddrs: [], available: false })
-    expect([ofMonitor.isError, ofManager.isError]).to.deep.equal([true, true])
-    expect(ofMonitor.text).to.include('No answer to command mon stat within 1000 ms').and.include('doctor')
-    expect(ofManager.text).to.include('within 1000 ms').and.include('the manager, which may be dead')
+    expect([fromMonitor.isError, fromManager.isError]).to.deep.equal([true, true])
+    expect(fromMonitor.text).to.include('No reply to command mon stat within 1000 ms').and.include('doctor')
+    expect(fromManager.text).to.include('within 1000 ms').and.include('the manager may be down')
   })
 
-  it('cuts long answers, and says how to get the rest or less', async () => {
+  it('the MCP ceph tool truncates long output, which from_line pages and contains filters', async () => {
     const lines = Array.from({ length: 5000 }, (_, i) => `osd.${i} is fine`)
     cluster.commands.register({ signature: 'osd df', handler: () => ({ output: `${lines.join('\n')}\n` }) })
     const { text } = await assistant.call('ceph', { command: 'osd df' })
-    expect(text.length).to.be.within(MAX_ANSWER - 100, MAX_ANSWER + 300)
-    const next = Number(/"from_line": (\d+) continues/.exec(text)![1])
+    expect(text.length).to.be.within(MAX_RESULT_LENGTH - 100, MAX_RESULT_LENGTH + 300)
+    const next = Number(/Continue with "from_line": (\d+)/.exec(text)![1])
     const rest = await assistant.call('ceph', { command: 'osd df', from_line: next })
     expect(rest.text.split('\n')[0]).to.equal(lines[next - 1])
     const less = await assistant.call('ceph', { command: 'osd df', contains: 'OSD.4711 ' })
@@ -166,7 +162,7 @@ describe('cephwire mcp', function () {
     cluster.commands.unregister('osd df')
   })
 
-  it('shows options, but no value that could be a secret', async () => {
+  it('the MCP ceph tool redacts string values in config dump and config get', async () => {
     const help = ({ args }: { args: { string(name: string): string } }): { output: { type: string } } => ({
       output: { type: args.string('key') === 'osd_pool_default_size' ? 'uint' : 'str' }
     })
@@ -174,15 +170,13 @@ describe('cephwire mcp', function () {
     cluster.state.config.set('global', 'osd_pool_default_size', '3')
     cluster.state.config.set('mgr', 'mgr/alerts/smtp_password', 'hunter2')
     const { text } = await assistant.call('ceph', { command: 'config dump' })
-    expect(text)
-      .to.include('global osd_pool_default_size = 3')
-      .and.include('mgr mgr/alerts/smtp_password = (a text, hidden')
+    expect(text).to.include('global osd_pool_default_size = 3').and.include('mgr mgr/alerts/smtp_password = (redacted')
     const one = await assistant.call('ceph', { command: 'config get mgr mgr/alerts/smtp_password' })
-    expect(one.text).to.include('hidden')
-    expect(assistant.said).to.not.include('hunter2')
+    expect(one.text).to.include('redacted')
+    expect(assistant.transcript).to.not.include('hunter2')
   })
 
-  it('explains why the cluster cannot be reached, and connects when it can be', async () => {
+  it('the MCP server reports a failed connection, and connects on a later call once the keyring exists', async () => {
     const keyring = path('late-keyring')
     const early = await Assistant.start(['--no-config-file', '-m', cluster.monHost, '-k', keyring])
     const { text, isError } = await early.call('ceph', { command: 'fsid' })
@@ -194,22 +188,22 @@ describe('cephwire mcp', function () {
     await early.close()
   })
 
-  it('never shows a key, even if the cluster does', async () => {
+  it('the MCP server redacts a cephx key that appears in the cluster log', async () => {
     const key = /key = (\S+)/.exec(cluster.keyring)![1]!
-    cluster.log(`somebody wrote ${key} into the log`)
+    cluster.log(`a client wrote ${key} into the log`)
     const log = await assistant.call('ceph', { command: 'log last 5' })
-    expect(log.text).to.include('somebody wrote (a key, hidden) into the log')
+    expect(log.text).to.include('a client wrote (a key, hidden) into the log')
     for (const tool of ['cluster_state', 'cluster_changes', 'ceph_commands', 'doctor']) await assistant.call(tool)
-    expect(assistant.said).to.not.include(key)
+    expect(assistant.transcript).to.not.include(key)
   })
 
-  it('talks through the pipes of a process', async () => {
+  it('cephwire mcp serves over the stdio pipes of a child process', async () => {
     const other = await Assistant.spawn(['-c', conf])
     expect((await other.call('ceph', { command: 'fsid' })).text).to.equal(cluster.fsid)
     await other.close()
   })
 
-  it('ends at a signal', async () => {
+  it('cephwire mcp exits with 0 when its signal aborts', async () => {
     const stop = new AbortController()
     const io = { ...fakeIo({ signal: stop.signal }), stdin: forever() }
     const running = run(['-c', conf, 'mcp'], io)
@@ -218,7 +212,7 @@ describe('cephwire mcp', function () {
   })
 })
 
-/** A stdin that stays open. */
+/** Returns a stdin that never closes. */
 async function* forever(): AsyncGenerator<Uint8Array> {
   yield await new Promise<never>(() => undefined)
 }

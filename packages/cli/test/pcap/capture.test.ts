@@ -8,7 +8,7 @@ import type { CaptureInit, Link } from '../support/packets.js'
 const a = '10.0.0.1:50000'
 const b = '10.0.0.2:3300'
 
-/** What statusSession() says, between two addresses. */
+/** Returns the expected output for `statusSession()` between two addresses. */
 const session = (client = a, server = b): string =>
   [
     `0.004500 ${client} > ${server} BANNER [26]`,
@@ -33,44 +33,44 @@ describe('packetsOf()', () => {
   const packets = statusSession().map(init => packet(init))
 
   const pcaps: readonly [title: string, init: CaptureInit][] = [
-    ['pcap', {}],
-    ['pcap of a host with the other byte order', { order: 'big' }],
-    ['pcap with nanoseconds', { nanoseconds: true }]
+    ['a little-endian pcap file', {}],
+    ['a big-endian pcap file', { order: 'big' }],
+    ['a pcap file with nanosecond timestamps', { nanoseconds: true }]
   ]
   for (const [title, init] of pcaps) {
-    it(`reads ${title}`, async () => {
+    it(`decode --pcap reads ${title}`, async () => {
       expect(await decoded(pcapOf(packets, init))).to.deep.equal(good)
     })
   }
 
   for (const order of ['little', 'big'] as const) {
-    it(`reads pcapng, ${order}-endian, with blocks that it does not know`, async () => {
+    it(`decode --pcap reads a ${order}-endian pcapng file and skips unknown blocks`, async () => {
       expect(await decoded(pcapngOf(packets, { order }))).to.deep.equal(good)
     })
   }
 
-  it('reads a pcapng behind another one', async () => {
+  it('decode --pcap reads two concatenated pcapng sections', async () => {
     const [first, second] = [packets.slice(0, 5), packets.slice(5)]
     const { exitCode, out } = await decoded(Buffer.concat([pcapngOf(first), pcapngOf(second, { order: 'big' })]))
     expect({ exitCode, frames: out.split('\n').length }).to.deep.equal({ exitCode: 0, frames: 7 })
   })
 
   for (const link of ['null', 'loop', 'raw', 'vlan', 'sll', 'sll2'] as const satisfies readonly Link[]) {
-    it(`reads packets of link ${link}`, async () => {
+    it(`decode --pcap reads packets with link type ${link}`, async () => {
       const packets = statusSession().map(init => packet(init, link))
       expect(await decoded(pcapOf(packets, { link }))).to.deep.equal(good)
     })
   }
 
   for (const link of ['ethernet', 'null', 'sll2'] as const satisfies readonly Link[]) {
-    it(`reads IPv6 with an extension header over ${link}`, async () => {
+    it(`decode --pcap reads IPv6 with an extension header over link type ${link}`, async () => {
       const packets = statusSession().map(init => packet(init, link, 6))
       const out = session('[fd00::1]:50000', '[fd00::2]:3300')
       expect(await decoded(pcapOf(packets, { link }))).to.deep.equal({ ...good, out })
     })
   }
 
-  it('says where a capture is cut off, behind what was whole', async () => {
+  it('decode --pcap prints the complete frames of a truncated capture, then exits with 1', async () => {
     const capture = pcapOf(packets)
     const { exitCode, out, err } = await decoded(capture.subarray(0, capture.length - 1))
     expect(exitCode).to.equal(1)
@@ -78,26 +78,30 @@ describe('packetsOf()', () => {
     expect(err).to.equal('Error: -: it ends inside a packet\n')
   })
 
-  const bad: readonly [title: string, bytes: Uint8Array, says: string][] = [
-    ['nothing', new Uint8Array(0), 'it is empty'],
-    ['two bytes', Uint8Array.of(0xd4, 0xc3), 'it ends inside a packet'],
-    ['something else', Buffer.from('GIF89a'), 'it is neither pcap nor pcapng'],
-    ['a capture without packets', pcapOf([]), 'no connection of Ceph was found in it'],
+  const bad: readonly [title: string, bytes: Uint8Array, message: string][] = [
+    ['an empty file', new Uint8Array(0), 'empty file'],
+    ['a two-byte file', Uint8Array.of(0xd4, 0xc3), 'it ends inside a packet'],
+    ['a file in another format', Buffer.from('GIF89a'), 'not a pcap or pcapng file'],
+    ['a capture without packets', pcapOf([]), 'no Ceph connection found'],
     [
       'a packet of 4 GiB',
       Buffer.concat([pcapOf([]), Buffer.alloc(16, 0xff)]),
-      'it has a packet of 4294967295 bytes, over the limit of 16777216'
+      'packet of 4294967295 bytes exceeds the limit of 16777216'
     ],
-    ['a section of no byte order', Buffer.alloc(40, '\n\r\r\n'), 'it has a section without a byte order'],
     [
-      'a link that is not known',
+      'a section with an invalid byte-order magic',
+      Buffer.alloc(40, '\n\r\r\n'),
+      'invalid byte-order magic in a section header'
+    ],
+    [
+      'an unsupported link type',
       Buffer.from(pcapOf([Buffer.alloc(60)])).fill(147, 20, 21),
-      'no connection of Ceph was found in it; packets of link type 147 are not read'
+      'no Ceph connection found; link type 147 is not supported'
     ]
   ]
-  for (const [title, bytes, says] of bad) {
-    it(`refuses ${title} in one line`, async () => {
-      expect(await decoded(bytes)).to.deep.equal({ exitCode: 1, out: '', err: `Error: -: ${says}\n` })
+  for (const [title, bytes, message] of bad) {
+    it(`decode --pcap rejects ${title} with a one-line error`, async () => {
+      expect(await decoded(bytes)).to.deep.equal({ exitCode: 1, out: '', err: `Error: -: ${message}\n` })
     })
   }
 })

@@ -5,9 +5,9 @@ import { banner, commandFrame, connection } from '../support/conversation.js'
 import { packet } from '../support/packets.js'
 import type { Segment } from '../../src/pcap/segment.js'
 
-/** Segments of a connection from another port. */
-function segmentsFrom(port: number, said: Parameters<typeof connection>[0]): Segment[] {
-  return connection(said).map(init => {
+/** Returns the segments of a connection whose client uses the given port. */
+function segmentsFrom(port: number, fields: Parameters<typeof connection>[0]): Segment[] {
+  return connection(fields).map(init => {
     const bytes = packet(init)
     const segment = segmentOf({ at: 0, linkType: 1, bytes, originalLength: bytes.length })!
     const end = init.from === 'client' ? 'source' : 'destination'
@@ -16,7 +16,7 @@ function segmentsFrom(port: number, said: Parameters<typeof connection>[0]): Seg
 }
 
 describe('Connections', () => {
-  it('refuses a capture in which too much waits for what is missing', () => {
+  it('Connections.push() throws when the buffered bytes exceed maxHeldBytes', () => {
     const connections = new Connections({ maxConnections: 10, maxHeldBytes: 3000 })
     const begun = commandFrame(1n, { prefix: 'x'.repeat(1500) }).subarray(0, 1400)
     const feed = (port: number): void => {
@@ -24,22 +24,22 @@ describe('Connections', () => {
     }
     feed(1001)
     feed(1002)
-    expect(() => feed(1003)).to.throw('more than 3000 bytes of it wait for others that are missing')
+    expect(() => feed(1003)).to.throw('too much data is waiting for missing segments (limit: 3000 bytes)')
   })
 
-  it('ends the connection that was silent for longest when there are too many', () => {
+  it('Connections.push() evicts the least recently active connection above maxConnections', () => {
     const connections = new Connections({ maxConnections: 2, maxHeldBytes: 3000 })
-    const heard = [1001, 1002, 1003].flatMap(port =>
+    const captured = [1001, 1002, 1003].flatMap(port =>
       segmentsFrom(port, [['client', Buffer.concat([banner, banner.subarray(0, 5)])]]).flatMap(segment =>
         connections.push(segment)
       )
     )
-    expect(heard.map(({ event, from }) => [from, event.kind])).to.deep.equal([
+    expect(captured.map(({ event, from }) => [from, event.kind])).to.deep.equal([
       ['10.0.0.1:1001', 'frame'],
       ['10.0.0.1:1002', 'frame'],
       ['10.0.0.1:1001', 'unread'],
       ['10.0.0.1:1003', 'frame']
     ])
-    expect(connections.ofCeph).to.equal(3)
+    expect(connections.cephConnectionCount).to.equal(3)
   })
 })

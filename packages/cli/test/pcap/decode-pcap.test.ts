@@ -10,8 +10,8 @@ import { Flags, packet, pcapOf } from '../support/packets.js'
 import type { CaptureInit, PacketInit } from '../support/packets.js'
 
 /*
-  Captured on the loopback interface from a cluster of one monitor that is gone, as are its keys. That of secure mode was
-  made pcapng by `editcap -s 1200`; that of msgr1 also has the middle of a connection of the manager.
+  Captured on the loopback interface from a one-monitor cluster that no longer exists, nor do its keys. The secure mode
+  capture was converted to pcapng with `editcap -s 1200`. The msgr1 capture also contains part of a manager connection.
 */
 const vectors = new URL('../vectors/', import.meta.url)
 const captures = readdirSync(vectors).filter(name => name.startsWith('status-') && name.endsWith('.gz'))
@@ -30,7 +30,7 @@ async function lines(
   })
   expect(await run(['decode', '--pcap', '-', ...flags], io)).to.equal(0)
   expect(io.stderr.text()).to.equal('')
-  // Without times and addresses.
+  // Strip the timestamps and addresses.
   return io.stdout
     .text()
     .trimEnd()
@@ -50,21 +50,21 @@ const status = [
 describe('cephwire decode --pcap', () => {
   const file = temporaryDirectory()
 
-  describe('of `ceph status`, captured by tcpdump', () => {
+  describe('tcpdump captures of `ceph status`', () => {
     for (const name of captures) {
-      it(`prints ${name}`, async () => {
+      it(`decode --pcap prints the expected frames for ${name}`, async () => {
         const io = fakeIo()
         expect(await run(['decode', '--pcap', file(name, readCapture(name))], io)).to.equal(0)
         expect(io.stdout.text()).to.equal(readFileSync(new URL(name.replace(/\.pcap.*/, '.txt'), vectors), 'utf8'))
       })
     }
 
-    it('has all three ways to speak', () => {
+    it('the recorded captures cover msgr1, crc mode and secure mode', () => {
       expect(captures.map(name => name.split('-')[1])).to.have.members(['crc', 'msgr1', 'secure'])
     })
   })
 
-  it('reads a session with retransmitted, late and overlapping packets', async () => {
+  it('decode --pcap reassembles retransmitted, reordered and overlapping TCP segments', async () => {
     const packets = statusSession()
     const [first, second, third] = packets.splice(6, 3)
     packets.splice(6, 0, third!, first!, second!, {
@@ -75,7 +75,7 @@ describe('cephwire decode --pcap', () => {
     expect(await lines(packets)).to.deep.equal(status)
   })
 
-  it('says how much of a message was not captured, and reads the next one', async () => {
+  it('decode --pcap reports the missing bytes of a message and resumes at the next one', async () => {
     const packets = statusSession()
     packets.splice(8, 1)
     expect(await lines(packets)).to.deep.equal([
@@ -86,8 +86,8 @@ describe('cephwire decode --pcap', () => {
     ])
   })
 
-  it('reads the headers where packets were cut short', async () => {
-    // Ethernet, IP and TCP take 58 bytes; preamble, header and its sum 77.
+  it('decode --pcap prints message headers when the snapshot length truncates packets', async () => {
+    // Ethernet, IP and TCP take 58 bytes; the preamble, the header and its CRC take 77.
     expect(await lines(statusSession(), { snapLen: 58 + 80 })).to.deep.equal([
       ...status.slice(0, 2),
       '1 MESSAGE [41, 61] seq=1 tid=1 MMonCommand (71 bytes not captured)',
@@ -97,7 +97,7 @@ describe('cephwire decode --pcap', () => {
     ])
   })
 
-  it('begins in the middle of a connection, and says what it could not read', async () => {
+  it('decode --pcap resynchronizes in a capture that starts mid-connection, and reports the skipped bytes', async () => {
     const packets = statusSession()
     expect(await lines(packets.slice(7))).to.deep.equal([
       status[4],
@@ -106,7 +106,7 @@ describe('cephwire decode --pcap', () => {
     ])
   })
 
-  it('tells connections with the same addresses apart', async () => {
+  it('decode --pcap separates consecutive connections that reuse the same addresses and ports', async () => {
     const closed: PacketInit = { from: 'server', flags: Flags.Rst }
     expect(await lines([...statusSession(), closed, ...connection([['client', banner]])])).to.deep.equal([
       ...status,
@@ -114,17 +114,14 @@ describe('cephwire decode --pcap', () => {
     ])
   })
 
-  it('leaves connections of other protocols out', async () => {
+  it('decode --pcap exits with 1 when the capture has only non-Ceph connections', async () => {
     const packets = connection([['client', Buffer.from('GET / HTTP/1.1\r\n\r\n')]])
     const io = fakeIo({ stdin: pcapOf(packets.map(init => packet(init))) })
     expect(await run(['decode', '--pcap', '-'], io)).to.equal(1)
-    expect([io.stdout.text(), io.stderr.text()]).to.deep.equal([
-      '',
-      'Error: -: no connection of Ceph was found in it\n'
-    ])
+    expect([io.stdout.text(), io.stderr.text()]).to.deep.equal(['', 'Error: -: no Ceph connection found\n'])
   })
 
-  it('prints the same facts as JSON, an object a line', async () => {
+  it('decode --pcap -f json prints one JSON object per frame', async () => {
     const printed = await lines(statusSession(), {}, ['-f', 'json'])
     expect(printed.map(line => JSON.parse(line) as unknown)[2]).to.deep.equal({
       time: 0.0075,
@@ -139,7 +136,7 @@ describe('cephwire decode --pcap', () => {
     })
   })
 
-  it('shows no secret that a command carries', async () => {
+  it('decode --pcap redacts command arguments that may be secrets', async () => {
     const secrets = [
       { prefix: 'config-key set', key: 'some/key', val: 'hunter2' },
       { prefix: 'config set', who: 'client.rgw', name: 'rgw_keystone_admin_password', value: 'hunter2' },
@@ -153,17 +150,17 @@ describe('cephwire decode --pcap', () => {
     expect(printed).to.include('injectargs').and.not.include('hunter2')
   })
 
-  it('cannot be used to steer a terminal', async () => {
+  it('decode --pcap escapes terminal control characters in captured commands', async () => {
     const frame = commandFrame(1n, { prefix: 'x\u001b]0;owned\u0007\u009b2J\nnext' })
     for (const flags of [[], ['-f', 'json']]) {
       const printed = await lines(connection([['client', Buffer.concat([banner, frame])]]), {}, flags)
       expect(printed).to.have.lengthOf(2)
-      // eslint-disable-next-line no-control-regex -- these are what must not be there
+      // eslint-disable-next-line no-control-regex -- the test looks for control characters
       expect(printed.join('')).to.not.match(/[\0-\x1f\x7f-\x9f]/)
     }
   })
 
-  it('stops with exit code 1 when the pipe is closed', async () => {
+  it('decode --pcap exits with 1 when stdout is a closed pipe', async () => {
     const { stdin, env, signal, stderr } = fakeIo({ stdin: pcapOf(statusSession().map(init => packet(init))) })
     let writes = 0
     const stdout = {
@@ -177,19 +174,19 @@ describe('cephwire decode --pcap', () => {
   })
 
   for (const args of [['--pcap'], ['--pcap', 'a', 'b'], ['--pcap=a', '-f', 'xml'], ['--pcap', 'a', '--check']]) {
-    it(`refuses "decode ${args.join(' ')}" as a usage error`, async () => {
+    it(`"decode ${args.join(' ')}" exits with 2 as a usage error`, async () => {
       expect(await run(['decode', ...args], fakeIo())).to.equal(2)
     })
   }
 
-  it('says which file is not there', async () => {
+  it('decode --pcap reports ENOENT with the name of a missing file', async () => {
     const io = fakeIo()
     expect(await run(['decode', '--pcap', file('absent')], io)).to.equal(1)
     expect(io.stderr.text()).to.match(/^Error: .*absent: ENOENT: no such file or directory\n$/)
   })
 
   for (const name of captures) {
-    it(`survives damaged copies of ${name} (seeded)`, async () => {
+    it(`decode --pcap handles randomly corrupted copies of ${name} without an internal error (seeded)`, async () => {
       const whole = readCapture(name).subarray(0, 24_000)
       const random = createRandom(20261217)
       for (let run_ = 0; run_ < 20; run_++) {
@@ -198,8 +195,12 @@ describe('cephwire decode --pcap', () => {
         const io = fakeIo({ stdin: damaged.subarray(0, random.below(damaged.length)) })
         const exitCode = await run(['decode', '--pcap', '-'], io)
         expect(exitCode).to.be.oneOf([0, 1])
-        // One clean error, and no mistake of this program.
-        expect(io.stderr.text()).to.match(exitCode === 0 ? /^$/ : /^Error: -: (it |no connection |more than )[^\n]+\n$/)
+        // Expect a single FileError about the capture, not an internal error.
+        expect(io.stderr.text()).to.match(
+          exitCode === 0
+            ? /^$/
+            : /^Error: -: (it |empty file|not a pcap|invalid |too m|packet of |no Ceph connection)[^\n]+\n$/
+        )
       }
     })
   }

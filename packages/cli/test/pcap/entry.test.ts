@@ -21,15 +21,15 @@ function nameOf(protocol: RecordedFrame['protocol'], type: number, peers: Record
   return entryOf({ event: { ...frame, from: 'client', ...(peers && { peers }) }, from: 'a', to: 'b' }, 0).message
 }
 
-describe('a message in a capture', () => {
+describe('entryOf()', () => {
   const { Mon, Osd } = EntityType
 
-  it('is named by who talks to whom where old releases had its number for another one', () => {
+  it('decode --pcap names message types 76 and 77, which Ceph reused, by the peer types and protocol', () => {
     expect([76, 77].map(type => nameOf('msgr1', type, [Osd, Osd]))).to.deep.equal(['MOSDSubOp', 'MOSDSubOpReply'])
     expect(nameOf('msgr1', 76, [Osd, undefined])).to.equal('MOSDSubOp')
     expect(nameOf('msgr1', 76, [Osd, Mon])).to.equal('MMonGetPurgedSnaps')
     expect(nameOf('msgr1', 77, [Mon, Osd])).to.equal('MMonGetPurgedSnapsReply')
-    // Newer than those releases.
+    // msgr2 postdates the releases that used the old meanings.
     expect(nameOf('msgr2', 76, undefined)).to.equal('MMonGetPurgedSnaps')
     expect(nameOf('msgr1', 50, [EntityType.Client, Mon])).to.equal('MMonCommand')
   })

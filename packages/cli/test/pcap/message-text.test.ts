@@ -4,7 +4,7 @@ import { messageText } from '../../src/pcap/message-text.js'
 import type { Message } from '@cephwire/messenger'
 
 describe('messageText()', () => {
-  it('says only the length of a command that is nested too deeply to be printed', () => {
+  it('messageText() prints only the length of a command whose JSON is nested too deeply', () => {
     const depth = 50_000
     const deep = `{"a":${'['.repeat(depth)}${']'.repeat(depth)}}`
     const fsid = '00112233-4455-6677-8899-aabbccddeeff'

@@ -1,50 +1,50 @@
 import { createRandom } from '@cephwire/codec/testing'
 import { expect } from 'chai'
-import { Stream } from '../../src/pcap/stream.js'
-import type { Piece } from '../../src/pcap/stream.js'
+import { TcpStream } from '../../src/pcap/stream.js'
+import type { Chunk } from '../../src/pcap/stream.js'
 
-const text = (pieces: readonly Piece[]): string =>
-  pieces.map(({ bytes, missing }) => Buffer.from(bytes).toString() + (missing === 0 ? '' : `<${missing}>`)).join('')
+const text = (chunks: readonly Chunk[]): string =>
+  chunks.map(({ bytes, missing }) => Buffer.from(bytes).toString() + (missing === 0 ? '' : `<${missing}>`)).join('')
 
-describe('Stream', () => {
-  /** Segments as `[offset, text]`, from a number near the end of the range on. */
+describe('TcpStream', () => {
+  /** Initial sequence number, chosen so that the stream wraps around 2^32. */
   const first = 0xfffffffd
-  const push = (stream: Stream, at: number, payload: string, missing = 0): string =>
+  const push = (stream: TcpStream, at: number, payload: string, missing = 0): string =>
     text(stream.push((first + at) >>> 0, Buffer.from(payload), missing))
 
-  function begun(): Stream {
-    const stream = new Stream()
+  function begun(): TcpStream {
+    const stream = new TcpStream()
     stream.begin(first)
     return stream
   }
 
-  it('takes retransmissions and overlaps once', () => {
+  it('TCP reassembly delivers retransmitted and overlapping bytes once', () => {
     const stream = begun()
-    const heard = [push(stream, 0, 'abcd'), push(stream, 0, 'abcd'), push(stream, 2, 'cdef'), push(stream, 1, 'bc')]
-    expect(heard).to.deep.equal(['abcd', '', 'ef', ''])
+    const captured = [push(stream, 0, 'abcd'), push(stream, 0, 'abcd'), push(stream, 2, 'cdef'), push(stream, 1, 'bc')]
+    expect(captured).to.deep.equal(['abcd', '', 'ef', ''])
   })
 
-  it('puts what is out of order in order', () => {
+  it('TCP reassembly reorders out-of-order segments', () => {
     const stream = begun()
-    const heard = [push(stream, 4, 'ef'), push(stream, 8, 'i'), push(stream, 6, 'gh'), push(stream, 0, 'abcde')]
-    expect(heard).to.deep.equal(['', '', '', 'abcdefghi'])
+    const captured = [push(stream, 4, 'ef'), push(stream, 8, 'i'), push(stream, 6, 'gh'), push(stream, 0, 'abcde')]
+    expect(captured).to.deep.equal(['', '', '', 'abcdefghi'])
     expect(stream.heldBytes).to.equal(0)
   })
 
-  it('keeps no packet alive for the few bytes that it needs of it', () => {
+  it('TCP reassembly copies a small payload instead of retaining the packet buffer', () => {
     const packet = Buffer.alloc(100_000, 'x')
-    const [piece] = begun().push(first, packet.subarray(0, 1), 0)
-    expect(piece!.bytes.buffer.byteLength).to.equal(1)
+    const [chunk] = begun().push(first, packet.subarray(0, 1), 0)
+    expect(chunk!.bytes.buffer.byteLength).to.equal(1)
   })
 
-  it('waits for a hole until the peer has acknowledged what was in it', () => {
+  it('TCP reassembly skips a gap only after the peer has acknowledged it', () => {
     const stream = begun()
     expect([push(stream, 0, 'ab'), push(stream, 5, 'fg')]).to.deep.equal(['ab', ''])
     stream.acknowledge((first + 7) >>> 0)
     expect(push(stream, 7, 'h')).to.equal('<3>fgh')
   })
 
-  it('says what is missing at the end, and does not count a FIN', () => {
+  it('TCP reassembly reports gaps at the end of the stream, and does not count the FIN as data', () => {
     const stream = begun()
     expect([push(stream, 1, 'b'), text(stream.end())]).to.deep.equal(['', '<1>b'])
     stream.finish(first + 2)
@@ -53,7 +53,7 @@ describe('Stream', () => {
     expect(stream.finished).to.equal(true)
   })
 
-  it('counts the bytes of a segment that were not captured', () => {
+  it('TCP reassembly reports the uncaptured bytes of a truncated segment as a gap', () => {
     const stream = begun()
     expect([push(stream, 0, 'ab', 8), push(stream, 5, 'fg', 5), push(stream, 12, 'm')]).to.deep.equal([
       'ab<8>',
@@ -62,43 +62,43 @@ describe('Stream', () => {
     ])
   })
 
-  it('begins anywhere', () => {
-    expect(push(new Stream(), 100, 'x')).to.equal('x')
+  it('TCP reassembly starts at the first segment when the SYN was not captured', () => {
+    expect(push(new TcpStream(), 100, 'x')).to.equal('x')
   })
 
-  it('keeps no more than 4 MiB for a hole', () => {
+  it('TCP reassembly buffers at most 4 MiB after a gap', () => {
     const stream = begun()
     let missing = 0
     let bytes = 0
     for (let at = 2 ** 30; bytes < 16 * 2 ** 20; at += 65536) {
-      const pieces = stream.push((first + at) >>> 0, new Uint8Array(65536), 0)
-      for (const piece of pieces) missing += piece.missing
+      const chunks = stream.push((first + at) >>> 0, new Uint8Array(65536), 0)
+      for (const chunk of chunks) missing += chunk.missing
       bytes += 65536
       expect(stream.heldBytes).to.be.at.most(4 * 2 ** 20)
     }
     expect(missing).to.equal(2 ** 30)
   })
 
-  it('gives each byte once whatever the order, the cuts and the repetitions (seeded)', () => {
+  it('TCP reassembly delivers each byte once under random reordering, splitting and retransmission (seeded)', () => {
     const random = createRandom(20261217)
     const whole = Buffer.from(Array.from({ length: 400 }, (_, i) => 33 + (i % 90)))
     for (let run = 0; run < 200; run++) {
       const stream = begun()
       const segments = Array.from({ length: 60 }, () => [random.below(400), 1 + random.below(40)] as const)
-      // So that nothing is missing.
+      // Cover the whole stream, so that there are no gaps.
       for (let at = 0; at < 400; at += 20) segments.push([at, 20])
       const order = segments.map(segment => [random.below(1000), segment] as const).sort(([a], [b]) => a - b)
-      let heard = ''
-      for (const [, [at, length]] of order) heard += push(stream, at, whole.toString('latin1', at, at + length))
-      expect(heard).to.equal(whole.toString())
+      let captured = ''
+      for (const [, [at, length]] of order) captured += push(stream, at, whole.toString('latin1', at, at + length))
+      expect(captured).to.equal(whole.toString())
       expect(stream.heldBytes).to.equal(0)
     }
   })
 
-  it('ends whatever the numbers are (seeded)', () => {
+  it('TCP reassembly terminates and frees its buffers for random sequence numbers (seeded)', () => {
     const random = createRandom(7)
     for (let run = 0; run < 300; run++) {
-      const stream = new Stream()
+      const stream = new TcpStream()
       for (let i = 0; i < 50; i++) {
         const number = (random.below(2 ** 16) * 2 ** 16 + random.below(2 ** 16)) >>> 0
         if (random.below(4) === 0) stream.acknowledge(number)

@@ -7,24 +7,24 @@ import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** A well-formed key of no cluster. */
+/** Well-formed key that no cluster has. */
 const WRONG_KEY = 'AQBnu2VoAAAAABAAMDEyMzQ1Njc4OWFiY2RlZg=='
 
-interface Ended {
+interface RunResult {
   readonly exitCode: number | null
   readonly stdout: Buffer
   readonly stderr: string
 }
 
-/** In this process: a start from the source takes seconds. */
-async function cephwire(args: readonly string[], stdin?: Uint8Array): Promise<Ended> {
+/** Runs cephwire in this process, because starting it from source takes seconds. */
+async function cephwire(args: readonly string[], stdin?: Uint8Array): Promise<RunResult> {
   const io = fakeIo(stdin === undefined ? {} : { stdin })
   const exitCode = await run(args, io)
   return { exitCode, stdout: io.stdout.bytes(), stderr: io.stderr.text() }
 }
 
-/** The whole program. */
-function program(args: readonly string[]): Promise<Ended> {
+/** Runs cephwire as a child process. */
+function program(args: readonly string[]): Promise<RunResult> {
   const main = new URL('../../src/main.ts', import.meta.url).pathname
   const fromSource = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
   const child = spawn(process.execPath, [...fromSource, ...args])
@@ -41,10 +41,10 @@ function program(args: readonly string[]): Promise<Ended> {
 
 for (const release of releasesUnderTest()) {
   for (const auth of ['cephx', 'none'] as const) {
-    describeWithCeph(`cephwire beside ceph (${release}, auth ${auth})`, { release }, () => {
+    describeWithCeph(`cephwire compared with ceph (${release}, auth ${auth})`, { release }, () => {
       const file = temporaryDirectory()
       let cluster: Cluster
-      const ours = (args: readonly string[], stdin?: Uint8Array): Promise<Ended> =>
+      const ours = (args: readonly string[], stdin?: Uint8Array): Promise<RunResult> =>
         cephwire(['-c', cluster.conf, ...(auth === 'cephx' ? ['-k', cluster.keyring] : []), ...args], stdin)
 
       before(async () => {
@@ -68,7 +68,7 @@ for (const release of releasesUnderTest()) {
         ['nonsense', '-f', 'json']
       ]
       for (const args of same) {
-        it(`prints what ceph prints: ${args.join(' ')}`, async () => {
+        it(`"cephwire ${args.join(' ')}" has the same stdout and exit code as ceph`, async () => {
           const [theirs, own] = await Promise.all([cluster.ceph(args), ours(args)])
           expect(own.stdout.toString()).to.equal(theirs.stdout.toString())
           expect(own.exitCode).to.equal(theirs.code)
@@ -77,7 +77,7 @@ for (const release of releasesUnderTest()) {
 
       const modes = auth === 'cephx' ? ['legacy', 'crc', 'secure'] : ['legacy', 'crc']
       for (const mode of modes) {
-        it(`keeps binary data as it is (${mode})`, async () => {
+        it(`config-key set and get round-trip binary data (${mode})`, async () => {
           const data = randomBytes(5000)
           const set = await ours(['--ms-mode', mode, 'config-key', 'set', mode, '-i', file('in', data)])
           expect(set).to.include({ exitCode: 0, stderr: `set ${mode}\n` })
@@ -87,7 +87,7 @@ for (const release of releasesUnderTest()) {
         })
       }
 
-      it('takes a command as JSON, and its input from stdin', async () => {
+      it('cephwire accepts a JSON command with its input on stdin', async () => {
         const data = randomBytes(300)
         const json = '{"prefix": "config-key set", "key": "k"}'
         expect(await ours([json, '-i', '-'], data)).to.include({ exitCode: 0 })
@@ -97,7 +97,7 @@ for (const release of releasesUnderTest()) {
     })
   }
 
-  describeWithCeph(`cephwire that is refused (${release})`, { release }, () => {
+  describeWithCeph(`cephwire exit codes and connection errors (${release})`, { release }, () => {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release })
@@ -105,14 +105,14 @@ for (const release of releasesUnderTest()) {
     after(() => cluster.stop())
 
     for (const mode of ['legacy', 'crc', 'secure']) {
-      it(`ends with exit code 13 for a wrong key (${mode})`, async () => {
+      it(`cephwire exits with 13 for a wrong key (${mode})`, async () => {
         const { exitCode, stderr } = await cephwire(['-c', cluster.conf, '--ms-mode', mode, '--key', WRONG_KEY, 'fsid'])
         expect(exitCode).to.equal(13)
         expect(stderr).to.include('Error EACCES: ').and.not.include(WRONG_KEY)
       })
     }
 
-    it('is a program that ends by itself', async () => {
+    it('the cephwire process exits on its own after a successful and a failed command', async () => {
       const args = ['-c', cluster.conf, '-k', cluster.keyring]
       const good = await program([...args, 'fsid'])
       expect(good.stdout.toString()).to.equal(`${cluster.fsid}\n`)
@@ -125,7 +125,7 @@ for (const release of releasesUnderTest()) {
       ['v1', 'v2'],
       ['v2', 'v1']
     ] as const) {
-      it(`tells a ${port} port where ${asked} is asked`, async () => {
+      it(`cephwire suggests --ms-mode when a ${port} port is addressed as ${asked}`, async () => {
         const addr = `${asked}:127.0.0.1:${cluster.monitors[0]![port].port}`
         const args = ['-m', addr, '-k', cluster.keyring, '--connect-timeout', '5', '--no-config-file', 'fsid']
         const { exitCode, stderr } = await cephwire(args)

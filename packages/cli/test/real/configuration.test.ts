@@ -7,7 +7,7 @@ import { connect as connectMon } from '@cephwire/mon-client'
 import { connect } from '@cephwire/rados'
 import { describeWithCeph, releaseRoot, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
-import { diagnose, troubleOf } from '../support/doctor.js'
+import { diagnose, problemOf } from '../support/doctor.js'
 import { fakeIo } from '../support/io.js'
 import type { ConnectDiagnostics, Dial } from '@cephwire/messenger'
 import type { RadosOptions } from '@cephwire/rados'
@@ -22,9 +22,9 @@ const commands: Readonly<Record<Program, readonly string[]>> = { ceph: ['fsid'],
 const programs = Object.keys(commands) as readonly Program[]
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`the configuration of a client (${release})`, { release }, () => {
+  describeWithCeph(`client configuration (${release})`, { release }, () => {
     let cluster: Cluster
-    /** A ceph.conf that allows no encryption. */
+    /** Path of a ceph.conf that selects crc mode for all connections. */
     let plainConf: string
     const file = (name: string, text: string): string => {
       writeFileSync(join(cluster.dir, name), text)
@@ -98,14 +98,14 @@ for (const release of releasesUnderTest()) {
 
     const put = ['-p', 'rbd', 'put', 'object', '-']
 
-    it('encrypts the data of objects if secure mode is requested, whatever ceph.conf says', async () => {
+    it('secure mode encrypts object data even when ceph.conf selects crc mode', async () => {
       expect(await isWriteReadable({})).to.equal(true)
       expect(await isWriteReadable({ msMode: 'secure' })).to.equal(false)
       expect(await isWriteReadable({ config: { ms_mode: 'secure' } })).to.equal(false)
       expect(await isWriteReadable({ env: { CEPH_ARGS: '--ms-mode secure' } })).to.equal(false)
     })
 
-    it('encrypts every connection of a command line that requests secure mode', async () => {
+    it('a secure mode flag encrypts every connection of a command, overriding ceph.conf', async () => {
       const lines: readonly (readonly [Program, ...string[]])[] = [
         ['rados', ...put],
         ['rbd', 'ls'],
@@ -124,7 +124,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('applies ms_mon_client_mode to monitors and managers, and ms_client_mode to OSDs, as Ceph does', async () => {
+    it('ms_mon_client_mode applies to monitors and managers, and ms_client_mode to OSDs, as in Ceph', async () => {
       expect(await modesOfCeph('ceph', ['pg', 'stat'])).to.include({ mon: 'secure', mgr: 'secure' })
       expect(await modesOf('ceph', ['pg', 'stat'])).to.deep.equal(['secure', 'secure'])
       expect(await modesOfCeph('rados', put)).to.include({ mon: 'secure', osd: 'crc' })
@@ -136,7 +136,7 @@ for (const release of releasesUnderTest()) {
         expect(await modesOf('rados', args)).to.deep.equal(['crc', 'secure'])
         const [monitor, ...osd] = await modesOf('ceph', ['tell', 'osd.0', 'version', '--ms-mode', 'crc'])
         expect([monitor, ...new Set(osd)]).to.deep.equal(['crc', 'secure'])
-        // With the osdmap of another client, a new client can dial before the database has arrived.
+        // With another client's osdmap, a new client could connect to an OSD before the config database arrives.
         const first = await connectMon({ conf: cluster.conf })
         const { map: osdmap } = (await first.watch.osdmap().next()).value!
         const second = await connectMon({ conf: cluster.conf })
@@ -149,12 +149,12 @@ for (const release of releasesUnderTest()) {
     })
 
     for (const program of programs) {
-      it(`ranks CEPH_ARGS, the other variables and the command line as ${program} does`, async () => {
+      it(`CEPH_ARGS, other environment variables and flags have the same precedence as in ${program}`, async () => {
         const wrongKeyring = file('wrong.keyring', `[client.admin]\nkey = ${WRONG_KEY}\n`)
         const missing = join(cluster.dir, 'missing.conf')
         const keyfile = file('right.key', cluster.adminKey)
         file('right.keyring', `[client.admin]\nkey = ${cluster.adminKey}\n`)
-        // In each case the command succeeds if one side wins, and fails if the other does.
+        // In each case, the command succeeds or fails depending on which setting wins.
         const cases: readonly (readonly [Env, string])[] = [
           [{ CEPH_ARGS: '-n client.admin' }, '--id nobody'],
           [{ CEPH_ARGS: '--user nobody' }, '--name client.admin'],
@@ -179,7 +179,7 @@ for (const release of releasesUnderTest()) {
         }
       })
 
-      it(`reports a refused authentication with "Permission denied" and the exit code of ${program}`, async () => {
+      it(`an authentication failure prints "Permission denied" and exits with the same code as ${program}`, async () => {
         await ours('ceph', ['auth', 'get-or-create', 'client.nocaps', '-o', join(cluster.dir, 'nocaps.keyring')])
         for (const flags of [
           ['--key', WRONG_KEY],
@@ -197,21 +197,21 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('rejects connect() with "Permission denied" if the key is wrong', async () => {
+    it('connect() rejects with "Permission denied" when the key is wrong', async () => {
       const error: unknown = await connect({ conf: cluster.conf, key: WRONG_KEY }).catch((error: unknown) => error)
       expect(error).to.have.property('message').that.includes('Permission denied')
     })
 
-    it('makes doctor warn of a session that is not encrypted', async () => {
+    it('doctor warns about an unencrypted session in legacy and crc mode', async () => {
       for (const mode of ['legacy', 'crc']) {
-        const trouble = troubleOf(await diagnose(['-c', cluster.conf, '--ms-mode', mode]), 'connection-mode')
-        expect(trouble).to.include({ result: 'warning', problem: 'not-encrypted' })
+        const finding = problemOf(await diagnose(['-c', cluster.conf, '--ms-mode', mode]), 'connection-mode')
+        expect(finding).to.include({ result: 'warning', problem: 'not-encrypted' })
       }
       // A session that begins on msgr1 moves to msgr2.
       const { checks } = await diagnose(['-c', cluster.conf, '-m', /v1:[\d.:]+/.exec(cluster.monHost)![0]])
       expect(checks.find(({ check }) => check === 'connection-mode')).to.include({
         result: 'ok',
-        seen: 'secure on msgr2.1'
+        summary: 'secure on msgr2.1'
       })
     })
   })

@@ -7,8 +7,8 @@ import { Capture, capturer } from '../support/tcpdump.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 for (const release of releasesUnderTest()) {
-  const title = `cephwire decode --pcap of a session that is captured now (${release})`
-  // Not a matter of Ceph: the reporter takes the reason from the title.
+  const title = `cephwire decode --pcap on a live capture (${release})`
+  // This skip is unrelated to Ceph. The reporter reads the reason from the title.
   if (capturer === undefined) describe.skip(`${title} (skipped: neither tcpdump nor dumpcap is installed)`, define)
   else describeWithCeph(title, { release }, define)
 
@@ -20,7 +20,7 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    /** The lines of what `talk` causes, without times and addresses. */
+    /** Captures the traffic of `talk` and returns the decoded lines without timestamps and addresses. */
     async function captured(name: string, talk: () => Promise<unknown>): Promise<string[]> {
       const ports = Array.from(cluster.monHost.matchAll(/:(\d+)/g), ([, port]) => Number(port))
       const capture = await Capture.start(file(name), ports)
@@ -38,7 +38,7 @@ for (const release of releasesUnderTest()) {
         .map(line => line.replace(/^\S+ \S+ > \S+ /, ''))
     }
 
-    it('has the command and the size of its answer, in crc mode', async () => {
+    it('decode --pcap shows a command and its reply size in a live crc mode capture', async () => {
       let output = ''
       const lines = await captured('crc.pcap', async () => {
         output = (await cluster.ceph(['--ms_mon_client_mode', 'crc', 'status'])).stdout.toString()
@@ -49,13 +49,13 @@ for (const release of releasesUnderTest()) {
       expect(output).to.include('cluster:')
     })
 
-    it('ends where secure mode begins, and says so', async () => {
+    it('decode --pcap reports that it stops decoding where secure mode begins', async () => {
       const lines = await captured('secure.pcap', () => cluster.ceph(['--ms_mon_client_mode', 'secure', 'status']))
       expect(lines).to.include('(secure mode: all that follows is encrypted)')
       expect(lines.filter(line => line.startsWith('MESSAGE'))).to.deep.equal([])
     })
 
-    it('has what this program says on msgr1', async () => {
+    it("decode --pcap decodes a live capture of cephwire's own msgr1 session", async () => {
       const args = ['-c', cluster.conf, '-k', cluster.keyring, '--ms-mode', 'legacy', 'fsid']
       const lines = await captured('msgr1.pcap', () => run(args, fakeIo()))
       expect(lines.filter(line => line.includes('MMonCommand {"prefix":"fsid"'))).to.have.lengthOf(1)

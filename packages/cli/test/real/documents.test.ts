@@ -82,31 +82,31 @@ for (const release of releasesUnderTest()) {
       it(`the server example with ${text} in ${document} serves the expected response`, async () => {
         const port = await freePort()
         const { child, ended } = started(find(document, text).replace(/listen\(\d+/, `listen(${port}`))
-        let said = ''
-        for (let tries = 0; tries < 300 && !answer.test(said); tries++) {
+        let body = ''
+        for (let tries = 0; tries < 300 && !answer.test(body); tries++) {
           await sleep(100)
-          said = await fetch(`http://127.0.0.1:${port}/${path}`).then(
+          body = await fetch(`http://127.0.0.1:${port}/${path}`).then(
             response => response.text(),
             () => ''
           )
         }
         child.kill()
         await ended
-        expect(said).to.match(answer)
+        expect(body).to.match(answer)
       })
     }
 
     it('the webhook example in docs/recipes.md posts a health warning', async () => {
       const server = createServer((request, response) => {
-        request.setEncoding('utf8').on('data', (text: string) => server.emit('told', text))
+        request.setEncoding('utf8').on('data', (text: string) => server.emit('posted', text))
         request.on('end', () => response.end())
       }).listen(0, '127.0.0.1')
       await once(server, 'listening')
-      const told = once(server, 'told')
+      const posted = once(server, 'posted')
       await cluster.ceph(['osd', 'set', 'noout'])
       const WEBHOOK = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
       const { child, ended } = started(find('docs/recipes.md', 'WEBHOOK'), { WEBHOOK })
-      const [body] = (await told) as [string]
+      const [body] = (await posted) as [string]
       child.kill()
       await ended
       server.closeAllConnections()

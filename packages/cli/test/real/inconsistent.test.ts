@@ -6,64 +6,64 @@ import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-interface Ended {
+interface RunResult {
   readonly code: number
   readonly stdout: string
   readonly stderr: string
 }
 
-/** Empty lines, and errors that `rados` repeats as a number. */
+/** Empty lines, and the lines in which `rados` repeats an error as a number. */
 const noise = /^(?:error \d+: \(\d+\) .*)?\n/gm
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(
-    `cephwire rados list-inconsistent-… and ls --pgid beside rados (${release})`,
+    `cephwire rados list-inconsistent-… and ls --pgid compared with rados (${release})`,
     { release, programs: ['ceph-mgr', 'ceph-osd'] },
     function () {
       this.timeout(120_000)
       let cluster: Cluster
-      /** Numbers of the pools. */
-      let [id, wholeId] = ['', '']
+      /** Pool ids. */
+      let [id, healthyId] = ['', '']
 
-      const own = async (words: readonly string[]): Promise<Ended> => {
+      const own = async (words: readonly string[]): Promise<RunResult> => {
         const io = fakeIo()
         const code = await run(['rados', '-c', cluster.conf, ...words], io)
         return { code, stdout: io.stdout.text(), stderr: io.stderr.text() }
       }
-      const theirs = async (words: readonly string[], input = ''): Promise<Ended> => {
+      const theirs = async (words: readonly string[], input = ''): Promise<RunResult> => {
         const { code, stdout, stderr } = await cluster.rados(words, { input: Buffer.from(input) })
         return { code, stdout: stdout.toString(), stderr: stderr.replace(noise, '') }
       }
       before(async () => {
         const settings = { osd_pool_default_size: '2', osd_pool_default_min_size: '1' }
         cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 2, settings })
-        for (const pool of ['spoilt', 'whole']) {
+        for (const pool of ['damaged', 'healthy']) {
           await cluster.ceph(['osd', 'pool', 'create', pool, '3', '3', '--autoscale-mode', 'off'])
         }
         const client = await connect({ conf: cluster.conf })
-        const pool = await client.openPool('spoilt')
+        const pool = await client.openPool('damaged')
         id = String(pool.id)
-        wholeId = String((await client.openPool('whole')).id)
+        healthyId = String((await client.openPool('healthy')).id)
         await Promise.all(Array.from({ length: 30 }, (_, i) => pool.writeFull(`o${i}`, 'hello')))
         await pool.setXattr('o1', 'colour', 'red')
         await pool.createSnapshot('kept')
         await pool.writeFull('o1', 'hello again')
-        // Behind the back of the other OSD.
-        await client.mon.tell('osd.0', { prefix: 'truncobj', pool: 'spoilt', objname: 'o1', len: 2 })
-        await client.mon.tell('osd.1', { prefix: 'setomapval', pool: 'spoilt', objname: 'o2', key: 'k', val: 'v' })
+        // Corrupt one replica of each object, bypassing the other OSD.
+        await client.mon.tell('osd.0', { prefix: 'truncobj', pool: 'damaged', objname: 'o1', len: 2 })
+        await client.mon.tell('osd.1', { prefix: 'setomapval', pool: 'damaged', objname: 'o2', key: 'k', val: 'v' })
         await client.close()
         const found = async (): Promise<boolean> => {
           const listed = await Promise.all([0, 1, 2].map(seed => theirs(['list-inconsistent-obj', `${id}.${seed}`])))
-          const spoilt = listed.filter(({ stdout }) => /"name":"o[12]"/.test(stdout))
+          const damaged = listed.filter(({ stdout }) => /"name":"o[12]"/.test(stdout))
           const all = listed.map(({ stdout }) => stdout).join('')
-          // The manager hears of it later.
-          const { stdout } = await theirs(['list-inconsistent-pg', 'spoilt'])
+          // The manager learns of inconsistent PGs with a delay.
+          const { stdout } = await theirs(['list-inconsistent-pg', 'damaged'])
           const known = JSON.parse(stdout) as readonly string[]
           return (
             listed.every(({ code }) => code === 0) &&
             all.includes('"name":"o1"') &&
             all.includes('"name":"o2"') &&
-            known.length === spoilt.length
+            known.length === damaged.length
           )
         }
         await Promise.all([0, 1, 2].map(seed => cluster.ceph(['pg', 'deep-scrub', `${id}.${seed}`])))
@@ -73,29 +73,29 @@ for (const release of releasesUnderTest()) {
 
       const lines = [
         ...['', '-f json-pretty ', '-f xml-pretty '].flatMap(format => [
-          `${format}list-inconsistent-pg spoilt`,
+          `${format}list-inconsistent-pg damaged`,
           ...[0, 1, 2].map(seed => `${format}list-inconsistent-obj ID.${seed}`),
           `${format}list-inconsistent-snapset ID.0`
         ]),
-        'list-inconsistent-pg whole',
+        'list-inconsistent-pg healthy',
         'list-inconsistent-pg nopool',
-        'list-inconsistent-obj WHOLE.0',
+        'list-inconsistent-obj HEALTHY.0',
         ...[0, 1, 2, 3, 7].map(seed => `ls --pgid ID.${seed}`),
-        '-p spoilt ls --pgid ID.1',
-        '-p whole ls --pgid ID.1',
+        '-p damaged ls --pgid ID.1',
+        '-p healthy ls --pgid ID.1',
         '-f json ls --pgid ID.2',
         'ls --pgid 99.1',
         'ls --pgid ID'
       ]
       for (const line of lines) {
-        it(`${line} is the same`, async () => {
-          const words = line.replace('ID', id).replace('WHOLE', wholeId).split(' ')
+        it(`"rados ${line}" prints the same as Ceph's rados on a pool with scrub errors`, async () => {
+          const words = line.replace('ID', id).replace('HEALTHY', healthyId).split(' ')
           const [ours, real] = await Promise.all([own(words), theirs(words)])
           expect(ours).to.deep.equal(real)
         })
       }
 
-      it('says what is wrong with a name that is no placement group', async () => {
+      it("rados list-inconsistent-obj rejects an invalid pgid with Ceph's message and exit code 1", async () => {
         const words = ['list-inconsistent-obj', 'x']
         const [ours, real] = [await own(words), await theirs(words)]
         expect(ours).to.deep.equal({ ...real, code: 1 })

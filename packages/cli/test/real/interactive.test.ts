@@ -6,19 +6,19 @@ import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-interface Ended {
+interface RunResult {
   readonly exitCode: number
   readonly stdout: string
   readonly lastLine: string
 }
 
-/** What does not depend on the release of the program, but for the advice about words. */
-function ended(exitCode: number, stdout: string, stderr: string): Ended {
+/** Keeps the parts of a run that are the same in every release. Usage hints on stderr are not. */
+function ended(exitCode: number, stdout: string, stderr: string): RunResult {
   return { exitCode, stdout, lastLine: stderr.trimEnd().split('\n').at(-1)! }
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`cephwire beside ceph, without a command and by sockets (${release})`, { release }, () => {
+  describeWithCeph(`interactive mode and admin sockets, compared with ceph (${release})`, { release }, () => {
     const file = temporaryDirectory()
     let cluster: Cluster
     before(async () => {
@@ -26,11 +26,11 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    const theirs = async (args: readonly string[], input?: Uint8Array): Promise<Ended> => {
+    const theirs = async (args: readonly string[], input?: Uint8Array): Promise<RunResult> => {
       const { code, stdout, stderr } = await cluster.ceph(args, input === undefined ? {} : { input })
       return ended(code, stdout.toString(), stderr)
     }
-    const ours = async (args: readonly string[], stdin?: Uint8Array): Promise<Ended> => {
+    const ours = async (args: readonly string[], stdin?: Uint8Array): Promise<RunResult> => {
       const io = fakeIo(stdin === undefined ? {} : { stdin })
       const exitCode = await run(args, io)
       return ended(exitCode, io.stdout.text(), io.stderr.text())
@@ -38,34 +38,34 @@ for (const release of releasesUnderTest()) {
     const client = (): readonly string[] => ['-c', cluster.conf, '-k', cluster.keyring]
 
     const inputs = {
-      'runs a command of each line': 'fsid\n\n  osd ls  \nmon dump\n',
-      'ends without a newline behind': 'fsid',
-      'ends at once': '',
-      'takes quotes': `config-key set "a b" 'c d'\nconfig-key get "a b"\n`,
-      'goes on behind what fails': 'config-key get none\nfsid\nquit\nosd nonsense\nfsid\n',
-      'refuses tell': 'tell mon.a version\n'
+      'runs one command per line': 'fsid\n\n  osd ls  \nmon dump\n',
+      'runs a last line that has no newline': 'fsid',
+      'exits on empty input': '',
+      'parses quoted arguments': `config-key set "a b" 'c d'\nconfig-key get "a b"\n`,
+      'continues after a failed command': 'config-key get none\nfsid\nquit\nosd nonsense\nfsid\n',
+      'rejects tell': 'tell mon.a version\n'
     }
     for (const [title, text] of Object.entries(inputs)) {
       for (const flags of [[], ['-f', 'json']]) {
-        it(`${title} ${flags.join(' ')}`, async () => {
+        it(`interactive mode ${title}, like ${['ceph', ...flags].join(' ')}`, async () => {
           const input = Buffer.from(text)
           expect(await ours([...client(), ...flags], input)).to.deep.equal(await theirs(flags, input))
         })
       }
     }
 
-    it('does not end where a quote is not closed, as ceph does', async () => {
+    it('interactive mode continues after an unterminated quote, whereas ceph exits', async () => {
       const { exitCode, stdout, lastLine } = await ours(client(), Buffer.from('"x\nfsid\n'))
       expect({ exitCode, stdout }).to.deep.equal({ exitCode: 0, stdout: `${cluster.fsid}\n\n` })
-      expect(lastLine).to.equal('cephwire: error: a " is not closed')
+      expect(lastLine).to.equal('cephwire: error: unterminated " quote')
     })
 
-    it('takes the format that a line has', async () => {
+    it('interactive mode applies -f only to the line that has it', async () => {
       const { stdout } = await ours(client(), Buffer.from('fsid -f json\nfsid\n'))
       expect(stdout).to.match(/^\{"fsid":"[^"]*"\}\n\S+\n\n$/)
     })
 
-    const told: readonly (readonly string[])[] = [
+    const socketCommands: readonly (readonly string[])[] = [
       ['version'],
       ['version', '-f', 'json'],
       ['help'],
@@ -77,10 +77,10 @@ for (const release of releasesUnderTest()) {
       ['nonsense'],
       []
     ]
-    for (const words of told) {
-      it(`asks a daemon by its socket: ${words.join(' ')}`, async () => {
+    for (const words of socketCommands) {
+      it(`"--admin-daemon SOCKET ${words.join(' ')}" prints the same as ceph`, async () => {
         const socket = (dir: string): readonly string[] => ['--admin-daemon', join(dir, 'run/mon.a.asok'), ...words]
-        // A release in a chroot names its directory without the root.
+        // A release that runs in a chroot sees the directory without the chroot prefix.
         const inner = cluster.dir.slice(cluster.dir.lastIndexOf('/tmp/'))
         expect(await ours(socket(cluster.dir))).to.deep.equal(await theirs(socket(inner)))
       })
@@ -95,7 +95,7 @@ for (const release of releasesUnderTest()) {
       ['x', '-1'],
       ['0.1', 'x']
     ]) {
-      it(`shows counters: daemonperf ${words.join(' ')}`, async () => {
+      it(`"daemonperf SOCKET ${words.join(' ')}" prints the same as ceph`, async () => {
         const inner = cluster.dir.slice(cluster.dir.lastIndexOf('/tmp/'))
         const [own, real] = await Promise.all([
           ours(['daemonperf', `${cluster.dir}/run/mon.a.asok`, ...words]),
@@ -105,7 +105,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('finds the socket of a daemon by its name', async () => {
+    it('daemon mon.a finds the socket through admin_socket in ceph.conf', async () => {
       const conf = file('ceph.conf', `[global]\nadmin_socket = ${cluster.dir}/run/$name.asok\n`)
       const { exitCode, stdout } = await ours(['-c', conf, 'daemon', 'mon.a', 'version', '-f', 'json'])
       expect({ exitCode, stdout }).to.deep.equal({
@@ -115,17 +115,17 @@ for (const release of releasesUnderTest()) {
     })
   })
 
-  describeWithCeph(`cephwire beside ceph, again and again (${release})`, { release }, () => {
+  describeWithCeph(`polling commands, compared with ceph (${release})`, { release }, () => {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release, monitors: 1, mgr: true })
     })
     after(() => cluster.stop())
 
-    it('prints the heading once, and a line each period, until it is stopped', async () => {
+    it('iostat prints the header once and one row per period until interrupted', async () => {
       const { code, stdout } = await cluster.ceph(['iostat', '-p', '0'])
       if (code !== 0) {
-        // The manager of a release in a chroot may lack what its modules need: a refusal is not repeated.
+        // A manager in a chroot may lack the dependencies of its modules. A failed command is not polled again.
         expect(await run(['-c', cluster.conf, '-k', cluster.keyring, 'iostat', '-p', '0.1'], fakeIo())).to.equal(code)
         return
       }
@@ -149,7 +149,7 @@ for (const release of releasesUnderTest()) {
       expect(exitCode).to.equal(0)
     })
 
-    it('prints the only line twice for a period of 0, as ceph does', async () => {
+    it('iostat -p 0 prints its single row twice, as ceph does', async () => {
       const io = fakeIo()
       const exitCode = await run(['-c', cluster.conf, '-k', cluster.keyring, 'iostat', '-p', '0'], io)
       const { code, stdout } = await cluster.ceph(['iostat', '-p', '0'])

@@ -3,9 +3,9 @@ import { expect } from 'chai'
 import { Assistant } from '../support/mcp.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** What commands answer that need something which this cluster does not have, and those that have no JSON here. */
+/** Errors of commands that need a module or feature that this cluster lacks, or that may not print JSON. */
 const unavailable =
-  /is not enabled|is disabled|No orchestrator|Refusing to reweight|may break quorum|not authorized on pool|only takes format=plain/
+  /is not enabled|is disabled|No orchestrator|Refusing to reweight|may break quorum|not authorized on pool|requires format=plain/
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`cephwire mcp (${release})`, { release }, function () {
@@ -21,7 +21,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('runs every permitted command that needs no arguments, and no answer has a key', async () => {
+    it('every allowlisted MCP command without arguments succeeds, and no result contains a secret', async () => {
       await cluster.ceph(['config', 'set', 'global', 'rgw_keystone_admin_password', 'hunter2'])
       const auth = JSON.parse((await cluster.ceph(['auth', 'ls', '-f', 'json'])).stdout.toString()) as {
         auth_dump: { key: string }[]
@@ -38,12 +38,12 @@ for (const release of releasesUnderTest()) {
       }
       expect(failures).to.deep.equal([])
       await assistant.call('doctor')
-      for (const { key } of auth.auth_dump) expect(assistant.said).to.not.include(key)
-      expect(assistant.said).to.not.include('hunter2')
-      expect(assistant.said).to.include('global rgw_keystone_admin_password = (a text, hidden')
+      for (const { key } of auth.auth_dump) expect(assistant.transcript).to.not.include(key)
+      expect(assistant.transcript).to.not.include('hunter2')
+      expect(assistant.transcript).to.include('global rgw_keystone_admin_password = (redacted')
     })
 
-    it('shows what happens, also when the manager is dead', async () => {
+    it('cluster_changes and cluster_state stay current after the manager is killed', async () => {
       await cluster.daemons.get('mgr.x')!.end('SIGKILL')
       await cluster.ceph(['osd', 'set', 'noout'])
       const { text } = await assistant.call('cluster_changes', { wait: 10, contains: 'noout' })

@@ -13,12 +13,12 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const NAMES = Array.from({ length: 100 }, (_, i) => `object ${i}`)
 
-/** Squid and later: the others have no such rules. */
+/** Releases under test that support MSR CRUSH rules, which were added in Squid. */
 const haveMsr = ['tentacle']
 const releases = releasesUnderTest()
 
 for (const release of releases.filter(release => !haveMsr.includes(release))) {
-  describeWithCeph(`a cluster that knows no MSR rules (${release})`, { release }, function () {
+  describeWithCeph(`a cluster without MSR rule support (${release})`, { release }, function () {
     this.timeout(120_000)
     let cluster: Cluster
     before(async () => {
@@ -26,7 +26,7 @@ for (const release of releases.filter(release => !haveMsr.includes(release))) {
     })
     after(() => cluster.stop())
 
-    it('takes a client that knows them', async () => {
+    it('a cluster without MSR support accepts a client that advertises it', async () => {
       const mon = await connectToMonitors({ conf: cluster.conf })
       const rules = (await mon.command({ prefix: 'osd crush rule dump', format: 'json' })).json()
       for await (const { map } of mon.watch.osdmap()) {
@@ -65,14 +65,14 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
       await cluster.stop()
     })
 
-    it('has the rule as ceph prints it', async () => {
+    it('crushMapToJson() prints an MSR rule as ceph osd crush rule dump does', async () => {
       const rules = JSON.parse(await ceph('osd crush rule dump -f json')) as readonly { readonly type: number }[]
       expect(rules.map(({ type }) => type)).to.include(5)
       const { map } = await newestMap()
       expect(crushMapToJson(decode(crushMapCodec, map.crush), 20).rules).to.deep.equal(rules)
     })
 
-    it('is followed by `status` and `watch osdmap`', async () => {
+    it('status and watch osdmap work on a cluster with an MSR rule', async () => {
       const args = ['-c', cluster.conf, '-k', cluster.keyring]
       const status = fakeIo()
       expect(await run([...args, 'status'], status)).to.equal(0)
@@ -89,7 +89,7 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
       expect(io.stdout.text()).to.include('flag noout set')
     })
 
-    it('keeps and gives objects', async () => {
+    it('objects in an erasure-coded pool with an MSR rule can be written and read back', async () => {
       const rados = await connect({ conf: cluster.conf, timeout: 120_000 })
       const pool = await rados.openPool('wide')
       await Promise.all(NAMES.map(name => pool.writeFull(name, Buffer.from(`content of ${name}`))))
@@ -100,7 +100,7 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
       await rados.close()
     })
 
-    it('has them where `ceph osd map` says, also when an OSD is out', async () => {
+    it('placement under an MSR rule matches ceph osd map, also with an OSD out', async () => {
       for (const change of ['osd set norebalance', 'osd out 1']) {
         await ceph(change)
         let { map } = await newestMap()
@@ -111,7 +111,7 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
               epoch: number
             }>()
           let answer = await ask()
-          // OSDs go on changing the map for a while: they ask for a pg_temp.
+          // The osdmap keeps changing for a while as OSDs request pg_temp mappings.
           while (answer.epoch !== map.epoch) {
             map = (await newestMap()).map
             answer = await ask()
@@ -124,7 +124,7 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
       }
     })
 
-    /** Of the epoch that the monitor has now. */
+    /** Returns the monitor's current osdmap. */
     async function newestMap(): Promise<{ readonly map: OSDMap }> {
       for await (const update of mon.watch.osdmap()) return update
       throw new Error('The watch has ended')

@@ -7,23 +7,23 @@ import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import type { Cluster, Release } from '@cephwire/tools/ceph'
 
-interface Ended {
+interface RunResult {
   readonly code: number
   readonly stdout: string
   readonly stderr: string
 }
 
-/** One command line for both programs, each with a pool of its own. */
+/** Command line that both programs run, each in its own pool. */
 interface Case {
   readonly words: string
   readonly stdin?: string
-  /** Parts that differ as the README says. */
-  readonly differs?: readonly (keyof Ended)[]
+  /** Parts of the result that differ from `rados`, as documented in REFERENCE.md. */
+  readonly differs?: readonly (keyof RunResult)[]
   /** The releases whose `rados` differs. Default: all. */
   readonly releases?: readonly Release[]
 }
 
-/** In this order: each finds what those before it have left. `_` is a space in a word. */
+/** Commands to compare, in order: each depends on the state left by earlier ones. `_` stands for a space in a word. */
 const cases: readonly (string | Case)[] = [
   'lspools',
   { words: 'put a -', stdin: 'hello' },
@@ -203,33 +203,37 @@ const cases: readonly (string | Case)[] = [
   'ls'
 ]
 
-/** Names of the same length. */
+/** Pool of each program. The names have equal length, so that table columns line up. */
 const pools = { theirs: 'alpha', own: 'gamma' } as const
 
-/** `rados` says some errors a second time, as a number. */
-const again = /^error \d+: \(\d+\) .*\n/gm
+/** Pattern of the line in which `rados` repeats an error as a number. */
+const REPEATED_ERRNO = /^error \d+: \(\d+\) .*\n/gm
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(
-    `cephwire rados beside rados (${release})`,
+    `cephwire rados compared with rados (${release})`,
     { release, programs: ['ceph-mgr', 'ceph-osd'] },
     function () {
       this.timeout(180_000)
       let cluster: Cluster
 
-      const comparable = ({ code, stdout, stderr }: Ended): Ended => {
+      const comparable = ({ code, stdout, stderr }: RunResult): RunResult => {
         const neutral = (text: string): string =>
           text
             .replaceAll(new RegExp(Object.values(pools).join('|'), 'g'), '{pool}')
             .replace(/\d{4}-\d\d-\d\dT[\d:.]+[+-]\d{4}/g, time => (time.startsWith('2020') ? time : 'TIME'))
             .replace(/client\.\d{2,}/g, 'CLIENT')
             .replace(/127\.0\.0\.1:0\/\d+/g, 'ADDRESS')
-            // Pacific has a gap there.
+            // Pacific prints extra spaces here.
             .replace(/some +apps/, 'some apps')
             .replace(/\d{4}\.\d\d\.\d\d \d\d:\d\d:\d\d/g, 'TIME')
-        return { code, stdout: neutral(stdout), stderr: neutral(stderr.replace(/^\n/gm, '').replace(again, '')) }
+        return {
+          code,
+          stdout: neutral(stdout),
+          stderr: neutral(stderr.replace(/^\n/gm, '').replace(REPEATED_ERRNO, ''))
+        }
       }
-      const own = async (words: readonly string[], stdin: string | Uint8Array = ''): Promise<Ended> => {
+      const own = async (words: readonly string[], stdin: string | Uint8Array = ''): Promise<RunResult> => {
         const io = fakeIo({ stdin: Buffer.from(stdin) })
         const code = await run(['rados', '-c', cluster.conf, '-p', pools.own, ...words], io)
         return { code, stdout: io.stdout.text(), stderr: io.stderr.text() }
@@ -239,7 +243,7 @@ for (const release of releasesUnderTest()) {
         await run(['rados', '-c', cluster.conf, '-p', pool, 'export'], io)
         return io.stdout.bytes()
       }
-      const theirs = async (words: readonly string[], stdin: string | Uint8Array = ''): Promise<Ended> => {
+      const theirs = async (words: readonly string[], stdin: string | Uint8Array = ''): Promise<RunResult> => {
         const { code, stdout, stderr } = await cluster.rados(['-p', pools.theirs, ...words], {
           input: Buffer.from(stdin)
         })
@@ -261,11 +265,11 @@ for (const release of releasesUnderTest()) {
       after(() => cluster.stop())
 
       for (const mode of ['write --max-objects 20 --no-cleanup', 'seq']) {
-        it(`bench 1 ${mode} prints JSON with the same keys`, async () => {
+        it(`"rados bench 1 ${mode}" prints JSON with the same keys as Ceph's rados`, async () => {
           const words = ['-f', 'json', 'bench', '1', ...mode.split(' ')]
           const [ours, real] = await Promise.all([own(words), theirs(words)])
-          // `rados` says something else first.
-          const keysOf = ({ stdout }: Ended): readonly string[] => {
+          // `rados` prints other text before the JSON.
+          const keysOf = ({ stdout }: RunResult): readonly string[] => {
             const { datas, ...totals } = JSON.parse(stdout.slice(stdout.indexOf('{'))) as Record<string, object[]>
             return [...Object.keys(datas![0]!), ...Object.keys(totals)]
           }
@@ -274,7 +278,7 @@ for (const release of releasesUnderTest()) {
         })
       }
 
-      it('stat2 prints the same time of the same object', async () => {
+      it("rados stat2 prints the same mtime as Ceph's rados", async () => {
         await theirs(['create', 'timed'])
         const words = ['-p', pools.theirs, 'stat2', 'timed']
         expect(await own(words)).to.include({ code: 0, stdout: (await theirs(words)).stdout })
@@ -284,7 +288,13 @@ for (const release of releasesUnderTest()) {
       for (const [i, given] of cases.entries()) {
         const { words, stdin, releases, ...more }: Case = typeof given === 'string' ? { words: given } : given
         const differs = (releases?.includes(release) ?? true) ? (more.differs ?? []) : []
-        it(`${i + 1}: ${JSON.stringify(words).slice(1, -1)} ${differs.length === 0 ? 'is the same' : 'differs as the README says'}`, async () => {
+        const result =
+          differs.length === 0 ? "behaves like Ceph's rados" : "differs from Ceph's rados only as documented"
+        // Some commands run several times, against a different state.
+        const repeats = cases
+          .slice(0, i)
+          .filter(other => (typeof other === 'string' ? other : other.words) === words).length
+        it(`${JSON.stringify(`rados ${words}`)} ${result}${repeats === 0 ? '' : ` (run ${repeats + 1})`}`, async () => {
           const [ours, real] = await Promise.all(
             (
               [
@@ -303,11 +313,11 @@ for (const release of releasesUnderTest()) {
         })
       }
 
-      it('df, listsnaps and bench print the same elements of XML', async () => {
+      it("rados df, listsnaps and bench print the same XML elements as Ceph's rados", async () => {
         await own(['put', 'kept', '-'], 'hello')
         await own(['mksnap', 'xml'])
         await own(['append', 'kept', '-'], '!')
-        const elements = ({ stdout }: Ended): readonly string[] =>
+        const elements = ({ stdout }: RunResult): readonly string[] =>
           [...new Set(stdout.match(/^ *<.*?>/gm))].filter(tag => tag !== ' <seq>')
         for (const line of ['df', 'listsnaps kept', 'bench 1 write -b 4096 --max-objects 20']) {
           const words = ['-p', pools.own, '-f', 'xml-pretty', ...line.split(' ')]
@@ -318,11 +328,11 @@ for (const release of releasesUnderTest()) {
         await own(['rmsnap', 'xml'])
       })
 
-      it('takes names, keys and values from files, and lists into a file', async () => {
+      it('rados reads object names, omap keys and values from files, and writes ls output to a file', async () => {
         const path = (name: string): string => join(cluster.dir, `rados-${name}`)
         for (const name of ['name', 'key', 'value']) await writeFile(path(name), `${name}\xff\n`, 'latin1')
-        const place = ['-p', pools.own, '-N', 'files']
-        const object = [...place, '--obj-name-file', path('name')]
+        const scope = ['-p', pools.own, '-N', 'files']
+        const object = [...scope, '--obj-name-file', path('name')]
         const files = [...object, '--omap-key-file', path('key')]
         await own([...files, 'setomapval', '--input-file', path('value')])
         const { stdout } = await theirs([...files, 'getomapval'])
@@ -330,11 +340,11 @@ for (const release of releasesUnderTest()) {
         expect(await own([...files, 'getomapval'])).to.include({ stdout })
         await own([...object, 'setomapheader', '--input-file', path('value')])
         expect((await theirs([...files, 'getomapheader'])).stdout).to.include('|value..|')
-        await Promise.all([own([...place, 'ls', '-o', path('own')]), theirs([...place, 'ls', '-o', path('theirs')])])
+        await Promise.all([own([...scope, 'ls', '-o', path('own')]), theirs([...scope, 'ls', '-o', path('theirs')])])
         expect(await readFile(path('own'))).to.deep.equal(await readFile(path('theirs')))
       })
 
-      it('--striper get gives its lock back after ^C, and when the file cannot be written', async () => {
+      it('rados --striper get releases its lock on ^C and when the output file cannot be written', async () => {
         await own(['--striper', 'put', 'held', '-'], 'x'.repeat(1_000_000))
         const get = ['--striper', '-b', '4096', 'get', 'held']
         const stop = new AbortController()
@@ -349,7 +359,7 @@ for (const release of releasesUnderTest()) {
         expect(await theirs(['-p', pools.own, '--striper', 'rm', 'held'])).to.include({ code: 0 })
       })
 
-      it('lock break takes away the lock of the other program', async () => {
+      it("rados lock break breaks a lock taken by Ceph's rados, and vice versa", async () => {
         await own(['create', 'locked'])
         const words = ['-p', pools.own, 'lock']
         for (const [first, second] of [
@@ -364,7 +374,7 @@ for (const release of releasesUnderTest()) {
         }
       })
 
-      it('cppool does not break the snapshots of users without --yes-i-really-mean-it', async () => {
+      it('rados cppool requires --yes-i-really-mean-it for a pool with self-managed snapshots', async () => {
         const client = await connect({ conf: cluster.conf })
         const pool = await client.openPool('alpha2')
         await client.mon.pools.createSelfManagedSnapshot(pool.id)
@@ -380,10 +390,10 @@ for (const release of releasesUnderTest()) {
         }
       })
 
-      it('export and import exchange files with rados', async () => {
+      it("rados export and import are file-compatible with Ceph's rados", async () => {
         const { own: gamma, theirs: alpha } = pools
         const at = (pool: string, line: string): readonly string[] => ['-p', pool, ...line.split(' ')]
-        const purge = (pool: string): Promise<Ended> => own(['purge', pool, '--yes-i-really-really-mean-it'])
+        const purge = (pool: string): Promise<RunResult> => own(['purge', pool, '--yes-i-really-really-mean-it'])
         await Promise.all([purge(alpha), purge(gamma)])
         await own(at(alpha, 'put large -'), 'x'.repeat(5_000_000))
         for (const line of ['setxattr large owner me', 'setomapval large key value', 'setomapheader large head']) {
@@ -393,7 +403,7 @@ for (const release of releasesUnderTest()) {
         const all = await exported(alpha)
         const real = (await cluster.rados(at(alpha, 'export -'))).stdout
         await purge(alpha)
-        // Each program reads the file of the other one.
+        // Each program imports the other program's export.
         for (const flags of ['--dry-run ', '', '--no-overwrite ', '']) {
           const [ours, same] = await Promise.all([
             own(at(gamma, `import ${flags}-`), real),
@@ -405,7 +415,7 @@ for (const release of releasesUnderTest()) {
         expect((await exported(gamma)).equals(all), 'read by cephwire').to.equal(true)
       })
 
-      it('import fills the stripes of a pool with erasure codes', async () => {
+      it('rados import into an erasure-coded pool aligns its writes to the stripe width', async () => {
         const profile = ['k=2', 'm=1', 'stripe_unit=12K', 'crush-failure-domain=osd']
         await cluster.ceph(['osd', 'erasure-code-profile', 'set', 'wide', ...profile])
         await cluster.ceph(['osd', 'pool', 'create', 'codes', '4', '4', 'erasure', 'wide'])
@@ -418,7 +428,7 @@ for (const release of releasesUnderTest()) {
         expect(read.stdout === 'x'.repeat(5_000_000)).to.equal(true)
       })
 
-      it('--striper put replaces an object in a pool with erasure codes', async () => {
+      it('rados --striper put replaces an object in an erasure-coded pool', async () => {
         const words = ['-p', 'codes', '--striper']
         for (const content of ['a long content', 'short']) {
           expect(await own([...words, 'put', 'coded', '-'], content)).to.include({ code: 0 })

@@ -7,7 +7,7 @@ import { isManagerCommand } from '../../src/own-commands.js'
 import { brokenOutput, fakeIo } from '../support/io.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** What `rbd` makes before anything is compared. */
+/** Commands that Ceph's `rbd` runs to set up the images. */
 const made = [
   'create disk --size 10M',
   'bench disk --io-type write --io-size 64K --io-total 3M --io-pattern rand',
@@ -45,7 +45,7 @@ const made = [
   'migration prepare odd/moving odd/moved'
 ]
 
-/** Each for both programs. None changes anything. */
+/** Read-only commands that both programs run. */
 const lines = [
   'ls',
   'ls --format json',
@@ -107,7 +107,7 @@ const lines = [
   'export-diff disk@two - --from-snap one --no-progress'
 ]
 
-/** Each changes a pool of its own for each program. */
+/** Modifying commands. Each program runs them in its own pool. */
 const changes = [
   'create POOL/a --size 10M',
   'create POOL/a --size 10M',
@@ -145,12 +145,12 @@ const changes = [
 
 for (const release of releasesUnderTest()) {
   const programs = ['ceph-mgr', 'ceph-osd'] as const
-  describeWithCeph(`cephwire rbd beside rbd (${release})`, { release, programs }, function () {
+  describeWithCeph(`cephwire rbd compared with rbd (${release})`, { release, programs }, function () {
     this.timeout(180_000)
     let cluster: Cluster
 
     before(async () => {
-      // memstore changes snapshots.
+      // BlueStore, because memstore does not keep snapshots intact.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
       for (const pool of ['rbd', 'other', 'odd', 'ours', 'them'])
@@ -162,11 +162,11 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    /** Contents by their length and sum. */
+    /** Returns small output as text, and large output as its length and MD5. */
     const comparable = (stdout: Buffer): string =>
       stdout.length < 100_000 ? stdout.toString() : `${stdout.length} ${createHash('md5').update(stdout).digest('hex')}`
 
-    it('implements each command that rbd lists, or says that it does not', async () => {
+    it('every command in rbd help is either implemented or reported as not implemented', async () => {
       const help = (await cluster.rbd(['help'])).stdout.toString()
       const names = Array.from(help.matchAll(/^ {4}([a-z][a-z -]*?)(?= {2}| \(|$)/gm), ([, name]) => name!)
       expect(names).to.have.length.above(100)
@@ -179,7 +179,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('changes images as rbd does, and says the same', async () => {
+    it("rbd create, resize, snap and clone have the same output and effect as Ceph's rbd", async () => {
       const ours: string[] = []
       const theirs: string[] = []
       for (const line of changes) {
@@ -228,14 +228,14 @@ for (const release of releasesUnderTest()) {
       ['clone odd/journaled@s odd/new', 'journaling'],
       ['create odd/new --size 1M --image-feature exclusive-lock,journaling', 'journaling']
     ] as const) {
-      it(`${line} is refused with the reason`, async () => {
+      it(`"rbd ${line}" exits with EOPNOTSUPP and names the unsupported feature`, async () => {
         const io = fakeIo()
         expect(await run(['rbd', '-c', cluster.conf, ...line.split(' ')], io)).to.equal(95)
         expect(io.stderr.text()).to.include(reason)
       })
     }
 
-    it('ls -l names the images that it cannot open, and lists the others', async () => {
+    it('rbd ls -l reports the images that it cannot open, and lists the rest', async () => {
       const io = fakeIo()
       expect(await run(['rbd', '-c', cluster.conf, 'ls', '-l', 'odd'], io)).to.equal(0)
       expect(io.stdout.text()).to.include('journaled@s').and.include('snapshot-copy')
@@ -245,11 +245,11 @@ for (const release of releasesUnderTest()) {
         .and.match(/child: .*migrated/)
     })
 
-    it('finishes a snapshot that has begun when ^C comes', async () => {
+    it('rbd snap create completes a snapshot in progress when interrupted by ^C', async () => {
       await cluster.rbd(['create', 'ours/stopped', '--size', '1M'])
       const stop = new AbortController()
       const read = Reflect.get(Pool.prototype, 'read')
-      // The object map is read after the header has got the snapshot.
+      // The object map is read after the snapshot has been added to the header.
       Pool.prototype.read = function (this: Pool, ...args: Parameters<Pool['read']>) {
         const reading = read.apply(this, args)
         stop.abort()
@@ -264,7 +264,7 @@ for (const release of releasesUnderTest()) {
     })
 
     for (const line of lines) {
-      it(`${line} is the same`, async () => {
+      it(`"rbd ${line}" has the same output and exit code as Ceph's rbd`, async () => {
         const words = line.split(' ')
         const io = fakeIo()
         const [code, real] = await Promise.all([

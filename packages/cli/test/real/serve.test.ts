@@ -9,13 +9,13 @@ import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** Resolves when the answer is as it should be. */
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+/** Polls until a condition is true. */
+async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
   for (let tries = 0; tries < 600; tries++) {
-    if (await holds()) return
+    if (await condition()) return
     await sleep(100)
   }
-  throw new Error(`It was never ${what}`)
+  throw new Error(`Timed out waiting for: ${what}`)
 }
 
 for (const release of releasesUnderTest()) {
@@ -32,7 +32,7 @@ for (const release of releasesUnderTest()) {
         console.log(`skipped: cephwire serve (${release}): chromium is not installed`)
         this.skip()
       }
-      // Two OSDs alone have to be enough to report a third, and soon.
+      // Let a single OSD report a peer as down, after a short grace period.
       const settings = { mon_osd_min_down_reporters: '1', osd_heartbeat_grace: '4', osd_heartbeat_interval: '1' }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
       const printed = new Promise<string>(resolve => {
@@ -51,11 +51,11 @@ for (const release of releasesUnderTest()) {
     })
 
     const metrics = async (): Promise<string> => (await fetch(new URL('metrics', url))).text()
-    /** What a person reads on the page. */
+    /** Returns the visible text of the page. */
     const text = async (): Promise<string> => (await read('document.body.innerText')).replace(/\s+/g, ' ')
-    const told = async (...command: string[]): Promise<string> => (await cluster.ceph(command)).stdout.toString()
+    const cephOutput = async (...command: string[]): Promise<string> => (await cluster.ceph(command)).stdout.toString()
 
-    it('shows the cluster in a browser', async () => {
+    it('serve shows the fsid, monitors and OSD tree in a browser', async () => {
       await until('complete', async () => /ceph_cluster_total_bytes [1-9]/.test(await metrics()))
       await until('on the page', async () => (await text()).includes('default root'))
       expect((await fetch(new URL('readyz', url))).status).to.equal(200)
@@ -66,8 +66,8 @@ for (const release of releasesUnderTest()) {
         .and.match(/a leader/)
     })
 
-    it('shows markup and control characters of the cluster as they are, and obeys none', async () => {
-      // `ceph` itself sends no such characters.
+    it('the web page shows HTML and control characters from the cluster log as inert text', async () => {
+      // Use the library, because `ceph` does not send such characters.
       const client = await connect({ conf: cluster.conf })
       await client.command({ prefix: 'log', logtext: ['<img src=x onerror="document.title=1"> \u202egnp.exe'] })
       await client.close()
@@ -77,22 +77,22 @@ for (const release of releasesUnderTest()) {
       expect(await read('String(document.images.length)')).to.equal('0')
     })
 
-    it('shows within three seconds that an OSD is down, also when the manager is dead', async () => {
+    it('the web page shows a down OSD within three seconds, even when the manager is down', async () => {
       await cluster.daemons.get('mgr.x')!.end('SIGKILL')
       await cluster.daemons.get('osd.1')!.end('SIGKILL')
-      await until('down for Ceph', async () => (await told('osd', 'dump')).includes('osd.1 down'))
+      await until('down for Ceph', async () => (await cephOutput('osd', 'dump')).includes('osd.1 down'))
       const taken = ownTime()
       await until('down on the page', async () => (await text()).includes('osd.1 down on'))
       expect(taken()).to.be.lessThan(3000)
       expect(await metrics()).to.include('ceph_osd_up{ceph_daemon="osd.1"} 0')
     })
 
-    it('reports stale data when the monitor answers keepalives but sends no health', async () => {
-      await told('tell', 'mon.a', 'config', 'set', 'mon_mgr_digest_period', '3600')
+    it('serve reports stale data when the monitor acks keepalives but sends no health', async () => {
+      await cephOutput('tell', 'mon.a', 'config', 'set', 'mon_mgr_digest_period', '3600')
       await until('down in the metrics', async () => (await metrics()).includes('cephwire_up 0'))
       expect(await metrics()).to.not.include('ceph_health_status')
       const taken = ownTime()
-      await until('stale on the page', async () => (await text()).includes('Not current: mon.a has sent no health'))
+      await until('stale on the page', async () => (await text()).includes('Stale: mon.a has sent no health'))
       expect(taken()).to.be.lessThan(3000)
       expect(await read('document.title')).to.match(/^Unknown/)
       expect(await (await fetch(new URL('state', url))).json()).to.nested.include({

@@ -14,17 +14,17 @@ const sizes = [
 ]
 const main = new URL('../../src/main.ts', import.meta.url).pathname
 
-/** Resolves when a screen is as it should be; otherwise says what it was at last. */
-async function until(tmux: Tmux, what: string, holds: (text: string) => boolean): Promise<string> {
+/** Waits until the screen satisfies a condition. On timeout, throws with the last screen contents. */
+async function until(tmux: Tmux, what: string, condition: (text: string) => boolean): Promise<string> {
   for (let tries = 0; tries < 1200; tries++) {
     const text = tmux.screen().join('\n')
-    if (holds(text)) return text
+    if (condition(text)) return text
     await sleep(100)
   }
   throw new Error(`The screen never showed ${what}:\n${tmux.screen().join('\n')}`)
 }
 
-/** The program itself below the shell of a terminal. */
+/** Returns the pid of the cephwire process under the terminal's shell. */
 function programIn(tmux: Tmux): number {
   return Number(execFileSync('pgrep', ['-P', String(tmux.pid), 'node'], { encoding: 'utf8' }).trim())
 }
@@ -40,7 +40,7 @@ for (const release of releasesUnderTest()) {
         console.log(`skipped: cephwire top (${release}): tmux is not installed`)
         this.skip()
       }
-      // A new cluster waits a minute before its health says that a monitor is down.
+      // By default, a new cluster waits a minute before it raises MON_DOWN.
       cluster = await startCluster({ release, mgr: true, osds: 1, settings: { mon_down_mkfs_grace: '0' } })
       started = true
     })
@@ -59,13 +59,13 @@ for (const release of releasesUnderTest()) {
       return tmux
     }
 
-    it('shows the cluster on terminals of 80×24 and 200×50, and that a monitor has stopped', async () => {
+    it('top shows the cluster on 80×24 and 200×50 terminals, and reports a killed monitor', async () => {
       const tmuxes = sizes.map(size => open(size))
       for (const [i, tmux] of tmuxes.entries()) {
         const text = await until(
           tmux,
           'everything',
-          text => /quorum a,b,c\n/.test(text) && / ms\b/.test(text) && !text.includes('not told yet')
+          text => /quorum a,b,c\n/.test(text) && / ms\b/.test(text) && !text.includes('waiting for data')
         )
         const { rows } = sizes[i]!
         expect(tmux.screen()).to.have.length(rows)
@@ -84,17 +84,17 @@ for (const release of releasesUnderTest()) {
       await cluster.monitors.find(({ name }) => name === stopped)!.kill()
       for (const [i, tmux] of tmuxes.entries()) {
         const out = `3 daemons, quorum ${left.join(',')}, out of quorum: ${stopped}`
-        const silent = new RegExp(`\\b${stopped} +silent for \\d+s`)
-        // A new cluster of Tentacle waits a minute before it says so in its health, whatever the settings are.
-        const told = (text: string): boolean =>
+        const unreachable = new RegExp(`\\b${stopped} +unreachable for \\d+s`)
+        // A new Tentacle cluster waits a minute before it raises MON_DOWN, regardless of the settings.
+        const hasMonDown = (text: string): boolean =>
           release === 'tentacle' || text.includes(`1/3 mons down, quorum ${left.join(',')}`)
         const text = await until(
           tmux,
           'the monitor that is down',
-          text => text.includes(out) && silent.test(text) && told(text) && sessionOf(text) !== ''
+          text => text.includes(out) && unreachable.test(text) && hasMonDown(text) && sessionOf(text) !== ''
         )
         expect(left).to.include(sessionOf(text))
-        if (i === 0) expect(text).to.match(new RegExp(`^session .*, before that mon\\.${stopped}$`, 'm'))
+        if (i === 0) expect(text).to.match(new RegExp(`^session .*, previously mon\\.${stopped}$`, 'm'))
       }
       await cluster.monitors.find(({ name }) => name === stopped)!.start()
       await cluster.waitForQuorum()
@@ -111,17 +111,17 @@ for (const release of releasesUnderTest()) {
       small.keys('q')
       large.keys('C-c')
       for (const tmux of tmuxes) {
-        const text = await until(tmux, 'the screen of before', text => text.includes('ended with 0'))
+        const text = await until(tmux, 'the restored screen', text => text.includes('ended with 0'))
         expect(text).to.match(/^before\nended with 0\n/)
         expect(tmux.cursor).to.equal('1')
       }
     })
 
-    it('lists the OSDs and opens one', async () => {
+    it('top lists the OSDs and shows the metadata of the selected OSD', async () => {
       const tmux = open(sizes[0]!)
       await until(tmux, 'the OSD', text => text.includes('1 up, 1 in'))
       tmux.keys('o')
-      await until(tmux, 'its use', text => /^> osd\.0 +up in +\S+ +1\.00 +\d+ .*\d\.\d\d$/m.test(text))
+      await until(tmux, 'its use', text => /^> osd\.0 +up\/in +\S+ +1\.00 +\d+ .*\d\.\d\d$/m.test(text))
       tmux.keys('Enter')
       await until(tmux, 'its metadata', text => /^hostname: \S+$/m.test(text))
       tmux.keys('Escape')
@@ -130,7 +130,7 @@ for (const release of releasesUnderTest()) {
       await until(tmux, 'the overview', text => text.includes('\nsession '))
     })
 
-    it('leaves the screen as it was when it is told to end', async () => {
+    it('top restores the terminal and exits with 0 on SIGTERM', async () => {
       const tmux = open(sizes[0]!, 'NO_COLOR=1')
       await until(tmux, 'health', text => text.startsWith('HEALTH'))
       process.kill(programIn(tmux), 'SIGTERM')
@@ -138,11 +138,11 @@ for (const release of releasesUnderTest()) {
       expect(tmux.cursor).to.equal('1')
     })
 
-    it('shows health without a terminal, a line for each change', async () => {
+    it('top prints one status line per change when stdout is not a terminal', async () => {
       const stop = new AbortController()
       const io = fakeIo({ signal: stop.signal })
       const whole = /^\S+ HEALTH_\w+.*; mon 3\/3 in quorum a,b,c; mgr x; osd 1: 1 up, 1 in; pgs \d+/m
-      // A busy cluster needs a while until it is whole.
+      // On a busy machine, the cluster takes a while to reach full quorum.
       const tapped = tap(io, text => {
         if (whole.test(text)) stop.abort()
       })

@@ -10,7 +10,7 @@ import type { MonClient } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { FakeIo } from '../support/io.js'
 
-/** How long both watch the log. */
+/** Duration for which both programs follow the log, in seconds. */
 const SECONDS = Number(process.env['CEPHWIRE_WATCH_SECONDS'] ?? 4)
 
 const watches: readonly (readonly string[])[] = [
@@ -21,7 +21,7 @@ const watches: readonly (readonly string[])[] = [
   ['-W', 'cephwire', '--watch-error']
 ]
 
-/** `cephwire` beside `ceph`, both watching. */
+/** `cephwire` and `ceph`, following the cluster log with the same arguments. */
 class Pair {
   readonly ceph: RunningCeph
   readonly io: FakeIo
@@ -34,7 +34,7 @@ class Pair {
     this.#ended = run(['-c', cluster.conf, '-k', cluster.keyring, ...args], this.io)
   }
 
-  /** Whether both have shown something. */
+  /** Returns whether both programs have printed the text. */
   both(text: string): boolean {
     return this.ceph.stdout.includes(text) && this.io.stdout.text().includes(text)
   }
@@ -45,7 +45,7 @@ class Pair {
   }
 }
 
-/** What stands in the log between two lines, both included. */
+/** Returns the log lines from the `begin` marker to the `end` marker, inclusive. */
 function between(text: string, begin: string, end: string): readonly string[] {
   const lines = text.split('\n')
   return lines.slice(
@@ -54,13 +54,13 @@ function between(text: string, begin: string, end: string): readonly string[] {
   )
 }
 
-/** A line of the level error in each channel that somebody watches, since all watchers see those. */
+/** Logs a marker at level error to every watched channel, so that all watchers print it. */
 async function mark(client: MonClient, text: string): Promise<void> {
   const channels = ['cluster', 'audit', 'cephwire']
   await Promise.all(channels.map(channel => client.log(text, { level: 'error', channel })))
 }
 
-/** Things that come into the log, of all levels, in several channels. */
+/** Generates log entries of all levels in several channels. */
 async function happen(client: MonClient, round: number): Promise<void> {
   const levels = ['debug', 'info', 'sec', 'warn', 'error'] as const
   const channels = ['cluster', 'audit', 'cephwire']
@@ -76,7 +76,7 @@ async function happen(client: MonClient, round: number): Promise<void> {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`cephwire -w beside ceph -w (${release})`, { release }, function () {
+  describeWithCeph(`cephwire -w compared with ceph -w (${release})`, { release }, function () {
     this.timeout(120_000 + SECONDS * 3000)
     let cluster: Cluster
     let client: MonClient
@@ -91,13 +91,15 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('prints the status, and then the same lines of the log, whatever monitor dies', async () => {
+    it('cephwire -w prints the status and the same log lines as ceph -w while a monitor restarts', async () => {
       pairs = watches.map(args => new Pair(cluster, args))
-      // The status is asked for before the log is watched; so all have begun when each has shown a line that came later.
+      // The status is printed before the log, so all watchers are ready once each has printed a later marker.
       let begin = ''
       for (let i = 0; begin === ''; i++) {
         if (i >= 600)
-          throw new Error(`Not all watch: ${pairs.map(({ ceph, io }) => ceph.stderr + io.stderr.text()).join('')}`)
+          throw new Error(
+            `Not all watchers started: ${pairs.map(({ ceph, io }) => ceph.stderr + io.stderr.text()).join('')}`
+          )
         await mark(client, `begin ${i}`)
         await sleep(100)
         if (pairs.every(pair => pair.both(` begin ${i}\n`))) begin = `begin ${i}`
@@ -126,7 +128,7 @@ for (const release of releasesUnderTest()) {
   })
 }
 
-/** The lines between the status and the log. */
+/** Returns the blank-line pattern between the status and the first log line. */
 function blankBehindStatus(text: string): readonly string[] {
   const lines = text.split('\n')
   const first = lines.findIndex(line => /^\d{4}-\d\d-\d\dT/.test(line))

@@ -12,7 +12,7 @@ for (const release of releasesUnderTest()) {
   describeWithCeph(`cephwire watch (${release})`, { release }, () => {
     let cluster: Cluster
     before(async () => {
-      // A new cluster waits a minute before its health says that a monitor is down.
+      // By default, a new cluster waits a minute before it raises MON_DOWN.
       cluster = await startCluster({
         release,
         mgr: true,
@@ -21,7 +21,7 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    /** Watches until `enough` of what was printed; `act` does something when the first line is there. */
+    /** Runs `cephwire watch` until `enough` accepts the output. Calls `act` after the first line. */
     async function watched(
       args: readonly string[],
       act: () => Promise<unknown>,
@@ -40,7 +40,7 @@ for (const release of releasesUnderTest()) {
       return io
     }
 
-    it('tells flags of the osdmap as they are set and unset', async () => {
+    it('watch osdmap reports osdmap flags as they are set and unset', async () => {
       const set = async (): Promise<void> => {
         await cluster.ceph(['osd', 'set', 'noout'])
         await cluster.ceph(['osd', 'unset', 'noout'])
@@ -60,7 +60,7 @@ for (const release of releasesUnderTest()) {
       ['fsmap', ['fs', 'dump']],
       ['servicemap', ['service', 'dump']]
     ] as const) {
-      it(`prints the ${map} with the fields that Ceph prints`, async () => {
+      it(`watch ${map} -f json prints the same fields as Ceph's dump command`, async () => {
         const io = await watched(
           [map, '-f', 'json'],
           () => Promise.resolve(),
@@ -73,21 +73,21 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('tells keys as they are set and removed', async () => {
+    it('watch kv:PREFIX reports config-keys as they are set and removed', async () => {
       const set = async (): Promise<void> => {
         await cluster.ceph(['config-key', 'set', 'watched/key', 'value'])
         await cluster.ceph(['config-key', 'rm', 'watched/key'])
       }
-      const io = await watched(['kv:watched/'], set, text => text.includes('watched/key gone'))
+      const io = await watched(['kv:watched/'], set, text => text.includes('watched/key removed'))
       const lines = io.stdout.text().replace(STAMP, '').trimEnd().split('\n')
       expect(lines.map(line => line.replace(/v\d+ /, ''))).to.deep.equal([
-        'kv no keys begin with watched/',
+        'kv no keys with prefix watched/',
         'kv watched/key = value',
-        'kv watched/key gone'
+        'kv watched/key removed'
       ])
     })
 
-    it('tells health checks as they appear and clear', async () => {
+    it('watch health reports health checks as they fail and clear', async () => {
       const set = async (): Promise<void> => {
         await cluster.ceph(['osd', 'set', 'noout'])
       }
@@ -100,10 +100,10 @@ for (const release of releasesUnderTest()) {
       expect(io.stdout.text()).to.match(/ health Health check failed: \[WRN\] noout flag\(s\) set \(OSDMAP_FLAGS\)\n/)
     })
 
-    // A new cluster of Tentacle does not tell of a monitor that is down for minutes.
+    // A new Tentacle cluster does not raise MON_DOWN for minutes.
     if (release === 'tentacle') return
 
-    it('tells health and the session when a monitor stops', async () => {
+    it('watch health reports MON_DOWN and any reconnect when a monitor is killed', async () => {
       const [, , c] = cluster.monitors
       const io = await watched(
         ['health'],
@@ -114,7 +114,7 @@ for (const release of releasesUnderTest()) {
         / health Health check failed: \[WRN\] 1\/3 mons down, quorum a,b \(MON_DOWN\)\n/
       )
       expect(io.stdout.text()).to.match(/ health MON_DOWN: mon\.c \(rank 2\) addr .* is down \(out of quorum\)\n/)
-      expect(io.stderr.text()).to.match(/^(Session lost.*\nSession with mon\.[ab] after \d+s\n)?$/)
+      expect(io.stderr.text()).to.match(/^(Session lost.*\nReconnected to mon\.[ab] after \d+s\n)?$/)
       await c!.start()
       await cluster.waitForQuorum()
     })

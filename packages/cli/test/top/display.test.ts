@@ -18,9 +18,9 @@ const warning = (message: string): Partial<ClusterModel> => ({
   }
 })
 
-const ask = (): Promise<string> => Promise.reject(new Error('Nobody asks'))
+const send = (): Promise<string> => Promise.reject(new Error('Unexpected command'))
 
-describe('the live screen of top', () => {
+describe('top: full-screen view', () => {
   let clock: ReturnType<typeof FakeTimers.install>
   let tty: FakeTty
   let model: ClusterModel
@@ -34,7 +34,7 @@ describe('the live screen of top', () => {
     quits = 0
     display = openLiveScreen({
       io: tty.io,
-      subject: { sources: () => ({ model, tree: undefined }), ask },
+      cluster: { sources: () => ({ model, tree: undefined }), send },
       quit: () => quits++,
       fail: () => undefined,
       hungUp: () => undefined
@@ -47,62 +47,62 @@ describe('the live screen of top', () => {
     expect(tty.listeners()).to.equal(0)
   })
 
-  it('is drawn at once, and closed as it was found', () => {
+  it('top draws immediately, and restores the terminal on close', () => {
     expect(tty.written().startsWith(`${ENTER}\x1b[1;1H\x1b[K`)).to.equal(true)
-    expect(tty.news()).to.include('4180c1ff').and.include('\x1b[7;31m')
+    expect(tty.newOutput()).to.include('4180c1ff').and.include('\x1b[7;31m')
     display.close()
-    expect(tty.news()).to.equal(LEAVE)
+    expect(tty.newOutput()).to.equal(LEAVE)
     expect(clock.countTimers()).to.equal(0)
   })
 
-  it('writes lines that have changed, five times a second at most', () => {
-    tty.news()
+  it('top redraws only changed lines, at most five times per second', () => {
+    tty.newOutput()
     for (let i = 0; i <= 100; i++) {
       model = { ...EMPTY_MODEL, ...warning(`now ${i}`) }
       display.changed()
       clock.tick(4)
     }
-    const news = tty.news()
-    expect(news.match(/now \d+/g)).to.deep.equal(['now 49', 'now 99'])
-    expect(news).to.not.include('\x1b[2;1H')
+    const newOutput = tty.newOutput()
+    expect(newOutput.match(/now \d+/g)).to.deep.equal(['now 49', 'now 99'])
+    expect(newOutput).to.not.include('\x1b[2;1H')
   })
 
-  it('draws the clock every second, and nothing where nothing has changed', () => {
-    tty.news()
+  it('top updates the clock every second, and writes nothing if the screen is unchanged', () => {
+    tty.newOutput()
     clock.tick(1000)
-    expect(tty.news()).to.equal('')
+    expect(tty.newOutput()).to.equal('')
     model = { ...model, now: model.now + 1000 }
     clock.tick(1000)
-    expect(tty.news()).to.include('12:00:01')
+    expect(tty.newOutput()).to.include('12:00:01')
   })
 
-  it('is drawn anew at another size', () => {
-    tty.news()
+  it('top redraws the whole screen when the terminal is resized', () => {
+    tty.newOutput()
     tty.resize(40, 3)
-    const news = tty.news()
-    expect(news).to.include('\x1b[1;1H').and.include('\x1b[3;1H').and.not.include('\x1b[4;1H')
+    const newOutput = tty.newOutput()
+    expect(newOutput).to.include('\x1b[1;1H').and.include('\x1b[3;1H').and.not.include('\x1b[4;1H')
   })
 
-  it('shows the keys in the last row from the start, ignores other keys, and redraws at ^L', () => {
-    expect(tty.news()).to.include('\x1b[24;1H').and.include('quit')
+  it('top shows the key bindings in the last row, ignores unbound keys, and redraws on ^L', () => {
+    expect(tty.newOutput()).to.include('\x1b[24;1H').and.include('quit')
     tty.press('x')
-    expect(tty.news()).to.equal('')
+    expect(tty.newOutput()).to.equal('')
     tty.press('\x0c')
-    expect(tty.news()).to.include('\x1b[1;1H').and.include('\x1b[24;1H')
+    expect(tty.newOutput()).to.include('\x1b[1;1H').and.include('\x1b[24;1H')
   })
 
   for (const key of ['q', '\x03', '\x04']) {
-    it(`is left with ${JSON.stringify(key)}`, () => {
+    it(`top quits on the key ${JSON.stringify(key)}`, () => {
       tty.press(key)
       expect(quits).to.equal(1)
     })
   }
 
-  it('has no colours with NO_COLOR', () => {
+  it('top uses no colours when NO_COLOR is set', () => {
     const plain = fakeTty({ NO_COLOR: '1' })
     const other = openLiveScreen({
       io: plain.io,
-      subject: { sources: () => ({ model, tree: undefined }), ask },
+      cluster: { sources: () => ({ model, tree: undefined }), send },
       quit: () => undefined,
       fail: () => undefined,
       hungUp: () => undefined
@@ -114,13 +114,13 @@ describe('the live screen of top', () => {
 })
 
 describe('top without a terminal', () => {
-  it('says on stderr what silence means', () => {
+  it('top without a terminal hints at missing caps after 10 s without a health report', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()
       const display = openLineDisplay({
         io,
-        subject: { sources: () => ({ model: EMPTY_MODEL, tree: undefined }), ask },
+        cluster: { sources: () => ({ model: EMPTY_MODEL, tree: undefined }), send },
         quit: () => undefined,
         fail: () => undefined,
         hungUp: () => undefined
@@ -128,7 +128,9 @@ describe('top without a terminal', () => {
       clock.tick(9999)
       expect(io.stderr.text()).to.equal('')
       clock.tick(1)
-      expect(io.stderr.text()).to.equal('No health yet: monitors are silent to a client without the caps "mon r"\n')
+      expect(io.stderr.text()).to.equal(
+        'No health report yet: monitors send none to a client without the caps "mon r"\n'
+      )
       expect(io.stdout.text()).to.equal('')
       display.close()
     } finally {
@@ -136,7 +138,7 @@ describe('top without a terminal', () => {
     }
   })
 
-  it('says no states where there are no placement groups', () => {
+  it('top without a terminal omits PG states when there are no PGs', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()
@@ -144,7 +146,7 @@ describe('top without a terminal', () => {
       const model = { ...healthy, usage: { ...healthy.usage!, pgs: 0, states: [] } }
       const display = openLineDisplay({
         io,
-        subject: { sources: () => ({ model, tree: undefined }), ask },
+        cluster: { sources: () => ({ model, tree: undefined }), send },
         quit: () => undefined,
         fail: () => undefined,
         hungUp: () => undefined
@@ -158,15 +160,15 @@ describe('top without a terminal', () => {
     }
   })
 
-  it('prints STALE instead of the state once the last health report is 12 s old', () => {
+  it('top without a terminal prints STALE once the last health report is 12 s old', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()
       const healthy = JSON.parse(readFileSync(new URL('screens/healthy.json', import.meta.url), 'utf8')) as ClusterModel
       const model = { ...healthy, now: healthy.health!.at + 12_000 }
-      const subject = { sources: () => ({ model, tree: undefined }), ask }
+      const cluster = { sources: () => ({ model, tree: undefined }), send }
       const ignore = (): void => undefined
-      const display = openLineDisplay({ io, subject, quit: ignore, fail: ignore, hungUp: ignore })
+      const display = openLineDisplay({ io, cluster, quit: ignore, fail: ignore, hungUp: ignore })
       display.changed()
       clock.tick(1000)
       expect(io.stdout.text()).to.match(/ STALE: mon\.\w has sent no health report for 12 s or more\n$/)
@@ -176,7 +178,7 @@ describe('top without a terminal', () => {
     }
   })
 
-  it('prints a line each time that something has changed, once a second at most', () => {
+  it('top without a terminal prints one line per change, at most once per second', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()
@@ -184,7 +186,7 @@ describe('top without a terminal', () => {
       expect(
         openLiveScreen({
           io,
-          subject: { sources: () => ({ model, tree: undefined }), ask },
+          cluster: { sources: () => ({ model, tree: undefined }), send },
           quit: () => undefined,
           fail: () => undefined,
           hungUp: () => undefined
@@ -192,7 +194,7 @@ describe('top without a terminal', () => {
       ).to.equal(undefined)
       const display = openLineDisplay({
         io,
-        subject: { sources: () => ({ model, tree: undefined }), ask },
+        cluster: { sources: () => ({ model, tree: undefined }), send },
         quit: () => undefined,
         fail: () => undefined,
         hungUp: () => undefined

@@ -3,18 +3,18 @@ import { plainText, span } from '../../src/terminal/span.js'
 import { allot } from '../../src/top/layout.js'
 import type { Section } from '../../src/top/layout.js'
 
-const section = (name: string, rank: number, least: number, most: number): Section => ({
+const section = (name: string, rank: number, minRows: number, maxRows: number): Section => ({
   rank,
-  least,
-  most,
+  minRows,
+  maxRows,
   lines: rows => Array.from({ length: rows }, (_, i) => [span(`${name}${i}`)])
 })
 
 const sections = [section('log', 3, 1, 9), section('head', 0, 1, 1), section('health', 1, 2, 4)]
 const drawn = (rows: number): string => allot(sections, rows).map(plainText).join(' ')
 
-describe('rows of a screen', () => {
-  it('go to the most important first', () => {
+describe('allot()', () => {
+  it('the top layout grants minimum heights in priority order', () => {
     expect([0, 1, 2, 3, 4].map(drawn)).to.deep.equal([
       '',
       'head0',
@@ -24,13 +24,13 @@ describe('rows of a screen', () => {
     ])
   })
 
-  it('are shared in turn once everybody has what makes sense', () => {
+  it('the top layout shares spare rows round-robin once every section has its minimum', () => {
     expect(drawn(5)).to.equal('log0 head0 health0 health1 health2')
     expect(drawn(6)).to.equal('log0 log1 head0 health0 health1 health2')
     expect(drawn(9)).to.equal('log0 log1 log2 log3 head0 health0 health1 health2 health3')
   })
 
-  it('are left over where nobody wants them', () => {
+  it('the top layout leaves rows unused once every section has its maximum', () => {
     expect(drawn(99).split(' ')).to.have.length(14)
   })
 })

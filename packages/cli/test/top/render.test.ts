@@ -8,32 +8,32 @@ import type { ClusterModel, OsdsView } from '@cephwire/observe'
 const file = (name: string): string => readFileSync(new URL(`screens/${name}`, import.meta.url), 'utf8')
 const recorded = (name: string): ClusterModel => JSON.parse(file(`${name}.json`)) as ClusterModel
 
-/** The lines of a screen, with blank ones at its end as a terminal has them. */
+/** Renders the overview, padded with blank lines to the terminal height. */
 function screen(model: ClusterModel, columns: number, rows: number): string[] {
   const lines = render(model, { columns, rows, colour: false }).map(line => line.trimEnd())
   return [...lines, ...new Array<string>(rows - lines.length).fill('')]
 }
 
-// What follow() had learnt of a real cluster (16.2.15), and what tmux had on its screen for it.
+// Models recorded from a real cluster (16.2.15), with the screens that tmux showed for them.
 const situations = ['healthy', 'monitor-stopped', 'no-quorum', 'slow-ops']
 const sizes = [
   [80, 24],
   [200, 50]
 ] as const
 
-describe('the screen of top', () => {
+describe('top: overview', () => {
   for (const name of situations) {
     for (const [columns, rows] of sizes) {
-      it(`is as a terminal of ${columns}×${rows} has shown it: ${name}`, () => {
+      it(`top renders the recorded ${name} cluster as captured on a ${columns}×${rows} terminal`, () => {
         const shown = file(`${name}-${columns}x${rows}.txt`).split('\n').slice(0, rows)
         expect(screen(recorded(name), columns, rows)).to.deep.equal(shown)
       })
     }
   }
 
-  for (const name of [...situations, 'nothing']) {
-    it(`fits terminals of any size, however small: ${name}`, () => {
-      const model = name === 'nothing' ? EMPTY_MODEL : recorded(name)
+  for (const name of [...situations, 'empty']) {
+    it(`top fits the ${name} cluster model into terminals of any size`, () => {
+      const model = name === 'empty' ? EMPTY_MODEL : recorded(name)
       for (const columns of [1, 2, 9, 10, 11, 20, 40, 79, 81, 132, 300]) {
         for (const rows of [1, 2, 3, 5, 8, 12, 23, 39, 40, 41, 100]) {
           const lines = render(model, { columns, rows, colour: false })
@@ -44,56 +44,56 @@ describe('the screen of top', () => {
     })
   }
 
-  it('shows the most important where there is room for a few lines', () => {
+  it('top keeps the header, session and health on a four-row terminal', () => {
     expect(screen(recorded('monitor-stopped'), 80, 4)).to.deep.equal([
       'HEALTH_WARN  c00dce21-5632-44d3-bccb-8fffae1bec5e  16.2.15 pacific      16:04:24',
-      'session  mon.a at v2:127.0.0.1:23300/0 for 33s, before that mon.b',
+      'session  mon.a at v2:127.0.0.1:23300/0 for 33s, previously mon.b',
       'health   [WRN] MON_DOWN: 1/3 mons down, quorum a,c',
       '         … 2 more checks'
     ])
   })
 
-  it('says what was not told yet, and where there is no session', () => {
+  it('top shows NO SESSION and placeholders before any data has arrived', () => {
     expect(screen(EMPTY_MODEL, 80, 24).slice(0, 8)).to.deep.equal([
       'HEALTH …  4180c1ff-6a1d-46f0-9360-a2e085628383  reef                    12:00:00',
-      'session   NO SESSION for 12s  looking for a monitor: connection reset',
-      'health   not told yet',
+      'session   NO SESSION for 12s  hunting for a monitor: connection reset',
+      'health   waiting for data',
       'mon      1 daemon, no quorum',
-      '         a not asked yet',
-      'mgr      not told yet',
-      'osd      not told yet',
-      'pgs      not told yet'
+      '         a not pinged yet',
+      'mgr      waiting for data',
+      'osd      waiting for data',
+      'pgs      waiting for data'
     ])
   })
 
-  it('names thousands of OSDs by host and range', () => {
+  it('top groups down OSDs by host and id range in a cluster of 5000 OSDs', () => {
     const down = [
       { host: 'node2', osds: Array.from({ length: 20 }, (_, i) => 40 + i), total: 20, since: 0 },
       { host: 'node3', osds: [71, 73, 74], total: 20, since: 0 },
       { host: 'node249', osds: [4999], total: 20, since: EMPTY_MODEL.now - 200_000 }
     ]
     const states = [
-      ['down in', 23],
-      ['down out', 1]
+      ['down/in', 23],
+      ['down/out', 1]
     ] as const
     const osds: OsdsView = { epoch: 7, total: 5000, up: 4976, in: 4999, states, flags: [], down }
     const lines = screen({ ...EMPTY_MODEL, osds }, 80, 24)
     expect(lines.slice(6, 9)).to.deep.equal([
-      'osd      5000 osds: 4976 up, 4999 in; epoch 7  23 down in  1 down out',
+      'osd      5000 osds: 4976 up, 4999 in; epoch 7  23 down/in  1 down/out',
       '         osd.40-59 down on node2 (20 of 20)',
       '         osd.71,73-74 down on node3 (3 of 20)  osd.4999 down on node249 for 3m'
     ])
   })
 
-  it('counts hosts with OSDs that are down, where there are too many', () => {
+  it('top truncates the list of hosts with down OSDs, and shows how many are hidden', () => {
     const down = Array.from({ length: 250 }, (_, i) => ({ host: `node${i}`, osds: [20 * i], total: 20, since: 0 }))
-    const osds: OsdsView = { epoch: 7, total: 5000, up: 4750, in: 5000, states: [['down in', 250]], flags: [], down }
+    const osds: OsdsView = { epoch: 7, total: 5000, up: 4750, in: 5000, states: [['down/in', 250]], flags: [], down }
     const text = screen({ ...EMPTY_MODEL, osds }, 80, 24).join('\n')
     expect(text).to.match(/osd\.0 down on node0 {2}osd\.20 down on node1 /)
     expect(text).to.match(/… 2\d\d more\n/)
   })
 
-  it('shows what comes from the cluster such that it cannot steer the terminal', () => {
+  it('top escapes terminal control characters in every string from the cluster', () => {
     const evil = 'x\x1b[2J\n\u202e'
     const { usage, ...healthy } = recorded('healthy')
     const pools = usage!.pools.map(pool => ({ ...pool, name: evil }))
@@ -111,12 +111,12 @@ describe('the screen of top', () => {
     for (const [columns, rows] of sizes) {
       const text = render(model, { columns, rows, colour: false }).join('')
       expect(text).to.include('x\\u{1b}[2J\\n\\u{202e}')
-      // eslint-disable-next-line no-control-regex -- these are what must not be there
+      // eslint-disable-next-line no-control-regex -- the test looks for control characters
       expect(text).to.not.match(/[\0-\x1f\x7f-\x9f\u202e]/)
     }
   })
 
-  it('has colours when they are asked for, and the same text', () => {
+  it('top renders the same text with and without colours', () => {
     const model = recorded('monitor-stopped')
     const options = { columns: 80, rows: 24 }
     const coloured = render(model, { ...options, colour: true })
@@ -126,7 +126,7 @@ describe('the screen of top', () => {
     expect(stripped).to.deep.equal(render(model, { ...options, colour: false }))
   })
 
-  it('lists the keys in a footer', () => {
+  it('top lists the key bindings in a footer', () => {
     const lines = render(EMPTY_MODEL, { columns: 80, rows: 24, colour: false })
     expect(lines).to.have.length(24)
     expect(lines[23]).to.equal(' p pools  o OSDs  w all warnings  ^L redraw  q quit')

@@ -3,7 +3,7 @@ import { parseEntityAddr } from '@cephwire/codec'
 import { expect } from 'chai'
 import { formatLocal } from '../../src/terminal/units.js'
 import { kindOf } from '../../src/watch/kinds.js'
-import { formatLogEntry, logEntryToJson, logWords } from '../../src/watch/log-entry.js'
+import { formatLogEntry, logEntryToJson, formatLogText } from '../../src/watch/log-entry.js'
 import type { MonClient } from '@cephwire/mon-client'
 import { logTag } from '@cephwire/messages'
 import type { LogEntry } from '@cephwire/messages'
@@ -19,17 +19,17 @@ const entry: LogEntry = {
   channel: 'cluster'
 }
 
-describe('a line of the cluster log', () => {
+describe('cluster log formatting', () => {
   const zone = process.env['TZ']
   afterEach(() => {
     if (zone === undefined) delete process.env['TZ']
     else process.env['TZ'] = zone
   })
 
-  it('is as ceph -w prints it', () => {
+  it('formatLogEntry() matches the output of ceph -w', () => {
     process.env['TZ'] = 'UTC'
     expect(formatLogEntry(entry)).to.equal('2024-05-31T08:11:12.005678+0000 mon.a [WRN] two\nlines')
-    expect(logWords({ ...entry, prio: 9 })).to.equal('mon.a [???] two\nlines')
+    expect(formatLogText({ ...entry, prio: 9 })).to.equal('mon.a [???] two\nlines')
     expect([0, 1, 2, 3, 4, -1].map(logTag)).to.deep.equal(['[DBG]', '[INF]', '[SEC]', '[WRN]', '[ERR]', '[???]'])
   })
 
@@ -37,17 +37,17 @@ describe('a line of the cluster log', () => {
     ['Asia/Kolkata', '2024-05-31T13:41:12.005678+0530'],
     ['America/St_Johns', '2024-05-31T05:41:12.005678-0230']
   ] as const) {
-    it(`has the time of ${TZ} there`, () => {
+    it(`formatLocal() prints local time in the time zone ${TZ}`, () => {
       process.env['TZ'] = TZ
       expect(formatLocal(entry.stamp)).to.equal(text)
     })
   }
 
-  it('takes small times for durations', () => {
+  it('formatLocal() prints a small utime_t as relative seconds, as Ceph does', () => {
     expect(formatLocal({ sec: 12, nsec: 345_678_000 })).to.equal('12.345678')
   })
 
-  it('is JSON as ceph log last -f json prints it', () => {
+  it('logEntryToJson() matches the output of ceph log last -f json', () => {
     process.env['TZ'] = 'UTC'
     expect(logEntryToJson(entry)).to.deep.equal({
       name: 'mon.a',
@@ -60,9 +60,9 @@ describe('a line of the cluster log', () => {
       message: 'two\nlines'
     })
   })
-  it('is the same for watch, which warns of what was left out', async () => {
+  it('watch log prints entries in the format of ceph -w, and warns about lost entries', async () => {
     process.env['TZ'] = 'Asia/Kolkata'
-    const told: unknown[] = []
+    const reported: unknown[] = []
     const entries = [
       { ...entry, lost: 3 },
       { ...entry, lost: 0, channel: 'audit' }
@@ -71,12 +71,12 @@ describe('a line of the cluster log', () => {
       client: { watch: { log: () => Readable.from(entries) } } as unknown as MonClient,
       signal: new AbortController().signal,
       now: () => 0,
-      emit: ({ stamp, subject, words }) => Promise.resolve(void told.push([stamp, subject, words])),
-      warn: text => Promise.resolve(void told.push(text))
+      emit: ({ stamp, subject, lines }) => Promise.resolve(void reported.push([stamp, subject, lines])),
+      warn: text => Promise.resolve(void reported.push(text))
     })
     const stamp = '2024-05-31T13:41:12.005678+0530'
-    expect(told).to.deep.equal([
-      'Warning: 3 lines of the log are missing: they came too fast, or were trimmed\n',
+    expect(reported).to.deep.equal([
+      'Warning: 3 log entries were lost: they arrived too fast, or the monitors trimmed them\n',
       [stamp, '', ['mon.a [WRN] two\nlines']],
       [stamp, 'audit', ['mon.a [WRN] two\nlines']]
     ])

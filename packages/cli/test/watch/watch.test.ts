@@ -1,7 +1,7 @@
 import { run } from '@cephwire/cli'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
-import { tellSession } from '../../src/watch/watch.js'
+import { reportSession } from '../../src/watch/watch.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
@@ -22,7 +22,7 @@ describe('cephwire watch', () => {
   })
   after(() => cluster.destroy())
 
-  /** Watches for some changes; `act` does something as soon as there are so many lines. */
+  /** Runs `cephwire watch`, and calls the next function of `acts` after each write to stdout. */
   async function watched(args: readonly string[], acts: readonly (() => unknown)[]): Promise<FakeIo> {
     const io = fakeIo()
     let done = 0
@@ -31,7 +31,7 @@ describe('cephwire watch', () => {
     return io
   }
 
-  it('prints health as it changes', async () => {
+  it('watch health prints status transitions and health checks as they fail and clear', async () => {
     const io = await watched(
       ['health', '--count', '3'],
       [() => cluster.state.health.set('X', { summary: 'bad\x1b[2J' }), () => cluster.state.health.clear('X')]
@@ -46,7 +46,7 @@ describe('cephwire watch', () => {
     expect(io.stderr.text()).to.equal('')
   })
 
-  it('prints it as JSON that Ceph would print, a line for each change', async () => {
+  it("watch health -f json prints one line of Ceph's health JSON per change", async () => {
     const io = await watched(
       ['health', '-f', 'json', '--count=2'],
       [() => cluster.state.health.set('X', { summary: 'bad\x1b' })]
@@ -64,7 +64,7 @@ describe('cephwire watch', () => {
   })
 
   for (const map of ['osdmap', 'mgrmap', 'fsmap', 'servicemap'] as const) {
-    it(`prints each epoch of the ${map}`, async () => {
+    it(`watch ${map} prints each new epoch`, async () => {
       const io = await watched([map, '-f', 'json', '--count', '2'], [() => cluster.bump(map)])
       const [first, second] = io.stdout
         .text()
@@ -75,7 +75,7 @@ describe('cephwire watch', () => {
     })
   }
 
-  it('prints monitors and their quorum', async () => {
+  it('watch monmap prints the monitors and the quorum', async () => {
     const io = await watched(['monmap', '--count', '2'], [])
     expect(
       words(io)
@@ -84,13 +84,13 @@ describe('cephwire watch', () => {
     ).to.deep.equal(['monmap e1 mons a at ADDR, b at ADDR, c at ADDR', 'quorum quorum a,b,c'])
   })
 
-  it('prints keys of a prefix, and what becomes of them', async () => {
+  it('watch kv:PREFIX prints the existing config-keys and their removal', async () => {
     cluster.state.configKey.set('app/x', Buffer.from('1'))
     const io = await watched(['kv:app/', '--count', '2'], [() => void cluster.state.configKey.delete('app/x')])
-    expect(words(io).map(line => line.replace(/v\d+/, 'vN'))).to.deep.equal(['kv vN app/x = 1', 'kv vN app/x gone'])
+    expect(words(io).map(line => line.replace(/v\d+/, 'vN'))).to.deep.equal(['kv vN app/x = 1', 'kv vN app/x removed'])
   })
 
-  it('prints the log from a level on until ^C, with exit code 0', async () => {
+  it('watch log warn filters by level, and exits with 0 on ^C', async () => {
     const stop = new AbortController()
     const io = { ...fakeIo(), signal: stop.signal }
     const logged = setInterval(() => {
@@ -102,7 +102,7 @@ describe('cephwire watch', () => {
     expect(io.stdout.text()).to.not.include('ignored')
   })
 
-  it('says which caps the client lacks, as monitors say nothing then', async () => {
+  it('watch log exits with EACCES and names the required caps when the client lacks them', async () => {
     const { keyText } = cluster.addEntity('client.mute', { caps: { mon: "allow command 'fsid'" } })
     const io = fakeIo()
     const keyring = path('mute', `[client.mute]\nkey = ${keyText}\n`)
@@ -110,10 +110,10 @@ describe('cephwire watch', () => {
     expect(io.stderr.text()).to.equal('Error EACCES: monitors send the log only to a client with the caps "mon r"\n')
   }).timeout(60_000)
 
-  it('stops with exit code 1 when the pipe is closed', async () => {
+  it('watch exits with 1 when stdout is a closed pipe', async () => {
     const io = fakeIo()
-    const gone = Object.assign(new Error('write EPIPE'), { code: 'EPIPE' })
-    const stdout = { write: (_: unknown, written: (error: Error) => void) => written(gone) }
+    const removed = Object.assign(new Error('write EPIPE'), { code: 'EPIPE' })
+    const stdout = { write: (_: unknown, written: (error: Error) => void) => written(removed) }
     expect(await run([...base, 'watch', 'health'], { ...io, stdout })).to.equal(1)
   })
 
@@ -121,15 +121,15 @@ describe('cephwire watch', () => {
     [[], 'watch: expected one of health'],
     [['pgmap'], 'watch: cannot watch pgmap'],
     [['toString'], 'watch: cannot watch toString'],
-    [['log', 'loud'], 'watch: no level loud'],
-    [['health', 'now'], 'watch: now makes no sense here'],
-    [['health', '--count', '0'], 'watch: --count takes a number of changes'],
+    [['log', 'loud'], 'watch: unknown level loud'],
+    [['health', 'now'], "watch: unexpected argument 'now'"],
+    [['health', '--count', '0'], 'watch: --count requires a positive integer'],
     [['health', '--often'], "watch: Unknown option '--often'"],
     [['health', '-f', 'xml'], 'watch: --format takes plain or json, not xml'],
     [['health', '-o', 'x'], 'watch does not take --out-file']
   ]
   for (const [args, text] of nonsense) {
-    it(`refuses: watch ${args.join(' ')}`, async () => {
+    it(`"watch ${args.join(' ')}" exits with 2 as a usage error`, async () => {
       const io = fakeIo()
       expect(await run([...base, 'watch', ...args], io)).to.equal(2)
       expect(io.stderr.text()).to.include(`cephwire: error: ${text}`)
@@ -138,8 +138,8 @@ describe('cephwire watch', () => {
   }
 })
 
-describe('news of the session', () => {
-  it('are that it is lost and that there is another, but not the first', async () => {
+describe('reportSession()', () => {
+  it('watch reports a lost session and the reconnect on stderr, but not the initial session', async () => {
     const io = fakeIo()
     let now = 0
     const have = (monitor: string) => ({ state: 'have_session', monitor, addr: 'x', globalId: 7n }) as const
@@ -153,9 +153,9 @@ describe('news of the session', () => {
         yield { state: 'closed' } as const
       }
     }
-    await tellSession(client, io.stderr, () => now)
+    await reportSession(client, io.stderr, () => now)
     expect(io.stderr.text()).to.equal(
-      'Session lost: reset\\u{1b}; looking for a monitor\nSession with mon.b after 3s\n'
+      'Session lost: reset\\u{1b}; hunting for a monitor\nReconnected to mon.b after 3s\n'
     )
   })
 })

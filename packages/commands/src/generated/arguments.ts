@@ -1,7 +1,12 @@
 /* Written by tools/programs/record-commands.mts from the descriptions of real monitors. */
-import type { Int, NoArguments } from '../command.js'
 
-/** The arguments of each command, by its prefix. */
+/** Integer argument of a command. Use a bigint for values above 2⁵³. */
+export type Int = number | bigint
+
+/** Argument type of a command that accepts no arguments. */
+export type NoArguments = object
+
+/** Arguments of each command of the supported Ceph releases, by prefix. */
 export interface KnownArguments {
   'add_bootstrap_peer_hint': {
     addr: string
@@ -13,17 +18,17 @@ export interface KnownArguments {
   'auth add': {
     entity: string
     caps?: readonly string[] | undefined
-    /** Not in Pacific and Reef. */ key_type?: string | undefined
+    /** Not available in Ceph Pacific or Reef. */ key_type?: string | undefined
   }
   'auth caps': {
     entity: string
     caps: readonly string[]
   }
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'auth clear-pending': {
     entity: string
   }
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'auth commit-pending': {
     entity: string
   }
@@ -31,7 +36,7 @@ export interface KnownArguments {
   'auth del': {
     entity: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'auth dump-keys': NoArguments
   'auth export': {
     entity?: string | undefined
@@ -45,14 +50,14 @@ export interface KnownArguments {
   'auth get-or-create': {
     entity: string
     caps?: readonly string[] | undefined
-    /** Not in Pacific and Reef. */ key_type?: string | undefined
+    /** Not available in Ceph Pacific or Reef. */ key_type?: string | undefined
   }
   'auth get-or-create-key': {
     entity: string
     caps?: readonly string[] | undefined
-    /** Not in Pacific and Reef. */ key_type?: string | undefined
+    /** Not available in Ceph Pacific or Reef. */ key_type?: string | undefined
   }
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'auth get-or-create-pending': {
     entity: string
   }
@@ -69,12 +74,12 @@ export interface KnownArguments {
   'auth rm': {
     entity: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'auth rotate': {
     entity: string
     key_type?: string | undefined
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'auth wipe-rotating-service-keys': NoArguments
   'balancer dump': {
     plan: string
@@ -190,10 +195,10 @@ export interface KnownArguments {
     hours: string | Int
   }
   'crash ls': {
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'crash ls-new': {
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'crash post': NoArguments
   'crash prune': {
@@ -251,10 +256,10 @@ export interface KnownArguments {
     detail?: 'detail' | undefined
   }
   'dump_historic_ops': NoArguments
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'dump_historic_ops_by_duration': NoArguments
   'dump_historic_slow_ops': NoArguments
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'dump_ops_in_flight': NoArguments
   'features': NoArguments
   'fs add_data_pool': {
@@ -265,7 +270,7 @@ export interface KnownArguments {
     filesystem: string
     entity: string
     caps: readonly string[]
-    /** Not in Pacific and Reef. */ key_type?: string | undefined
+    /** Not available in Ceph Pacific or Reef. */ key_type?: string | undefined
   }
   'fs clone cancel': {
     vol_name: string
@@ -291,7 +296,7 @@ export interface KnownArguments {
   }
   'fs fail': {
     fs_name: string
-    /** Not in Pacific. */ yes_i_really_mean_it?: boolean | undefined
+    /** Not available in Ceph Pacific. */ yes_i_really_mean_it?: boolean | undefined
   }
   'fs feature ls': NoArguments
   'fs flag set': {
@@ -303,7 +308,7 @@ export interface KnownArguments {
     fs_name: string
   }
   'fs ls': NoArguments
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'fs lsflags': {
     fs_name: string
   }
@@ -331,8 +336,8 @@ export interface KnownArguments {
     allow_dangerous_metadata_overlay?: boolean | undefined
     fscid?: Int | undefined
     recover?: boolean | undefined
-    /** Not in Pacific and Reef. */ yes_i_really_really_mean_it?: boolean | undefined
-    /** Not in Pacific and Reef. */ set?: readonly string[] | undefined
+    /** Not available in Ceph Pacific or Reef. */ yes_i_really_really_mean_it?: boolean | undefined
+    /** Not available in Ceph Pacific or Reef. */ set?: readonly string[] | undefined
   }
   'fs perf stats': {
     mds_rank?: string | undefined
@@ -359,7 +364,7 @@ export interface KnownArguments {
     leader?: boolean | undefined
     with_leader?: Int | undefined
   }
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'fs rename': {
     fs_name: string
     new_fs_name: string
@@ -401,63 +406,63 @@ export interface KnownArguments {
     repeat?: string | undefined
     start?: string | undefined
     fs?: string | undefined
-    /** Not in Pacific. */ subvol?: string | undefined
-    /** Not in Pacific. */ group?: string | undefined
+    /** Not available in Ceph Pacific. */ subvol?: string | undefined
+    /** Not available in Ceph Pacific. */ group?: string | undefined
   }
   'fs snap-schedule add': {
     path: string
     snap_schedule?: string | undefined
     start?: string | undefined
     fs?: string | undefined
-    /** Not in Pacific. */ subvol?: string | undefined
-    /** Not in Pacific. */ group?: string | undefined
+    /** Not available in Ceph Pacific. */ subvol?: string | undefined
+    /** Not available in Ceph Pacific. */ group?: string | undefined
   }
   'fs snap-schedule deactivate': {
     path: string
     repeat?: string | undefined
     start?: string | undefined
     fs?: string | undefined
-    /** Not in Pacific. */ subvol?: string | undefined
-    /** Not in Pacific. */ group?: string | undefined
+    /** Not available in Ceph Pacific. */ subvol?: string | undefined
+    /** Not available in Ceph Pacific. */ group?: string | undefined
   }
   'fs snap-schedule list': {
     path?: string | undefined
     recursive?: boolean | undefined
     fs?: string | undefined
     format?: string | undefined
-    /** Not in Pacific. */ subvol?: string | undefined
-    /** Not in Pacific. */ group?: string | undefined
+    /** Not available in Ceph Pacific. */ subvol?: string | undefined
+    /** Not available in Ceph Pacific. */ group?: string | undefined
   }
   'fs snap-schedule remove': {
     path: string
     repeat?: string | undefined
     start?: string | undefined
     fs?: string | undefined
-    /** Not in Pacific. */ subvol?: string | undefined
-    /** Not in Pacific. */ group?: string | undefined
+    /** Not available in Ceph Pacific. */ subvol?: string | undefined
+    /** Not available in Ceph Pacific. */ group?: string | undefined
   }
   'fs snap-schedule retention add': {
     path: string
     retention_spec_or_period: string
     retention_count?: string | undefined
     fs?: string | undefined
-    /** Not in Pacific. */ subvol?: string | undefined
-    /** Not in Pacific. */ group?: string | undefined
+    /** Not available in Ceph Pacific. */ subvol?: string | undefined
+    /** Not available in Ceph Pacific. */ group?: string | undefined
   }
   'fs snap-schedule retention remove': {
     path: string
     retention_spec_or_period: string
     retention_count?: string | undefined
     fs?: string | undefined
-    /** Not in Pacific. */ subvol?: string | undefined
-    /** Not in Pacific. */ group?: string | undefined
+    /** Not available in Ceph Pacific. */ subvol?: string | undefined
+    /** Not available in Ceph Pacific. */ group?: string | undefined
   }
   'fs snap-schedule status': {
     path?: string | undefined
     fs?: string | undefined
     format?: string | undefined
-    /** Not in Pacific. */ subvol?: string | undefined
-    /** Not in Pacific. */ group?: string | undefined
+    /** Not available in Ceph Pacific. */ subvol?: string | undefined
+    /** Not available in Ceph Pacific. */ group?: string | undefined
   }
   'fs snapshot mirror add': {
     fs_name: string
@@ -509,7 +514,7 @@ export interface KnownArguments {
   }
   'fs status': {
     fs?: string | undefined
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'fs subvolume authorize': {
     vol_name: string
@@ -553,9 +558,9 @@ export interface KnownArguments {
     gid?: Int | undefined
     mode?: string | undefined
     namespace_isolated?: boolean | undefined
-    /** Not in Pacific. */ earmark?: string | undefined
-    /** Not in Pacific. */ normalization?: 'nfd' | 'nfc' | 'nfkd' | 'nfkc' | undefined
-    /** Not in Pacific. */ casesensitive?: boolean | undefined
+    /** Not available in Ceph Pacific. */ earmark?: string | undefined
+    /** Not available in Ceph Pacific. */ normalization?: 'nfd' | 'nfc' | 'nfkd' | 'nfkc' | undefined
+    /** Not available in Ceph Pacific. */ casesensitive?: boolean | undefined
   }
   'fs subvolume deauthorize': {
     vol_name: string
@@ -752,8 +757,8 @@ export interface KnownArguments {
     uid?: Int | undefined
     gid?: Int | undefined
     mode?: string | undefined
-    /** Not in Pacific. */ normalization?: 'nfd' | 'nfc' | 'nfkd' | 'nfkc' | undefined
-    /** Not in Pacific. */ casesensitive?: boolean | undefined
+    /** Not available in Ceph Pacific. */ normalization?: 'nfd' | 'nfc' | 'nfkd' | 'nfkc' | undefined
+    /** Not available in Ceph Pacific. */ casesensitive?: boolean | undefined
   }
   'fs subvolumegroup exist': {
     vol_name: string
@@ -801,7 +806,7 @@ export interface KnownArguments {
     snap_name: string
     force?: boolean | undefined
   }
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'fs swap': {
     fs1_name: string
     fs1_id: Int
@@ -813,8 +818,8 @@ export interface KnownArguments {
   'fs volume create': {
     name: string
     placement?: string | undefined
-    /** Not in Pacific. */ meta_pool?: string | undefined
-    /** Not in Pacific. */ data_pool?: string | undefined
+    /** Not available in Ceph Pacific. */ meta_pool?: string | undefined
+    /** Not available in Ceph Pacific. */ data_pool?: string | undefined
   }
   'fs volume info': {
     vol_name: string
@@ -890,13 +895,13 @@ export interface KnownArguments {
   }
   'mds fail': {
     role_or_gid: string
-    /** Not in Pacific. */ yes_i_really_mean_it?: boolean | undefined
+    /** Not available in Ceph Pacific. */ yes_i_really_mean_it?: boolean | undefined
   }
   'mds freeze': {
     role_or_gid: string
     val: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'mds last-seen': {
     id: string
   }
@@ -941,7 +946,7 @@ export interface KnownArguments {
     module: string
     force?: '--force' | boolean | undefined
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'mgr module force disable': {
     module: string
     yes_i_really_mean_it?: boolean | undefined
@@ -982,7 +987,7 @@ export interface KnownArguments {
   'mgr self-test remote': NoArguments
   'mgr self-test run': NoArguments
   'mgr services': NoArguments
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'mgr set': {
     var: 'down'
     val: string
@@ -1000,7 +1005,7 @@ export interface KnownArguments {
   'mon count-metadata': {
     property: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'mon disable_stretch_mode': {
     crush_rule?: string | undefined
     yes_i_really_mean_it?: boolean | undefined
@@ -1045,7 +1050,7 @@ export interface KnownArguments {
     name: string
   }
   'mon scrub': NoArguments
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'mon set': {
     name: 'auth_service_cipher' | 'auth_allowed_ciphers' | 'auth_preferred_cipher'
     value: string
@@ -1091,25 +1096,25 @@ export interface KnownArguments {
     ingress?: boolean | undefined
     virtual_ip?: string | undefined
     port?: Int | undefined
-    /** Not in Pacific. */ ingress_mode?: 'default' | 'keepalive-only' | 'haproxy-standard' | 'haproxy-protocol' | undefined
-    /** Not in Pacific. */ enable_nfsv3?: boolean | undefined
+    /** Not available in Ceph Pacific. */ ingress_mode?: 'default' | 'keepalive-only' | 'haproxy-standard' | 'haproxy-protocol' | undefined
+    /** Not available in Ceph Pacific. */ enable_nfsv3?: boolean | undefined
   }
   'nfs cluster delete': {
     cluster_id: string
   }
   'nfs cluster info': {
     cluster_id?: string | undefined
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'nfs cluster ls': {
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'nfs cluster rm': {
     cluster_id: string
   }
   'nfs export apply': {
     cluster_id: string
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'nfs export create cephfs': {
     cluster_id: string
@@ -1120,8 +1125,8 @@ export interface KnownArguments {
     client_addr?: readonly string[] | undefined
     squash?: string | undefined
     sectype?: readonly string[] | undefined
-    /** Not in Pacific. */ cmount_path?: string | undefined
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ cmount_path?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'nfs export create rgw': {
     cluster_id: string
@@ -1132,7 +1137,7 @@ export interface KnownArguments {
     client_addr?: readonly string[] | undefined
     squash?: string | undefined
     sectype?: readonly string[] | undefined
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'nfs export delete': {
     cluster_id: string
@@ -1141,17 +1146,17 @@ export interface KnownArguments {
   'nfs export get': {
     cluster_id: string
     pseudo_path: string
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'nfs export info': {
     cluster_id: string
     pseudo_path: string
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'nfs export ls': {
     cluster_id: string
     detailed?: boolean | undefined
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'nfs export rm': {
     cluster_id: string
@@ -1160,60 +1165,60 @@ export interface KnownArguments {
   'node ls': {
     type?: 'all' | 'osd' | 'mon' | 'mds' | 'mgr' | undefined
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'nvme-gw create': {
     id: string
     pool: string
     group: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'nvme-gw delete': {
     id: string
     pool: string
     group: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'nvme-gw disable': {
     id: string
     pool: string
     group: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'nvme-gw disaster-clear': {
     pool: string
     group: string
     location: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'nvme-gw disaster-set': {
     pool: string
     group: string
     location: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'nvme-gw enable': {
     id: string
     pool: string
     group: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'nvme-gw listeners': {
     pool: string
     group: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'nvme-gw set': {
     var: 'beacon-diff'
     val: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'nvme-gw set-location': {
     id: string
     pool: string
     group: string
     location: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'nvme-gw show': {
     pool: string
     group: string
@@ -1235,7 +1240,7 @@ export interface KnownArguments {
     format?: 'plain' | 'json' | 'json-pretty' | 'yaml' | 'xml-pretty' | 'xml' | undefined
     unmanaged?: boolean | undefined
     no_overwrite?: boolean | undefined
-    /** Not in Pacific. */ continue_on_error?: boolean | undefined
+    /** Not available in Ceph Pacific. */ continue_on_error?: boolean | undefined
   }
   'orch apply iscsi': {
     pool: string
@@ -1308,7 +1313,7 @@ export interface KnownArguments {
     unmanaged?: boolean | undefined
     dry_run?: boolean | undefined
     no_overwrite?: boolean | undefined
-    /** Not in Pacific. */ method?: 'raw' | 'lvm' | undefined
+    /** Not available in Ceph Pacific. */ method?: 'raw' | 'lvm' | undefined
   }
   'orch apply rgw': {
     svc_id: string
@@ -1322,7 +1327,7 @@ export interface KnownArguments {
     format?: 'plain' | 'json' | 'json-pretty' | 'yaml' | 'xml-pretty' | 'xml' | undefined
     unmanaged?: boolean | undefined
     no_overwrite?: boolean | undefined
-    /** Not in Pacific. */ zonegroup?: string | undefined
+    /** Not available in Ceph Pacific. */ zonegroup?: string | undefined
   }
   'orch apply smb': {
     cluster_id: string
@@ -1416,7 +1421,7 @@ export interface KnownArguments {
   'orch daemon': {
     action: 'start' | 'stop' | 'restart' | 'reconfig'
     name: string
-    /** Not in Pacific. */ force?: boolean | undefined
+    /** Not available in Ceph Pacific. */ force?: boolean | undefined
   }
   'orch daemon add': {
     daemon_type?: 'mon' | 'mgr' | 'rbd-mirror' | 'cephfs-mirror' | 'crash' | 'alertmanager' | 'grafana' | 'node-exporter' | 'prometheus' | 'mds' | 'rgw' | 'nfs' | 'iscsi' | 'cephadm-exporter' | 'snmp-gateway' | 'ceph-exporter' | 'loki' | 'promtail' | 'nvmeof' | 'elasticsearch' | 'jaeger-agent' | 'jaeger-collector' | 'jaeger-query' | undefined
@@ -1445,7 +1450,7 @@ export interface KnownArguments {
   'orch daemon add osd': {
     svc_arg?: string | undefined
     method?: 'raw' | 'lvm' | undefined
-    /** Not in Pacific. */ skip_validation?: boolean | undefined
+    /** Not available in Ceph Pacific. */ skip_validation?: boolean | undefined
   }
   'orch daemon add rgw': {
     svc_id: string
@@ -1466,7 +1471,7 @@ export interface KnownArguments {
     format?: 'plain' | 'json' | 'json-pretty' | 'yaml' | 'xml-pretty' | 'xml' | undefined
     refresh?: boolean | undefined
     wide?: boolean | undefined
-    /** Not in Pacific. */ summary?: boolean | undefined
+    /** Not available in Ceph Pacific. */ summary?: boolean | undefined
   }
   'orch device replace': {
     hostname: string
@@ -1509,8 +1514,8 @@ export interface KnownArguments {
   'orch host drain': {
     hostname: string
     force?: boolean | undefined
-    /** Not in Pacific. */ keep_conf_keyring?: boolean | undefined
-    /** Not in Pacific. */ zap_osd_devices?: boolean | undefined
+    /** Not available in Ceph Pacific. */ keep_conf_keyring?: boolean | undefined
+    /** Not available in Ceph Pacific. */ zap_osd_devices?: boolean | undefined
   }
   'orch host drain stop': {
     hostname: string
@@ -1529,17 +1534,17 @@ export interface KnownArguments {
     host_pattern?: string | undefined
     label?: string | undefined
     host_status?: string | undefined
-    /** Not in Pacific. */ detail?: boolean | undefined
+    /** Not available in Ceph Pacific. */ detail?: boolean | undefined
   }
   'orch host maintenance enter': {
     hostname: string
     force?: boolean | undefined
-    /** Not in Pacific. */ yes_i_really_mean_it?: boolean | undefined
+    /** Not available in Ceph Pacific. */ yes_i_really_mean_it?: boolean | undefined
   }
   'orch host maintenance exit': {
     hostname: string
-    /** Not in Pacific. */ force?: boolean | undefined
-    /** Not in Pacific. */ offline?: boolean | undefined
+    /** Not available in Ceph Pacific. */ force?: boolean | undefined
+    /** Not available in Ceph Pacific. */ offline?: boolean | undefined
   }
   'orch host ok-to-stop': {
     hostname: string
@@ -1552,7 +1557,7 @@ export interface KnownArguments {
     hostname: string
     force?: boolean | undefined
     offline?: boolean | undefined
-    /** Not in Pacific. */ rm_crush_entry?: boolean | undefined
+    /** Not available in Ceph Pacific. */ rm_crush_entry?: boolean | undefined
   }
   'orch host set-addr': {
     hostname: string
@@ -1602,7 +1607,7 @@ export interface KnownArguments {
     daemon_id?: string | undefined
     format?: 'plain' | 'json' | 'json-pretty' | 'yaml' | 'xml-pretty' | 'xml' | undefined
     refresh?: boolean | undefined
-    /** Not in Pacific. */ sort_by?: 'service_name' | 'daemon_type' | 'name' | 'host' | 'status' | 'refreshed' | 'age' | 'mem_use' | 'mem_lim' | 'image' | undefined
+    /** Not available in Ceph Pacific. */ sort_by?: 'service_name' | 'daemon_type' | 'name' | 'host' | 'status' | 'refreshed' | 'age' | 'mem_use' | 'mem_lim' | 'image' | undefined
   }
   'orch resume': NoArguments
   'orch rm': {
@@ -1663,7 +1668,7 @@ export interface KnownArguments {
   'orch upgrade ls': {
     image?: string | undefined
     tags?: boolean | undefined
-    /** Not in Pacific. */ show_all_versions?: boolean | undefined
+    /** Not available in Ceph Pacific. */ show_all_versions?: boolean | undefined
   }
   'orch upgrade pause': NoArguments
   'orch upgrade resume': NoArguments
@@ -1676,7 +1681,7 @@ export interface KnownArguments {
     limit?: Int | undefined
   }
   'orch upgrade status': {
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'orch upgrade stop': NoArguments
   /** @deprecated */
@@ -1848,8 +1853,8 @@ export interface KnownArguments {
     yes_i_really_mean_it?: boolean | undefined
   }
   'osd crush tree': {
-    /** Not in Reef and Tentacle. */ shadow?: '--show-shadow' | undefined
-    /** Not in Pacific. */ show_shadow?: boolean | undefined
+    /** Not available in Ceph Reef or Tentacle. */ shadow?: '--show-shadow' | undefined
+    /** Not available in Ceph Pacific. */ show_shadow?: boolean | undefined
   }
   'osd crush tunables': {
     profile: 'legacy' | 'argonaut' | 'bobtail' | 'firefly' | 'hammer' | 'jewel' | 'optimal' | 'default'
@@ -1913,7 +1918,7 @@ export interface KnownArguments {
     name: string
     profile?: readonly string[] | undefined
     force?: boolean | undefined
-    /** Not in Pacific. */ yes_i_really_mean_it?: boolean | undefined
+    /** Not available in Ceph Pacific. */ yes_i_really_mean_it?: boolean | undefined
   }
   'osd find': {
     id: Int
@@ -1975,7 +1980,7 @@ export interface KnownArguments {
     ids: readonly string[]
     max?: Int | undefined
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'osd ok-to-upgrade': {
     crush_bucket: string
     ceph_version: string
@@ -2007,7 +2012,7 @@ export interface KnownArguments {
     pgid: string
     id: readonly Int[]
   }
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'osd pg-upmap-primary': {
     pgid: string
     id: Int
@@ -2041,7 +2046,7 @@ export interface KnownArguments {
   'osd pool autoscale-status': {
     format?: string | undefined
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'osd pool availability-status': NoArguments
   'osd pool cancel-force-backfill': {
     who: readonly string[]
@@ -2049,7 +2054,7 @@ export interface KnownArguments {
   'osd pool cancel-force-recovery': {
     who: readonly string[]
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'osd pool clear-availability-status': {
     pool: string
   }
@@ -2068,7 +2073,7 @@ export interface KnownArguments {
     bulk?: boolean | undefined
     target_size_bytes?: Int | undefined
     target_size_ratio?: number | undefined
-    /** Not in Pacific. */ yes_i_really_mean_it?: boolean | undefined
+    /** Not available in Ceph Pacific. */ yes_i_really_mean_it?: boolean | undefined
   }
   'osd pool deep-scrub': {
     who: readonly string[]
@@ -2086,7 +2091,7 @@ export interface KnownArguments {
   'osd pool force-recovery': {
     who: readonly string[]
   }
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'osd pool force-remove-snap': {
     pool: string
     lower_snapid_bound?: Int | undefined
@@ -2112,7 +2117,7 @@ export interface KnownArguments {
   'osd pool rename': {
     srcpool: string
     destpool: string
-    /** Not in Pacific. */ yes_i_really_mean_it?: boolean | undefined
+    /** Not available in Ceph Pacific. */ yes_i_really_mean_it?: boolean | undefined
   }
   'osd pool repair': {
     who: readonly string[]
@@ -2148,7 +2153,7 @@ export interface KnownArguments {
   'osd pool stats': {
     pool_name?: string | undefined
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'osd pool stretch set': {
     pool: string
     peering_crush_bucket_count: Int
@@ -2159,11 +2164,11 @@ export interface KnownArguments {
     min_size: Int
     yes_i_really_mean_it?: boolean | undefined
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'osd pool stretch show': {
     pool: string
   }
-  /** Not in Pacific and Reef. */
+  /** Not available in Ceph Pacific or Reef. */
   'osd pool stretch unset': {
     pool: string
     crush_rule: string
@@ -2244,13 +2249,13 @@ export interface KnownArguments {
   'osd rm-pg-upmap-items': {
     pgid: string
   }
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'osd rm-pg-upmap-primary': {
     pgid: string
   }
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'osd rm-pg-upmap-primary-all': NoArguments
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'osd rm-primary-temp': {
     pgid: string
   }
@@ -2264,7 +2269,7 @@ export interface KnownArguments {
     key: 'full' | 'pause' | 'noup' | 'nodown' | 'noout' | 'noin' | 'nobackfill' | 'norebalance' | 'norecover' | 'noscrub' | 'nodeep-scrub' | 'notieragent' | 'nosnaptrim' | 'pglog_hardlimit' | 'noautoscale'
     yes_i_really_mean_it?: boolean | undefined
   }
-  /** Not in Pacific. */
+  /** Not available in Ceph Pacific. */
   'osd set-allow-crimson': {
     yes_i_really_mean_it?: boolean | undefined
   }
@@ -2294,7 +2299,7 @@ export interface KnownArguments {
   'osd stat': NoArguments
   'osd status': {
     bucket?: string | undefined
-    /** Not in Pacific. */ format?: string | undefined
+    /** Not available in Ceph Pacific. */ format?: string | undefined
   }
   'osd stop': {
     ids: readonly string[]
@@ -2573,8 +2578,8 @@ export interface KnownArguments {
   }
   'status': NoArguments
   'sync_force': {
-    /** Not in Reef and Tentacle. */ validate?: '--yes-i-really-mean-it' | undefined
-    /** Not in Pacific. */ yes_i_really_mean_it?: boolean | undefined
+    /** Not available in Ceph Reef or Tentacle. */ validate?: '--yes-i-really-mean-it' | undefined
+    /** Not available in Ceph Pacific. */ yes_i_really_mean_it?: boolean | undefined
   }
   'telegraf config-set': {
     key: string

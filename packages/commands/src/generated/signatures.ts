@@ -1,6 +1,6 @@
 /* Written by tools/programs/record-commands.mts from the descriptions of real monitors. */
 
-/** What monitors of all releases take; tools/commands/signature-table.ts describes the form. */
+/** Signatures of the monitor commands common to all releases, in the format of tools/commands/signature-table.ts. */
 export const signatures = `
 ?get_command_descriptions
 add_bootstrap_peer_hint addr:x!

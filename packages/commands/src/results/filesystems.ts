@@ -1,6 +1,6 @@
-import type { AddressVector, CompatSet } from './parts.js'
+import type { AddressVector, CompatSet } from './common.js'
 
-/** `fs ls` of one file system. */
+/** File system entry in the output of `ceph fs ls`. */
 export interface FsNames {
   name: string
   metadata_pool: string
@@ -9,10 +9,10 @@ export interface FsNames {
   data_pools: string[]
 }
 
-/** `fs dump`: the fsmap. */
+/** JSON output of `ceph fs dump`: the fsmap. */
 export interface FsDump {
   epoch: number
-  /** Since Tentacle. */
+  /** Birth time of this fsmap epoch. Present since Tentacle. */
   btime?: string
   default_fscid: number
   compat: CompatSet
@@ -21,17 +21,18 @@ export interface FsDump {
   filesystems: { mdsmap: MdsMap; id: number }[]
 }
 
-/** `mds stat` */
+/** JSON output of `ceph mds stat`. */
 export interface MdsStat {
   fsmap: FsDump
   mdsmap_first_committed: number
   mdsmap_last_committed: number
 }
 
+/** MDS map of one file system, as in `ceph fs dump`. */
 export interface MdsMap {
   epoch: number
   flags: number
-  /** Since Reef. */
+  /** State of each file system flag, by name. Present since Reef. */
   flags_state?: Record<string, boolean>
   ever_allowed_features: number
   explicitly_allowed_features: number
@@ -48,14 +49,14 @@ export interface MdsMap {
   last_failure_osd_epoch: number
   compat: CompatSet
   max_mds: number
-  /** Ranks. */
+  /** MDS ranks that are in the cluster. */
   in: number[]
-  /** Global ids by rank: `mds_0`. */
+  /** Global id of the daemon that holds each rank, keyed like `mds_0`. */
   up: Record<string, number>
   failed: number[]
   damaged: number[]
   stopped: number[]
-  /** By global id: `gid_4123`. */
+  /** MDS daemons, keyed by global id like `gid_4123`. */
   info: Record<string, MdsInfo>
   data_pools: number[]
   metadata_pool: number
@@ -64,17 +65,18 @@ export interface MdsMap {
   balancer: string
   bal_rank_mask?: string
   standby_count_wanted: number
-  /** Since Tentacle. */
+  /** Global id of the quiesce database leader. Present since Tentacle. */
   qdb_leader?: number
   qdb_cluster?: number[]
 }
 
+/** MDS daemon entry in `ceph fs dump`. */
 export interface MdsInfo {
   gid: number
   name: string
   rank: number
   incarnation: number
-  /** `up:active`, `up:standby`, … */
+  /** MDS state, such as `up:active` or `up:standby`. */
   state: string
   state_seq: number
   addr: string
@@ -85,6 +87,6 @@ export interface MdsInfo {
   flags: number
   compat: CompatSet
   laggy_since?: string
-  /** Only for standbys. */
+  /** Fsmap epoch of a standby daemon's entry. Absent for daemons in a file system. */
   epoch?: number
 }

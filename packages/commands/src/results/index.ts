@@ -26,7 +26,7 @@ import type { PoolActivity, PoolDetail, PoolSettings } from './pools.js'
 import type { AuthList, ConfigEntry } from './settings.js'
 import type { Df, Features, OsdCounts, Status, Versions } from './status.js'
 
-/** What the JSON of the most used commands holds, by prefix. Objects belong to the caller, who may change them. */
+/** JSON output types of the most common commands, by prefix. The objects belong to the caller, so they are mutable. */
 export interface KnownResults {
   'auth ls': AuthList
   'config dump': ConfigEntry[]
@@ -40,11 +40,11 @@ export interface KnownResults {
   'mds stat': MdsStat
   'mgr dump': MgrDump
   'mgr module ls': MgrModules
-  /** URLs by name. */
+  /** URLs of the services that mgr modules provide, by module name. */
   'mgr services': Record<string, string>
   'mgr stat': MgrStat
   'mon dump': MonDump
-  /** One with `id`, otherwise all. */
+  /** Metadata of one monitor if the command has `id`, otherwise an array for all monitors. */
   'mon metadata': MonMetadata | MonMetadata[]
   'mon stat': MonStat
   'osd crush rule dump': CrushRule | CrushRule[]
@@ -56,11 +56,11 @@ export interface KnownResults {
   'osd find': OsdLocation
   'osd ls': number[]
   'osd lspools': { poolnum: number; poolname: string }[]
-  /** One with `id`, otherwise all. */
+  /** Metadata of one OSD if the command has `id`, otherwise an array for all OSDs. */
   'osd metadata': OsdMetadata | OsdMetadata[]
   'osd perf': OsdPerf
   'osd pool get': PoolSettings
-  /** Names; with `detail: 'detail'` everything about them. */
+  /** Pool names, or full pool details if the command has `detail: 'detail'`. */
   'osd pool ls': string[] | PoolDetail[]
   'osd pool stats': PoolActivity[]
   'osd safe-to-destroy': SafeToDestroy

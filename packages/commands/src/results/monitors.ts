@@ -1,6 +1,6 @@
-import type { Address, AddressVector, HostMetadata } from './parts.js'
+import type { Address, AddressVector, HostMetadata } from './common.js'
 
-/** The monmap, as `mon dump` and `quorum_status` have it. */
+/** Monmap as JSON, as in `ceph mon dump` and `ceph quorum_status`. */
 export interface MonMap {
   epoch: number
   fsid: string
@@ -9,7 +9,7 @@ export interface MonMap {
   min_mon_release: number
   min_mon_release_name: string
   election_strategy: number
-  /** Until Reef, the name ends with a colon and a space. */
+  /** Monitors that may not become leader. Up to Reef, the key is `'disallowed_leaders: '` instead. */
   disallowed_leaders?: string
   'disallowed_leaders: '?: string
   stretch_mode: boolean
@@ -18,7 +18,7 @@ export interface MonMap {
   'removed_ranks: '?: string
   features: { persistent: string[]; optional: string[] }
   mons: MonInfo[]
-  /** Since Tentacle, as all that follows. */
+  /** Auth epoch of the monmap. This and the other `auth_*` fields are present since Tentacle. */
   auth_epoch?: number
   auth_service_cipher?: Cipher
   auth_allowed_ciphers?: Cipher[]
@@ -30,6 +30,7 @@ interface Cipher {
   value: number
 }
 
+/** Monitor entry in the JSON monmap. */
 export interface MonInfo {
   rank: number
   name: string
@@ -38,32 +39,32 @@ export interface MonInfo {
   public_addr: string
   priority: number
   weight: number
-  /** `{root=default}`; since Tentacle a list. */
+  /** CRUSH location of the monitor: a string such as `{root=default}`, or an array since Tentacle. */
   crush_location: string | unknown[]
-  /** Since Tentacle. */
+  /** Time at which the monitor was added to the monmap. Present since Tentacle. */
   time_added?: string
 }
 
-/** `mon dump` */
+/** JSON output of `ceph mon dump`. */
 export interface MonDump extends MonMap {
-  /** Ranks. */
+  /** Ranks of the monitors in quorum. */
   quorum: number[]
 }
 
-/** `quorum_status` */
+/** JSON output of `ceph quorum_status`. */
 export interface QuorumStatus {
   election_epoch: number
-  /** Ranks. */
+  /** Ranks of the monitors in quorum. */
   quorum: number[]
   quorum_names: string[]
   quorum_leader_name: string
-  /** Seconds. */
+  /** Age of the current quorum in seconds. */
   quorum_age: number
   features: { quorum_con: string; quorum_mon: string[] }
   monmap: MonMap
 }
 
-/** `mon stat` */
+/** JSON output of `ceph mon stat`. */
 export interface MonStat {
   epoch: number
   min_mon_release_name: string
@@ -72,28 +73,28 @@ export interface MonStat {
   quorum: { rank: number; name: string }[]
 }
 
-/** `mon metadata` of one monitor. */
+/** JSON output of `ceph mon metadata` for one monitor. */
 export interface MonMetadata extends HostMetadata {
-  /** Missing if only one was asked for. */
+  /** Monitor name. Absent if the command requested a single monitor. */
   name?: string
   addrs: string
   compression_algorithms: string
   device_ids: string
   device_paths: string
   devices: string
-  /** Since Reef. */
+  /** Ceph version that created the monitor. Present since Reef. */
   ceph_version_when_created?: string
   created_at?: string
 }
 
-/** `time-sync-status` */
+/** JSON output of `ceph time-sync-status`. */
 export interface TimeSyncStatus {
-  /** By monitor, in seconds. A single monitor has none. */
+  /** Clock skew and latency in seconds, by monitor name. Absent in a single-monitor cluster. */
   time_skew_status?: Record<string, { skew: number; latency: number; health: string }>
   timechecks: { epoch: number; round: number; round_status: string }
 }
 
-/** `mgr stat` */
+/** JSON output of `ceph mgr stat`. */
 export interface MgrStat {
   epoch: number
   available: boolean
@@ -101,10 +102,11 @@ export interface MgrStat {
   num_standby: number
 }
 
+/** Mgr module with its options, as in `ceph mgr dump`. */
 export interface MgrModule {
   name: string
   can_run: boolean
-  /** Why it cannot run. */
+  /** Reason why the module cannot run, if `can_run` is false. */
   error_string: string
   module_options: Record<string, MgrModuleOption>
 }
@@ -124,16 +126,16 @@ interface MgrModuleOption {
   see_also: string[]
 }
 
-/** `mgr module ls` */
+/** JSON output of `ceph mgr module ls`. */
 export interface MgrModules {
   always_on_modules: string[]
   enabled_modules: string[]
   disabled_modules: MgrModule[]
-  /** Since Tentacle. */
+  /** Always-on modules that have been force-disabled. Present since Tentacle. */
   force_disabled_modules?: string[]
 }
 
-/** `mgr dump` */
+/** JSON output of `ceph mgr dump`: the mgrmap. */
 export interface MgrDump {
   epoch: number
   flags?: number
@@ -147,9 +149,9 @@ export interface MgrDump {
   standbys: { gid: number; name: string; mgr_features: number; available_modules: MgrModule[] }[]
   modules: string[]
   available_modules: MgrModule[]
-  /** URLs. */
+  /** URLs of the services that mgr modules provide, by module name. */
   services: Record<string, string>
-  /** By release. */
+  /** Names of the always-on modules, by Ceph release. */
   always_on_modules: Record<string, string[]>
   force_disabled_modules?: Record<string, string[]>
   last_failure_osd_epoch: number

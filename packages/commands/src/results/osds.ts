@@ -1,7 +1,7 @@
-import type { AddressVector, HostMetadata } from './parts.js'
+import type { AddressVector, HostMetadata } from './common.js'
 import type { PoolDetail } from './pools.js'
 
-/** `osd dump`: the osdmap. */
+/** JSON output of `ceph osd dump`: the osdmap. */
 export interface OsdDump {
   epoch: number
   fsid: string
@@ -9,7 +9,7 @@ export interface OsdDump {
   modified: string
   last_up_change: string
   last_in_change: string
-  /** With commas between them. */
+  /** Comma-separated osdmap flags. */
   flags: string
   flags_num: number
   flags_set: string[]
@@ -23,19 +23,19 @@ export interface OsdDump {
   require_min_compat_client: string
   min_compat_client: string
   require_osd_release: string
-  /** Since Reef. */
+  /** Whether Crimson OSDs may join the cluster. Present since Reef. */
   allow_crimson?: boolean
   pools: PoolDetail[]
   osds: OsdInfo[]
   osd_xinfo: OsdExtraInfo[]
   pg_upmap: { pgid: string; osds: number[] }[]
   pg_upmap_items: { pgid: string; mappings: { from: number; to: number }[] }[]
-  /** Since Reef. */
+  /** Primary overrides set by `osd pg-upmap-primary`. Present since Reef. */
   pg_upmap_primaries?: { pgid: string; primary_osd: number }[]
   pg_temp: { pgid: string; osds: number[] }[]
-  /** In turn a placement group and its OSD. */
+  /** Temporary primaries as a flat array that alternates between a pgid and an OSD id. */
   primary_temp: (string | number)[]
-  /** By address: when the entry ends. */
+  /** Expiry time of each blocklist entry, by client address. */
   blocklist: Record<string, string>
   range_blocklist: Record<string, string>
   erasure_code_profiles: Record<string, Record<string, string>>
@@ -58,15 +58,16 @@ interface PoolSnaps {
   snaps: { begin: number; length: number }[]
 }
 
-/** 1 for true. */
+/** Boolean that Ceph prints as 0 or 1. */
 type Flag = 0 | 1
 
+/** OSD entry in the output of `ceph osd dump`. */
 export interface OsdInfo {
   osd: number
   uuid: string
   up: Flag
   in: Flag
-  /** 0 to 1. */
+  /** Reweight value, from 0 (out) to 1 (fully in). */
   weight: number
   primary_affinity: number
   last_clean_begin: number
@@ -83,7 +84,7 @@ export interface OsdInfo {
   cluster_addr: string
   heartbeat_back_addr: string
   heartbeat_front_addr: string
-  /** `exists`, `up`, … */
+  /** OSD state flags, such as `exists` and `up`. */
   state: string[]
 }
 
@@ -98,14 +99,14 @@ interface OsdExtraInfo {
   dead_epoch: number
 }
 
-/** A bucket or an OSD of the CRUSH tree. Fields of only one kind are optional. */
+/** Bucket or OSD in the CRUSH tree. Fields that apply to only one of the two are optional. */
 interface TreeNode {
   id: number
   name: string
-  /** `root`, `host`, `osd`, … */
+  /** CRUSH type name, such as `root`, `host` or `osd`. */
   type: string
   type_id: number
-  /** Ids; only for buckets. */
+  /** Ids of the child nodes. Present only for buckets. */
   children?: number[]
   pool_weights?: Record<string, never>
   device_class?: string
@@ -113,22 +114,23 @@ interface TreeNode {
   depth?: number
 }
 
-/** `osd tree` */
+/** JSON output of `ceph osd tree`. */
 export interface OsdTree {
   nodes: OsdTreeNode[]
-  /** OSDs outside of the tree. */
+  /** OSDs that are not in the CRUSH hierarchy. */
   stray: OsdTreeNode[]
 }
 
+/** Bucket or OSD in the output of `ceph osd tree`. */
 export interface OsdTreeNode extends TreeNode {
   exists?: Flag
-  /** `up`, `down` or `destroyed` */
+  /** OSD status: `up`, `down` or `destroyed`. */
   status?: string
   reweight?: number
   primary_affinity?: number
 }
 
-/** `osd df` */
+/** JSON output of `ceph osd df`. */
 export interface OsdDf {
   nodes: OsdDfNode[]
   stray: OsdDfNode[]
@@ -146,6 +148,7 @@ export interface OsdDf {
   }
 }
 
+/** Utilization of one OSD or bucket in the output of `ceph osd df`. */
 export interface OsdDfNode extends TreeNode {
   reweight: number
   kb: number
@@ -154,14 +157,14 @@ export interface OsdDfNode extends TreeNode {
   kb_used_omap: number
   kb_used_meta: number
   kb_avail: number
-  /** Percent. */
+  /** Used space as a percentage of the capacity. */
   utilization: number
   var: number
   pgs: number
   status?: string
 }
 
-/** `osd metadata` of one OSD. */
+/** JSON output of `ceph osd metadata` for one OSD. */
 export interface OsdMetadata extends HostMetadata {
   id: number
   back_addr: string
@@ -181,11 +184,11 @@ export interface OsdMetadata extends HostMetadata {
   osd_objectstore: string
   osdspec_affinity: string
   rotational: string
-  /** What its store and its host add, such as `bluestore_bdev_size`. */
+  /** Additional keys that depend on the object store and the host, such as `bluestore_bdev_size`. */
   [more: string]: string | number | undefined
 }
 
-/** `osd find` */
+/** JSON output of `ceph osd find`. */
 export interface OsdLocation {
   osd: number
   addrs: AddressVector
@@ -194,16 +197,17 @@ export interface OsdLocation {
   container_name?: string
   pod_name?: string
   pod_namespace?: string
-  /** Names of buckets by type: `{ root: 'default', host: 'a' }`. */
+  /** CRUSH bucket names by type, such as `{ root: 'default', host: 'a' }`. */
   crush_location: Record<string, string>
 }
 
-/** `osd perf` */
+/** JSON output of `ceph osd perf`. */
 export interface OsdPerf {
   pg_ready: boolean
   osdstats: { osd_perf_infos: { id: number; perf_stats: Latencies }[] }
 }
 
+/** Commit and apply latency of an OSD. */
 export interface Latencies {
   commit_latency_ms: number
   apply_latency_ms: number
@@ -211,7 +215,7 @@ export interface Latencies {
   apply_latency_ns: number
 }
 
-/** `osd utilization` */
+/** JSON output of `ceph osd utilization`. */
 export interface OsdUtilization {
   avg_pgs: number
   std_dev: number
@@ -222,7 +226,7 @@ export interface OsdUtilization {
   max_osd_pgs: number
 }
 
-/** `osd safe-to-destroy` */
+/** JSON output of `ceph osd safe-to-destroy`. */
 export interface SafeToDestroy {
   safe_to_destroy: number[]
   active: number[]
@@ -230,12 +234,12 @@ export interface SafeToDestroy {
   stored_pgs: number[]
 }
 
-/** `osd crush rule dump` of one rule. */
+/** JSON output of `ceph osd crush rule dump` for one rule. */
 export interface CrushRule {
   rule_id: number
   rule_name: string
   type: number
-  /** Until Pacific, as the next two. */
+  /** Legacy ruleset id. Present up to Pacific, as are `min_size` and `max_size`. */
   ruleset?: number
   min_size?: number
   max_size?: number

@@ -1,6 +1,6 @@
 import type { Latencies } from './osds.js'
 
-/** `pg stat` */
+/** JSON output of `ceph pg stat`. */
 export interface PgStat {
   pg_ready: boolean
   pg_summary: {
@@ -15,29 +15,30 @@ export interface PgStat {
   }
 }
 
-/** `pg ls` and its relatives. */
+/** JSON output of `ceph pg ls` and the `pg ls-by-*` commands. */
 export interface PgList {
   pg_ready: boolean
   pg_stats: PgInfo[]
 }
 
-/** `pg map` */
+/** JSON output of `ceph pg map`. */
 export interface PgMapping {
   epoch: number
   raw_pgid: string
   pgid: string
-  /** OSDs. */
+  /** OSD ids of the up set. */
   up: number[]
   acting: number[]
 }
 
+/** Statistics of one PG, as in `ceph pg dump`. */
 export interface PgInfo {
-  /** `1.2f` */
+  /** PG id, such as `1.2f`. */
   pgid: string
   version: string
   reported_seq: number
   reported_epoch: number
-  /** `active+clean` */
+  /** PG state, such as `active+clean`. */
   state: string
   last_fresh: string
   last_change: string
@@ -72,7 +73,7 @@ export interface PgInfo {
   manifest_stats_invalid: boolean
   snaptrimq_len: number
   stat_sum: ObjectCounts
-  /** OSDs. */
+  /** OSD ids of the up set. */
   up: number[]
   acting: number[]
   avail_no_missing: string[]
@@ -81,7 +82,7 @@ export interface PgInfo {
   up_primary: number
   acting_primary: number
   purged_snaps: { start: string; length: string }[]
-  /** Since Reef, as all that follows. */
+  /** Number of dup entries in the PG log. This and the following fields are present since Reef. */
   log_dups_size?: number
   last_scrub_duration?: number
   scrub_schedule?: string
@@ -91,6 +92,7 @@ export interface PgInfo {
   snaptrim_duration?: number
 }
 
+/** Object, byte and I/O counters of a PG or pool: the JSON form of `object_stat_sum_t`. */
 export interface ObjectCounts {
   num_bytes: number
   num_objects: number
@@ -134,7 +136,7 @@ export interface ObjectCounts {
   num_objects_repaired: number
 }
 
-/** Bytes in a store. */
+/** Space usage of an object store in bytes: the JSON form of `store_statfs_t`. */
 interface StoreStats {
   total: number
   available: number
@@ -182,7 +184,7 @@ interface OsdSum {
   network_ping_times?: unknown[]
 }
 
-/** The pgmap. */
+/** PGMap as JSON, with the statistics of all PGs, pools and OSDs. */
 export interface PgMap {
   version: number
   stamp: string
@@ -197,7 +199,9 @@ export interface PgMap {
   pool_statfs: (StoreStats & { poolid: number; osd: number })[]
 }
 
-/** `pg dump`. With `dumpcontents`, some parts of the map are here, and there is no `pg_map`. */
+/**
+ * JSON output of `ceph pg dump`. With `dumpcontents`, the selected parts are at the top level and `pg_map` is absent.
+ */
 export interface PgDump extends Partial<PgMap> {
   pg_ready: boolean
   pg_map?: PgMap

@@ -1,14 +1,14 @@
-/** A pool, as `osd dump` has it, and `osd pool ls` with `detail: 'detail'`. */
+/** Pool entry in the output of `ceph osd dump` and `ceph osd pool ls detail`. */
 export interface PoolDetail {
-  /** Its id in `osd dump`. */
+  /** Pool id. Present only in the output of `ceph osd dump`. */
   pool?: number
-  /** Its id in `osd pool ls`. */
+  /** Pool id. Present only in the output of `ceph osd pool ls detail`. */
   pool_id?: number
   pool_name: string
   create_time: string
   flags: number
   flags_names: string
-  /** 1 replicated, 3 erasure coded. */
+  /** Pool type: 1 for replicated, 3 for erasure-coded. */
   type: number
   size: number
   min_size: number
@@ -17,7 +17,7 @@ export interface PoolDetail {
   peering_crush_bucket_target: number
   peering_crush_bucket_barrier: number
   peering_crush_bucket_mandatory_member: number
-  /** Since Tentacle. */
+  /** Whether this is a stretch pool. Present since Tentacle. */
   is_stretch_pool?: boolean
   object_hash: number
   pg_autoscale_mode: string
@@ -71,13 +71,13 @@ export interface PoolDetail {
   stripe_width: number
   expected_num_objects: number
   fast_read: boolean
-  /** Set with `osd pool set`. */
+  /** Pool options that were set with `ceph osd pool set`. */
   options: Record<string, string | number>
-  /** By application: `rbd`, `cephfs`, … */
+  /** Key-value metadata of each enabled application, such as `rbd` or `cephfs`. */
   application_metadata: Record<string, Record<string, string>>
-  /** Since Reef, for replicated pools. */
+  /** Read balance scores of a replicated pool. Present since Reef. */
   read_balance?: ReadBalance
-  /** Since Tentacle. */
+  /** Erasure-code shards that cannot become primary. Present since Tentacle. */
   nonprimary_shards?: string
 }
 
@@ -93,7 +93,7 @@ interface ReadBalance {
   average_primary_affinity_weighted: number
 }
 
-/** `osd pool stats` of one pool. Rates that are zero are missing. */
+/** Pool entry in the output of `ceph osd pool stats`. Rates that are zero are omitted. */
 export interface PoolActivity {
   pool_name: string
   pool_id: number
@@ -107,7 +107,7 @@ export interface PoolActivity {
   }
 }
 
-/** `osd pool get`: what was asked for; with `var: 'all'` everything. */
+/** JSON output of `ceph osd pool get`: the requested setting, or all settings with `var: 'all'`. */
 export interface PoolSettings {
   pool: string
   pool_id: number

@@ -1,16 +1,16 @@
-/** `auth ls` */
+/** JSON output of `ceph auth ls`. */
 export interface AuthList {
   auth_dump: {
     entity: string
     key: string
-    /** By service: `{ mon: 'allow r' }`. */
+    /** Caps by service, such as `{ mon: 'allow r' }`. */
     caps: Record<string, string>
   }[]
 }
 
-/** `config dump` of one option. */
+/** Config option entry in the output of `ceph config dump`. */
 export interface ConfigEntry {
-  /** `global`, `osd`, `client.x`, … */
+  /** Config section, such as `global`, `osd` or `client.x`. */
   section: string
   name: string
   value: string

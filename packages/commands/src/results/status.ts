@@ -1,28 +1,28 @@
 import type { Health } from './health.js'
 
-/** `status`: what `ceph -s` shows. */
+/** JSON output of `ceph status`. */
 export interface Status {
   fsid: string
   health: Health
   election_epoch: number
-  /** Ranks. */
+  /** Ranks of the monitors in quorum. */
   quorum: number[]
   quorum_names: string[]
-  /** Seconds. */
+  /** Age of the current quorum in seconds. */
   quorum_age: number
   monmap: { epoch: number; min_mon_release_name: string; num_mons: number }
   osdmap: OsdCounts
   pgmap: Usage
   fsmap: {
     epoch: number
-    /** With one file system: its id. */
+    /** File system id. Present only if the cluster has exactly one file system. */
     id?: number
     up?: number
     in?: number
     max?: number
     by_rank: { filesystem_id: number; rank: number; name: string; status: string; gid: number }[]
     'up:standby': number
-    /** Since Tentacle. */
+    /** Birth time of this fsmap epoch. Present since Tentacle. */
     btime?: string
   }
   mgrmap: { available: boolean; num_standbys: number; modules: string[]; services: Record<string, string> }
@@ -30,19 +30,19 @@ export interface Status {
   progress_events: Record<string, { message: string; progress: number; add_to_ceph_s: boolean }>
 }
 
-/** `osd stat` */
+/** JSON output of `ceph osd stat`. */
 export interface OsdCounts {
   epoch: number
   num_osds: number
   num_up_osds: number
-  /** Seconds since 1970. */
+  /** Time of the last up/down change of any OSD, in seconds since the Unix epoch. */
   osd_up_since: number
   num_in_osds: number
   osd_in_since: number
   num_remapped_pgs: number
 }
 
-/** Placement groups and usage. What is zero is often missing. */
+/** PG states, capacity and I/O rates in `ceph status`. Fields whose value is zero are often omitted. */
 interface Usage {
   pgs_by_state: { state_name: string; count: number }[]
   num_pgs: number
@@ -75,10 +75,10 @@ interface Usage {
   write_op_per_sec?: number
 }
 
-/** `df` */
+/** JSON output of `ceph df`. */
 export interface Df {
   stats: RawUsage & { num_osds: number; num_per_pool_osds: number; num_per_pool_omap_osds: number }
-  /** By device class: `hdd`, `ssd`, … */
+  /** Raw usage by device class, such as `hdd` or `ssd`. */
   stats_by_class: Record<string, RawUsage>
   pools: { name: string; id: number; stats: PoolUsage & Partial<PoolUsageDetail> }[]
 }
@@ -100,7 +100,7 @@ interface PoolUsage {
   max_avail: number
 }
 
-/** With `detail: 'detail'`. */
+/** Pool usage fields that only `ceph df detail` includes. */
 interface PoolUsageDetail {
   stored_data: number
   stored_omap: number
@@ -119,16 +119,16 @@ interface PoolUsageDetail {
   avail_raw: number
 }
 
-/** `versions`: how many daemons run each version. */
+/** JSON output of `ceph versions`: the number of daemons that run each version. */
 export interface Versions {
   mon: Record<string, number>
   mgr: Record<string, number>
   osd: Record<string, number>
   mds?: Record<string, number>
   overall: Record<string, number>
-  /** Gateways and others that register themselves. */
+  /** Version counts of daemons that register in the servicemap, such as `rgw`. */
   [service: string]: Record<string, number> | undefined
 }
 
-/** `features`: by kind of daemon, and `client`. */
+/** JSON output of `ceph features`: the feature sets in use, by daemon type and for `client`. */
 export type Features = Record<string, { features: string; release: string; num: number }[]>

@@ -46,7 +46,7 @@ const typed: Readonly<Record<keyof KnownResults, true>> = {
   versions: true
 }
 
-/** Whether KnownResults has the result of a command. */
+/** Returns whether `KnownResults` declares a type for the JSON output of a command. */
 export function hasTypedResult(prefix: string): boolean {
   return Object.hasOwn(typed, prefix)
 }

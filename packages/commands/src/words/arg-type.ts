@@ -1,11 +1,17 @@
 import { CephError, redactKeys } from '@cephwire/codec'
 
-/** The value of an argument. Integers are bigints and floats are numbers, since 1 and 1.0 are different for monitors. */
+/**
+ * Value of a command argument. Integers are bigints and floats are numbers, because monitors distinguish 1 from 1.0.
+ */
 export type ArgValue = string | boolean | bigint | number
 
-/** A command in the form that the monitors expect: the prefix and the arguments by name. */
+/** Parsed command: a map with the `prefix` and the arguments by name. */
 export type CommandObject = ReadonlyMap<string, ArgValue | readonly ArgValue[]>
 
+/**
+ * Serializes a parsed command to the JSON that `ceph` sends. Floats keep their fraction (`1.0`), and bigints stay
+ * exact.
+ */
 export function commandToJson(command: CommandObject): string {
   return `{${[...command].map(([name, value]) => `${JSON.stringify(name)}: ${valueToJson(value)}`).join(', ')}}`
 }
@@ -29,47 +35,48 @@ function floatToJson(value: number): string {
   return /^-?\d+$/.test(text) ? `${text}.0` : text
 }
 
-/** Why words do not fit the signature of a command. */
+/** Reason why a command line does not match a command signature. */
 type ArgumentFault =
-  /** The argument does not take the word. */
+  /** An argument has an invalid value. */
   | 'invalid'
-  /** The words start another command. */
+  /** The words do not match the command prefix. */
   | 'prefix'
   /** A required argument is missing. */
   | 'missing'
   /** There are too few arguments. */
   | 'too-few'
 
-/** `ERR_CEPH_ARGUMENT`: the words do not fit the command. */
+/** Error for a command line that does not match a signature (`ERR_CEPH_ARGUMENT`), as in ceph_argparse.py. */
 export class ArgumentError extends CephError {
   override readonly code = 'ERR_CEPH_ARGUMENT'
   readonly fault: ArgumentFault
-  /** Why an optional argument before did not take the word. */
-  readonly before: string | undefined
-  /** The argument that is wrong or missing, if it is one. */
+  /** Reason why a preceding optional argument rejected the unused word, if one did. */
+  readonly previousRejection: string | undefined
+  /** Name of the invalid or missing argument, if the error concerns an argument. */
   argument: string | undefined
-  /** What that argument takes: `<int[0-]>`, `replicated|erasure`. */
+  /** Values that the argument accepts, such as `<int[0-]>` or `replicated|erasure`. */
   allowed: string | undefined
 
-  constructor(message: string, fault: ArgumentFault = 'invalid', before?: string) {
+  constructor(message: string, fault: ArgumentFault = 'invalid', previousRejection?: string) {
     super(message)
     this.fault = fault
-    this.before = before && redactKeys(before)
+    this.previousRejection = previousRejection && redactKeys(previousRejection)
   }
 }
 
-/** The type of an argument. */
+/** Parser for one argument type of ceph_argparse.py, such as CephInt or CephChoices. */
 export interface ArgType {
   /**
-   * @param partial whether the word may be incomplete
-   * @throws ArgumentError
+   * Validates a command-line word and returns its value.
+   * @param partial whether to accept the beginning of a valid value
+   * @throws ArgumentError if the word is invalid for this type
    */
   parse(word: string, partial?: boolean): ArgValue
-  /** The name of the type in messages: `<int[0-7]>`. */
+  /** Display form of the type in error messages, such as `<int[0-7]>`. */
   readonly text: string
-  /** All possible words, if they are known. */
+  /** All valid values, if the type is an enumeration. */
   readonly choices?: readonly string[]
 }
 
-/** The other fields in the description of an argument: `range`, `strings`, `goodchars`, … */
+/** Type-specific fields of an argument description, such as `range`, `strings` and `goodchars`. */
 export type ArgTypeParameters = Readonly<Record<string, unknown>>

@@ -3,64 +3,66 @@ import { usageOf } from './usage.js'
 import { fits } from './validate.js'
 import type { ArgDesc, CommandDescription } from './descriptions.js'
 
-/** A possible last word. */
+/** Completion candidate for the last word of a command line. */
 export interface Candidate {
   readonly word: string
-  /** The help of the command, if only one has this word; otherwise empty. */
+  /** Help text of the command that the candidate leads to, or `''` if it leads to several. */
   readonly help: string
 }
 
-/** How a command can go on. */
+/** Possible continuations of a partial command line. */
 interface Completion {
-  /** Sorted. */
+  /** Candidates for the last word, sorted alphabetically. */
   readonly candidates: readonly Candidate[]
-  /** Kinds of names that can follow, too. They must be asked from the cluster. */
+  /** Kinds of names, such as pools, that may also follow. The caller must fetch them from the cluster. */
   readonly kinds: readonly ValueKind[]
-  /** All commands that start with these words. */
+  /** Usage and help of every command that the command line can still become. */
   readonly commands: readonly { readonly usage: string; readonly help: string }[]
 }
 
-const unseen = CommandFlag.Obsolete | CommandFlag.Hidden
+const HIDDEN_FLAGS = CommandFlag.Obsolete | CommandFlag.Hidden
 
 /**
- * Completes a command by the descriptions of all commands.
- *
- * @param words complete words, then the start of one, which may be empty
+ * Computes tab completions for a partial command line from the command descriptions.
+ * @param words the complete words, followed by the word being completed, which may be empty
  */
 export function complete(descriptions: readonly CommandDescription[], words: readonly string[]): Completion {
-  const begun = words.at(-1) ?? ''
+  const partialWord = words.at(-1) ?? ''
   const found = new Map<string, Set<string>>()
   const kinds = new Set<ValueKind>()
   const commands: { usage: string; help: string }[] = []
   for (const { sig, help, flags } of descriptions) {
-    const way = (flags & unseen) === 0 ? wayThrough(sig, words.slice(0, -1)) : undefined
-    if (way === undefined) continue
+    const position = (flags & HIDDEN_FLAGS) === 0 ? advance(sig, words.slice(0, -1)) : undefined
+    if (position === undefined) continue
     const reached = new Set<string>()
-    for (const desc of way.places) {
+    for (const desc of position.positional) {
       for (const word of wordsOf(desc)) reached.add(word)
       const kind = valueKind(sig, desc)
-      if (kind !== undefined && !begun.startsWith('-')) kinds.add(kind)
+      if (kind !== undefined && !partialWord.startsWith('-')) kinds.add(kind)
     }
-    // Names of arguments are offered only if the word starts like one, or if nothing else is missing.
-    if (begun.startsWith('-') || way.complete) {
-      for (const desc of way.names) if (begun.startsWith('-') || isSwitch(desc)) reached.add(nameOf(desc))
+    // Offer `--name` flags only if the word starts with a dash, or if no required argument is missing.
+    if (partialWord.startsWith('-') || position.complete) {
+      for (const desc of position.names) if (partialWord.startsWith('-') || isFlag(desc)) reached.add(nameOf(desc))
     }
-    const fitting = [...reached].filter(word => word.startsWith(begun))
+    const fitting = [...reached].filter(word => word.startsWith(partialWord))
     for (const word of fitting) found.set(word, (found.get(word) ?? new Set()).add(help))
-    if (fitting.length > 0 || way.places.some(desc => takes(desc, begun))) commands.push({ usage: usageOf(sig), help })
+    if (fitting.length > 0 || position.positional.some(desc => accepts(desc, partialWord)))
+      commands.push({ usage: usageOf(sig), help })
   }
   const candidates = [...found].map(([word, helps]) => ({ word, help: helps.size === 1 ? [...helps][0]! : '' }))
   return { candidates: candidates.sort(byWord), kinds: [...kinds], commands }
 }
 
-/** Adds the names that start like the last word. */
+/**
+ * Merges names fetched from the cluster into the completion candidates, keeping those that start with `partialWord`.
+ */
 export function withNames(
   completion: Pick<Completion, 'candidates'>,
   names: Iterable<string>,
-  begun: string
+  partialWord: string
 ): readonly Candidate[] {
   const known = new Map(completion.candidates.map(candidate => [candidate.word, candidate]))
-  for (const word of names) if (word.startsWith(begun) && !known.has(word)) known.set(word, { word, help: '' })
+  for (const word of names) if (word.startsWith(partialWord) && !known.has(word)) known.set(word, { word, help: '' })
   return [...known.values()].sort(byWord)
 }
 
@@ -68,7 +70,7 @@ function wordsOf({ typeName, type }: ArgDesc): readonly string[] {
   return typeName === 'CephBool' ? [] : (type.choices ?? [])
 }
 
-function isSwitch({ typeName, positional }: ArgDesc): boolean {
+function isFlag({ typeName, positional }: ArgDesc): boolean {
   return typeName === 'CephBool' || !positional
 }
 
@@ -76,30 +78,30 @@ function nameOf({ name }: ArgDesc): string {
   return `--${name.replaceAll('_', '-')}`
 }
 
-/** Whether a word that starts like this may be valid. */
-function takes({ type }: ArgDesc, begun: string): boolean {
-  return type.choices === undefined || type.choices.some(choice => choice.startsWith(begun))
+/** Returns whether a valid value of the argument can start with the partial word. */
+function accepts({ type }: ArgDesc, partialWord: string): boolean {
+  return type.choices === undefined || type.choices.some(choice => choice.startsWith(partialWord))
 }
 
 function byWord(a: Candidate, b: Candidate): number {
   return a.word < b.word ? -1 : a.word > b.word ? 1 : 0
 }
 
-/** How far words have come in a signature. */
-interface Way {
-  /** Arguments that the next word can be. */
-  readonly places: readonly ArgDesc[]
-  /** Arguments that can follow by name. */
+/** Position that a partial command line has reached in a signature. */
+interface SignaturePosition {
+  /** Arguments that the next positional word can fill. */
+  readonly positional: readonly ArgDesc[]
+  /** Arguments that can still be given as `--name`. */
   readonly names: readonly ArgDesc[]
   /** Whether no required argument is missing. */
   readonly complete: boolean
 }
 
-/** Compares the first words of a command with its signature. Returns undefined if they do not fit. */
-function wayThrough(sig: readonly ArgDesc[], words: readonly string[]): Way | undefined {
+/** Matches the leading words of a command line against a signature. Returns undefined on a mismatch. */
+function advance(sig: readonly ArgDesc[], words: readonly string[]): SignaturePosition | undefined {
   const named = argumentsByName(sig)
   const given = new Set<ArgDesc>()
-  let place = 0
+  let index = 0
   let seen = 0
   for (let i = 0; i < words.length; i++) {
     const word = words[i]!
@@ -108,33 +110,33 @@ function wayThrough(sig: readonly ArgDesc[], words: readonly string[]): Way | un
     const desc = named.get(name)
     if (desc !== undefined) {
       const open = equals < 0 && desc.typeName !== 'CephBool'
-      if (open && i + 1 === words.length) return { places: [desc], names: [], complete: false }
+      if (open && i + 1 === words.length) return { positional: [desc], names: [], complete: false }
       const value = open ? words[++i]! : equals < 0 ? 'true' : word.slice(equals + 1)
-      if (!fits(desc, value, true)) return undefined
+      if (!fits(desc, value, { named: true })) return undefined
       given.add(desc)
       continue
     }
     for (;;) {
-      const at = sig[place]
+      const at = sig[index]
       if (at === undefined) return undefined
-      if (at.positional && !given.has(at) && fits(at, word, false)) {
+      if (at.positional && !given.has(at) && fits(at, word)) {
         seen++
         break
       }
       if (!skippable(at, given, seen)) return undefined
-      place++
+      index++
       seen = 0
     }
-    if (!sig[place]!.repeats) {
-      place++
+    if (!sig[index]!.repeats) {
+      index++
       seen = 0
     }
   }
-  const ahead = sig.slice(place)
+  const ahead = sig.slice(index)
   const stop = ahead.findIndex((desc, i) => !skippable(desc, given, i === 0 ? seen : 0))
   const open = stop < 0 ? ahead : ahead.slice(0, stop + 1)
   return {
-    places: open.filter(desc => desc.positional && !given.has(desc)),
+    positional: open.filter(desc => desc.positional && !given.has(desc)),
     names: ahead[0]?.typeName === 'CephPrefix' ? [] : [...named.values()].filter(desc => !given.has(desc)),
     complete: stop < 0
   }
@@ -144,11 +146,11 @@ function skippable(desc: ArgDesc, given: ReadonlySet<ArgDesc>, seen: number): bo
   return !desc.required || given.has(desc) || (desc.repeats && seen > 0)
 }
 
-/** Kinds of names that the cluster can list. */
+/** Kind of name that can be fetched from the cluster to complete an argument. */
 export type ValueKind =
   'pool' | 'osd' | 'mon' | 'fs' | 'rule' | 'profile' | 'module' | 'option' | 'entity' | 'config-key'
 
-/** Arguments with the same meaning in all commands. */
+/** Completion kind by argument name, for names that mean the same in every command. */
 const byName: Readonly<Record<string, ValueKind>> = {
   fs_name: 'fs',
   filesystem: 'fs',
@@ -164,7 +166,7 @@ const byName: Readonly<Record<string, ValueKind>> = {
   tiebreaker_mon: 'mon'
 }
 
-/** Arguments whose meaning depends on the command. */
+/** Completion kind by command prefix and argument name, for names whose meaning depends on the command. */
 const byPrefix: readonly (readonly [prefix: RegExp, name: string, kind: ValueKind])[] = [
   [/^mon (?:rm|remove|set-rank|set-addrs|set-weight)$/, 'name', 'mon'],
   [/^mon (?:ok-to-rm|metadata)$/, 'id', 'mon'],
@@ -182,7 +184,7 @@ const byPrefix: readonly (readonly [prefix: RegExp, name: string, kind: ValueKin
   [/^config-key (?:get|rm|del|exists|set|put)$/, 'key', 'config-key']
 ]
 
-/** Arguments for new names. */
+/** Arguments that name something to be created, so that existing names are not offered. */
 const newNames: readonly (readonly [prefix: string, name: string])[] = [
   ['osd pool create', 'pool'],
   ['osd pool rename', 'destpool'],
@@ -192,7 +194,7 @@ const newNames: readonly (readonly [prefix: string, name: string])[] = [
   ['auth get-or-create-key', 'entity']
 ]
 
-/** The kind of names that an argument takes; undefined if the cluster cannot list them. */
+/** Returns the kind of name that an argument accepts, or undefined if the cluster cannot list such names. */
 function valueKind(sig: readonly ArgDesc[], { name, typeName }: ArgDesc): ValueKind | undefined {
   const prefix = prefixOf(sig).join(' ')
   if (newNames.some(([command, argument]) => command === prefix && argument === name)) return undefined

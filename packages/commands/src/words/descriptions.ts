@@ -5,11 +5,11 @@ import { literalWord, anyWord, cephBool, cephChoices, cephFragment, cephString, 
 import type { ArgType, ArgTypeParameters } from './arg-type.js'
 
 /*
-  What get_command_descriptions answers      src/common/cmdparse.cc dump_cmddesc_to_json()
+  Output of get_command_descriptions         src/common/cmdparse.cc dump_cmddesc_to_json()
     { "cmdNNN": { "sig": [word | { name, type, n?, req?, positional?, … }], "help", "module", "perm", "flags" } }
 */
 
-/** Flags of a command: src/mon/MonCommand.h */
+/** Flag bits of a command description: `MonCommand::FLAG_*` in src/mon/MonCommand.h. */
 export const CommandFlag = {
   NoForward: 1,
   Obsolete: 2,
@@ -19,33 +19,36 @@ export const CommandFlag = {
   Hidden: 32
 } as const
 
-/** Commands with one of these flags are not shown. */
-export const UNSEEN = CommandFlag.Obsolete | CommandFlag.Deprecated | CommandFlag.Hidden
+/** Mask of the command flags that exclude a command from help and suggestions: obsolete, deprecated and hidden. */
+export const UNLISTED_FLAGS = CommandFlag.Obsolete | CommandFlag.Deprecated | CommandFlag.Hidden
 
-/** One part of a command's signature. */
+/** Element of a command signature: a prefix word or an argument. Counterpart of `argdesc` in ceph_argparse.py. */
 export interface ArgDesc {
-  /** `prefix` for words of the command itself. */
+  /** Argument name, or `prefix` for a word of the command prefix. */
   readonly name: string
-  /** `CephInt`, …; `CephPrefix` for words of the command itself. */
+  /** Ceph type name such as `CephInt`, or `CephPrefix` for a word of the command prefix. */
   readonly typeName: string
   readonly type: ArgType
   readonly required: boolean
-  /** False if it must be given by name. */
+  /** Whether the argument can be given by position. If false, it must be given as `--name`. */
   readonly positional: boolean
-  /** Whether it takes several values. */
+  /** Whether the argument accepts multiple values (`n=N`). */
   readonly repeats: boolean
 }
 
-/** A command of the cluster. */
+/** Description of one command, as returned by `get_command_descriptions`. */
 export interface CommandDescription {
   readonly sig: readonly ArgDesc[]
   readonly help: string
   readonly flags: number
-  /** What it needs: `r`, `rw`, `rwx`; empty if the cluster does not say. `r` of a manager's module can still change something. */
+  /**
+   * Required permissions: `r`, `rw` or `rwx`, or `''` if not reported. Some `r` commands of mgr modules still modify
+   * state.
+   */
   readonly perm: string
 }
 
-/** The words of the command itself. */
+/** Returns the prefix words of a signature, such as `['osd', 'pool', 'ls']`. */
 export function prefixOf(sig: readonly ArgDesc[]): readonly string[] {
   return sig.filter(desc => desc.typeName === 'CephPrefix').map(({ type }) => type.text)
 }
@@ -54,24 +57,26 @@ export function argumentsByName(sig: readonly ArgDesc[]): ReadonlyMap<string, Ar
   return new Map(sig.filter(desc => desc.typeName !== 'CephPrefix').map(desc => [desc.name, desc]))
 }
 
-/** `ERR_CEPH_COMMAND_DESCRIPTIONS`: the descriptions of the commands are wrong. */
+/** Error for malformed output of `get_command_descriptions` (`ERR_CEPH_COMMAND_DESCRIPTIONS`). */
 class DescriptionsError extends CephError {
   override readonly code = 'ERR_CEPH_COMMAND_DESCRIPTIONS'
 }
 
-/** Bytes or characters of all descriptions. Those of Tentacle with all modules have 170,000. */
-const MAX_TEXT = 4 * 1024 * 1024
-/** Tentacle with all modules has 700. */
+/** Maximum size of the command descriptions, in bytes or characters. Tentacle with all modules has about 170,000. */
+const MAX_DESCRIPTIONS_BYTES = 4 * 1024 * 1024
+/** Maximum number of command descriptions. Tentacle with all modules has about 700. */
 const MAX_COMMANDS = 10_000
 
 /**
- * @param answer the answer to get_command_descriptions
- * @throws DescriptionsError, also for more than a cluster can have (docs/limits.md)
+ * Parses the JSON output of `get_command_descriptions`, like `parse_json_funcsigs()` in ceph_argparse.py.
+ * @throws DescriptionsError (`ERR_CEPH_COMMAND_DESCRIPTIONS`) if the output is malformed, or exceeds 4 MiB or 10,000
+ *   commands
  */
-export function parseDescriptions(answer: Uint8Array | string): readonly CommandDescription[] {
-  if (answer.length > MAX_TEXT) throw new DescriptionsError(`Command descriptions: larger than ${MAX_TEXT} bytes`)
-  const json = typeof answer === 'string' ? answer : new TextDecoder().decode(answer)
-  const commands = Object.entries(asObject(parseJson(json), 'the answer'))
+export function parseDescriptions(output: Uint8Array | string): readonly CommandDescription[] {
+  if (output.length > MAX_DESCRIPTIONS_BYTES)
+    throw new DescriptionsError(`Command descriptions: larger than ${MAX_DESCRIPTIONS_BYTES} bytes`)
+  const json = typeof output === 'string' ? output : new TextDecoder().decode(output)
+  const commands = Object.entries(asObject(parseJson(json), 'the output'))
   if (commands.length > MAX_COMMANDS) throw new DescriptionsError(`Command descriptions: more than ${MAX_COMMANDS}`)
   return commands.map(([tag, value]) => {
     const { sig, help, flags, perm } = asObject(value, tag)
@@ -105,21 +110,21 @@ function argDesc(desc: Readonly<Record<string, unknown>>, tag: string): ArgDesc 
   }
 }
 
-/** Releases up to Pacific send booleans as text. */
+/** Parses a boolean field of a description. Releases up to Pacific send booleans as strings. */
 function isTrue(value: unknown): boolean {
   return value === true || value === 'true' || value === 'True'
 }
 
 function asObject(value: unknown, what: string): Readonly<Record<string, unknown>> {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Record<string, unknown>
-  throw new DescriptionsError(`Command descriptions: ${what} is no object`)
+  throw new DescriptionsError(`Command descriptions: ${what} is not an object`)
 }
 
 function parseJson(json: string): unknown {
   try {
     return JSON.parse(json)
   } catch (cause) {
-    throw new DescriptionsError('Command descriptions: no JSON', { cause })
+    throw new DescriptionsError('Command descriptions: invalid JSON', { cause })
   }
 }
 
@@ -142,7 +147,7 @@ const types: ReadonlyMap<string, (parameters: ArgTypeParameters) => ArgType> = n
   ['CephSocketpath', () => anyWord('<admin-socket-path>')]
 ])
 
-/** A type by its name. An unknown type takes any word. */
+/** Returns the parser for a Ceph argument type. An unknown type accepts any word. */
 function argType(name: string, parameters: ArgTypeParameters): ArgType {
   return types.get(name)?.(parameters) ?? anyWord(`<${name}>`)
 }

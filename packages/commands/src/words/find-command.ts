@@ -1,38 +1,37 @@
 import { ArgumentError, commandToJson } from './arg-type.js'
-import { CommandFlag, parseDescriptions, UNSEEN, prefixOf } from './descriptions.js'
+import { CommandFlag, parseDescriptions, UNLISTED_FLAGS, prefixOf } from './descriptions.js'
 import { usageOf } from './usage.js'
 import { countMatches, validate } from './validate.js'
 import type { CommandObject } from './arg-type.js'
 import type { CommandDescription } from './descriptions.js'
 
-/** A command, or advice in lines of text. */
+/** Result of `validateCommand()`: the parsed command, or the lines of an error message with usage hints. */
 type ValidatedCommand =
   | { readonly command: CommandObject; readonly description: CommandDescription }
   | {
       readonly command?: never
       readonly advice: readonly string[]
-      /** Set if the words are meant for one command, and an argument of it is wrong or missing. */
-      readonly wrong?: { readonly description: CommandDescription; readonly error: ArgumentError }
+      /** Description and error, if the prefix matched one command but an argument is invalid or missing. */
+      readonly invalid?: { readonly description: CommandDescription; readonly error: ArgumentError }
     }
 
-/** A command that is ready to be sent, or advice in lines of text. */
+/** Result of `findCommand()`: a command that is ready to send, or the lines of an error message with usage hints. */
 export type FoundCommand =
   | {
       readonly json: string
       readonly command: CommandObject
-      /** Whether it must be repeated, like `iostat`. */
+      /** Whether the command has the POLL flag, so that the caller runs it repeatedly, like `iostat`. */
       readonly polls: boolean
-      /** Whether it is for the active manager, not for the monitors. */
-      readonly ofManager: boolean
+      /** Whether the command is sent to the active manager instead of a monitor. */
+      readonly isMgrCommand: boolean
     }
   | { readonly json?: never; readonly advice: readonly string[] }
 
 /**
- * Finds the command that words stand for.
- *
- * @param described the answer to get_command_descriptions
- * @param added more arguments, by name
- * @throws DescriptionsError
+ * Parses command descriptions, matches a command line against them, and serializes the command.
+ * @param described raw output of `get_command_descriptions`
+ * @param added extra named arguments, such as `format`
+ * @throws DescriptionsError if the descriptions are malformed
  */
 export function findCommand(
   described: Uint8Array,
@@ -43,13 +42,16 @@ export function findCommand(
   if (found.command === undefined) return found
   const command: CommandObject = new Map([...found.command, ...added])
   const has = (flag: number): boolean => (found.description.flags & flag) !== 0
-  return { json: commandToJson(command), command, polls: has(CommandFlag.Poll), ofManager: has(CommandFlag.Mgr) }
+  return { json: commandToJson(command), command, polls: has(CommandFlag.Poll), isMgrCommand: has(CommandFlag.Mgr) }
 }
 
-/** The most commands that are shown as closest matches. */
-const MAX_SHOWN = 10
+/** Maximum number of commands listed as closest matches. */
+const MAX_CLOSEST_MATCHES = 10
 
-/** Finds the command that words stand for. */
+/**
+ * Matches a command line against the command descriptions, like `validate_command()` in ceph_argparse.py. Returns the
+ * parsed command with its description, or `advice` with the error message that `ceph` would print.
+ */
 export function validateCommand(
   descriptions: readonly CommandDescription[],
   words: readonly string[]
@@ -61,22 +63,26 @@ export function validateCommand(
       return { command: validate(words, description.sig), description }
     } catch (error) {
       if (!(error instanceof ArgumentError)) throw error
-      const { fault, before, message } = error
+      const { fault, previousRejection, message } = error
       if (fault === 'missing' && closest.length > 1) break
       if (fault === 'prefix' || fault === 'too-few') continue
       const usage = `${usageOf(description.sig)} :  ${description.help}`
-      const advice = [...(before === undefined ? [] : [before]), `Invalid command: ${message}`, usage]
-      return { advice, wrong: { description, error } }
+      const advice = [
+        ...(previousRejection === undefined ? [] : [previousRejection]),
+        `Invalid command: ${message}`,
+        usage
+      ]
+      return { advice, invalid: { description, error } }
     }
   }
-  const shown = closest.filter(({ flags }) => (flags & UNSEEN) === 0).slice(0, MAX_SHOWN)
+  const shown = closest.filter(({ flags }) => (flags & UNLISTED_FLAGS) === 0).slice(0, MAX_CLOSEST_MATCHES)
   const heading = `no valid command found; ${shown.length} closest matches:`
-  const meant = didYouMean(descriptions, words).map(command => `"${command}"`)
-  const question = meant.length === 0 ? [] : [`Did you mean ${meant.join(' or ')}?`]
-  return { advice: [heading, ...shown.map(({ sig }) => usageOf(sig)), ...question] }
+  const expected = didYouMean(descriptions, words).map(command => `"${command}"`)
+  const suggestion = expected.length === 0 ? [] : [`Did you mean ${expected.join(' or ')}?`]
+  return { advice: [heading, ...shown.map(({ sig }) => usageOf(sig)), ...suggestion] }
 }
 
-/** The commands that fit best. Complete words count more than the start of a word. */
+/** Returns the best-matching commands. A full match of the last word ranks above a partial match. */
 function closestCommands(
   descriptions: readonly CommandDescription[],
   words: readonly string[]
@@ -85,8 +91,8 @@ function closestCommands(
   let closest: CommandDescription[] = []
   for (const description of descriptions) {
     if ((description.flags & CommandFlag.Obsolete) !== 0) continue
-    const partial = countMatches(words, description.sig, true)
-    const whole = partial >= Math.floor(best) && partial === countMatches(words, description.sig, false)
+    const partial = countMatches(words, description.sig, { partial: true })
+    const whole = partial >= Math.floor(best) && partial === countMatches(words, description.sig, { partial: false })
     const score = whole ? partial + 0.5 : partial
     if (score > best) closest = []
     if (score >= best) closest.push(description)
@@ -95,39 +101,41 @@ function closestCommands(
   return closest
 }
 
-/** The most commands that are suggested. */
-const MAX_SUGGESTED = 3
-/** Longer words are not compared. Characters. */
-const MAX_WORD = 40
+/** Maximum number of "Did you mean" suggestions. */
+const MAX_SUGGESTIONS = 3
+/** Maximum length of a word for which the edit distance is computed. */
+const MAX_WORD_LENGTH = 40
 
-/** The most similar commands, if the words have only typing mistakes: at most one for every three letters of a word. */
+/**
+ * Suggests up to three command prefixes for a misspelled command line, allowing one typo per three letters of a word.
+ */
 export function didYouMean(descriptions: readonly CommandDescription[], words: readonly string[]): readonly string[] {
-  let least = Infinity
+  let min = Infinity
   let nearest = new Set<string>()
   for (const { sig, flags } of descriptions) {
-    if ((flags & UNSEEN) !== 0) continue
+    if ((flags & UNLISTED_FLAGS) !== 0) continue
     const prefix = prefixOf(sig)
-    const meant = prefix.slice(0, words.length)
-    const slips = meant.reduce((sum, word, i) => sum + slipsIn(word, words[i]!), 0)
-    // The words are correct, but not complete.
-    if (slips === 0 && prefix.length >= words.length) return []
-    if (slips === 0 || slips === Infinity || slips > least) continue
-    if (slips < least) nearest = new Set()
-    least = slips
-    nearest.add(meant.join(' '))
+    const expected = prefix.slice(0, words.length)
+    const typos = expected.reduce((sum, word, i) => sum + countTypos(word, words[i]!), 0)
+    // The words are spelled correctly; the command is merely incomplete.
+    if (typos === 0 && prefix.length >= words.length) return []
+    if (typos === 0 || typos === Infinity || typos > min) continue
+    if (typos < min) nearest = new Set()
+    min = typos
+    nearest.add(expected.join(' '))
   }
-  return nearest.size > MAX_SUGGESTED ? [] : [...nearest]
+  return nearest.size > MAX_SUGGESTIONS ? [] : [...nearest]
 }
 
-/** The number of typing mistakes; infinity if the words are too different. */
-function slipsIn(meant: string, typed: string): number {
-  if (meant === typed) return 0
-  if (typed.length > MAX_WORD || meant.length > MAX_WORD) return Infinity
-  const slips = distance(meant, typed)
-  return slips <= Math.max(1, Math.floor(meant.length / 3)) && slips < meant.length ? slips : Infinity
+/** Returns the number of typos in a word, or Infinity if it is too different from the expected word. */
+function countTypos(expected: string, typed: string): number {
+  if (expected === typed) return 0
+  if (typed.length > MAX_WORD_LENGTH || expected.length > MAX_WORD_LENGTH) return Infinity
+  const typos = distance(expected, typed)
+  return typos <= Math.max(1, Math.floor(expected.length / 3)) && typos < expected.length ? typos : Infinity
 }
 
-/** The number of letters that are added, missing, wrong or swapped (optimal string alignment distance). */
+/** Returns the edit distance of two strings, counting transpositions as one edit (optimal string alignment). */
 function distance(a: string, b: string): number {
   let beforeLast: number[] = []
   let last = Array.from({ length: b.length + 1 }, (_, i) => i)
@@ -135,10 +143,9 @@ function distance(a: string, b: string): number {
     const row = [i]
     for (let j = 1; j <= b.length; j++) {
       const same = a[i - 1] === b[j - 1]
-      let least = Math.min(last[j]! + 1, row[j - 1]! + 1, last[j - 1]! + (same ? 0 : 1))
-      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1])
-        least = Math.min(least, beforeLast[j - 2]! + 1)
-      row.push(least)
+      let min = Math.min(last[j]! + 1, row[j - 1]! + 1, last[j - 1]! + (same ? 0 : 1))
+      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]) min = Math.min(min, beforeLast[j - 2]! + 1)
+      row.push(min)
     }
     beforeLast = last
     last = row

@@ -1,11 +1,12 @@
-/** Ceph's command lines: words to a command, by the descriptions of a cluster or daemon. */
-export { describedCommand } from '../described.js'
-export type { DescribedCommand, GivenCommand } from '../described.js'
+/** Parser for `ceph` command lines, driven by the command descriptions of a cluster or daemon. */
+export { resolveCommand } from '../resolve-command.js'
+export type { ResolvedCommand } from '../resolve-command.js'
+export type { CommandInput } from '../command.js'
 export { ArgumentError, commandToJson } from './arg-type.js'
 export type { ArgType, ArgValue, CommandObject } from './arg-type.js'
 export { complete, withNames } from './complete.js'
 export type { Candidate, ValueKind } from './complete.js'
-export { CommandFlag, UNSEEN, parseDescriptions, prefixOf } from './descriptions.js'
+export { CommandFlag, UNLISTED_FLAGS, parseDescriptions, prefixOf } from './descriptions.js'
 export type { ArgDesc, CommandDescription } from './descriptions.js'
 export { didYouMean, findCommand, validateCommand } from './find-command.js'
 export type { FoundCommand } from './find-command.js'

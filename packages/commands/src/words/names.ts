@@ -5,7 +5,7 @@ import type { ArgType } from './arg-type.js'
 
 const daemonTypes: readonly string[] = ['osd', 'mon', 'client', 'mds', 'mgr']
 
-/** CephName: `osd.3`, `client.admin`; also `*`, `mon` and `mgr` alone. */
+/** Parser for CephName arguments: `osd.3`, `client.admin`, or a bare `*`, `mon` or `mgr`. */
 export const cephName: ArgType = {
   text: '<name (type.id)>',
   parse(word) {
@@ -22,7 +22,7 @@ export const cephName: ArgType = {
   }
 }
 
-/** CephOsdName: `osd.3`, `3` or `*`. The monitors get the number. */
+/** Parser for CephOsdName arguments: `osd.3`, `3` or `*`. The parsed value is the numeric OSD id. */
 export const cephOsdName: ArgType = {
   text: '<osdname (id|osd.id)>',
   parse(word) {
@@ -37,7 +37,7 @@ export const cephOsdName: ArgType = {
   }
 }
 
-/** CephPgid: `1.2f`. The pool is decimal, the rest hexadecimal. */
+/** Parser for CephPgid arguments such as `1.2f`: a decimal pool id and a hexadecimal seed. */
 export const cephPgid: ArgType = {
   text: '<pgid>',
   parse(word) {
@@ -53,7 +53,9 @@ export const cephPgid: ArgType = {
   }
 }
 
-/** CephIPAddr: `1.2.3.4`, `1.2.3.4:6789`, `::1`, `[::1]:6789`. All of them can start with `v1:`, `v2:` or `any:`. */
+/**
+ * Parser for CephIPAddr arguments: `1.2.3.4[:6789]`, `::1` or `[::1]:6789`, optionally after `v1:`, `v2:` or `any:`.
+ */
 export const cephIpAddr: ArgType = {
   text: '<IPaddr[:port]>',
   parse(word) {
@@ -62,7 +64,7 @@ export const cephIpAddr: ArgType = {
   }
 }
 
-/** CephEntityAddr: an address with an optional `/nonce`. */
+/** Parser for CephEntityAddr arguments: an IP address with an optional port and `/nonce`. */
 export const cephEntityAddr: ArgType = {
   text: '<EntityAddr>',
   parse(word) {

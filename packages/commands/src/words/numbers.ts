@@ -1,10 +1,10 @@
 import { ArgumentError } from './arg-type.js'
 import type { ArgType, ArgTypeParameters } from './arg-type.js'
 
-/** Like Python's int() with base 0: with sign, `0x`, `0o`, `0b` and underscores between digits, without leading zeros. */
+/** Integer syntax of Python's `int(s, 0)`: a sign, `0x`, `0o` or `0b`, underscores between digits, no leading zeros. */
 const integer = /^([+-]?)(0x(?:_?[\da-f])+|0o(?:_?[0-7])+|0b(?:_?[01])+|[1-9](?:_?\d)*|0(?:_?0)*)$/i
 
-/** A decimal integer, with an optional sign and underscores between digits. */
+/** Parses a decimal integer with an optional sign and underscores between digits. Returns undefined if invalid. */
 export function parseDecimal(text: string): bigint | undefined {
   return parseInteger(text, /^([+-]?)(\d+(?:_\d+)*)$/)
 }
@@ -16,7 +16,7 @@ function parseInteger(text: string, pattern = integer): bigint | undefined {
   return match[1] === '-' ? -value : value
 }
 
-/** CephInt: an integer of any size. `range` is `least|greatest`. */
+/** Creates the parser for CephInt arguments, which are integers of any size. `range` has the form `min|max`. */
 export function cephInt({ range = '' }: ArgTypeParameters): ArgType {
   const bounds = splitRange(range).map(bound => parseInteger(bound) ?? 0n)
   return {
@@ -30,10 +30,10 @@ export function cephInt({ range = '' }: ArgTypeParameters): ArgType {
   }
 }
 
-/** Like Python's float(), but without infinity and NaN, which JSON cannot express. */
+/** Float syntax of Python's `float()`, without infinity and NaN, which JSON cannot express. */
 const float = /^[+-]?(?:\d+(?:_\d+)*(?:\.(?:\d+(?:_\d+)*)?)?|\.\d+(?:_\d+)*)(?:e[+-]?\d+(?:_\d+)*)?$/i
 
-/** CephFloat */
+/** Creates the parser for CephFloat arguments. `range` has the form `min|max`. */
 export function cephFloat({ range = '' }: ArgTypeParameters): ArgType {
   const bounds = splitRange(range).map(Number)
   return {
@@ -53,16 +53,18 @@ function splitRange(range: unknown): readonly string[] {
 }
 
 function rangeText(bounds: readonly (bigint | number)[]): string {
-  return bounds.length === 0 ? '' : `[${printed(bounds[0]!)}-${bounds[1] === undefined ? '' : printed(bounds[1])}]`
+  return bounds.length === 0
+    ? ''
+    : `[${formatNumber(bounds[0]!)}-${bounds[1] === undefined ? '' : formatNumber(bounds[1])}]`
 }
 
-function checkRange<T extends bigint | number>(value: T, [least, greatest]: readonly T[]): void {
-  if ((least === undefined || value >= least) && (greatest === undefined || value <= greatest)) return
-  const range = [least, greatest].filter(bound => bound !== undefined).map(printed)
-  throw new ArgumentError(`${printed(value)} not in range [${range.join(', ')}]`)
+function checkRange<T extends bigint | number>(value: T, [min, max]: readonly T[]): void {
+  if ((min === undefined || value >= min) && (max === undefined || value <= max)) return
+  const range = [min, max].filter(bound => bound !== undefined).map(formatNumber)
+  throw new ArgumentError(`${formatNumber(value)} not in range [${range.join(', ')}]`)
 }
 
-/** Prints a float with a fraction: 1.0 */
-function printed(value: bigint | number): string {
+/** Formats a number as Python does, so that a whole float keeps its fraction: `1.0`. */
+function formatNumber(value: bigint | number): string {
   return typeof value === 'number' && Number.isInteger(value) ? value.toFixed(1) : value.toString()
 }

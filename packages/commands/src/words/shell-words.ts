@@ -1,9 +1,8 @@
 import { ArgumentError } from './arg-type.js'
 
 /**
- * Splits a line into words. Quotes and backslashes work as in a shell, nothing else does.
- *
- * @throws ArgumentError for a quote that is not closed
+ * Splits a command line into words using shell rules for quotes and backslashes. Performs no expansion.
+ * @throws ArgumentError for an unterminated quote or a trailing backslash
  */
 export function shellWords(line: string): readonly string[] {
   const words: string[] = []
@@ -13,7 +12,7 @@ export function shellWords(line: string): readonly string[] {
     const char = line[i]!
     const escapes = char === '\\' && (quote === '' || (quote === '"' && /["\\]/.test(line[i + 1] ?? '')))
     if (escapes) {
-      if (++i === line.length) throw new ArgumentError('a backslash stands at the end of the line')
+      if (++i === line.length) throw new ArgumentError('trailing backslash at the end of the line')
       word = (word ?? '') + line[i]!
     } else if (quote === '' ? char === '"' || char === "'" : char === quote) {
       quote = quote === '' ? char : ''
@@ -25,6 +24,6 @@ export function shellWords(line: string): readonly string[] {
       word = (word ?? '') + char
     }
   }
-  if (quote !== '') throw new ArgumentError(`a ${quote} is not closed`)
+  if (quote !== `unterminated ${quote} quote`) throw new ArgumentError(`a ${quote} is not closed`)
   return word === undefined ? words : [...words, word]
 }

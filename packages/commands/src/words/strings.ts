@@ -1,12 +1,12 @@
 import { ArgumentError } from './arg-type.js'
 import type { ArgType, ArgTypeParameters } from './arg-type.js'
 
-/** A type that takes any word. The monitors check it. */
+/** Creates an argument type that accepts any word and leaves validation to the monitors. */
 export function anyWord(text: string): ArgType {
   return { text, parse: word => word }
 }
 
-/** CephString: printable ASCII, or only the characters in `goodchars`. */
+/** Creates the parser for CephString arguments: printable ASCII, or only the characters in `goodchars`. */
 export function cephString({ goodchars = '' }: ArgTypeParameters): ArgType {
   const allowed = typeof goodchars === 'string' ? goodchars : ''
   return {
@@ -22,7 +22,7 @@ export function cephString({ goodchars = '' }: ArgTypeParameters): ArgType {
 /** Characters that are not in Python's string.printable. */
 const unprintable = /[^\t-\r -~]/g
 
-/** CephChoices: one of the words in `strings`, which are separated by bars. */
+/** Creates the parser for CephChoices arguments, whose valid values are the `|`-separated `strings`. */
 export function cephChoices({ strings = '' }: ArgTypeParameters): ArgType {
   const text = typeof strings === 'string' ? strings : ''
   const choices = text.split('|')
@@ -37,27 +37,27 @@ export function cephChoices({ strings = '' }: ArgTypeParameters): ArgType {
   }
 }
 
-const truths: ReadonlyMap<string, boolean> = new Map([
+const booleans: ReadonlyMap<string, boolean> = new Map([
   ['true', true],
   ['1', true],
   ['false', false],
   ['0', false]
 ])
 
-/** CephBool: `true`, `false`, `1` or `0`. */
+/** Parser for CephBool arguments: `true`, `false`, `1` or `0`, case-insensitive. */
 export const cephBool: ArgType = {
   text: '<bool>',
   parse(word) {
-    const value = truths.get(word.toLowerCase())
+    const value = booleans.get(word.toLowerCase())
     if (value === undefined) throw new ArgumentError(`${word} not one of 'true', 'false'`)
     return value
   }
 }
 
-/** With or without dashes, in braces, or as a URN. */
+/** Pattern of a UUID once its dashes, braces and URN prefix are stripped. */
 const uuid = /^[\da-f]{32}$/i
 
-/** CephUUID */
+/** Parser for CephUUID arguments: a UUID with or without dashes, in braces, or as a URN. */
 export const cephUuid: ArgType = {
   text: '<uuid>',
   parse(word) {
@@ -71,7 +71,7 @@ export const cephUuid: ArgType = {
   }
 }
 
-/** CephFragment: `0xVALUE/BITS` */
+/** Parser for CephFragment arguments: a CephFS directory fragment in the form `0xVALUE/BITS`. */
 export const cephFragment: ArgType = {
   text: '<CephFS fragment ID (0xvvv/bbb)>',
   parse(word) {
@@ -80,7 +80,7 @@ export const cephFragment: ArgType = {
   }
 }
 
-/** A word of the command itself. */
+/** Creates the parser for one literal word of a command prefix (CephPrefix). */
 export function literalWord(literal: string): ArgType {
   return {
     text: literal,
@@ -93,10 +93,9 @@ export function literalWord(literal: string): ArgType {
 }
 
 /**
- * Compares a word with a class of characters such as `[A-Za-z0-9-_.]`. The class comes from the cluster, so it is not
- * compiled as a regular expression.
- *
- * @returns characters that are not in the class; none if the class cannot be read
+ * Checks a word against a `goodchars` class such as `[A-Za-z0-9-_.]`. The class is untrusted input from the cluster, so
+ * it is never compiled as a regular expression.
+ * @returns the characters outside the class, or none if the class cannot be parsed
  */
 function badChars(goodchars: string, word: string): readonly string[] {
   const allowed = parseClass(goodchars)

@@ -1,7 +1,7 @@
-import { UNSEEN } from './descriptions.js'
+import { UNLISTED_FLAGS } from './descriptions.js'
 import type { ArgDesc, CommandDescription } from './descriptions.js'
 
-/** The usage of a command: `osd pool create <pool> [<pg_num:int>]` */
+/** Formats a signature as a usage line: `osd pool create <pool> [<pg_num:int>]`. */
 export function usageOf(sig: readonly ArgDesc[]): string {
   return sig.map(usageOfArg).join(' ')
 }
@@ -31,21 +31,20 @@ function valueText({ name, typeName, type, positional }: ArgDesc): string {
   }
 }
 
-/** An argument in messages: `pool(<poolname>)` */
+/** Formats an argument for error messages: `pool(<poolname>)`. */
 export function describeArg({ name, typeName, type, required, repeats }: ArgDesc): string {
   const bare = typeName === 'CephPrefix' || (typeName === 'CephChoices' && !type.text.includes('|'))
   const text = bare ? type.text : `${name}(${type.text})${repeats ? '...' : ''}`
   return required ? text : `[${text}]`
 }
 
-/** The least width of both columns together. */
-const NARROWEST = 6
+/** Minimum combined width of the usage and help columns. */
+const MIN_WIDTH_COLUMNS = 6
 
 /**
- * The commands that start with these words, with usage and help in two columns like `ceph -h`. If there are none, the last
- * words are ignored.
- *
- * @param columns the width of the terminal
+ * Formats the usage and help of the commands that start with `words` in two columns, like `ceph -h`. Drops trailing
+ * words until at least one command matches.
+ * @param columns terminal width
  */
 export function commandList(
   descriptions: readonly CommandDescription[],
@@ -53,7 +52,7 @@ export function commandList(
   columns: number
 ): string {
   const shown = descriptions
-    .filter(({ help, flags }) => help !== '' && (flags & UNSEEN) === 0)
+    .filter(({ help, flags }) => help !== '' && (flags & UNLISTED_FLAGS) === 0)
     .map(({ sig, help }) => ({ usage: usageOf(sig), help }))
     .sort((a, b) => (a.usage < b.usage ? -1 : a.usage > b.usage ? 1 : 0))
   for (let count = words.length; ; count--) {
@@ -64,7 +63,7 @@ export function commandList(
 }
 
 function twoColumns({ usage, help }: { readonly usage: string; readonly help: string }, columns: number): string {
-  const width = Math.max(columns - 1, NARROWEST)
+  const width = Math.max(columns - 1, MIN_WIDTH_COLUMNS)
   const left = Math.floor(width / 2)
   const usageLines = wrap(usage, left)
   const helpLines = wrap(help, left + (width % 2))
@@ -75,25 +74,23 @@ function twoColumns({ usage, help }: { readonly usage: string; readonly help: st
   return text
 }
 
-/** Lines do not break after these characters. */
+/** Characters after which a line is never wrapped. */
 const unbroken = /[a-zA-Z{[<>\]}]/
 
-/**
- * Breaks a text into lines where `ceph -h` breaks it. All lines except the first start with a space.
- */
+/** Wraps text at the same positions as `ceph -h`. Continuation lines are indented by one space. */
 export function wrap(text: string, width: number): readonly string[] {
   const lines: string[] = []
   let rest = text
-  let room = width
+  let available = width
   while (rest !== '') {
     const lead = lines.length === 0 ? '' : ' '
-    if (rest.length <= room) return [...lines, lead + rest]
-    let end = room
+    if (rest.length <= available) return [...lines, lead + rest]
+    let end = available
     while (end > 0 && unbroken.test(rest[end - 1]!)) end--
-    if (end === 0) end = room
+    if (end === 0) end = available
     lines.push(lead + rest.slice(0, end).trimStart())
     rest = rest.slice(end)
-    room = width - 1
+    available = width - 1
   }
   return lines
 }

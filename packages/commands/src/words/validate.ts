@@ -5,37 +5,50 @@ import { describeArg } from './usage.js'
 import type { ArgValue, CommandObject } from './arg-type.js'
 import type { ArgDesc } from './descriptions.js'
 
+interface ParseOptions {
+  /** Whether the argument was given as `--name`. Default: false. */
+  readonly named?: boolean
+  /** Whether the word may be the beginning of a valid value. Default: false. */
+  readonly partial?: boolean
+}
+
 /**
- * The values in one word. An argument that repeats takes several, separated by commas. A CephString does so only by name,
- * since its text can contain commas.
- *
- * @throws ArgumentError
+ * Parses the values in one word. A repeatable argument accepts a comma-separated list, but a CephString does so only
+ * when given as `--name`, because its text may contain commas.
+ * @throws ArgumentError if a value is invalid
  */
-function parseValues(desc: ArgDesc, word: string, named: boolean, partial = false): readonly ArgValue[] {
+function parseValues(
+  desc: ArgDesc,
+  word: string,
+  { named = false, partial = false }: ParseOptions = {}
+): readonly ArgValue[] {
   const list = desc.repeats && (named || desc.typeName !== 'CephString')
   return (list ? word.split(',') : [word]).map(part => desc.type.parse(part, partial))
 }
 
-/** Adds to an error which argument it is about. */
-function about(error: ArgumentError, { name, type }: ArgDesc): ArgumentError {
+/** Annotates an error with the name and allowed values of the argument that caused it. */
+function withArgument(error: ArgumentError, { name, type }: ArgDesc): ArgumentError {
   error.argument = name
   error.allowed = type.text
   return error
 }
 
 /**
- * Counts the required arguments that the words fill. The command with the highest count is the most similar one.
- *
- * @param partial whether the last word may be incomplete
+ * Counts the required signature elements that a command line matches, to rank the closest commands.
+ * @param options.partial whether the last word may be incomplete
  */
-export function countMatches(words: readonly string[], sig: readonly ArgDesc[], partial: boolean): number {
+export function countMatches(
+  words: readonly string[],
+  sig: readonly ArgDesc[],
+  { partial }: { readonly partial: boolean }
+): number {
   let taken = 0
   let count = 0
   for (const desc of sig) {
     do {
       const word = words[taken]
       if (word === undefined) return count
-      if (fits(desc, word, false, partial && taken === words.length - 1)) {
+      if (fits(desc, word, { partial: partial && taken === words.length - 1 })) {
         taken++
       } else if (desc.required) {
         return count
@@ -48,11 +61,12 @@ export function countMatches(words: readonly string[], sig: readonly ArgDesc[], 
   return count
 }
 
-export function fits(desc: ArgDesc, word: string, named: boolean, partial = false): boolean {
+export function fits(desc: ArgDesc, word: string, options: ParseOptions = {}): boolean {
   try {
-    // Most arguments are words of the command, and errors are slow.
-    if (desc.typeName === 'CephPrefix') return partial ? desc.type.text.startsWith(word) : desc.type.text === word
-    parseValues(desc, word, named, partial)
+    // Fast path: most signature elements are prefix words, and throwing is slow.
+    if (desc.typeName === 'CephPrefix')
+      return options.partial === true ? desc.type.text.startsWith(word) : desc.type.text === word
+    parseValues(desc, word, options)
     return true
   } catch (error) {
     if (CephError.isCephError(error)) return false
@@ -60,7 +74,7 @@ export function fits(desc: ArgDesc, word: string, named: boolean, partial = fals
   }
 }
 
-/** Confirmations. Older monitors describe them as strings. */
+/** Confirmation flags that are accepted as positional values, because older monitors describe them as strings. */
 const confirmations: ReadonlySet<string> = new Set([
   '--yes-i-really-mean-it',
   '--yes-i-really-really-mean-it',
@@ -69,10 +83,9 @@ const confirmations: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Turns words into the command of one signature. Arguments come in their order or by name: `--name value`,
- * `--name=value`, and for a CephBool `--name`.
- *
- * @throws ArgumentError
+ * Parses a command line against one signature, like `validate()` in ceph_argparse.py. Arguments can be positional or
+ * named: `--name value`, `--name=value`, or a bare `--name` for a CephBool.
+ * @throws ArgumentError if the command line does not match
  */
 export function validate(words: readonly string[], sig: readonly ArgDesc[]): CommandObject {
   return new Validation(words, sig).run()
@@ -85,8 +98,8 @@ class Validation {
   readonly #injectargs: boolean
   readonly #command = new Map<string, ArgValue | ArgValue[]>()
   #matched = 0
-  /** Why an optional argument did not take the last word. */
-  #refused: string | undefined
+  /** Reason why an optional argument rejected the most recent word. */
+  #rejection: string | undefined
 
   constructor(words: readonly string[], sig: readonly ArgDesc[]) {
     this.#words = [...words]
@@ -101,7 +114,7 @@ class Validation {
       throw new ArgumentError('not enough arguments given', 'too-few')
     }
     if (this.#words.length > 0) {
-      throw new ArgumentError(`unused arguments: [${this.#words.map(quoted).join(', ')}]`, 'invalid', this.#refused)
+      throw new ArgumentError(`unused arguments: [${this.#words.map(quoted).join(', ')}]`, 'invalid', this.#rejection)
     }
     return this.#command
   }
@@ -110,7 +123,7 @@ class Validation {
     for (let seen = 0; seen === 0 || desc.repeats;) {
       const word = this.#words.shift()
       if (word === undefined) {
-        // The argument may have been given by name before. run() notices missing words of the prefix.
+        // The argument may already have been given by name. run() detects missing prefix words.
         if (desc.required && !this.#command.has(desc.name)) throw missing(desc, seen)
         return
       } else {
@@ -125,40 +138,40 @@ class Validation {
     }
   }
 
-  /** Takes an argument that is given by name, with its value. Returns undefined if the word is not a name. */
+  /** Consumes a `--name` argument and its value. Returns undefined if the word does not name an argument. */
   #takeNamed(word: string): ArgDesc | undefined {
     if (!word.startsWith('--')) return undefined
     const equals = word.indexOf('=', 3)
     const name = word.slice(2, equals < 0 ? undefined : equals).replaceAll('-', '_')
     const desc = this.#byName.get(name)
     if (desc === undefined) return undefined
-    // As for `ceph`, the value of `--name=` is the next word.
+    // As in `ceph`, `--name=` with an empty value consumes the next word.
     const joined = equals < 0 ? '' : word.slice(equals + 1)
     const value = joined !== '' ? joined : desc.typeName === 'CephBool' ? 'true' : this.#words.shift()
     if (value === undefined) return undefined
     try {
-      this.#store(desc, parseValues(desc, value, true))
+      this.#store(desc, parseValues(desc, value, { named: true }))
     } catch (error) {
-      throw error instanceof ArgumentError ? about(error, desc) : error
+      throw error instanceof ArgumentError ? withArgument(error, desc) : error
     }
     return desc
   }
 
-  /** @returns false when an optional argument leaves the word to the next */
+  /** Consumes a positional word. Returns false if an optional argument rejects it, leaving it for the next argument. */
   #takePositional(desc: ArgDesc, word: string): boolean {
     if (!desc.positional) throw new ArgumentError(`Unexpected argument '${word}'`)
     const value = desc.typeName === 'CephChoices' || confirmations.has(word) || this.#injectargs
     if (word.startsWith('--') && !value) throw new ArgumentError(`Unexpected argument '${word}'`)
     try {
-      this.#store(desc, parseValues(desc, word, false))
+      this.#store(desc, parseValues(desc, word))
     } catch (error) {
       if (!(error instanceof ArgumentError)) throw error
-      if (desc.required) throw about(error, desc)
-      this.#refused = `${word} not valid:  ${error.message}`
+      if (desc.required) throw withArgument(error, desc)
+      this.#rejection = `${word} not valid:  ${error.message}`
       this.#words.unshift(word)
       return false
     }
-    this.#refused = undefined
+    this.#rejection = undefined
     return true
   }
 
@@ -180,10 +193,10 @@ function missing(desc: ArgDesc, seen: number): ArgumentError {
   const error = desc.repeats
     ? new ArgumentError(`saw ${seen} of ${text}, expected at least 1`)
     : new ArgumentError(`missing required parameter ${text}`, 'missing')
-  return about(error, desc)
+  return withArgument(error, desc)
 }
 
-/** A string as Python prints it. */
+/** Quotes a string as Python's `repr()` does. */
 function quoted(word: string): string {
   const quote = word.includes("'") && !word.includes('"') ? '"' : "'"
   return quote + word.replace(/[\\']/g, char => (char === quote || char === '\\' ? `\\${char}` : char)) + quote

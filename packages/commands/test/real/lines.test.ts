@@ -1,11 +1,11 @@
 /*
-  Generated command lines, to the `ceph` of a release and to ours: the same command goes out, and to the same daemons. With
-  `target` ceph tells itself that it is for the manager.
+  Runs generated command lines through the `ceph` of a release and through this package. Both must send the same command
+  to the same daemon. `ceph` marks a manager command with the field `target`.
 */
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { InvalidCommandError } from '@cephwire/commands'
-import { CommandFlag, describedCommand, parseDescriptions } from '@cephwire/commands/words'
+import { CommandFlag, resolveCommand, parseDescriptions } from '@cephwire/commands/words'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { callByName, callByPosition, seeded } from '../support/calls.js'
@@ -19,33 +19,33 @@ const seed = Number(process.env['CEPHWIRE_LINES_SEED'] ?? Date.now() % 1_000_000
 
 interface Sent {
   readonly json?: string | null
-  /** `--id` and `--name` are flags of ceph, whatever the command has. */
+  /** Whether `ceph` consumed a word as its own flag. `--id` and `--name` always are, whatever the command accepts. */
   readonly flags?: boolean
 }
 
-/** Flags that stand behind a line. */
+/** Format flags to append to a command line. */
 const formats = ['', '', ' -f json', ' --format=json-pretty', ' --format plain']
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`command lines beside ceph (${release})`, { release, programs: ['ceph'] }, function () {
+  describeWithCeph(`command lines compared with ceph (${release})`, { release, programs: ['ceph'] }, function () {
     this.slow(60_000)
     const recorded = new URL(`../../descriptions/${release}.json.gz`, import.meta.url)
-    const answer = gunzipSync(readFileSync(recorded))
-    // Those that obsolete commands have replaced have the same words, and ceph repeats those that poll.
-    const descriptions = parseDescriptions(answer)
+    const output = gunzipSync(readFileSync(recorded))
+    // Skip obsolete commands, which share a prefix with their replacements, and polling commands, which `ceph` repeats.
+    const descriptions = parseDescriptions(output)
     const used = descriptions.filter(({ flags }) => (flags & (CommandFlag.Obsolete | CommandFlag.Poll)) === 0)
     let ceph: CephArgparse
     before(async () => {
       ceph = startCephArgparse(release)
-      await ceph.ask({ descriptions: answer.toString() })
+      await ceph.request({ descriptions: output.toString() })
     })
     after(() => ceph.stop())
 
-    it(`send the same for ${LINES} lines (CEPHWIRE_LINES_SEED=${seed})`, async () => {
+    it(`resolveCommand() produces the same JSON and target as ceph for ${LINES} random command lines (CEPHWIRE_LINES_SEED=${seed})`, async () => {
       const pick = seeded(seed)
       for (let compared = 0; compared < LINES;) {
         const line = lineOf(used[pick(used.length)]!, pick)
-        const { json = null, flags = false } = await ceph.ask<Sent>({ send: line })
+        const { json = null, flags = false } = await ceph.request<Sent>({ send: line })
         if (flags) continue
         expect(sentFor(line, descriptions), line).to.equal(json && compact(json))
         if (json !== null) compared++
@@ -54,7 +54,7 @@ for (const release of releasesUnderTest()) {
   })
 }
 
-/** A line with some of the arguments that a command can do without, by name or in their places. */
+/** Generates a command line with a random subset of the optional arguments, named or positional. */
 function lineOf({ sig }: CommandDescription, pick: Pick): string {
   const byName = pick(2) === 0
   const last = pick(sig.length + 1)
@@ -68,13 +68,13 @@ function quoted(word: string, pick: Pick): string {
   return pick(2) === 0 ? `'${word.replaceAll("'", "'\\''")}'` : `"${word.replace(/[\\"$`]/g, '\\$&')}"`
 }
 
-/** What we send, in the form of ceph; null for what is refused. */
+/** Returns what this package sends for a line, normalized for comparison, or null if it rejects the line. */
 function sentFor(line: string, descriptions: readonly CommandDescription[]): string | null {
   try {
-    const { command, ofManager } = describedCommand(line, descriptions)
-    // A command without arguments goes out as its words.
+    const { command, isMgrCommand } = resolveCommand(line, descriptions)
+    // A command without arguments is returned as its bare prefix.
     const isJson = typeof command === 'string' && command.startsWith('{')
-    return compact(isJson ? command : JSON.stringify({ prefix: command })) + (ofManager ? ' to the manager' : '')
+    return compact(isJson ? command : JSON.stringify({ prefix: command })) + (isMgrCommand ? ' to the manager' : '')
   } catch (error) {
     if (error instanceof InvalidCommandError) return null
     throw error
@@ -83,7 +83,7 @@ function sentFor(line: string, descriptions: readonly CommandDescription[]): str
 
 const TARGET = ',"target":["mon-mgr",""]'
 
-/** Without blanks between the values. Numbers stay as they are written. */
+/** Strips whitespace between JSON tokens without reformatting numbers. */
 function compact(json: string): string {
   const text = json.replace(/("(?:[^"\\]|\\.)*")|\s+/g, '$1')
   return text.includes(TARGET) ? `${text.replace(TARGET, '')} to the manager` : text

@@ -1,9 +1,9 @@
 import type { ArgDesc, ArgValue, CommandObject } from '@cephwire/commands/words'
 
-/** Numbers that look like chance and are the same for the same seed: below `n`. */
+/** Seeded pseudo-random generator that returns an integer below `n`. */
 export type Pick = (n: number) => number
 
-/** xorshift32 */
+/** Creates an xorshift32 generator from a seed. */
 export function seeded(seed: number): Pick {
   let state = seed | 1
   return n => {
@@ -14,7 +14,7 @@ export function seeded(seed: number): Pick {
   }
 }
 
-/** A command line for a signature, and what it has to become. */
+/** Generated command line for a signature, with the command that it must parse to. */
 export interface Call {
   readonly words: readonly string[]
   readonly command: CommandObject
@@ -27,17 +27,17 @@ interface Value {
 
 const text = (word: string): Value => ({ word, value: word })
 
-/** A word that an argument takes, and its value. */
+/** Generates a valid word for an argument, with its parsed value. */
 export function validValue({ typeName, type }: ArgDesc, pick: Pick): Value {
   switch (typeName) {
     case 'CephInt': {
-      const [least = '0', greatest = ''] = bounds(type.text)
-      const value = BigInt(least) + BigInt(pick(greatest === '' ? 9 : Number(greatest) - Number(least) + 1))
+      const [min = '0', max = ''] = bounds(type.text)
+      const value = BigInt(min) + BigInt(pick(max === '' ? 9 : Number(max) - Number(min) + 1))
       return { word: pick(2) === 0 ? `${value}` : `0x${value.toString(16)}`, value }
     }
     case 'CephFloat': {
-      const [least = '0'] = bounds(type.text)
-      const value = Number(least) + [0, 0.5, 1][pick(3)]!
+      const [min = '0'] = bounds(type.text)
+      const value = Number(min) + [0, 0.5, 1][pick(3)]!
       return { word: `${value}`, value }
     }
     case 'CephBool':
@@ -57,12 +57,12 @@ export function validValue({ typeName, type }: ArgDesc, pick: Pick): Value {
     case 'CephUUID':
       return text('4180c1ff-6a1d-46f0-9360-a2e085628383')
     default:
-      // Letters that every class of characters of the descriptions has, `[range]` among them.
+      // These words use only letters that every `goodchars` class allows, including `[range]`.
       return text(['rage', 'range', 'near'][pick(3)]!)
   }
 }
 
-/** A word that an argument refuses; undefined when it takes any. */
+/** Returns an invalid word for an argument, or undefined if the argument accepts any word. */
 export function invalidValue({ typeName, type }: ArgDesc): string | undefined {
   switch (typeName) {
     case 'CephInt':
@@ -88,7 +88,7 @@ export function invalidValue({ typeName, type }: ArgDesc): string | undefined {
   }
 }
 
-/** All arguments by their names. */
+/** Generates a command line that passes every argument as `--name`. */
 export function callByName(sig: readonly ArgDesc[], pick: Pick): Call {
   const [words, command] = prefixOf(sig)
   for (const desc of argumentsOf(sig)) {
@@ -102,7 +102,7 @@ export function callByName(sig: readonly ArgDesc[], pick: Pick): Call {
   return { words, command }
 }
 
-/** All arguments in their places, up to the first that repeats and takes all that follows. */
+/** Generates a command line with positional arguments, up to the first repeatable one, which consumes the rest. */
 export function callByPosition(sig: readonly ArgDesc[], pick: Pick): Call {
   const [words, command] = prefixOf(sig)
   const required = argumentsOf(sig).findLastIndex(desc => desc.required)

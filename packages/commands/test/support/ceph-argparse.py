@@ -1,13 +1,13 @@
 """
-Asks a release's own ceph_argparse and ceph for what they make of words. Reads a request from each line of stdin and
-writes an answer to a line of stdout, both JSON:
+Runs the ceph_argparse.py and ceph script of a release on command lines. Reads one JSON request per line of stdin and
+writes one JSON reply per line of stdout:
 
-  {"descriptions": TEXT}    -> {}                    of these all later requests are
-  {"validate": WORDS}       -> {"command", "stderr"} command null when refused; {"crash": TYPE} when the script dies
+  {"descriptions": TEXT}    -> {}                    sets the descriptions for all later requests
+  {"validate": WORDS}       -> {"command", "stderr"} command is null if rejected; {"crash": TYPE} if the script crashes
   {"complete": WORDS}       -> {"lines"}
   {"help": WORDS, "columns": N} -> {"text"}
-  {"send": LINE}            -> {"json"}              what ceph sends for the line behind it in a shell; null for nothing;
-                               {"flags": true}       when a word of it is a flag of ceph itself, but for the format
+  {"send": LINE}            -> {"json"}              the JSON that ceph sends for a shell command line, or null;
+                               {"flags": true}       if ceph consumes a word as its own flag, other than the format
 
 Arguments: the directory of ceph_argparse.py, and the script ceph.
 """
@@ -40,7 +40,7 @@ class State:
 
 
 def narrowed(words):
-    """Commands that begin otherwise match nothing: leaving them out changes no answer, and saves most of the time."""
+    """Drops the commands with another first word. They cannot match, so this only saves time."""
     if not words:
         return State.commands
     known = {tag: cmd for tag, cmd in State.commands.items() if not cmd.get('flags', 0) & ceph_argparse.Flag.OBSOLETE}
@@ -65,7 +65,7 @@ def validate(words):
     try:
         with contextlib.redirect_stderr(stderr):
             command = ceph_argparse.validate_command(narrowed(words), list(words))
-    except Exception as error:  # whatever ends the real script with a traceback
+    except Exception as error:  # any exception that would end the real script with a traceback
         return {'crash': type(error).__name__}
     if not command:
         return {'command': None, 'stderr': stderr.getvalue()}

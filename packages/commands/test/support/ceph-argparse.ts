@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Release } from '@cephwire/tools/ceph'
 
-/** What a release's own scripts answer; see ceph-argparse.py. */
+/** Client for ceph-argparse.py, which runs the argument parser of a Ceph release. */
 export interface CephArgparse {
-  ask<T>(request: object): Promise<T>
+  request<T>(request: object): Promise<T>
   stop(): Promise<void>
 }
 
@@ -14,7 +14,7 @@ function rootOf(release: Release): string {
   return join(process.env['CEPH_RELEASES_DIR'] ?? '/var/lib/ceph-releases', release)
 }
 
-/** Starts one Python that answers for a release; all scripts run with the Python of the host. */
+/** Starts ceph-argparse.py for a release. The scripts of every release run on the host's Python. */
 export function startCephArgparse(release: Release): CephArgparse {
   const root = rootOf(release)
   const program = new URL('ceph-argparse.py', import.meta.url).pathname
@@ -24,10 +24,10 @@ export function startCephArgparse(release: Release): CephArgparse {
   const waiting: ((line: string) => void)[] = []
   createInterface({ input: child.stdout }).on('line', line => waiting.shift()?.(line))
   return {
-    ask: <T>(request: object) =>
+    request: <T>(request: object) =>
       new Promise<T>((resolve, reject) => {
         waiting.push(line => resolve(JSON.parse(line) as T))
-        void ended.then(() => reject(new Error('ceph-argparse.py has ended')), reject)
+        void ended.then(() => reject(new Error('ceph-argparse.py has exited')), reject)
         child.stdin.write(`${JSON.stringify(request)}\n`)
       }),
     async stop() {

@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { commandToJson } from '@cephwire/commands/words'
 
 describe('commandToJson()', () => {
-  it('keeps integers of any size and tells them from floats', () => {
+  it('commandToJson() keeps 64-bit integers exact and writes floats with a fraction', () => {
     const command = new Map<string, string | bigint | number | boolean>([
       ['prefix', 'x'],
       ['id', 18446744073709551615n],
@@ -16,7 +16,7 @@ describe('commandToJson()', () => {
     )
   })
 
-  it('has names of any kind as fields of their own', () => {
+  it('commandToJson() serializes an argument named __proto__ as an ordinary field', () => {
     expect(commandToJson(new Map([['__proto__', 'x']]))).to.equal('{"__proto__": "x"}')
   })
 })

@@ -6,23 +6,23 @@ const reef = descriptionsOf('reef')
 const words = (...line: string[]): string[] => complete(reef, line).candidates.map(({ word }) => word)
 
 describe('complete()', () => {
-  it('has the first words of all commands for nothing at all', () => {
+  it('complete() offers the first word of every command for an empty line', () => {
     const first = complete(reef, ['']).candidates
     expect(first.map(({ word }) => word)).to.include.members(['auth', 'config', 'fs', 'health', 'osd', 'status'])
     expect(complete(reef, []).candidates).to.deep.equal(first)
   })
 
-  it('finishes a word that has begun, each once and in order', () => {
+  it('complete() completes a partial word without duplicates', () => {
     expect(words('osd', 'poo')).to.deep.equal(['pool'])
     expect(words('mon', 'st')).to.deep.equal(['stat'])
   })
 
-  it('has nothing for words that are no command', () => {
+  it('complete() offers nothing after an unknown prefix', () => {
     expect(complete(reef, ['nonsense', ''])).to.deep.equal({ candidates: [], kinds: [], commands: [] })
     expect(words('osd', 'po', '')).to.deep.equal([])
   })
 
-  it('has neither hidden nor obsolete commands', () => {
+  it('complete() omits hidden and obsolete commands', () => {
     const sig = (word: string, flags: number): object => ({ sig: [word], help: word, flags })
     const text = JSON.stringify({ cmd1: sig('a1', 2), cmd2: sig('a2', 32), cmd3: sig('a3', 4), cmd4: sig('a4', 0) })
     expect(complete(parseDescriptions(text), ['a']).candidates).to.deep.equal([
@@ -31,12 +31,12 @@ describe('complete()', () => {
     ])
   })
 
-  it('knows choices behind a name that only the cluster knows', () => {
+  it('complete() offers CephChoices values, also after a pool name', () => {
     expect(words('osd', 'pool', 'get', 'rbd', 'siz')).to.deep.equal(['size'])
     expect(words('osd', 'set', 'nod')).to.deep.equal(['nodeep-scrub', 'nodown'])
   })
 
-  it('says which names the cluster has to be asked for', () => {
+  it('complete() reports which kinds of names to fetch from the cluster', () => {
     const kinds = (...line: string[]): readonly string[] => complete(reef, line).kinds
     expect(kinds('osd', 'pool', 'get', '')).to.deep.equal(['pool'])
     expect(kinds('osd', 'out', '1', '')).to.deep.equal(['osd'])
@@ -45,37 +45,37 @@ describe('complete()', () => {
     expect(kinds('osd', 'pool', 'get', '-')).to.deep.equal([])
   })
 
-  it('asks for no names where something new gets its name', () => {
+  it('complete() requests no existing names for an argument that names a new pool', () => {
     expect(complete(reef, ['osd', 'pool', 'create', '']).kinds).to.deep.equal([])
     expect(complete(reef, ['osd', 'pool', 'rename', 'a', '']).kinds).to.deep.equal([])
   })
 
-  it('has the names of arguments for a dash, but for those that are given', () => {
+  it('complete() offers the unused --name flags after a dash, and the choices of a flag', () => {
     const names = words('osd', 'pool', 'create', 'p', '--size=3', '--')
     expect(names).to.include.members(['--pg-num', '--bulk', '--rule']).and.not.include('--size')
     expect(words('osd', 'pool', 'create', 'p', '--pool-type', '')).to.deep.equal(['erasure', 'replicated'])
   })
 
-  it('has switches where nothing else is left', () => {
+  it('complete() offers boolean flags once all positional arguments are given', () => {
     expect(words('osd', 'pool', 'set', 'p', 'size', '3', '')).to.deep.equal(['--yes-i-really-mean-it'])
   })
 
-  it('has no names of arguments before the words of a command are there', () => {
+  it('complete() offers no --name flags while the prefix is incomplete', () => {
     expect(words('osd', 'pool', '--')).to.deep.equal([])
   })
 
-  it('goes on with what repeats', () => {
+  it('complete() keeps completing a repeatable argument', () => {
     expect(complete(reef, ['osd', 'down', '1', '2', '']).kinds).to.deep.equal(['osd'])
   })
 
-  it('tells what a word does where that is one thing', () => {
+  it('complete() includes the help text only for a candidate that leads to a single command', () => {
     const [only, ...more] = complete(reef, ['osd', 'pool', 'renam']).candidates
     expect(more).to.deep.equal([])
     expect(only).to.deep.equal({ word: 'rename', help: 'rename <srcpool> to <destpool>' })
     expect(complete(reef, ['osd', 'poo']).candidates).to.deep.equal([{ word: 'pool', help: '' }])
   })
 
-  it('tells which commands the words can still become', () => {
+  it('complete() lists the usage of the commands that a partial line can still become', () => {
     expect(complete(reef, ['osd', 'pool', 'rename', 'a']).commands).to.deep.equal([
       { usage: 'osd pool rename <srcpool> <destpool> [--yes-i-really-mean-it]', help: 'rename <srcpool> to <destpool>' }
     ])
@@ -83,7 +83,7 @@ describe('complete()', () => {
 })
 
 describe('withNames()', () => {
-  it('adds the names that begin like the last word, in order', () => {
+  it('withNames() adds the names that start with the partial word, sorted', () => {
     const candidates = withNames(complete(reef, ['osd', 'pool', 'get', '']), ['rbd', 'a', '.mgr'], '')
     expect(candidates.map(({ word }) => word)).to.deep.equal(['.mgr', 'a', 'rbd'])
     expect(withNames(complete(reef, ['osd', 'pool', 'get', 'r']), ['rbd', 'a'], 'r')).to.deep.equal([

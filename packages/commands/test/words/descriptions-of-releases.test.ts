@@ -1,7 +1,6 @@
 /*
-  Every command that monitors of three releases describe: a call with all arguments by name, one with all in their
-  places, and what is wrong with either. The signatures are Ceph's own; test/argparse/real.test.ts compares with Ceph's
-  own script.
+  Tests every command that the monitors of three releases describe: with named arguments, with positional arguments, and
+  with invalid ones. The signatures are Ceph's own; real.test.ts compares the results with ceph_argparse.py.
 */
 import { expect } from 'chai'
 import { CommandFlag, usageOf, validateCommand } from '@cephwire/commands/words'
@@ -10,10 +9,19 @@ import { descriptionsOf } from '../support/descriptions.js'
 import type { CommandDescription } from '@cephwire/commands/words'
 import type { Call } from '../support/calls.js'
 
-/** Types of the descriptions that do not take every word. */
+/** Argument types that reject some words. */
 const checkedTypes = [
-  ...['CephBool', 'CephChoices', 'CephEntityAddr', 'CephFloat', 'CephIPAddr', 'CephInt', 'CephName', 'CephOsdName'],
-  ...['CephPgid', 'CephString', 'CephUUID']
+  'CephBool',
+  'CephChoices',
+  'CephEntityAddr',
+  'CephFloat',
+  'CephIPAddr',
+  'CephInt',
+  'CephName',
+  'CephOsdName',
+  'CephPgid',
+  'CephString',
+  'CephUUID'
 ]
 
 function prefixOf({ sig }: CommandDescription): string {
@@ -35,30 +43,32 @@ for (const release of ['pacific', 'reef', 'tentacle']) {
       expect(validateCommand(among(description), words).command, words.join(' ')).to.equal(undefined)
     }
 
-    /** All commands, unless this one shares its first words with another: then which is meant is not for this test. */
+    /**
+     * Returns all descriptions, or only this one if its prefix overlaps another, since ambiguity is not tested here.
+     */
     function among(description: CommandDescription): readonly CommandDescription[] {
       const prefix = prefixes[descriptions.indexOf(description)]!
       const sharing = prefixes.filter(other => prefix.startsWith(other) || other.startsWith(prefix))
       return sharing.length > 1 ? [description] : descriptions
     }
 
-    it(`takes its arguments by name (${used.length})`, () => {
+    it(`validateCommand() parses each of ${used.length} commands with named arguments`, () => {
       for (const [i, description] of used.entries()) becomes(description, callByName(description.sig, seeded(i + 1)))
     })
 
-    it(`takes its arguments in their places (${used.length})`, () => {
+    it(`validateCommand() parses each of ${used.length} commands with positional arguments`, () => {
       for (const [i, description] of used.entries())
         becomes(description, callByPosition(description.sig, seeded(i + 1)))
     })
 
-    it(`refuses a name that it does not have (${used.length})`, () => {
-      // What injectargs takes begins with dashes.
+    it(`validateCommand() rejects an unknown --name for each of ${used.length} commands`, () => {
+      // The values of injectargs start with dashes.
       for (const description of used.filter(one => prefixOf(one) !== 'injectargs')) {
         refused(description, [...callByName(description.sig, seeded(1)).words, '--no-such-argument=1'])
       }
     })
 
-    it('refuses each value that is none of its type', () => {
+    it('validateCommand() rejects an invalid value for every typed argument', () => {
       const types = new Set<string>()
       for (const description of used) {
         for (const desc of description.sig) {
@@ -75,7 +85,7 @@ for (const release of ['pacific', 'reef', 'tentacle']) {
       expect([...types].sort()).to.deep.equal(checkedTypes)
     })
 
-    it(`knows none of the ${obsolete.length} obsolete commands, unless another has taken its words`, () => {
+    it(`validateCommand() never selects one of the ${obsolete.length} obsolete commands`, () => {
       for (const { sig } of obsolete) {
         const result = validateCommand(descriptions, callByPosition(sig, seeded(1)).words)
         expect(result.command === undefined ? '' : usageOf(result.description.sig)).to.not.equal(usageOf(sig))

@@ -5,7 +5,7 @@ import { descriptionsOf } from '../support/descriptions.js'
 const reef = descriptionsOf('reef')
 
 describe('didYouMean()', () => {
-  const meant: readonly (readonly [typed: string, meant: readonly string[]])[] = [
+  const cases: readonly (readonly [typed: string, cases: readonly string[]])[] = [
     ['ods tree', ['osd tree']],
     ['osd tre', ['osd tree']],
     ['osd treee 3', ['osd tree']],
@@ -21,16 +21,16 @@ describe('didYouMean()', () => {
     ['', []],
     ['a'.repeat(10_000), []]
   ]
-  for (const [typed, expected] of meant) {
-    const title = expected.length === 0 ? 'has nothing to say of' : `takes for ${expected.join(', ')}:`
-    it(`${title} ${typed.slice(0, 40)}`, () => {
+  for (const [typed, expected] of cases) {
+    const title = expected.length === 0 ? 'nothing' : `"${expected.join('", "')}"`
+    it(`didYouMean() suggests ${title} for "${typed.slice(0, 40)}"`, () => {
       expect(didYouMean(reef, typed.split(' '))).to.deep.equal(expected)
     })
   }
 })
 
-describe('advice for words that are no command', () => {
-  it('has the closest matches as ceph prints them, and what was meant behind these', () => {
+describe('validateCommand() with an unknown command', () => {
+  it('validateCommand() lists the closest matches as ceph does, followed by a spelling suggestion', () => {
     const result = validateCommand(reef, ['osd', 'teir', 'add', 'a', 'b'])
     const advice = result.command === undefined ? result.advice : []
     expect(advice[0]).to.equal('no valid command found; 10 closest matches:')
@@ -38,7 +38,7 @@ describe('advice for words that are no command', () => {
     expect(advice).to.have.lengthOf(12)
   })
 
-  it('ends with the closest matches where nobody knows what was meant', () => {
+  it('validateCommand() lists only the closest matches when there is no spelling suggestion', () => {
     const result = validateCommand(reef, ['nonsense'])
     expect(result.command === undefined ? result.advice : []).to.have.lengthOf(11)
   })

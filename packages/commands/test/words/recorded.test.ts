@@ -1,6 +1,6 @@
 /*
-  What Ceph's own ceph_argparse.py makes of words, recorded with the descriptions that monitors of three releases
-  gave; fixtures/words.json has its results for Pacific's script and Reef's.
+  Recorded results of ceph_argparse.py for the command descriptions of three releases. fixtures/words.json has the results
+  of the Pacific and Reef scripts.
 */
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
@@ -8,7 +8,7 @@ import { commandToJson, validateCommand } from '@cephwire/commands/words'
 import { descriptionsOf } from '../support/descriptions.js'
 
 interface Outcome {
-  /** JSON, or null. */
+  /** Resulting command as JSON, or null if the line was rejected. */
   readonly command?: string | null
   /** The first line on stderr. */
   readonly advice?: string
@@ -21,12 +21,12 @@ const recorded = JSON.parse(
 ) as readonly Recorded[]
 
 for (const release of ['pacific', 'reef', 'tentacle']) {
-  describe(`words for the monitors of ${release}`, () => {
+  describe(`recorded ceph_argparse.py results (${release})`, () => {
     const descriptions = descriptionsOf(release)
     for (const entry of recorded) {
       const outcome = entry[release] ?? entry
-      const verb = typeof outcome.command === 'string' ? 'makes a command of' : 'refuses'
-      it(`${verb} "${entry.words.join(' ')}" as ceph does`, () => {
+      const verb = typeof outcome.command === 'string' ? 'accepts' : 'rejects'
+      it(`validateCommand() ${verb} "${entry.words.join(' ')}" as ceph does`, () => {
         const validated = validateCommand(descriptions, entry.words)
         if (typeof outcome.command === 'string') {
           expect(validated.command, JSON.stringify(validated)).to.not.equal(undefined)

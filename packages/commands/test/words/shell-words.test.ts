@@ -12,13 +12,13 @@ describe('shellWords()', () => {
     ['{"prefix": "x"} #y', ['{prefix:', 'x}', '#y']]
   ] as const
   for (const [line, words] of lines) {
-    it(`takes apart ${JSON.stringify(line)}`, () => {
+    it(`shellWords() splits ${JSON.stringify(line)} as a shell does`, () => {
       expect(shellWords(line)).to.deep.equal(words)
     })
   }
 
   for (const line of ['"a', "b 'c", 'd\\']) {
-    it(`refuses ${line}`, () => {
+    it(`shellWords() rejects the unterminated quote or escape in ${line}`, () => {
       expect(() => shellWords(line))
         .to.throw()
         .with.property('code', 'ERR_CEPH_ARGUMENT')

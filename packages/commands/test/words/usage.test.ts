@@ -13,7 +13,7 @@ const descriptions = parseDescriptions(
 )
 
 describe('commandList()', () => {
-  it('has two columns, in the order of the commands, without those that are not for people', () => {
+  it('commandList() prints sorted usage and help columns, omitting hidden, deprecated and undocumented commands', () => {
     expect(commandList(descriptions, [], 80)).to.equal(
       [
         'fsid                                    show cluster FSID/UUID',
@@ -24,24 +24,24 @@ describe('commandList()', () => {
     )
   })
 
-  it('keeps to the width of the terminal', () => {
+  it('commandList() wraps both columns to the terminal width', () => {
     expect(commandList(descriptions, ['osd', 'tree'], 24)).to.equal(
       'osd tree    print OSD \n [<epoch:    tree\n int>]      \n'
     )
   })
 
-  it('has only the commands that begin as the words do', () => {
+  it('commandList() lists only the commands that start with the given words', () => {
     expect(commandList(descriptions, ['osd', 'pool'], 80)).to.equal(`${'osd pool ls'.padEnd(39)} list pools\n`)
   })
 
-  it('drops words until there are commands', () => {
+  it('commandList() drops trailing words until a command matches', () => {
     expect(commandList(descriptions, ['osd', 'pool', 'x', 'y'], 80)).to.equal(
       commandList(descriptions, ['osd', 'pool'], 80)
     )
     expect(commandList(descriptions, ['nonsense'], 80)).to.equal(commandList(descriptions, [], 80))
   })
 
-  it('prints something however narrow the terminal is', () => {
+  it('commandList() loses no text at a terminal width of 0', () => {
     expect(commandList(descriptions, ['fsid'], 0).replaceAll(/\s/g, '')).to.have.lengthOf(
       'fsidshowclusterFSID/UUID'.length
     )
@@ -49,21 +49,21 @@ describe('commandList()', () => {
 })
 
 describe('wrap()', () => {
-  it('leaves alone what fits', () => {
+  it('wrap() returns text that fits as a single line', () => {
     expect(wrap('osd tree', 8)).to.deep.equal(['osd tree'])
     expect(wrap('', 8)).to.deep.equal([])
   })
 
-  it('breaks behind a space, and puts the next lines behind one', () => {
+  it('wrap() breaks after a space and indents continuation lines', () => {
     expect(wrap('one two three four', 9)).to.deep.equal(['one two ', ' three ', ' four'])
   })
 
-  it('breaks behind punctuation and digits, and not in words and brackets', () => {
+  it('wrap() breaks after punctuation and digits, but not after letters or brackets', () => {
     expect(wrap('osd.12345678', 6)).to.deep.equal(['osd.12', ' 34567', ' 8'])
     expect(wrap('<pool> [<pg_num>]', 10)).to.deep.equal(['<pool> ', ' [<pg_', ' num>]'])
   })
 
-  it('cuts what has no place to break', () => {
+  it('wrap() hard-wraps a word that has no break point', () => {
     expect(wrap('abcdefgh', 3)).to.deep.equal(['abc', ' de', ' fg', ' h'])
   })
 })

@@ -1,8 +1,8 @@
-import { InvalidCommandError, knownCommand } from '@cephwire/commands'
+import { InvalidCommandError, matchBuiltinSignature } from '@cephwire/commands'
 import { commandRequest, prepareCommand } from './command.js'
 import { loadDaemons } from './tell.js'
 import type * as Words from '@cephwire/commands/words'
-import type { DescribedCommand, GivenCommand } from '@cephwire/commands/words'
+import type { ResolvedCommand, CommandInput } from '@cephwire/commands/words'
 import type { TellContext } from '../daemons/tell.js'
 import type { CommandOptions, CommandReply, MonCommand } from './command.js'
 import type { CommandTrace } from './command-trace.js'
@@ -25,9 +25,9 @@ export const loadWords = (): Promise<typeof Words> => (words ??= import('@cephwi
  */
 export class CommandRouter {
   readonly #context: TellContext
-  #cached: { readonly session: unknown; readonly describe: (given: GivenCommand) => DescribedCommand } | undefined
+  #cached: { readonly session: unknown; readonly describe: (given: CommandInput) => ResolvedCommand } | undefined
   /** Validates a command against the last fetched descriptions, or rethrows the error of that fetch. */
-  #fetched: ((command: GivenCommand) => DescribedCommand) | undefined
+  #fetched: ((command: CommandInput) => ResolvedCommand) | undefined
   /** The request for the descriptions, from when it is sent until its reply is parsed. */
   #fetching: Request<CommandReply> | undefined
   /** Number of commands that wait for the descriptions. Later commands queue behind them to preserve the order. */
@@ -42,9 +42,11 @@ export class CommandRouter {
    * @param trace updated with the prefix and the target once the descriptions have determined them
    * @throws as MonClient.command()
    */
-  run(given: GivenCommand, options: CommandOptions, trace?: CommandTrace): Promise<CommandReply> {
-    const builtIn = knownCommand(given) as MonCommand | undefined
-    if (builtIn === undefined) return this.#runDescribed(given, undefined, options, trace)
+  run(given: CommandInput, options: CommandOptions, trace?: CommandTrace): Promise<CommandReply> {
+    const match = matchBuiltinSignature(given)
+    if (match.kind === 'needs-descriptions') return this.#runDescribed(given, undefined, options, trace)
+    // A malformed command takes the same path as a matched one: prepareCommand() throws the error for it.
+    const builtIn = match.command as MonCommand
     if (this.#queued > 0) return this.#runDescribed(given, prepareCommand(builtIn, options.input).json, options)
     return this.#context.requests.run(commandRequest(this.#context.monmaps.monmap.fsid, builtIn, options))
   }
@@ -54,7 +56,7 @@ export class CommandRouter {
    * its turn.
    */
   async #runDescribed(
-    given: GivenCommand,
+    given: CommandInput,
     builtIn: string | undefined,
     options: CommandOptions,
     trace?: CommandTrace
@@ -69,23 +71,23 @@ export class CommandRouter {
       this.#queued++
       try {
         described = await this.#afterFetch(options, () =>
-          builtIn === undefined ? this.#fetched!(given) : { command: builtIn, ofManager: false }
+          builtIn === undefined ? this.#fetched!(given) : { command: builtIn, isMgrCommand: false }
         )
       } finally {
         this.#queued--
       }
     }
-    const { command, ofManager } = described
+    const { command, isMgrCommand } = described
     if (trace !== undefined) {
       trace.operation = prepareCommand(command, undefined).prefix
-      trace.target = ofManager ? 'mgr' : 'mon'
+      trace.target = isMgrCommand ? 'mgr' : 'mon'
     }
-    if (ofManager) return await (await loadDaemons()).commandMgr(this.#context, command, options, since)
+    if (isMgrCommand) return await (await loadDaemons()).commandMgr(this.#context, command, options, since)
     return await requests.run({ ...commandRequest(monmaps.monmap.fsid, command, options), since })
   }
 
   /** Validates a command against this session's cached descriptions. Returns undefined if they have to be fetched. */
-  #fromCache(given: GivenCommand): DescribedCommand | undefined {
+  #fromCache(given: CommandInput): ResolvedCommand | undefined {
     if (this.#cached === undefined || this.#cached.session !== this.#context.keeper.session) return undefined
     try {
       return this.#cached.describe(given)
@@ -99,7 +101,7 @@ export class CommandRouter {
    * Waits for fresh descriptions, subject to the command's timeout and signal. Commands resume in the order of the
    * calls.
    */
-  #afterFetch({ input, signal, timeout }: CommandOptions, describe: () => DescribedCommand): Promise<DescribedCommand> {
+  #afterFetch({ input, signal, timeout }: CommandOptions, describe: () => ResolvedCommand): Promise<ResolvedCommand> {
     const { requests, monmaps } = this.#context
     const { fsid } = monmaps.monmap
     const shared = this.#fetching ?? { ...commandRequest(fsid, DESCRIBE, { timeout: 0 }), background: true }
@@ -117,9 +119,9 @@ export class CommandRouter {
     this.#fetching = request
     try {
       const { output } = await requests.run(request)
-      const { describedCommand, parseDescriptions } = await loadWords()
+      const { resolveCommand, parseDescriptions } = await loadWords()
       const descriptions = parseDescriptions(output)
-      const describe = (given: GivenCommand): DescribedCommand => describedCommand(given, descriptions)
+      const describe = (given: CommandInput): ResolvedCommand => resolveCommand(given, descriptions)
       this.#cached = { session: keeper.session, describe }
       this.#fetched = describe
     } catch (error) {

@@ -3,7 +3,7 @@ import type { ClusterModel } from '@cephwire/observe'
 const now = Date.UTC(2026, 10, 22, 12)
 const quiet = { readBytes: 0, writeBytes: 0, reads: 0, writes: 0 }
 
-/** A cluster with a warning, two monitors and one pool. */
+/** Model of a cluster with one health warning, two monitors and one pool. */
 export const model: ClusterModel = {
   now,
   utcOffset: 0,

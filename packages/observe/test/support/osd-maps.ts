@@ -3,7 +3,7 @@ import { createOsdMap, crushMapCodec, OSD_IN, OsdState } from '@cephwire/maps'
 import type { CrushMap, OSDMap } from '@cephwire/maps'
 
 const FSID = '4180c1ff-6a1d-46f0-9360-a2e085628383'
-/** 2026-11-22T12:00:00Z */
+/** Reference time of the fixtures: 2026-11-22T12:00:00Z. */
 const NOON = Date.UTC(2026, 10, 22, 12)
 
 export interface OsdsInit {
@@ -13,7 +13,7 @@ export interface OsdsInit {
   readonly out: readonly number[]
 }
 
-/** An osdmap of hosts `node0`, `node1`, …; the last OSD that is down is known to be so for three minutes. */
+/** Builds an osdmap with hosts `node0`, `node1`, …, in which the last OSD of `down` went down 200 s ago. */
 export function osdMapOf({ count, perHost, down, out }: OsdsInit): OSDMap {
   const each = <T>(value: (osd: number) => T): T[] => Array.from({ length: count }, (_, osd) => value(osd))
   const [isDown, isOut] = [new Set(down), new Set(out)]

@@ -4,34 +4,34 @@ import type { Difference, DifferenceName } from './differences.js'
 import type { RuleName } from './rules.js'
 
 /**
- * What is compared of two runs: `stderr` is its last line, `advice` the lines above that, `file` what `-o {out}` has
- * written.
+ * Compared parts of a run: `stderr` is the last line of stderr, `advice` the lines before it, and `file` the contents
+ * written by `-o {out}`.
  */
 export const parts = ['stdout', 'stderr', 'advice', 'exitCode', 'file'] as const
 export type Part = (typeof parts)[number]
 
 /**
- * One command line of the comparison. In its words `{x}` is a name of each program's own, `{n}` a number and `{osd}` an
- * OSD, so that both may write, `{dir}` the directory of the cluster, `{out}` a file that was not there before.
+ * Command line that both programs run. Placeholders: `{x}` (a name), `{n}` (a number) and `{osd}` (an OSD) differ per
+ * program so that both can write; `{dir}` is the cluster directory; `{out}` is a new file.
  */
 export interface Command {
-  /** With spaces between them, or one by one. */
+  /** Arguments, as a space-separated string or as an array. */
   readonly words: string | readonly string[]
   readonly stdin?: Uint8Array
-  /** CEPH_ARGS */
+  /** Value of the CEPH_ARGS environment variable. */
   readonly cephArgs?: string
-  /** What moves between two runs in a way that running again does not cure. */
+  /** Rules that mask output which differs between any two runs. */
   readonly rules?: readonly RuleName[]
-  /** Why the two differ, and in which parts. */
+  /** Known differences from `ceph`, each with the parts that it affects. */
   readonly differs?: Partial<Record<DifferenceName, readonly Part[]>>
-  /** The releases that have the command. Default: all. */
+  /** Releases that have the command. Default: all. */
   readonly releases?: readonly Release[]
 }
 
-/** Commands of one kind; one of which nothing but its words is to be said is those. */
+/** Group of related commands. A string is shorthand for a command with only `words`. */
 export interface Group {
   readonly title: string
-  /** Whether the commands change nothing, so that they may run again when something has moved meanwhile. */
+  /** Whether the commands are read-only, and so can be retried if the cluster state changes between the two runs. */
   readonly repeatable: boolean
   readonly commands: readonly (string | Command)[]
 }
@@ -41,10 +41,12 @@ export function titleOf(command: Command, release: Release): string {
   const line =
     typeof words === 'string' ? words : words.map(word => (/^[^\s'"]+$/.test(word) ? word : `'${word}'`)).join(' ')
   const env = cephArgs === undefined ? '' : `CEPH_ARGS='${cephArgs}' `
-  return `${env}ceph ${line}: ${differencesOf(command, release).length === 0 ? 'the same' : 'differs as the README says'}`
+  const result =
+    differencesOf(command, release).length === 0 ? 'behaves like ceph' : 'differs from ceph only as documented'
+  return `"${env}cephwire ${line}" ${result}`
 }
 
-/** The parts in which a command is known to differ from the `ceph` of a release. */
+/** Returns the parts in which a command is known to differ from the `ceph` of a release. */
 export function differencesOf({ differs = {} }: Command, release: Release): readonly Part[] {
   return (Object.keys(differs) as DifferenceName[]).flatMap(name => {
     const { releases }: Difference = differences[name]

@@ -8,24 +8,23 @@ import type { Cluster } from '@cephwire/tools/ceph'
 import type { Command, Part } from './command.js'
 import type { Pair } from './side-by-side.js'
 
-/** How often a command that changes nothing runs again, when the cluster has moved between two runs. */
-const TRIES = 10
-/** What the cluster consists of. */
+/** Maximum number of attempts for a read-only command whose output changed between the two programs' runs. */
+const MAX_ATTEMPTS = 10
+/** Ceph programs that the test cluster needs. */
 const programs = ['ceph', 'ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
-/** Commands at a time: `ceph` needs a core of its own for most of its life. */
-const AT_A_TIME = 3
+/** Number of commands run concurrently. Each `ceph` process is CPU-bound for most of its life. */
+const CONCURRENCY = 3
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`every kind of command, with ceph and with cephwire (${release})`, { release, programs }, () => {
+  describeWithCeph(`cephwire compared with ceph, command by command (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let sideBySide: SideBySide
     const same: Command[] = []
     const different: Command[] = []
 
     before(async () => {
-      // Writes need no longer than they must.
-      // With each tick the manager gives the placement groups a new version and time. Both programs have to ask between
-      // two of them.
+      // Short paxos intervals make writes fast. The manager gives the pgmap a new version and timestamp on every tick,
+      // so the tick period must be long enough for both programs to query between two ticks.
       const settings = { paxos_propose_interval: '0.01', paxos_min_wait: '0.01', mgr_tick_period: '5' }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
       await prepare(cluster)
@@ -51,16 +50,16 @@ for (const release of releasesUnderTest()) {
               ahead.set(next, await sideBySide.together(next))
             }
           }
-          await Promise.all(Array.from({ length: AT_A_TIME }, work))
+          await Promise.all(Array.from({ length: CONCURRENCY }, work))
         })
 
         for (const [index, command] of commands.entries()) {
           it(titleOf(command, release), async () => {
             const expected = differencesOf(command, release)
             let pair = ahead.get(command)
-            // Who comes second sees what the first has done: they take turns at that.
+            // The second program sees the effects of the first, so alternate which one goes first.
             pair ??= await sideBySide.inTurn(command, index % 2 === 0 ? 'ceph' : 'cephwire')
-            for (let tries = 1; group.repeatable && tries < TRIES && !asExpected(pair, expected); tries++) {
+            for (let tries = 1; group.repeatable && tries < MAX_ATTEMPTS && !asExpected(pair, expected); tries++) {
               pair = await sideBySide.together(command)
             }
             const parts = differing(pair)
@@ -74,8 +73,8 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    describe('all together', () => {
-      it('is the same for most', () => {
+    describe('totals', () => {
+      it('at least 300 commands behave like ceph, and at most 45 differ as documented', () => {
         expect(same.length).to.be.at.least(300)
         expect(different.length).to.be.at.most(45)
       })

@@ -6,7 +6,7 @@ import { binary } from './binary.js'
 import { entities, osds } from './side-by-side.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** The clients of the table and their caps. */
+/** Caps of the clients that the command table uses, by client id. */
 const clients: Readonly<Record<string, readonly string[]>> = {
   reader: ['mon', 'allow r'],
   nothing: [],
@@ -15,7 +15,7 @@ const clients: Readonly<Record<string, readonly string[]>> = {
   manager: ['mon', 'allow r', 'mgr', 'allow *']
 }
 
-/** Gives the cluster what the table speaks of: clients, an OSD to remove for each program, and files for -i. */
+/** Creates the fixtures of the command table: clients, a removable OSD for each program, and input files for `-i`. */
 export async function prepare(cluster: Cluster): Promise<void> {
   const file = (name: string, content: string | Uint8Array): void => writeFileSync(join(cluster.dir, name), content)
   const ceph = async (...words: readonly string[]): Promise<Buffer> => {

@@ -1,18 +1,18 @@
-/** What is made equal before two outputs are compared; a command names the rules that it needs. */
+/** Normalization rules that mask volatile output before comparison. Each command lists the rules that it needs. */
 export const rules = {
-  /** Pools are numbered in the order of their making. */
+  /** Masks pool ids, which depend on creation order. */
   poolId: text => text.replace(/(?<=pool )\d+/g, 'N'),
-  /** So are buckets, downwards. */
+  /** Masks CRUSH bucket ids, which depend on creation order. */
   bucketId: text => text.replace(/(?<=item id )-\d+/g, 'N'),
-  /** When a command came. */
+  /** Masks timestamps. */
   time: text => text.replace(/\d{4}-\d\d-\d\dT[\d:.]+[+-]\d{4}/g, 'TIME'),
-  /** For how long something is so. */
+  /** Masks ages and uptimes. */
   age: text => text.replace(/(?<=\b(?:age|since) )\d\w*|(?<="(?:quorum_age|uptime)": ?)\d+/g, 'N'),
-  /** The same in a column of a table, whose width depends on it. */
+  /** Masks an age in a table column, including the padding that depends on it. */
   ageColumn: text => text.replace(/ +\d+[smhd] +/g, ' N '),
-  /** The clients that are connected: among them those that ask. */
+  /** Masks the list of connected clients, which includes the programs under test. */
   clients: text => text.replace(/(?<="client": \[)[^\]]*/g, ''),
-  /** A key that was made at random. */
+  /** Masks randomly generated cephx keys. */
   secret: text => text.replace(/(?<=key(?:": "| = ))[\w+/]{20,}=*/g, 'KEY')
 } as const satisfies Readonly<Record<string, (text: string) => string>>
 export type RuleName = keyof typeof rules

@@ -8,13 +8,13 @@ import { rules } from './rules.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 import type { Command, Part } from './command.js'
 
-/** What stands for `{x}`: of one length, so that columns stay. */
+/** Values of the `{x}` placeholder for the two programs. They have equal length, so that table columns line up. */
 export const entities = ['alpha', 'gamma'] as const
 
-/** What stands for `{osd}`: those that follow the three that run. */
+/** Values of the `{osd}` placeholder: the ids after those of the three running OSDs. */
 export const osds = ['3', '4'] as const
 
-/** What a run has left, made comparable. */
+/** Normalized output and exit code of one run. */
 export type Outcome = Readonly<Record<Part, string | number>>
 
 /** Both programs' outcomes of one command line. */
@@ -23,29 +23,29 @@ export interface Pair {
   readonly cephwire: Outcome
 }
 
-/** One of the two programs as the comparison runs it. */
+/** One of the two programs under comparison, with its placeholder values. */
 interface Program {
-  /** In place of `{x}`. */
+  /** Value of the `{x}` placeholder. */
   readonly name: string
-  /** In place of `{n}`, where a name is no word. */
+  /** Value of the `{n}` placeholder, for arguments that must be numeric. */
   readonly number: string
-  /** In place of `{osd}`. */
+  /** Value of the `{osd}` placeholder. */
   readonly osd: string
   /** The directory of the cluster as the program sees it. */
   readonly dir: string
-  readonly run: (words: readonly string[], command: Command) => Promise<Ended>
+  readonly run: (words: readonly string[], command: Command) => Promise<RunResult>
 }
 
-interface Ended {
+interface RunResult {
   readonly exitCode: number
   readonly stdout: Buffer
   readonly stderr: string
 }
 
-/** `ceph` logs to stderr whatever its ceph.conf says, unless the command line turns that off. */
+/** Flags that silence `ceph`, which logs to stderr regardless of ceph.conf. */
 const QUIET = ['--log-to-stderr=false', '--err-to-stderr=false']
 
-/** A failed connect is logged to stderr regardless of any option, before `ceph` prints its own message. */
+/** Pattern of the log line that `ceph` writes for a failed connect, regardless of any option. */
 const CONNECT_LOG_LINE = /^\d{4}-\d\d-\d\dT\S+ [\da-f]+ +-?\d+ /
 
 /** Runs `ceph` and this program against one cluster. */
@@ -53,7 +53,7 @@ export class SideBySide {
   readonly #cluster: Cluster
   /** The cluster's directory as a release in a chroot sees it. */
   readonly #inner: string
-  /** Several commands run at a time: each writes a file of its own. */
+  /** Counter that gives each concurrent command its own output file. */
   #files = 0
   readonly #ceph: Program
   readonly #cephwire: Program
@@ -70,7 +70,7 @@ export class SideBySide {
       run: async (words, { stdin, cephArgs }) => {
         const env = cephArgs === undefined ? {} : { CEPH_ARGS: cephArgs }
         const { code, stdout, stderr } = await cluster.ceph([...QUIET, ...words], { input: stdin, env })
-        // cephwire hides keys on stderr, where the status of `auth export` has one in Pacific.
+        // cephwire redacts keys on stderr, where Pacific's `auth export` prints one.
         return { exitCode: code, stdout, stderr: redactKeys(stderr) }
       }
     }
@@ -79,7 +79,7 @@ export class SideBySide {
       number: '7002',
       osd: osds[1],
       dir,
-      // In this process: a start from the source takes seconds.
+      // Run in this process, because starting from source takes seconds.
       run: async (words, { stdin, cephArgs }) => {
         const env = cephArgs === undefined ? {} : { CEPH_ARGS: cephArgs }
         const io = fakeIo({ env, ...(stdin === undefined ? {} : { stdin }) })
@@ -89,7 +89,7 @@ export class SideBySide {
     }
   }
 
-  /** Both at the same time: what moves has least time to. */
+  /** Runs both programs concurrently, to minimize state changes between them. */
   async together(command: Command): Promise<Pair> {
     const [ceph, cephwire] = await Promise.all([
       this.#outcome(this.#ceph, command),
@@ -98,7 +98,7 @@ export class SideBySide {
     return { ceph, cephwire }
   }
 
-  /** One behind the other. */
+  /** Runs the two programs one after the other. */
   async inTurn(command: Command, first: 'ceph' | 'cephwire'): Promise<Pair> {
     if (first === 'ceph') {
       const ceph = await this.#outcome(this.#ceph, command)
@@ -137,17 +137,17 @@ export class SideBySide {
     }
     const lines = ended.stderr.split('\n').filter(line => line !== '' && !CONNECT_LOG_LINE.test(line))
     return {
-      // Every byte is a character: binary output stays what it is.
+      // latin1 maps each byte to one character, which preserves binary output.
       stdout: comparable(ended.stdout.toString('latin1')),
       stderr: comparable(lines.at(-1) ?? ''),
       advice: comparable(lines.slice(0, -1).join('\n')),
       exitCode: ended.exitCode,
-      file: existsSync(file) ? comparable(readFileSync(file, 'latin1')) : 'there is none'
+      file: existsSync(file) ? comparable(readFileSync(file, 'latin1')) : '(no file)'
     }
   }
 }
 
-/** The parts in which two outcomes differ. */
+/** Returns the parts in which the two programs' outcomes differ. */
 export function differing({ ceph, cephwire }: Pair): readonly Part[] {
   return parts.filter(part => ceph[part] !== cephwire[part])
 }

@@ -1,6 +1,6 @@
 import type { Group } from '../command.js'
 
-/** What goes to one daemon, or to all of a kind. */
+/** `ping` and `tell` commands for one daemon or for all daemons of a type. */
 export const daemons: Group = {
   title: 'daemons',
   repeatable: true,

@@ -1,6 +1,6 @@
 import type { Group } from '../command.js'
 
-/** -i and -o. */
+/** Commands with input and output files (`-i` and `-o`). */
 export const files: Group = {
   title: 'files',
   repeatable: false,

@@ -11,11 +11,21 @@ import type { Release } from '@cephwire/tools/ceph'
 import type { Command, Group } from '../command.js'
 
 export const groups: readonly Group[] = [
-  ...[reads, manager, managerForImages, managerAlone, mistakes, refusals, sessions, daemons, lines, writes, files],
+  reads,
+  manager,
+  managerForImages,
+  managerAlone,
+  mistakes,
+  refusals,
+  sessions,
+  daemons,
+  lines,
+  writes,
+  files,
   removal
 ]
 
-/** The commands of a group that a release has. */
+/** Returns the commands of a group that exist in a release. */
 export function commandsOf({ commands }: Group, release: Release): readonly Command[] {
   return commands
     .map((entry): Command => (typeof entry === 'string' ? { words: entry } : entry))

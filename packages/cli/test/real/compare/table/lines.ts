@@ -5,9 +5,9 @@ const typed = (text: string): { readonly words: readonly string[]; readonly stdi
   stdin: Buffer.from(text)
 })
 
-/** Commands that are read from stdin, a line each. */
+/** Commands read from stdin in interactive mode, one per line. */
 export const lines: Group = {
-  title: 'lines',
+  title: 'interactive mode',
   repeatable: true,
   commands: [
     typed(''),

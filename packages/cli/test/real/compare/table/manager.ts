@@ -1,6 +1,6 @@
 import type { Command, Group } from '../command.js'
 
-/** Commands that the manager and its modules run, and that change nothing, or nothing that the others show. */
+/** Manager and mgr module commands that are read-only, or whose effects no other compared command shows. */
 const commands: readonly (string | Command)[] = [
   'osd df',
   'osd df tree -f json',
@@ -71,33 +71,33 @@ const commands: readonly (string | Command)[] = [
   'iostat --period 0'
 ]
 
-/** The same as a client. */
+/** Returns the manager commands, run as the given client. */
 const as = (id: string): readonly Command[] =>
   commands.map(entry => {
     const command = typeof entry === 'string' ? { words: entry } : entry
     return { ...command, words: `-n client.${id} -k {dir}/${id}.keyring ${String(command.words)}` }
   })
 
-export const manager: Group = { title: 'commands of the manager', repeatable: true, commands }
+export const manager: Group = { title: 'manager commands', repeatable: true, commands }
 
-/** For images: what the manager lets it do, it does not do through the monitors. */
+/** Manager commands run with `profile rbd` caps, which the manager allows but the monitors would not forward. */
 export const managerForImages: Group = {
-  title: 'commands of the manager, with caps for images',
+  title: 'manager commands with profile rbd caps',
   repeatable: true,
   commands: as('images')
 }
 
 export const managerAlone: Group = {
-  title: 'commands of the manager, with caps for little else',
+  title: 'manager commands with full mgr caps and read-only mon caps',
   repeatable: true,
   commands: as('manager')
 }
 
 const asManager = '-n client.manager -k {dir}/manager.keyring'
 
-/** Each program has an OSD of its own, which never ran. */
+/** OSD removal commands. Each program removes its own OSD, which was never started. */
 export const removal: Group = {
-  title: 'the removal of OSDs',
+  title: 'OSD removal',
   repeatable: false,
   commands: [
     'osd destroy 0',

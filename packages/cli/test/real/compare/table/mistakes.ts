@@ -1,11 +1,11 @@
 import type { Command, Group } from '../command.js'
 
-/** Words whose advice shows an argument that has choices. */
+/** Marks a command whose usage hint contains a CephChoices argument, which Pacific prints differently. */
 const advised = (words: Command['words']): Command => ({ words, differs: { choices: ['advice'] } })
 
-/** Words that are no command, or whose arguments cannot be. */
+/** Unknown commands and commands with invalid arguments. */
 export const mistakes: Group = {
-  title: 'mistakes',
+  title: 'invalid commands',
   repeatable: true,
   commands: [
     advised('nonsense -f json'),

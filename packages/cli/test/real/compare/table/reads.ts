@@ -1,6 +1,6 @@
 import type { Group } from '../command.js'
 
-/** What monitors answer, in every format. */
+/** Read-only commands in every output format. */
 export const reads: Group = {
   title: 'reads',
   repeatable: true,

@@ -2,7 +2,7 @@ import type { Group } from '../command.js'
 
 const as = (id: string, words: string): string => `-n client.${id} -k {dir}/${id}.keyring ${words}`
 
-/** Clients that may do little. */
+/** Commands run by clients with restricted caps. */
 export const refusals: Group = {
   title: 'missing caps',
   repeatable: true,

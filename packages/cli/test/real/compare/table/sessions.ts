@@ -2,7 +2,7 @@ import type { Group } from '../command.js'
 
 const WRONG_KEY = 'AQBnu2VoAAAAABAAMDEyMzQ1Njc4OWFiY2RlZg=='
 
-/** Who asks whom: the configuration, the keyring, the monitors. */
+/** Connection options: configuration, entity, keyring and monitor addresses. */
 export const sessions: Group = {
   title: 'sessions',
   repeatable: true,

@@ -1,7 +1,7 @@
 import { binary } from '../binary.js'
 import type { Group } from '../command.js'
 
-/** What changes the cluster: each program has names of its own, or both write the same. */
+/** Commands that modify the cluster. The programs use separate names, or both write the same value. */
 export const writes: Group = {
   title: 'writes',
   repeatable: false,

@@ -12,7 +12,7 @@ import { expect } from 'chai'
 import { healthChanges } from '../../src/watch/health.js'
 import { kvChanges, kvToJson } from '../../src/watch/kinds.js'
 import {
-  fieldWords,
+  fieldChanges,
   fsMapChanges,
   mgrMapChanges,
   monMapChanges,
@@ -28,7 +28,7 @@ import type { Health } from '@cephwire/mon-client'
 
 const FSID = '4180c1ff-6a1d-46f0-9360-a2e085628383'
 
-describe('health in words', () => {
+describe('healthChanges()', () => {
   const check = (message: string, detail: string[] = [], more: object = {}): object => ({
     severity: 'HEALTH_WARN',
     summary: { message, count: 1 },
@@ -40,7 +40,7 @@ describe('health in words', () => {
   const down = (message: string, ...detail: string[]): Health =>
     health('HEALTH_WARN', { MON_DOWN: check(message, detail) })
 
-  it('is what it is at first', () => {
+  it('healthChanges() lists the status and all checks for the first report', () => {
     expect(healthChanges(undefined, health('HEALTH_OK', {}))).to.deep.equal(['HEALTH_OK'])
     expect(healthChanges(undefined, down('1/3 mons down', 'mon.c is down'))).to.deep.equal([
       'HEALTH_WARN',
@@ -49,7 +49,7 @@ describe('health in words', () => {
     ])
   })
 
-  it('is what appears, changes and clears, with details that are new', () => {
+  it('healthChanges() reports failed, updated and cleared checks with their new details', () => {
     const [ok, one] = [health('HEALTH_OK', {}), down('1/3 mons down', 'mon.c is down')]
     expect(healthChanges(ok, one)).to.deep.equal([
       'HEALTH_OK → HEALTH_WARN',
@@ -66,7 +66,7 @@ describe('health in words', () => {
     ])
   })
 
-  it('is that a check is muted, or is no longer', () => {
+  it('healthChanges() reports muted and unmuted checks', () => {
     const [loud, muted] = [false, true].map(muted => health('HEALTH_OK', { X: check('x', [], { muted }) })) as [
       Health,
       Health
@@ -75,7 +75,7 @@ describe('health in words', () => {
     expect(healthChanges(muted, loud)).to.deep.equal(['Health check unmuted: X'])
   })
 
-  it('takes no name of a check for one of JavaScript', () => {
+  it('healthChanges() handles check codes named constructor and __proto__', () => {
     const odd = health('HEALTH_WARN', JSON.parse('{"constructor": {}, "__proto__": 7}') as object)
     expect(healthChanges(health('HEALTH_OK', {}), odd)).to.deep.equal([
       'HEALTH_OK → HEALTH_WARN',
@@ -85,7 +85,7 @@ describe('health in words', () => {
   })
 })
 
-describe('monitors in words', () => {
+describe('monmap and quorum changes', () => {
   const monmap = (
     addrs: Readonly<Record<string, string>>,
     more: Partial<Pick<MonMap, 'epoch' | 'minMonRelease'>> = {}
@@ -98,12 +98,12 @@ describe('monitors in words', () => {
   }
   const three = monmap({ a: '10.0.0.1:3300', b: '10.0.0.2:3300', c: '10.0.0.3:3300' })
 
-  it('are who they are at first', () => {
+  it('monMapChanges() lists all monitors for the first monmap', () => {
     const two = monmap({ a: '10.0.0.1:3300', b: '10.0.0.2:3300' })
     expect(monMapChanges(undefined, two)).to.deep.equal(['mons a at v2:10.0.0.1:3300/0, b at v2:10.0.0.2:3300/0'])
   })
 
-  it('are who comes, goes and moves, and what else has changed', () => {
+  it('monMapChanges() reports added and removed monitors, and changed addresses and ranks', () => {
     const next = monmap({ b: '10.0.0.9:3300', c: '10.0.0.3:3300', d: '10.0.0.4:3300' }, { epoch: 2, minMonRelease: 18 })
     expect(monMapChanges(three, next)).to.deep.equal([
       'mon.a removed',
@@ -116,7 +116,7 @@ describe('monitors in words', () => {
     ])
   })
 
-  it('are also what has changed deep inside: weights, places, ciphers, features', () => {
+  it('monMapChanges() reports changed weights, CRUSH locations, ciphers and features', () => {
     const [a, ...others] = [...three.mons.values()]
     const mons = [{ ...a!, weight: 10, crushLoc: new Map([['rack', 'r1']]) }, ...others]
     expect(monMapChanges(three, createMonMap({ fsid: FSID, epoch: 2, mons }))).to.deep.equal([
@@ -131,31 +131,31 @@ describe('monitors in words', () => {
     ])
   })
 
-  it('are a quorum, by the ranks that one of them tells', () => {
+  it('quorumChanges() reports monitors that leave or join the quorum, by name', () => {
     expect(quorumNames({ quorum: [0, 2, 7] }, three)).to.deep.equal(['a', 'c', 'rank 7'])
     for (const odd of [undefined, null, 'x', {}, { quorum: {} }]) expect(quorumNames(odd, three)).to.deep.equal([])
     const all = ['a', 'b', 'c']
     expect(quorumChanges(undefined, all, all)).to.deep.equal(['quorum a,b,c'])
     expect(quorumChanges(undefined, ['a', 'b'], all)).to.deep.equal(['quorum a,b; out of quorum: c'])
-    expect(quorumChanges(all, ['a', 'b'], all)).to.deep.equal(['quorum a,b; mon.c has left, out of quorum: c'])
-    expect(quorumChanges(['a', 'b'], all, all)).to.deep.equal(['quorum a,b,c; mon.c has joined'])
+    expect(quorumChanges(all, ['a', 'b'], all)).to.deep.equal(['quorum a,b; mon.c left, out of quorum: c'])
+    expect(quorumChanges(['a', 'b'], all, all)).to.deep.equal(['quorum a,b,c; mon.c joined'])
     expect(quorumChanges(all, all, all)).to.deep.equal([])
   })
 })
 
-describe('OSDs in words', () => {
+describe('osdmap changes', () => {
   const [EXISTS, UP] = [1, 2]
   const map = (states: number[], epoch = 1): ReturnType<typeof createOsdMap> =>
     createOsdMap({ fsid: FSID, epoch, osdState: states, osdWeight: [0x10000, 0, 0x10000] })
   const [before, after] = [map([EXISTS | UP, EXISTS | UP, 0]), map([EXISTS, EXISTS | UP, 0], 2)]
 
-  it('are counted at first, and in epochs of which there is nothing to say', () => {
+  it('osdMapChanges() prints OSD counts for the first osdmap and for epochs without changes', () => {
     expect(osdMapChanges(before, undefined)).to.deep.equal(['2 total, 2 up, 1 in'])
     expect(osdMapChanges(before, diffOsdMaps(before, before))).to.deep.equal(['2 total, 2 up, 1 in'])
     expect(osdMapChanges(after, diffOsdMaps(before, after))).to.deep.equal(['osd.0 down'])
   })
 
-  it('are counted as ceph osd stat prints it', () => {
+  it('osdStatJson() matches the output of ceph osd stat -f json', () => {
     expect(osdStatJson(after)).to.deep.equal({
       epoch: 2,
       num_osds: 2,
@@ -167,7 +167,7 @@ describe('OSDs in words', () => {
   })
 })
 
-describe('managers in words', () => {
+describe('mgrMapChanges()', () => {
   const blank: MgrMap = {
     epoch: 1,
     activeAddrs: [],
@@ -187,17 +187,17 @@ describe('managers in words', () => {
   const y = { gid: 8n, name: 'y', availableModules: [], mgrFeatures: 0n }
   const two = { ...blank, standbys: new Map([[8n, y]]) }
 
-  it('are who is active and who stands by at first', () => {
+  it('mgrMapChanges() lists the active and standby managers for the first mgrmap', () => {
     expect(mgrMapChanges(undefined, two)).to.deep.equal(['mgr.x is active, standbys: y'])
     expect(mgrMapChanges(undefined, { ...blank, activeGid: 0n, activeName: '' })).to.deep.equal(['no active mgr'])
   })
 
-  it('are who takes over, and what they serve', () => {
+  it('mgrMapChanges() reports failovers, standbys, modules and service URLs', () => {
     const over = { ...blank, activeGid: 8n, activeName: 'y', available: false }
     expect(mgrMapChanges(two, over)).to.deep.equal(['mgr.y is active (starting)'])
     expect(mgrMapChanges(over, { ...over, available: true })).to.deep.equal(['mgr.y is active'])
-    expect(mgrMapChanges(two, blank)).to.deep.equal(['mgr.y no longer stands by'])
-    expect(mgrMapChanges(blank, two)).to.deep.equal(['mgr.y stands by'])
+    expect(mgrMapChanges(two, blank)).to.deep.equal(['mgr.y is no longer standby'])
+    expect(mgrMapChanges(blank, two)).to.deep.equal(['mgr.y is standby'])
     const dashboard = new Map([['dashboard', 'https://x:8443/']])
     const served = { ...blank, modules: new Set(['dashboard']), services: dashboard, flags: 1n }
     expect(mgrMapChanges({ ...blank, flags: 0n }, served)).to.deep.equal([
@@ -209,7 +209,7 @@ describe('managers in words', () => {
     expect(mgrMapChanges(blank, { ...blank, epoch: 2 })).to.deep.equal([])
   })
 
-  it('are also what has changed deep inside', () => {
+  it('mgrMapChanges() reports a restarted standby and changed always-on modules', () => {
     const restarted = { ...blank, standbys: new Map([[9n, { ...y, gid: 9n }]]) }
     expect(mgrMapChanges(two, restarted)).to.deep.equal(['mgr.y gid 8 → 9'])
     const alwaysOnModules = new Map([[20, new Set(['crash'])]])
@@ -219,7 +219,7 @@ describe('managers in words', () => {
   })
 })
 
-describe('file systems in words', () => {
+describe('fsMapChanges()', () => {
   const mds = (name: string, state: number, rank: number, sec = 0): MdsInfo => ({
     ...mdsInfoCodec.zero,
     name,
@@ -232,16 +232,16 @@ describe('file systems in words', () => {
     standbyDaemons: new Map(standbys.map((info, i) => [BigInt(i), info]))
   })
 
-  it('are the daemons that come, go and change', () => {
+  it('fsMapChanges() reports MDS daemons that are added, become laggy or are removed', () => {
     expect(fsMapChanges(undefined, map([]))).to.deep.equal(['no file systems'])
     expect(fsMapChanges(map([]), map([mds('a', -5, -1)]))).to.deep.equal(['mds.a up:standby'])
     expect(fsMapChanges(map([mds('a', -5, -1)]), map([mds('a', -5, -1, 9)]))).to.deep.equal([
       'mds.a up:standby → up:standby, laggy'
     ])
-    expect(fsMapChanges(map([mds('a', -5, -1)]), map([]))).to.deep.equal(['mds.a gone (was up:standby)'])
+    expect(fsMapChanges(map([mds('a', -5, -1)]), map([]))).to.deep.equal(['mds.a removed (was up:standby)'])
   })
 
-  it('are also what has changed deep inside', () => {
+  it('fsMapChanges() reports a changed join_fscid and default_fscid', () => {
     const a = mds('a', -5, -1)
     expect(fsMapChanges(map([a]), map([{ ...a, joinFscid: 7 }]))).to.deep.equal([`mds.a join_fscid ${a.joinFscid} → 7`])
     expect(fsMapChanges(map([]), { ...map([]), legacyClientFscid: 3 })).to.deep.equal([
@@ -250,7 +250,7 @@ describe('file systems in words', () => {
   })
 })
 
-describe('services in words', () => {
+describe('serviceMapChanges()', () => {
   const daemon = (gid: bigint, tasks: readonly (readonly [string, string])[] = []): ServiceDaemon => ({
     ...serviceDaemonCodec.zero,
     gid,
@@ -265,7 +265,7 @@ describe('services in words', () => {
     services: new Map([['rgw', { daemons: new Map(Object.entries(daemons)), summary }]])
   })
 
-  it('are the daemons that register, restart and go', () => {
+  it('serviceMapChanges() reports daemons that register, restart, change or are removed', () => {
     expect(serviceMapChanges(undefined, map({}))).to.deep.equal(['no services'])
     expect(serviceMapChanges(map({}), map({ foo: daemon(7n) }))).to.deep.equal(['rgw.foo registered (h1, 16.2.15)'])
     expect(serviceMapChanges(map({ foo: daemon(7n) }), map({ foo: daemon(8n) }))).to.deep.equal([
@@ -280,13 +280,13 @@ describe('services in words', () => {
       'rgw.foo metadata.hostname h1 → h2'
     ])
     expect(serviceMapChanges(map({ foo: daemon(7n) }), map({}, '2 zones'))).to.deep.equal([
-      'rgw.foo gone',
+      'rgw.foo removed',
       'rgw: 2 zones'
     ])
   })
 })
 
-describe('keys and options in words', () => {
+describe('config-key, config and field changes', () => {
   const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
   const data = new Map([
     ['app/a', bytes('one\ttwo')],
@@ -294,11 +294,11 @@ describe('keys and options in words', () => {
     ['app/c', undefined]
   ])
 
-  it('are values as ceph config-key dump prints them', () => {
+  it('kvChanges() prints values as ceph config-key dump does, including binary blobs', () => {
     expect(kvChanges({ version: 3n, incremental: true, data }, 'app/')).to.deep.equal([
       'app/a = one\ttwo',
       'app/b = <<< binary blob of length 2 >>>',
-      'app/c gone'
+      'app/c removed'
     ])
     expect(kvToJson({ version: 3n, incremental: true, data })).to.deep.equal({
       version: 3n,
@@ -306,11 +306,11 @@ describe('keys and options in words', () => {
       data: { 'app/a': 'one\ttwo', 'app/b': '<<< binary blob of length 2 >>>', 'app/c': null }
     })
     expect(kvChanges({ version: 3n, incremental: false, data: new Map() }, 'app/')).to.deep.equal([
-      'no keys begin with app/'
+      'no keys with prefix app/'
     ])
   })
 
-  it('are options that are set, changed and gone', () => {
+  it('configChanges() reports options that are set, changed and removed', () => {
     const before = new Map([
       ['debug_ms', '1'],
       ['log_file', 'x']
@@ -321,10 +321,10 @@ describe('keys and options in words', () => {
     ])
     expect(configChanges(undefined, new Map())).to.deep.equal(['no options'])
     expect(configChanges(undefined, before)).to.deep.equal(['debug_ms = 1', 'log_file = x'])
-    expect(configChanges(before, after)).to.deep.equal(['log_file no longer set', 'debug_ms 1 → 20', 'keyring = k'])
+    expect(configChanges(before, after)).to.deep.equal(['log_file removed', 'debug_ms 1 → 20', 'keyring = k'])
   })
 
-  it('are fields, those inside of others too, and only the name of a long one', () => {
+  it('fieldChanges() diffs nested fields, and omits values that are too long', () => {
     const before = {
       a: 1,
       'b: ': 'x',
@@ -335,8 +335,14 @@ describe('keys and options in words', () => {
       j: [{ name: 'k', l: 1 }]
     }
     const after = { a: 2, 'b: ': '', c: [2], d: true, e: 3, f: { g: 1, h: 3 }, i: [], j: [{ name: 'k', l: 2 }] }
-    expect(fieldWords(before, after)).to.deep.equal([
-      ...['a 1 → 2', 'b x → (none)', 'c 1 → 2', 'f.h 2 → 3', 'i changed', 'j changed', 'e (none) → 3']
+    expect(fieldChanges(before, after)).to.deep.equal([
+      'a 1 → 2',
+      'b x → (none)',
+      'c 1 → 2',
+      'f.h 2 → 3',
+      'i changed',
+      'j changed',
+      'e (none) → 3'
     ])
   })
 })

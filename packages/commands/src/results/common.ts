@@ -1,17 +1,18 @@
-/* What several answers have in common. Names are Ceph's. */
+/* Types shared by the JSON output of several commands. Field names are Ceph's. */
 
-/** Such as `{ type: 'v2', addr: '10.0.0.1:3300', nonce: 0 }`. */
+/** Entity address as JSON, such as `{ type: 'v2', addr: '10.0.0.1:3300', nonce: 0 }`. */
 export interface Address {
   type: string
   addr: string
   nonce: number
 }
 
+/** JSON form of `entity_addrvec_t`: all addresses of one daemon. */
 export interface AddressVector {
   addrvec: Address[]
 }
 
-/** What a daemon says about itself and its host. Numbers are text here, too. */
+/** Version and host metadata that every daemon reports. All values are strings, including numeric ones. */
 export interface HostMetadata {
   arch: string
   ceph_release: string
@@ -21,7 +22,7 @@ export interface HostMetadata {
   cpu: string
   distro: string
   distro_description: string
-  /** Not for all distributions. */
+  /** Version of the Linux distribution. Some distributions do not report it. */
   distro_version?: string
   hostname: string
   kernel_description: string
@@ -31,7 +32,7 @@ export interface HostMetadata {
   os: string
 }
 
-/** Features of a file system or of the daemons that serve it: names by number. */
+/** JSON form of Ceph's `CompatSet`: the feature names of a file system or an MDS, by feature number. */
 export interface CompatSet {
   compat: Record<string, string>
   ro_compat: Record<string, string>

@@ -17,45 +17,48 @@ import type {
 } from './model.js'
 
 /**
- * Tells a line of the cluster log from all others. Its number is not enough: `ceph log` always writes 0, and a daemon that is
- * started again begins with 1.
+ * Returns a unique key for a cluster log entry. The sequence number alone is not unique: `ceph log` always sends 0, and
+ * a restarted daemon starts again at 1.
  */
 export const logKey = (who: string, seq: unknown, millis: number): string => `${who} ${String(seq)} ${millis}`
 
-/** The most lines of the log that are kept. No screen has more. */
-const MAX_LOG = 500
+/** Maximum number of cluster log entries kept, more than any screen shows. */
+const MAX_LOG_ENTRIES = 500
 
-/** The last answer of a monitor, or why there is none. */
-interface Heard {
+/** Result of the last ping of a monitor: its state and round-trip time, or the failure. */
+interface PingResult {
   at: number
   state: string | undefined
   roundTrip: number | undefined
   unreachable: { readonly since: number; readonly reason: string } | undefined
 }
 
-/** Everything that is known about the cluster. */
-export class Known {
+/** Mutable cluster state that subscriptions and polls update, and from which each `ClusterModel` is built. */
+export class ClusterState {
   readonly #now: () => number
   #monmap: MonMap
   #release: string | undefined
   #session: SessionView
   #health: HealthView | undefined
   #quorum: { readonly at: number; readonly ranks: readonly number[] } | undefined
-  readonly #heard = new Map<string, Heard>()
+  readonly #pings = new Map<string, PingResult>()
   #log: (LogView & { readonly key: string })[] = []
   mgr: MgrView | undefined
   osds: OsdsView | undefined
   usage: UsageView | undefined
   usageError: string | undefined
 
-  /** @param now milliseconds since 1970 */
+  /**
+   * Creates the state from the initial monmap.
+   * @param now returns the time in milliseconds since the Unix epoch
+   */
   constructor(monmap: MonMap, now: () => number) {
     this.#now = now
     this.#monmap = monmap
     this.#session = { state: 'hunting', since: now(), cause: undefined, previousMonitor: undefined }
   }
 
-  /** @param text what the command `version` prints */
+  /** Records the monitor's release from the output of the `version` command. */
   version(text: string): void {
     const [, number, name] = /^ceph version (\S+) \(.*\) (\S+)/.exec(text) ?? []
     this.#release = number === undefined ? undefined : `${number} ${name ?? ''}`
@@ -81,10 +84,10 @@ export class Known {
 
   monmap(map: MonMap): void {
     this.#monmap = map
-    for (const name of this.#heard.keys()) if (!map.mons.has(name)) this.#heard.delete(name)
+    for (const name of this.#pings.keys()) if (!map.mons.has(name)) this.#pings.delete(name)
   }
 
-  /** @returns whether the quorum is another than before */
+  /** Records a health report and `mon_status`. Returns whether the quorum has changed. */
   digest(health: Health, monStatus: unknown): boolean {
     const at = this.#now()
     this.#health = { at, status: text(health.status), checks: checksOf(health) }
@@ -92,29 +95,29 @@ export class Known {
     const ranks = list(quorum).filter(rank => typeof rank === 'number')
     const changed = this.#quorum?.ranks.join() !== ranks.join()
     this.#quorum = { at, ranks }
-    if (typeof name === 'string' && typeof state === 'string') this.#hear(name).state = state
+    if (typeof name === 'string' && typeof state === 'string') this.#pingResultOf(name).state = state
     return changed
   }
 
-  /** Whether the monitor of the session has reported its state recently. */
+  /** Whether the session's monitor has sent a health report within the last 12 s. */
   get isFresh(): boolean {
     return isRecent(this.#quorum?.at ?? 0, this.#now())
   }
 
-  answered(name: string, roundTrip: number, state?: string): void {
-    const heard = this.#hear(name)
-    heard.at = this.#now()
-    heard.roundTrip = roundTrip
-    heard.unreachable = undefined
-    if (state !== undefined) heard.state = state
+  replied(name: string, roundTrip: number, state?: string): void {
+    const ping = this.#pingResultOf(name)
+    ping.at = this.#now()
+    ping.roundTrip = roundTrip
+    ping.unreachable = undefined
+    if (state !== undefined) ping.state = state
   }
 
-  /** A monitor has not answered. */
+  /** Records a failed ping of a monitor. */
   unreachable(name: string, reason: string): void {
-    const heard = this.#hear(name)
-    heard.at = this.#now()
-    heard.roundTrip = undefined
-    heard.unreachable = { since: heard.unreachable?.since ?? heard.at, reason }
+    const ping = this.#pingResultOf(name)
+    ping.at = this.#now()
+    ping.roundTrip = undefined
+    ping.unreachable = { since: ping.unreachable?.since ?? ping.at, reason }
   }
 
   mgrmap({ activeName, activeGid, available, standbys, activeChange }: MgrMap): void {
@@ -126,11 +129,11 @@ export class Known {
     }
   }
 
-  /** @param key of {@link logKey} */
+  /** Inserts a cluster log entry in time order, unless an entry with the same {@link logKey} exists. */
   log(key: string, line: LogView): void {
-    if (this.#log.some(known => known.key === key)) return
+    if (this.#log.some(entry => entry.key === key)) return
     const after = this.#log.findLastIndex(({ at }) => at <= line.at)
-    this.#log = this.#log.toSpliced(after + 1, 0, { ...line, key }).slice(-MAX_LOG)
+    this.#log = this.#log.toSpliced(after + 1, 0, { ...line, key }).slice(-MAX_LOG_ENTRIES)
   }
 
   get model(): ClusterModel {
@@ -151,21 +154,21 @@ export class Known {
     }
   }
 
-  #hear(name: string): Heard {
-    const heard = this.#heard.get(name)
-    if (heard !== undefined) return heard
-    const fresh: Heard = { at: 0, state: undefined, roundTrip: undefined, unreachable: undefined }
-    this.#heard.set(name, fresh)
+  #pingResultOf(name: string): PingResult {
+    const ping = this.#pings.get(name)
+    if (ping !== undefined) return ping
+    const fresh: PingResult = { at: 0, state: undefined, roundTrip: undefined, unreachable: undefined }
+    this.#pings.set(name, fresh)
     return fresh
   }
 
   #monitor(name: string, rank: number): MonitorView {
-    const { at = 0, state, roundTrip, unreachable } = this.#heard.get(name) ?? {}
+    const { at = 0, state, roundTrip, unreachable } = this.#pings.get(name) ?? {}
     const addrs = this.#monmap.mons.get(name)?.publicAddrs ?? []
-    const told = this.#quorum?.ranks.includes(rank) ?? false
-    // The newest information counts: its own answer, its silence, or the quorum that another monitor has reported.
-    const own = unreachable === undefined && (state === undefined ? told : state === 'leader' || state === 'peon')
-    const inQuorum = at > (this.#quorum?.at ?? 0) ? own : told
+    const isReported = this.#quorum?.ranks.includes(rank) ?? false
+    // The newest information wins: the monitor's own ping result, or the quorum that another monitor reported.
+    const own = unreachable === undefined && (state === undefined ? isReported : state === 'leader' || state === 'peon')
+    const inQuorum = at > (this.#quorum?.at ?? 0) ? own : isReported
     return {
       name,
       addr: addrs[0] === undefined ? '' : formatEntityAddr(addrs[0]),

@@ -7,10 +7,10 @@ import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { Check } from './check.js'
 import type { EstablishedSession } from './encryption.js'
 
-/** An answer of the cluster. It is `denied` if the caps do not allow the question. */
-export type Answer = { readonly value: unknown } | { readonly denied: true } | { readonly failure: string }
+/** Outcome of one monitor command. `denied` means EACCES: the entity lacks the caps for the command. */
+export type QueryResult = { readonly value: unknown } | { readonly denied: true } | { readonly failure: string }
 
-const questions = {
+const queries = {
   quorumStatus: { prefix: 'quorum_status' },
   health: { prefix: 'health', detail: 'detail' },
   timeSync: { prefix: 'time-sync-status' },
@@ -20,23 +20,22 @@ const questions = {
   commands: { prefix: 'get_command_descriptions' }
 } as const
 
-/** `entity` is the answer to `auth get`, which contains the key. */
-export type Answers = Readonly<Record<keyof typeof questions | 'entity', Answer>>
+/** Replies by query name. `entity` is the reply to `auth get`, which contains the secret key. */
+export type QueryResults = Readonly<Record<keyof typeof queries | 'entity', QueryResult>>
 
 /**
- * Asks the cluster all questions at the same time.
- *
- * @param timeout milliseconds for all of them
- * @returns a failure if there is no session
+ * Opens a monitor session and sends all diagnostic commands concurrently.
+ * @param timeout total time for connecting and for all commands, in milliseconds
+ * @returns `failure` if no session can be established
  * @throws the signal's reason
  */
-export async function askCluster(
+export async function queryCluster(
   options: MonClientOptions,
   entity: string,
   timeout: number,
   signal: AbortSignal
 ): Promise<
-  { readonly answers: Answers; readonly session: EstablishedSession | undefined } | { readonly failure: string }
+  { readonly results: QueryResults; readonly session: EstablishedSession | undefined } | { readonly failure: string }
 > {
   const started = performance.now()
   let client: MonClient
@@ -48,14 +47,14 @@ export async function askCluster(
   }
   try {
     const session = client.session
-    const left = Math.max(1, timeout - (performance.now() - started))
-    const all = Object.entries({ ...questions, entity: { prefix: 'auth get', entity } })
-    const answers = await Promise.all(
-      all.map(async ([name, command]) => [name, await ask(client, command, left)] as const)
+    const remainingMs = Math.max(1, timeout - (performance.now() - started))
+    const all = Object.entries({ ...queries, entity: { prefix: 'auth get', entity } })
+    const results = await Promise.all(
+      all.map(async ([name, command]) => [name, await query(client, command, remainingMs)] as const)
     )
     signal.throwIfAborted()
     return {
-      answers: Object.fromEntries(answers) as Answers,
+      results: Object.fromEntries(results) as QueryResults,
       session: session && { ...session, config: client.config }
     }
   } finally {
@@ -63,7 +62,7 @@ export async function askCluster(
   }
 }
 
-async function ask(client: MonClient, command: { readonly prefix: string }, timeout: number): Promise<Answer> {
+async function query(client: MonClient, command: { readonly prefix: string }, timeout: number): Promise<QueryResult> {
   try {
     const reply = await client.command(custom({ ...command, format: 'json' }), { timeout })
     return { value: reply.json() }
@@ -73,31 +72,31 @@ async function ask(client: MonClient, command: { readonly prefix: string }, time
   }
 }
 
-/** Checks whether the entity has the caps to look at the cluster. */
-export function examineCaps({ quorumStatus, entity: auth }: Answers, entity: string): Check {
+/** Checks that the entity has the mon and mgr caps needed to read the cluster status. */
+export function checkCaps({ quorumStatus, entity: auth }: QueryResults, entity: string): Check {
   if ('denied' in quorumStatus) {
     return failed('caps', {
       problem: 'mon-caps',
-      seen: `${entity} can log in, but may not read the state of the cluster`,
-      meaning: 'Its caps for mon do not allow reading: "ceph -s" needs mon \'allow r\'.',
+      summary: `${entity} authenticates, but is not allowed to read the cluster status`,
+      explanation: 'Its mon caps do not grant read access: "ceph -s" requires mon \'allow r\'.',
       advice: [
-        'Look at its caps and add what is missing (name all of them: this replaces the old ones):',
+        'Review its caps and add the missing ones (list all of them: the command replaces existing caps):',
         `  ceph auth get ${shellWord(entity)}`,
         `  ceph auth caps ${shellWord(entity)} mon 'allow r' mgr 'allow r' …`
       ]
     })
   }
   if ('failure' in quorumStatus) return skipped('caps', quorumStatus.failure)
-  // The key is beside the caps, and must not be printed.
+  // The reply also contains the key, which must never be printed.
   const caps = 'value' in auth ? Object.entries(fields(fields(list(auth.value)[0])['caps'])) : []
-  if (caps.length === 0) return ok('caps', `${entity} may read; it may not see its own caps`)
+  if (caps.length === 0) return ok('caps', `${entity} has read access, but cannot list its own caps`)
   const text = cut(caps.map(([service, cap]) => `${service} '${String(cap)}'`).join(', '), 512)
   if (caps.some(([service]) => service === 'mgr')) return ok('caps', text)
   const again = caps.map(([service, cap]) => `${shellWord(service)} ${quoted(String(cap))}`).join(' ')
   return warning('caps', {
     problem: 'no-mgr-caps',
-    seen: `${entity} has ${text}`,
-    meaning: 'Commands of the manager, such as "ceph pg stat" and "ceph osd df", are refused.',
-    advice: ['To allow them, add caps for mgr:', `  ceph auth caps ${shellWord(entity)} ${again} mgr 'allow r'`]
+    summary: `${entity} has ${text}`,
+    explanation: 'Manager commands such as "ceph pg stat" and "ceph osd df" are denied.',
+    advice: ['To allow them, add mgr caps:', `  ceph auth caps ${shellWord(entity)} ${again} mgr 'allow r'`]
   })
 }

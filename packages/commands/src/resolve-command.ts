@@ -1,59 +1,57 @@
 import { CephFloat, asFloat } from './ceph-float.js'
 import { CustomCommand } from './command.js'
 import { InvalidCommandError } from './errors.js'
-import { generalArguments, prefixOfText, withFormat } from './known.js'
+import { commonArguments, prefixOfText, withFormat } from './builtin-signatures.js'
 import { commandOfLine } from './line.js'
 import { ArgumentError } from './words/arg-type.js'
 import { argumentsByName, CommandFlag, prefixOf } from './words/descriptions.js'
 import { usageOf } from './words/usage.js'
-import type { CommandFields } from './command.js'
+import type { CommandFields, CommandInput } from './command.js'
 import type { ArgDesc, CommandDescription } from './words/descriptions.js'
 
-/** A line, JSON, the fields of a command, or what custom() makes. */
-export type GivenCommand = string | CommandFields | CustomCommand
-
-/** A command that is ready to be sent, and who runs it. */
-export interface DescribedCommand {
-  /** JSON, a command without arguments in words, or fields. */
+/** Validated command that is ready to send, with its destination. */
+export interface ResolvedCommand {
+  /** Command as a JSON string, a bare prefix without arguments, or a command object. */
   readonly command: string | CommandFields
-  /** Whether `ceph` sends it to the active manager, not to the monitors. */
-  readonly ofManager: boolean
+  /** Whether the command has the MGR flag, so that `ceph` sends it to the active manager instead of a monitor. */
+  readonly isMgrCommand: boolean
 }
 
 /**
- * Checks a command by the descriptions of the cluster. What is not described goes to the monitors, which refuse it. JSON,
- * and what custom() makes, is not checked.
+ * Validates a command against the cluster's command descriptions, and determines whether the manager runs it.
  *
- * @param command a line as after `ceph` in a shell, JSON, the fields of a command, or what custom() makes
- * @throws InvalidCommandError
+ * A command line is parsed as `ceph` parses it. JSON strings and `custom()` commands are not validated. A single word
+ * or a command object with an unknown prefix is passed through for the monitors to reject.
+ * @param descriptions parsed output of `get_command_descriptions`
+ * @throws InvalidCommandError if the command does not match its description
  */
-export function describedCommand(command: GivenCommand, descriptions: readonly CommandDescription[]): DescribedCommand {
+export function resolveCommand(command: CommandInput, descriptions: readonly CommandDescription[]): ResolvedCommand {
   const described = (prefix: string): readonly CommandDescription[] => byPrefix(descriptions).get(prefix) ?? []
-  const unchecked = (command: string | CommandFields, prefix: string): DescribedCommand => {
-    return { command, ofManager: described(prefix).some(isOfManager) }
+  const unchecked = (command: string | CommandFields, prefix: string): ResolvedCommand => {
+    return { command, isMgrCommand: described(prefix).some(hasMgrFlag) }
   }
   if (typeof command !== 'string') {
     const custom = CustomCommand.fieldsOf(command)
     if (custom !== undefined) return unchecked(custom, custom.prefix)
     const fields = command as CommandFields
-    return unchecked(checkDescribed(fields, described(fields.prefix)), fields.prefix)
+    return unchecked(validateFields(fields, described(fields.prefix)), fields.prefix)
   }
   const prefix = prefixOfText(command)
   if (prefix !== undefined) return unchecked(command, prefix)
   const line = command.trim()
   const isWhole = described(line).some(({ sig }) => !sig.some(desc => desc.required && desc.typeName !== 'CephPrefix'))
-  // The cluster itself says that it does not know a word.
+  // Pass an unknown single word through, so that the monitor reports the error.
   if (isWhole || (/^[\w-]+$/.test(line) && described(line).length === 0)) return unchecked(line, line)
   const { json, description } = commandOfLine(line, descriptions)
-  return { command: json, ofManager: isOfManager(description) }
+  return { command: json, isMgrCommand: hasMgrFlag(description) }
 }
 
-const isOfManager = ({ flags }: CommandDescription): boolean => (flags & CommandFlag.Mgr) !== 0
+const hasMgrFlag = ({ flags }: CommandDescription): boolean => (flags & CommandFlag.Mgr) !== 0
 
 type ByPrefix = ReadonlyMap<string, readonly CommandDescription[]>
 const indexes = new WeakMap<readonly CommandDescription[], ByPrefix>()
 
-/** Without those that are obsolete. */
+/** Indexes the non-obsolete descriptions by prefix. The index is cached per array. */
 function byPrefix(descriptions: readonly CommandDescription[]): ByPrefix {
   const known = indexes.get(descriptions)
   if (known !== undefined) return known
@@ -67,17 +65,17 @@ function byPrefix(descriptions: readonly CommandDescription[]): ByPrefix {
   return index
 }
 
-function checkDescribed(command: CommandFields, described: readonly CommandDescription[]): CommandFields {
-  let refusal: unknown
+function validateFields(command: CommandFields, described: readonly CommandDescription[]): CommandFields {
+  let rejection: unknown
   for (const { sig } of described) {
     try {
       return withFormat(checkSignature(command, sig))
     } catch (error) {
       if (!(error instanceof InvalidCommandError)) throw error
-      refusal ??= error
+      rejection ??= error
     }
   }
-  if (refusal !== undefined) throw refusal as InvalidCommandError
+  if (rejection !== undefined) throw rejection as InvalidCommandError
   return command
 }
 
@@ -87,7 +85,7 @@ function checkSignature(command: CommandFields, sig: readonly ArgDesc[]): Comman
   const usage = `usage: ${usageOf(sig)}`
   const ready: Record<string, unknown> = { ...command }
   for (const [name, value] of Object.entries(command)) {
-    if (value === undefined || generalArguments.has(name)) continue
+    if (value === undefined || commonArguments.has(name)) continue
     const desc = args.get(name)
     if (desc === undefined) {
       const init = { prefix, argument: name, allowed: [...args.keys()].join('|') }
@@ -98,23 +96,26 @@ function checkSignature(command: CommandFields, sig: readonly ArgDesc[]): Comman
     } catch (cause) {
       if (!(cause instanceof ArgumentError)) throw cause
       const allowed = desc.type.text
-      const message = `${prefix}: ${name}: ${cause.message}; it takes ${desc.repeats ? 'a list of ' : ''}${allowed}`
+      const message = `${prefix}: ${name}: ${cause.message}; expected ${desc.repeats ? 'an array of ' : ''}${allowed}`
       throw new InvalidCommandError(message, { prefix, argument: name, allowed, cause })
     }
   }
   for (const { name, required, type } of args.values()) {
     if (!required || command[name] !== undefined) continue
     const init = { prefix, argument: name, allowed: type.text }
-    throw new InvalidCommandError(`${prefix}: ${name} is missing; it takes ${type.text} (${usage})`, init)
+    throw new InvalidCommandError(`${prefix}: ${name} is missing; expected ${type.text} (${usage})`, init)
   }
   return ready as CommandFields
 }
 
-/** @throws ArgumentError */
+/**
+ * Validates the value of one argument, and converts floats for serialization.
+ * @throws ArgumentError if the value has the wrong type or is out of range
+ */
 function valueOf(desc: ArgDesc, value: unknown): unknown {
   if (!desc.repeats) return oneValue(desc, value)
   if (Array.isArray(value)) return value.map(one => oneValue(desc, one))
-  throw new ArgumentError(`${shown(value)} is no list`)
+  throw new ArgumentError(`${shown(value)} is not an array`)
 }
 
 function oneValue({ type, typeName }: ArgDesc, value: unknown): unknown {
@@ -122,20 +123,20 @@ function oneValue({ type, typeName }: ArgDesc, value: unknown): unknown {
     case 'CephInt':
     case 'CephOsdName':
       if (typeof value !== 'bigint' && !Number.isInteger(value))
-        throw new ArgumentError(`${shown(value)} is no integer`)
+        throw new ArgumentError(`${shown(value)} is not an integer`)
       type.parse(BigInt(value as number).toString())
       return value
     case 'CephFloat':
       if (value instanceof CephFloat) return value
-      if (typeof value !== 'number') throw new ArgumentError(`${shown(value)} is no number`)
+      if (typeof value !== 'number') throw new ArgumentError(`${shown(value)} is not a number`)
       type.parse(String(value))
       return asFloat(value)
     case 'CephBool':
-      if (typeof value !== 'boolean') throw new ArgumentError(`${shown(value)} is neither true nor false`)
+      if (typeof value !== 'boolean') throw new ArgumentError(`${shown(value)} is not a boolean`)
       return value
     default:
-      if (typeof value !== 'string') throw new ArgumentError(`${shown(value)} is no text`)
-      // Only command lines are limited to ASCII.
+      if (typeof value !== 'string') throw new ArgumentError(`${shown(value)} is not a string`)
+      // The ASCII restriction of CephString applies only to command lines.
       if (type.text !== '<string>') type.parse(value)
       return value
   }

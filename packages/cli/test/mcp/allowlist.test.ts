@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { parseDescriptions, prefixOf, validateCommand } from '@cephwire/commands/words'
 import { expect } from 'chai'
-import { isPermitted, permit } from '../../src/mcp/permitted.js'
+import { isPermitted, permit } from '../../src/mcp/allowlist.js'
 import type { CommandDescription } from '@cephwire/commands/words'
 
-/** All commands of a release, also those of the modules of its manager. */
+/** Loads the recorded command descriptions of a release, including those of its mgr modules. */
 function recorded(release: string): readonly CommandDescription[] {
   const file = new URL(`../../../commands/descriptions/${release}.json.gz`, import.meta.url)
   return parseDescriptions(gunzipSync(readFileSync(file)))
@@ -14,7 +14,9 @@ function recorded(release: string): readonly CommandDescription[] {
 const all = ['pacific', 'reef', 'tentacle'].flatMap(recorded)
 const nameOf = ({ sig }: CommandDescription): string => prefixOf(sig).join(' ')
 
-/** Read-only for Ceph, and refused: they change something, print secrets, are binary, or ask others than the cluster. */
+/**
+ * Commands that Ceph flags as read-only but that modify state, print secrets, are binary or contact external services.
+ */
 const refused = `
   alerts send, balancer dump, balancer execute, balancer optimize, config log, config show-with-defaults, config-key dump, config-key exists, config-key get, config-key list, config-key
   ls, crash json_report, device predict-life-expectancy, device query-daemon-health-metrics, device
@@ -41,24 +43,24 @@ const found = (line: string): Parameters<typeof permit> => {
   return [found.command, found.description]
 }
 
-describe('The commands that an assistant may run', () => {
-  it('leave out these, which Ceph also calls read-only', () => {
+describe('MCP command allowlist', () => {
+  it('the MCP allowlist excludes exactly the reviewed set of unsafe read-only commands', () => {
     const names = new Set(all.filter(command => command.perm === 'r' && !isPermitted(command)).map(nameOf))
     expect([...names].sort()).to.deep.equal(refused.trim().replace(/\s+/g, ' ').split(', '))
   })
 
-  it('are only those that the cluster calls read-only', () => {
+  it('the MCP allowlist denies a listed command unless the cluster describes it as read-only', () => {
     const status = all.find(command => nameOf(command) === 'status')!
     expect(isPermitted(status)).to.equal(true)
     for (const perm of ['rw', 'rx', 'w', '']) expect(isPermitted({ ...status, perm })).to.equal(false)
   })
 
-  it('are none that this program does not know', () => {
+  it('the MCP allowlist denies an unknown read-only command', () => {
     const [novelty] = parseDescriptions('{"cmd1":{"sig":["osd","novelty"],"perm":"r"}}')
     expect(isPermitted(novelty!)).to.equal(false)
   })
 
-  it('get the arguments that keep secrets out', () => {
+  it('the MCP allowlist forces "log last" to the cluster channel', () => {
     const permission = permit(...found('log last 5'))
     expect('command' in permission && Object.fromEntries(permission.command)).to.deep.equal({
       prefix: 'log last',
@@ -68,7 +70,7 @@ describe('The commands that an assistant may run', () => {
   })
 
   for (const line of ['log last 5 info audit', 'log last 5 info *', 'orch ls --export', 'orch ps --format json']) {
-    it(`refuse others: ${line}`, () => {
+    it(`the MCP allowlist denies "${line}", whose arguments could expose secrets`, () => {
       expect(permit(...found(line)))
         .to.have.property('refused')
         .that.includes('secrets')

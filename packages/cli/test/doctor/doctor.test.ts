@@ -5,13 +5,13 @@ import { createConnection, createServer } from 'node:net'
 import { run } from '@cephwire/cli'
 import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
-import { diagnose, troubleOf } from '../support/doctor.js'
+import { diagnose, problemOf } from '../support/doctor.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import type { AddressInfo, Server, Socket } from 'node:net'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-/** A well-formed key of no cluster. */
+/** Well-formed key that no cluster has. */
 const WRONG_KEY = 'AQBnu2VoAAAAABAAMDEyMzQ1Njc4OWFiY2RlZg=='
 
 async function listening<S extends Server>(
@@ -27,7 +27,7 @@ async function listening<S extends Server>(
   return { port: (server.address() as AddressInfo).port, close }
 }
 
-/** A keyring as `ceph-authtool` leaves it. */
+/** Restricts a keyring to mode 0600, as `ceph-authtool` does. */
 const chmod = (path: string): void => chmodSync(path, 0o600)
 
 function forward(socket: Socket, host: string, port: number): Socket {
@@ -56,11 +56,11 @@ describe('cephwire doctor', function () {
     const monitor = cluster.monitor(name)
     return `${protocol}:127.0.0.1:${(protocol === 'v2' ? monitor.v2Addr : monitor.v1Addr).port}`
   }
-  const without = (...args: readonly string[]): readonly string[] => ['--no-config-file', '-k', keyring, ...args]
+  const withoutConf = (...args: readonly string[]): readonly string[] => ['--no-config-file', '-k', keyring, ...args]
 
-  it('finds nothing where all is well', async () => {
-    const { exitCode, checks, troubles } = await diagnose(without('-m', cluster.monHost))
-    expect(troubles).to.deep.equal([])
+  it('doctor passes every check on a healthy cluster', async () => {
+    const { exitCode, checks, problems } = await diagnose(withoutConf('-m', cluster.monHost))
+    expect(problems).to.deep.equal([])
     expect(checks.map(({ check, result }) => `${check} ${result}`)).to.deep.equal([
       'node ok',
       'configuration ok',
@@ -83,47 +83,47 @@ describe('cephwire doctor', function () {
     expect(exitCode).to.equal(0)
   })
 
-  it('never prints a key', async () => {
-    const { checks, troubles } = await diagnose(['--no-config-file', '-m', cluster.monHost, '--key', cluster.adminKey])
+  it('doctor warns about --key on the command line and does not print the key', async () => {
+    const { checks, problems } = await diagnose(['--no-config-file', '-m', cluster.monHost, '--key', cluster.adminKey])
     expect(JSON.stringify(checks)).to.not.include(cluster.adminKey.slice(0, 16))
-    expect(troubles).to.deep.equal(['configuration: key-exposed'])
+    expect(problems).to.deep.equal(['configuration: key-exposed'])
   })
 
-  it('tells a v1 port that is asked for v2', async () => {
+  it('doctor reports a v1 port that is addressed as v2', async () => {
     const address = addr('a', 'v1').replace('v1', 'v2')
-    const found = await diagnose(without('-m', address))
-    expect(found.troubles).to.deep.equal(['monitor: v1-port'])
+    const found = await diagnose(withoutConf('-m', address))
+    expect(found.problems).to.deep.equal(['monitor: v1-port'])
     expect(found.exitCode).to.equal(1)
-    expect(troubleOf(found, 'monitor')).to.deep.equal({
+    expect(problemOf(found, 'monitor')).to.deep.equal({
       check: 'monitor',
       result: 'failed',
       subject: address,
       problem: 'v1-port',
-      seen: 'speaks msgr1, and v2 was asked',
-      meaning: 'The monitor is up, but this is its v1 port.',
+      summary: 'speaks msgr1, but was addressed as v2',
+      explanation: 'The monitor is up, but this is its v1 port.',
       advice: [
-        'Write the address with its own protocol, or the v2 port (3300 as a rule):',
+        'Use the matching protocol prefix, or the v2 port (default: 3300):',
         `  mon_host = ${addr('a', 'v1')}`,
-        'If the monitor has no other port, turn on msgr2:',
+        'If the monitor has no v2 port, enable msgr2:',
         '  ceph mon enable-msgr2'
       ]
     })
   })
 
-  it('tells a v2 port that is asked for v1', async () => {
-    const found = await diagnose(without('-m', addr('a', 'v2').replace('v2', 'v1')))
-    expect(found.troubles).to.deep.equal(['monitor: v2-port'])
-    expect(troubleOf(found, 'monitor').advice).to.deep.equal([
-      'Write the address with its own protocol, or the v1 port (6789 as a rule):',
+  it('doctor reports a v2 port that is addressed as v1', async () => {
+    const found = await diagnose(withoutConf('-m', addr('a', 'v2').replace('v2', 'v1')))
+    expect(found.problems).to.deep.equal(['monitor: v2-port'])
+    expect(problemOf(found, 'monitor').advice).to.deep.equal([
+      'Use the matching protocol prefix, or the v1 port (default: 6789):',
       `  mon_host = ${addr('a', 'v2')}`
     ])
   })
 
-  it('takes an address without a protocol for what it is', async () => {
+  it('doctor detects the protocol of an address without a v1: or v2: prefix', async () => {
     for (const protocol of ['v1', 'v2'] as const) {
       const address = addr('a', protocol).slice('v1:'.length)
-      const { checks, troubles } = await diagnose(without('-m', address))
-      expect(troubles).to.deep.equal(['monmap: mon-host-incomplete'])
+      const { checks, problems } = await diagnose(withoutConf('-m', address))
+      expect(problems).to.deep.equal(['monmap: mon-host-incomplete'])
       const [first, second] = checks.filter(({ check }) => check === 'monitor')
       const [right, wrong] = protocol === 'v2' ? [first, second] : [second, first]
       expect(right).to.deep.include({ subject: `${protocol}:${address}`, result: 'ok' })
@@ -131,51 +131,51 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('tells a web server from a monitor', async () => {
+  it('doctor reports an HTTP server on the monitor port', async () => {
     const { port, close } = await listening(createHttpServer())
     try {
-      const found = await diagnose(without('-m', `v2:127.0.0.1:${port}`))
-      expect(found.troubles).to.deep.equal(['monitor: no-monitor'])
-      const { seen, advice } = troubleOf(found, 'monitor')
-      expect(seen).to.equal('The peer does not speak msgr2: this looks like HTTP')
+      const found = await diagnose(withoutConf('-m', `v2:127.0.0.1:${port}`))
+      expect(found.problems).to.deep.equal(['monitor: not-a-monitor'])
+      const { summary, advice } = problemOf(found, 'monitor')
+      expect(summary).to.equal('The peer does not speak msgr2: this looks like HTTP')
       expect(advice?.at(-1)).to.equal(`  ss -ltnp 'sport = ${port}'`)
     } finally {
       await close()
     }
   })
 
-  it('tells something that takes connections and says nothing', async () => {
+  it('doctor reports a peer that accepts the connection but never responds', async () => {
     const { port, close } = await listening(createServer())
     try {
-      const found = await diagnose(without('-m', `v2:127.0.0.1:${port}`, '--connect-timeout', '1'))
-      expect(found.troubles).to.deep.equal(['monitor: silent'])
-      expect(troubleOf(found, 'monitor').meaning).to.equal(
-        'The monitor hangs, or a firewall or proxy accepts the connection in its place.'
+      const found = await diagnose(withoutConf('-m', `v2:127.0.0.1:${port}`, '--connect-timeout', '1'))
+      expect(found.problems).to.deep.equal(['monitor: unresponsive'])
+      expect(problemOf(found, 'monitor').explanation).to.equal(
+        'The monitor is hung, or a firewall or proxy accepts the connection on its behalf.'
       )
     } finally {
       await close()
     }
   })
 
-  it('tells a port where nothing listens', async () => {
+  it('doctor reports a refused connection and suggests starting the monitor', async () => {
     const { port, close } = await listening(createServer())
     await close()
-    const found = await diagnose(without('-m', `v2:127.0.0.1:${port}`))
-    expect(found.troubles).to.deep.equal(['monitor: refused'])
-    expect(troubleOf(found, 'monitor').advice).to.deep.equal([
+    const found = await diagnose(withoutConf('-m', `v2:127.0.0.1:${port}`))
+    expect(found.problems).to.deep.equal(['monitor: refused'])
+    expect(problemOf(found, 'monitor').advice).to.deep.equal([
       'Start the monitor on its host (with cephadm: ceph-FSID@mon.ID), or correct mon_host:',
       '  systemctl status ceph-mon@ID',
       `  ss -ltnp 'sport = ${port}'`
     ])
   })
 
-  it('tells a peer that closes the connection before it greets', async () => {
+  it('doctor reports a peer that closes the connection during the handshake', async () => {
     cluster.monitor('a').faults.set({ refuseConnections: true })
-    const found = await diagnose(without('-m', addr('a', 'v2')))
-    expect(found.troubles).to.deep.equal(['monitor: broken-greeting'])
+    const found = await diagnose(withoutConf('-m', addr('a', 'v2')))
+    expect(found.problems).to.deep.equal(['monitor: handshake-failed'])
   })
 
-  it('tells a monitor whose address leads through another one', async () => {
+  it('doctor reports an address mismatch for a monitor behind a forwarded port', async () => {
     const server = createServer(socket => {
       const { host, port } = cluster.monitor('a').v2Addr
       const onward = forward(socket, host, port)
@@ -183,10 +183,10 @@ describe('cephwire doctor', function () {
     })
     const { port, close } = await listening(server)
     try {
-      const found = await diagnose(without('-m', `v2:127.0.0.1:${port}`))
-      expect(found.troubles).to.deep.equal(['monitor: other-address'])
-      expect(troubleOf(found, 'monitor').advice?.at(-1)).to.equal('  ceph mon dump')
-      expect(troubleOf(found, 'monitor').advice).to.include.members([
+      const found = await diagnose(withoutConf('-m', `v2:127.0.0.1:${port}`))
+      expect(found.problems).to.deep.equal(['monitor: address-mismatch'])
+      expect(problemOf(found, 'monitor').advice?.at(-1)).to.equal('  ceph mon dump')
+      expect(problemOf(found, 'monitor').advice).to.include.members([
         '  ssh -N -D 1080 BASTION',
         '  cephwire --proxy socks5://127.0.0.1:1080 …'
       ])
@@ -195,25 +195,25 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('tells a wrong key', async () => {
+  it('doctor reports a wrong cephx key', async () => {
     const wrong = file('wrong', `[client.admin]\n\tkey = ${WRONG_KEY}\n`)
     chmod(wrong)
     const found = await diagnose(['--no-config-file', '-m', cluster.monHost, '-k', wrong])
-    expect(found.troubles).to.deep.equal(['authentication: wrong-key'])
-    expect(troubleOf(found, 'authentication').advice).to.include('  ceph auth get client.admin')
+    expect(found.problems).to.deep.equal(['authentication: wrong-key'])
+    expect(problemOf(found, 'authentication').advice).to.include('  ceph auth get client.admin')
   })
 
-  it('tells a mode that the monitors do not take', async () => {
+  it('doctor reports a connection mode that ms_mon_service_mode does not allow', async () => {
     const secure = await createTestCluster({ monitors: 1, msModes: ['secure'] })
     try {
       const args = ['--no-config-file', '-m', secure.monHost, '-k', file('secure', secure.keyring), '--ms-mode', 'crc']
       chmod(file('secure'))
       const found = await diagnose(args)
-      expect(found.troubles).to.deep.equal(['connection-mode: mode-refused'])
-      expect(troubleOf(found, 'connection-mode').advice).to.deep.equal([
-        'Ask for what they take:',
+      expect(found.problems).to.deep.equal(['connection-mode: mode-rejected'])
+      expect(problemOf(found, 'connection-mode').advice).to.deep.equal([
+        'Request a mode that they allow:',
         '  cephwire --ms-mode secure …',
-        'or for good, in section [global] of ceph.conf:',
+        'or set it permanently in the [global] section of ceph.conf:',
         '  ms_mon_client_mode = secure'
       ])
     } finally {
@@ -221,58 +221,60 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('tells a cluster that uses no authentication from a keyring that was forgotten', async () => {
+  it('doctor reports that no key is needed when the keyring is missing and the cluster has auth disabled', async () => {
     const open = await createTestCluster({ monitors: 1, auth: 'none' })
     try {
       const found = await diagnose(['--no-config-file', '-m', open.monHost, '-k', file('nowhere')])
-      expect(found.troubles).to.deep.equal(['keyring: keyring-missing', 'authentication: key-not-needed'])
-      expect(troubleOf(found, 'authentication').advice).to.include('  auth_client_required = none')
+      expect(found.problems).to.deep.equal(['keyring: keyring-missing', 'authentication: key-not-needed'])
+      expect(problemOf(found, 'authentication').advice).to.include('  auth_client_required = none')
     } finally {
       await open.destroy()
     }
   })
 
-  it('tells secure mode without a key to encrypt with', async () => {
+  it('doctor reports that secure mode requires cephx', async () => {
     const args = ['-m', cluster.monHost, '--ms-mode', 'secure', '--auth-client-required', 'none']
     const found = await diagnose(['--no-config-file', ...args])
-    expect(found.troubles).to.deep.equal(['connection-mode: secure-needs-cephx', 'authentication: auth-method'])
+    expect(found.problems).to.deep.equal(['connection-mode: secure-needs-cephx', 'authentication: auth-method'])
   })
 
-  it('advises msgr2 addresses if secure mode is requested and mon_host has only msgr1 addresses', async () => {
-    const found = await diagnose(without('-m', `${addr('a', 'v1')},${addr('b', 'v1')}`, '--ms-mode', 'secure'))
-    expect(found.troubles).to.deep.equal(['mon-host: mon-host-protocol'])
+  it('doctor fails when secure mode is requested and mon_host has only msgr1 addresses', async () => {
+    const found = await diagnose(withoutConf('-m', `${addr('a', 'v1')},${addr('b', 'v1')}`, '--ms-mode', 'secure'))
+    expect(found.problems).to.deep.equal(['mon-host: mon-host-protocol'])
   })
 
-  it('tells monitors of two clusters', async () => {
+  it('doctor reports a mon_host that mixes monitors of two clusters', async () => {
     const other = await createTestCluster({ monitors: 1 })
     try {
       const both = [addr('a', 'v2'), ...cluster.monHost.split(' '), other.monHost].join(' ')
-      const { troubles } = await diagnose(without('-m', both))
-      expect(troubles).to.include('fsid: two-clusters')
-      expect(troubles.some(trouble => trouble.startsWith('authentication'))).to.equal(false)
+      const { problems } = await diagnose(withoutConf('-m', both))
+      expect(problems).to.include('fsid: multiple-fsids')
+      expect(problems.some(finding => finding.startsWith('authentication'))).to.equal(false)
     } finally {
       await other.destroy()
     }
   })
 
-  it('tells caps that let nobody look', async () => {
+  it('doctor reports mon caps that lack read access', async () => {
     const { keyText } = cluster.addEntity('client.writer', { caps: { mon: 'allow w' } })
     const mine = file('writer', `[client.writer]\n\tkey = ${keyText}\n`)
     chmod(mine)
     const found = await diagnose(['--no-config-file', '-m', cluster.monHost, '-n', 'client.writer', '-k', mine])
-    expect(found.troubles).to.deep.equal(['caps: mon-caps'])
-    expect(troubleOf(found, 'caps').advice).to.include("  ceph auth caps client.writer mon 'allow r' mgr 'allow r' …")
+    expect(found.problems).to.deep.equal(['caps: mon-caps'])
+    expect(problemOf(found, 'caps').advice).to.include("  ceph auth caps client.writer mon 'allow r' mgr 'allow r' …")
   })
 
-  it('tells that no manager is active and an OSD is down, and what does not work then', async () => {
+  it('doctor warns about a missing manager and a down OSD, and names the affected commands', async () => {
     cluster.commands.register({ signature: 'pg stat', flags: CommandFlag.Mgr, handler: () => undefined })
     cluster.state.health.set('MGR_DOWN', { summary: 'no active mgr' })
     cluster.state.health.set('OSD_DOWN', { summary: '1 osds down', detail: ['osd.0 (root=default,host=h) is down'] })
     try {
-      const found = await diagnose(without('-m', cluster.monHost))
-      expect(found.troubles).to.deep.equal(['manager: no-manager', 'osds: osds-down'])
-      expect(troubleOf(found, 'manager').meaning).to.equal('Until one is, nobody answers "ceph pg stat".')
-      expect(troubleOf(found, 'osds').meaning).to.include('"ceph tell osd.0"')
+      const found = await diagnose(withoutConf('-m', cluster.monHost))
+      expect(found.problems).to.deep.equal(['manager: no-manager', 'osds: osds-down'])
+      expect(problemOf(found, 'manager').explanation).to.equal(
+        'Until a manager is available, "ceph pg stat" will block.'
+      )
+      expect(problemOf(found, 'osds').explanation).to.include('"ceph tell osd.0"')
       expect(found.exitCode).to.equal(0)
     } finally {
       cluster.commands.unregister('pg stat')
@@ -280,37 +282,37 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('tells a monitor that is out of the quorum', async () => {
+  it('doctor reports a monitor that is out of quorum', async () => {
     cluster.monitor('b').leaveQuorum()
     try {
-      const found = await diagnose(without('-m', cluster.monHost, '--connect-timeout', '3'))
+      const found = await diagnose(withoutConf('-m', cluster.monHost, '--connect-timeout', '3'))
       expect(found.exitCode).to.equal(1)
-      expect(found.troubles.some(trouble => /^quorum: (no-quorum|outside-quorum)$/.test(trouble))).to.equal(true)
+      expect(found.problems.some(finding => /^quorum: (no-quorum|out-of-quorum)$/.test(finding))).to.equal(true)
     } finally {
       cluster.monitor('b').joinQuorum()
     }
   })
 
-  it('asks the monitors that mon_host does not name', async () => {
-    const found = await diagnose(without('-m', addr('a', 'v2')))
-    expect(found.troubles).to.deep.equal(['monmap: mon-host-incomplete'])
+  it('doctor also probes monitors that are in the monmap but not in mon_host', async () => {
+    const found = await diagnose(withoutConf('-m', addr('a', 'v2')))
+    expect(found.problems).to.deep.equal(['monmap: mon-host-incomplete'])
     const tried = found.checks.filter(({ check }) => check === 'monitor').map(({ subject }) => subject)
     expect(tried).to.have.members([addr('a', 'v2'), addr('a', 'v1'), addr('b', 'v2'), addr('b', 'v1')])
-    expect(troubleOf(found, 'monmap').seen).to.equal('mon.b is not in the command line')
+    expect(problemOf(found, 'monmap').summary).to.equal('mon.b is missing from the command line')
     expect(found.exitCode).to.equal(0)
   })
 
-  it('notes an address that the cluster has left behind, and calls the cluster well', async () => {
+  it('doctor only warns about an outdated mon_host address when the cluster is healthy', async () => {
     const { port, close } = await listening(createServer())
     await close()
-    const found = await diagnose(without('-m', `${cluster.monHost} v2:127.0.0.1:${port}`))
-    expect(found.troubles).to.deep.equal(['monmap: foreign-address'])
+    const found = await diagnose(withoutConf('-m', `${cluster.monHost} v2:127.0.0.1:${port}`))
+    expect(found.problems).to.deep.equal(['monmap: address-not-in-monmap'])
     expect(found.exitCode).to.equal(0)
     const note = found.checks.find(({ subject }) => subject === `v2:127.0.0.1:${port}`)
-    expect(note?.seen).to.equal('connection refused; no monitor of the cluster has this address')
+    expect(note?.summary).to.equal('connection refused; not in the monmap')
   })
 
-  it('notes a virtual address that leads to a monitor', async () => {
+  it('doctor only warns about a virtual IP that forwards to a monitor', async () => {
     const server = createServer(socket => {
       const { host, port } = cluster.monitor('a').v2Addr
       const onward = forward(socket, host, port)
@@ -318,26 +320,26 @@ describe('cephwire doctor', function () {
     })
     const { port, close } = await listening(server)
     try {
-      const { exitCode, troubles } = await diagnose(without('-m', `v2:127.0.0.1:${port} ${cluster.monHost}`))
-      expect({ exitCode, troubles }).to.deep.equal({ exitCode: 0, troubles: ['monmap: foreign-address'] })
+      const { exitCode, problems } = await diagnose(withoutConf('-m', `v2:127.0.0.1:${port} ${cluster.monHost}`))
+      expect({ exitCode, problems }).to.deep.equal({ exitCode: 0, problems: ['monmap: address-not-in-monmap'] })
     } finally {
       await close()
     }
   })
 
-  it('does not blame the key when the monitors are of another cluster', async () => {
+  it('doctor reports wrong-fsid, not wrong-key, for monitors of another cluster', async () => {
     const other = await createTestCluster({ monitors: 1 })
     try {
-      const found = await diagnose(without('-m', other.monHost, '--fsid', cluster.fsid))
-      expect(found.troubles).to.deep.equal(['fsid: wrong-fsid'])
+      const found = await diagnose(withoutConf('-m', other.monHost, '--fsid', cluster.fsid))
+      expect(found.problems).to.deep.equal(['fsid: wrong-fsid'])
     } finally {
       await other.destroy()
     }
   })
 
-  it('refuses words behind it, and formats of others', async () => {
+  it('doctor exits with 2 for extra arguments or an unsupported format', async () => {
     for (const [args, line] of [
-      [['doctor', 'who'], "doctor: what is 'who'?"],
+      [['doctor', 'who'], "doctor: unexpected argument 'who'"],
       [['doctor', '-f', 'xml'], 'doctor: --format takes plain, json or json-pretty, not xml']
     ] as const) {
       const io = fakeIo()
@@ -346,9 +348,9 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('ends with EINTR when it is interrupted', async () => {
+  it('doctor exits with EINTR when interrupted', async () => {
     const io = fakeIo({ signal: AbortSignal.abort() })
-    expect(await run([...without('-m', cluster.monHost), 'doctor'], io)).to.equal(4)
+    expect(await run([...withoutConf('-m', cluster.monHost), 'doctor'], io)).to.equal(4)
     expect(io.stdout.text()).to.equal('')
   })
 })

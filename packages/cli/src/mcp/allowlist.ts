@@ -1,0 +1,189 @@
+import { CommandFlag, prefixOf } from '@cephwire/commands/words'
+import type { ArgValue, CommandDescription, CommandObject } from '@cephwire/commands/words'
+
+/*
+  Allowlist of the commands that an AI assistant may run. No other file makes this decision.
+
+  A command must be described as read-only by the cluster and be listed below. The read-only flag alone is not enough:
+  mgr modules also set it on commands that modify state (`balancer execute`, `telemetry enable channel`,
+  `orch device replace`) or print secrets (`orch certmgr key get`, `restful list-keys`, `influx config-show`).
+  Unreviewed commands are therefore denied.
+
+  The list covers Pacific, Reef and Tentacle. It excludes commands that:
+  - can print secrets: config-key, auth, the config history, NFS and SMB exports, monitor ops (which contain other
+    clients' commands), and user-defined subvolume metadata;
+  - modify state or contact services outside the cluster: telemetry, device scrapes, upgrade image lists;
+  - have binary output: getmap, getcrushmap.
+*/
+
+/** Allowed command prefixes, grouped by their first word. */
+const permitted: Readonly<Record<string, readonly string[]>> = {
+  balancer: ['eval', 'eval-verbose', 'ls', 'pool ls', 'show', 'status', 'status detail'],
+  config: ['dump', 'generate-minimal-conf', 'get', 'help', 'ls', 'show'],
+  crash: ['info', 'ls', 'ls-new', 'stat'],
+  device: ['get-health-metrics', 'info', 'ls', 'ls-by-daemon', 'ls-by-host', 'ls-lights'],
+  df: [''],
+  features: [''],
+  fs: [
+    'clone status',
+    'compat show',
+    'dump',
+    'feature ls',
+    'get',
+    'ls',
+    'lsflags',
+    'perf stats',
+    'status',
+    'snap-schedule list',
+    'snap-schedule status',
+    'snapshot mirror daemon status',
+    'volume info',
+    'volume ls',
+    'subvolume exist',
+    'subvolume info',
+    'subvolume ls',
+    'subvolume snapshot info',
+    'subvolume snapshot ls',
+    'subvolumegroup exist',
+    'subvolumegroup info',
+    'subvolumegroup ls',
+    'subvolumegroup snapshot ls'
+  ],
+  fsid: [''],
+  health: [''],
+  healthcheck: ['history ls'],
+  log: ['last'],
+  mds: ['compat show', 'count-metadata', 'last-seen', 'metadata', 'ok-to-stop', 'stat', 'versions'],
+  mgr: ['count-metadata', 'dump', 'metadata', 'module ls', 'services', 'stat', 'versions'],
+  mon: [
+    'count-metadata',
+    'dump',
+    'feature ls',
+    'metadata',
+    'ok-to-add-offline',
+    'ok-to-rm',
+    'ok-to-stop',
+    'stat',
+    'versions'
+  ],
+  nfs: ['cluster info', 'cluster ls', 'export ls'],
+  node: ['ls'],
+  'nvme-gw': ['listeners', 'show'],
+  orch: ['device ls', 'host ls', 'ls', 'ps', 'status'],
+  osd: [
+    'blocked-by',
+    'blocklist ls',
+    'count-metadata',
+    'df',
+    'dump',
+    'find',
+    'get-require-min-compat-client',
+    'getmaxosd',
+    'info',
+    'last-stat-seq',
+    'ls',
+    'ls-tree',
+    'map',
+    'metadata',
+    'numa-status',
+    'ok-to-stop',
+    'ok-to-upgrade',
+    'perf',
+    'safe-to-destroy',
+    'stat',
+    'status',
+    'tree',
+    'tree-from',
+    'utilization',
+    'versions',
+    'crush class ls',
+    'crush class ls-osd',
+    'crush dump',
+    'crush get-device-class',
+    'crush get-tunable',
+    'crush ls',
+    'crush rule dump',
+    'crush rule ls',
+    'crush rule ls-by-class',
+    'crush show-tunables',
+    'crush tree',
+    'crush weight-set dump',
+    'crush weight-set ls',
+    'erasure-code-profile get',
+    'erasure-code-profile ls',
+    'pool application get',
+    'pool autoscale-status',
+    'pool availability-status',
+    'pool get',
+    'pool get threshold',
+    'pool get-quota',
+    'pool ls',
+    'pool stats',
+    'pool stretch show',
+    'test-reweight-by-pg',
+    'test-reweight-by-utilization'
+  ],
+  pg: ['debug', 'dump', 'dump_stuck', 'ls', 'ls-by-osd', 'ls-by-pool', 'ls-by-primary', 'map', 'stat'],
+  progress: ['', 'json'],
+  quorum_status: [''],
+  rbd: [
+    'mirror snapshot schedule list',
+    'mirror snapshot schedule status',
+    'perf image counters',
+    'perf image stats',
+    'task list',
+    'trash purge schedule list',
+    'trash purge schedule status'
+  ],
+  service: ['dump', 'status'],
+  smb: ['cluster ls', 'share ls'],
+  status: [''],
+  'time-sync-status': [''],
+  versions: ['']
+}
+
+const prefixes: ReadonlySet<string> = new Set(
+  Object.entries(permitted).flatMap(([first, rests]) => rests.map(rest => `${first} ${rest}`.trimEnd()))
+)
+
+/** Commands that print config option values. settings.ts redacts the values that could be secrets. */
+export const settingsCommands: ReadonlySet<string> = new Set(['config dump', 'config get', 'config show'])
+
+/** Arguments that are forced, by command prefix, to keep secrets out of the output. The caller cannot override them. */
+const forcedArguments: Readonly<Record<string, Readonly<Record<string, ArgValue>>>> = {
+  // The audit log contains other clients' commands, including the values that they set.
+  'log last': { channel: 'cluster' },
+  'nfs export ls': { detailed: false },
+  // JSON and exported output include service specs, which contain private keys and passwords.
+  'orch ls': { export: false, format: 'plain' },
+  'orch ps': { format: 'plain' }
+}
+
+/** Returns whether a command is read-only, not obsolete, and on the allowlist for AI assistants. */
+export function isPermitted({ sig, perm, flags }: CommandDescription): boolean {
+  return perm === 'r' && (flags & CommandFlag.Obsolete) === 0 && prefixes.has(prefixOf(sig).join(' '))
+}
+
+/** Applies the allowlist. Returns the command with its forced arguments, or the reason for denying it. */
+export function permit(
+  command: CommandObject,
+  description: CommandDescription,
+  format?: string
+): { readonly command: CommandObject } | { readonly refused: string } {
+  const prefix = prefixOf(description.sig).join(' ')
+  if (!isPermitted(description)) {
+    return {
+      refused:
+        `"${prefix}" is not allowed: this server runs only read-only commands that print no secrets. ` +
+        'ceph_commands lists them. The user can run other commands in a terminal'
+    }
+  }
+  const own = Object.hasOwn(forcedArguments, prefix) ? forcedArguments[prefix]! : {}
+  const input: CommandObject = new Map([...(format === undefined ? [] : [['format', format] as const]), ...command])
+  for (const [name, value] of Object.entries(own)) {
+    if ((input.get(name) ?? value) !== value) {
+      return { refused: `"${prefix}" requires ${name}=${String(value)} here: other values can print secrets` }
+    }
+  }
+  return { command: new Map([...input, ...Object.entries(own)]) }
+}

@@ -1,0 +1,97 @@
+import { servedState } from './state.js'
+import type { ServerResponse } from 'node:http'
+import type { Observation } from './observe.js'
+
+/** Minimum interval between two updates of a page. */
+const UPDATE_INTERVAL_MS = 1000
+/** Maximum number of concurrent event streams. */
+const MAX_STREAMS = 100
+
+/**
+ * Pushes model updates to browsers as server-sent events. Under backpressure a client skips updates and then gets the
+ * latest state.
+ */
+export class EventStreams {
+  readonly #observation: Observation
+  readonly #fail: (response: ServerResponse, error: unknown) => void
+  readonly #streams = new Map<ServerResponse, Observation['tree']>()
+  /** Responses that skipped an update because of backpressure, and are updated on 'drain'. */
+  readonly #lagging = new Set<ServerResponse>()
+  #unsubscribe: (() => void) | undefined
+  #timer: NodeJS.Timeout | undefined
+
+  /**
+   * Creates the broadcaster for an observation.
+   * @param fail called when updating a response throws
+   */
+  constructor(observation: Observation, fail: (response: ServerResponse, error: unknown) => void) {
+    this.#fail = fail
+    this.#observation = observation
+  }
+
+  /** Starts an event stream on a response. A HEAD request gets only the headers. */
+  add(response: ServerResponse, { isHead }: { readonly isHead: boolean }): void {
+    // A slot is freed on 'close'. That event has already fired if the client left during an async middleware, and never fires
+    // for a pipelined response, which has no socket until the earlier responses end. Browsers do not pipeline.
+    if (!response.socket) return void response.req.socket.destroy()
+    if (response.socket.destroyed) return
+    if (this.#streams.size >= MAX_STREAMS) {
+      response.writeHead(503, { 'Content-Type': 'text/plain; charset=utf-8' }).end('Too many event streams.\n')
+      return
+    }
+    response.writeHead(200, { 'Content-Type': 'text/event-stream; charset=utf-8' })
+    if (isHead) {
+      response.end()
+      return
+    }
+    this.#streams.set(response, undefined)
+    response.on('close', () => this.#remove(response))
+    response.on('drain', () => {
+      if (this.#lagging.delete(response)) this.#scheduleUpdate()
+    })
+    this.#unsubscribe ??= this.#observation.onChange(() => this.#scheduleUpdate())
+    this.#update(response)
+  }
+
+  #remove(response: ServerResponse): void {
+    this.#streams.delete(response)
+    this.#lagging.delete(response)
+    if (this.#streams.size > 0) return
+    this.#unsubscribe?.()
+    this.#unsubscribe = undefined
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+  }
+
+  #scheduleUpdate(): void {
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined
+      for (const response of this.#streams.keys()) {
+        try {
+          this.#update(response)
+        } catch (error) {
+          this.#fail(response, error)
+        }
+      }
+    }, UPDATE_INTERVAL_MS)
+  }
+
+  #update(response: ServerResponse): void {
+    // Other code, such as a timeout middleware, may have ended the response. A write after that is an uncaught 'error'.
+    if (response.writableEnded) return
+    if (response.writableNeedDrain) {
+      this.#lagging.add(response)
+      return
+    }
+    const { model, tree } = this.#observation
+    // The CRUSH tree is large and rarely changes, so send it only when it does.
+    if (tree !== this.#streams.get(response)) response.write(event('tree', tree))
+    this.#streams.set(response, tree)
+    response.write(event('state', servedState(model)))
+  }
+}
+
+/** Formats a server-sent event. Compact JSON has no newlines, so it fits on one `data:` line. */
+function event(name: string, value: unknown): string {
+  return `event: ${name}\ndata: ${JSON.stringify(value ?? null)}\n\n`
+}

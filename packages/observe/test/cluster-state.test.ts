@@ -1,0 +1,146 @@
+import { parseEntityAddr } from '@cephwire/codec'
+import { createMonMap } from '@cephwire/maps'
+import { expect } from 'chai'
+import { ClusterState } from '../src/cluster-state.js'
+import type { MonMap } from '@cephwire/maps'
+import type { Health } from '@cephwire/mon-client'
+
+function monmapOf(...names: string[]): MonMap {
+  const mons = names.map((name, i) => {
+    const publicAddrs = [parseEntityAddr(`v2:10.0.0.${i + 1}:3300/0`)]
+    return { name, publicAddrs, priority: 0, weight: 0, crushLoc: new Map<string, string>() }
+  })
+  return createMonMap({ fsid: '4180c1ff-6a1d-46f0-9360-a2e085628383', epoch: 1, minMonRelease: 18, mons })
+}
+
+const HEALTHY: Health = { status: 'HEALTH_OK', checks: {}, mutes: [] }
+const session = (monitor: string) => ({ state: 'have_session', monitor, addr: 'x', globalId: 7n }) as const
+
+describe('ClusterState', () => {
+  let now: number
+  let cluster: ClusterState
+  beforeEach(() => {
+    now = 100_000
+    cluster = new ClusterState(monmapOf('a', 'b', 'c'), () => now)
+  })
+  const quorum = (): string => cluster.model.monitors.flatMap(({ name, inQuorum }) => (inQuorum ? [name] : [])).join('')
+
+  it('the model tracks the session state, its start time and the previous monitor', () => {
+    expect(cluster.model.session).to.deep.equal({
+      state: 'hunting',
+      since: now,
+      cause: undefined,
+      previousMonitor: undefined
+    })
+    cluster.status(session('b'))
+    expect(cluster.model.session).to.include({ monitor: 'b', since: 100_000, previousMonitor: undefined })
+    now += 5000
+    cluster.status({ state: 'hunting', cause: new Error('reset') })
+    now += 1000
+    cluster.status({ state: 'hunting' })
+    expect(cluster.model.session).to.deep.equal({
+      state: 'hunting',
+      since: 105_000,
+      cause: 'reset',
+      previousMonitor: 'b'
+    })
+    cluster.status(session('c'))
+    expect(cluster.model.session).to.include({ monitor: 'c', since: 106_000, previousMonitor: 'b' })
+  })
+
+  it('the model clears previousMonitor after reconnecting to the same monitor', () => {
+    cluster.status(session('b'))
+    cluster.status({ state: 'hunting' })
+    cluster.status(session('b'))
+    expect(cluster.model.session).to.include({ monitor: 'b', previousMonitor: undefined })
+  })
+
+  it('the model reports the version of the monitor, and falls back to min_mon_release', () => {
+    expect(cluster.model.release).to.equal('reef')
+    cluster.version('ceph version 18.2.7 (6b0e988052ec84cf2d4a54ff9bbbc5e720b621ad) reef (stable)')
+    expect(cluster.model.release).to.equal('18.2.7 reef')
+    cluster.version('nonsense')
+    expect(cluster.model.release).to.equal('reef')
+  })
+
+  it('quorum membership follows the newest health report or ping result', () => {
+    expect(quorum()).to.equal('')
+    expect(cluster.digest(HEALTHY, { name: 'a', state: 'leader', quorum: [0, 1, 2] })).to.equal(true)
+    expect(cluster.digest(HEALTHY, { name: 'a', state: 'leader', quorum: [0, 1, 2] })).to.equal(false)
+    expect(quorum()).to.equal('abc')
+    now++
+    cluster.unreachable('c', 'refused')
+    cluster.replied('b', 1.5, 'electing')
+    expect(quorum()).to.equal('a')
+    now++
+    cluster.digest(HEALTHY, { name: 'a', state: 'leader', quorum: [0, 1] })
+    expect(quorum()).to.equal('ab')
+    now++
+    cluster.replied('c', 0.5, 'peon')
+    expect(quorum()).to.equal('abc')
+  })
+
+  it('an unreachable monitor keeps the time of its first failed ping and the latest error', () => {
+    cluster.replied('c', 0.5, 'peon')
+    cluster.unreachable('c', 'no answer')
+    now += 10_000
+    cluster.unreachable('c', 'refused')
+    expect(cluster.model.monitors[2]).to.deep.equal({
+      name: 'c',
+      addr: 'v2:10.0.0.3:3300/0',
+      inQuorum: false,
+      state: 'peon',
+      roundTrip: undefined,
+      unreachable: { since: 100_000, reason: 'refused' }
+    })
+    cluster.replied('c', 0.5)
+    expect(cluster.model.monitors[2]).to.include({ roundTrip: 0.5, unreachable: undefined })
+  })
+
+  it('the model drops the ping state of a monitor that is removed from the monmap', () => {
+    cluster.unreachable('c', 'refused')
+    cluster.monmap(monmapOf('a', 'b'))
+    cluster.monmap(monmapOf('a', 'b', 'c'))
+    expect(cluster.model.monitors[2]).to.include({ name: 'c', unreachable: undefined })
+  })
+
+  it('ClusterState.isFresh is true for 12 s after a health report', () => {
+    expect(cluster.isFresh).to.equal(false)
+    cluster.digest(HEALTHY, {})
+    now += 11_000
+    expect(cluster.isFresh).to.equal(true)
+    now += 2000
+    expect(cluster.isFresh).to.equal(false)
+  })
+
+  it('ClusterState.isFresh is false after the clock is set back by a day', () => {
+    cluster.digest(HEALTHY, {})
+    now -= 86_400_000
+    expect(cluster.isFresh).to.equal(false)
+    cluster.digest(HEALTHY, {})
+    now -= 1
+    expect(cluster.isFresh).to.equal(true)
+  })
+
+  for (const odd of [undefined, null, 7, { quorum: 7 }, { quorum: ['x'], name: 3 }]) {
+    it(`the model has an empty quorum for the malformed mon_status ${JSON.stringify(odd)}`, () => {
+      cluster.digest({ status: 7, checks: null, mutes: [] } as unknown as Health, odd)
+      expect(quorum()).to.equal('')
+      expect(cluster.model.health).to.deep.equal({ at: now, status: '', checks: [] })
+    })
+  }
+
+  it('the model keeps the last 500 log entries in time order, without duplicates', () => {
+    const line = (at: number): Parameters<ClusterState['log']>[1] => ({
+      at,
+      who: 'mon.a',
+      priority: '[INF]',
+      message: `at ${at}`
+    })
+    for (const at of [3, 1, 2, 3]) cluster.log(`mon.a ${at}`, line(at))
+    expect(cluster.model.log).to.deep.equal([line(1), line(2), line(3)])
+    for (let at = 10; at < 1000; at++) cluster.log(`mon.a ${at}`, line(at))
+    expect(cluster.model.log).to.have.length(500)
+    expect(cluster.model.log.at(-1)).to.deep.equal(line(999))
+  })
+})
