@@ -10,7 +10,7 @@ const key = CryptoKey.generate(CryptoKeyType.Aes)
 const keys = new Map([['client.backup', { key, caps: new Map([['mon', 'allow r']]) }]])
 const server = createAuthServer({ keys: entity => keys.get(formatAuthEntity(entity)) })
 
-// Both ends are in this program. A real server has a session for each socket, and socketTransport().
+// Client and server run in one process here. A real server creates a session and a socketTransport() per socket.
 const addr = parseEntityAddr('v2:10.0.0.1:3300/0')
 const [ours, theirs] = transportPair(addr)
 const session = server.session()

@@ -1,5 +1,5 @@
 /*
-  How a client says who it is, whatever the method
+  The initial auth request, in which a client identifies itself. Common to all auth methods.
 */
 import { CodecError, authEntityCodec, encode, parseAuthEntity as parse } from '@cephwire/codec'
 import { list, named, record, u32, u64, u8, versioned } from '@cephwire/codec/struct'
@@ -9,37 +9,37 @@ import type { AuthBadMethod, ClientAuthenticator } from '@cephwire/messenger'
 import type { Value } from '@cephwire/codec/struct'
 import type { AuthMethodRejectedError, AuthRefusal } from './errors.js'
 
-/** Authenticates with a monitor, over the frames of msgr2 or over the MAuth messages of msgr1. */
+/** Client authenticator for a monitor connection. It works over msgr2 auth frames or msgr1 MAuth messages. */
 export interface MonAuthenticator extends ClientAuthenticator {
   readonly entity: AuthEntity
   /**
-   * Takes the place of `start` on msgr1: the payload of the first MAuth, whose protocol is 0. The payload of the
-   * MAuthReply then goes to `more` (cephx) or `done` (none), as if it had come in a frame. The connection mode is crc.
+   * Returns the payload of the first MAuth (protocol 0), which replaces `start` on msgr1. Pass the payload of the
+   * MAuthReply to `more` (cephx) or `done` (none), with connection mode crc.
    *
-   * @param methods CEPH_AUTH_*, all that the caller supports; default: that of this authenticator
+   * @param methods the CEPH_AUTH_* methods that the caller supports. Default: the method of this authenticator
    */
   hello(methods?: readonly number[]): Uint8Array
-  /** The error for an AUTH_BAD_METHOD, or for an MAuthReply with a negative result. */
+  /** Returns the error for an AUTH_BAD_METHOD frame, or for an MAuthReply with a negative result. */
   refused(refusal: AuthBadMethod | AuthRefusal): AuthMethodRejectedError
 }
 
 /**
- * Payload of AUTH_REQUEST, except for a client that shows a cephx ticket: src/mon/MonClient.cc,
- * MonConnection::get_auth_request; src/auth/none/AuthNoneProtocol.h, AuthNoneAuthorizer
+ * Codec of the AUTH_REQUEST payload, except when a cephx authorizer is sent. See MonConnection::get_auth_request in
+ * src/mon/MonClient.cc and AuthNoneAuthorizer in src/auth/none/AuthNoneProtocol.h.
  */
 export const authRequestCodec = record({
-  /** An AuthMode. */
+  /** The kind of request: a value of {@link AuthMode}. */
   mode: u8,
   entity: named('entity_name', authEntityCodec),
-  /** 0 asks a monitor for a new one. */
+  /** The global_id to reclaim, or 0 to request a new one from a monitor. */
   globalId: u64
 })
 
-/** Payload of the first MAuth on msgr1: src/mon/MonClient.cc, MonConnection::start */
+/** Codec of the first MAuth payload on msgr1. See MonConnection::start in src/mon/MonClient.cc. */
 export const authHelloCodec = versioned(
   { v: 1, compat: 0, compatV: Infinity, lenV: Infinity },
   {
-    /** CEPH_AUTH_* */
+    /** The auth methods that the client supports: CEPH_AUTH_* values. */
     methods: list(u32),
     entity: named('entity_name', authEntityCodec),
     globalId: u64
@@ -47,14 +47,15 @@ export const authHelloCodec = versioned(
 )
 export type AuthHello = Value<typeof authHelloCodec>
 
+/** Encodes the payload of the first MAuth on msgr1: supported auth methods, entity name and global_id. */
 export function encodeAuthHello(hello: AuthHello): Uint8Array {
   return encode(authHelloCodec, hello)
 }
 
 /**
- * Reads `client.admin`, `osd.3` or `mon.`
+ * Parses an entity name such as `client.admin`, `osd.3` or `mon.`.
  *
- * @throws AuthError when the text is not TYPE.ID
+ * @throws AuthError if the text is not of the form TYPE.ID
  */
 export function parseAuthEntity(text: string): AuthEntity {
   try {

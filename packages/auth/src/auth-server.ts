@@ -1,14 +1,14 @@
 /*
-  A monitor's side of authentication     src/mon/Monitor.cc, handle_auth_request; src/mon/AuthMonitor.cc, prep_auth
+  The monitor side of authentication     src/mon/Monitor.cc, handle_auth_request; src/mon/AuthMonitor.cc, prep_auth
 
-  msgr2, frames:    begin, more … until done or refused; then message(protocol 2) renews tickets
-  msgr1, messages:  message(protocol 0), message(protocol 2) … until finished; then the same renews tickets
+  msgr2, frames:    begin, then more until done or rejected; afterwards message(protocol 2) renews tickets
+  msgr1, messages:  message(protocol 0), then message(protocol 2) until finished; afterwards the latter renews tickets
 */
-import { CephFeature, CodecError, Reader, haveFeature } from '@cephwire/codec'
+import { CephFeature, CodecError, Errno, Reader, haveFeature } from '@cephwire/codec'
 import { authHelloCodec, authRequestCodec } from './auth-request.js'
 import { CephxHandler, failed } from './cephx/handler.js'
 import { KeyServer } from './cephx/key-server.js'
-import { AuthMethod, AuthMode, Errno } from './constants.js'
+import { AuthMethod, AuthMode } from './constants.js'
 import { CryptoKey } from './crypto-key.js'
 import { systemRandom } from './crypto.js'
 import { CONNECTION_SECRET_BYTES, CRC, SECURE, hiddenSecrets } from './secrets.js'
@@ -20,34 +20,38 @@ import type { ServerEntity } from './cephx/service-tickets.js'
 import type { RandomBytes } from './crypto.js'
 
 export interface AuthServerInit {
-  /** Looks up an entity, each time that it is needed. */
+  /** Returns the key and caps of an entity, or undefined if it is unknown. Results are not cached. */
   readonly keys: (entity: AuthEntity) => ServerEntity | undefined
-  /** auth_client_required, in order of preference. Default: cephx. */
+  /** Allowed auth methods in order of preference, like `auth_client_required`. Default: cephx. */
   readonly methods?: readonly AuthMethod[] | undefined
-  /** ms_mon_service_mode; the client chooses one of them. Default: secure and crc. */
+  /** Allowed connection modes, like `ms_mon_service_mode`. The client's preference decides. Default: secure and crc. */
   readonly modes?: readonly ConMode[] | undefined
-  /** Monitors of one cluster share it. Default: a new one. */
+  /** The source of rotating service secrets, shared by the monitors of a cluster. Default: a new KeyServer. */
   readonly keyServer?: KeyServer | undefined
-  /** Gives a global_id that nobody had before; monitors of one cluster share it. Default: counts from 4100. */
+  /** Returns an unused global_id. The monitors of a cluster must share this function. Default: a counter from 4100. */
   readonly allocateGlobalId?: (() => bigint) | undefined
-  /** Milliseconds since 1970; default: the system's. */
+  /** Wall clock, in milliseconds since the Unix epoch. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now'> | undefined
   readonly random?: RandomBytes | undefined
-  /** auth_allow_insecure_global_id_reclaim. Default false. */
+  /**
+   * Whether legacy clients may reclaim a global_id without a ticket: `auth_allow_insecure_global_id_reclaim`. Default:
+   * false.
+   */
   readonly allowInsecureGlobalIdReclaim?: boolean | undefined
-  /** Features that a msgr1 client needs for cephx. Default: CEPHX_V2, as cephx_require_version = 2. */
+  /** Feature bits that a msgr1 client must have to use cephx. Default: CEPHX_V2, like `cephx_require_version = 2`. */
   readonly requiredFeatures?: Features | undefined
 }
 
-/** The server half of cephx and none, as a monitor has it. */
+/** The monitor side of the cephx and none auth methods. */
 export interface AuthServer {
   readonly keyServer: KeyServer
-  /** For one connection. */
+  /** Creates the auth session for one connection. */
   session(): AuthSession
 }
 
 const FIRST_GLOBAL_ID = 4100n
 
+/** Creates the monitor side of authentication, which verifies clients, assigns global_ids and issues tickets. */
 export function createAuthServer(init: AuthServerInit): AuthServer {
   const { clock = Date, random = systemRandom } = init
   const keyServer = init.keyServer ?? new KeyServer({ clock, random })
@@ -74,44 +78,44 @@ interface AuthSessionInit extends CephxHandlerInit {
   readonly requiredFeatures: Features
 }
 
-/** An MAuth message. */
+/** The auth fields of an MAuth message. */
 export interface AuthMessage {
-  /** 0 for the first one, then a CEPH_AUTH_*. */
+  /** The auth method as a CEPH_AUTH_* value, or 0 in the first MAuth of a session. */
   readonly protocol: number
   readonly payload: Uint8Array
-  /** Features of the connection; default: all. */
+  /** Feature bits of the connection. Default: all features. */
   readonly features?: Features
 }
 
-/** The MAuthReply to it. */
+/** The auth fields of an MAuthReply message. */
 export interface AuthMessageReply {
   readonly protocol: number
-  /** 0 or a negative errno of Linux. */
+  /** 0 on success, or a negative Linux errno. */
   readonly result: number
   readonly globalId: bigint
   readonly payload: Uint8Array
-  /** Whether this message authenticated the client: monitors send the monmap then. */
+  /** Whether this reply completes the authentication. A monitor sends the monmap at that point. */
   readonly finished: boolean
 }
 
-const NOTHING = new Uint8Array(0)
+const EMPTY = new Uint8Array(0)
 const AUTH_MODE_MON_MAX = 19
 
-/** CEPH_AUTH_NONE believes everybody: src/auth/none/AuthNoneServiceHandler.h */
+/** Handler for CEPH_AUTH_NONE, which accepts every client. See src/auth/none/AuthNoneServiceHandler.h. */
 class NoneHandler implements Pick<CephxHandler, keyof CephxHandler> {
   globalIdStatus: GlobalIdStatus = 'none'
 
   start({ isNewGlobalId }: { readonly isNewGlobalId: boolean }): HandlerReply {
     this.globalIdStatus = isNewGlobalId ? 'new_ok' : 'reclaim_insecure'
-    return { kind: 'finished', payload: NOTHING }
+    return { kind: 'finished', payload: EMPTY }
   }
 
   handle(): HandlerReply {
-    return failed(Errno.Inval)
+    return failed(-Errno.EINVAL)
   }
 }
 
-/** One client's authentication. */
+/** The monitor's authentication state for one client connection. */
 export class AuthSession implements ServerAuthenticator {
   readonly #init: AuthSessionInit
   #handler: CephxHandler | NoneHandler | undefined
@@ -125,17 +129,17 @@ export class AuthSession implements ServerAuthenticator {
     this.#init = init
   }
 
-  /** The name that the client gives. It is proven once `authenticated` is true. */
+  /** The entity name that the client claims. It is verified only once `authenticated` is true. */
   get entity(): AuthEntity | undefined {
     return this.#entity
   }
 
-  /** CEPH_AUTH_*; 0 until one is chosen. */
+  /** The negotiated auth method as a CEPH_AUTH_* value, or 0 before negotiation. */
   get method(): number {
     return this.#method
   }
 
-  /** 0 until the client has one. */
+  /** The client's global_id, or 0 before one is assigned. */
   get globalId(): bigint {
     return this.#globalId
   }
@@ -144,31 +148,35 @@ export class AuthSession implements ServerAuthenticator {
     return this.#authenticated
   }
 
-  /** Monitors that want to expose insecure clients close a `new_not_exposed` session at its second message. */
+  /**
+   * The status of the client's global_id. To expose insecure clients, a monitor closes a `new_not_exposed` session at
+   * its second message.
+   */
   get globalIdStatus(): GlobalIdStatus {
     return this.#handler?.globalIdStatus ?? 'none'
   }
 
   begin({ method, preferredModes, payload }: AuthBegin): AuthStep {
-    // Method none has no key to make a secret from.
+    // Method none has no session key, so it cannot use secure mode.
     const modes = this.#init.modes.filter(mode => method !== AuthMethod.None || mode === CRC)
     const conMode = preferredModes.find((wanted): wanted is ConMode => modes.some(mode => mode === wanted))
-    if (conMode === undefined || !this.#init.methods.includes(method)) return this.#badMethod(Errno.OpNotSupp)
-    if (this.#handler !== undefined) return this.#badMethod(Errno.Acces)
+    if (conMode === undefined || !this.#init.methods.includes(method)) return this.#badMethod(-Errno.EOPNOTSUPP)
+    if (this.#handler !== undefined) return this.#badMethod(-Errno.EACCES)
     try {
       const { mode, entity, globalId } = authRequestCodec.decode(new Reader(payload))
-      if (mode < AuthMode.Mon || mode > AUTH_MODE_MON_MAX) return this.#badMethod(Errno.Acces)
+      if (mode < AuthMode.Mon || mode > AUTH_MODE_MON_MAX) return this.#badMethod(-Errno.EACCES)
       this.#conMode = conMode
       return this.#step(this.#start(method, entity, globalId))
     } catch (error) {
-      if (error instanceof CodecError) return this.#badMethod(Errno.Acces)
+      if (error instanceof CodecError) return this.#badMethod(-Errno.EACCES)
       throw error
     }
   }
 
   more(payload: Uint8Array): AuthStep {
-    // An authenticated client asks for tickets in messages.
-    if (this.#handler === undefined || this.#authenticated || payload.length === 0) return this.#badMethod(Errno.Acces)
+    // Once authenticated, a client requests tickets with MAuth messages, not with frames.
+    if (this.#handler === undefined || this.#authenticated || payload.length === 0)
+      return this.#badMethod(-Errno.EACCES)
     return this.#step(this.#handler.handle(payload, this.#conMode === SECURE ? CONNECTION_SECRET_BYTES : 0))
   }
 
@@ -177,7 +185,7 @@ export class AuthSession implements ServerAuthenticator {
   }
 
   #start(method: number, entity: AuthEntity, globalId: bigint): HandlerReply {
-    if (method !== AuthMethod.Cephx && method !== AuthMethod.None) return failed(Errno.OpNotSupp)
+    if (method !== AuthMethod.Cephx && method !== AuthMethod.None) return failed(-Errno.EOPNOTSUPP)
     this.#handler = method === AuthMethod.Cephx ? new CephxHandler(this.#init) : new NoneHandler()
     this.#method = method
     this.#entity = entity
@@ -190,7 +198,7 @@ export class AuthSession implements ServerAuthenticator {
     switch (reply.kind) {
       case 'failed':
         return this.#badMethod(reply.result)
-      case 'answered':
+      case 'reply':
         return { kind: 'more', payload: reply.payload }
       case 'finished': {
         this.#authenticated = true
@@ -201,30 +209,33 @@ export class AuthSession implements ServerAuthenticator {
     }
   }
 
-  /** Answers an MAuth: the whole authentication on msgr1, the renewal of tickets on both protocols. */
+  /**
+   * Handles an MAuth and returns the MAuthReply. MAuth carries the whole authentication on msgr1, and ticket renewal on
+   * both protocols.
+   */
   message({ protocol, payload, features }: AuthMessage): AuthMessageReply {
     if (this.#handler !== undefined) return this.#reply(protocol, this.#handler.handle(payload, undefined))
-    if (protocol !== AuthMethod.Unknown) return this.#reply(protocol, failed(Errno.Inval))
+    if (protocol !== AuthMethod.Unknown) return this.#reply(protocol, failed(-Errno.EINVAL))
     try {
       const { methods, entity, globalId } = authHelloCodec.decode(new Reader(payload))
-      const method = this.#pick(methods, features)
-      if (method === undefined) return this.#reply(protocol, failed(Errno.OpNotSupp))
+      const method = this.#selectMethod(methods, features)
+      if (method === undefined) return this.#reply(protocol, failed(-Errno.EOPNOTSUPP))
       return this.#reply(method, this.#start(method, entity, globalId))
     } catch (error) {
-      if (error instanceof CodecError) return this.#reply(protocol, failed(Errno.Inval))
+      if (error instanceof CodecError) return this.#reply(protocol, failed(-Errno.EINVAL))
       throw error
     }
   }
 
-  /** On msgr1 the server chooses the method. */
-  #pick(methods: readonly number[], features: Features | undefined): number | undefined {
+  /** Selects the auth method for a msgr1 client: the server's most preferred method that the client can use. */
+  #selectMethod(methods: readonly number[], features: Features | undefined): number | undefined {
     const canCephx = features === undefined || haveFeature(features, this.#init.requiredFeatures)
     return this.#init.methods.find(method => methods.includes(method) && (method !== AuthMethod.Cephx || canCephx))
   }
 
   #reply(protocol: number, reply: HandlerReply): AuthMessageReply {
     const globalId = this.#globalId
-    if (reply.kind === 'failed') return { protocol, result: reply.result, globalId, payload: NOTHING, finished: false }
+    if (reply.kind === 'failed') return { protocol, result: reply.result, globalId, payload: EMPTY, finished: false }
     const finished = reply.kind === 'finished' && !this.#authenticated
     if (finished) this.#authenticated = true
     return { protocol, result: 0, globalId, payload: reply.payload, finished }

@@ -1,15 +1,17 @@
 import { EntityType } from '@cephwire/codec'
 import { AuthError } from './errors.js'
 
-/** Authentication methods: src/include/ceph_fs.h, CEPH_AUTH_* */
+/** Auth methods: CEPH_AUTH_* in src/include/ceph_fs.h. */
 export const AuthMethod = { Unknown: 0, None: 1, Cephx: 2, Gss: 4 } as const
 export type AuthMethod = (typeof AuthMethod)[keyof typeof AuthMethod]
 
-/** First byte of an AUTH_REQUEST payload, which is a version at the same time: src/auth/Auth.h, AUTH_MODE_* */
+/**
+ * Values of the first byte of an AUTH_REQUEST payload, which doubles as its version: AUTH_MODE_* in src/auth/Auth.h.
+ */
 export const AuthMode = { None: 0, Authorizer: 1, Mon: 10 } as const
 export type AuthMode = (typeof AuthMode)[keyof typeof AuthMode]
 
-/** What a cephx request asks for: src/auth/cephx/CephxProtocol.h, CEPHX_GET_* */
+/** cephx request types: CEPHX_GET_* in src/auth/cephx/CephxProtocol.h. */
 export const CephxRequestType = {
   GetAuthSessionKey: 0x0100,
   GetPrincipalSessionKey: 0x0200,
@@ -17,13 +19,13 @@ export const CephxRequestType = {
 } as const
 export type CephxRequestType = (typeof CephxRequestType)[keyof typeof CephxRequestType]
 
-/** Ciphers of keys: src/include/ceph_fs.h, CEPH_CRYPTO_*; aes256k since Tentacle */
+/** Key types: CEPH_CRYPTO_* in src/include/ceph_fs.h. aes256k was added in Tentacle. */
 export const CryptoKeyType = { None: 0, Aes: 1, Aes256k: 2 } as const
 export type CryptoKeyType = (typeof CryptoKeyType)[keyof typeof CryptoKeyType]
 
 /**
- * What a ciphertext is for. Keys of type aes256k derive another key for each usage; keys of type aes ignore it.
- * src/auth/cephx/CephxProtocol.h of 20.2
+ * Key usage numbers, from src/auth/cephx/CephxProtocol.h in Ceph 20.2. An aes256k key derives a separate subkey for
+ * each usage; an aes key ignores the usage.
  */
 export const CephxKeyUsage = {
   AuthConnectionSecret: 0x03,
@@ -37,10 +39,7 @@ export const CephxKeyUsage = {
 } as const
 export type CephxKeyUsage = (typeof CephxKeyUsage)[keyof typeof CephxKeyUsage]
 
-/** The errors that a server answers: errno of Linux, whatever this machine has. */
-export const Errno = { Perm: -1, Acces: -13, Inval: -22, OpNotSupp: -95 } as const
-
-/** Who takes tickets, one bit each: entity types of src/include/msgr.h */
+/** Services that accept tickets, as bit flags. The values are the entity types of src/include/msgr.h. */
 export const ServiceId = {
   Mon: EntityType.Mon,
   Mds: EntityType.Mds,
@@ -57,14 +56,14 @@ export function isServiceId(id: number): id is ServiceId {
 }
 
 /**
- * The bits of the services. AUTH is always among them, so the result is never 0.
+ * Returns the bitmask of the given services. AUTH is always included, so the result is never 0.
  *
- * @throws AuthError at a bit that is not a service: monitors answer it with a list that cannot be decoded
+ * @throws AuthError for an invalid service id, to which monitors would reply with an undecodable ticket list
  */
 export function serviceMask(services: Iterable<number>): number {
   let mask: number = ServiceId.Auth
   for (const service of services) {
-    if (!isServiceId(service)) throw new AuthError(`${service} is not a service that takes tickets`)
+    if (!isServiceId(service)) throw new AuthError(`${service} is not a valid service id`)
     mask |= service
   }
   return mask

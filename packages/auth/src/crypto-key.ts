@@ -11,11 +11,11 @@ import type { WireType } from '@cephwire/codec/struct'
 import type { Cipher, RandomBytes } from './crypto.js'
 
 /**
- * A secret and its cipher. Printing it in any way shows only its type. The secret leaves it only through
- * {@link exportSecret} and {@link toBase64}.
+ * A secret key and its cipher. Corresponds to Ceph's `CryptoKey`. Printing or serializing a key shows only its type;
+ * only {@link exportSecret} and {@link toBase64} expose the secret.
  */
 export class CryptoKey {
-  /** CEPH_CRYPTO_* */
+  /** The key type: a CEPH_CRYPTO_* value. */
   readonly type: CryptoKeyType
   readonly created: Utime
   readonly #cipher: Cipher | undefined
@@ -23,14 +23,16 @@ export class CryptoKey {
 
   /**
    * @param secret 16 bytes for type aes, 32 for aes256k, 0 for none; copied
-   * @throws AuthError when the type is unknown or the secret does not have the length of the type
+   * @throws AuthError if the type is unknown or the secret has the wrong length
    */
   constructor(type: number, secret: Uint8Array, created: Utime = utimeCodec.zero) {
     const cipher = ciphers.get(type)
     if (cipher === undefined && type !== CryptoKeyType.None) throw new AuthError(`Unknown key type ${type}`)
     const expected = cipher?.secretBytes ?? 0
     if (secret.length !== expected) {
-      throw new AuthError(`A key of type ${cipher?.name ?? 'none'} has ${expected} bytes, not ${secret.length}`)
+      throw new AuthError(
+        `A key of type ${cipher?.name ?? 'none'} must have ${expected} bytes. Received ${secret.length}`
+      )
     }
     this.type = type as CryptoKeyType
     this.created = created
@@ -38,6 +40,7 @@ export class CryptoKey {
     this.#secret = cipher === undefined ? undefined : createSecretKey(secret)
   }
 
+  /** Generates a random key of the given type, like `ceph-authtool --gen-key`. */
   static generate(
     type: CryptoKeyType,
     options: { readonly random?: RandomBytes; readonly created?: Utime } = {}
@@ -46,12 +49,12 @@ export class CryptoKey {
     return new CryptoKey(type, random(ciphers.get(type)?.secretBytes ?? 0), created)
   }
 
-  /** `aes`, `aes256k` or `none`. */
+  /** Name of the key type: `aes`, `aes256k` or `none`. */
   get typeName(): string {
     return this.#cipher?.name ?? 'none'
   }
 
-  #need(): { readonly cipher: Cipher; readonly secret: KeyObject } {
+  #requireSecret(): { readonly cipher: Cipher; readonly secret: KeyObject } {
     const cipher = this.#cipher
     const secret = this.#secret
     if (cipher === undefined || secret === undefined) throw new AuthError('A key of type none has no secret')
@@ -59,51 +62,60 @@ export class CryptoKey {
   }
 
   /**
+   * Encrypts `plaintext` with this key.
+   *
    * @param usage a CephxKeyUsage
-   * @throws AuthError when this is a key of type none
+   * @throws AuthError if the key has type none
    */
   encrypt(usage: number, plaintext: Uint8Array, random: RandomBytes = systemRandom): Uint8Array {
-    const { cipher, secret } = this.#need()
+    const { cipher, secret } = this.#requireSecret()
     return cipher.encrypt(secret, usage, plaintext, random)
   }
 
   /**
+   * Decrypts `ciphertext` with this key.
+   *
    * @param usage a CephxKeyUsage
-   * @returns undefined when this key did not encrypt it; with type aes, garbage may pass
-   * @throws AuthError when this is a key of type none
+   * @returns undefined if decryption fails. Type aes is unauthenticated, so a wrong key may instead return garbage
+   * @throws AuthError if the key has type none
    */
   decrypt(usage: number, ciphertext: Uint8Array): Uint8Array | undefined {
-    const { cipher, secret } = this.#need()
+    const { cipher, secret } = this.#requireSecret()
     return cipher.decrypt(secret, usage, ciphertext)
   }
 
-  /** @throws AuthError when this is a key of type none */
+  /**
+   * Returns the HMAC-SHA256 of `data` under this key.
+   *
+   * @throws AuthError if the key has type none
+   */
   hmacSha256(data: Uint8Array): Uint8Array {
-    return createHmac('sha256', this.#need().secret).update(data).digest()
+    return createHmac('sha256', this.#requireSecret().secret).update(data).digest()
   }
 
   /**
-   * Makes 32 bytes from 32 bytes: the signature of a message on msgr1 is made from them.
+   * Signs the 32-byte signature block of a msgr1 message. Returns 32 bytes, which the messenger folds into the
+   * signature.
    *
-   * @throws AuthError when this is a key of type none
+   * @throws AuthError if the key has type none
    */
   sign(block: Uint8Array): Uint8Array {
-    const { cipher, secret } = this.#need()
+    const { cipher, secret } = this.#requireSecret()
     return cipher.sign(secret, block)
   }
 
-  /** A copy of the secret: 16 or 32 bytes, 0 for type none. */
+  /** Returns a copy of the raw secret: 16 or 32 bytes, or 0 for type none. */
   exportSecret(): Uint8Array {
     return this.#secret?.export() ?? new Uint8Array(0)
   }
 
-  /** The text behind `key =` in a keyring, which is a secret. */
+  /** Returns the key in base64, as it appears after `key =` in a keyring. The result contains the secret. */
   toBase64(): string {
     const { buffer, byteOffset, byteLength } = encode(cryptoKeyCodec, this)
     return Buffer.from(buffer, byteOffset, byteLength).toString('base64')
   }
 
-  /** Whether type and secret are the same. The time that it takes does not tell which byte differs. */
+  /** Returns whether both keys have the same type and secret. The secrets are compared in constant time. */
   equals(other: CryptoKey): boolean {
     return this.type === other.type && timingSafeEqual(this.exportSecret(), other.exportSecret())
   }
@@ -121,7 +133,7 @@ export class CryptoKey {
   }
 }
 
-/** The secret, behind a u16 length. */
+/** Wire type of the raw secret, with a u16 length prefix. */
 const secretBytes: WireType<Uint8Array, undefined> = {
   decode: r => r.bytes(r.u16()),
   encode: (w, secret) => void w.u16(secret.length).bytes(secret),
@@ -130,9 +142,9 @@ const secretBytes: WireType<Uint8Array, undefined> = {
   zero: new Uint8Array(0)
 }
 
-/** src/auth/Crypto.cc, CryptoKey::encode */
+/** Wire layout of a key. See CryptoKey::encode in src/auth/Crypto.cc. */
 const fields = record({
-  /** CEPH_CRYPTO_* */
+  /** The key type: a CEPH_CRYPTO_* value. */
   type: u16,
   created: utimeCodec,
   secret: secretBytes
@@ -140,7 +152,7 @@ const fields = record({
 
 export const cryptoKeyCodec: WireType<CryptoKey> = {
   decode(r) {
-    const place = r.place()
+    const place = r.errorContext()
     const { type, secret, created } = fields.decode(r)
     try {
       return new CryptoKey(type, secret, created)

@@ -1,64 +1,67 @@
-import { CephError, errnoName, errnoText, redactKeys } from '@cephwire/codec'
+import { CephError, Errno, errnoName, errnoText, redactKeys } from '@cephwire/codec'
 import type { CephErrorOptions, ErrnoName } from '@cephwire/codec'
 import type { AuthBadMethod } from '@cephwire/messenger'
 
-/** Authentication failed, or its input cannot be used. No error of this package holds a secret. */
+/** Base class of authentication errors, including invalid keys and keyrings. These errors never contain secrets. */
 export class AuthError extends CephError {
   override readonly code: `ERR_CEPH_AUTH${string}` | ErrnoName = 'ERR_CEPH_AUTH'
 }
 
-/** An AUTH_BAD_METHOD, or an MAuthReply with a negative result, which has no lists. */
+/**
+ * Details of a rejection: an AUTH_BAD_METHOD frame, or a failed MAuthReply, which lists no allowed methods or modes.
+ */
 export interface AuthRefusal extends Partial<AuthBadMethod> {
   readonly method: number
   readonly result: number
-  /** Who asked: `client.admin`. */
+  /** The entity that tried to authenticate, such as `client.admin`. */
   readonly entity?: string
-  /** Whether the client asked to keep an old global_id. */
+  /** Whether the client tried to reclaim an old global_id. */
   readonly reclaim?: boolean
-  /** The daemon that refused a ticket: `osd`. Default: a monitor. */
+  /** Type of the daemon that rejected the client, such as `osd`. Default: a monitor. */
   readonly service?: string
-  /** The client's key: `aes`. */
+  /** Type of the client's key, such as `aes`. */
   readonly keyType?: string | undefined
-  /** The monitor had accepted the key before it refused. Only msgr1 shows this. */
+  /** Whether the monitor verified the key before it rejected the client. Detectable only on msgr1. */
   readonly keyProven?: boolean
 }
 
-const EACCES = -13
-
-/** What the refusal can mean. Monitors answer all this with the same bytes, on purpose. */
+/** Returns the possible causes of an EACCES. Monitors deliberately send the same reply for all of them. */
 function causes({ service, keyType, keyProven }: AuthRefusal): string {
-  if (service !== undefined) return 'it does not take the ticket, or has nothing for its caps'
-  if (keyProven === true) return 'the key is right, but it has no caps for mon'
+  if (service !== undefined) return 'the ticket is invalid or grants no caps for this service'
+  if (keyProven === true) return 'the key is correct, but the entity has no caps for mon'
   const ofType = keyType === undefined ? '' : `, or keys of type ${keyType} are not allowed any more`
   return `wrong key, unknown entity, no caps for mon${ofType}`
 }
 
 /**
- * The monitor refused the client, or a daemon refused its ticket. −13 EACCES stands for a wrong key, an unknown entity, an
- * entity without caps for mon and a type of key that the cluster does not allow. −95 ENOTSUP is a method or connection mode
- * that the peer does not allow.
+ * Thrown when a monitor rejects the client, or a daemon rejects its ticket. EACCES (−13) means a wrong key, an unknown
+ * entity, an entity without mon caps, or a key type that the cluster does not allow. ENOTSUP (−95) means that the peer
+ * does not allow the auth method or connection mode.
  */
 export class AuthMethodRejectedError extends AuthError {
   /** Name of the errno, usually `EACCES`. */
   override readonly code: ErrnoName
-  /** The refused method: CEPH_AUTH_*. */
+  /** The rejected auth method: a CEPH_AUTH_* value. */
   readonly method: number
-  /** A negative errno of Linux. */
+  /** A negative Linux errno. */
   readonly errno: number
   readonly allowedMethods: readonly number[]
   readonly allowedModes: readonly number[]
-  /** The attempt asked to keep an old global_id. Its tickets are dropped, and a new attempt may succeed at once. */
+  /**
+   * Whether the attempt tried to reclaim a global_id. If so, its tickets were dropped and an immediate retry may
+   * succeed.
+   */
   readonly reclaim: boolean
-  /** The key is right: the entity has no caps for mon. False says nothing on msgr2. */
+  /** Whether the key is known to be correct, so that missing mon caps are the cause. Not detectable on msgr2. */
   readonly keyProven: boolean
 
   constructor(refusal: AuthRefusal, options: CephErrorOptions = {}) {
     const name = errnoName(refusal.result)
-    const who = refusal.entity === undefined ? '' : ` for ${refusal.entity}`
+    const forEntity = refusal.entity === undefined ? '' : ` for ${refusal.entity}`
     const { service: peer = 'Monitor' } = refusal
-    const likely = refusal.result === EACCES ? `: ${causes(refusal)}` : ''
+    const hint = refusal.result === -Errno.EACCES ? `: ${causes(refusal)}` : ''
     super(
-      `${peer} refused authentication method ${refusal.method}${who} with ${name} (${errnoText(refusal.result)})${likely}`,
+      `${peer} refused authentication method ${refusal.method}${forEntity} with ${name} (${errnoText(refusal.result)})${hint}`,
       options
     )
     this.method = refusal.method
@@ -71,49 +74,52 @@ export class AuthMethodRejectedError extends AuthError {
   }
 }
 
-/** The peer did not prove that it knows the key, so it is not who it claims to be. */
+/** Thrown when mutual authentication fails: the peer did not prove that it has the shared key. */
 export class ServerProofError extends AuthError {
   override readonly code = 'ERR_CEPH_AUTH_SERVER_PROOF'
 }
 
-/** Where a keyring is wrong. */
-export interface KeyringErrorPlace extends CephErrorOptions {
+/** Options of KeyringError, which locate the problem in a keyring. */
+export interface KeyringErrorOptions extends CephErrorOptions {
   readonly file?: string | undefined
-  /** From 1. */
+  /** The 1-based line number. */
   readonly line?: number | undefined
-  /** The entity without a key. */
+  /** The entity for which the keyring has no key. */
   readonly missingEntity?: string | undefined
 }
 
-/** A keyring or key cannot be used. The error says where and why, never what the value was. */
+/**
+ * Thrown for an invalid keyring or key, or a missing key. It reports the location and reason, but never the offending
+ * value.
+ */
 export class KeyringError extends AuthError {
   override readonly code = 'ERR_CEPH_AUTH_KEYRING'
   readonly file: string | undefined
-  /** From 1; undefined when no line is wrong. */
+  /** The 1-based line number, or undefined if the error does not concern a specific line. */
   readonly line: number | undefined
-  /** The entity that a readable keyring has no key for; undefined when something else is wrong. */
+  /** The entity for which a valid keyring has no key. Undefined for other keyring errors. */
   readonly missingEntity: string | undefined
 
-  constructor(reason: string, place: KeyringErrorPlace = {}) {
-    const { file, line } = place
+  constructor(reason: string, options: KeyringErrorOptions = {}) {
+    const { file, line } = options
     const at =
       file === undefined
         ? line === undefined
           ? ''
           : `line ${line}: `
         : `${file}${line === undefined ? '' : `:${line}`}: `
-    super(at + reason, place)
+    super(at + reason, options)
     this.file = file && redactKeys(file)
     this.line = line
-    this.missingEntity = place.missingEntity && redactKeys(place.missingEntity)
+    this.missingEntity = options.missingEntity && redactKeys(options.missingEntity)
     this.hideUnset()
   }
 }
 
-/** The ticket for the service is missing or has expired. */
+/** Thrown when the ticket for a service is missing or has expired. */
 export class TicketExpiredError extends AuthError {
   override readonly code = 'ERR_CEPH_AUTH_TICKET_EXPIRED'
-  /** A ServiceId. */
+  /** The ServiceId of the missing or expired ticket. */
   readonly service: number
 
   constructor(service: number, serviceName: string) {

@@ -1,7 +1,7 @@
 export { cephx } from './cephx/client.js'
 export type { CephxAuthenticator, CephxInit } from './cephx/client.js'
-export { cephxService } from './cephx/service-conversation.js'
-export type { CephxServiceInit } from './cephx/service-conversation.js'
+export { cephxService } from './cephx/service-auth.js'
+export type { CephxServiceInit } from './cephx/service-auth.js'
 export { authNone, authNoneService } from './none.js'
 export type { AuthNoneInit, AuthNoneServiceInit } from './none.js'
 export { encodeAuthHello, parseAuthEntity } from './auth-request.js'
@@ -21,7 +21,7 @@ export type { AuthorizerOptions } from './cephx/authorizer.js'
 
 export { AuthMethod, AuthMode, CephxKeyUsage, CephxRequestType, CryptoKeyType, ServiceId } from './constants.js'
 export { AuthError, AuthMethodRejectedError, KeyringError, ServerProofError, TicketExpiredError } from './errors.js'
-export type { AuthRefusal, KeyringErrorPlace } from './errors.js'
+export type { AuthRefusal, KeyringErrorOptions } from './errors.js'
 
 export {
   calcClientServerChallenge,

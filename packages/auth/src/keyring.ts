@@ -1,11 +1,11 @@
 /*
-  A keyring, in the grammar of ceph.conf     src/common/ConfUtils.cc, IniGrammer
+  Keyring parser (the ceph.conf grammar)     src/common/ConfUtils.cc, IniGrammer
     [client.admin]                   section
       key = AQ…==                    ; or "…" or '…'
-      caps mon = "allow *"           # caps_mon is the same
-    `\` at the end of a line continues it; before another character it takes that character as it is
+      caps mon = "allow *"           # caps_mon is equivalent
+    `\` at the end of a line continues the line; elsewhere it escapes the next character
 
-  The text stays bytes here, since nobody can erase a key that has been in a string.
+  The parser works on bytes, because a key that has been copied into a string cannot be zeroed.
 */
 import { inspect } from 'node:util'
 import { CodecError, concatBytes, formatAuthEntity, parseAuthEntity, redactKeys } from '@cephwire/codec'
@@ -16,26 +16,26 @@ import type { CryptoKey } from './crypto-key.js'
 
 interface Section {
   readonly entity: AuthEntity
-  /** Of the last header. */
+  /** Line number of the last section header for this entity. */
   line: number
   key: CryptoKey | undefined
   readonly caps: Map<string, string>
 }
 
 export interface KeyringOptions {
-  /** Names the text in errors. */
+  /** File name to report in errors. */
   readonly file?: string | undefined
 }
 
 const utf8 = new TextDecoder('utf-8', { fatal: true })
 const MAX_KEYRING_BYTES = 1_048_576
 const BOM = [0xef, 0xbb, 0xbf]
-const KEY_ALONE = 'This is a key alone, not a keyring: give its path as the option keyfile'
+const BARE_KEY_MESSAGE = 'Expected a keyring but found a bare key: pass this path as the keyfile option'
 
-/** The keys of some entities, as `ceph-authtool` writes them into a file. */
+/** A parsed keyring, as written by `ceph-authtool`: the keys and caps of a set of entities. */
 export class Keyring {
   readonly file: string | undefined
-  /** What is odd about the text but not an error, in words. */
+  /** Non-fatal problems found while parsing, such as duplicate sections. */
   readonly warnings: readonly string[]
   readonly #sections: ReadonlyMap<string, Section>
 
@@ -46,15 +46,15 @@ export class Keyring {
   }
 
   /**
-   * Reads a whole keyring. Give it bytes to keep the keys out of strings; erasing those bytes is up to the caller.
+   * Parses a keyring. Pass a Uint8Array to keep the keys out of strings; the caller is responsible for zeroing it.
    *
-   * @throws KeyringError with file and line; it never holds a part of the text
+   * @throws KeyringError with the file and line. The error never quotes the keyring's content
    */
   static parse(text: string | Uint8Array, { file }: KeyringOptions = {}): Keyring {
     const owned = typeof text === 'string' ? new TextEncoder().encode(text) : undefined
     const bytes = owned ?? (text as Uint8Array)
     if (bytes.length > MAX_KEYRING_BYTES) {
-      throw new KeyringError(`${bytes.length} bytes are over the limit of ${MAX_KEYRING_BYTES}`, { file })
+      throw new KeyringError(`A keyring of ${bytes.length} bytes is over the limit of ${MAX_KEYRING_BYTES}`, { file })
     }
     try {
       return Keyring.#parse(BOM.every((byte, i) => bytes[i] === byte) ? bytes.subarray(BOM.length) : bytes, file)
@@ -68,24 +68,24 @@ export class Keyring {
     const warnings: string[] = []
     let current: Section | 'skipped' | undefined
     for (const { line, name, value } of entriesOf(bytes, file)) {
-      const place = { file, line }
+      const location = { file, line }
       if (value !== undefined) {
         if (current === undefined)
-          throw new KeyringError(isKey(bytes) ? KEY_ALONE : 'A value before the first [section]', place)
+          throw new KeyringError(isKey(bytes) ? BARE_KEY_MESSAGE : 'Entry before the first [section]', location)
         try {
-          if (current !== 'skipped') readEntry(current, name, value, place)
+          if (current !== 'skipped') readEntry(current, name, value, location)
         } finally {
           value.fill(0)
         }
         continue
       }
-      const text = textOf(name, place)
-      // Ceph's own parser skips this one too.
+      const text = textOf(name, location)
+      // Ceph's parser also skips the [global] section.
       if (text === 'global') {
         current = 'skipped'
         continue
       }
-      const entity = entityOf(text, place)
+      const entity = entityOf(text, location)
       const known = sections.get(formatAuthEntity(entity))
       if (known !== undefined) {
         warnings.push(
@@ -99,15 +99,15 @@ export class Keyring {
     return new Keyring(sections, warnings, file)
   }
 
-  /** The key of an entity; undefined when there is none. */
+  /** Returns the key of an entity, or undefined if the keyring has none. */
   get(entity: AuthEntity): CryptoKey | undefined {
     return this.#sections.get(formatAuthEntity(entity))?.key
   }
 
   /**
-   * The key of an entity.
+   * Returns the key of an entity.
    *
-   * @throws KeyringError that names the entities which have a key
+   * @throws KeyringError if the keyring has no key for the entity. The message lists the entities that have keys
    */
   require(entity: AuthEntity): CryptoKey {
     const key = this.get(entity)
@@ -122,12 +122,15 @@ export class Keyring {
     })
   }
 
-  /** What an entity may do, by service, if the keyring says so. Monitors do not read it. */
+  /**
+   * Returns the caps that the keyring lists for an entity, by service. They are informational: monitors do not read
+   * them.
+   */
   caps(entity: AuthEntity): ReadonlyMap<string, string> {
     return this.#sections.get(formatAuthEntity(entity))?.caps ?? new Map()
   }
 
-  /** All entities with a section, in the order of the text. */
+  /** Returns all entities that have a section, in file order. */
   entities(): AuthEntity[] {
     return [...this.#sections.values()].map(section => section.entity)
   }
@@ -145,37 +148,38 @@ export class Keyring {
   }
 }
 
-/** Where an entry stands, for errors. */
-interface Place {
+/** File and line of a keyring entry, for error messages. */
+interface EntryLocation {
   readonly file: string | undefined
   readonly line: number
 }
 
-function readEntry(section: Section, name: Uint8Array, value: Uint8Array, place: Place): void {
-  // The name is not part of any error: a key on a line of its own is read as a name, since base64 ends in =.
-  const word = textOf(name, place)
+function readEntry(section: Section, name: Uint8Array, value: Uint8Array, location: EntryLocation): void {
+  // Errors must not quote the name: base64 ends in `=`, so a bare key on its own line is parsed as a name.
+  const field = textOf(name, location)
     .replace(/[\s_]+/g, ' ')
     .trim()
-  if (word === 'key') section.key = parseKey(value, place)
-  else if (word.startsWith('caps ')) section.caps.set(word.slice('caps '.length), textOf(value, place))
-  else if (word !== 'auid' && word !== 'pending key') throw new KeyringError('Neither a key nor caps', place)
+  if (field === 'key') section.key = parseKey(value, location)
+  else if (field.startsWith('caps ')) section.caps.set(field.slice('caps '.length), textOf(value, location))
+  else if (field !== 'auid' && field !== 'pending key')
+    throw new KeyringError('Unknown entry: expected key or caps', location)
 }
 
-function entityOf(name: string, place: Place): AuthEntity {
+function entityOf(name: string, location: EntryLocation): AuthEntity {
   try {
     return parseAuthEntity(name)
   } catch (cause) {
-    // Neither the name nor the cause: somebody may have put the key between the brackets.
-    if (cause instanceof CodecError) throw new KeyringError('The name of the [section] is no entity', place)
+    // Omit the name and the cause, because the brackets may contain a misplaced key.
+    if (cause instanceof CodecError) throw new KeyringError('The [section] name is not a valid entity name', location)
     throw cause
   }
 }
 
-function textOf(bytes: Uint8Array, place: Place): string {
+function textOf(bytes: Uint8Array, location: EntryLocation): string {
   try {
     return utf8.decode(bytes)
   } catch {
-    throw new KeyringError('Not UTF-8', place)
+    throw new KeyringError('Invalid UTF-8', location)
   }
 }
 
@@ -192,7 +196,7 @@ const OPEN = 0x5b
 const BACKSLASH = 0x5c
 const CLOSE = 0x5d
 
-/** A `[name]`, or a `name = value`. */
+/** A `[name]` section header or a `name = value` entry. */
 interface Entry {
   readonly line: number
   readonly name: Uint8Array
@@ -209,17 +213,17 @@ function* entriesOf(text: Uint8Array, file: string | undefined): Generator<Entry
     if (bytes[start] === OPEN) {
       const end = bytes.indexOf(CLOSE, start)
       if (end < 0) fail('Section without a closing ]')
-      if (!isEnd(bytes, end + 1)) fail('Section with something behind its ]')
+      if (!isEnd(bytes, end + 1)) fail('Unexpected text after the closing ]')
       yield { line, name: trim(bytes.subarray(start + 1, end)) }
     } else {
       const equals = bytes.indexOf(EQUALS, start)
-      if (equals < 0) fail('Neither a [section] nor a NAME = VALUE')
+      if (equals < 0) fail('Expected a [section] or NAME = VALUE')
       yield { line, name: trim(bytes.subarray(start, equals)), value: valueOf(bytes, equals + 1, fail) }
     }
   }
 }
 
-/** Lines, joined where a `\` continues them; numbered from 1. */
+/** Yields the lines of a file with backslash continuations joined, each with its 1-based line number. */
 function* logicalLines(text: Uint8Array): Generator<{ readonly line: number; readonly bytes: Uint8Array }> {
   let line = 1
   let first = 1
@@ -254,7 +258,7 @@ function valueOf(bytes: Uint8Array, from: number, fail: (reason: string) => neve
   }
   if (!quoted) return trim(out.subarray(0, length))
   if (at === bytes.length) fail('Value without a closing quote')
-  if (!isEnd(bytes, at + 1)) fail('Value with something behind its closing quote')
+  if (!isEnd(bytes, at + 1)) fail('Unexpected text after the closing quote')
   return out.subarray(0, length)
 }
 
@@ -266,7 +270,7 @@ function skipBlanks(bytes: Uint8Array, from: number): number {
   return at
 }
 
-/** Whether only white space or a comment follows. */
+/** Returns whether the rest of a line is only whitespace or a comment. */
 function isEnd(bytes: Uint8Array, from: number): boolean {
   const at = skipBlanks(bytes, from)
   return at === bytes.length || isComment(bytes[at])

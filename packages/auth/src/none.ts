@@ -1,9 +1,9 @@
 /*
-  CEPH_AUTH_NONE: the client says who it is, and nobody proves anything. In crc mode only, since there is no key.
+  CEPH_AUTH_NONE: the client states its identity, and neither side is verified. Supports only crc mode, as there is no key.
 */
-import { CodecError, decode, encode, entityTypeName, formatAuthEntity } from '@cephwire/codec'
+import { CodecError, Errno, decode, encode, entityTypeName, formatAuthEntity } from '@cephwire/codec'
 import { authRequestCodec, encodeAuthHello } from './auth-request.js'
-import { AuthMethod, AuthMode, Errno } from './constants.js'
+import { AuthMethod, AuthMode } from './constants.js'
 import { AuthError, AuthMethodRejectedError } from './errors.js'
 import { checkConMode, CRC } from './secrets.js'
 import type { AuthEntity } from '@cephwire/codec'
@@ -14,28 +14,31 @@ import type { ServiceId } from './constants.js'
 
 const method = AuthMethod.None
 
-/** What both conversations have in common: the request is everything that the client says. */
-const conversation = {
+/**
+ * Methods shared by the monitor and service authenticators. The initial request is the only payload that the client
+ * sends.
+ */
+const common = {
   method,
   more() {
-    throw new AuthError('The server asks for more, but method none has nothing to add')
+    throw new AuthError('The server sent a challenge, but auth method none has no further steps')
   },
   done(_payload, { conMode }) {
-    checkConMode(conMode, false)
+    checkConMode(conMode, { allowSecure: false })
     return {}
   }
 } satisfies Partial<ClientAuthenticator>
 
 export interface AuthNoneInit {
   readonly entity: AuthEntity
-  /** An old global_id to keep; default: a new one. */
+  /** The global_id to reclaim. Default: request a new one. */
   readonly globalId?: bigint
 }
 
-/** Method none with a monitor. */
+/** Creates a CEPH_AUTH_NONE authenticator for a monitor connection. */
 export function authNone({ entity, globalId = 0n }: AuthNoneInit): MonAuthenticator {
   return {
-    ...conversation,
+    ...common,
     entity,
     start: () => encode(authRequestCodec, { mode: AuthMode.Mon, entity, globalId }),
     hello: (methods = [method]) => encodeAuthHello({ methods, entity, globalId }),
@@ -45,37 +48,37 @@ export function authNone({ entity, globalId = 0n }: AuthNoneInit): MonAuthentica
 
 export interface AuthNoneServiceInit {
   readonly entity: AuthEntity
-  /** The one that a monitor gave. */
+  /** The global_id that a monitor assigned to the client. */
   readonly globalId: bigint
   readonly service: ServiceId
 }
 
-/** Method none with a manager, OSD or MDS. */
+/** Creates a CEPH_AUTH_NONE authenticator for a connection to a manager, OSD or MDS. */
 export function authNoneService({ entity, globalId, service }: AuthNoneServiceInit): ClientAuthenticator {
   return {
-    ...conversation,
+    ...common,
     start: () => encode(authRequestCodec, { mode: AuthMode.Authorizer, entity, globalId }),
-    done: (payload, result) => ({ ...conversation.done(payload, result), globalId }),
+    done: (payload, result) => ({ ...common.done(payload, result), globalId }),
     refused: refusal => new AuthMethodRejectedError({ ...refusal, service: entityTypeName(service) })
   }
 }
 
-/** The service: it believes who the client says it is. */
+/** Creates the daemon side of CEPH_AUTH_NONE, which accepts any identity that the client claims. */
 export function createAuthNoneServer(): ServerAuthenticator {
   const refuse = (result: number): AuthStep => {
     return { kind: 'bad_method', result, allowedMethods: [method], allowedModes: [CRC] }
   }
   return {
-    begin({ method: asked, preferredModes, payload }) {
-      if (asked !== method || !preferredModes.includes(CRC)) return refuse(Errno.OpNotSupp)
+    begin({ method: requested, preferredModes, payload }) {
+      if (requested !== method || !preferredModes.includes(CRC)) return refuse(-Errno.EOPNOTSUPP)
       try {
         const { globalId } = decode(authRequestCodec, payload)
         return { kind: 'done', globalId, conMode: CRC, payload: new Uint8Array(0), secrets: {} }
       } catch (error) {
-        if (error instanceof CodecError) return refuse(Errno.Acces)
+        if (error instanceof CodecError) return refuse(-Errno.EACCES)
         throw error
       }
     },
-    more: () => refuse(Errno.Inval)
+    more: () => refuse(-Errno.EINVAL)
   }
 }

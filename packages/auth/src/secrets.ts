@@ -1,26 +1,35 @@
 import { inspect } from 'node:util'
-import { LimitError, ownBytes } from '@cephwire/codec'
+import { LimitError, copyBytes } from '@cephwire/codec'
 import { AuthError } from './errors.js'
 import type { AuthSecrets, ConMode } from '@cephwire/messenger'
 import type { CryptoKey } from './crypto-key.js'
 
-/** src/include/msgr.h, CEPH_CON_MODE_*. Only types may be imported from the messenger, so its table is not used. */
+/** CEPH_CON_MODE_CRC from src/include/msgr.h. Redeclared because this package imports only types from the messenger. */
 export const CRC = 1 satisfies ConMode
 export const SECURE = 2 satisfies ConMode
 
-/** Bytes of the secret that a server makes for secure mode: AuthConnectionMeta::get_connection_secret_length */
+/**
+ * Size of the connection secret that a server generates for secure mode. See
+ * AuthConnectionMeta::get_connection_secret_length.
+ */
 export const CONNECTION_SECRET_BYTES = 64
 
-/** Bytes that a client takes. The keys and nonces of secure mode are the first 40. */
+/**
+ * Range of connection secret sizes that a client accepts. Secure mode takes its key and nonces from the first 40 bytes.
+ */
 const ACCEPTED_SECRET_BYTES = { min: 40, max: 256 } as const
 
-/** @throws AuthError when the peer chose a mode that does not exist or that the method does not have */
-export function checkConMode(conMode: number, canSecure = true): void {
-  if (conMode === CRC || (conMode === SECURE && canSecure)) return
-  throw new AuthError(`The peer chose connection mode ${conMode}, which this method does not have`)
+/** Throws AuthError if the peer selected a connection mode that is unknown or that the auth method does not support. */
+export function checkConMode(conMode: number, { allowSecure = true } = {}): void {
+  if (conMode === CRC || (conMode === SECURE && allowSecure)) return
+  throw new AuthError(`The peer chose connection mode ${conMode}, which this auth method does not support`)
 }
 
-/** @throws AuthError when secure mode has no secret or one that is too short; LimitError when it is too long */
+/**
+ * Validates the connection secret for secure mode and returns it in memory of its own.
+ *
+ * @throws AuthError if the secret is missing or too short; LimitError if it is too long
+ */
 export function checkConnectionSecret(secret: Uint8Array | undefined): Uint8Array {
   const { min, max } = ACCEPTED_SECRET_BYTES
   if (secret === undefined) throw new AuthError('Secure mode without a connection secret')
@@ -30,10 +39,10 @@ export function checkConnectionSecret(secret: Uint8Array | undefined): Uint8Arra
   if (secret.length > max) {
     throw new LimitError(`A connection secret of ${secret.length} bytes is over the limit of ${max}`)
   }
-  return ownBytes(secret)
+  return copyBytes(secret)
 }
 
-/** The secrets of a connection. They can be read, but do not show when the object is printed. */
+/** Wraps a connection's secrets in an object that does not reveal them when it is printed or inspected. */
 export function hiddenSecrets(
   sessionKey: CryptoKey | undefined,
   connectionSecret: Uint8Array | undefined,
@@ -42,7 +51,7 @@ export function hiddenSecrets(
   return new HiddenSecrets({ sessionKey: sessionKey?.exportSecret(), connectionSecret, ...more }) as AuthSecrets
 }
 
-/** Keeps the secrets in a private field: `%o` prints non-enumerable properties, too. */
+/** Holder that keeps the secrets in a private field, because `%o` also prints non-enumerable properties. */
 class HiddenSecrets {
   readonly #secrets: { readonly [Name in keyof AuthSecrets]?: AuthSecrets[Name] | undefined }
 

@@ -1,8 +1,8 @@
 /*
-  The server half of cephx and none, for a monitor or another daemon in the same process
+  The server side of cephx and none, for an in-process monitor or other daemon
 
     const server = createAuthServer({ keys: entity => keyring.get(entity), … })
-    const session = server.session()           // one for each connection: the `authenticator` of accept()
+    const session = server.session()           // one per connection: the `authenticator` of accept()
     session.message({ protocol, payload })     // MAuth: authentication on msgr1, renewal of tickets on both protocols
 */
 export { AuthSession, createAuthServer } from './auth-server.js'
@@ -13,6 +13,6 @@ export type { GlobalIdStatus } from './cephx/handler.js'
 export { KeyServer } from './cephx/key-server.js'
 export type { KeyServerInit, ServiceSecret, ServiceSecrets } from './cephx/key-server.js'
 export { createAuthNoneServer } from './none.js'
-export { createAuthorizerServer } from './cephx/service-conversation.js'
-export type { AuthorizerServerInit, AuthorizerSession } from './cephx/service-conversation.js'
+export { createAuthorizerServer } from './cephx/service-auth.js'
+export type { AuthorizerServerInit, AuthorizerSession } from './cephx/service-auth.js'
 export type { ServerEntity } from './cephx/service-tickets.js'

@@ -1,32 +1,39 @@
 import { inspect } from 'node:util'
-import { ownBytes, utimeToMillis } from '@cephwire/codec'
+import { copyBytes, utimeToMillis } from '@cephwire/codec'
 import { ServiceId } from './constants.js'
 import type { Utime } from '@cephwire/codec'
 import type { CephXTicketBlob } from './cephx/structs.js'
 import type { CryptoKey } from './crypto-key.js'
 
-/** What a ticket is made from. */
+/** Constructor options of {@link Ticket}. */
 export interface TicketInit {
   readonly service: ServiceId
   readonly sessionKey: CryptoKey
   readonly blob: CephXTicketBlob
-  /** A duration, so that the clocks of the two sides need not agree. */
+  /** Lifetime of the ticket. It is a duration, so clock skew between client and monitor does not matter. */
   readonly validity: Utime
-  /** When the ticket came: milliseconds of the clock that `renewAfter` and `expires` are on. */
+  /** Clock time in milliseconds at which the ticket was received. `renewAfter` and `expires` are computed from it. */
   readonly now: number
 }
 
-/** Tickets last for hours. With a shorter life than this a client would ask for new ones all the time. */
-const MIN_RENEWAL_MILLIS = 1000
-/** `setTimeout` fires at once for more than 24.8 days, and a ticket may say anything. */
-const MAX_RENEWAL_MILLIS = 24 * 3600 * 1000
+/** Minimum delay before a renewal, which prevents a renewal loop with very short-lived tickets. */
+const MIN_RENEWAL_DELAY_MS = 1000
+/**
+ * Maximum delay before a renewal. A ticket's validity is untrusted, and `setTimeout` fires immediately above 24.8 days.
+ */
+const MAX_RENEWAL_DELAY_MS = 24 * 3600 * 1000
 
-/** The right to talk to one kind of service. Printing it shows only its service and its times. */
+/**
+ * A cephx ticket for one service type, with its session key. Printing a ticket shows only the service and the times.
+ */
 export class Ticket {
   readonly service: ServiceId
-  /** Milliseconds: after three quarters of the validity, and at least a second after the ticket came. */
+  /**
+   * Clock time in milliseconds at which renewal is due: after 75% of the validity, and at least one second after
+   * receipt.
+   */
   readonly renewAfter: number
-  /** Milliseconds: the end of the validity. */
+  /** Clock time in milliseconds at which the ticket expires. */
   readonly expires: number
   readonly #sessionKey: CryptoKey
   readonly #blob: CephXTicketBlob
@@ -35,18 +42,18 @@ export class Ticket {
     const millis = utimeToMillis(validity)
     this.service = service
     this.expires = now + millis
-    this.renewAfter = now + Math.max(MIN_RENEWAL_MILLIS, (millis * 3) / 4)
+    this.renewAfter = now + Math.max(MIN_RENEWAL_DELAY_MS, (millis * 3) / 4)
     this.#sessionKey = sessionKey
     // A copy, because decoded bytes are a view of a receive buffer.
-    this.#blob = { secretId: blob.secretId, blob: ownBytes(blob.blob) }
+    this.#blob = { secretId: blob.secretId, blob: copyBytes(blob.blob) }
   }
 
-  /** Shared with the service. */
+  /** The session key that the client shares with the service. */
   get sessionKey(): CryptoKey {
     return this.#sessionKey
   }
 
-  /** What the service is shown. Only the service can read it. */
+  /** The opaque ticket blob that is presented to the service. Only the service can decrypt it. */
   get blob(): CephXTicketBlob {
     return this.#blob
   }
@@ -64,60 +71,66 @@ export class Ticket {
   }
 }
 
-/** A global_id and the ticket that proves the right to keep it. */
+/** A global_id and the AUTH ticket that proves the right to reclaim it. */
 export interface Reclaim {
   readonly globalId: bigint
   readonly ticket: Ticket
 }
 
 /**
- * Tickets and global_id of one client, kept from connection to connection. All times are milliseconds of one monotonic
- * clock, which the store and its authenticators share.
+ * Store for a client's tickets and global_id, which outlive individual connections. Corresponds to Ceph's
+ * `CephXTicketManager`. All times are in milliseconds on a monotonic clock that the store's authenticators share.
  */
 export class TicketStore {
   #globalId = 0n
   #tickets = new Map<ServiceId, Ticket>()
 
-  /** 0 until a monitor has given one, together with a ticket for it. */
+  /** The client's global_id, or 0 until a monitor has assigned one and issued a ticket for it. */
   get globalId(): bigint {
     return this.#globalId
   }
 
-  /** The ticket, valid or not. */
+  /** Returns the ticket for a service, even if it has expired. */
   get(service: ServiceId): Ticket | undefined {
     return this.#tickets.get(service)
   }
 
-  /** The services that have tickets. */
+  /** Returns the services for which a ticket is stored. */
   services(): ServiceId[] {
     return [...this.#tickets.keys()]
   }
 
-  /** The ticket, if it is still valid. */
+  /** Returns the ticket for a service, or undefined if it is missing or has expired. */
   valid(service: ServiceId, now: number): Ticket | undefined {
     const ticket = this.#tickets.get(service)
     return ticket !== undefined && now < ticket.expires ? ticket : undefined
   }
 
-  /** What a new connection may reclaim; undefined when it has to start with global_id 0. */
+  /**
+   * Returns the global_id and AUTH ticket that a new connection can reclaim, or undefined if it must request a new
+   * global_id.
+   */
   reclaim(now: number): Reclaim | undefined {
     const ticket = this.valid(ServiceId.Auth, now)
     return ticket === undefined || this.#globalId === 0n ? undefined : { globalId: this.#globalId, ticket }
   }
 
-  /** Stores the result of an authentication. Tickets of another global_id are dropped, since they name it. */
+  /**
+   * Stores the global_id and tickets of a successful authentication. Drops tickets that were issued for another
+   * global_id.
+   */
   authenticated(globalId: bigint, tickets: Iterable<Ticket>): void {
     if (globalId !== this.#globalId) this.clear()
     this.#globalId = globalId
     this.add(tickets)
   }
 
-  /** Stores tickets that came later. */
+  /** Stores renewed or additional tickets, replacing older tickets for the same services. */
   add(tickets: Iterable<Ticket>): void {
     for (const ticket of tickets) this.#tickets.set(ticket.service, ticket)
   }
 
-  /** The services whose ticket is missing or due for renewal. */
+  /** Returns the services whose ticket is missing or due for renewal. */
   needsRenewal(now: number, services: Iterable<ServiceId> = this.#tickets.keys()): ServiceId[] {
     return [...services].filter(service => {
       const ticket = this.#tickets.get(service)
@@ -125,24 +138,27 @@ export class TicketStore {
     })
   }
 
-  /** Milliseconds until a renewal is due, between one second and one day; undefined without tickets. */
+  /**
+   * Returns the milliseconds until the next renewal, clamped to between one second and one day, or undefined if the
+   * store is empty.
+   */
   nextRenewal(now: number): number | undefined {
     if (this.#tickets.size === 0) return undefined
     const due = Math.min(...[...this.#tickets.values()].map(ticket => ticket.renewAfter))
-    return Math.min(Math.max(due - now, MIN_RENEWAL_MILLIS), MAX_RENEWAL_MILLIS)
+    return Math.min(Math.max(due - now, MIN_RENEWAL_DELAY_MS), MAX_RENEWAL_DELAY_MS)
   }
 
-  /** The monitor refused an AUTH ticket: forgets everything, unless there is a newer one by now. */
+  /** Clears the store after a monitor rejected the given AUTH ticket, unless a newer ticket has replaced it. */
   refused(ticket: Ticket): void {
     if (this.#tickets.get(ServiceId.Auth) === ticket) this.clear()
   }
 
-  /** Services have new keys, so they refuse these tickets. That for AUTH is still good for new ones. */
+  /** Drops the service tickets after a key rotation. The AUTH ticket stays valid and is used to fetch new ones. */
   forgetServices(): void {
     for (const service of this.services()) if (service !== ServiceId.Auth) this.#tickets.delete(service)
   }
 
-  /** An independent store with the same tickets. */
+  /** Returns an independent copy of the store. */
   clone(): TicketStore {
     const copy = new TicketStore()
     copy.#globalId = this.#globalId
@@ -150,7 +166,7 @@ export class TicketStore {
     return copy
   }
 
-  /** Forgets tickets and global_id. */
+  /** Removes all tickets and resets the global_id to 0. */
   clear(): void {
     this.#globalId = 0n
     this.#tickets.clear()

@@ -13,7 +13,7 @@ describe('parseAuthEntity()', () => {
     ['mgr.x', EntityType.Mgr, 'x'],
     ['mon.', EntityType.Mon, '']
   ] as const) {
-    it(`reads ${text}, and formatAuthEntity() writes it again`, () => {
+    it(`parseAuthEntity() and formatAuthEntity() round-trip ${text}`, () => {
       expect(parseAuthEntity(text)).to.deep.equal({ type, id })
       expect(formatAuthEntity({ type, id })).to.equal(text)
     })
@@ -31,12 +31,12 @@ describe('parseAuthEntity()', () => {
     'client.a b',
     'client.a\tb'
   ]) {
-    it(`refuses ${JSON.stringify(text)}`, () => {
+    it(`parseAuthEntity() throws AuthError for ${JSON.stringify(text)}`, () => {
       expect(() => parseAuthEntity(text)).to.throw(AuthError)
     })
   }
 
-  it('refuses what cannot be printed, and prints none of it', () => {
+  it('parseAuthEntity() rejects control characters and keeps them out of the error message', () => {
     for (const id of ['\x1b[31m', '\0', 'a\u202eb', 'a\u2028b', '\ud800', '\u0085', '\x7f']) {
       const error = thrownBy(() => parseAuthEntity(`client.${id}`)) as Error
       expect(error).to.be.instanceOf(AuthError)
@@ -44,7 +44,7 @@ describe('parseAuthEntity()', () => {
     }
   })
 
-  it('refuses ids over 255 bytes, without repeating them', () => {
+  it('parseAuthEntity() rejects ids over 255 bytes with a short error message', () => {
     expect(parseAuthEntity(`client.${'ä'.repeat(127)}`).id).to.have.lengthOf(127)
     const error = thrownBy(() => parseAuthEntity(`client.${'ä'.repeat(128)}`)) as Error
     expect(error).to.be.instanceOf(AuthError)
@@ -53,7 +53,7 @@ describe('parseAuthEntity()', () => {
 })
 
 describe('authEntityCodec', () => {
-  it('is the type as u32 and the id without it', () => {
+  it('authEntityCodec encodes the entity type as a u32, followed by the id as a string', () => {
     expect(toHex(encode(authEntityCodec, parseAuthEntity('client.admin')))).to.equal('080000000500000061646d696e')
   })
 })

@@ -17,17 +17,17 @@ import {
 import type { AuthStep } from '@cephwire/messenger/accept'
 import type { AuthEntity, Ticket } from '@cephwire/auth'
 import type { AuthSession } from '@cephwire/auth/server'
-import { CRC, SECURE, admin, authenticated, begun, client, createMon, keyTypes, renew } from './support/pair.js'
+import { CRC, SECURE, admin, authenticated, beginAuth, client, createMon, keyTypes, renew } from './support/pair.js'
 import type { Mon } from './support/pair.js'
 
 const HOUR = 3_600_000
-const nobody = parseAuthEntity('client.nobody')
+const noCaps = parseAuthEntity('client.nocaps')
 
 const resultOf = (step: AuthStep): number => (step.kind === 'bad_method' ? step.result : 0)
 const challengeOf = (step: AuthStep): bigint =>
   step.kind === 'more' ? cephXServerChallengeCodec.decode(new Reader(step.payload)).serverChallenge : 0n
 
-/** A CephXAuthenticate of any struct_v, written here. */
+/** Encodes a CephXAuthenticate request by hand, with any struct_v. */
 function authenticateRequest(
   key: CryptoKey,
   serverChallenge: bigint,
@@ -40,7 +40,7 @@ function authenticateRequest(
   return structV < 2 ? w.finish() : w.u32(otherKeys).finish()
 }
 
-/** AUTH_REQUEST payload for client.admin. */
+/** Encodes an AUTH_REQUEST payload, by default for client.admin. */
 function monRequest(globalId: bigint, entity = admin): Uint8Array {
   return new Writer().u8(10).u32(entity.type).string(entity.id).u64(globalId).finish()
 }
@@ -54,12 +54,12 @@ function start(mon: Mon, globalId = 0n, entity = admin): { session: AuthSession;
 
 for (const keyType of keyTypes) {
   describe(`AuthSession, key type ${CryptoKey.generate(keyType).typeName}`, () => {
-    it('SV-04 answers a wrong key and an unknown entity with the same bytes after as many messages', () => {
+    it('the monitor replies identically to a wrong key and an unknown entity', () => {
       const mon = createMon(keyType)
       const wrong = cephx({ entity: admin, key: CryptoKey.generate(keyType) })
       const ghost = cephx({ entity: parseAuthEntity('client.ghost'), key: mon.key })
       const ends = [wrong, ghost].map(authenticator => {
-        const { session, step } = begun(mon, authenticator)
+        const { session, step } = beginAuth(mon, authenticator)
         if (step.kind !== 'more') throw new Error('No challenge')
         expect(step.payload).to.have.lengthOf(9)
         return session.more(authenticator.more(step.payload))
@@ -68,12 +68,12 @@ for (const keyType of keyTypes) {
       expect(ends[1]).to.deep.equal(ends[0])
     })
 
-    it('SV-04 takes as long for both, within what can be measured', () => {
+    it('the monitor takes similar time to reject a wrong key and an unknown entity', () => {
       const mon = createMon(keyType)
       const key = CryptoKey.generate(keyType)
       const refuse = (entity: AuthEntity): number => {
         const authenticator = cephx({ entity, key })
-        const { session, step } = begun(mon, authenticator)
+        const { session, step } = beginAuth(mon, authenticator)
         const payload = authenticator.more((step as AuthStep & { payload: Uint8Array }).payload)
         const taken = ownTime()
         session.more(payload)
@@ -86,24 +86,24 @@ for (const keyType of keyTypes) {
       expect(Math.max(ratio, 1 / ratio)).to.be.lessThan(2)
     })
 
-    it('SV-05 refuses an answer that belongs to another connection’s challenge', () => {
+    it('the monitor rejects a challenge response replayed from another connection', () => {
       const mon = createMon(keyType)
       const authenticator = client(mon)
-      const { session, step } = begun(mon, authenticator)
-      const answer = authenticator.more((step as AuthStep & { payload: Uint8Array }).payload)
-      expect(session.more(answer).kind).to.equal('done')
-      const replayed = begun(mon, client(mon))
-      expect(resultOf(replayed.session.more(answer))).to.equal(-13)
+      const { session, step } = beginAuth(mon, authenticator)
+      const response = authenticator.more((step as AuthStep & { payload: Uint8Array }).payload)
+      expect(session.more(response).kind).to.equal('done')
+      const replayed = beginAuth(mon, client(mon))
+      expect(resultOf(replayed.session.more(response))).to.equal(-13)
     })
 
-    it('has a fresh challenge each time, never 0', () => {
+    it('the monitor sends a fresh non-zero challenge for each session', () => {
       const mon = createMon(keyType)
       const challenges = new Set(Array.from({ length: 64 }, () => start(mon).challenge))
       expect(challenges.size).to.equal(64)
       expect(challenges.has(0n)).to.equal(false)
     })
 
-    it('SV-06 refuses a global_id without a ticket for it, in struct_v 2 and 3', () => {
+    it('the monitor rejects a global_id reclaim without a ticket, for struct_v 2 and 3', () => {
       for (const structV of [2, 3]) {
         const mon = createMon(keyType)
         const { session, challenge } = start(mon, 4109n)
@@ -112,7 +112,7 @@ for (const keyType of keyTypes) {
       }
     })
 
-    it('gives a global_id back for its ticket, with a new ticket that only its old session key opens', () => {
+    it('the monitor allows a global_id reclaim with a ticket, and encrypts the new ticket with the old session key', () => {
       const mon = createMon(keyType)
       const tickets = new TicketStore()
       const { globalId } = authenticated(mon, client(mon, tickets))
@@ -130,10 +130,10 @@ for (const keyType of keyTypes) {
       blank.start()
       blank.more(encode(cephXServerChallengeCodec, { serverChallenge: challenge }))
       const { payload } = end as AuthStep & { payload: Uint8Array }
-      expect(() => blank.done(payload, { globalId, conMode: SECURE })).to.throw('did not verify')
+      expect(() => blank.done(payload, { globalId, conMode: SECURE })).to.throw('failed verification')
     })
 
-    it('refuses the ticket of another global_id, and a superfluous one', () => {
+    it('the monitor rejects an old ticket for another global_id, or one sent with a request for a new global_id', () => {
       const mon = createMon(keyType)
       const tickets = new TicketStore()
       const { globalId } = authenticated(mon, client(mon, tickets))
@@ -147,7 +147,7 @@ for (const keyType of keyTypes) {
       }
     })
 
-    it('refuses a ticket that was changed anywhere', () => {
+    it('the monitor rejects a global_id reclaim with a corrupted ticket', () => {
       const mon = createMon(keyType)
       const tickets = new TicketStore()
       const { globalId } = authenticated(mon, client(mon, tickets))
@@ -163,7 +163,7 @@ for (const keyType of keyTypes) {
       }
     })
 
-    it('forgets tickets when the secret they were sealed with is gone', async () => {
+    it('the monitor rejects an old ticket once its secret has been rotated out', async () => {
       const mon = createMon(keyType, { authTicketTtl: 72 * HOUR })
       for (const [hours, status] of [
         [71, 'reclaim_ok'],
@@ -180,7 +180,7 @@ for (const keyType of keyTypes) {
       }
     })
 
-    it('forgets tickets when it is told to', () => {
+    it('the monitor rejects old tickets after KeyServer.wipe(), and then assigns a new global_id', () => {
       const mon = createMon(keyType)
       const tickets = new TicketStore()
       authenticated(mon, client(mon, tickets))
@@ -189,7 +189,7 @@ for (const keyType of keyTypes) {
       expect(authenticated(mon, client(mon, tickets)).globalId).to.equal(4101n)
     })
 
-    it('renews service tickets, then the AUTH ticket, by messages', async () => {
+    it('MAuth renews the service tickets and later the AUTH ticket', async () => {
       const mon = createMon(keyType)
       const tickets = new TicketStore()
       const authenticator = client(mon, tickets)
@@ -206,7 +206,7 @@ for (const keyType of keyTypes) {
       expect(session.globalIdStatus).to.equal('reclaim_ok')
     })
 
-    it('brings the ticket of a service that is demanded, due or not, and of a manager too', () => {
+    it("renewal([service]) fetches that service's ticket even if it is not due", () => {
       const mon = createMon(keyType)
       const tickets = new TicketStore()
       const authenticator = client(mon, tickets)
@@ -225,7 +225,7 @@ for (const keyType of keyTypes) {
       }
     })
 
-    it('renews the ticket of a manager though no other is due', async () => {
+    it('renewal() requests the mgr ticket when it is the only ticket due', async () => {
       const mon = createMon(keyType)
       const authenticator = client(mon, new TicketStore())
       const { session } = authenticated(mon, authenticator)
@@ -238,7 +238,7 @@ for (const keyType of keyTypes) {
       expect(authenticator.renewal()).to.be.instanceOf(Uint8Array)
     })
 
-    it('renews the AUTH ticket for its old one only, and with the challenge of the handshake', () => {
+    it('the monitor rejects an AUTH ticket renewal without the old ticket or with the wrong challenge', () => {
       const mon = createMon(keyType)
       const { session, challenge } = start(mon)
       expect(session.more(authenticateRequest(mon.key, challenge)).kind).to.equal('done')
@@ -250,11 +250,11 @@ for (const keyType of keyTypes) {
 }
 
 describe('AuthSession', () => {
-  it('SV-08 answers what it cannot take with the errors of a monitor', () => {
+  it('AuthSession replies to invalid cephx requests with the same errnos as ceph-mon', () => {
     const cases: readonly (readonly [string, Uint8Array, number])[] = [
       ['GET_ROTATING_KEY', Uint8Array.of(0, 4), -13],
       ['request type 0x0999', Uint8Array.of(0x99, 9), -22],
-      ['nothing', new Uint8Array(0), -13],
+      ['an empty payload', new Uint8Array(0), -13],
       ['half a request type', Uint8Array.of(0), -1],
       ['tickets before authentication', Uint8Array.of(0, 2), -13]
     ]
@@ -265,14 +265,14 @@ describe('AuthSession', () => {
     }
   })
 
-  it('SV-08 answers every truncation of an authentication with −1 or −13', () => {
+  it('AuthSession replies EPERM to a truncated CephXAuthenticate and EACCES to an empty payload', () => {
     const mon = createMon()
     for (const cut of everyTruncation(authenticateRequest(mon.key, 1n))) {
       expect(resultOf(start(mon).session.more(cut))).to.equal(cut.length === 0 ? -13 : -1)
     }
   })
 
-  it('SV-08 answers a ticket of 0xffffffff bytes with −1', () => {
+  it('AuthSession replies EPERM to a declared ticket length of 0xffffffff', () => {
     const mon = createMon()
     const { session, challenge } = start(mon)
     const request = authenticateRequest(mon.key, challenge)
@@ -280,7 +280,7 @@ describe('AuthSession', () => {
     expect(resultOf(session.more(request))).to.equal(-1)
   })
 
-  it('answers a start that it cannot read with −13', () => {
+  it('AuthSession replies EACCES to an undecodable AUTH_REQUEST', () => {
     const mon = createMon()
     const cut = [...everyTruncation(monRequest(0n))]
     for (const payload of [
@@ -296,7 +296,7 @@ describe('AuthSession', () => {
     }
   })
 
-  it('SV-18 answers methods and modes that it does not have with −95', () => {
+  it('AuthSession replies ENOTSUP to unsupported auth methods and connection modes', () => {
     for (const [method, preferredModes] of [
       [255, [1]],
       [AuthMethod.Gss, [1]],
@@ -310,7 +310,7 @@ describe('AuthSession', () => {
     }
   })
 
-  it('takes the first mode of the client that it has', () => {
+  it("AuthSession selects the client's most preferred connection mode that the server allows", () => {
     for (const [modes, preferredModes, conMode] of [
       [[2, 1], [1, 2], 1],
       [[1, 2], [2, 1], 2],
@@ -322,7 +322,7 @@ describe('AuthSession', () => {
     }
   })
 
-  it('has a connection secret of 64 bytes in secure mode, and none in crc mode', () => {
+  it('AuthSession generates a 64-byte connection secret in secure mode and none in crc mode', () => {
     const mon = createMon()
     const secure = authenticated(mon, client(mon), [SECURE])
     expect(secure.end.secrets.connectionSecret).to.have.lengthOf(64)
@@ -332,24 +332,24 @@ describe('AuthSession', () => {
     expect(crc.end.secrets.connectionSecret).to.equal(undefined)
   })
 
-  it('does not begin twice', () => {
-    const { session } = begun(createMon(), client(createMon()))
+  it('AuthSession rejects a second AUTH_REQUEST with EACCES', () => {
+    const { session } = beginAuth(createMon(), client(createMon()))
     const again = session.begin({ method: 2, preferredModes: [CRC], payload: monRequest(0n), peerType: 8 })
     expect(resultOf(again)).to.equal(-13)
   })
 
-  it('answers nothing in frames once authenticated', () => {
+  it('AuthSession rejects auth frames after authentication has completed', () => {
     const mon = createMon()
     const { session } = authenticated(mon, client(mon))
     expect(resultOf(session.more(Uint8Array.of(0, 2)))).to.equal(-13)
   })
 
-  it('lets nobody in without caps for the monitor', () => {
+  it('AuthSession rejects an entity without mon caps with EACCES', () => {
     const mon = createMon()
-    expect(() => authenticated(mon, cephx({ entity: nobody, key: mon.key }))).to.throw('EACCES')
+    expect(() => authenticated(mon, cephx({ entity: noCaps, key: mon.key }))).to.throw('EACCES')
   })
 
-  it('knows which new client could not keep its global_id', () => {
+  it('AuthSession reports new_not_exposed for a new client whose CephXAuthenticate is older than struct_v 3', () => {
     for (const [structV, status] of [
       [1, 'new_not_exposed'],
       [2, 'new_not_exposed'],
@@ -362,7 +362,7 @@ describe('AuthSession', () => {
     }
   })
 
-  it('lets old clients have their global_id without a ticket where that is allowed', () => {
+  it('allowInsecureGlobalIdReclaim lets only legacy clients reclaim a global_id without a ticket', () => {
     for (const [structV, expected] of [
       [2, 0],
       [3, -13]
@@ -374,7 +374,7 @@ describe('AuthSession', () => {
     }
   })
 
-  it('gives a client from before Nautilus the AUTH ticket and nothing behind it', () => {
+  it('AuthSession sends only the AUTH ticket to a pre-Nautilus client', () => {
     const mon = createMon()
     const { session, challenge } = start(mon)
     const end = session.more(authenticateRequest(mon.key, challenge, { otherKeys: 0 }))
@@ -388,14 +388,14 @@ describe('AuthSession', () => {
     expect(r.remaining).to.equal(0)
   })
 
-  it('leaves out tickets for services that have no secrets', () => {
+  it('AuthSession omits tickets for services without rotating secrets', () => {
     const mon = createMon(CryptoKeyType.Aes, { services: [ServiceId.Auth, ServiceId.Osd] })
     const tickets = new TicketStore()
     authenticated(mon, client(mon, tickets))
     expect(tickets.services()).to.have.members([ServiceId.Auth, ServiceId.Osd])
   })
 
-  it('refuses a renewal that would bring nothing', async () => {
+  it('AuthSession replies EACCES to a renewal for which it can issue no ticket', async () => {
     const mon = createMon(CryptoKeyType.Aes, { services: [ServiceId.Auth] })
     const authenticator = client(mon)
     const { session } = authenticated(mon, authenticator)
@@ -403,17 +403,17 @@ describe('AuthSession', () => {
     await mon.clock.advance(0)
   })
 
-  it('refuses a renewal whose authorizer was changed', async () => {
+  it('AuthSession rejects a renewal with a corrupted or truncated authorizer', async () => {
     const mon = createMon()
     const authenticator = client(mon)
     const { session } = authenticated(mon, authenticator)
     await mon.clock.advance(0.8 * HOUR)
     const request = authenticator.renewal()!
-    const places = { mode: 2, globalId: 3, service: 11, secretId: 16, ticket: 28 }
-    for (const [place, at] of Object.entries(places)) {
+    const offsets = { mode: 2, globalId: 3, service: 11, secretId: 16, ticket: 28 }
+    for (const [field, at] of Object.entries(offsets)) {
       const payload = Uint8Array.from(request)
       payload[at]! ^= 1
-      expect(session.message({ protocol: 2, payload }).result, place).to.equal(-13)
+      expect(session.message({ protocol: 2, payload }).result, field).to.equal(-13)
     }
     for (const cut of everyTruncation(request)) {
       expect(session.message({ protocol: 2, payload: cut }).result, `${cut.length} bytes`).to.be.oneOf([-1, -13])
@@ -421,7 +421,7 @@ describe('AuthSession', () => {
     expect(session.message({ protocol: 2, payload: request }).result).to.equal(0)
   })
 
-  it('answers messages out of order with −22', () => {
+  it('AuthSession rejects out-of-order and malformed MAuth messages with the matching errno', () => {
     const mon = createMon()
     const message = (session: AuthSession, protocol: number, payload: Uint8Array): number =>
       session.message({ protocol, payload }).result
@@ -434,13 +434,13 @@ describe('AuthSession', () => {
     expect(message(session, 2, new Uint8Array(0))).to.equal(-1)
   })
 
-  it('counts global_ids by the allocator that it was given', () => {
+  it('the auth server assigns global_ids from the allocateGlobalId option', () => {
     let next = 70n
     const mon = createMon(CryptoKeyType.Aes, { allocateGlobalId: () => next++ })
     expect([1, 2].map(() => authenticated(mon, client(mon)).globalId)).to.deep.equal([70n, 71n])
   })
 
-  it('does not show secrets when it is printed', () => {
+  it('JSON.stringify() of an AuthSession or its secrets reveals no key material', () => {
     const mon = createMon()
     const { session, end } = authenticated(mon, client(mon))
     expect(JSON.stringify(end.secrets)).to.equal('{}')

@@ -24,25 +24,25 @@ import {
 } from '@cephwire/auth'
 import type { Codec } from '@cephwire/codec'
 
-/** A codec whose values nobody looks into. */
+/** Erases the value type of a codec, so that different codecs fit into one table. */
 const erase = <T>(codec: Codec<T>): Codec<unknown> => codec as unknown as Codec<unknown>
 
 interface CorpusType {
   readonly codec: Codec<unknown>
-  /** Whether the object is of the struct_v that this package writes; default: all are. */
-  readonly ours?: (bytes: Uint8Array) => boolean
+  /** Returns whether the object is in the form that this package encodes. Default: true for all objects. */
+  readonly isCurrentForm?: (bytes: Uint8Array) => boolean
 }
 
-/** Eight bytes of the field that no release uses any more: −1 is what they all write today. */
+/** Returns whether the unused u64 at the offset is −1, the value that current releases write. */
 const unused = (bytes: Uint8Array, at: number): boolean => bytes.subarray(at, at + 8).every(byte => byte === 0xff)
-/** Where it is in an AuthTicket: behind struct_v, type, id and global_id. */
+/** Returns the offset of the unused u64 in an AuthTicket: after struct_v, entity type, id and global_id. */
 const unusedOfTicket = (bytes: Uint8Array, at: number): number => at + 1 + 4 + 4 + bytes[at + 5]! + 8
 
 const types: Readonly<Record<string, CorpusType>> = {
   AuthCapsInfo: { codec: erase(authCapsInfoCodec) },
-  AuthTicket: { codec: erase(authTicketCodec), ours: bytes => unused(bytes, unusedOfTicket(bytes, 0)) },
-  CephXAuthenticate: { codec: erase(cephXAuthenticateCodec), ours: bytes => bytes[0] === 3 },
-  CephXAuthorize: { codec: erase(cephXAuthorizeCodec), ours: bytes => bytes[0] === 2 },
+  AuthTicket: { codec: erase(authTicketCodec), isCurrentForm: bytes => unused(bytes, unusedOfTicket(bytes, 0)) },
+  CephXAuthenticate: { codec: erase(cephXAuthenticateCodec), isCurrentForm: bytes => bytes[0] === 3 },
+  CephXAuthorize: { codec: erase(cephXAuthorizeCodec), isCurrentForm: bytes => bytes[0] === 2 },
   CephXAuthorizeChallenge: { codec: erase(cephXAuthorizeChallengeCodec) },
   CephXAuthorizeReply: { codec: erase(cephXAuthorizeReplyCodec) },
   CephXChallengeBlob: { codec: erase(cephXChallengeBlobCodec) },
@@ -52,18 +52,20 @@ const types: Readonly<Record<string, CorpusType>> = {
   CephXServiceTicket: { codec: erase(cephXServiceTicketCodec) },
   CephXServiceTicketInfo: {
     codec: erase(cephXServiceTicketInfoCodec),
-    ours: bytes => unused(bytes, unusedOfTicket(bytes, 1))
+    isCurrentForm: bytes => unused(bytes, unusedOfTicket(bytes, 1))
   },
   CephXServiceTicketRequest: { codec: erase(cephXServiceTicketRequestCodec) },
   CephXTicketBlob: { codec: erase(cephXTicketBlobCodec) },
   CryptoKey: { codec: erase(cryptoKeyCodec) },
-  EntityAuth: { codec: erase(entityAuthCodec), ours: bytes => unused(bytes, 1) },
+  EntityAuth: { codec: erase(entityAuthCodec), isCurrentForm: bytes => unused(bytes, 1) },
   EntityName: { codec: erase(authEntityCodec) }
 }
 
 const corpus = process.env['CEPH_OBJECT_CORPUS']
 
-/** Objects of a type in a release: RELEASE/TYPE/HASH, or RELEASE/objects/TYPE/HASH as the corpus itself has it. */
+/**
+ * Lists the corpus files of a type and release, in RELEASE/TYPE/HASH or the upstream layout RELEASE/objects/TYPE/HASH.
+ */
 function objects(root: string, release: string, type: string): string[] {
   const folder = [join(root, release, type), join(root, release, 'objects', type)].find(path => existsSync(path))
   return folder === undefined ? [] : readdirSync(folder).map(name => join(folder, name))
@@ -78,25 +80,25 @@ describe('ceph-object-corpus, authentication', () => {
     return
   }
 
-  for (const [type, { codec, ours = () => true }] of Object.entries(types)) {
+  for (const [type, { codec, isCurrentForm = () => true }] of Object.entries(types)) {
     describe(type, () => {
       let exact = 0
       for (const release of readdirSync(corpus).sort()) {
         const files = objects(corpus, release, type)
         if (files.length === 0) continue
-        it(`of ${release} decodes, and no shorter; byte for byte where the version is ours: ${files.length} objects`, () => {
+        it(`decodes ${files.length} ${type} corpus objects of ${release}, rejects their truncations, and round-trips the current version`, () => {
           for (const file of files) {
             const bytes = Uint8Array.from(readFileSync(file))
             decode(codec, bytes)
             expect(acceptedTruncations(codec, bytes), file).to.deep.equal([])
-            if (!ours(bytes)) continue
+            if (!isCurrentForm(bytes)) continue
             checkRoundTrip(codec, bytes)
             exact++
           }
         })
       }
 
-      it('was compared byte for byte', () => {
+      it(`at least one ${type} corpus object round-trips byte for byte`, () => {
         expect(exact).to.be.above(0)
       })
     })

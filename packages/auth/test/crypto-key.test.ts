@@ -7,7 +7,7 @@ const SECRET = 'f5d3c4b2a1908776655443322110ffee'
 const ENCODED = `0100 27b5026b 94ede40e 1000 ${SECRET}`
 
 describe('CryptoKey', () => {
-  it('is type, time of creation and secret', () => {
+  it('cryptoKeyCodec round-trips the key type, creation time and secret', () => {
     const key = decode(cryptoKeyCodec, fromHex(ENCODED))
     expect({ type: key.type, typeName: key.typeName, created: key.created }).to.deep.equal({
       type: CryptoKeyType.Aes,
@@ -19,11 +19,11 @@ describe('CryptoKey', () => {
     expect(key.toBase64()).to.equal(Buffer.from(fromHex(ENCODED)).toString('base64'))
   })
 
-  it('has no truncation that decodes', () => {
+  it('cryptoKeyCodec rejects every truncation of an encoded key', () => {
     expect(acceptedTruncations(cryptoKeyCodec, fromHex(ENCODED))).to.deep.equal([])
   })
 
-  it('refuses unknown types and lengths that are not those of the type', () => {
+  it('cryptoKeyCodec rejects unknown key types and wrong secret lengths', () => {
     for (const hex of [
       `0900 00000000 00000000 1000 ${SECRET}`,
       `0100 00000000 00000000 0f00 ${SECRET.slice(2)}`,
@@ -35,7 +35,7 @@ describe('CryptoKey', () => {
     }
   })
 
-  it('may be of type none, and is good for nothing then', () => {
+  it('a key of type none decodes, but its cryptographic methods throw AuthError', () => {
     const none = decode(cryptoKeyCodec, new Uint8Array(12))
     expect(none.typeName).to.equal('none')
     expect(() => none.encrypt(0, new Uint8Array(1))).to.throw(AuthError)
@@ -44,7 +44,7 @@ describe('CryptoKey', () => {
     expect(() => none.sign(new Uint8Array(32))).to.throw(AuthError)
   })
 
-  // The block of an answer of an OSD, whose signature is the exclusive or of the four numbers that come out.
+  // Signature blocks of recorded OSD replies. The message signature is the XOR of the four u64 words of the output.
   for (const [release, type, secret, block, signed] of [
     [
       '16.2.15',
@@ -61,12 +61,12 @@ describe('CryptoKey', () => {
       'f8cc60348d63005260fbc6744aa4cf4553018172181a524aaafebcf74d523b3f'
     ]
   ] as const) {
-    it(`signs as an OSD of ${release} does`, () => {
+    it(`sign() matches the msgr1 message signing of a Ceph ${release} OSD`, () => {
       expect(toHex(new CryptoKey(type, fromHex(secret)).sign(fromHex(block)))).to.equal(signed)
     })
   }
 
-  it('keeps its own copy of the secret', () => {
+  it('the CryptoKey constructor copies the secret', () => {
     const secret = new Uint8Array(16).fill(1)
     const key = new CryptoKey(CryptoKeyType.Aes, secret)
     secret.fill(2)
@@ -77,12 +77,12 @@ describe('CryptoKey', () => {
     [CryptoKeyType.Aes, 16],
     [CryptoKeyType.Aes256k, 32]
   ] as const) {
-    it(`of ${length} bytes leaves nothing in memory that other small Buffers can read`, () => {
+    it(`a ${length}-byte secret never reaches Node's shared Buffer pool`, () => {
       const secret = Uint8Array.from({ length }, (_, i) => 0xa0 + i)
       const pools = [Buffer.from('x').buffer]
       const key = new CryptoKey(type, secret)
       const text = key.toBase64()
-      // A line that continues is joined.
+      // A continuation line exercises the code that joins lines.
       Keyring.parse(`[client.a]\nkey = ${text.slice(0, 8)}\\\n${text.slice(8)}\n`)
       expect(key.decrypt(0, key.encrypt(0, secret))).to.deep.equal(secret)
       pools.push(Buffer.from('x').buffer)
@@ -94,7 +94,7 @@ describe('CryptoKey', () => {
     })
   }
 
-  it('equals a key of the same type and secret', () => {
+  it('equals() compares key type and secret, and ignores the creation time', () => {
     const key = new CryptoKey(CryptoKeyType.Aes, new Uint8Array(16))
     expect(key.equals(new CryptoKey(CryptoKeyType.Aes, new Uint8Array(16), { sec: 1, nsec: 0 }))).to.equal(true)
     expect(key.equals(new CryptoKey(CryptoKeyType.Aes, new Uint8Array(16).fill(1)))).to.equal(false)
@@ -103,7 +103,7 @@ describe('CryptoKey', () => {
 })
 
 describe('CryptoKey.generate()', () => {
-  it('makes a fresh key of each type', () => {
+  it('CryptoKey.generate() returns a fresh secret of the right length for each key type', () => {
     for (const [type, bytes] of [
       [CryptoKeyType.Aes, 16],
       [CryptoKeyType.Aes256k, 32]

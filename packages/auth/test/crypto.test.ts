@@ -8,26 +8,26 @@ describe('keys of type aes', () => {
   const secret = Uint8Array.from({ length: 16 }, (_, i) => i)
   const key = new CryptoKey(CryptoKeyType.Aes, secret)
 
-  /** AES-128-CBC with Ceph's IV and no padding of its own. */
+  /** Encrypts already padded bytes with AES-128-CBC and Ceph's fixed IV. */
   function cbc(padded: Uint8Array): Uint8Array {
     const cipher = createCipheriv('aes-128-cbc', secret, 'cephsageyudagreg')
     cipher.setAutoPadding(false)
     return Buffer.concat([cipher.update(padded), cipher.final()])
   }
 
-  it('pad to whole blocks, a full one behind a full one', () => {
+  it('aes encryption adds a full PKCS#7 padding block to block-aligned input', () => {
     expect(key.encrypt(0, new Uint8Array(0))).to.deep.equal(cbc(new Uint8Array(16).fill(16)))
     expect(key.encrypt(0, new Uint8Array(16))).to.have.lengthOf(32)
   })
 
-  it('decrypt what they encrypted, whatever the usage', () => {
+  it('aes decryption round-trips and ignores the key usage', () => {
     for (let length = 0; length <= 34; length++) {
       const plaintext = Uint8Array.from({ length }, (_, i) => i)
       expect([...key.decrypt(5, key.encrypt(4, plaintext))!]).to.deep.equal([...plaintext])
     }
   })
 
-  it('refuse what is no whole number of blocks, and bad padding', () => {
+  it('aes decryption returns undefined for partial blocks and invalid padding', () => {
     for (const length of [0, 1, 15, 17]) expect(key.decrypt(0, new Uint8Array(length))).to.equal(undefined)
     for (const last of [0, 2, 17, 255]) {
       const padded = new Uint8Array(16)
@@ -38,7 +38,7 @@ describe('keys of type aes', () => {
 })
 
 describe('keys of type aes256k', () => {
-  /** RFC 8009, appendix A: aes256-cts-hmac-sha384-192, key usage 2 */
+  /** The aes256-cts-hmac-sha384-192 test key from RFC 8009, appendix A, used with key usage 2. */
   const key = new CryptoKey(
     CryptoKeyType.Aes256k,
     fromHex('6D404D37FAF79F9DF0D33568D320669800EB4836472EA8A026D16B7182460C52')
@@ -72,24 +72,24 @@ describe('keys of type aes256k', () => {
 
   for (const { plaintext, confounder, ciphertext } of samples) {
     const bytes = plaintext.length / 2
-    it(`encrypts ${bytes} bytes as RFC 8009 has it`, () => {
+    it(`aes256k encrypts ${bytes} bytes to the RFC 8009 test vector`, () => {
       const sealed = key.encrypt(USAGE, fromHex(plaintext), () => fromHex(confounder))
       expect(toHex(sealed)).to.equal(ciphertext.toLowerCase())
     })
 
-    it(`decrypts ${bytes} bytes as RFC 8009 has it`, () => {
+    it(`aes256k decrypts the ${bytes}-byte RFC 8009 test vector`, () => {
       expect(toHex(key.decrypt(USAGE, fromHex(ciphertext))!)).to.equal(plaintext.toLowerCase())
     })
   }
 
-  it('decrypts what it encrypted, at every length around the block size', () => {
+  it('aes256k round-trips every plaintext length from 0 to 66 bytes', () => {
     for (let length = 0; length <= 66; length++) {
       const plaintext = Uint8Array.from({ length }, (_, i) => i)
       expect([...key.decrypt(4, key.encrypt(4, plaintext))!]).to.deep.equal([...plaintext])
     }
   })
 
-  it('refuses every changed bit, every truncation and another usage', () => {
+  it('aes256k decryption rejects every flipped bit, every truncation and a wrong key usage', () => {
     const sealed = key.encrypt(4, Uint8Array.of(1, 2, 3))
     for (let bit = 0; bit < sealed.length * 8; bit++) {
       const changed = sealed.slice()
@@ -104,7 +104,7 @@ describe('keys of type aes256k', () => {
 })
 
 describe('systemRandom()', () => {
-  it('gives as many bytes as asked for, and never the same again', () => {
+  it('systemRandom() returns the requested number of bytes and does not repeat its output', () => {
     const seen = new Set<string>()
     for (let i = 0; i < 300; i++) {
       for (const length of [8, 16, 63, 64, 65, 600]) {

@@ -2,7 +2,7 @@ import { inspect } from 'node:util'
 import { describeExamples } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 
-// packages/cli/test/real/documents.test.ts runs the other one: it needs a monitor.
+// Example 02 needs a monitor, so packages/cli/test/real/documents.test.ts runs it.
 describeExamples(import.meta.url, {
   '01-read-a-keyring.ts': printed => {
     expect(printed.map(value => inspect(value))).to.deep.equal([

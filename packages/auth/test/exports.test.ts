@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import * as auth from '@cephwire/auth'
 
 describe('@cephwire/auth', () => {
-  it('exports these names and no others', () => {
+  it('the main entry point exports exactly the expected names', () => {
     expect(Object.keys(auth)).to.have.members([
       'AuthError',
       'AuthMethod',

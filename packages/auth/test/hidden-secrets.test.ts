@@ -5,7 +5,7 @@ import { CryptoKey } from '../src/crypto-key.js'
 import { hiddenSecrets } from '../src/secrets.js'
 
 describe('The secrets of a connection', () => {
-  it('are not printed by %o, or by inspect() with hidden properties and getters', () => {
+  it('connection secrets are not printed by %o, JSON.stringify() or inspect() with showHidden and getters', () => {
     const secrets = hiddenSecrets(
       new CryptoKey(CryptoKeyType.Aes, new Uint8Array(16).fill(171)),
       new Uint8Array(64).fill(171)

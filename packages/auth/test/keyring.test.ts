@@ -6,7 +6,7 @@ import { thrownBy } from './support/vectors.js'
 const admin = parseAuthEntity('client.admin')
 const tester = parseAuthEntity('client.tester')
 
-/** What `ceph-authtool` of 20.2.4 and of 16.2.15 wrote; keys of nobody. */
+/** A keyring written by `ceph-authtool` 20.2.4, with throwaway keys. `PACIFIC` was written by 16.2.15. */
 const TENTACLE = `[client.tester]
 	key = AgDjuAJrB5CPLiAAG9X6/OtTagulCSapXNHioXz3NXK5QlLMwOsM/lYoUcI=
 	caps mon = "allow r"
@@ -24,8 +24,8 @@ const OTHER = 'AQDjuAJrLw1KMBAA4pALcV1Y1egZXcRruvGGxg=='
 const base64 = (hex: string): string => Buffer.from(hex.replaceAll(' ', ''), 'hex').toString('base64')
 const section = (...lines: string[]): string => ['[client.admin]', ...lines].join('\n')
 
-describe('Keyring.parse(), with the tools of Ceph', () => {
-  it('reads keys of both types', () => {
+describe('Keyring.parse() on ceph-authtool output', () => {
+  it('Keyring.parse() reads aes and aes256k keys written by ceph-authtool', () => {
     const keyring = Keyring.parse(TENTACLE)
     expect(keyring.entities()).to.deep.equal([tester, parseAuthEntity('osd.0')])
     expect(keyring.get(tester)!.typeName).to.equal('aes256k')
@@ -34,7 +34,7 @@ describe('Keyring.parse(), with the tools of Ceph', () => {
     expect(keyring.warnings).to.deep.equal([])
   })
 
-  it('reads caps', () => {
+  it('Keyring.parse() reads caps with escaped quotes written by ceph-authtool', () => {
     expect([...Keyring.parse(TENTACLE).caps(tester)]).to.deep.equal([
       ['mon', 'allow r'],
       ['osd', 'allow rw pool="x"']
@@ -48,25 +48,25 @@ describe('Keyring.parse(), with the tools of Ceph', () => {
 
 describe('Keyring.parse()', () => {
   const reads = (title: string, text: string | Uint8Array): void => {
-    it(`reads ${title}`, () => {
+    it(`Keyring.parse() reads the key from a keyring with ${title}`, () => {
       expect(Keyring.parse(text).require(admin).toBase64()).to.equal(KEY)
     })
   }
-  reads('CRLF (CF-01)', section(`key = ${KEY}`, '').replaceAll('\n', '\r\n'))
-  reads('double quotes (CF-01)', section(`key = "${KEY}"`))
-  reads('single quotes', section(`key='${KEY}' # comment`))
-  reads('comments (CF-01)', `# one\n; two\n\n${section(`  # three`, `key = ${KEY} ; four`)}`)
-  reads('comments without a space', `[client.admin]#x\nkey=${KEY};x`)
-  reads('a byte order mark (CF-02)', `\ufeff${section(`key = ${KEY}`)}`)
-  reads('no newline at the end (CF-03)', section(`key = ${KEY}`))
-  reads('white space everywhere', `\t [ client.admin ] \t\n\n \t key\t=\t ${KEY} \t\n`)
-  reads('a continued line', section(`key = ${KEY.slice(0, 20)}\\`, KEY.slice(20)))
-  reads('bytes', new TextEncoder().encode(section(`key = ${KEY}`)))
-  reads('old fields', section('auid = 0', `key = ${KEY}`, `pending_key = ${OTHER}`))
-  reads('the last of two keys', section(`key = ${OTHER}`, `key = ${KEY}`))
-  reads('a file with a [global] section', `[global]\nfsid = x\n${section(`key = ${KEY}`)}`)
+  reads('CRLF line endings', section(`key = ${KEY}`, '').replaceAll('\n', '\r\n'))
+  reads('a double-quoted value', section(`key = "${KEY}"`))
+  reads('a single-quoted value', section(`key='${KEY}' # comment`))
+  reads('comments', `# one\n; two\n\n${section(`  # three`, `key = ${KEY} ; four`)}`)
+  reads('comments that are not preceded by a space', `[client.admin]#x\nkey=${KEY};x`)
+  reads('a byte order mark', `\ufeff${section(`key = ${KEY}`)}`)
+  reads('no trailing newline', section(`key = ${KEY}`))
+  reads('extra whitespace', `\t [ client.admin ] \t\n\n \t key\t=\t ${KEY} \t\n`)
+  reads('a backslash continuation', section(`key = ${KEY.slice(0, 20)}\\`, KEY.slice(20)))
+  reads('its content passed as a Uint8Array', new TextEncoder().encode(section(`key = ${KEY}`)))
+  reads('the ignored auid and pending_key fields', section('auid = 0', `key = ${KEY}`, `pending_key = ${OTHER}`))
+  reads('two key entries, of which the last wins', section(`key = ${OTHER}`, `key = ${KEY}`))
+  reads('a [global] section', `[global]\nfsid = x\n${section(`key = ${KEY}`)}`)
 
-  it('reads a key with bytes behind it (CF-01)', () => {
+  it('Keyring.parse() ignores trailing bytes after an encoded key', () => {
     const longer = Buffer.concat([Buffer.from(KEY, 'base64'), Buffer.from('abc')]).toString('base64')
     expect(
       Keyring.parse(section(`key = ${longer}`))
@@ -75,7 +75,7 @@ describe('Keyring.parse()', () => {
     ).to.equal(KEY)
   })
 
-  it('finds no keys in an empty file, as Ceph does', () => {
+  it('Keyring.parse() accepts an empty file as a keyring without keys, as Ceph does', () => {
     for (const text of ['', '# nothing\n']) {
       const error = thrownBy(() => Keyring.parse(text).require(admin)) as KeyringError
       expect(error.message).to.equal('No key for client.admin in the keyring; found: no keys at all')
@@ -83,17 +83,17 @@ describe('Keyring.parse()', () => {
     }
   })
 
-  it('reads names with underscores', () => {
+  it('Keyring.parse() treats underscores in entry names as spaces', () => {
     expect([...Keyring.parse(section('caps_mon = allow r')).caps(admin)]).to.deep.equal([['mon', 'allow r']])
   })
 
-  it('lets the last of two sections win and says so (CF-06)', () => {
+  it('Keyring.parse() lets a duplicate section override the first and adds a warning', () => {
     const keyring = Keyring.parse(`${section(`key = ${OTHER}`)}\n${section(`key = ${KEY}`)}`)
     expect(keyring.require(admin).toBase64()).to.equal(KEY)
     expect(keyring.warnings).to.deep.equal(['[client.admin] on line 3 overrides the one on line 1'])
   })
 
-  it('does not erase the bytes it is given, which are not its own', () => {
+  it("Keyring.parse() does not modify the caller's buffer", () => {
     const bytes = new TextEncoder().encode(section(`key = ${KEY}`))
     const before = bytes.slice()
     Keyring.parse(bytes)
@@ -101,16 +101,16 @@ describe('Keyring.parse()', () => {
   })
 
   const bad: readonly (readonly [string, string | Uint8Array, number | undefined, string])[] = [
-    ['bad base64 (CF-04)', section(`key = ${KEY.slice(0, -3)}!==`), 2, 'The key is not base64'],
-    ['base64 of a bad length', section(`key = ${KEY.slice(0, -1)}`), 2, 'The key is not base64'],
-    ['padding in the middle', section('key = AQ==AQ=='), 2, 'The key is not base64'],
+    ['an invalid base64 character', section(`key = ${KEY.slice(0, -3)}!==`), 2, 'The key is not valid base64'],
+    ['base64 of an invalid length', section(`key = ${KEY.slice(0, -1)}`), 2, 'The key is not valid base64'],
+    ['base64 padding in the middle of the key', section('key = AQ==AQ=='), 2, 'The key is not valid base64'],
     ['an empty key', section('key ='), 2, 'The key is empty'],
-    ['a key of one byte', section('key = AQ=='), 2, 'The key is cut short: 1 bytes'],
+    ['a key of one byte', section('key = AQ=='), 2, 'The key is truncated: 1 bytes'],
     [
       'a truncated key',
       section(`key = ${KEY.slice(0, 32)}`),
       2,
-      'The key is cut short: it says 16 bytes, and 12 are there'
+      'The key is truncated: expected 16 secret bytes, found 12'
     ],
     [
       'key type 9',
@@ -122,36 +122,36 @@ describe('Keyring.parse()', () => {
       'key length 15',
       section(`key = ${base64(`0100 ${'00'.repeat(8)} 0f00 ${'11'.repeat(15)}`)}`),
       2,
-      'A key of type 1 does not have 15 bytes'
+      'Invalid secret length 15 for key type 1'
     ],
     [
       'key length 0xffff',
       section(`key = ${base64(`0100 ${'00'.repeat(8)} ffff ${'11'.repeat(16)}`)}`),
       2,
-      'The key is cut short: it says 65535 bytes, and 16 are there'
+      'The key is truncated: expected 65535 secret bytes, found 16'
     ],
-    ['key type 0 (CF-07)', section(`key = ${base64('00'.repeat(12))}`), 2, 'A key of type 0, none, is no key'],
+    ['key type 0', section(`key = ${base64('00'.repeat(12))}`), 2, 'Key type 0 (none) cannot be used to authenticate'],
     ['300 random bytes', Uint8Array.from({ length: 300 }, (_, i) => (i * 167 + 89) & 0xff), undefined, ''],
-    ['a value before the first section', `key = ${KEY}`, 1, 'A value before the first [section]'],
-    ['a key alone', KEY, 1, 'This is a key alone, not a keyring: give its path as the option keyfile'],
-    ['a key in base64 twice', section(`key = ${btoa(KEY)}`), 2, 'The key is encoded in base64 twice: decode it once'],
-    ['a key alone in a section', section(KEY), 2, 'Neither a key nor caps'],
+    ['an entry before the first section', `key = ${KEY}`, 1, 'Entry before the first [section]'],
+    ['a bare key', KEY, 1, 'Expected a keyring but found a bare key: pass this path as the keyfile option'],
     [
-      'a key without padding alone in a section',
-      section(KEY.replaceAll('=', '')),
+      'a doubly base64-encoded key',
+      section(`key = ${btoa(KEY)}`),
       2,
-      'Neither a [section] nor a NAME = VALUE'
+      'The key is encoded in base64 twice: decode it once'
     ],
-    ['a key for a section', `[${KEY}]`, 1, 'The name of the [section] is no entity'],
-    ['an open section', `# x\n[client.admin\nkey = ${KEY}`, 2, 'Section without a closing ]'],
-    ['something behind a section', '[client.admin] x', 1, 'Section with something behind its ]'],
-    ['an open quote', section(`key = "${KEY}`), 2, 'Value without a closing quote'],
-    ['something behind a quote', section(`key = "${KEY}" x`), 2, 'Value with something behind its closing quote'],
-    ['bytes that are no UTF-8', Uint8Array.of(0x5b, 0xff, 0x5d), 1, 'Not UTF-8'],
-    ['a line behind a continued one', section('caps mon = a\\', ' b', 'x'), 4, 'Neither a [section] nor a NAME = VALUE']
+    ['a bare key in a section', section(KEY), 2, 'Unknown entry: expected key or caps'],
+    ['an unpadded bare key in a section', section(KEY.replaceAll('=', '')), 2, 'Expected a [section] or NAME = VALUE'],
+    ['a key as the section name', `[${KEY}]`, 1, 'The [section] name is not a valid entity name'],
+    ['an unterminated section header', `# x\n[client.admin\nkey = ${KEY}`, 2, 'Section without a closing ]'],
+    ['text after a section header', '[client.admin] x', 1, 'Unexpected text after the closing ]'],
+    ['an unterminated quote', section(`key = "${KEY}`), 2, 'Value without a closing quote'],
+    ['text after a closing quote', section(`key = "${KEY}" x`), 2, 'Unexpected text after the closing quote'],
+    ['invalid UTF-8', Uint8Array.of(0x5b, 0xff, 0x5d), 1, 'Invalid UTF-8'],
+    ['a bad line after a continuation', section('caps mon = a\\', ' b', 'x'), 4, 'Expected a [section] or NAME = VALUE']
   ]
   for (const [title, text, line, reason] of bad) {
-    it(`refuses ${title}, saying where and why but not what`, () => {
+    it(`Keyring.parse() rejects ${title} with the location and reason, without leaking the key`, () => {
       const error = thrownBy(() => Keyring.parse(text, { file: '/etc/ceph/keyring' })) as KeyringError
       expect(error).to.be.instanceOf(KeyringError)
       expect(error.file).to.equal('/etc/ceph/keyring')
@@ -163,11 +163,11 @@ describe('Keyring.parse()', () => {
     })
   }
 
-  it('refuses more than 1 MiB', () => {
+  it('Keyring.parse() rejects input over 1 MiB', () => {
     expect(() => Keyring.parse(new Uint8Array(1_048_577))).to.throw(KeyringError, 'over the limit')
   })
 
-  it('is quick with long lines and many lines', () => {
+  it('Keyring.parse() handles very long lines and a million lines within 2 s', () => {
     const taken = ownTime()
     for (const text of ['[', '[client.admin]\n' + 'key'.repeat(300_000)]) {
       expect(() => Keyring.parse(text)).to.throw(KeyringError)
@@ -180,7 +180,7 @@ describe('Keyring.parse()', () => {
 })
 
 describe('Keyring#require()', () => {
-  it('names the entities that have a key (CF-05)', () => {
+  it('Keyring.require() lists the entities that have a key in its error', () => {
     const keyring = Keyring.parse(`[client.other]\nkey = ${KEY}\n[client.empty]\n`, { file: 'k' })
     expect(() => keyring.require(admin)).to.throw(
       KeyringError,
@@ -193,7 +193,7 @@ describe('Keyring#require()', () => {
     expect(() => Keyring.parse('[client.empty]').require(admin)).to.throw(KeyringError, 'found: no keys at all')
   })
 
-  it('is undefined or an error for an unknown entity', () => {
+  it('for an unknown entity, Keyring.get() returns undefined and require() throws', () => {
     const keyring = Keyring.parse(section(`key = ${KEY}`))
     expect(keyring.get(tester)).to.equal(undefined)
     expect(() => keyring.require(tester)).to.throw(AuthError)
@@ -201,7 +201,7 @@ describe('Keyring#require()', () => {
 })
 
 describe('parseKey()', () => {
-  it('reads what toBase64() wrote, with white space around it', () => {
+  it('parseKey() parses the output of toBase64() and ignores surrounding whitespace', () => {
     for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
       const key = CryptoKey.generate(type)
       expect(parseKey(` ${key.toBase64()}\r\n`).equals(key)).to.equal(true)
@@ -209,8 +209,8 @@ describe('parseKey()', () => {
     }
   })
 
-  it('names the place it is given', () => {
-    expect(() => parseKey('x', { file: 'keyfile' })).to.throw(KeyringError, 'keyfile: The key is not base64')
-    expect(() => parseKey('x')).to.throw(KeyringError, /^The key is not base64$/)
+  it('parseKey() includes the given file name in its error', () => {
+    expect(() => parseKey('x', { file: 'keyfile' })).to.throw(KeyringError, 'keyfile: The key is not valid base64')
+    expect(() => parseKey('x')).to.throw(KeyringError, /^The key is not valid base64$/)
   })
 })

@@ -15,24 +15,24 @@ const entity = parseAuthEntity('client.admin')
 const nothing = new Uint8Array(0)
 
 describe('authNone()', () => {
-  it('says who it is', () => {
+  it('authNone().start() encodes the entity name and global_id', () => {
     const none = authNone({ entity })
     expect(none.method).to.equal(1)
     expect(toHex(none.start())).to.equal('0a080000000500000061646d696e0000000000000000')
     expect(toHex(authNone({ entity, globalId: 7n }).start()).slice(-16)).to.equal('0700000000000000')
   })
 
-  it('has no secrets, and no secure mode', () => {
+  it('authNone().done() returns no secrets and rejects secure mode', () => {
     const none = authNone({ entity })
     expect(none.done(nothing, { globalId: 5n, conMode: 1 })).to.deep.equal({})
     expect(() => none.done(nothing, { globalId: 5n, conMode: 2 })).to.throw(AuthError)
   })
 
-  it('has nothing to add', () => {
+  it('authNone().more() throws AuthError, because the method has no challenge', () => {
     expect(() => authNone({ entity }).more(nothing)).to.throw(AuthError)
   })
 
-  it('tells a refusal', () => {
+  it('authNone().refused() returns an AuthMethodRejectedError that names the entity', () => {
     const error = authNone({ entity }).refused({ method: 1, result: -95, allowedMethods: [2], allowedModes: [1] })
     expect(error).to.be.instanceOf(AuthMethodRejectedError)
     expect(error.message).to.equal(
@@ -44,21 +44,21 @@ describe('authNone()', () => {
 describe('authNoneService()', () => {
   const init = { entity, globalId: 7n, service: ServiceId.Osd }
 
-  it('says who it is', () => {
+  it('authNoneService().start() encodes the entity name and global_id in authorizer mode', () => {
     const none = authNoneService(init)
     expect(none.method).to.equal(1)
     expect(toHex(none.start())).to.equal('01080000000500000061646d696e0700000000000000')
   })
 
-  it('has no secrets, no secure mode and nothing to add', () => {
+  it('authNoneService() returns only the global_id from done(), and rejects secure mode and challenges', () => {
     const none = authNoneService(init)
-    // Daemons are told the global_id that the monitors gave, on msgr1 in each message.
+    // The messenger needs the monitor-assigned global_id, which msgr1 puts into every message header.
     expect(none.done(nothing, { globalId: 0n, conMode: 1 })).to.deep.equal({ globalId: 7n })
     expect(() => none.done(nothing, { globalId: 7n, conMode: 2 })).to.throw(AuthError)
     expect(() => none.more(nothing)).to.throw(AuthError)
   })
 
-  it('tells who has refused', () => {
+  it('authNoneService().refused() names the daemon type in its error', () => {
     const error = authNoneService(init).refused!({ method: 1, result: -95, allowedMethods: [2], allowedModes: [1] })
     expect(error).to.be.instanceOf(AuthMethodRejectedError)
     expect(error.message).to.equal('osd refused authentication method 1 with ENOTSUP (Operation not supported)')
@@ -66,7 +66,7 @@ describe('authNoneService()', () => {
 })
 
 describe('encodeAuthHello()', () => {
-  it('lists the methods in front of entity and global_id', () => {
+  it('encodeAuthHello() encodes the auth methods, then the entity name and global_id', () => {
     const hello = encodeAuthHello({ methods: [2, 1], entity, globalId: 0x0fn })
     expect(toHex(hello)).to.equal('01020000000200000001000000080000000500000061646d696e0f00000000000000')
     expect(toHex(authNone({ entity, globalId: 0x0fn }).hello([2, 1]))).to.equal(toHex(hello))
@@ -78,11 +78,11 @@ describe('createAuthNoneServer()', () => {
     createAuthNoneServer().begin({ method, preferredModes, payload, peerType: 8 })
   const client = authNoneService({ entity, globalId: 7n, service: ServiceId.Osd })
 
-  it('believes who the client says it is, in crc mode', () => {
+  it("the none server accepts the client's claimed global_id in crc mode", () => {
     expect(begin(client.start())).to.include({ kind: 'done', globalId: 7n, conMode: 1 })
   })
 
-  it('refuses other methods, secure mode, and what is no request', () => {
+  it('the none server rejects other auth methods, secure mode and malformed requests', () => {
     const refused = { kind: 'bad_method', allowedMethods: [1], allowedModes: [1] }
     expect(begin(client.start(), [2])).to.deep.equal({ ...refused, result: -95 })
     expect(begin(client.start(), [1], 2)).to.deep.equal({ ...refused, result: -95 })

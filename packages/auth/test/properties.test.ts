@@ -3,18 +3,18 @@ import { CephError, Reader } from '@cephwire/codec'
 import { createRandom } from '@cephwire/codec/testing'
 import fc from 'fast-check'
 import * as auth from '@cephwire/auth'
-import { SECURE, authenticated, begun, client, createMon, keyTypes } from './support/pair.js'
+import { SECURE, authenticated, beginAuth, client, createMon, keyTypes } from './support/pair.js'
 import { readVector, recordedRandom, stoppedClock } from './support/vectors.js'
 import type { Decode } from '@cephwire/codec'
 
 const SEED = 20260601
-/** Random inputs for each decoder. */
+/** Number of random inputs per decoder. */
 const ROUNDS = Number(process.env['CEPHWIRE_MUTATIONS'] ?? 500)
 const isCodec = (value: unknown): value is { decode: Decode<unknown> } =>
   typeof value === 'object' && value !== null && 'decode' in value
 
-/** Runs it; anything but an error of ours fails the test. */
-function survives(what: string, run: () => unknown): void {
+/** Calls `run` and fails the test if it throws anything other than a CephError. */
+function expectOnlyCephErrors(what: string, run: () => unknown): void {
   try {
     run()
   } catch (error) {
@@ -22,19 +22,19 @@ function survives(what: string, run: () => unknown): void {
   }
 }
 
-describe('whatever the bytes', () => {
+describe('fuzzing', () => {
   for (const [name, codec] of Object.entries(auth).filter(([, value]) => isCodec(value))) {
-    it(`${name} throws nothing but CodecError`, () => {
+    it(`${name} throws only CephError on random bytes`, () => {
       const random = createRandom(SEED)
       for (let i = 0; i < ROUNDS; i++) {
         const bytes = random.bytes(random.below(80))
-        survives(name, () => (codec as { decode: Decode<unknown> }).decode(new Reader(bytes)))
+        expectOnlyCephErrors(name, () => (codec as { decode: Decode<unknown> }).decode(new Reader(bytes)))
       }
     })
   }
 
   for (const file of ['pacific-aes-secure', 'tentacle-aes256k-secure']) {
-    it(`an AUTH_DONE of ${file} with changed bytes throws nothing but errors of ours, and leaves no tickets`, () => {
+    it(`done() throws only CephError on a mutated AUTH_DONE from ${file}, and stores no tickets on failure`, () => {
       const random = createRandom(SEED)
       const vector = readVector(file)
       for (let i = 0; i < ROUNDS / 5; i++) {
@@ -45,7 +45,7 @@ describe('whatever the bytes', () => {
         client.start()
         client.more(vector.bytes('challenge'))
         let finished = false
-        survives(`change ${i}`, () => {
+        expectOnlyCephErrors(`change ${i}`, () => {
           client.done(payload, { globalId: 5n, conMode: 2 })
           finished = true
         })
@@ -54,17 +54,17 @@ describe('whatever the bytes', () => {
     })
   }
 
-  it('a keyring throws nothing but KeyringError', () => {
+  it('Keyring.parse() throws only CephError on random text', () => {
     const random = createRandom(SEED)
     const alphabet = '[]="\'\\;# \t\r\nkeycaps_client.admin.mon.AQ+/'
     for (let i = 0; i < ROUNDS; i++) {
       const text = Array.from({ length: random.below(60) }, () => alphabet[random.below(alphabet.length)]).join('')
-      survives(JSON.stringify(text), () => auth.Keyring.parse(text))
+      expectOnlyCephErrors(JSON.stringify(text), () => auth.Keyring.parse(text))
     }
   })
 })
 
-/** Bytes with some of them changed, cut or lengthened. */
+/** Returns an arbitrary that mutates, truncates or extends the given bytes. */
 const mutated = (bytes: Uint8Array): fc.Arbitrary<Uint8Array> =>
   fc
     .tuple(
@@ -81,8 +81,8 @@ const mutated = (bytes: Uint8Array): fc.Arbitrary<Uint8Array> =>
 for (const keyType of keyTypes) {
   const mon = createMon(keyType)
 
-  describe(`whatever comes, a server with keys of type ${keyType}`, () => {
-    it('answers what begins, and throws nothing', () => {
+  describe(`fuzzing a server with keys of type ${keyType}`, () => {
+    it('AuthSession.begin() replies to any mutated AUTH_REQUEST without throwing', () => {
       const begin = client(mon).start()
       fc.assert(
         fc.property(fc.oneof(mutated(begin), fc.uint8Array({ maxLength: 64 })), payload => {
@@ -93,19 +93,19 @@ for (const keyType of keyTypes) {
       )
     })
 
-    it('answers what follows, and throws nothing', () => {
+    it('AuthSession.more() replies to any mutated challenge response without throwing', () => {
       const authenticator = client(mon)
-      const { session, step } = begun(mon, authenticator)
-      const answer = step.kind === 'more' ? authenticator.more(step.payload) : expect.fail('No challenge')
+      const { session, step } = beginAuth(mon, authenticator)
+      const response = step.kind === 'more' ? authenticator.more(step.payload) : expect.fail('No challenge')
       fc.assert(
-        fc.property(fc.oneof(mutated(answer), fc.uint8Array({ maxLength: 64 })), payload => {
+        fc.property(fc.oneof(mutated(response), fc.uint8Array({ maxLength: 64 })), payload => {
           expect(session.more(payload).kind).to.be.oneOf(['done', 'bad_method'])
         }),
         { seed: SEED }
       )
     })
 
-    it('answers messages of any session, and throws nothing', () => {
+    it('AuthSession.message() replies to any mutated MAuth without throwing, before and after authentication', () => {
       const { session } = authenticated(mon, client(mon))
       const hello = client(mon).hello()
       fc.assert(

@@ -31,8 +31,11 @@ const CANARY = 'CanaryCanaryC4n4'
 const secret = Buffer.from(CANARY)
 const connectionSecret = Buffer.from(CANARY.repeat(4))
 
-/** Every way in which the canary could look: raw, hex, base64 at any alignment, numbers as inspect and JSON print them. */
-const looks = [
+/**
+ * Encodings in which the canary secret could leak: raw, hex, base64 at each alignment, and byte lists from inspect() or
+ * JSON.
+ */
+const encodings = [
   CANARY,
   secret.toString('hex'),
   ...[0, 1, 2].map(shift =>
@@ -54,7 +57,7 @@ function prints(value: unknown): string[] {
 }
 
 function expectNoCanary(name: string, value: unknown): void {
-  for (const text of prints(value)) for (const look of looks) expect(text, name).not.to.include(look)
+  for (const text of prints(value)) for (const encoding of encodings) expect(text, name).not.to.include(encoding)
 }
 
 describe('secrets', () => {
@@ -75,13 +78,13 @@ describe('secrets', () => {
     return w.blob(sealed.finish()).blob(new Uint8Array(0)).finish()
   }
 
-  it('are found by this test where they are not hidden', () => {
+  it('the leak check detects a canary secret that is printed openly', () => {
     for (const visible of [secret, { secret }, secret.toString('hex'), secret.toString('base64'), new Error(CANARY)]) {
       expect(() => expectNoCanary('visible', visible)).to.throw()
     }
   })
 
-  it('do not show in keys, keyrings, tickets and authorizers', () => {
+  it('printing keys, keyrings, tickets and authorizers does not leak secrets', () => {
     const ticket = new Ticket({
       service: ServiceId.Osd,
       sessionKey: key,
@@ -106,7 +109,7 @@ describe('secrets', () => {
     }
   })
 
-  it('do not show in a conversation at any point of it', () => {
+  it('printing a cephx authenticator does not leak secrets in any phase', () => {
     const authenticator = cephx({ entity, key, clock })
     expectNoCanary('before', authenticator)
     authenticator.start()
@@ -119,7 +122,7 @@ describe('secrets', () => {
     expect([Buffer.from(sessionKey!), Buffer.from(got!)]).to.deep.equal([secret, connectionSecret])
   })
 
-  it('do not show in errors', () => {
+  it('authentication and keyring errors do not leak secrets', () => {
     const finish = (payload: Uint8Array, globalId = 5n): unknown => {
       const authenticator = cephx({ entity, key, clock })
       authenticator.start()
@@ -155,7 +158,7 @@ describe('secrets', () => {
     expectNoCanary('refused', cephx({ entity, key }).refused(refusal))
   })
 
-  it('do not show in the JSON of structs', () => {
+  it('the JSON form of cephx structs does not leak secrets', () => {
     const ticket = { sessionKey: key, validity }
     expectNoCanary('CryptoKey', cryptoKeyCodec.json(key))
     expectNoCanary('CephXServiceTicket', cephXServiceTicketCodec.json(ticket))
@@ -164,7 +167,7 @@ describe('secrets', () => {
     expect(reply.connection_secret).to.deep.equal({ length: 64 })
   })
 
-  it('do not show in sealed data', () => {
+  it('the output of encodeEncryptEncBl() does not contain the plaintext secret', () => {
     const sealed = encodeEncryptEncBl(
       cryptoKeyCodec,
       key,

@@ -15,12 +15,12 @@ function ticket(service: ServiceId, seconds = 3600, now = 0): Ticket {
 }
 
 describe('Ticket', () => {
-  it('is due at three quarters of its validity', () => {
+  it('a ticket is due for renewal after three quarters of its validity', () => {
     const { renewAfter, expires } = ticket(ServiceId.Osd, 3600, 500)
     expect({ renewAfter, expires }).to.deep.equal({ renewAfter: 2_700_500, expires: 3_600_500 })
   })
 
-  it('keeps a copy of its blob', () => {
+  it('the Ticket constructor copies the ticket blob', () => {
     const blob = Uint8Array.of(1, 2, 3)
     const kept = new Ticket({
       service: ServiceId.Osd,
@@ -35,7 +35,7 @@ describe('Ticket', () => {
 })
 
 describe('TicketStore', () => {
-  it('has nothing at first', () => {
+  it('a new TicketStore has global_id 0 and nothing to reclaim or renew', () => {
     const store = new TicketStore()
     expect(store.globalId).to.equal(0n)
     expect(store.reclaim(0)).to.equal(undefined)
@@ -44,7 +44,7 @@ describe('TicketStore', () => {
     expect(store.needsRenewal(0, [ServiceId.Auth])).to.deep.equal([ServiceId.Auth])
   })
 
-  it('knows which tickets are due and when the next one is', () => {
+  it('needsRenewal() lists the due tickets and nextRenewal() returns the clamped delay', () => {
     const store = new TicketStore()
     store.authenticated(5n, [ticket(ServiceId.Auth, 72 * 3600), ticket(ServiceId.Osd)])
     expect(store.needsRenewal(0)).to.deep.equal([])
@@ -56,7 +56,7 @@ describe('TicketStore', () => {
     expect(store.needsRenewal(54 * HOUR)).to.deep.equal([ServiceId.Auth])
   })
 
-  it('hands out no ticket that has run out', () => {
+  it('valid() and reclaim() return undefined for an expired ticket', () => {
     const store = new TicketStore()
     store.authenticated(5n, [ticket(ServiceId.Auth)])
     expect(store.valid(ServiceId.Auth, HOUR - 1)).to.equal(store.get(ServiceId.Auth))
@@ -65,7 +65,7 @@ describe('TicketStore', () => {
     expect(store.reclaim(HOUR)).to.equal(undefined)
   })
 
-  it('keeps only the ticket for AUTH when services have new keys', () => {
+  it('forgetServices() keeps only the AUTH ticket and the global_id', () => {
     const store = new TicketStore()
     store.authenticated(5n, [ticket(ServiceId.Auth), ticket(ServiceId.Osd), ticket(ServiceId.Mgr)])
     store.forgetServices()
@@ -73,7 +73,7 @@ describe('TicketStore', () => {
     expect(store.globalId).to.equal(5n)
   })
 
-  it('copies independently with clone()', () => {
+  it('TicketStore.clone() returns an independent copy', () => {
     const store = new TicketStore()
     store.authenticated(5n, [ticket(ServiceId.Auth)])
     const copy = store.clone()

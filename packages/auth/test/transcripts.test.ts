@@ -12,7 +12,7 @@ import { MAUTH, decodeMAuth, encodeMAuthReply } from './support/mauth.js'
 import { readTranscript, recordedClock, recordedServerRandom, transcripts } from './support/transcript.js'
 import type { RecordedConnection, Transcript } from './support/transcript.js'
 
-/** The server of a transcript, with the same random numbers and the same time. */
+/** Creates the auth server of a transcript, with the recorded random source and clock. */
 function recordedServer({ key, ttl, method }: Transcript): AuthServer {
   const random = recordedServerRandom()
   const clock = recordedClock
@@ -33,7 +33,7 @@ function recordedServer({ key, ttl, method }: Transcript): AuthServer {
   })
 }
 
-/** Plays the client's side of a connection. @throws when the server does not say the bytes that the client has taken */
+/** Replays the client's side of a connection, and checks that the server sends exactly the recorded bytes. */
 async function replay(transcript: Transcript, recorded: RecordedConnection, server: AuthServer): Promise<AuthSession> {
   const [near, far] = transportPair(recorded.remote)
   const session = server.session()
@@ -41,7 +41,7 @@ async function replay(transcript: Transcript, recorded: RecordedConnection, serv
   const { addrs, revision } = transcript
   const name = { type: EntityType.Mon, num: 0n }
   const clock = createFakeClock()
-  // The server that took part in the recording had these.
+  // The feature bits that the server advertised during the recording.
   const features = 0x3f07cfbffffdffffn
   const accepting = accept(far, { protocol, addrs, name, authenticator: session, revision, clock, features })
   const received = near.chunks[Symbol.asyncIterator]()
@@ -51,7 +51,7 @@ async function replay(transcript: Transcript, recorded: RecordedConnection, serv
   for (const event of recorded.events) {
     if (event.kind === 'C') {
       await near.write(event.bytes)
-      // What was recorded next came after the server had read all of it.
+      // In the recording, the server had read these bytes before the next event.
       await clock.advance(0)
     } else if (event.kind === 'S') {
       while (buffer.length < event.bytes.length) {
@@ -73,19 +73,19 @@ async function replay(transcript: Transcript, recorded: RecordedConnection, serv
     }
   }
   near.destroy()
-  // One of the clients changed its mind before CLIENT_IDENT.
+  // One of the recorded clients disconnected before CLIENT_IDENT.
   const ended = connection?.closed ?? accepting.then(late => late.closed).catch((error: unknown) => error)
   expect(await ended).to.be.instanceOf(ConnectionFaultError)
   return session
 }
 
 describe('sessions of real clients with this server', () => {
-  it('are there of three releases', () => {
+  it('the transcripts cover Pacific, Reef and Tentacle clients', () => {
     expect(new Set(transcripts.map(name => name.split('-')[0]))).to.deep.equal(new Set(['pacific', 'reef', 'tentacle']))
   })
 
   for (const name of transcripts) {
-    it(`${name} has every byte that the client took`, async () => {
+    it(`the server reproduces the recorded session ${name} with a real client byte for byte`, async () => {
       const transcript = readTranscript(name)
       const server = recordedServer(transcript)
       const states: string[] = []

@@ -1,94 +1,98 @@
 /*
-  What the messenger needs of an authentication, by its client and by its server half. Neither does I/O: bytes in, bytes
-  out. @cephwire/auth implements both.
+  The interfaces between the messenger and an auth method, for the client side and the server side. Authenticators do no I/O:
+  they consume and produce payloads. @cephwire/auth implements both.
 */
 import type { ConMode } from './constants.js'
 
-/** What the messenger needs of a finished authentication. */
+/** Secrets that a completed authentication passes to the messenger. */
 export interface AuthSecrets {
-  /** Key of the AUTH_SIGNATURE frames (HMAC-SHA256); absent if the method has none. */
+  /** HMAC-SHA256 key for the AUTH_SIGNATURE frames. Absent if the auth method has no session key. */
   readonly sessionKey?: Uint8Array
-  /** Key and nonces of secure mode: at least 40 bytes; absent in crc mode. */
+  /** AES-GCM key and nonces for secure mode, at least 40 bytes. Absent in crc mode. */
   readonly connectionSecret?: Uint8Array
-  /** Makes 32 bytes from 32 bytes: the signature of each message on msgr1; absent if the method has none. */
+  /**
+   * Signs the 32-byte signature block of a msgr1 message and returns 32 bytes. Absent if the auth method does not sign
+   * messages.
+   */
   readonly signMessage?: (block: Uint8Array) => Uint8Array
   /**
-   * Our own global_id, where it is not the peer that gives it: managers, OSDs and MDS daemons. On msgr1 each message
-   * carries it, and by it OSDs tell the writes of one client from those of another.
+   * The client's global_id, on connections where the peer does not assign it: to a manager, OSD or MDS. On msgr1 every
+   * message header carries it, and OSDs use it to distinguish the writes of different clients.
    */
   readonly globalId?: bigint
 }
 
-/** What an AUTH_DONE frame says besides its payload. */
+/** Fields of an AUTH_DONE frame, other than its payload. */
 export interface AuthDoneResult {
   readonly globalId: bigint
   readonly conMode: ConMode
 }
 
-/** What an AUTH_BAD_METHOD frame says. */
+/** Fields of an AUTH_BAD_METHOD frame. */
 export interface AuthBadMethod {
-  /** The refused method: CEPH_AUTH_*. */
+  /** The rejected auth method: a CEPH_AUTH_* value. */
   readonly method: number
-  /** A negative errno of Linux. */
+  /** A negative Linux errno. */
   readonly result: number
   readonly allowedMethods: readonly number[]
   readonly allowedModes: readonly number[]
 }
 
 /**
- * The client half.
+ * The client side of an auth method. Corresponds to Ceph's `AuthClient`.
  *
- * One object serves one connection, in this order: `start`, any number of `more`, then `done` or `refused`. An error that
- * one of these throws ends the connection, and `connect` throws it unchanged.
+ * Each instance serves one connection. The messenger calls `start`, then `more` zero or more times, then `done` or
+ * `refused`. If a method throws, the connection is closed and `connect` rejects with that error.
  */
 export interface ClientAuthenticator {
-  /** CEPH_AUTH_*, src/include/ceph_fs.h: 1 none, 2 cephx. */
+  /** The auth method, a CEPH_AUTH_* value from src/include/ceph_fs.h: 1 for none, 2 for cephx. */
   readonly method: number
-  /** Payload of AUTH_REQUEST. */
+  /** Returns the payload of the AUTH_REQUEST frame. */
   start(): Uint8Array
-  /** Payload of AUTH_REQUEST_MORE in answer to an AUTH_REPLY_MORE. */
+  /** Handles the payload of an AUTH_REPLY_MORE and returns the payload of the AUTH_REQUEST_MORE. */
   more(payload: Uint8Array): Uint8Array
-  /** Takes the payload of AUTH_DONE. */
+  /** Handles the payload of AUTH_DONE and returns the negotiated secrets. */
   done(payload: Uint8Array, result: AuthDoneResult): AuthSecrets
-  /** The error to throw for an AUTH_BAD_METHOD. Default: an AuthRefusedError. */
+  /** Returns the error to throw for an AUTH_BAD_METHOD. Default: an AuthRefusedError. */
   refused?(refusal: AuthBadMethod): Error
 }
 
-/** What an AUTH_REQUEST frame asks for. */
+/** An AUTH_REQUEST as passed to the server's authenticator. */
 export interface AuthBegin {
-  /** CEPH_AUTH_* */
+  /** The requested auth method: a CEPH_AUTH_* value. */
   readonly method: number
-  /** The peer's connection modes in its order, without those that this connection cannot have. */
+  /** The client's connection modes in order of preference, excluding modes that this connection cannot use. */
   readonly preferredModes: readonly number[]
   readonly payload: Uint8Array
-  /** The EntityType of the peer's HELLO. */
+  /** The EntityType from the client's HELLO frame. */
   readonly peerType: number
 }
 
-/** The server's answer: AUTH_REPLY_MORE, AUTH_DONE or AUTH_BAD_METHOD. */
+/** The server's reply to an auth request: AUTH_REPLY_MORE, AUTH_DONE or AUTH_BAD_METHOD. */
 export type AuthStep =
   | { readonly kind: 'more'; readonly payload: Uint8Array }
   | {
       readonly kind: 'done'
-      /** The peer's. */
+      /** The client's global_id. */
       readonly globalId: bigint
-      /** One of `preferredModes`. */
+      /** The selected connection mode. Must be in the client's `preferredModes`. */
       readonly conMode: ConMode
       readonly payload: Uint8Array
-      /** In secure mode with a connection secret. */
+      /** The negotiated secrets. Secure mode requires a connection secret. */
       readonly secrets: AuthSecrets
     }
   | ({ readonly kind: 'bad_method' } & Omit<AuthBadMethod, 'method'>)
 
 /**
- * The server half.
+ * The server side of an auth method. Corresponds to Ceph's `AuthServer`.
  *
- * One object serves one connection: `begin`, which a refused peer may cause again, then any number of `more`. An error that
- * one of these throws ends the connection without a word to the peer, and `accept` throws it unchanged.
+ * Each instance serves one connection. The messenger calls `begin`, again if a rejected client retries, and then `more`
+ * zero or more times. If a method throws, the connection is closed without a reply and `accept` rejects with that
+ * error.
  */
 export interface ServerAuthenticator {
-  /** Answers an AUTH_REQUEST. */
+  /** Handles an AUTH_REQUEST and returns the reply. */
   begin(request: AuthBegin): AuthStep
-  /** Answers an AUTH_REQUEST_MORE. */
+  /** Handles an AUTH_REQUEST_MORE and returns the reply. */
   more(payload: Uint8Array): AuthStep
 }

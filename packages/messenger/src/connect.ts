@@ -10,10 +10,11 @@ import type { Connection } from './connection.js'
 import type { ConnectInit } from './handshake/init.js'
 
 /**
- * Dials a peer and does the handshake of its protocol.
+ * Connects to a Ceph daemon and performs the msgr2 or msgr1 handshake, depending on the type of `init.addr`.
  *
  * @returns a connection that is ready for messages
- * @throws MessengerError; TypeError if `dial` returns no stream; the authenticator's error; the signal's reason
+ * @throws MessengerError if the dial or the handshake fails; TypeError if `dial` returns no stream; the authenticator's
+ *   error; the signal's reason
  */
 export function connect(init: ConnectInit): Promise<Connection> {
   const { addr, dialAddr = addr, dial = dialTcp, onPhase } = init
@@ -21,7 +22,7 @@ export function connect(init: ConnectInit): Promise<Connection> {
     addr,
     phase: 'CONNECTING',
     onPhase,
-    open: (place, signal) => openTransport(dial, dialAddr, place, signal),
+    open: (context, signal) => openTransport(dial, dialAddr, context, signal),
     handshake: stream =>
       addr.type === 'legacy'
         ? handshakeV1(new ByteStream(stream), withDefaults(init))

@@ -2,49 +2,54 @@ import { channel } from 'node:diagnostics_channel'
 import type { Channel } from 'node:diagnostics_channel'
 import type { ConMode, Protocol } from './constants.js'
 import type { FrameDirection } from './errors.js'
-import type { Place } from './place.js'
+import type { ConnectionContext } from './error-context.js'
 
-/** Published for each frame, without its content, which may be secret. */
+/** Diagnostics event for each frame. It omits the payload, which may contain secrets. */
 export interface FrameDiagnostics {
-  /** The address that was dialled. */
+  /** The peer's address. */
   readonly peer: string
-  /** A Tag of msgr2, or of msgr1 on such a connection. */
+  /** The frame's msgr2 tag, or its msgr1 tag on a msgr1 connection. */
   readonly tag: number
-  /** Bytes of each segment. */
+  /** Length of each segment in bytes. */
   readonly lengths: readonly number[]
 }
 
-/** Published when a connection is ready for messages. */
+/** Diagnostics event for a connection that has completed its handshake. */
 export interface ConnectDiagnostics {
-  /** The address that was dialled. */
+  /** The peer's address. */
   readonly peer: string
   readonly protocol: Protocol
   readonly conMode: ConMode
-  /** The time since dialling or accepting. */
+  /** Milliseconds elapsed since the dial or accept. */
   readonly millis: number
 }
 
-/** Published when a connection that was ready has ended. */
+/** Diagnostics event for an established connection that has closed. */
 export interface CloseDiagnostics {
-  /** The address that was dialled. */
+  /** The peer's address. */
   readonly peer: string
-  /** The error that ended it; undefined after `close()`. */
+  /** The error that closed the connection, or undefined after `close()`. */
   readonly error: Error | undefined
 }
 
-/** `ceph:msgr:connect`: a connection is ready for messages. */
+/** The `ceph:msgr:connect` diagnostics channel, which reports completed handshakes. */
 export const connectionReady: Channel = channel('ceph:msgr:connect')
-/** `ceph:msgr:close`: a connection that was ready has ended. */
+/** The `ceph:msgr:close` diagnostics channel, which reports closed connections. */
 export const connectionClosed: Channel = channel('ceph:msgr:close')
-/** `ceph:msgr:frame:in`: a frame was received. `ceph:msgr:frame:out`: a frame is about to be written. */
+/** Diagnostics channels for received frames (`ceph:msgr:frame:in`) and frames about to be written (`…:out`). */
 const frames: Readonly<Record<FrameDirection, Channel>> = {
   in: channel('ceph:msgr:frame:in'),
   out: channel('ceph:msgr:frame:out')
 }
 
-/** Remembers a frame for the errors of its connection, and publishes it. */
-export function noteFrame(place: Place, direction: FrameDirection, tag: number, lengths: readonly number[]): void {
-  place.frames.add(direction, tag, lengths)
+/** Adds a frame to the connection's frame history and publishes it on the diagnostics channel. */
+export function recordFrame(
+  context: ConnectionContext,
+  direction: FrameDirection,
+  tag: number,
+  lengths: readonly number[]
+): void {
+  context.frames.add(direction, tag, lengths)
   if (!frames[direction].hasSubscribers) return
-  frames[direction].publish({ peer: place.peer, tag, lengths } satisfies FrameDiagnostics)
+  frames[direction].publish({ peer: context.peer, tag, lengths } satisfies FrameDiagnostics)
 }

@@ -30,4 +30,4 @@ export {
   UnexpectedFrameError,
   formatFrameRecord
 } from './errors.js'
-export type { ConnectionPlace, FormatFrameOptions, FrameDirection, FrameRecord } from './errors.js'
+export type { ErrorContext, FormatFrameOptions, FrameDirection, FrameRecord } from './errors.js'

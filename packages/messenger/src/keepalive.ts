@@ -1,13 +1,13 @@
 /*
-  KEEPALIVE2: the peer answers each one with its stamp. Pings measures these round trips. startKeepalive2 sends them by itself
-  and notices a silent peer.
+  KEEPALIVE2: the peer echoes the timestamp of each frame in a KEEPALIVE2_ACK. Pings measures the round-trip times.
+  startKeepalive2 sends the frames periodically and detects an unresponsive peer.
 */
 import { utimeFromMillis } from '@cephwire/codec'
 import { abortable, setTimer } from '@cephwire/internal'
 import { ConnectionFaultError } from './errors.js'
 import type { Utime } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
-import type { ConnectionPlace } from './errors.js'
+import type { ErrorContext } from './errors.js'
 
 interface Ping {
   readonly sentAt: number
@@ -15,117 +15,119 @@ interface Ping {
   readonly reject: (error: Error) => void
 }
 
-/** KEEPALIVE2 frames that wait for their answers, by stamp. */
+/** Tracker of the KEEPALIVE2 frames in flight, keyed by timestamp. */
 export class Pings {
   readonly #clock: Clock
-  readonly #waiting = new Map<string, Ping>()
+  readonly #pending = new Map<string, Ping>()
   #lastStamp = 0
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** Stamps differ by at least a microsecond, also within one instant of the clock. */
+  /** Returns a unique timestamp, at least a microsecond after the previous one even if the clock has not advanced. */
   nextStamp(): Utime {
     this.#lastStamp = Math.max(this.#lastStamp + 0.001, this.#clock.now())
     return utimeFromMillis(this.#lastStamp)
   }
 
   /**
-   * Waits for the answer to `stamp`, which is about to be sent.
+   * Waits for the ack of `stamp`. Call this method before sending the KEEPALIVE2.
    *
-   * @returns the round trip in milliseconds
-   * @throws the signal's reason, or the error that `end` gets
+   * @returns the round-trip time in milliseconds
+   * @throws the signal's reason, or the error passed to `end`
    */
   wait(stamp: Utime, signal?: AbortSignal): Promise<number> {
     const key = keyOf(stamp)
     return abortable(signal, (resolve, reject) => {
-      this.#waiting.set(key, { sentAt: this.#clock.now(), resolve, reject })
-      return () => this.#waiting.delete(key)
+      this.#pending.set(key, { sentAt: this.#clock.now(), resolve, reject })
+      return () => this.#pending.delete(key)
     })
   }
 
-  /** Takes an answer. @returns the round trip; undefined when nobody waits for its stamp */
-  answered(stamp: Utime): number | undefined {
+  /**
+   * Handles a KEEPALIVE2_ACK. Returns the round-trip time in milliseconds, or undefined if the stamp is not in flight.
+   */
+  handleAck(stamp: Utime): number | undefined {
     const key = keyOf(stamp)
-    const ping = this.#waiting.get(key)
+    const ping = this.#pending.get(key)
     if (ping === undefined) return undefined
-    this.#waiting.delete(key)
+    this.#pending.delete(key)
     const roundTrip = this.#clock.now() - ping.sentAt
     ping.resolve(roundTrip)
     return roundTrip
   }
 
-  /** No answers will come any more. @param reason makes the error, if somebody waits */
+  /** Rejects all pings in flight. Calls `reason` to create the error only if there are any. */
   end(reason: () => Error): void {
-    if (this.#waiting.size === 0) return
+    if (this.#pending.size === 0) return
     const error = reason()
-    for (const ping of this.#waiting.values()) ping.reject(error)
-    this.#waiting.clear()
+    for (const ping of this.#pending.values()) ping.reject(error)
+    this.#pending.clear()
   }
 }
 
 const keyOf = ({ sec, nsec }: Utime): string => `${sec}.${nsec}`
 
-/** Milliseconds. */
+/** Timing of periodic KEEPALIVE2 frames. */
 export interface Keepalive2Options {
-  /** Between two KEEPALIVE2. */
+  /** Milliseconds between KEEPALIVE2 frames. */
   readonly interval: number
-  /** A peer that is silent for this long counts as lost. */
+  /** Milliseconds without activity from the peer after which the connection faults. */
   readonly timeout: number
 }
 
-/** What keepalive needs of a connection. */
+/** The part of a connection that the keepalive timer uses. */
 interface Keepalive2Owner {
-  readonly place: ConnectionPlace
-  /** Sends one. The answer shows in `lastSignOfLife`. */
+  readonly context: ErrorContext
+  /** Sends a KEEPALIVE2. Its ack updates `lastActivity`. */
   sendKeepalive2(): void
-  /** When anything was last received, by the clock. */
-  lastSignOfLife(): number
+  /** Returns the clock time of the peer's last activity. */
+  lastActivity(): number
   fault(cause: Error): void
 }
 
-/** Milliseconds for the peer's answer after this process itself was asleep. */
-const GRACE = 2000
+/** Extra time for the peer's ack after the local process was suspended or its event loop was blocked. */
+const SUSPEND_GRACE_MS = 2000
 
 /**
- * Sends KEEPALIVE2 at an interval and ends the connection when the peer is silent for too long.
+ * Sends KEEPALIVE2 frames periodically, and faults the connection if the peer is inactive for longer than the timeout.
  *
- * @param options are read before each KEEPALIVE2, and may change
- * @returns stops it
+ * @param options read before each KEEPALIVE2, so changes take effect
+ * @returns a function that stops the timer
  */
 export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: Keepalive2Options): () => void {
   let stopped = false
   let cancel = (): void => undefined
   const after = (millis: number, next: () => void): void => {
-    // What is called in between may have stopped it.
+    // A callback may have stopped the keepalive in the meantime.
     if (!stopped) cancel = setTimer(clock, millis, () => stopped || next())
   }
   const wait = (millis: number, next: () => void): void => {
     const due = clock.now() + millis
     after(millis, () => {
-      // A process that was stopped or blocked has not yet read what came in the meantime.
-      if (clock.now() - due > millis) after(GRACE, next)
+      // A late timer means that the process was suspended or blocked, and has not yet read pending input.
+      if (clock.now() - due > millis) after(SUSPEND_GRACE_MS, next)
       else next()
     })
   }
-  const ask = (): void => {
+  const ping = (): void => {
     const { interval, timeout } = options
-    // A timeout below the interval cannot wait for the next KEEPALIVE2.
-    const patience = Math.max(1, Math.min(interval, timeout))
-    const asked = clock.now()
+    // A timeout shorter than the interval must be checked before the next KEEPALIVE2 is due.
+    const checkDelayMs = Math.max(1, Math.min(interval, timeout))
+    const sentAt = clock.now()
     owner.sendKeepalive2()
-    wait(patience, () => {
-      const last = owner.lastSignOfLife()
-      const silence = clock.now() - last
-      if (silence >= timeout && last < asked) {
-        const text = `Nothing received for ${Math.round(silence)} ms, KEEPALIVE2 unanswered`
-        owner.fault(new ConnectionFaultError(text, owner.place))
-      } else if (interval > patience) wait(interval - patience, ask)
-      else ask()
+    wait(checkDelayMs, () => {
+      const last = owner.lastActivity()
+      const idleMs = clock.now() - last
+      if (idleMs >= timeout && last < sentAt) {
+        const text = `Nothing received for ${Math.round(idleMs)} ms, KEEPALIVE2 unanswered`
+        owner.fault(new ConnectionFaultError(text, owner.context))
+      } else if (interval > checkDelayMs) wait(interval - checkDelayMs, ping)
+      else ping()
     })
   }
-  wait(Math.max(1, options.interval), ask)
+  wait(Math.max(1, options.interval), ping)
   return () => {
     stopped = true
     cancel()

@@ -1,27 +1,30 @@
-/** What a connection accepts from its peer, and how long it waits (docs/limits.md). Sizes in bytes, times in milliseconds. */
+/** Size limits in bytes and timeouts in milliseconds for a connection (docs/limits.md). */
 export interface MessengerLimits {
-  /** The banner's payload. */
+  /** Maximum size of the banner payload. Default: 1 KiB. */
   readonly maxBannerBytes: number
-  /** One frame before authentication is finished. */
+  /** Maximum size of a frame before authentication completes. Default: 64 KiB. */
   readonly maxPreAuthFrameBytes: number
-  /** All bytes before authentication is finished. */
+  /** Maximum total bytes sent and received before authentication completes. Default: 256 KiB. */
   readonly maxPreAuthBytes: number
-  /** A frame that is not a message. */
+  /** Maximum size of a control frame. Default: 64 KiB. */
   readonly maxControlBytes: number
+  /** Maximum size of a message's front section. Default: 16 MiB. */
   readonly maxFrontBytes: number
+  /** Maximum size of a message's middle section. Default: 16 MiB. */
   readonly maxMiddleBytes: number
+  /** Maximum size of a message's data section. Default: 64 MiB. */
   readonly maxDataBytes: number
-  /** Rounds of AUTH_REPLY_MORE. */
+  /** Maximum number of AUTH_REPLY_MORE round trips. Default: 4. */
   readonly maxAuthRounds: number
-  /** Received messages that nobody has taken. At this number the socket is not read any more. */
+  /** Number of unconsumed received messages at which reading pauses for backpressure. Default: 256. */
   readonly maxQueuedMessages: number
-  /** All their bytes. At this number the socket is not read any more either. */
+  /** Total size of unconsumed received messages at which reading pauses for backpressure. Default: 64 MiB. */
   readonly maxQueuedBytes: number
-  /** From dialling to the end of the handshake. */
+  /** Timeout for the dial and the handshake together. Default: 10,000 ms. */
   readonly handshakeTimeout: number
-  /** How long `close()` waits until everything is written, and the peer has read it. */
+  /** Maximum time that `close()` waits for queued data to be flushed and read by the peer. Default: 200 ms. */
   readonly closeTimeout: number
-  /** Frames of both directions that errors carry, without their content. At least 1. */
+  /** Number of recent frames whose metadata is attached to errors, at least 1. Default: 16. */
   readonly maxRecentFrames: number
 }
 
@@ -41,10 +44,10 @@ export const defaultMessengerLimits: MessengerLimits = Object.freeze({
   maxRecentFrames: 16
 })
 
-/** The usual limits with some changes. What is undefined is no change. */
-export function limitsWith(changed: Partial<MessengerLimits> = {}): MessengerLimits {
+/** Returns the default limits with overrides applied. Undefined overrides are ignored. */
+export function resolveLimits(overrides: Partial<MessengerLimits> = {}): MessengerLimits {
   const limits: Record<string, number> = { ...defaultMessengerLimits }
-  for (const [name, limit] of Object.entries(changed))
+  for (const [name, limit] of Object.entries(overrides))
     if ((limit as number | undefined) !== undefined) limits[name] = limit
   return limits as unknown as MessengerLimits
 }

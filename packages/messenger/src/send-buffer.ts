@@ -1,34 +1,37 @@
-import { joinSmall } from './frames/join-small.js'
+import { coalesce } from './frames/coalesce.js'
 
-/** Large pieces are written in parts of this size: each one that goes out shows that the peer lives. */
-const PART_BYTES = 1024 * 1024
+/** Maximum size of a single write. Each completed write of this size counts as activity of the peer. */
+const MAX_WRITE_BYTES = 1024 * 1024
 
 interface SendBufferInit {
-  /** Resolves when the transport can take more. */
+  /** Writes to the transport and resolves when the transport can accept more. */
   readonly write: (bytes: Uint8Array) => Promise<void>
-  /** A part of a large piece went out. */
-  readonly partWritten: () => void
-  readonly failed: (error: Error) => void
+  /** Called after each completed write of `MAX_WRITE_BYTES`. */
+  readonly onProgress: () => void
+  readonly onError: (error: Error) => void
 }
 
-/** Bytes on their way to the transport. All that is put here in one turn of the event loop goes out in one write. */
+/**
+ * Queue of outgoing bytes. It coalesces small buffers queued in the same tick into one write, and respects the
+ * transport's backpressure.
+ */
 export class SendBuffer {
   readonly #init: SendBufferInit
-  /** What is written next. */
+  /** Buffers queued for the next write. */
   #pieces: Uint8Array[] = []
   #isWriting = false
-  /** Those who wait for what is written next. */
-  #waiting: (() => void)[] = []
-  /** Bytes that the transport did not get yet. */
+  /** Callbacks of the `flushed()` calls that wait for the next write. */
+  #pending: (() => void)[] = []
+  /** Number of bytes not yet passed to the transport. */
   length = 0
 
   constructor(init: SendBufferInit) {
     this.#init = init
   }
 
-  put(pieces: readonly Uint8Array[]): void {
+  enqueue(pieces: readonly Uint8Array[]): void {
     if (pieces.length === 0) return
-    // The tick comes after the promises that are running now: they may put more.
+    // The nextTick callback runs after the current microtasks, which may queue more.
     if (this.#pieces.length === 0 && !this.#isWriting) process.nextTick(this.#write)
     for (const piece of pieces) {
       this.#pieces.push(piece)
@@ -36,37 +39,40 @@ export class SendBuffer {
     }
   }
 
-  /** Resolves when the transport has taken everything that was put so far, or takes nothing any more. */
+  /** Resolves when all bytes queued so far have been written to the transport, or the transport has failed. */
   flushed(): Promise<void> {
     if (this.#pieces.length === 0 && !this.#isWriting) return Promise.resolve()
-    return new Promise(resolve => this.#waiting.push(resolve))
+    return new Promise(resolve => this.#pending.push(resolve))
   }
 
   readonly #write = async (): Promise<void> => {
     this.#isWriting = true
     while (this.#pieces.length > 0) {
-      const [pieces, waiting] = [this.#pieces, this.#waiting]
+      const [pieces, waiting] = [this.#pieces, this.#pending]
       this.#pieces = []
-      this.#waiting = []
+      this.#pending = []
       try {
-        for (const piece of joinSmall(pieces)) {
-          for (let at = 0; at < piece.length; at += PART_BYTES) {
-            const part = piece.subarray(at, at + PART_BYTES)
+        for (const piece of coalesce(pieces)) {
+          for (let at = 0; at < piece.length; at += MAX_WRITE_BYTES) {
+            const part = piece.subarray(at, at + MAX_WRITE_BYTES)
             this.length -= part.length
             await this.#init.write(part)
-            if (part.length === PART_BYTES) this.#init.partWritten()
+            if (part.length === MAX_WRITE_BYTES) this.#init.onProgress()
           }
         }
       } catch (error) {
-        this.#init.failed(error as Error)
+        this.#init.onError(error as Error)
       }
       for (const resolve of waiting) resolve()
     }
     this.#isWriting = false
-    for (const resolve of this.#waiting.splice(0)) resolve()
+    for (const resolve of this.#pending.splice(0)) resolve()
   }
 
-  /** Writes what was put in this turn, for whoever has sent it does not know of turns; then nothing more. */
+  /**
+   * Makes a final best-effort write of the bytes queued in this tick, which the caller considers sent, and empties the
+   * queue.
+   */
   end(): void {
     const pieces = this.#pieces.splice(0)
     if (pieces.length > 0 && !this.#isWriting) this.#init.write(Buffer.concat(pieces)).catch(() => undefined)

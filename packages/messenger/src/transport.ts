@@ -14,8 +14,8 @@ export interface Transport {
    */
   readonly chunks: AsyncIterable<Uint8Array>
   /**
-   * Sends bytes. Resolves when the transport can take more, the caller may reuse `bytes`, and `destroy()` no longer loses
-   * them: for a Node stream, in the callback of `write()`.
+   * Writes bytes. Resolves when the transport can accept more (backpressure), the caller may reuse `bytes`, and
+   * `destroy()` would no longer discard them. For a Node stream, that is when the `write()` callback runs.
    */
   write(bytes: Uint8Array): Promise<void>
   /**
@@ -36,7 +36,7 @@ export interface WebStreamPair {
       cancel(reason?: unknown): Promise<void>
     }
   }
-  /** A `WritableStream` that takes Uint8Array chunks. */
+  /** A `WritableStream` that accepts Uint8Array chunks. */
   readonly writable: {
     getWriter(): {
       write(chunk: Uint8Array): Promise<void>
@@ -44,9 +44,9 @@ export interface WebStreamPair {
       abort(reason?: unknown): Promise<void>
     }
   }
-  /** Awaited before the handshake, if present. A rejection fails the dial. */
+  /** Optional promise that is awaited before the handshake. A rejection fails the dial. */
   readonly opened?: PromiseLike<unknown>
-  /** Called when the connection ends, if present. */
+  /** Optional cleanup function, called when the connection closes. */
   close?(): unknown
 }
 
@@ -55,7 +55,10 @@ export type DialResult = Duplex | WebStreamPair | Transport
 
 /** Options that a {@link Dial} receives. */
 export interface DialOptions {
-  /** Aborted when the attempt is abandoned. If the dial ignores it, a stream that arrives late is destroyed. */
+  /**
+   * Signal that is aborted when the attempt is abandoned. If the dial ignores it, a stream that arrives late is
+   * destroyed.
+   */
   readonly signal: AbortSignal
 }
 

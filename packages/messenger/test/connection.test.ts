@@ -19,7 +19,7 @@ import { ScriptedServer, target } from './support/scripted-server.js'
 const nextTurn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
 describe('Connection', () => {
-  it('answers what came together in one write', async () => {
+  it('coalesces the replies to messages from one chunk into a single write', async () => {
     const [client, peer] = transportPair(target)
     const server = new ScriptedServer(peer)
     let writes = 0
@@ -52,7 +52,7 @@ describe('Connection', () => {
     await connection.close()
   })
 
-  it('is made with a release to come, whose frames say more than is known', async () => {
+  it('connect() ignores unknown trailing fields in the control frames of a future release', async () => {
     for (const conMode of [ConMode.Crc, ConMode.Secure]) {
       const { server, connection } = await readySession({ conMode, appended: ascii('more') })
       expect(connection).to.include({ conMode, globalId: 4242n })
@@ -63,7 +63,7 @@ describe('Connection', () => {
   })
 
   describe('#send()', () => {
-    it('numbers messages from 1 and acknowledges what was received last', async () => {
+    it('send() numbers messages from 1 and sets ack_seq to the last received seq', async () => {
       const { server, connection } = await readySession()
       const messages = connection[Symbol.asyncIterator]()
       connection.send({
@@ -100,7 +100,7 @@ describe('Connection', () => {
       await connection.close()
     })
 
-    it('writes what is sent in one turn in one piece', async () => {
+    it('send() coalesces messages from the same tick into one write', async () => {
       const { server, connection } = await readySession()
       const before = server.received.length
       for (let i = 0; i < 10; i++) connection.send({ type: 1, front: pattern(10) })
@@ -112,7 +112,7 @@ describe('Connection', () => {
       await connection.close()
     })
 
-    it('does not number a message that it cannot encode', async () => {
+    it('send() does not consume a sequence number when encoding fails', async () => {
       const { server, connection } = await readySession()
       expect(() => connection.send({ type: 1, front: ascii('x'), tid: 'seven' as never })).to.throw()
       connection.send({ type: 1, front: ascii('x') })
@@ -121,13 +121,13 @@ describe('Connection', () => {
       await connection.close()
     })
 
-    it('is refused after close()', async () => {
+    it('send() throws ConnectionClosedError after close()', async () => {
       const { connection } = await readySession()
       await connection.close()
       expect(() => connection.send({ type: 1, front: ascii('x') })).to.throw(ConnectionClosedError)
     })
 
-    it('is refused while close() writes what was sent before', async () => {
+    it('send() throws while close() is flushing earlier messages', async () => {
       const { server, connection } = await readySession()
       connection.send({ type: 50, front: ascii('in time') })
       const closing = connection.close()
@@ -137,43 +137,43 @@ describe('Connection', () => {
     })
   })
 
-  describe('back-pressure', () => {
-    it('stops at maxQueuedMessages and goes on when one is taken', async () => {
+  describe('backpressure', () => {
+    it('pauses reading at maxQueuedMessages and resumes when a message is consumed', async () => {
       const { server, connection } = await readySession({ connect: { limits: { maxQueuedMessages: 4 } } })
       for (let seq = 1n; seq <= 10n; seq++) await server.message({}, seq)
-      // An ask that stands behind the messages is answered when they are taken, and not before.
+      // The KEEPALIVE2 follows the messages, so it is acked only after they have been consumed.
       await server.frame(Tag.Keepalive2, [encode(utimeCodec, { sec: 1, nsec: 2 })])
       await nextTurn()
-      let answered = false
-      const answer = server.read(Tag.Keepalive2Ack).then(() => (answered = true))
+      let isAcked = false
+      const ack = server.read(Tag.Keepalive2Ack).then(() => (isAcked = true))
       const messages = connection[Symbol.asyncIterator]()
       for (let seq = 1n; seq <= 6n; seq++) {
         await nextTurn()
-        expect(answered, `before ${seq}`).to.equal(false)
+        expect(isAcked, `before ${seq}`).to.equal(false)
         expect((await messages.next()).value).to.include({ seq })
       }
       await messages.next()
-      await answer
+      await ack
       await connection.close()
     })
 
-    it('stops at maxQueuedBytes, too, but takes a message that is larger', async () => {
+    it('pauses reading at maxQueuedBytes but still delivers a single larger message', async () => {
       const { server, connection } = await readySession({ connect: { limits: { maxQueuedBytes: 100 } } })
       for (let seq = 1n; seq <= 4n; seq++) await server.message({ front: pattern(seq === 1n ? 300 : 60) }, seq)
       await server.frame(Tag.Keepalive2, [encode(utimeCodec, { sec: 1, nsec: 2 })])
-      let answered = false
-      const answer = server.read(Tag.Keepalive2Ack).then(() => (answered = true))
+      let isAcked = false
+      const ack = server.read(Tag.Keepalive2Ack).then(() => (isAcked = true))
       const messages = connection[Symbol.asyncIterator]()
       for (let seq = 1n; seq <= 3n; seq++) {
         await nextTurn()
-        expect(answered, `before ${seq}`).to.equal(false)
+        expect(isAcked, `before ${seq}`).to.equal(false)
         expect((await messages.next()).value).to.include({ seq })
       }
-      await answer
+      await ack
       await connection.close()
     })
 
-    it('holds within one piece of many messages too', async () => {
+    it('applies maxQueuedMessages within a single chunk that holds many messages', async () => {
       const { server, connection } = await readySession({ connect: { limits: { maxQueuedMessages: 2 } } })
       const pieces: Uint8Array[] = []
       const raw = server.raw.bind(server)
@@ -182,14 +182,14 @@ describe('Connection', () => {
       await server.message({}, 5n)
       await raw(...pieces)
       await nextTurn()
-      // The repeated one is not even looked at.
+      // The duplicate has not been decoded yet.
       expect(connection.state).to.equal('ready')
       const messages = connection[Symbol.asyncIterator]()
       for (let seq = 1n; seq <= 5n; seq++) expect((await messages.next()).value).to.include({ seq })
       expect((await connection.closed)?.message).to.include('repeats seq 5')
     })
 
-    it('does not blame the peer for silence of its own making', async () => {
+    it('suspends the keepalive timeout while reading is paused for backpressure', async () => {
       const clock = createFakeClock()
       const { server, connection } = await readySession({
         connect: { clock, limits: { maxQueuedMessages: 1 }, keepalive2: { interval: 1000, timeout: 3000 } }
@@ -204,7 +204,7 @@ describe('Connection', () => {
   })
 
   describe('#keepalive2()', () => {
-    it('measures the round trip by the clock', async () => {
+    it('keepalive2() resolves with the round-trip time on the injected clock', async () => {
       const clock = createFakeClock(5000)
       const { server, connection } = await readySession({ connect: { clock } })
       expect(connection.roundTrip).to.equal(undefined)
@@ -218,7 +218,7 @@ describe('Connection', () => {
       await connection.close()
     })
 
-    it('tells several in one instant apart, and settles each by its own answer', async () => {
+    it('concurrent keepalive2() calls use distinct stamps and each resolves on its own ack', async () => {
       const { server, connection } = await readySession()
       const settled: number[] = []
       const pings = [0, 1, 2].map(i => connection.keepalive2().then(() => settled.push(i)))
@@ -230,7 +230,7 @@ describe('Connection', () => {
       await connection.close()
     })
 
-    it('is rejected by its signal, before and while it waits', async () => {
+    it('keepalive2() rejects with the abort reason of a signal aborted before or during the call', async () => {
       const { connection } = await readySession()
       const abort = new AbortController()
       const ping = failure(connection.keepalive2({ signal: abort.signal }))
@@ -241,7 +241,7 @@ describe('Connection', () => {
       await connection.close()
     })
 
-    it('answers those of the peer with their own stamp', async () => {
+    it("replies to the peer's KEEPALIVE2 with an ack that echoes the stamp", async () => {
       const { server, connection } = await readySession()
       await server.frame(Tag.Keepalive2, [pattern(8)])
       const { segments } = await server.read(Tag.Keepalive2Ack)
@@ -250,8 +250,8 @@ describe('Connection', () => {
     })
   })
 
-  describe('its end', () => {
-    it('reaches the iterator once, the pending pings and closed', async () => {
+  describe('closing', () => {
+    it('reports a fault once to the iterator, to pending keepalive2() calls and to `closed`', async () => {
       const { server, connection } = await readySession()
       const pings = [connection.keepalive2(), connection.keepalive2()].map(failure)
       const messages = connection[Symbol.asyncIterator]()
@@ -263,7 +263,7 @@ describe('Connection', () => {
       expect(await messages.next()).to.deep.equal({ value: undefined, done: true })
     })
 
-    it('comes behind the messages that were received before', async () => {
+    it('the message iterator yields queued messages before it throws the connection fault', async () => {
       const { server, connection } = await readySession()
       await server.message({}, 1n)
       await server.message({}, 2n)
@@ -276,7 +276,7 @@ describe('Connection', () => {
       expect(await messages.next()).to.deep.equal({ value: undefined, done: true })
     })
 
-    it('by close() is no error: iteration ends, pings are rejected', async () => {
+    it('close() finishes the message iterator without an error and rejects pending keepalive2() calls', async () => {
       const { server, connection } = await readySession()
       const ping = failure(connection.keepalive2())
       const messages = connection[Symbol.asyncIterator]()
@@ -291,7 +291,7 @@ describe('Connection', () => {
       expect(await server.rest()).to.have.length(0)
     })
 
-    it('happens once, however often it is asked for', async () => {
+    it('close() and destroy() are idempotent', async () => {
       const { connection } = await readySession()
       await Promise.all([connection.close(), connection.close(), connection[Symbol.asyncDispose]()])
       connection.destroy(new Error('late'))
@@ -299,7 +299,7 @@ describe('Connection', () => {
       expect(await connection.closed).to.equal(undefined)
     })
 
-    it('by destroy() with a cause is that error', async () => {
+    it('destroy(cause) resolves `closed` with the cause and fails later calls with it', async () => {
       const { connection } = await readySession()
       const cause = new Error('enough')
       connection.destroy(cause)
@@ -308,14 +308,14 @@ describe('Connection', () => {
       await connection.close()
     })
 
-    it('comes behind what was sent in the same turn', async () => {
+    it('destroy() still writes the messages sent in the same tick', async () => {
       const { server, connection } = await readySession()
       connection.send({ type: 50, front: ascii('last words') })
       connection.destroy()
       expect(Buffer.from((await server.read(Tag.Message)).segments[1]!).toString()).to.equal('last words')
     })
 
-    it('leaves no timer', async () => {
+    it('close() clears the keepalive timer', async () => {
       const clock = createFakeClock()
       const { connection } = await readySession({ connect: { clock, keepalive2: { interval: 1000, timeout: 3000 } } })
       expect(clock.sleepers).to.equal(1)
@@ -325,7 +325,7 @@ describe('Connection', () => {
     })
   })
 
-  it('writes large messages between their neighbours, without a copy', async () => {
+  it('send() writes large sections without copying and preserves message order', async () => {
     const [client, peer] = transportPair(target)
     const written: Uint8Array[] = []
     const transport = { ...client, write: (bytes: Uint8Array) => (written.push(bytes), client.write(bytes)) }
@@ -349,7 +349,7 @@ describe('Connection', () => {
     await connection.close()
   })
 
-  it('has its own copy of what is small, so that the caller may use it again', async () => {
+  it('send() copies small sections, so the caller may reuse their buffers', async () => {
     const { server, connection } = await readySession()
     const front = ascii('one')
     connection.send({ type: 1, front, data: pattern(100_000) })
@@ -358,7 +358,7 @@ describe('Connection', () => {
     await connection.close()
   })
 
-  it('is flushed when all is written that was sent before, whatever comes after', async () => {
+  it('flushed() resolves once earlier messages are written, regardless of later sends', async () => {
     const [client, peer] = transportPair(target)
     const waiting: (() => void)[] = []
     let slow = false
@@ -384,7 +384,7 @@ describe('Connection', () => {
     connection.destroy()
   })
 
-  it('is alive while a large message comes or goes, however long that takes', async () => {
+  it('does not time out while a large message arrives slowly', async () => {
     const clock = createFakeClock()
     const keepalive2 = { interval: 1000, timeout: 3000 }
     const { server, connection } = await readySession({ connect: { clock, keepalive2 } })
@@ -398,7 +398,7 @@ describe('Connection', () => {
     expect(await connection.closed).to.be.instanceOf(ConnectionFaultError)
   })
 
-  it('is iterated by one alone', async () => {
+  it('the message iterator rejects concurrent next() calls with TypeError', async () => {
     const { connection } = await readySession()
     const messages = connection[Symbol.asyncIterator]()
     const waiting = messages.next()
@@ -407,7 +407,7 @@ describe('Connection', () => {
     await waiting
   })
 
-  it('says who is at the other end', async () => {
+  it('exposes the peer identity, global_id, local address, protocol and connection mode', async () => {
     const { connection } = await readySession()
     expect(connection.peer.name).to.deep.equal({ type: 1, num: 0n })
     expect(connection.peer.addrs).to.deep.equal([{ type: 'msgr2', nonce: 0, host: '10.0.0.1', port: 3300 }])

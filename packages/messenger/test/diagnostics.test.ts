@@ -8,40 +8,40 @@ import { attack, readySession, scriptedSession } from './support/attack.js'
 import { ascii } from './support/bytes.js'
 import { messageBytes, sessionV1 } from './support/scripted-server-v1.js'
 
-/** What is published of the life of connections, with the last word of the channel. */
-async function lifePublished(run: () => Promise<unknown>): Promise<unknown[]> {
+/** Collects the connect and close diagnostics events during `run`, as pairs of channel suffix and event. */
+async function lifecycleEvents(run: () => Promise<unknown>): Promise<unknown[]> {
   const seen: unknown[] = []
-  const note = (message: unknown, name: string | symbol): void => {
+  const listener = (message: unknown, name: string | symbol): void => {
     seen.push([String(name).replace('ceph:msgr:', ''), message])
   }
   const channels = ['ceph:msgr:connect', 'ceph:msgr:close']
-  for (const channel of channels) subscribe(channel, note)
+  for (const channel of channels) subscribe(channel, listener)
   try {
     await run()
   } finally {
-    for (const channel of channels) unsubscribe(channel, note)
+    for (const channel of channels) unsubscribe(channel, listener)
   }
   return seen
 }
 
-async function published(run: () => Promise<void>): Promise<(FrameDiagnostics & { readonly direction: string })[]> {
+async function frameEvents(run: () => Promise<void>): Promise<(FrameDiagnostics & { readonly direction: string })[]> {
   const seen: (FrameDiagnostics & { readonly direction: string })[] = []
-  const note = (message: unknown, name: string | symbol): void => {
+  const listener = (message: unknown, name: string | symbol): void => {
     seen.push({ ...(message as FrameDiagnostics), direction: String(name).replace('ceph:msgr:frame:', '') })
   }
   const channels = ['ceph:msgr:frame:in', 'ceph:msgr:frame:out']
-  for (const channel of channels) subscribe(channel, note)
+  for (const channel of channels) subscribe(channel, listener)
   try {
     await run()
   } finally {
-    for (const channel of channels) unsubscribe(channel, note)
+    for (const channel of channels) unsubscribe(channel, listener)
   }
   return seen
 }
 
 describe('diagnostics', () => {
-  it('name each frame of msgr2 with the lengths of its segments', async () => {
-    const seen = await published(async () => {
+  it('publishes a diagnostics event with the tag and segment lengths of each msgr2 frame', async () => {
+    const seen = await frameEvents(async () => {
       const { server, connection } = await readySession()
       await server.message({ front: ascii('abc') }, 1n)
       await connection[Symbol.asyncIterator]().next()
@@ -66,8 +66,8 @@ describe('diagnostics', () => {
     expect(seen.at(-1)).to.deep.equal({ peer: 'v2:10.0.0.1:3300/0', tag: 17, lengths: [41, 4, 0, 1], direction: 'out' })
   })
 
-  it('name what follows the handshake of msgr1', async () => {
-    const seen = await published(async () => {
+  it('publishes a diagnostics event for each msgr1 message after the handshake', async () => {
+    const seen = await frameEvents(async () => {
       const { server, connecting } = sessionV1()
       await server.accept()
       const connection = await connecting
@@ -84,8 +84,8 @@ describe('diagnostics', () => {
 
   const peer = 'v2:10.0.0.1:3300/0'
 
-  it('tell of a connection that is ready, after how long, and of its end by close()', async () => {
-    const seen = await lifePublished(async () => {
+  it('publishes a connect event with the handshake duration, and a close event on close()', async () => {
+    const seen = await lifecycleEvents(async () => {
       const clock = createFakeClock(1000)
       const { server, connecting } = scriptedSession({ connect: { clock } })
       await server.upTo('auth')
@@ -99,21 +99,21 @@ describe('diagnostics', () => {
     ])
   })
 
-  it('tell of an end with its error', async () => {
+  it('publishes a close event with the error when the connection faults', async () => {
     let error: Error | undefined
-    const seen = await lifePublished(async () => {
+    const seen = await lifecycleEvents(async () => {
       error = await attack('ready', server => server.destroy())
     })
     expect(error).to.be.instanceOf(ConnectionFaultError)
     expect(seen.slice(1)).to.deep.equal([['close', { peer, error }]])
   })
 
-  it('do not tell of a connection that was never ready', async () => {
-    expect(await lifePublished(() => attack('ident', server => server.destroy()))).to.deep.equal([])
+  it('publishes no connect or close event for a failed handshake', async () => {
+    expect(await lifecycleEvents(() => attack('ident', server => server.destroy()))).to.deep.equal([])
   })
 
-  it("tell of msgr1's and of accepted connections", async () => {
-    const seen = await lifePublished(async () => {
+  it('publishes connect and close events for msgr1 and server-side connections', async () => {
+    const seen = await lifecycleEvents(async () => {
       const { server, connecting } = sessionV1()
       await server.accept()
       await (await connecting).close()

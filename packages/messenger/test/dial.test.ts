@@ -94,7 +94,7 @@ for (const [kind, wrap] of Object.entries(kinds)) {
       return { client, server, near, far }
     }
 
-    it('carries large messages in both directions, and lets the sender reuse flushed bytes', async () => {
+    it('transfers large messages in both directions, and lets the sender reuse flushed buffers', async () => {
       const { client, server } = await session()
       const data = scattered(3_000_000)
       const sent = data.slice()
@@ -141,7 +141,7 @@ for (const [kind, wrap] of Object.entries(kinds)) {
       expect(near.destroyed).to.equal(true)
     })
 
-    it('ends the connection and destroys the stream when the peer half-closes', async () => {
+    it('faults the connection and destroys the stream when the peer half-closes', async () => {
       const { client, near, far } = await session()
       far.end()
       expect(await client.closed).to.be.instanceOf(ConnectionFaultError)
@@ -149,7 +149,7 @@ for (const [kind, wrap] of Object.entries(kinds)) {
       expect(near.destroyed).to.equal(true)
     })
 
-    it('ends the connection with the error of the stream as its cause', async () => {
+    it("faults the connection with the stream's error as the cause", async () => {
       const { client, near } = await session()
       const cause = new Error('reset')
       near.destroy(cause)
@@ -158,13 +158,13 @@ for (const [kind, wrap] of Object.entries(kinds)) {
         .and.to.include({ cause })
     })
 
-    it('fails at once if the stream is closed already', async () => {
+    it('connect() rejects immediately if the dialled stream is already closed', async () => {
       const [near] = duplexPair()
       await once(near.destroy(), 'close')
       expect(await failure(dialling(() => wrap(near)))).to.be.instanceOf(ConnectionFaultError)
     })
 
-    it('rejects with the reason of an abort, and destroys a stream that arrives afterwards', async () => {
+    it('connect() rejects with the abort reason and destroys a stream that the dial delivers later', async () => {
       const [near] = duplexPair()
       const abort = new AbortController()
       let deliver!: (result: DialResult) => void
@@ -178,7 +178,7 @@ for (const [kind, wrap] of Object.entries(kinds)) {
   })
 }
 
-describe('a dial', () => {
+describe('the dial option', () => {
   const wrong: readonly (readonly [value: unknown, received: string])[] = [
     [undefined, 'undefined'],
     [null, 'null'],
@@ -190,7 +190,7 @@ describe('a dial', () => {
     [new ReadableStream(), 'an instance of ReadableStream']
   ]
 
-  it('that returns no bidirectional stream fails with a TypeError that names the type', async () => {
+  it('connect() rejects with a TypeError that names the type if the dial returns no duplex stream', async () => {
     const expected = 'a Duplex, a { readable, writable } pair of web streams or a Transport'
     for (const [value, received] of wrong) {
       const error = await failure(dialling(() => Promise.resolve(value as DialResult)))
@@ -199,7 +199,7 @@ describe('a dial', () => {
     }
   })
 
-  it('that returns a stream of strings fails with a TypeError', async () => {
+  it('connect() rejects if the dial returns a stream of strings', async () => {
     const stream = new PassThrough({ encoding: 'utf8' })
     expect(await failure(dialling(() => stream))).to.be.instanceOf(TypeError)
     expect(stream.destroyed).to.equal(true)
@@ -208,13 +208,24 @@ describe('a dial', () => {
     expect(error.message).to.include('The stream must deliver bytes. Received type string')
   })
 
-  it('that is not a function fails with a TypeError', async () => {
+  it('connect() is aborted by a timer while the dialled web stream yields only empty chunks', async () => {
+    // Bounded, so that starved timers fail the test instead of hanging it.
+    let chunks = 0
+    const readable = new ReadableStream({
+      pull: source => (chunks++ < 100_000 ? source.enqueue(new Uint8Array(0)) : source.close())
+    })
+    const signal = AbortSignal.timeout(50)
+    const error = await failure(dialling(() => ({ readable, writable: new WritableStream() }), { signal }))
+    expect(error).to.equal(signal.reason)
+  })
+
+  it('connect() rejects with a TypeError if the dial option is not a function', async () => {
     const error = await failure(dialling('socks5://user:secret@host' as unknown as Dial))
     expect(error).to.be.instanceOf(TypeError)
     expect(error.message).to.equal('The dial option must be a function. Received type string')
   })
 
-  it("that returns a stream with a 'readable' listener fails with a TypeError", async () => {
+  it("connect() rejects with a TypeError if the dialled stream has a 'readable' listener", async () => {
     const stream = new PassThrough().on('readable', () => undefined)
     const error = await failure(dialling(() => stream))
     expect(error).to.be.instanceOf(TypeError)
@@ -222,14 +233,14 @@ describe('a dial', () => {
     expect(stream.destroyed).to.equal(true)
   })
 
-  it('that is called from a timer handles an error that its stream emits in the next tick', async () => {
+  it('connect() called from a timer handles an error that the dialled stream emits in the next tick', async () => {
     const cause = new Error('No route')
     const dial = (): Duplex => new PassThrough().destroy(cause)
     const error = await failure(new Promise(resolve => setTimeout(() => resolve(dialling(dial)), 0)))
     expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ cause })
   })
 
-  it('that returns a corked stream connects', async () => {
+  it('connect() succeeds if the dial returns a corked stream', async () => {
     const [near, far] = duplexPair()
     near.cork()
     near.cork()
@@ -245,7 +256,7 @@ describe('a dial', () => {
     })
   }
   for (const [kind, wrap] of Object.entries(reusing)) {
-    it(`that returns ${kind} keeps received messages intact when the memory of their chunks is reused`, async () => {
+    it(`received messages stay intact when the dial returns ${kind} whose chunk buffers are reused`, async () => {
       const [near, far] = duplexPair()
       const chunks: Buffer[] = []
       const dial = (): DialResult => wrap(near.on('data', (chunk: Buffer) => chunks.push(chunk)))
@@ -259,7 +270,7 @@ describe('a dial', () => {
     })
   }
 
-  it('that throws synchronously fails like one that rejects', async () => {
+  it('connect() rejects with ConnectionFaultError if the dial throws synchronously', async () => {
     const cause = new Error('Not connected')
     const error = await failure(
       dialling(() => {
@@ -269,7 +280,7 @@ describe('a dial', () => {
     expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ cause, phase: 'CONNECTING' })
   })
 
-  it('that returns a connecting socket reports a refusal as a failed dial', async () => {
+  it('connect() reports ECONNREFUSED on a still-connecting socket as a failed dial', async () => {
     const server = createServer().listen(0, '127.0.0.1')
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo
@@ -278,7 +289,7 @@ describe('a dial', () => {
     expect(error).to.include({ phase: 'CONNECTING' }).and.to.have.nested.property('cause.code', 'ECONNREFUSED')
   })
 
-  it('that returns web streams with a rejected `opened` fails and calls their close()', async () => {
+  it('connect() rejects and closes the web streams if their `opened` promise rejects', async () => {
     const cause = new Error('refused')
     let closes = 0
     const error = await failure(
@@ -292,16 +303,16 @@ describe('a dial', () => {
     expect(closes).to.equal(1)
   })
 
-  it('whose stream never calls back and ignores destroy() still times out', async () => {
+  it('connect() times out even if the stream never calls back and ignores destroy()', async () => {
     const stream = new Duplex({ read: () => undefined, write: () => undefined })
     stream.destroy = () => stream
     const error = await failure(dialling(() => stream, { limits: { handshakeTimeout: 20 } }))
-    expect(error.message).to.include('No session after 20 ms')
+    expect(error.message).to.include('Handshake timed out after 20 ms')
   })
 })
 
 describe('node:net', () => {
-  it('is loaded by the default dial and by no other module of the client libraries', () => {
+  it('only the default TCP dial imports node:net in the client libraries', () => {
     const users = ['internal', 'messenger', 'auth', 'mon-client', 'rados', 'rbd'].flatMap(name => {
       const src = new URL(`../../${name}/src/`, import.meta.url)
       return readdirSync(src, { recursive: true, encoding: 'utf8' })

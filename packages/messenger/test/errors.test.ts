@@ -13,11 +13,11 @@ const message: FrameRecord = {
 }
 
 describe('formatFrameRecord()', () => {
-  it('prints a message with the number of its type', () => {
+  it('formatFrameRecord() prints the numeric message type by default', () => {
     expect(formatFrameRecord(message)).to.equal('12.3 ms > MESSAGE type 50 tid 7 [41, 120]')
   })
 
-  it('prints a message with the name of its type where that is known', () => {
+  it('formatFrameRecord() prints the message type name if messageTypeName returns one', () => {
     const messageTypeName = (type: number): string | undefined => (type === 50 ? 'mon_command' : undefined)
     expect(formatFrameRecord(message, { messageTypeName })).to.equal('12.3 ms > MESSAGE mon_command tid 7 [41, 120]')
     expect(formatFrameRecord({ ...message, messageType: 999 }, { messageTypeName })).to.equal(
@@ -25,7 +25,7 @@ describe('formatFrameRecord()', () => {
     )
   })
 
-  it('prints what is no message by its name', () => {
+  it('formatFrameRecord() prints a control frame by its tag name', () => {
     const hello: FrameRecord = { direction: 'in', at: 0, tag: 1, name: 'HELLO', lengths: [36] }
     expect(formatFrameRecord(hello)).to.equal('0.0 ms < HELLO [36]')
   })

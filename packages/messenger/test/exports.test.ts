@@ -5,7 +5,7 @@ import * as recorded from '@cephwire/messenger/recorded'
 import * as testing from '@cephwire/messenger/testing'
 
 describe('@cephwire/messenger', () => {
-  it('exports these names and no others', () => {
+  it('the main entry point exports exactly the expected names', () => {
     expect(Object.keys(messenger)).to.have.members([
       'AuthRefusedError',
       'BannerError',
@@ -35,7 +35,7 @@ describe('@cephwire/messenger', () => {
     ])
   })
 
-  it('exports these from ./frames', () => {
+  it('the frames entry point exports exactly the expected names', () => {
     expect(Object.keys(frames)).to.have.members([
       'FrameDecoder',
       'NonceExhaustedError',
@@ -65,11 +65,11 @@ describe('@cephwire/messenger', () => {
     ])
   })
 
-  it('exports these from ./recorded', () => {
+  it('the recorded entry point exports only RecordedSession', () => {
     expect(Object.keys(recorded)).to.have.members(['RecordedSession'])
   })
 
-  it('exports these from ./testing', () => {
+  it('the testing entry point exports exactly the expected names', () => {
     expect(Object.keys(testing)).to.have.members([
       'createFakeClock',
       'createMemoryNetwork',

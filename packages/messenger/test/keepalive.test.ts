@@ -3,32 +3,32 @@ import { ConnectionFaultError } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import type { Clock, Keepalive2Options } from '@cephwire/messenger'
 import { startKeepalive2 } from '../src/keepalive.js'
-import { place } from './support/bytes.js'
+import { context } from './support/bytes.js'
 
 interface Observed {
   readonly sent: number[]
   readonly faults: Error[]
-  lastSignOfLife: number
+  lastActivity: number
   readonly stop: () => void
 }
 
-function run(clock: Clock, interval: number, timeout: number, answers = false): Observed {
-  return runWith(clock, { interval, timeout }, answers)
+function run(clock: Clock, interval: number, timeout: number, { peerAcks = false } = {}): Observed {
+  return runWith(clock, { interval, timeout }, { peerAcks })
 }
 
-function runWith(clock: Clock, options: Keepalive2Options, answers: boolean): Observed {
+function runWith(clock: Clock, options: Keepalive2Options, { peerAcks }: { readonly peerAcks: boolean }): Observed {
   const observed: { -readonly [K in keyof Observed]: Observed[K] } = {
     sent: [],
     faults: [],
-    lastSignOfLife: clock.now(),
+    lastActivity: clock.now(),
     stop: () => undefined
   }
   const owner = {
-    place,
-    lastSignOfLife: () => observed.lastSignOfLife,
+    context,
+    lastActivity: () => observed.lastActivity,
     sendKeepalive2() {
       observed.sent.push(clock.now())
-      if (answers) observed.lastSignOfLife = clock.now()
+      if (peerAcks) observed.lastActivity = clock.now()
     },
     fault: (cause: Error) => void observed.faults.push(cause)
   }
@@ -37,7 +37,7 @@ function runWith(clock: Clock, options: Keepalive2Options, answers: boolean): Ob
 }
 
 describe('startKeepalive2()', () => {
-  it('sends at the interval, and gives up at the timeout', async () => {
+  it('sends KEEPALIVE2 at the interval and faults the connection at the timeout', async () => {
     const clock = createFakeClock()
     const { sent, faults } = run(clock, 10, 30)
     await clock.advance(29)
@@ -52,9 +52,9 @@ describe('startKeepalive2()', () => {
   })
 
   for (const timeout of [3, 10, 15, 30]) {
-    it(`goes on for ever with a peer that answers at once, timeout ${timeout}`, async () => {
+    it(`keeps sending KEEPALIVE2 without a fault while the peer acks immediately, with a timeout of ${timeout} ms`, async () => {
       const clock = createFakeClock()
-      const { sent, faults, stop } = run(clock, 10, timeout, true)
+      const { sent, faults, stop } = run(clock, 10, timeout, { peerAcks: true })
       await clock.advance(1000)
       expect(sent).to.deep.equal(Array.from({ length: 100 }, (_, i) => 10 * (i + 1)))
       expect(faults).to.deep.equal([])
@@ -63,18 +63,18 @@ describe('startKeepalive2()', () => {
     })
   }
 
-  it('leaves the process time for others, with an interval of 0, too', async () => {
+  it('clamps a keepalive interval of 0 to 1 ms, so that the event loop is not starved', async () => {
     const clock = createFakeClock()
-    const { sent, stop } = run(clock, 0, 30, true)
+    const { sent, stop } = run(clock, 0, 30, { peerAcks: true })
     await clock.advance(10)
     expect(sent.length).to.be.within(9, 11)
     stop()
   })
 
-  it('follows a change of its options', async () => {
+  it('applies a changed keepalive interval from the next KEEPALIVE2 on', async () => {
     const clock = createFakeClock()
     const options = { interval: 10, timeout: 30 }
-    const { sent, stop } = runWith(clock, options, true)
+    const { sent, stop } = runWith(clock, options, { peerAcks: true })
     await clock.advance(10)
     options.interval = 3
     await clock.advance(17)
@@ -82,7 +82,7 @@ describe('startKeepalive2()', () => {
     stop()
   })
 
-  it('with a timeout below the interval waits so long for the answer, and no longer', async () => {
+  it('faults at the keepalive timeout when the timeout is shorter than the interval', async () => {
     const clock = createFakeClock()
     const { faults } = run(clock, 10, 3)
     await clock.advance(12)
@@ -91,7 +91,7 @@ describe('startKeepalive2()', () => {
     expect(faults).to.have.length(1)
   })
 
-  it('stops quietly', async () => {
+  it('stopping the keepalive clears its timer without a fault', async () => {
     const clock = createFakeClock()
     const { faults, stop } = run(clock, 10, 30)
     await clock.advance(15)
@@ -100,18 +100,18 @@ describe('startKeepalive2()', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('leaves nothing behind when it is stopped by what it calls', async () => {
+  it('leaves no timer when the keepalive is stopped from within sendKeepalive2()', async () => {
     const clock = createFakeClock()
-    const owner = { place, lastSignOfLife: () => 0, sendKeepalive2: () => stop(), fault: () => undefined }
+    const owner = { context, lastActivity: () => 0, sendKeepalive2: () => stop(), fault: () => undefined }
     const stop = startKeepalive2(owner, clock, { interval: 10, timeout: 30 })
     await clock.advance(10)
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('gives a process that was stopped time to read what has come meanwhile', async () => {
+  it('allows a grace period for pending acks after the process was suspended', async () => {
     const clock = createFakeClock()
     let stopped = 0
-    // Every sleep is over an hour late, once.
+    // Simulate a one-hour suspension at time 20.
     const late: Clock = {
       now: () => clock.now() + stopped,
       async sleep(millis, options) {
@@ -122,7 +122,7 @@ describe('startKeepalive2()', () => {
     const observed = run(late, 10, 30)
     await clock.advance(20)
     expect(observed.faults).to.deep.equal([])
-    observed.lastSignOfLife = late.now()
+    observed.lastActivity = late.now()
     await clock.advance(2000)
     expect(observed.faults).to.deep.equal([])
     observed.stop()

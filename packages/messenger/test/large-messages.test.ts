@@ -14,8 +14,8 @@ const MESSAGES = 60
 const LARGEST = 3_000_000
 
 for (const mode of ['Crc', 'Secure'] as const) {
-  describe(`Messages of up to three megabytes over TCP, ${mode.toLowerCase()}`, () => {
-    it('arrive as they were sent, though their reader is slow now and then', async () => {
+  describe(`messages of up to 3 MB over TCP in ${mode.toLowerCase()} mode`, () => {
+    it('delivers large messages intact over TCP to an intermittently slow consumer', async () => {
       const random = createRandom(ConMode[mode])
       const bytes = scattered(LARGEST)
       const sizes = Array.from({ length: MESSAGES }, () => random.below(random.below(2) === 0 ? 1000 : LARGEST))

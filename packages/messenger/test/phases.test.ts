@@ -18,14 +18,14 @@ const v2 = [
 ]
 
 describe('onPhase', () => {
-  it('is told each phase of msgr2, in order', async () => {
+  it('onPhase is called with each msgr2 handshake state in order', async () => {
     const phases: string[] = []
     const { connection } = await readySession({ connect: { onPhase: phase => void phases.push(phase) } })
     expect(phases).to.deep.equal(v2)
     await connection.close()
   })
 
-  it('is told each phase of msgr1, in order', async () => {
+  it('onPhase is called with each msgr1 handshake state in order', async () => {
     const phases: string[] = []
     const { server, connecting } = sessionV1({ onPhase: phase => void phases.push(phase) })
     await server.accept()
@@ -46,7 +46,7 @@ describe('onPhase', () => {
     ident: 'SESSION_CONNECTING'
   } as const
   for (const [at, expected] of Object.entries(waiting)) {
-    it(`leaves ${expected} as the last word of an attempt that its signal gives up, which fails with the reason`, async () => {
+    it(`onPhase last reports ${expected} when the handshake is aborted in that state`, async () => {
       let last = ''
       const abort = new AbortController()
       const { server, connecting } = scriptedSession({
@@ -60,7 +60,7 @@ describe('onPhase', () => {
     })
   }
 
-  it('leaves CONNECTING for a dial that comes to nothing', async () => {
+  it('onPhase reports only CONNECTING when the dial never completes', async () => {
     const phases: string[] = []
     const abort = new AbortController()
     const connecting = connect({
@@ -76,7 +76,7 @@ describe('onPhase', () => {
     expect(phases).to.deep.equal(['CONNECTING'])
   })
 
-  it('is told nothing when the signal was aborted before', async () => {
+  it('onPhase is not called if the signal is already aborted', async () => {
     const phases: string[] = []
     const { connecting } = scriptedSession({
       connect: { signal: AbortSignal.abort(new Error('enough')), onPhase: phase => void phases.push(phase) }
@@ -86,18 +86,18 @@ describe('onPhase', () => {
   })
 
   for (const phase of v2) {
-    it(`ends the attempt with the reason of an abort at ${phase}`, async () => {
-      const giveUp = new AbortController()
+    it(`connect() rejects with the abort reason when onPhase aborts the signal at ${phase}`, async () => {
+      const abort = new AbortController()
       const reason = new Error('enough')
       const onPhase = (at: string): void => {
-        if (at === phase) giveUp.abort(reason)
+        if (at === phase) abort.abort(reason)
       }
-      const { server, connecting } = scriptedSession({ connect: { signal: giveUp.signal, onPhase } })
+      const { server, connecting } = scriptedSession({ connect: { signal: abort.signal, onPhase } })
       server.upTo('ready').catch(() => undefined)
       expect(await failure(connecting)).to.equal(reason)
     })
 
-    it(`ends the attempt with what it throws at ${phase}`, async () => {
+    it(`connect() rejects with the error that onPhase throws at ${phase}`, async () => {
       const clock = createFakeClock()
       const thrown = new Error('not this one')
       const { server, connecting } = scriptedSession({

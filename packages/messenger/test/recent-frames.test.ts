@@ -4,7 +4,7 @@ import { ConnectionFaultError, FrameIntegrityError, formatFrameRecord } from '@c
 import { createFakeClock } from '@cephwire/messenger/testing'
 import type { FrameRecord } from '@cephwire/messenger'
 import { accepted } from './accept/support/accepted.js'
-import { attack, checkText, failure, nextMessage, readySession } from './support/attack.js'
+import { attack, checkErrorText, failure, nextMessage, readySession } from './support/attack.js'
 import { ascii, pattern } from './support/bytes.js'
 import { attackV1, messageBytes, pack, sessionV1 } from './support/scripted-server-v1.js'
 
@@ -26,7 +26,7 @@ const handshake = [
 ]
 
 describe('Connection#recentFrames()', () => {
-  it('has the frames of the handshake and of the session, oldest first', async () => {
+  it('recentFrames() lists handshake frames and messages, oldest first', async () => {
     const clock = createFakeClock()
     const { server, connection } = await readySession({ connect: { clock } })
     expect(printed(connection.recentFrames())).to.deep.equal(handshake)
@@ -42,7 +42,7 @@ describe('Connection#recentFrames()', () => {
     expect(connection.recentFrames()).to.have.length(handshake.length + 2)
   })
 
-  it('has maxRecentFrames at most', async () => {
+  it('recentFrames() returns at most maxRecentFrames entries', async () => {
     const { connection } = await readySession({ connect: { limits: { maxRecentFrames: 3 } } })
     expect(printed(connection.recentFrames())).to.deep.equal(handshake.slice(-3))
     for (let tid = 1n; tid <= 5n; tid++) connection.send({ type: 50, tid, front: ascii('x') })
@@ -50,14 +50,14 @@ describe('Connection#recentFrames()', () => {
     await connection.close()
   })
 
-  it('does not have a message that could not be encoded', async () => {
+  it('recentFrames() omits a message that failed to encode', async () => {
     const { connection } = await readySession()
     expect(() => connection.send({ type: 1, front: ascii('x'), tid: 'seven' as never })).to.throw()
     expect(printed(connection.recentFrames())).to.deep.equal(handshake)
     await connection.close()
   })
 
-  it('has those of msgr1 by the names of msgr1', async () => {
+  it('recentFrames() uses msgr1 tag names on a msgr1 connection', async () => {
     const clock = createFakeClock()
     const { server, connecting } = sessionV1({ clock })
     await server.accept()
@@ -80,7 +80,7 @@ describe('Connection#recentFrames()', () => {
     await connection.close()
   })
 
-  it('has those of an accepted connection as the server sees them', async () => {
+  it("recentFrames() of an accepted connection has the directions from the server's side", async () => {
     const { client, accepting } = accepted()
     await client.upTo('ready')
     const connection = await accepting
@@ -90,8 +90,8 @@ describe('Connection#recentFrames()', () => {
   })
 })
 
-describe('a peer that closes without a word', () => {
-  it('is told with what was sent and received last, and how long before', async () => {
+describe('the error for an unexpected close by the peer', () => {
+  it('a disconnect error names the last frames sent and received, with their ages', async () => {
     const clock = createFakeClock()
     const { server, connection } = await readySession({ connect: { clock } })
     await server.message({ type: 4, tid: 1n }, 1n)
@@ -103,8 +103,8 @@ describe('a peer that closes without a word', () => {
     const error = (await connection.closed) as ConnectionFaultError
     expect(error).to.be.instanceOf(ConnectionFaultError)
     expect(error.message).to.equal(
-      'The peer closed the connection without a word (v2:10.0.0.1:3300/0, READY)' +
-        '; last sent: MESSAGE type 50 tid 7, 2 ms before; last received: MESSAGE type 4 tid 1, 32 ms before'
+      'The peer closed the connection unexpectedly (v2:10.0.0.1:3300/0, READY)' +
+        '; last sent: MESSAGE type 50 tid 7, 2 ms ago; last received: MESSAGE type 4 tid 1, 32 ms ago'
     )
     expect(printed(error.frames).slice(handshake.length)).to.deep.equal([
       '0.0 ms < MESSAGE type 4 tid 1 [41, 5]',
@@ -113,45 +113,45 @@ describe('a peer that closes without a word', () => {
     expect(error.frames).to.deep.equal(connection.recentFrames())
   })
 
-  it('is told so on msgr1', async () => {
+  it('a msgr1 disconnect error names the last frames sent and received', async () => {
     const error = await attackV1('open', (server, connection) => {
       connection!.send({ type: 17, tid: 1n, front: ascii('x') })
       server.destroy()
     })
     expect(error.message).to.equal(
-      'The peer closed the connection without a word (v1:10.0.0.1:6789/0, READY)' +
-        '; last sent: MSG type 17 tid 1, 0 ms before; last received: READY, 0 ms before'
+      'The peer closed the connection unexpectedly (v1:10.0.0.1:6789/0, READY)' +
+        '; last sent: MSG type 17 tid 1, 0 ms ago; last received: READY, 0 ms ago'
     )
   })
 
   const during = {
-    banner: 'BANNER_CONNECTING); last sent: BANNER, 0 ms before; nothing received',
-    hello: 'HELLO_CONNECTING); last sent: AUTH_REQUEST, 0 ms before; last received: BANNER, 0 ms before',
-    auth: 'AUTH_CONNECTING); last sent: AUTH_REQUEST, 0 ms before; last received: HELLO, 0 ms before',
-    sign: 'AUTH_CONNECTING_SIGN); last sent: AUTH_SIGNATURE, 0 ms before; last received: AUTH_DONE, 0 ms before',
-    ident: 'SESSION_CONNECTING); last sent: CLIENT_IDENT, 0 ms before; last received: AUTH_SIGNATURE, 0 ms before'
+    banner: 'BANNER_CONNECTING); last sent: BANNER, 0 ms ago; nothing received',
+    hello: 'HELLO_CONNECTING); last sent: AUTH_REQUEST, 0 ms ago; last received: BANNER, 0 ms ago',
+    auth: 'AUTH_CONNECTING); last sent: AUTH_REQUEST, 0 ms ago; last received: HELLO, 0 ms ago',
+    sign: 'AUTH_CONNECTING_SIGN); last sent: AUTH_SIGNATURE, 0 ms ago; last received: AUTH_DONE, 0 ms ago',
+    ident: 'SESSION_CONNECTING); last sent: CLIENT_IDENT, 0 ms ago; last received: AUTH_SIGNATURE, 0 ms ago'
   } as const
   for (const [phase, text] of Object.entries(during)) {
-    it(`is told so in ${phase}`, async () => {
+    it(`a disconnect error in the ${phase} phase names the last handshake frames`, async () => {
       const error = await attack(phase as keyof typeof during, async server => {
-        // What the client has to write goes out first.
+        // Let the client's pending writes complete first.
         await new Promise(resolve => setImmediate(resolve))
         server.destroy()
       })
-      expect(error.message).to.equal(`The peer closed the connection without a word (v2:10.0.0.1:3300/0, ${text}`)
+      expect(error.message).to.equal(`The peer closed the connection unexpectedly (v2:10.0.0.1:3300/0, ${text}`)
       expect(error.frames.length).to.be.greaterThan(0)
     })
   }
 
-  it('is told to a server too', async () => {
+  it('a server-side disconnect error names the last handshake frames', async () => {
     const { client, accepting } = accepted()
     await client.upTo('hello')
     client.destroy()
     const error = await failure(accepting)
-    expect(error.message).to.include('HELLO_ACCEPTING); last sent: HELLO, 0 ms before; last received: BANNER')
+    expect(error.message).to.include('HELLO_ACCEPTING); last sent: HELLO, 0 ms ago; last received: BANNER')
   })
 
-  it('is told shortly when printed, without the frames', async () => {
+  it('inspect() of a disconnect error omits the frame history', async () => {
     const { server, connection } = await readySession()
     for (let tid = 1n; tid <= 20n; tid++) connection.send({ type: 50, tid, front: ascii('x') })
     server.destroy()
@@ -159,18 +159,18 @@ describe('a peer that closes without a word', () => {
     expect(error.frames).to.have.length(16)
     expect(Object.keys(error)).to.not.include('frames')
     expect(inspect(error)).to.not.include('lengths')
-    checkText(error)
+    checkErrorText(error)
   })
 })
 
 describe('other errors of a connection', () => {
-  it('have its last frames as well', async () => {
+  it('a FrameIntegrityError carries the recent frames of its connection', async () => {
     const error = await attack('ident', server => server.raw(pattern(32)))
     expect(error).to.be.instanceOf(FrameIntegrityError)
     expect(printed(error.frames)).to.deep.equal(handshake.slice(0, -1))
   })
 
-  it('have none where there is no connection', () => {
+  it('an error without a connection has an empty frame history', () => {
     expect(new ConnectionFaultError('nowhere').frames).to.deep.equal([])
   })
 })

@@ -6,14 +6,14 @@ import type { Transcript } from '@cephwire/messenger/testing'
 import { STEP } from './support/bytes.js'
 import { eventTrace, readTranscript, replay, serverBytes, transcriptNames } from './support/replay.js'
 
-/** Random splits of each session. */
+/** Number of random chunkings to test per transcript. */
 const SPLITS = Number(process.env['CEPHWIRE_SPLITS'] ?? '100')
 
 describe('recorded sessions', function () {
   this.timeout(300_000)
   this.slow(30_000)
 
-  it('are these', () => {
+  it('the transcripts folder contains exactly the expected recordings', () => {
     expect(transcriptNames).to.have.members([
       'Client-v1-cephx',
       'Client-v1-cephx-before-nautilus',
@@ -29,11 +29,11 @@ describe('recorded sessions', function () {
       const transcript = readTranscript(name)
       const bytes = serverBytes(transcript)
 
-      it('is written as it is read', () => {
+      it('the transcript round-trips through formatTranscript() and parseTranscript()', () => {
         expect(parseTranscript(formatTranscript(transcript))).to.deep.equal(transcript)
       })
 
-      it('gets exactly the recorded bytes from this client', async () => {
+      it('the client sends exactly the recorded bytes when the server side is replayed', async () => {
         const { written, messages, roundTrips, surplus } = await replay(transcript)
         const recorded = transcript.entries.filter(({ from }) => from === 'client')
         expect(written).to.deep.equal(recorded.map(({ label, bytes }) => ({ label, hex: toHex(bytes) })))
@@ -42,17 +42,17 @@ describe('recorded sessions', function () {
         expect(messages.map(({ type }) => type)).to.include.members([4, 51])
       })
 
-      it('has the same events, cut in any two', async () => {
+      it('the client yields the same events when the recorded stream is split in two at any offset', async () => {
         const { trace: whole } = await eventTrace(transcript, [bytes])
         expect(whole).to.have.length.of.at.least(3)
-        for (const at of places(transcript)) {
+        for (const at of splitOffsets(transcript)) {
           const { trace, error } = await eventTrace(transcript, [bytes.subarray(0, at), bytes.subarray(at)])
           expect(trace).to.deep.equal(whole)
           expect(error).to.be.instanceOf(ConnectionFaultError)
         }
       })
 
-      it(`FR-22 has the same events byte by byte and in ${SPLITS} random splits`, async () => {
+      it(`the client yields the same events for single-byte chunks and ${SPLITS} random chunkings`, async () => {
         const { trace: whole } = await eventTrace(transcript, [bytes])
         const single = Array.from({ length: bytes.length }, (_, at) => bytes.subarray(at, at + 1))
         expect((await eventTrace(transcript, single)).trace).to.deep.equal(whole)
@@ -62,9 +62,9 @@ describe('recorded sessions', function () {
         }
       })
 
-      it('NT-01 cut off anywhere is a fault, behind the events that came before', async () => {
+      it('the client yields the preceding events and then a fault when the recorded stream is truncated', async () => {
         const { trace: whole } = await eventTrace(transcript, [bytes])
-        for (const length of places(transcript)) {
+        for (const length of splitOffsets(transcript)) {
           const { trace, error } = await eventTrace(transcript, [bytes.subarray(0, length)])
           expect(error, `after ${length}`).to.be.instanceOf(ConnectionFaultError)
           expect(trace, `after ${length}`).to.deep.equal(whole.slice(0, trace.length))
@@ -74,14 +74,17 @@ describe('recorded sessions', function () {
   }
 })
 
-/** The bytes before which the first block of a frame ends: in crc mode, on msgr1, and in secure mode. */
-const HEADS = [32, 54, 96]
+/** Sizes of a frame's first block: the crc-mode preamble, the msgr1 tag and header, and the secure-mode preamble. */
+const FIRST_BLOCK_SIZES = [32, 54, 96]
 
-/** Where to cut: around each place at which a frame or its first block ends, and every 31st byte, unless all are tried. */
-function places({ entries }: Transcript): number[] {
+/**
+ * Returns the offsets to split at: around each frame or first-block boundary and at every 31st byte, or all offsets in
+ * exhaustive mode.
+ */
+function splitOffsets({ entries }: Transcript): number[] {
   const frames = [0]
   for (const { from, bytes } of entries) if (from === 'server') frames.push(frames.at(-1)! + bytes.length)
-  const borders = frames.flatMap(begin => [begin, ...HEADS.map(head => begin + head)])
+  const borders = frames.flatMap(begin => [begin, ...FIRST_BLOCK_SIZES.map(head => begin + head)])
   const all = Array.from({ length: frames.at(-1)! + 1 }, (_, at) => at)
   return all.filter(at => STEP === 1 || at % 31 === 0 || borders.some(border => Math.abs(at - border) <= 1))
 }
@@ -89,10 +92,10 @@ function places({ entries }: Transcript): number[] {
 function randomPieces(bytes: Uint8Array, seed: number): Uint8Array[] {
   const random = createRandom(seed)
   const pieces: Uint8Array[] = []
-  // Small pieces and large ones.
-  const most = 1 + random.below(bytes.length)
+  // Vary the maximum chunk size between seeds.
+  const maxChunk = 1 + random.below(bytes.length)
   for (let at = 0; at < bytes.length;) {
-    const end = Math.min(bytes.length, at + 1 + random.below(most))
+    const end = Math.min(bytes.length, at + 1 + random.below(maxChunk))
     pieces.push(bytes.subarray(at, end))
     at = end
   }

@@ -16,7 +16,7 @@ describe('dialTcp()', () => {
   const addr = (): ReturnType<typeof parseEntityAddr> =>
     parseEntityAddr(`v2:127.0.0.1:${(server.address() as AddressInfo).port}/0`)
   const accepted = async (): Promise<Socket> => ((await once(server, 'connection')) as [Socket])[0]
-  /** Both ends of a new connection. */
+  /** Opens a TCP connection and returns the client transport and the server socket. */
   const dialled = async (): Promise<{ readonly transport: Transport; readonly socket: Socket }> => {
     const peer = accepted()
     return { transport: await dialTcp(addr(), { signal }), socket: await peer }
@@ -32,7 +32,7 @@ describe('dialTcp()', () => {
     await new Promise(resolve => server.close(resolve))
   })
 
-  it('carries bytes in both directions', async () => {
+  it('a TCP transport transfers bytes in both directions', async () => {
     const { transport, socket } = await dialled()
     await transport.write(pattern(1000))
     expect(Uint8Array.from((await once(socket, 'data'))[0] as Buffer)).to.deep.equal(pattern(1000))
@@ -43,9 +43,9 @@ describe('dialTcp()', () => {
     transport.destroy()
   })
 
-  it('brings the bytes of a peer that was found behind the first address of a name', async () => {
+  it('dialTcp() receives data after falling back to the second address of a host name', async () => {
     const peer = accepted()
-    // It listens on 127.0.0.1 alone, which comes second where a name has an address of IPv6.
+    // The server listens only on 127.0.0.1, which is tried second if localhost also resolves to IPv6.
     const transport = await dialTcp({ ...addr(), host: 'localhost' }, { signal })
     ;(await peer).end(pattern(500))
     const chunks: Uint8Array[] = []
@@ -54,7 +54,7 @@ describe('dialTcp()', () => {
     transport.destroy()
   })
 
-  it("turns Nagle's delay off, so that two small writes do not wait for each other", async () => {
+  it("dialTcp() disables Nagle's algorithm", async () => {
     const setNoDelay = Reflect.get<Socket, 'setNoDelay'>(Socket.prototype, 'setNoDelay')
     const calls: (boolean | undefined)[] = []
     Socket.prototype.setNoDelay = function (noDelay) {
@@ -70,7 +70,7 @@ describe('dialTcp()', () => {
     }
   })
 
-  it('resolves a write when the system has taken it, and rejects it when the transport is destroyed', async () => {
+  it('write() stays pending while the socket buffer is full, and rejects on destroy()', async () => {
     const { transport, socket } = await dialled()
     socket.pause()
     let settled = false
@@ -83,7 +83,7 @@ describe('dialTcp()', () => {
     expect(await failure(transport.write(pattern(1)))).to.equal(cause)
   })
 
-  it('fails reader and writer when the peer resets', async () => {
+  it('a TCP reset rejects both the pending read and later writes', async () => {
     const peer = accepted()
     const transport = await dialTcp(addr(), { signal })
     ;(await peer).resetAndDestroy()
@@ -93,12 +93,12 @@ describe('dialTcp()', () => {
     transport.destroy()
   })
 
-  it('reads while somebody asks, and keeps what came meanwhile', async () => {
+  it('a TCP transport reads on demand and loses no bytes with a slow consumer', async () => {
     const { transport, socket } = await dialled()
     const sent = pattern(8 * 1024 * 1024)
     const written = new Promise(resolve => socket.end(sent, () => resolve(undefined)))
     await new Promise(resolve => setImmediate(resolve))
-    // What nobody has asked for waits with the peer, but for what fits into the buffers of the system.
+    // Backpressure keeps unread bytes at the peer, except for those that fit into the kernel's socket buffers.
     const received: Uint8Array[] = []
     for await (const chunk of transport.chunks) {
       received.push(chunk)
@@ -109,7 +109,7 @@ describe('dialTcp()', () => {
     transport.destroy()
   })
 
-  it('reads large pieces to their place and nowhere else, however slow their reader is', async () => {
+  it('a TCP transport reads large frames directly into the destination buffer, even with a slow consumer', async () => {
     const { transport, socket } = await dialled()
     const sent = scattered(6_000_000)
     const chunks = transport.chunks[Symbol.asyncIterator]() as AsyncIterator<
@@ -125,11 +125,11 @@ describe('dialTcp()', () => {
     for (const length of [2_000_000, 20_000, 3_980_000]) {
       let piece: Uint8Array | undefined
       while ((piece = buffer.take(length)) === undefined) {
-        const { room } = buffer
-        const chunk = (await chunks.next(room)).value!
-        if (chunk.buffer === room?.buffer) inPlace += chunk.length
+        const { destination } = buffer
+        const chunk = (await chunks.next(destination)).value!
+        if (chunk.buffer === destination?.buffer) inPlace += chunk.length
         buffer.push(chunk)
-        // More comes meanwhile.
+        // Let more data arrive between reads.
         if (++calls % 8 < 4) await new Promise(resolve => setTimeout(resolve, 1))
       }
       expect(Buffer.compare(piece, sent.subarray(at, at + length)), `piece of ${length}`).to.equal(0)
@@ -139,13 +139,13 @@ describe('dialTcp()', () => {
     transport.destroy()
   })
 
-  it('says when the peer has read everything, though it still sends', async () => {
+  it('end() resolves after the peer has read all data, even with unread input pending', async () => {
     const { transport, socket } = await dialled()
     socket.write(pattern(100_000))
     await transport.write(pattern(1000))
     const ended = transport.end!()
     const chunks: Uint8Array[] = []
-    // A socket that is closed with unread bytes resets the connection, and the peer loses what it has not read.
+    // Closing a socket with unread input resets the connection, and the peer would lose its unread data.
     for await (const chunk of socket) chunks.push(chunk as Uint8Array)
     expect(concat(...chunks)).to.deep.equal(pattern(1000))
     await ended
@@ -153,7 +153,7 @@ describe('dialTcp()', () => {
     transport.destroy()
   })
 
-  it('ends its chunks when it is destroyed, with the cause when there is one, once', async () => {
+  it('destroy() finishes the chunk iterator, which throws the cause once if one was given', async () => {
     for (const cause of [undefined, new Error('enough')]) {
       const transport = await dialTcp(addr(), { signal })
       const chunks = transport.chunks[Symbol.asyncIterator]()
@@ -165,7 +165,7 @@ describe('dialTcp()', () => {
     }
   })
 
-  it('destroys the socket when iteration is left', async () => {
+  it('breaking out of the chunk iterator destroys the socket', async () => {
     const { transport, socket } = await dialled()
     socket.write(pattern(10))
     for await (const chunk of transport.chunks) {
@@ -175,7 +175,7 @@ describe('dialTcp()', () => {
     expect(await failure(transport.write(pattern(1)))).to.be.instanceOf(Error)
   })
 
-  it('gives up with the reason of its signal, before and while it dials', async () => {
+  it('dialTcp() rejects with the abort reason of a signal aborted before or during the dial', async () => {
     const abort = new AbortController()
     const peer = accepted()
     const dialling = failure(dialTcp(addr(), { signal: abort.signal }))
@@ -186,7 +186,7 @@ describe('dialTcp()', () => {
     void peer
   })
 
-  it('refuses an address that is none', async () => {
+  it('dialTcp() rejects an address with an empty host or an invalid port', async () => {
     expect(await failure(dialTcp({ type: 'none', nonce: 0, host: '', port: 0 }, { signal }))).to.be.instanceOf(Error)
     expect(await failure(dialTcp({ ...addr(), host: '' }, { signal }))).to.be.instanceOf(Error)
     expect(await failure(dialTcp({ ...addr(), port: 70_000 }, { signal }))).to.be.instanceOf(RangeError)

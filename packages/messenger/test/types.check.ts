@@ -1,4 +1,4 @@
-/* Compiled, never run: what the types promise and what they refuse. */
+/* Type tests. This file is compiled but never run. */
 import { ConMode, MessengerError, Tag, connect, dialTcp } from '@cephwire/messenger'
 import { FrameDecoder, crcOpen, crcSeal } from '@cephwire/messenger/frames'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
@@ -23,7 +23,7 @@ declare const error: MessengerError
 
 void (connect({ addr, authenticator }) satisfies Promise<Connection>)
 void connect({ addr, limits: { maxQueuedMessages: 1 }, preferredModes: [ConMode.Crc, 2] })
-// @ts-expect-error an address is not text
+// @ts-expect-error addr is an EntityAddr, not a string
 void connect({ addr: 'v2:10.0.0.1:3300/0' })
 // @ts-expect-error there is no such connection mode
 void connect({ addr, preferredModes: [3] })
@@ -39,19 +39,19 @@ connection.globalId satisfies bigint
 connection.recentFrames() satisfies readonly FrameRecord[]
 void (connection.closed satisfies Promise<Error | undefined>)
 connection.send({ type: 5, front: new Uint8Array() })
-// @ts-expect-error a message has a type
+// @ts-expect-error type is required
 connection.send({ front: new Uint8Array() })
-// @ts-expect-error the connection numbers messages itself
+// @ts-expect-error the connection assigns seq
 connection.send({ type: 5, front: new Uint8Array(), seq: 1n } satisfies OutgoingMessage)
-// @ts-expect-error nobody opens or ends a connection by its state
+// @ts-expect-error state is read-only
 connection.state = 'closed'
 
 error satisfies CephError
 error.retryable satisfies boolean
 error.frames satisfies readonly FrameRecord[]
-// @ts-expect-error what was is not changed
+// @ts-expect-error frame records are read-only
 error.frames[0]!.tag = 1
-// @ts-expect-error it is made by its kinds
+// @ts-expect-error MessengerError is abstract
 new MessengerError('')
 
 dialTcp satisfies Dial
@@ -60,8 +60,8 @@ transportPair() satisfies readonly [Transport, Transport]
 Tag.Message satisfies 17
 
 declare const limits: MessengerLimits
-const place = { peer: '', phase: '' }
-new FrameDecoder({ open: crcOpen(1, place), limits, place })
+const context = { peer: '', phase: '' }
+new FrameDecoder({ open: crcOpen(1, context), limits, context })
 // @ts-expect-error there is no msgr2.2
 crcSeal(2)
 export type Init = ConnectInit

@@ -1,5 +1,5 @@
 /*
-  A ticket shown to its service: built by the client, verified by the service     src/auth/cephx/CephxProtocol.cc
+  Authorizers, with which a client presents a ticket to a service     src/auth/cephx/CephxProtocol.cc
 */
 import { inspect } from 'node:util'
 import { CodecError, Reader, encode } from '@cephwire/codec'
@@ -23,7 +23,10 @@ export interface AuthorizerOptions {
   readonly random?: RandomBytes | undefined
 }
 
-/** Shows a ticket to its service and checks that the service could read it. Each connection needs its own. */
+/**
+ * A cephx authorizer, which presents a ticket to a service and verifies the service's reply. Use one per connection.
+ * Corresponds to Ceph's `CephXAuthorizer`.
+ */
 export class Authorizer {
   readonly #ticket: Ticket
   readonly #globalId: bigint
@@ -52,16 +55,16 @@ export class Authorizer {
     })
   }
 
-  /** Payload of AUTH_REQUEST. */
+  /** The encoded authorizer, sent as the payload of AUTH_REQUEST. */
   get payload(): Uint8Array {
     return this.#payload
   }
 
   /**
-   * Builds the authorizer again, with the answer to the service's challenge: payload of AUTH_REQUEST_MORE.
+   * Rebuilds the authorizer with the response to the service's challenge, and returns the AUTH_REQUEST_MORE payload.
    *
-   * @param challenge payload of AUTH_REPLY_MORE: a ciphertext without a length
-   * @throws ServerProofError when the challenge was not made with the ticket's session key
+   * @param challenge the AUTH_REPLY_MORE payload: a ciphertext without a length prefix
+   * @throws ServerProofError if the challenge was not encrypted with the ticket's session key
    */
   addChallenge(challenge: Uint8Array): Uint8Array {
     const { sessionKey } = this.#ticket
@@ -71,15 +74,17 @@ export class Authorizer {
   }
 
   /**
-   * @param reply payload of AUTH_DONE
-   * @returns the connection secret, which only secure mode has
-   * @throws ServerProofError when the service could not read the ticket; CodecError when there is no reply
+   * Verifies the authorizer reply, which proves that the service could decrypt the ticket.
+   *
+   * @param reply the AUTH_DONE payload
+   * @returns the connection secret, which is undefined in crc mode
+   * @throws ServerProofError if verification fails; CodecError if the reply is missing or truncated
    */
   verifyReply(reply: Uint8Array): { readonly connectionSecret: Uint8Array | undefined } {
     const { sessionKey } = this.#ticket
     const [usage, what] = [CephxKeyUsage.AuthorizeReply, 'Authorizer reply']
     const value = decodeDecrypt(new Reader(reply), cephXAuthorizeReplyCodec, sessionKey, usage, what)
-    if (value.noncePlusOne !== plusOne(this.#nonce)) throw new ServerProofError(`${what} did not verify`)
+    if (value.noncePlusOne !== plusOne(this.#nonce)) throw new ServerProofError(`${what} failed verification`)
     return { connectionSecret: value.connectionSecret.length === 0 ? undefined : value.connectionSecret }
   }
 
@@ -92,11 +97,14 @@ export class Authorizer {
   }
 }
 
+/** Builds an authorizer with a fresh nonce for a ticket. Implements `CephXTicketHandler::build_authorizer()`. */
 export function buildAuthorizer(ticket: Ticket, globalId: bigint, options: AuthorizerOptions = {}): Authorizer {
   return new Authorizer(ticket, globalId, options)
 }
 
-/** Opens a ticket; undefined when it was not made with a secret that the service still has. */
+/**
+ * Decrypts a ticket blob. Returns undefined if it was not sealed with one of the service's current rotating secrets.
+ */
 export function decodeTicket(
   secrets: ServiceSecrets,
   service: number,
@@ -109,17 +117,17 @@ export function decodeTicket(
   )
 }
 
-/** An authorizer whose ticket is good and whose sender has the session key. */
+/** Contents of an authorizer that has a valid ticket and proves possession of the session key. */
 export interface VerifiedAuthorizer {
   readonly info: CephXServiceTicketInfo
   readonly authorize: CephXAuthorize
 }
 
 /**
- * Reads an authorizer and leaves the cursor behind it.
+ * Decodes and verifies an authorizer, and advances the reader past it.
  *
- * @param service the one that it has to be for
- * @returns undefined when it is not good, whatever the reason
+ * @param service the service that the ticket must have been issued for
+ * @returns undefined if verification fails for any reason
  */
 export function verifyAuthorizer(r: Reader, secrets: ServiceSecrets, service: number): VerifiedAuthorizer | undefined {
   return orUndefined(() => {

@@ -1,11 +1,11 @@
 /*
-  A client with a monitor, on one connection     src/auth/cephx/CephxClientHandler.cc; the monitor's half is handler.ts
+  The cephx client for a monitor connection     src/auth/cephx/CephxClientHandler.cc; the monitor side is in handler.ts
 
     start     →  AUTH_REQUEST         entity and global_id
     more      ←  AUTH_REPLY_MORE      CephXServerChallenge
-              →  AUTH_REQUEST_MORE    0x0100 CephXAuthenticate: the proof of the key, the old ticket
+              →  AUTH_REQUEST_MORE    0x0100 CephXAuthenticate: challenge response, old ticket
     done      ←  AUTH_DONE            0x0100 AUTH ticket, connection secret, service tickets
-    then, in MAuth messages of the session:
+    then, in MAuth messages on the established session:
     renewal   →  0x0100 as above, or 0x0200 authorizer for AUTH, CephXServiceTicketRequest
     renewed   ←  0x0100 as above, or 0x0200 service tickets
 */
@@ -50,40 +50,42 @@ import type { Ticket } from '../ticket.js'
 export interface CephxInit {
   readonly entity: AuthEntity
   readonly key: CryptoKey
-  /** The services to get tickets for, besides AUTH. Default: all. */
+  /** The services to request tickets for, in addition to AUTH. Default: all services. */
   readonly wantKeys?: readonly ServiceId[] | undefined
-  /** Keeps tickets and global_id from one connection to the next. Default: a new store. */
+  /** Store that keeps the tickets and the global_id across connections. Default: a new store. */
   readonly tickets?: TicketStore | undefined
   readonly random?: RandomBytes | undefined
-  /** A monotonic clock in milliseconds; default: the process's. */
+  /** A monotonic clock in milliseconds. Default: `systemClock`. */
   readonly clock?: Pick<Clock, 'now'> | undefined
 }
 
-/** A cephx conversation with one monitor, on one connection. */
+/** The cephx client for one monitor connection. It authenticates and then renews tickets. */
 export interface CephxAuthenticator extends MonAuthenticator {
   readonly tickets: TicketStore
   /**
-   * Payload of the next MAuth (protocol 2) on the authenticated session; undefined when no ticket is missing or due.
+   * Returns the payload of an MAuth (protocol 2) that renews tickets, or undefined if no ticket is missing or due.
    *
-   * @param demanded services to ask for in any case
+   * @param forced services whose tickets are requested even if they are not due
    */
-  renewal(demanded?: readonly ServiceId[]): Uint8Array | undefined
-  /** Takes the payload of the MAuthReply that answers {@link renewal}. */
+  renewal(forced?: readonly ServiceId[]): Uint8Array | undefined
+  /** Handles the MAuthReply payload for a {@link renewal} request and stores the new tickets. */
   renewed(payload: Uint8Array): void
 }
 
-type Phase = 'start' | 'challenge' | 'authenticate' | 'authenticated' | 'renewing' | 'over'
+type Phase = 'start' | 'challenge' | 'authenticate' | 'authenticated' | 'renewing' | 'closed'
 
 interface AuthReply {
   readonly authTicket: Ticket
-  /** Empty when they could not be read. */
+  /** The service tickets. Empty if they could not be decrypted or decoded. */
   readonly serviceTickets: readonly Ticket[]
-  /** Still encrypted; may be empty. */
+  /** The encrypted connection secret. May be empty. */
   readonly sealedConnectionSecret: Uint8Array
 }
 
-/** Milliseconds before the ticket of a manager alone is asked for again: a cluster without one does not give it. */
-const MGR_PAUSE = 60_000
+/**
+ * Minimum delay before a renewal that requests only the mgr ticket, which a cluster without a manager does not issue.
+ */
+const MGR_TICKET_RETRY_MS = 60_000
 
 class CephxClient implements CephxAuthenticator {
   readonly method = AuthMethod.Cephx
@@ -94,9 +96,9 @@ class CephxClient implements CephxAuthenticator {
   readonly #random: RandomBytes
   readonly #clock: Pick<Clock, 'now'>
   #phase: Phase = 'start'
-  /** By the clock: not alone before. */
-  #askForMgrAt = 0
-  /** The AUTH ticket that the last request for a new one showed: it proves the right to keep the global_id. */
+  /** Clock time before which a renewal for only the mgr ticket is skipped. */
+  #mgrRetryAt = 0
+  /** The AUTH ticket presented in the last request for a new one. It proves the right to reclaim the global_id. */
   #oldTicket: Ticket | undefined
   #serverChallenge = 0n
   #renewing: CephxRequestType | undefined
@@ -112,14 +114,17 @@ class CephxClient implements CephxAuthenticator {
     this.#clock = init.clock ?? systemClock
   }
 
-  /** Leaves `from`. The conversation is over unless the caller sets the next phase, so any error ends it. */
+  /**
+   * Checks that the current phase is `from` and moves to the final phase. The caller sets the next phase on success, so
+   * any error terminates the exchange.
+   */
   #leave(from: Phase, event: string): void {
     const phase = this.#phase
-    this.#phase = 'over'
+    this.#phase = 'closed'
     if (phase !== from) throw outOfOrder(event, phase)
   }
 
-  /** @returns the global_id to ask for */
+  /** Starts the exchange and returns the global_id to reclaim, or 0 to request a new one. */
   #begin(event: string): bigint {
     this.#leave('start', event)
     const reclaim = this.tickets.reclaim(this.#clock.now())
@@ -137,7 +142,7 @@ class CephxClient implements CephxAuthenticator {
   }
 
   more(payload: Uint8Array): Uint8Array {
-    this.#leave('challenge', 'A challenge')
+    this.#leave('challenge', 'Server challenge')
     this.#serverChallenge = cephXServerChallengeCodec.decode(new Reader(payload)).serverChallenge
     const request = this.#authenticate(this.#services)
     this.#phase = 'authenticate'
@@ -159,8 +164,8 @@ class CephxClient implements CephxAuthenticator {
   }
 
   done(payload: Uint8Array, { globalId, conMode }: AuthDoneResult): AuthSecrets {
-    this.#leave('authenticate', 'An end of authentication')
-    if (globalId === 0n) throw new AuthError('The monitor gave global_id 0')
+    this.#leave('authenticate', 'Auth completion')
+    if (globalId === 0n) throw new AuthError('The monitor assigned the invalid global_id 0')
     checkConMode(conMode)
     const { authTicket, serviceTickets, sealedConnectionSecret } = this.#openAuthReply(payload)
     const { sessionKey } = authTicket
@@ -172,7 +177,7 @@ class CephxClient implements CephxAuthenticator {
 
   #openAuthReply(payload: Uint8Array): AuthReply {
     const now = this.#clock.now()
-    const r = replyTo(CephxRequestType.GetAuthSessionKey, payload)
+    const r = readReplyHeader(CephxRequestType.GetAuthSessionKey, payload)
     const tickets = openTickets(r, { key: this.#key, oldSessionKey: this.#oldTicket?.sessionKey }, now)
     const authTicket = tickets.get(ServiceId.Auth)
     if (authTicket === undefined) throw new AuthError('The reply has no AUTH ticket')
@@ -185,21 +190,21 @@ class CephxClient implements CephxAuthenticator {
   }
 
   refused(refusal: AuthBadMethod | AuthRefusal): AuthMethodRejectedError {
-    this.#phase = 'over'
+    this.#phase = 'closed'
     const reclaim = this.#oldTicket !== undefined
     if (this.#oldTicket !== undefined) this.tickets.refused(this.#oldTicket)
     const keyType = ciphers.get(this.#key.type)?.name
     return new AuthMethodRejectedError({ ...refusal, entity: formatAuthEntity(this.entity), reclaim, keyType })
   }
 
-  renewal(demanded: readonly ServiceId[] = []): Uint8Array | undefined {
+  renewal(forced: readonly ServiceId[] = []): Uint8Array | undefined {
     const phase = this.#phase
     if (phase !== 'authenticated' && phase !== 'renewing') throw outOfOrder('renewal', phase)
     const now = this.#clock.now()
-    const due = [...new Set([...this.tickets.needsRenewal(now, this.#services), ...demanded])]
-    const skipsMgr = now < this.#askForMgrAt || this.tickets.valid(ServiceId.Mgr, now) === undefined
-    if (demanded.length === 0 && due.every(service => service === ServiceId.Mgr && skipsMgr)) return undefined
-    this.#askForMgrAt = now + MGR_PAUSE
+    const due = [...new Set([...this.tickets.needsRenewal(now, this.#services), ...forced])]
+    const skipsMgr = now < this.#mgrRetryAt || this.tickets.valid(ServiceId.Mgr, now) === undefined
+    if (forced.length === 0 && due.every(service => service === ServiceId.Mgr && skipsMgr)) return undefined
+    this.#mgrRetryAt = now + MGR_TICKET_RETRY_MS
     this.#phase = 'renewing'
     const authTicket = this.tickets.valid(ServiceId.Auth, now)
     if (due.includes(ServiceId.Auth) || authTicket === undefined) {
@@ -216,7 +221,7 @@ class CephxClient implements CephxAuthenticator {
 
   renewed(payload: Uint8Array): void {
     if (this.#phase !== 'renewing') throw outOfOrder('renewed', this.#phase)
-    // Even if the reply is bad, the session and its tickets are as good as before.
+    // An invalid reply does not affect the session or its existing tickets.
     this.#phase = 'authenticated'
     if (this.#renewing === CephxRequestType.GetAuthSessionKey) {
       const { authTicket, serviceTickets } = this.#openAuthReply(payload)
@@ -225,7 +230,7 @@ class CephxClient implements CephxAuthenticator {
     }
     const authTicket = this.tickets.get(ServiceId.Auth)
     if (authTicket === undefined) throw new TicketExpiredError(ServiceId.Auth, entityTypeName(ServiceId.Auth))
-    const r = replyTo(CephxRequestType.GetPrincipalSessionKey, payload)
+    const r = readReplyHeader(CephxRequestType.GetPrincipalSessionKey, payload)
     this.tickets.add(openTickets(r, { key: authTicket.sessionKey }, this.#clock.now()).values())
   }
 
@@ -243,7 +248,7 @@ class CephxClient implements CephxAuthenticator {
 }
 
 const outOfOrder = (event: string, phase: Phase): AuthError =>
-  new AuthError(`${event} out of order: the cephx conversation is at "${phase}"`)
+  new AuthError(`${event} out of order: the cephx exchange is in phase "${phase}"`)
 
 function request(requestType: CephxRequestType): Writer {
   const w = new Writer()
@@ -251,16 +256,19 @@ function request(requestType: CephxRequestType): Writer {
   return w
 }
 
-/** A Reader behind the header of a reply that is good. */
-function replyTo(expected: CephxRequestType, payload: Uint8Array): Reader {
+/** Checks the request type and status in a cephx response header, and returns a Reader positioned after the header. */
+function readReplyHeader(expected: CephxRequestType, payload: Uint8Array): Reader {
   const r = new Reader(payload)
   const { requestType, status } = cephXResponseHeaderCodec.decode(r)
-  if (requestType !== expected) r.fail(`An answer to cephx request ${requestType}, not to ${expected}`)
+  if (requestType !== expected) r.fail(`Received a reply to cephx request type ${requestType}, expected ${expected}`)
   if (status !== 0) throw new AuthMethodRejectedError({ method: AuthMethod.Cephx, result: status })
   return r
 }
 
-/** The session works without service tickets, and can ask for them again. So unreadable ones count as missing. */
+/**
+ * Decrypts the service tickets. Undecodable tickets count as missing, because the session works without them and can
+ * request them again.
+ */
 function openServiceTickets(bytes: Uint8Array, key: CryptoKey, now: number): readonly Ticket[] {
   try {
     return bytes.length === 0 ? [] : [...openTickets(new Reader(bytes), { key }, now).values()]
@@ -276,11 +284,13 @@ function openConnectionSecret(sealed: Uint8Array, key: CryptoKey): Uint8Array {
 }
 
 /**
- * CEPH_AUTH_CEPHX with a monitor, for one connection.
+ * Creates a cephx (CEPH_AUTH_CEPHX) authenticator for one monitor connection. Corresponds to Ceph's
+ * `CephxClientHandler`.
  *
- * To race several connections, give each a `tickets.clone()` and keep the winner's.
+ * To hunt several monitors in parallel, pass a `tickets.clone()` to each attempt and keep the store of the one that
+ * succeeds.
  *
- * @throws AuthError when `wantKeys` has something that takes no tickets
+ * @throws AuthError if `wantKeys` contains an invalid service id
  */
 export function cephx(init: CephxInit): CephxAuthenticator {
   return new CephxClient(init)

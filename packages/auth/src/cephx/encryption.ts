@@ -1,5 +1,5 @@
 /*
-  Encrypted structs and the proof of a key   src/auth/cephx/CephxProtocol.h and .cc
+  Encrypted structs and challenge response   src/auth/cephx/CephxProtocol.h and .cc
 
   encode_encrypt_enc_bl encrypts:
     u8  struct_v         1
@@ -16,10 +16,13 @@ import type { CryptoKey } from '../crypto-key.js'
 import type { RandomBytes } from '../crypto.js'
 import type { CephXChallengeBlob } from './structs.js'
 
-/** Tells a good decryption from a bad one. */
+/** Magic number at the start of each plaintext, used to detect a failed decryption. */
 const AUTH_ENC_MAGIC = 0xff009cad8826aa55n
 
-/** The ciphertext without a length. */
+/**
+ * Encodes and encrypts a value, and returns the ciphertext without a length prefix. Implements
+ * `encode_encrypt_enc_bl()`.
+ */
 export function encodeEncryptEncBl<T>(
   codec: Pick<Codec<T>, 'encode'>,
   value: T,
@@ -32,7 +35,7 @@ export function encodeEncryptEncBl<T>(
   return key.encrypt(usage, w.finish(), random)
 }
 
-/** The ciphertext as a bufferlist. */
+/** Encodes and encrypts a value, and writes the ciphertext as a bufferlist. Implements `encode_encrypt()`. */
 export function encodeEncrypt<T>(
   w: Writer,
   codec: Pick<Codec<T>, 'encode'>,
@@ -45,10 +48,10 @@ export function encodeEncrypt<T>(
 }
 
 /**
- * Reads what {@link encodeEncryptEncBl} wrote. What a newer encoder appended inside is skipped.
+ * Decrypts and decodes the output of {@link encodeEncryptEncBl}, ignoring fields that a newer encoder appended.
  *
- * @param what names the thing in the error: `Ticket`
- * @throws ServerProofError with the same words for a bad key, bad padding, bad magic and a bad value
+ * @param what name of the value for the error message, such as `Ticket`
+ * @throws ServerProofError with an identical message for a wrong key, bad padding, bad magic or a malformed value
  */
 export function decodeDecryptEncBl<T>(
   codec: Pick<Codec<T>, 'decode'>,
@@ -63,17 +66,17 @@ export function decodeDecryptEncBl<T>(
       const r = new Reader(plaintext)
       if (r.u8() >= 1 && r.u64() === AUTH_ENC_MAGIC) return codec.decode(r)
     } catch (error) {
-      // Not kept as a cause, since it would tell offsets and values of the plaintext.
+      // The error is not kept as a cause, because it would leak offsets and values of the plaintext.
       if (!(error instanceof CodecError)) throw error
     }
   }
-  throw new ServerProofError(`${what} did not verify`)
+  throw new ServerProofError(`${what} failed verification`)
 }
 
 /**
- * Reads what {@link encodeEncrypt} wrote.
+ * Reads a bufferlist written by {@link encodeEncrypt}, then decrypts and decodes it.
  *
- * @throws CodecError when there is no bufferlist; ServerProofError as {@link decodeDecryptEncBl}
+ * @throws CodecError if the bufferlist is missing or truncated; ServerProofError as for {@link decodeDecryptEncBl}
  */
 export function decodeDecrypt<T>(
   r: Reader,
@@ -86,16 +89,16 @@ export function decodeDecrypt<T>(
 }
 
 /**
- * Proves to the monitor that the client has the key: cephx_calc_client_server_challenge
+ * Computes the challenge response that proves possession of the key. Implements `cephx_calc_client_server_challenge()`.
  *
- * With a key of type aes256k it is an HMAC-SHA256 of both challenges, its four words XORed. With one of type aes it is
- * the encrypted bufferlist, 36 bytes with its length, cut into words of 8 bytes. So the length takes part, and the last
- * four bytes do not.
+ * For an aes256k key, the result is the XOR of the four u64 words of an HMAC-SHA256 over both challenges. For an aes
+ * key, it is the XOR of the u64 words of the 36-byte encrypted bufferlist, which includes the length prefix and
+ * excludes the last four bytes.
  */
 export function calcClientServerChallenge(key: CryptoKey, challenges: CephXChallengeBlob): bigint {
   if (key.type === CryptoKeyType.Aes256k) return xorWords(key.hmacSha256(encode(cephXChallengeBlobCodec, challenges)))
   const w = new Writer(64)
-  // Keys of type aes ignore the usage, and Ceph has no number for this one.
+  // aes keys ignore the key usage, and Ceph defines none for this purpose.
   encodeEncrypt(w, cephXChallengeBlobCodec, challenges, key, CephxKeyUsage.Authorize)
   return xorWords(w.finish())
 }
@@ -107,5 +110,5 @@ function xorWords(bytes: Uint8Array): bigint {
   return words
 }
 
-/** Proves that a challenge or nonce was read: one more, as a u64. */
+/** Returns the response to a challenge or nonce: the value plus one, modulo 2^64. */
 export const plusOne = (challenge: bigint): bigint => BigInt.asUintN(64, challenge + 1n)

@@ -1,15 +1,15 @@
 /*
-  A monitor with a client, for one session       src/auth/cephx/CephxServiceHandler.cc; the client's half is client.ts
+  The monitor side of a cephx session       src/auth/cephx/CephxServiceHandler.cc; the client side is in client.ts
 
     start    →  CephXServerChallenge
     handle   ←  0x0100 CephXAuthenticate         →  AUTH ticket, connection secret, service tickets
              ←  0x0200 authorizer, services      →  service tickets
-             ←  0x0400                              the secrets of a daemon's own service: refused
+             ←  0x0400                              request for rotating secrets: rejected
 */
 import { timingSafeEqual } from 'node:crypto'
-import { CodecError, Reader, Writer, encode } from '@cephwire/codec'
+import { CodecError, Errno, Reader, Writer, encode } from '@cephwire/codec'
 import { blob, u64 } from '@cephwire/codec/struct'
-import { CephxKeyUsage, CephxRequestType, CryptoKeyType, Errno, ServiceId } from '../constants.js'
+import { CephxKeyUsage, CephxRequestType, CryptoKeyType, ServiceId } from '../constants.js'
 import { randomU64 } from '../crypto.js'
 import { decodeTicket, verifyAuthorizer } from './authorizer.js'
 import { calcClientServerChallenge, encodeEncrypt } from './encryption.js'
@@ -27,40 +27,40 @@ import type { CryptoKey } from '../crypto-key.js'
 import type { TicketIssuer } from './service-tickets.js'
 import type { CephXAuthenticate, CephXTicketBlob } from './structs.js'
 
-/** Whether a global_id may be used, and why: global_id_status_t of src/auth/AuthServiceHandler.h */
+/** Validation status of a client's global_id: global_id_status_t in src/auth/AuthServiceHandler.h. */
 export type GlobalIdStatus =
   'none' | 'new_pending' | 'new_ok' | 'new_not_exposed' | 'reclaim_pending' | 'reclaim_ok' | 'reclaim_insecure'
 
-/** Who wants to authenticate. */
+/** The identity that a client claims at the start of a session. */
 interface SessionStart {
   readonly entity: AuthEntity
   readonly globalId: bigint
-  /** Whether the server gave it to the client just now. */
+  /** Whether the global_id was newly assigned rather than reclaimed. */
   readonly isNewGlobalId: boolean
 }
 
 export type HandlerReply =
   | {
-      /** Authenticated, if the client was not before. */
+      /** Marks a successful authentication or a renewal of the AUTH ticket. */
       readonly kind: 'finished'
       readonly payload: Uint8Array
       readonly sessionKey?: CryptoKey
       readonly connectionSecret?: Uint8Array | undefined
     }
-  | { readonly kind: 'answered'; readonly payload: Uint8Array }
-  | { readonly kind: 'failed'; /** A negative errno of Linux. */ readonly result: number }
+  | { readonly kind: 'reply'; readonly payload: Uint8Array }
+  | { readonly kind: 'failed'; /** A negative Linux errno. */ readonly result: number }
 
 export const failed = (result: number): HandlerReply => ({ kind: 'failed', result })
 
 export interface CephxHandlerInit extends TicketIssuer {
-  /** Takes the place of a key that does not exist, so that the time of an answer does not tell. */
+  /** Dummy key used for an unknown entity, so that response timing does not reveal whether the entity exists. */
   readonly decoyKey: CryptoKey
-  /** auth_allow_insecure_global_id_reclaim */
+  /** Whether legacy clients may reclaim a global_id without a ticket: `auth_allow_insecure_global_id_reclaim`. */
   readonly allowInsecureGlobalIdReclaim: boolean
 }
 
-/** Since this struct_v of CephXAuthenticate, a client that reconnects shows its old ticket. */
-const SHOWS_OLD_TICKET = 3
+/** First struct_v of CephXAuthenticate in which a reconnecting client always presents its old ticket. */
+const SECURE_RECLAIM_STRUCT_V = 3
 
 export class CephxHandler {
   readonly #init: CephxHandlerInit
@@ -81,10 +81,15 @@ export class CephxHandler {
     this.#globalIdStatus = start.isNewGlobalId ? 'new_pending' : 'reclaim_pending'
     while (this.#serverChallenge === 0n) this.#serverChallenge = randomU64(this.#init.random)
     const serverChallenge = this.#serverChallenge
-    return { kind: 'answered', payload: encode(cephXServerChallengeCodec, { serverChallenge }) }
+    return { kind: 'reply', payload: encode(cephXServerChallengeCodec, { serverChallenge }) }
   }
 
-  /** @param connectionSecretBytes undefined for a message, which has no connection to protect */
+  /**
+   * Handles a cephx request and returns the reply.
+   *
+   * @param connectionSecretBytes length of the connection secret to generate; undefined for a request in an MAuth
+   *   message
+   */
   handle(payload: Uint8Array, connectionSecretBytes: number | undefined): HandlerReply {
     try {
       const r = new Reader(payload)
@@ -93,37 +98,37 @@ export class CephxHandler {
         case CephxRequestType.GetAuthSessionKey:
           return this.#authenticate(r.rest(), connectionSecretBytes)
         case CephxRequestType.GetPrincipalSessionKey:
-          return connectionSecretBytes === undefined ? this.#serviceTickets(r) : failed(Errno.Acces)
+          return connectionSecretBytes === undefined ? this.#serviceTickets(r) : failed(-Errno.EACCES)
         case CephxRequestType.GetRotatingKey:
-          return failed(Errno.Acces)
+          return failed(-Errno.EACCES)
         default:
-          return failed(Errno.Inval)
+          return failed(-Errno.EINVAL)
       }
     } catch (error) {
-      if (error instanceof CodecError) return failed(Errno.Perm)
+      if (error instanceof CodecError) return failed(-Errno.EPERM)
       throw error
     }
   }
 
   #authenticate(body: Uint8Array, connectionSecretBytes: number | undefined): HandlerReply {
     const request = cephXAuthenticateCodec.decode(new Reader(body))
-    if (this.#start === undefined) return failed(Errno.Acces)
+    if (this.#start === undefined) return failed(-Errno.EACCES)
     const { entity: name, globalId } = this.#start
-    const key = this.#provenKey(name, request)
-    if (key === undefined) return failed(Errno.Acces)
-    const old = this.#checkGlobalId(globalId, request.oldTicket, body[0]! < SHOWS_OLD_TICKET)
+    const key = this.#verifyProof(name, request)
+    if (key === undefined) return failed(-Errno.EACCES)
+    const old = this.#checkGlobalId(globalId, request.oldTicket, { mayOmitTicket: body[0]! < SECURE_RECLAIM_STRUCT_V })
     if (typeof old === 'number') return failed(old)
-    const mayLogIn = (this.#init.keys(name)?.caps.get('mon') ?? '') !== ''
+    const hasMonCaps = (this.#init.keys(name)?.caps.get('mon') ?? '') !== ''
     const caps = ticketCaps(undefined)
-    const auth = mayLogIn ? issueTicket(this.#init, ServiceId.Auth, { name, globalId, caps }, key.type) : undefined
-    if (auth === undefined) return failed(Errno.Acces)
+    const auth = hasMonCaps ? issueTicket(this.#init, ServiceId.Auth, { name, globalId, caps }, key.type) : undefined
+    if (auth === undefined) return failed(-Errno.EACCES)
     this.#globalIdStatus = old.status
 
     const { random } = this.#init
     const { sessionKey, ticket } = auth.info
-    const w = replyTo(CephxRequestType.GetAuthSessionKey)
+    const w = startReply(CephxRequestType.GetAuthSessionKey)
     sealTickets(w, [auth], { key, oldSessionKey: old.sessionKey }, random)
-    // A client from before Nautilus asks for no other keys, and does not know what follows.
+    // A pre-Nautilus client requests no other keys and does not expect the remaining fields.
     if (request.otherKeys === 0) return { kind: 'finished', payload: w.finish(), sessionKey }
     const connectionSecret = connectionSecretBytes === undefined ? undefined : random(connectionSecretBytes)
     const sealed = new Writer()
@@ -137,8 +142,11 @@ export class CephxHandler {
     return { kind: 'finished', payload: w.finish(), sessionKey, connectionSecret }
   }
 
-  /** @returns the entity's key, if the request proves that the client has it */
-  #provenKey(entity: AuthEntity, { clientChallenge, key: proof }: CephXAuthenticate): CryptoKey | undefined {
+  /**
+   * Verifies the challenge response. Returns the entity's key, or undefined if the response is wrong or the entity is
+   * unknown.
+   */
+  #verifyProof(entity: AuthEntity, { clientChallenge, key: proof }: CephXAuthenticate): CryptoKey | undefined {
     const known = this.#init.keys(entity)?.key
     const key = known?.type === CryptoKeyType.None ? undefined : known
     const challenges = { serverChallenge: this.#serverChallenge, clientChallenge }
@@ -147,40 +155,41 @@ export class CephxHandler {
   }
 
   /**
-   * A new global_id is free; an old one needs a ticket for it: verify_old_ticket
+   * Validates the client's global_id. A new id needs no proof, while a reclaimed id requires a ticket issued for it.
+   * Implements `verify_old_ticket()`.
    *
-   * @param mayOmitTicket whether the client may be too old to show one
+   * @param options.mayOmitTicket whether the client may predate secure global_id reclaim
    * @returns the status and the session key of the old ticket, or a negative errno
    */
   #checkGlobalId(
     globalId: bigint,
     oldTicket: CephXTicketBlob,
-    mayOmitTicket: boolean
+    { mayOmitTicket }: { readonly mayOmitTicket: boolean }
   ): { readonly status: GlobalIdStatus; readonly sessionKey?: CryptoKey } | number {
-    const shown = oldTicket.blob.length > 0
+    const hasOldTicket = oldTicket.blob.length > 0
     if (this.#globalIdStatus === 'new_pending') {
-      return shown ? Errno.Inval : { status: mayOmitTicket ? 'new_not_exposed' : 'new_ok' }
+      return hasOldTicket ? -Errno.EINVAL : { status: mayOmitTicket ? 'new_not_exposed' : 'new_ok' }
     }
-    const info = shown ? decodeTicket(this.#init.keyServer, ServiceId.Auth, oldTicket) : undefined
+    const info = hasOldTicket ? decodeTicket(this.#init.keyServer, ServiceId.Auth, oldTicket) : undefined
     if (info?.ticket.globalId === globalId) return { status: 'reclaim_ok', sessionKey: info.sessionKey }
-    return this.#init.allowInsecureGlobalIdReclaim && mayOmitTicket ? { status: 'reclaim_insecure' } : Errno.Acces
+    return this.#init.allowInsecureGlobalIdReclaim && mayOmitTicket ? { status: 'reclaim_insecure' } : -Errno.EACCES
   }
 
   #serviceTickets(r: Reader): HandlerReply {
     const { keyServer, random } = this.#init
     const verified = verifyAuthorizer(r, keyServer, ServiceId.Auth)
-    if (verified === undefined) return failed(Errno.Acces)
+    if (verified === undefined) return failed(-Errno.EACCES)
     const { keys } = cephXServiceTicketRequestCodec.decode(r)
     const { ticket, sessionKey } = verified.info
     const tickets = issueServiceTickets(this.#init, keys, ticket, sessionKey.type)
-    if (tickets.length === 0 && (keys & ~ServiceId.Auth) !== 0) return failed(Errno.Acces)
-    const w = replyTo(CephxRequestType.GetPrincipalSessionKey)
+    if (tickets.length === 0 && (keys & ~ServiceId.Auth) !== 0) return failed(-Errno.EACCES)
+    const w = startReply(CephxRequestType.GetPrincipalSessionKey)
     sealTickets(w, tickets, { key: sessionKey }, random)
-    return { kind: 'answered', payload: w.finish() }
+    return { kind: 'reply', payload: w.finish() }
   }
 }
 
-function replyTo(requestType: CephxRequestType): Writer {
+function startReply(requestType: CephxRequestType): Writer {
   const w = new Writer()
   cephXResponseHeaderCodec.encode(w, { requestType, status: 0 }, 0n)
   return w

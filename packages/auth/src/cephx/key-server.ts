@@ -1,6 +1,6 @@
 /*
-  Rotating secrets of the services           src/auth/cephx/CephxKeyServer.cc, KeyServer; src/auth/Auth.h, RotatingSecrets
-    Each service has three: the previous, the current, which seals new tickets, and the next.
+  Rotating service secrets                   src/auth/cephx/CephxKeyServer.cc, KeyServer; src/auth/Auth.h, RotatingSecrets
+    Each service has three secrets: previous, current and next. The current secret seals new tickets.
 */
 import { utimeFromMillis } from '@cephwire/codec'
 import { ALL_SERVICES, CryptoKeyType, ServiceId } from '../constants.js'
@@ -9,46 +9,46 @@ import { systemRandom } from '../crypto.js'
 import type { Clock } from '@cephwire/messenger'
 import type { RandomBytes } from '../crypto.js'
 
-/** A secret that seals the tickets of a service. */
+/** A rotating secret that seals the tickets of a service. */
 export interface ServiceSecret {
   readonly secretId: bigint
   readonly key: CryptoKey
-  /** How long a ticket that is made now is good, in milliseconds. */
+  /** Lifetime in milliseconds of a ticket that is issued now. */
   readonly ttl: number
 }
 
-/** Knows the secrets of the services: this is all that verifying tickets needs. */
+/** Lookup of rotating service secrets, which is all that a daemon needs to verify tickets. */
 export interface ServiceSecrets {
-  /** The secret with this id; undefined when it is unknown or too old. */
+  /** Returns a service's secret by id, or undefined if the id is unknown or has been rotated out. */
   serviceSecret(service: number, secretId: bigint): CryptoKey | undefined
 }
 
 export interface KeyServerInit {
-  /** Cipher of the secrets. Default aes. */
+  /** Key type of the rotating secrets. Default: aes. */
   readonly keyType?: CryptoKeyType | undefined
-  /** Default: all services. */
+  /** The services to keep secrets for. Default: all services. */
   readonly services?: readonly ServiceId[] | undefined
-  /** Milliseconds since 1970; default: the system's. */
+  /** Wall clock, in milliseconds since the Unix epoch. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now'> | undefined
   readonly random?: RandomBytes | undefined
-  /** auth_mon_ticket_ttl in milliseconds; default 72 hours. */
+  /** Lifetime of AUTH tickets in milliseconds, like `auth_mon_ticket_ttl`. Default: 72 hours. */
   readonly authTicketTtl?: number | undefined
-  /** auth_service_ticket_ttl in milliseconds; default one hour. */
+  /** Lifetime of service tickets in milliseconds, like `auth_service_ticket_ttl`. Default: one hour. */
   readonly serviceTicketTtl?: number | undefined
 }
 
 interface RotatingSecret {
   readonly secretId: bigint
   readonly key: CryptoKey
-  /** Milliseconds since 1970. */
+  /** Expiry time in milliseconds since the Unix epoch. */
   readonly expires: number
 }
 
-/** KEY_ROTATE_NUM: previous, current, next. */
-const KEPT = 3
-const HOUR = 3_600_000
+/** Number of secrets kept per service: previous, current and next. */
+const KEY_ROTATE_NUM = 3
+const HOUR_MS = 3_600_000
 
-/** The rotating secrets of a cluster; monitors of one cluster share it. */
+/** The rotating service secrets of a cluster, shared by its monitors. Corresponds to Ceph's `KeyServer`. */
 export class KeyServer implements ServiceSecrets {
   readonly keyType: CryptoKeyType
   readonly #clock: Pick<Clock, 'now'>
@@ -62,9 +62,10 @@ export class KeyServer implements ServiceSecrets {
     this.keyType = keyType
     this.#clock = clock
     this.#random = random
-    const { authTicketTtl: auth = 72 * HOUR, serviceTicketTtl: service = HOUR } = init
-    // Secrets that are old at once would be replaced for ever.
-    for (const ttl of [auth, service]) if (!(ttl >= 1)) throw new RangeError(`A ticket cannot last ${ttl} ms`)
+    const { authTicketTtl: auth = 72 * HOUR_MS, serviceTicketTtl: service = HOUR_MS } = init
+    // Secrets that expire immediately would make rotation loop forever.
+    for (const ttl of [auth, service])
+      if (!(ttl >= 1)) throw new RangeError(`The ticket TTL must be at least 1 ms. Received ${ttl}`)
     this.#ttls = { auth, service }
     this.#secrets = new Map(services.map(service => [service, []]))
   }
@@ -73,11 +74,11 @@ export class KeyServer implements ServiceSecrets {
     return service === ServiceId.Auth ? this.#ttls.auth : this.#ttls.service
   }
 
-  /** The secrets of a service, after the rotations that are due. */
+  /** Performs any rotations that are due and returns the secrets of a service. */
   #rotated(service: number): readonly RotatingSecret[] {
     const secrets = this.#secrets.get(service) ?? []
     if (!this.#secrets.has(service)) return secrets
-    while (secrets.length < KEPT || secrets[1]!.expires <= this.#clock.now()) this.#add(service, secrets)
+    while (secrets.length < KEY_ROTATE_NUM || secrets[1]!.expires <= this.#clock.now()) this.#add(service, secrets)
     return secrets
   }
 
@@ -89,10 +90,10 @@ export class KeyServer implements ServiceSecrets {
     const created = utimeFromMillis(now)
     const key = CryptoKey.generate(this.keyType, { random: this.#random, created })
     secrets.push({ secretId: ++this.#lastId, key, expires })
-    if (secrets.length > KEPT) secrets.shift()
+    if (secrets.length > KEY_ROTATE_NUM) secrets.shift()
   }
 
-  /** Seals new tickets for a service; undefined when it takes no tickets. */
+  /** Returns the secret that seals new tickets for a service, or undefined if the service has no secrets. */
   currentSecret(service: number): ServiceSecret | undefined {
     const current = this.#rotated(service)[1]
     return current === undefined ? undefined : { ...current, ttl: this.#ttl(service) }
@@ -102,7 +103,7 @@ export class KeyServer implements ServiceSecrets {
     return this.#rotated(service).find(secret => secret.secretId === secretId)?.key
   }
 
-  /** Replaces all secrets of a service, so that none of its tickets is good any more. */
+  /** Replaces all secrets of a service, which invalidates every ticket issued for it. */
   wipe(service: ServiceId): void {
     this.#secrets.get(service)?.splice(0)
   }

@@ -1,5 +1,5 @@
 /*
-  Tickets on their way from a monitor to a client: made, sealed and opened
+  The tickets in a cephx reply: issued and sealed by the monitor, opened by the client
 */
 import { CodecError, Reader, encode, entityTypeName, utimeFromMillis } from '@cephwire/codec'
 import { blob, string } from '@cephwire/codec/struct'
@@ -23,49 +23,52 @@ import type { AuthTicket, CephXServiceTicketInfo, CephXTicketBlob } from './stru
 
 const TICKET = 'Ticket'
 
-/** What opens and seals the tickets of a reply. */
+/** Keys that encrypt the tickets in a cephx reply. */
 interface TicketKeys {
-  /** The entity's key, or for service tickets the session key of the AUTH ticket. */
+  /** The entity's key for an AUTH ticket, or the AUTH session key for service tickets. */
   readonly key: CryptoKey
-  /** The session key of the ticket that the client showed. Who stole only the entity's key cannot open the new one. */
+  /**
+   * Session key of the old ticket that the client presented. It encrypts the new ticket blob, so a stolen entity key
+   * alone cannot open the blob.
+   */
   readonly oldSessionKey?: CryptoKey | undefined
 }
 
 /**
- * Reads the tickets of a reply.
+ * Decodes and decrypts the tickets in a cephx reply.
  *
- * @param now milliseconds: when the reply came
- * @throws CodecError for a list that is malformed or too long, an unknown service and a second ticket for a service
- * @throws ServerProofError when a ticket was not made with these keys
+ * @param now clock time in milliseconds at which the reply was received
+ * @throws CodecError for a malformed or oversized list, an unknown service, or a duplicate ticket
+ * @throws ServerProofError if a ticket was not encrypted with the given keys
  */
 export function openTickets(r: Reader, { key, oldSessionKey }: TicketKeys, now: number): Map<ServiceId, Ticket> {
   const opened = new Map<ServiceId, Ticket>()
   for (const { serviceId: service, ticket, ticketEnc, blob } of ticketReplyCodec.decode(r).tickets) {
-    if (!isServiceId(service)) throw new CodecError(`A ticket for the unknown service ${service}`)
-    if (opened.has(service)) throw new CodecError(`A second ticket for service ${service}`)
+    if (!isServiceId(service)) throw new CodecError(`Ticket for unknown service ${service}`)
+    if (opened.has(service)) throw new CodecError(`Duplicate ticket for service ${service}`)
     const usage = CephxKeyUsage.TicketSessionKey
     const { sessionKey, validity } = decodeDecryptEncBl(cephXServiceTicketCodec, ticket.sealed, key, usage, TICKET)
-    const shown = ticketEnc ? openBlob(blob, oldSessionKey) : cephXTicketBlobCodec.decode(new Reader(blob))
-    opened.set(service, new Ticket({ service, sessionKey, blob: shown, validity, now }))
+    const ticketBlob = ticketEnc ? openBlob(blob, oldSessionKey) : cephXTicketBlobCodec.decode(new Reader(blob))
+    opened.set(service, new Ticket({ service, sessionKey, blob: ticketBlob, validity, now }))
   }
   return opened
 }
 
 function openBlob(sealed: Uint8Array, oldSessionKey: CryptoKey | undefined): CephXTicketBlob {
-  if (oldSessionKey === undefined) throw new ServerProofError(`${TICKET} did not verify`)
+  if (oldSessionKey === undefined) throw new ServerProofError(`${TICKET} failed verification`)
   const bytes = decodeDecryptEncBl(blob, sealed, oldSessionKey, CephxKeyUsage.TicketBlob, TICKET)
   return cephXTicketBlobCodec.decode(new Reader(bytes))
 }
 
-/** A ticket before it is sealed: CephXSessionAuthInfo */
+/** A newly issued ticket before encryption. Corresponds to Ceph's `CephXSessionAuthInfo`. */
 interface IssuedTicket {
   readonly service: ServiceId
-  /** Seals what only the service may read. */
+  /** The rotating secret that encrypts the ticket blob for the service. */
   readonly secret: ServiceSecret
   readonly info: CephXServiceTicketInfo
 }
 
-/** Writes the tickets of a reply. */
+/** Encrypts issued tickets and writes them to a cephx reply. */
 export function sealTickets(
   w: Writer,
   issued: readonly IssuedTicket[],
@@ -76,41 +79,41 @@ export function sealTickets(
     const ticket = { sessionKey: info.sessionKey, validity: utimeFromMillis(ttl) }
     const sealed = encodeEncryptEncBl(cephXServiceTicketCodec, ticket, key, CephxKeyUsage.TicketSessionKey, random)
     const inner = encodeEncryptEncBl(cephXServiceTicketInfoCodec, info, secret, CephxKeyUsage.TicketInfo, random)
-    const shown = encode(cephXTicketBlobCodec, { secretId, blob: inner })
+    const ticketBlob = encode(cephXTicketBlobCodec, { secretId, blob: inner })
     return {
       serviceId: service,
       ticket: { sealed },
       ticketEnc: oldSessionKey !== undefined,
       blob:
         oldSessionKey === undefined
-          ? shown
-          : encodeEncryptEncBl(blob, shown, oldSessionKey, CephxKeyUsage.TicketBlob, random)
+          ? ticketBlob
+          : encodeEncryptEncBl(blob, ticketBlob, oldSessionKey, CephxKeyUsage.TicketBlob, random)
     }
   })
   ticketReplyCodec.encode(w, { tickets }, 0n)
 }
 
-/** What a monitor knows about an entity. */
+/** An entity's record in the monitor's auth database: its key and caps. */
 export interface ServerEntity {
   readonly key: CryptoKey
-  /** By service: `mon` → `allow r`. An entity without caps for the monitor cannot log in. */
+  /** Caps by service name, such as `mon` → `allow r`. An entity without mon caps cannot authenticate. */
   readonly caps: ReadonlyMap<string, string>
 }
 
-/** What a monitor makes tickets with. */
+/** The dependencies that a monitor needs to issue tickets. */
 export interface TicketIssuer {
   readonly keys: (entity: AuthEntity) => ServerEntity | undefined
   readonly keyServer: KeyServer
-  /** Milliseconds since 1970. */
+  /** Wall clock, in milliseconds since the Unix epoch. */
   readonly clock: Pick<Clock, 'now'>
   readonly random: RandomBytes
 }
 
 /**
- * Makes a ticket with a fresh session key: src/auth/cephx/CephxKeyServer.cc, build_session_auth_info
+ * Issues a ticket with a fresh session key. See build_session_auth_info in src/auth/cephx/CephxKeyServer.cc.
  *
- * @param keyType cipher of the session key: that of the entity's key
- * @returns undefined when the service has no secrets
+ * @param keyType type of the session key, which matches the entity's key
+ * @returns undefined if the service has no secrets
  */
 export function issueTicket(
   { keyServer, clock, random }: TicketIssuer,
@@ -126,12 +129,12 @@ export function issueTicket(
   return { service, secret, info: { ticket, sessionKey: CryptoKey.generate(keyType, { random, created }) } }
 }
 
-const fromLowestBit = [...ALL_SERVICES].sort((a, b) => a - b)
+const SERVICES_IN_BIT_ORDER = [...ALL_SERVICES].sort((a, b) => a - b)
 
 /**
- * Makes tickets for the wanted services that have secrets.
+ * Issues a ticket for each requested service that has rotating secrets.
  *
- * @param wanted ServiceId bits; AUTH is ignored
+ * @param wanted bitmask of ServiceId values; AUTH is ignored
  * @param auth the client's AUTH ticket
  */
 export function issueServiceTickets(
@@ -142,16 +145,16 @@ export function issueServiceTickets(
 ): IssuedTicket[] {
   const entity = issuer.keys(auth.name)
   if (entity === undefined) return []
-  return fromLowestBit
-    .filter(service => (wanted & service) !== 0 && service !== ServiceId.Auth)
-    .flatMap(service => {
+  return SERVICES_IN_BIT_ORDER.filter(service => (wanted & service) !== 0 && service !== ServiceId.Auth).flatMap(
+    service => {
       // Monitors look up an entity's caps themselves.
       const caps = service === ServiceId.Mon ? auth.caps : ticketCaps(entity.caps.get(entityTypeName(service)))
       return issueTicket(issuer, service, { ...auth, caps }, keyType) ?? []
-    })
+    }
+  )
 }
 
-/** Caps as tickets carry them. */
+/** Encodes a caps string as the AuthCapsInfo of a ticket. */
 export function ticketCaps(caps: string | undefined): AuthTicket['caps'] {
   return { allowAll: false, caps: caps === undefined ? blob.zero : encode(string, caps) }
 }

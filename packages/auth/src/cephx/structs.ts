@@ -1,5 +1,5 @@
 /*
-  The structs of cephx                       src/auth/cephx/CephxProtocol.h; those of tickets: src/auth/Auth.h
+  cephx wire structs                         src/auth/cephx/CephxProtocol.h; for tickets, src/auth/Auth.h
 */
 import { CodecError, LimitError, authEntityCodec, utimeCodec } from '@cephwire/codec'
 import {
@@ -27,8 +27,8 @@ import { cryptoKeyCodec } from '../crypto-key.js'
 import type { Fields, FieldsJson, FieldsValue, StructHead, Value, WireType } from '@cephwire/codec/struct'
 
 /**
- * A struct with a struct_v, but without struct_compat and length. A newer one is read as the newest known here, since
- * cephx only ever appends fields.
+ * Declares a struct that has a struct_v but no struct_compat or length. A newer version is decoded as the latest known
+ * version, because cephx only appends fields.
  */
 function cephxStruct<F extends Fields>(
   v: number,
@@ -43,35 +43,38 @@ export const cephXServerChallengeCodec = cephxStruct(1, { serverChallenge: u64 }
 export type CephXServerChallenge = Value<typeof cephXServerChallengeCodec>
 
 export const cephXRequestHeaderCodec = record({
-  /** A CephxRequestType. */
+  /** The request type: a value of `CephxRequestType`. */
   requestType: u16
 })
 export type CephXRequestHeader = Value<typeof cephXRequestHeaderCodec>
 
 export const cephXResponseHeaderCodec = record({
   requestType: u16,
-  /** 0 or a negative errno. */
+  /** 0 on success, or a negative errno. */
   status: s32
 })
 export type CephXResponseHeader = Value<typeof cephXResponseHeaderCodec>
 
-/** Bytes of one ticket, which only its service can read. It has the caps: of a client with many file systems they are long. */
+/** Maximum size of a ticket blob. The blob contains the caps, which are long for a client of many file systems. */
 const MAX_TICKET_BLOB_BYTES = 65_536
 
 export const cephXTicketBlobCodec = cephxStruct(1, {
-  /** Which of the service's rotating secrets the blob is encrypted with. */
+  /** Id of the service's rotating secret that encrypts the blob. */
   secretId: u64,
-  /** CephXServiceTicketInfo, encrypted; empty where there is no ticket. */
+  /** The encrypted CephXServiceTicketInfo. Empty if there is no ticket. */
   blob: like(blob, {
     check({ length }, r) {
       if (length <= MAX_TICKET_BLOB_BYTES) return
-      throw new LimitError(`A ticket of ${length} bytes is over the limit of ${MAX_TICKET_BLOB_BYTES}`, r.place())
+      throw new LimitError(
+        `A ticket of ${length} bytes is over the limit of ${MAX_TICKET_BLOB_BYTES}`,
+        r.errorContext()
+      )
     }
   })
 })
 export type CephXTicketBlob = Value<typeof cephXTicketBlobCodec>
 
-/** ServiceId bits. Monitors make no connection secret for 0, so it is never sent. */
+/** Bitmask of the requested services. Encoding rejects 0, for which monitors generate no connection secret. */
 const otherKeys: WireType<number, number> = {
   ...u32,
   encode(w, keys) {
@@ -80,10 +83,10 @@ const otherKeys: WireType<number, number> = {
   }
 }
 
-/** Asks for an AUTH ticket. struct_v 3 says that a client which reconnects shows its old ticket. */
+/** Codec of the request for an AUTH ticket. struct_v 3 signals that the client presents its old ticket on reconnect. */
 export const cephXAuthenticateCodec = cephxStruct(3, {
   clientChallenge: u64,
-  /** The proof that the client has the key: calcClientServerChallenge() */
+  /** The challenge response that proves possession of the key. See calcClientServerChallenge(). */
   key: u64,
   oldTicket: cephXTicketBlobCodec,
   otherKeys: since(2, otherKeys)
@@ -93,63 +96,68 @@ export type CephXAuthenticate = Value<typeof cephXAuthenticateCodec>
 export const cephXChallengeBlobCodec = record({ serverChallenge: u64, clientChallenge: u64 })
 export type CephXChallengeBlob = Value<typeof cephXChallengeBlobCodec>
 
-/** Asks for service tickets. */
+/** Codec of the request for service tickets. */
 export const cephXServiceTicketRequestCodec = cephxStruct(1, {
-  /** ServiceId bits. */
+  /** Bitmask of the requested services' ServiceId values. */
   keys: u32
 })
 export type CephXServiceTicketRequest = Value<typeof cephXServiceTicketRequestCodec>
 
-/** What a client learns about its ticket. */
+/** Codec of the client-readable part of a ticket: its session key and validity. */
 export const cephXServiceTicketCodec = cephxStruct(1, {
-  /** Shared with the service. */
+  /** The session key that the client shares with the service. */
   sessionKey: cryptoKeyCodec,
-  /** A duration. */
+  /** Lifetime of the ticket, as a duration. */
   validity: utimeCodec
 })
 export type CephXServiceTicket = Value<typeof cephXServiceTicketCodec>
 
 const MAX_TICKETS = 32
 
-/** A list of tickets: src/auth/cephx/CephxProtocol.cc, cephx_build_service_ticket_reply */
+/**
+ * Codec of the ticket list in a cephx reply. See cephx_build_service_ticket_reply in src/auth/cephx/CephxProtocol.cc.
+ */
 export const ticketReplyCodec = cephxStruct(1, {
   tickets: list(
     record({
       serviceId: u32,
-      /** CephXServiceTicket, encrypted with the client's key or with the session key of its AUTH ticket. */
+      /** A CephXServiceTicket, encrypted with the client's key or with the session key of its AUTH ticket. */
       ticket: cephxStruct(1, { sealed: blob }),
-      /** Whether `blob` is encrypted with the session key of the ticket that the client showed. */
+      /** Whether `blob` is encrypted with the session key of the old ticket that the client presented. */
       ticketEnc: bool,
-      /** CephXTicketBlob. */
+      /** The encoded CephXTicketBlob. */
       blob
     }),
-    { most: MAX_TICKETS, what: 'tickets' }
+    { max: MAX_TICKETS, noun: 'tickets' }
   )
 })
 
-/** Follows the AUTH ticket since Nautilus where other_keys is not 0: src/auth/cephx/CephxServiceHandler.cc */
+/**
+ * Codec of the fields after the AUTH ticket, present since Nautilus if other_keys is not 0. See
+ * src/auth/cephx/CephxServiceHandler.cc.
+ */
 export const authReplyRestCodec = trailing(
   record({
-    /** A bufferlist, encrypted with the session key of the AUTH ticket; empty in an answer to a message. */
+    /** The connection secret, encrypted with the AUTH session key. Empty in an MAuthReply. */
     connectionSecret: blob,
-    /** The tickets for other_keys; may be empty. */
+    /** The service tickets requested in other_keys. May be empty. */
     extraTickets: blob
   })
 )
 
 const UNUSED_U64 = new Array<number>(8).fill(0xff)
 
-/** What an entity may do with one service. */
+/** Codec of AuthCapsInfo: the caps of an entity for one service. */
 export const authCapsInfoCodec = cephxStruct(1, {
   allowAll: bool,
-  /** An encoded string: `allow *` */
+  /** The encoded caps string, such as `allow *`. */
   caps: blob
 })
 export type AuthCapsInfo = Value<typeof authCapsInfoCodec>
 
 export const authTicketCodec = cephxStruct(2, {
   name: authEntityCodec,
-  /** Since struct_v 2 an unused u64 follows. */
+  /** The client's global_id. Since struct_v 2, an unused u64 follows it on the wire. */
   globalId: before(2, u64, padded([], u64, UNUSED_U64)),
   created: utimeCodec,
   expires: utimeCodec,
@@ -158,33 +166,33 @@ export const authTicketCodec = cephxStruct(2, {
 })
 export type AuthTicket = Value<typeof authTicketCodec>
 
-/** What a monitor stores about an entity. */
+/** Codec of EntityAuth: an entity's key and caps as stored by the monitors. */
 export const entityAuthCodec = cephxStruct(
   3,
   {
-    /** Since struct_v 2 an unused u64 precedes it. */
+    /** The entity's secret key. Since struct_v 2, an unused u64 precedes it on the wire. */
     key: before(2, cryptoKeyCodec, padded(UNUSED_U64, cryptoKeyCodec)),
-    /** By service; each an encoded string. */
+    /** Encoded caps strings by service name. */
     caps: map(string, blob),
-    /** Replaces `key` once it is used. Releases before Quincy do not have it. */
+    /** The pending key, which replaces `key` on first use. Added in Quincy. */
     pendingKey: onlySince(3, cryptoKeyCodec)
   },
   (_features, { pendingKey }) => ({ structV: pendingKey === undefined ? 2 : 3 })
 )
 export type EntityAuth = Value<typeof entityAuthCodec>
 
-/** What only the service can read in a ticket. */
+/** Codec of the plaintext of a ticket blob, which only the service can decrypt: the AuthTicket and the session key. */
 export const cephXServiceTicketInfoCodec = cephxStruct(1, { ticket: authTicketCodec, sessionKey: cryptoKeyCodec })
 export type CephXServiceTicketInfo = Value<typeof cephXServiceTicketInfoCodec>
 
-/** Shows a ticket to its service: CephXTicketHandler::build_authorizer */
+/** Codec of an authorizer, which presents a ticket to a service. See CephXTicketHandler::build_authorizer. */
 export const authorizerCodec = record({
-  /** An AuthMode. */
+  /** The kind of request: a value of `AuthMode`. */
   mode: u8,
   globalId: u64,
   serviceId: u32,
   ticket: cephXTicketBlobCodec,
-  /** CephXAuthorize, encrypted with the session key of the ticket. */
+  /** A CephXAuthorize, encrypted with the ticket's session key. */
   authorize: blob
 })
 
@@ -193,7 +201,7 @@ export type CephXAuthorizeChallenge = Value<typeof cephXAuthorizeChallengeCodec>
 
 export interface CephXAuthorize {
   readonly authorizerNonce: bigint
-  /** Answers the challenge of the service; undefined before there is one. */
+  /** The response to the service's challenge, or undefined before the client has been challenged. */
   readonly serverChallengePlusOne: bigint | undefined
 }
 
@@ -210,12 +218,12 @@ export const cephXAuthorizeCodec = convert(
   })
 )
 
-/** The service has read the ticket. */
+/** Codec of the authorizer reply, which proves that the service decrypted the ticket. */
 export const cephXAuthorizeReplyCodec = cephxStruct(
   2,
   {
     noncePlusOne: u64,
-    /** Empty in crc mode. Its JSON is only its length. */
+    /** The connection secret, empty in crc mode. Its JSON form contains only the length. */
     connectionSecret: since(2, like(blob, { json: ({ length }) => ({ length }) }))
   },
   (_features, { connectionSecret }) => ({ structV: connectionSecret.length === 0 ? 1 : 2 })

@@ -23,14 +23,14 @@ for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
   const blob = { secretId: 3n, blob: Uint8Array.of(1, 2, 3) }
   const ticket = new Ticket({ service: ServiceId.Osd, sessionKey, blob, validity: { sec: 60, nsec: 0 }, now: 0 })
 
-  /** What the service reads in an authorizer. */
-  const read = (payload: Uint8Array): { nonce: bigint; answer: bigint | undefined } => {
+  /** Decodes an authorizer as the service does. */
+  const read = (payload: Uint8Array): { nonce: bigint; response: bigint | undefined } => {
     const r = new Reader(payload)
     expect([r.u8(), r.u64(), r.u32()]).to.deep.equal([1, 99n, ServiceId.Osd])
     expect(cephXTicketBlobCodec.decode(r)).to.deep.equal(blob)
     const authorize = decodeDecrypt(r, cephXAuthorizeCodec, sessionKey, CephxKeyUsage.Authorize, 'Authorizer')
     expect(r.remaining).to.equal(0)
-    return { nonce: authorize.authorizerNonce, answer: authorize.serverChallengePlusOne }
+    return { nonce: authorize.authorizerNonce, response: authorize.serverChallengePlusOne }
   }
   const challenge = (serverChallenge: bigint, key = sessionKey): Uint8Array =>
     encodeEncryptEncBl(cephXAuthorizeChallengeCodec, { serverChallenge }, key, CephxKeyUsage.AuthorizeChallenge)
@@ -41,19 +41,19 @@ for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
   }
 
   describe(`buildAuthorizer() with a session key of type ${sessionKey.typeName}`, () => {
-    it('shows ticket, global_id and a nonce', () => {
-      const { nonce, answer } = read(buildAuthorizer(ticket, 99n, { random: recordedRandom }).payload)
-      expect({ nonce, answer }).to.deep.equal({ nonce: 0x0807060504030201n, answer: undefined })
+    it('an authorizer contains the ticket, the global_id and a nonce', () => {
+      const { nonce, response } = read(buildAuthorizer(ticket, 99n, { random: recordedRandom }).payload)
+      expect({ nonce, response }).to.deep.equal({ nonce: 0x0807060504030201n, response: undefined })
     })
 
-    it('answers a challenge with that plus one, and the same nonce', () => {
+    it('addChallenge() responds with the challenge plus one and keeps the nonce', () => {
       const authorizer = buildAuthorizer(ticket, 99n)
       const first = read(authorizer.payload)
-      expect(read(authorizer.addChallenge(challenge(7n)))).to.deep.equal({ nonce: first.nonce, answer: 8n })
-      expect(read(authorizer.addChallenge(challenge(0xffffffffffffffffn))).answer).to.equal(0n)
+      expect(read(authorizer.addChallenge(challenge(7n)))).to.deep.equal({ nonce: first.nonce, response: 8n })
+      expect(read(authorizer.addChallenge(challenge(0xffffffffffffffffn))).response).to.equal(0n)
     })
 
-    it('takes only nonce plus one for an answer', () => {
+    it('verifyReply() accepts only the nonce plus one, encrypted with the session key', () => {
       const authorizer = buildAuthorizer(ticket, 99n)
       const { nonce } = read(authorizer.payload)
       const plusOne = (nonce + 1n) & 0xffffffffffffffffn
@@ -63,16 +63,16 @@ for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
       for (const bad of [reply(nonce), reply(plusOne, secret, CryptoKey.generate(type))]) {
         const error = thrownBy(() => authorizer.verifyReply(bad)) as Error
         expect(error).to.be.instanceOf(ServerProofError)
-        expect(error.message).to.equal('Authorizer reply did not verify')
+        expect(error.message).to.equal('Authorizer reply failed verification')
       }
     })
 
-    it('refuses a challenge made with another key', () => {
+    it('addChallenge() throws ServerProofError for a challenge encrypted with another key', () => {
       const authorizer = buildAuthorizer(ticket, 99n)
       expect(() => authorizer.addChallenge(challenge(7n, CryptoKey.generate(type)))).to.throw(ServerProofError)
     })
 
-    it('has a fresh nonce each time', () => {
+    it('buildAuthorizer() generates a fresh nonce for each authorizer', () => {
       const nonces = new Set(Array.from({ length: 32 }, () => read(buildAuthorizer(ticket, 99n).payload).nonce))
       expect(nonces.size).to.equal(32)
     })
@@ -80,7 +80,7 @@ for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
 }
 
 describe('CephXAuthorize of struct_v 1', () => {
-  it('has no challenge', () => {
+  it('a CephXAuthorize of struct_v 1 decodes without a challenge response', () => {
     const bytes = Uint8Array.of(1, 9, 0, 0, 0, 0, 0, 0, 0)
     expect(decode(cephXAuthorizeCodec, bytes)).to.deep.equal({ authorizerNonce: 9n, serverChallengePlusOne: undefined })
     expect(encode(cephXAuthorizeCodec, { authorizerNonce: 9n, serverChallengePlusOne: undefined })).to.have.lengthOf(18)

@@ -31,7 +31,7 @@ function challenged(init: Partial<CephxInit> = {}): CephxAuthenticator {
   return authenticator
 }
 
-/** What `done` throws for a reply, after a look at what is left behind: nothing. */
+/** Returns the error that `done` throws for a reply, after checking that no global_id or ticket was stored. */
 function refusalOf(reply: FakeReply | Uint8Array, result: { globalId?: bigint; conMode?: number } = {}): unknown {
   const authenticator = challenged()
   const payload = reply instanceof Uint8Array ? reply : fakeDone(reply)
@@ -51,7 +51,7 @@ const seal = (bytes: Uint8Array): Uint8Array =>
   )
 
 describe('cephx, with a hostile monitor', () => {
-  it('takes what an honest one says', () => {
+  it('done() returns the session key and connection secret of a valid reply', () => {
     const authenticator = challenged()
     const connectionSecret = new Uint8Array(64).fill(9)
     const secrets = authenticator.done(fakeDone({ connectionSecret }), { globalId: 5n, conMode: SECURE })
@@ -60,7 +60,7 @@ describe('cephx, with a hostile monitor', () => {
     expect(authenticator.tickets.globalId).to.equal(5n)
   })
 
-  it('throws when called out of order, and stays unusable (AU-07)', () => {
+  it('the cephx authenticator throws AuthError on out-of-order calls and stays unusable', () => {
     const fresh = (): CephxAuthenticator => cephx({ entity, key: entityKey })
     const done = { globalId: 5n, conMode: CRC } as const
     const orders: ((a: CephxAuthenticator) => unknown)[] = [
@@ -85,7 +85,7 @@ describe('cephx, with a hostile monitor', () => {
     expect(() => authenticator.start()).to.throw(AuthError, 'out of order')
   })
 
-  it('refuses a challenge of struct_v 0 and takes newer ones (AU-05)', () => {
+  it('more() rejects a server challenge with struct_v 0 and accepts newer versions', () => {
     for (const [structV, accepted] of [
       [0, false],
       [1, true],
@@ -101,25 +101,25 @@ describe('cephx, with a hostile monitor', () => {
     }
   })
 
-  it('refuses a reply without an AUTH ticket (AU-09)', () => {
+  it('done() rejects a reply without an AUTH ticket', () => {
     expect(refusalOf({ tickets: [] })).to.be.instanceOf(AuthError)
     expect(refusalOf({ tickets: [{ service: ServiceId.Osd }] })).to.be.instanceOf(AuthError)
   })
 
-  it('refuses more tickets than fit, and more than 32 (AU-10)', () => {
+  it('done() rejects a ticket count that exceeds the payload or the limit of 32', () => {
     expect(refusalOf({ count: 0xffffffff })).to.be.instanceOf(CodecError)
     expect(refusalOf({ count: 2 })).to.be.instanceOf(CodecError)
     expect(refusalOf({ tickets: Array.from({ length: 33 }, () => ({})) })).to.be.instanceOf(LimitError)
   })
 
-  it('refuses tickets of unknown services, and two of one (AU-11)', () => {
+  it('done() rejects tickets for unknown services and duplicate tickets', () => {
     for (const service of [0, 3, 8, 0x40, 0x80000000]) {
       expect(refusalOf({ tickets: [{ service }] }), `service ${service}`).to.be.instanceOf(CodecError)
     }
     expect(refusalOf({ tickets: [{}, {}] })).to.be.instanceOf(CodecError)
   })
 
-  it('says the same of every ticket that does not verify (AU-12, AU-14)', () => {
+  it('done() throws an identical ServerProofError for every kind of ticket decryption failure', () => {
     const good = encode(cephXServiceTicketCodec, { sessionKey, validity: { sec: 60, nsec: 0 } })
     const key = CryptoKey.generate(CryptoKeyType.Aes)
     const patched = (at: number, ...bytes: number[]): Uint8Array => {
@@ -144,12 +144,12 @@ describe('cephx, with a hostile monitor', () => {
     for (const [i, reply] of replies.entries()) {
       const error = refusalOf(reply) as ServerProofError
       expect(error, `reply ${i}`).to.be.instanceOf(ServerProofError)
-      expect(error.message, `reply ${i}`).to.equal('Ticket did not verify')
+      expect(error.message, `reply ${i}`).to.equal('Ticket failed verification')
       expect(error.cause, `reply ${i}`).to.equal(undefined)
     }
   })
 
-  it('refuses a ticket with any one bit of its magic number changed, though its key is right (AU-12)', () => {
+  it('done() rejects a correctly encrypted ticket with a flipped bit in its magic number', () => {
     const good = encode(cephXServiceTicketCodec, { sessionKey, validity: { sec: 60, nsec: 0 } })
     const sealed = (changed?: number): Uint8Array => {
       // AUTH_ENC_MAGIC
@@ -163,17 +163,17 @@ describe('cephx, with a hostile monitor', () => {
     }
   })
 
-  it('takes a ticket of a newer struct_v, and with something appended', () => {
+  it('done() accepts a ticket with a newer struct_v and appended fields', () => {
     const good = encode(cephXServiceTicketCodec, { sessionKey, validity: { sec: 60, nsec: 0 } })
     const newer = Uint8Array.of(2, ...good.slice(1), 1, 2, 3)
     challenged().done(fakeDone({ tickets: [{ sealed: seal(newer) }] }), { globalId: 5n, conMode: CRC })
   })
 
-  it('bounds the size of a ticket', () => {
+  it('done() throws LimitError for a ticket blob over 64 KiB', () => {
     expect(refusalOf({ tickets: [{ blob: new Uint8Array(65_537) }] })).to.be.instanceOf(LimitError)
   })
 
-  it('renews tickets of any validity a second after they came at the earliest (AU-13)', () => {
+  it('schedules ticket renewal at least one second after receipt, for any validity', () => {
     for (const [validity, renewAfter, expires] of [
       [{ sec: 0, nsec: 0 }, 1000, 0],
       [{ sec: 1, nsec: 0 }, 1000, 1000],
@@ -189,7 +189,7 @@ describe('cephx, with a hostile monitor', () => {
     }
   })
 
-  it('needs 40 to 256 bytes of connection secret in secure mode and none in crc mode (AU-15)', () => {
+  it('done() requires a connection secret of 40 to 256 bytes in secure mode and ignores it in crc mode', () => {
     const secure = (reply: FakeReply): unknown => refusalOf(reply, { conMode: SECURE })
     expect(secure({})).to.be.instanceOf(AuthError)
     for (const length of [0, 39])
@@ -213,22 +213,22 @@ describe('cephx, with a hostile monitor', () => {
     }
   })
 
-  it('refuses connection modes that are none (AU-16)', () => {
+  it('done() rejects unknown connection modes', () => {
     for (const conMode of [0, 3, 0xffffffff]) expect(refusalOf({}, { conMode })).to.be.instanceOf(AuthError)
   })
 
-  it('refuses global_id 0 (AU-20)', () => {
+  it('done() rejects global_id 0', () => {
     expect(refusalOf({}, { globalId: 0n })).to.be.instanceOf(AuthError)
   })
 
-  it('refuses an answer to another request, and a status other than 0 (AU-21)', () => {
+  it('done() rejects a reply with the wrong request type or a non-zero status', () => {
     expect(refusalOf({ requestType: 0x0200 })).to.be.instanceOf(CodecError)
     const error = refusalOf({ status: -1 })
     expect(error).to.be.instanceOf(AuthMethodRejectedError)
     expect((error as AuthMethodRejectedError).code).to.equal('EPERM')
   })
 
-  it('does without service tickets that cannot be read, and asks for them again (AU-22)', () => {
+  it('done() ignores undecodable service tickets, and renewal() requests them again', () => {
     const good = ticketList([{ service: ServiceId.Mon }], sessionKey)
     const garbage = [
       new Uint8Array(40).fill(0xff),
@@ -247,13 +247,13 @@ describe('cephx, with a hostile monitor', () => {
     expect(authenticator.tickets.services()).to.deep.equal([ServiceId.Auth, ServiceId.Mon])
   })
 
-  it('does not go on asking for a manager that is not there', () => {
+  it('renewal() does not request a mgr ticket alone if the cluster never issued one', () => {
     const authenticator = challenged({ wantKeys: [ServiceId.Mgr] })
     authenticator.done(fakeDone(), { globalId: 5n, conMode: CRC })
     expect(authenticator.renewal()).to.equal(undefined)
   })
 
-  it('never says the same thing twice to the same challenge (AU-23)', () => {
+  it('more() returns a different response each time for the same server challenge', () => {
     const answers = new Set<string>()
     for (let i = 0; i < 64; i++) {
       const authenticator = cephx({ entity, key: entityKey })
@@ -277,14 +277,14 @@ describe('cephx and global_id', () => {
     challenged({ tickets, clock }).done(fakeDone({ tickets: [reclaim], extra }), { globalId, conMode: CRC })
   }
 
-  it('takes tickets of a release to come, which say more than is known, sealed or not', () => {
+  it('done() accepts plain and encrypted ticket blobs with trailing fields from a future release', () => {
     const tickets = new TicketStore()
     finish(tickets, 5n, undefined, [1, 2, 3])
     finish(tickets, 5n, undefined, [1, 2, 3])
     expect(tickets.get(ServiceId.Auth)?.blob).to.include({ secretId: 7n })
   })
 
-  it('sends 0 again after a conversation that was cut (AU-19)', () => {
+  it('start() requests a new global_id again after an interrupted exchange', () => {
     const tickets = new TicketStore()
     const first = cephx({ entity, key: entityKey, tickets })
     const request = first.start()
@@ -292,7 +292,7 @@ describe('cephx and global_id', () => {
     expect(cephx({ entity, key: entityKey, tickets }).start()).to.deep.equal(request)
   })
 
-  it('drops the tickets of another global_id (AU-20)', () => {
+  it('done() drops the old tickets when the monitor assigns a different global_id', () => {
     const tickets = new TicketStore()
     finish(tickets, 5n)
     const osd = tickets.get(ServiceId.Osd)
@@ -302,7 +302,7 @@ describe('cephx and global_id', () => {
     expect(tickets.services()).to.deep.equal([ServiceId.Auth])
   })
 
-  it('drops global_id and tickets when the monitor refuses to give them back (AU-25)', () => {
+  it('refused() clears the global_id and tickets when the monitor rejects the reclaim', () => {
     const tickets = new TicketStore()
     finish(tickets, 5n)
     const error = challenged({ tickets }).refused({ method: 2, result: -13, allowedMethods: [2], allowedModes: [1] })
@@ -311,7 +311,7 @@ describe('cephx and global_id', () => {
     expect(tickets.services()).to.deep.equal([])
   })
 
-  it('keeps newer tickets when an attempt with older ones is refused', () => {
+  it('refused() keeps newer tickets when an attempt with older tickets is rejected', () => {
     const tickets = new TicketStore()
     finish(tickets, 5n)
     const late = challenged({ tickets })
@@ -320,7 +320,7 @@ describe('cephx and global_id', () => {
     expect(tickets.globalId).to.equal(5n)
   })
 
-  it('starts anew when the ticket has run out', () => {
+  it('start() requests a new global_id once the AUTH ticket has expired', () => {
     const tickets = new TicketStore()
     finish(tickets, 5n)
     const start = (now: number): Uint8Array =>
@@ -333,14 +333,14 @@ describe('cephx and global_id', () => {
 describe('CephXAuthenticate.other_keys', () => {
   const authenticate = { clientChallenge: 1n, key: 2n, oldTicket: { secretId: 0n, blob: new Uint8Array(0) } }
 
-  it('cannot be encoded as 0', () => {
+  it('encoding a CephXAuthenticate with other_keys 0 throws CodecError', () => {
     expect(() => encode(cephXAuthenticateCodec, { ...authenticate, otherKeys: 0 })).to.throw(
       CodecError,
       'must not be 0'
     )
   })
 
-  it('has AUTH in it whatever is wanted', () => {
+  it('other_keys always includes the AUTH bit, regardless of wantKeys', () => {
     const otherKeys = (wantKeys?: readonly ServiceId[]): number => {
       const authenticator = cephx({ entity, key: entityKey, wantKeys })
       authenticator.start()
@@ -352,7 +352,7 @@ describe('CephXAuthenticate.other_keys', () => {
     expect(otherKeys()).to.equal(0x37)
   })
 
-  it('takes no bits that monitors stumble over', () => {
+  it('cephx() throws AuthError for an invalid service id in wantKeys', () => {
     for (const bad of [0, 3, 8, 0x40]) {
       expect(() => cephx({ entity, key: entityKey, wantKeys: [bad as ServiceId] })).to.throw(AuthError)
     }

@@ -14,7 +14,7 @@ function client(vector: Vector, tickets = new TicketStore(), clock = stoppedCloc
   return cephx({ entity, key: vector.key, tickets, random: recordedRandom, clock })
 }
 
-/** Plays a recorded conversation up to its end. */
+/** Replays a recorded exchange, checks every payload, and returns the resulting tickets. */
 function replay(vector: Vector, tickets?: TicketStore, key = vector): TicketStore {
   const authenticator = cephx({
     entity,
@@ -38,7 +38,7 @@ function replay(vector: Vector, tickets?: TicketStore, key = vector): TicketStor
 
 describe('cephx, with recorded monitors', () => {
   for (const file of ['pacific-aes-crc', 'pacific-aes-secure', 'tentacle-aes256k-secure']) {
-    it(`goes through ${file}`, () => {
+    it(`cephx() reproduces the recorded exchange ${file}`, () => {
       const vector = readVector(file)
       const tickets = replay(vector)
       expect(tickets.globalId).to.equal(vector.globalId)
@@ -50,7 +50,7 @@ describe('cephx, with recorded monitors', () => {
     ['pacific-aes-crc', 'pacific-aes-reclaim'],
     ['tentacle-aes256k-secure', 'tentacle-aes256k-reclaim']
   ] as const) {
-    it(`goes through ${second}: shows the old ticket, opens the new one with the old session key`, () => {
+    it(`cephx() reproduces the global_id reclaim ${second}, decrypting the new ticket with the old session key`, () => {
       const tickets = replay(readVector(first))
       const old = tickets.get(ServiceId.Auth)!
       replay(readVector(second), tickets)
@@ -59,7 +59,7 @@ describe('cephx, with recorded monitors', () => {
     })
   }
 
-  it('goes through reef-aes-msgr1: hello in place of start, service tickets without a connection secret', () => {
+  it('cephx() reproduces a recorded msgr1 exchange, which starts with hello() and has no connection secret', () => {
     const vector = readVector('reef-aes-msgr1')
     const authenticator = client(vector)
     expect(toHex(authenticator.hello())).to.equal(toHex(vector.bytes('hello')))
@@ -69,7 +69,7 @@ describe('cephx, with recorded monitors', () => {
     expect(authenticator.tickets.services()).to.have.members(Object.values(ServiceId))
   })
 
-  it('tells pacific-bad-method as EACCES', () => {
+  it('refused() maps a recorded AUTH_BAD_METHOD to an EACCES error that lists the possible causes', () => {
     const authenticator = client(readVector('pacific-aes-crc'))
     const r = new Reader(readVector('pacific-bad-method').bytes('bad_method'))
     const list = (): number[] => r.list(r => r.u32())
@@ -89,11 +89,11 @@ describe('cephx, with recorded monitors', () => {
         'or keys of type aes are not allowed any more'
     )
     expect(authenticator.refused({ ...refusal, keyProven: true }).message).to.match(
-      /with EACCES \(Permission denied\): the key is right, but it has no caps for mon$/
+      /with EACCES \(Permission denied\): the key is correct, but the entity has no caps for mon$/
     )
   })
 
-  it('refuses every truncation of every recorded challenge', () => {
+  it('more() rejects every truncation of the recorded server challenges', () => {
     for (const file of ['pacific-aes-crc', 'tentacle-aes256k-secure']) {
       const vector = readVector(file)
       for (const cut of everyTruncation(vector.bytes('challenge'))) {
@@ -105,7 +105,7 @@ describe('cephx, with recorded monitors', () => {
   })
 
   for (const file of ['pacific-aes-crc', 'pacific-aes-secure', 'tentacle-aes256k-secure']) {
-    it(`takes no truncation of the end of ${file} but the one that pre-Nautilus monitors send`, () => {
+    it(`done() rejects every truncation of the reply in ${file}, except the pre-Nautilus form in crc mode`, () => {
       const vector = readVector(file)
       const secure = vector.has('connection_secret')
       const accepted: number[] = []
@@ -139,7 +139,7 @@ describe('cephx, renewing with recorded monitors', () => {
       return { authenticator, clock, vector }
     }
 
-    it(`goes through ${file}`, () => {
+    it(`renewal() and renewed() reproduce the recorded ticket renewals in ${file}`, () => {
       const { authenticator, clock, vector } = begin()
       const { tickets } = authenticator
       expect(authenticator.renewal(), 'at first').to.equal(undefined)
@@ -158,7 +158,7 @@ describe('cephx, renewing with recorded monitors', () => {
       expect(tickets.globalId).to.equal(vector.globalId)
     })
 
-    it(`keeps the tickets of ${file} when the reply is cut anywhere`, () => {
+    it(`renewed() keeps the existing tickets for every truncation of the reply in ${file}`, () => {
       const { authenticator, clock, vector } = begin()
       clock.at(2_800_000)
       const before = authenticator.tickets.get(ServiceId.Osd)

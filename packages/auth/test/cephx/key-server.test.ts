@@ -6,13 +6,13 @@ import { KeyServer } from '@cephwire/auth/server'
 const HOUR = 3_600_000
 
 describe('KeyServer', () => {
-  it('has tickets last 72 hours for AUTH and one for services', () => {
+  it('KeyServer defaults to a TTL of 72 hours for AUTH tickets and one hour for service tickets', () => {
     const server = new KeyServer()
     expect(server.currentSecret(ServiceId.Auth)?.ttl).to.equal(72 * HOUR)
     expect(server.currentSecret(ServiceId.Osd)?.ttl).to.equal(HOUR)
   })
 
-  it('keeps three secrets, so that a ticket can be read for as long as it lasts', async () => {
+  it('KeyServer keeps the previous secret after a rotation, so that unexpired tickets still verify', async () => {
     const clock = createFakeClock(1_000_000)
     const server = new KeyServer({ clock })
     const { secretId, key } = server.currentSecret(ServiceId.Osd)!
@@ -26,7 +26,7 @@ describe('KeyServer', () => {
     expect(server.serviceSecret(ServiceId.Osd, secretId)).to.equal(undefined)
   })
 
-  it('catches up after any time', async () => {
+  it('KeyServer catches up on rotations after a long idle period', async () => {
     const clock = createFakeClock(1_000_000)
     const server = new KeyServer({ clock })
     const { secretId } = server.currentSecret(ServiceId.Osd)!
@@ -36,12 +36,12 @@ describe('KeyServer', () => {
     expect(server.serviceSecret(ServiceId.Osd, later.secretId)).to.equal(later.key)
   })
 
-  it('refuses tickets that would never be good', () => {
+  it('KeyServer throws RangeError for a ticket TTL below 1 ms', () => {
     for (const ttl of [0, -1, NaN]) expect(() => new KeyServer({ serviceTicketTtl: ttl })).to.throw(RangeError)
     expect(new KeyServer({ authTicketTtl: 1 }).currentSecret(ServiceId.Auth)?.ttl).to.equal(1)
   })
 
-  it('has no secret of one service for another, and none for who takes no tickets', () => {
+  it('KeyServer scopes secrets to their service and has none for unconfigured services', () => {
     const server = new KeyServer({ services: [ServiceId.Auth, ServiceId.Osd] })
     const { secretId } = server.currentSecret(ServiceId.Osd)!
     expect(server.serviceSecret(ServiceId.Auth, secretId)).to.equal(undefined)
@@ -51,7 +51,7 @@ describe('KeyServer', () => {
     expect(server.currentSecret(ServiceId.Mgr)).to.equal(undefined)
   })
 
-  it('makes secrets of the type that it was given', () => {
+  it('KeyServer generates secrets of the configured key type', () => {
     const server = new KeyServer({ keyType: CryptoKeyType.Aes256k })
     expect(server.currentSecret(ServiceId.Osd)?.key.type).to.equal(CryptoKeyType.Aes256k)
   })

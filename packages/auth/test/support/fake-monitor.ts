@@ -19,16 +19,16 @@ const blobCodec = { encode: (w: Writer, bytes: Uint8Array) => void w.blob(bytes)
 export const entityKey = CryptoKey.generate(CryptoKeyType.Aes)
 export const sessionKey = CryptoKey.generate(CryptoKeyType.Aes)
 
-/** One ticket of a reply, with everything that can be wrong about it. */
+/** A ticket in a fake monitor reply. Each field can be overridden to make the ticket invalid. */
 export interface FakeTicket {
   readonly service?: number
   readonly key?: CryptoKey
   readonly validity?: Utime
   readonly ticketEnc?: number
-  /** What a release to come says behind the ticket. */
+  /** Bytes to append to the ticket blob, to simulate a future release. */
   readonly appended?: readonly number[]
   readonly oldSessionKey?: CryptoKey
-  /** In place of the bufferlist of the encrypted CephXServiceTicket. */
+  /** Raw bytes that replace the encrypted CephXServiceTicket. */
   readonly sealed?: Uint8Array
   readonly blob?: Uint8Array
 }
@@ -39,7 +39,7 @@ export interface FakeReply {
   readonly structV?: number
   readonly count?: number
   readonly tickets?: readonly FakeTicket[]
-  /** What the connection secret is; in place of it, the bufferlist that should hold it. */
+  /** The connection secret to encrypt. `sealedSecret` replaces the encrypted bufferlist with raw bytes instead. */
   readonly connectionSecret?: Uint8Array
   readonly sealedSecret?: Uint8Array
   readonly extra?: Uint8Array
@@ -72,7 +72,7 @@ function writeTicket(w: Writer, ticket: FakeTicket, key: CryptoKey): void {
   else encodeEncrypt(w, blobCodec, blob, ticket.oldSessionKey, CephxKeyUsage.TicketBlob)
 }
 
-/** Payload of AUTH_DONE. */
+/** Builds an AUTH_DONE payload with the given overrides. */
 export function fakeDone(reply: FakeReply = {}): Uint8Array {
   const { tickets = [{}], connectionSecret, extra = new Uint8Array(0) } = reply
   const w = new Writer()

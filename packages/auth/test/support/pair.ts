@@ -18,7 +18,7 @@ export const monAddr = parseEntityAddr('v2:10.0.0.1:3300/0')
 export const monAddrV1 = parseEntityAddr('v1:10.0.0.1:6789/0')
 export const admin = parseAuthEntity('client.admin')
 
-/** A monitor's authentication that knows client.admin and client.nobody, who has no caps. */
+/** A monitor's auth state with two entities: client.admin, and client.nocaps, which has no caps. */
 export interface Mon {
   readonly key: CryptoKey
   readonly clock: FakeClock
@@ -37,7 +37,7 @@ export function createMon(
   const caps = new Map(['mon', 'osd', 'mgr', 'mds'].map(service => [service, 'allow *']))
   const entities = new Map([
     ['client.admin', { key, caps }],
-    ['client.nobody', { key, caps: new Map<string, string>() }]
+    ['client.nocaps', { key, caps: new Map<string, string>() }]
   ])
   const keys = (entity: Parameters<typeof formatAuthEntity>[0]) => entities.get(formatAuthEntity(entity))
   return { key, clock, keyServer, server: createAuthServer({ keyServer, clock, keys, ...rest }) }
@@ -46,27 +46,31 @@ export function createMon(
 export const client = ({ key, clock }: Mon, tickets = new TicketStore()): CephxAuthenticator =>
   cephx({ entity: admin, key, tickets, clock })
 
-export interface Joined {
+export interface ConnectedPair {
   readonly client: Connection
   readonly mon: Connection
   readonly session: AuthSession
 }
 
-export interface Met {
+export interface HandshakeOutcome {
   readonly client: PromiseSettledResult<Connection>
   readonly mon: PromiseSettledResult<Connection>
   readonly session: AuthSession
 }
 
-export interface JoinInit {
+export interface PairInit {
   readonly mode?: ConMode
   readonly connect?: Partial<ConnectInit>
   readonly accept?: Partial<AcceptInit>
   readonly tamper?: (transports: readonly [Transport, Transport]) => readonly [Transport, Transport]
 }
 
-/** Both halves over an in-memory transport, and what becomes of each. */
-export async function meet(mon: Mon, authenticator: MonAuthenticator, init: JoinInit = {}): Promise<Met> {
+/** Runs connect() and accept() over an in-memory transport, and returns both outcomes. */
+export async function attemptHandshake(
+  mon: Mon,
+  authenticator: MonAuthenticator,
+  init: PairInit = {}
+): Promise<HandshakeOutcome> {
   const [near, far] = (init.tamper ?? (pair => pair))(transportPair(parseEntityAddr('v2:10.0.0.9:50000/0')))
   const session = mon.server.session()
   const clock = createFakeClock()
@@ -91,57 +95,65 @@ export async function meet(mon: Mon, authenticator: MonAuthenticator, init: Join
   return { client, mon: server, session }
 }
 
-/** Both connections. @throws what the client throws */
-export async function join(mon: Mon, authenticator: MonAuthenticator, init: JoinInit = {}): Promise<Joined> {
-  const { client, mon: server, session } = await meet(mon, authenticator, init)
+/** Runs connect() and accept(), and returns both connections. Throws the client's error first if either side fails. */
+export async function connectPair(
+  mon: Mon,
+  authenticator: MonAuthenticator,
+  init: PairInit = {}
+): Promise<ConnectedPair> {
+  const { client, mon: server, session } = await attemptHandshake(mon, authenticator, init)
   if (client.status === 'rejected') throw client.reason
   if (server.status === 'rejected') throw server.reason
   return { client: client.value, mon: server.value, session }
 }
 
-/** Why one of both failed. */
+/** Returns the rejection reason of a settled handshake, and throws if the handshake succeeded. */
 export function reasonOf(settled: PromiseSettledResult<Connection>): unknown {
-  if (settled.status === 'fulfilled') throw new Error('It did not fail')
+  if (settled.status === 'fulfilled') throw new Error('Expected the handshake to fail')
   return settled.reason
 }
 
-export interface Begun {
+export interface StartedAuth {
   readonly session: AuthSession
   readonly step: AuthStep
 }
 
-export interface WithoutConnection {
+export interface CompletedAuth {
   readonly session: AuthSession
   readonly globalId: bigint
   readonly end: AuthStep & { readonly kind: 'done' }
-  /** The client's. */
+  /** The secrets that the client's authenticator returned. */
   readonly secrets: AuthSecrets
 }
 
-/** An authentication without a connection: the session after `more`, and what it said. */
-export function begun(mon: Mon, authenticator: MonAuthenticator, preferredModes: readonly number[] = [SECURE]): Begun {
+/** Starts an auth exchange without a connection, and returns the session and the server's first reply. */
+export function beginAuth(
+  mon: Mon,
+  authenticator: MonAuthenticator,
+  preferredModes: readonly number[] = [SECURE]
+): StartedAuth {
   const session = mon.server.session()
   const payload = authenticator.start()
   const step = session.begin({ method: authenticator.method, preferredModes, payload, peerType: EntityType.Client })
   return { session, step }
 }
 
-/** A whole authentication without a connection. @throws what the client throws */
+/** Runs a complete auth exchange without a connection. Throws the client's error if it fails. */
 export function authenticated(
   mon: Mon,
   authenticator: MonAuthenticator,
   preferredModes: readonly number[] = [SECURE]
-): WithoutConnection {
-  const { session, step } = begun(mon, authenticator, preferredModes)
-  if (step.kind !== 'more') throw new Error(`The server answers ${step.kind}`)
+): CompletedAuth {
+  const { session, step } = beginAuth(mon, authenticator, preferredModes)
+  if (step.kind !== 'more') throw new Error(`Unexpected server reply: ${step.kind}`)
   const end = session.more(authenticator.more(step.payload))
   if (end.kind === 'bad_method') throw authenticator.refused({ method: authenticator.method, ...end })
-  if (end.kind !== 'done') throw new Error(`The server answers ${end.kind}`)
+  if (end.kind !== 'done') throw new Error(`Unexpected server reply: ${end.kind}`)
   const { globalId, conMode } = end
   return { session, globalId, end, secrets: authenticator.done(end.payload, { globalId, conMode }) }
 }
 
-/** The renewal that the client wants, by message. */
+/** Sends the client's pending ticket renewal as an MAuth, and passes a successful reply back to the client. */
 export function renew(session: AuthSession, authenticator: CephxAuthenticator): AuthMessageReply {
   const payload = authenticator.renewal()
   if (payload === undefined) throw new Error('There is nothing to renew')

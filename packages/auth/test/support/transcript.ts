@@ -11,11 +11,11 @@ const folder = new URL('../transcripts/', import.meta.url)
 
 export const transcripts: readonly string[] = readdirSync(folder).map(file => file.replace('.txt', ''))
 
-/** What happened next on a connection. */
+/** A step in a recorded connection: bytes from the client (C) or server (S), or an action of the server. */
 export type TranscriptEvent =
   | { readonly kind: 'C' | 'S'; readonly bytes: Uint8Array }
   | { readonly kind: 'send'; readonly message: OutgoingMessage }
-  /** The next MAuth of the client is answered. */
+  /** The step at which the server replies to the client's next MAuth. */
   | { readonly kind: 'auth' }
 
 export interface RecordedConnection {
@@ -24,7 +24,7 @@ export interface RecordedConnection {
   readonly events: readonly TranscriptEvent[]
 }
 
-/** A session that a real client had with this server. */
+/** A recorded session of a real Ceph client with this package's server. */
 export interface Transcript {
   readonly method: 1 | 2
   readonly revision: 0 | 1
@@ -68,7 +68,7 @@ function parseEvent(line: string): TranscriptEvent {
   }
 }
 
-/** The random numbers of the recorded sessions. */
+/** Returns the deterministic random source that the server used during the recordings. */
 export function recordedServerRandom(): RandomBytes {
   let counter = 0
   return bytes => {
@@ -80,5 +80,5 @@ export function recordedServerRandom(): RandomBytes {
   }
 }
 
-/** The time of the recorded sessions. */
+/** The frozen clock that the server used during the recordings. */
 export const recordedClock = { now: (): number => 1_790_000_000_000 }

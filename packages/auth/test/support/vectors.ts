@@ -4,7 +4,7 @@ import { fromHex } from '@cephwire/codec/testing'
 import { cryptoKeyCodec } from '@cephwire/auth'
 import type { CryptoKey, RandomBytes } from '@cephwire/auth'
 
-/** The parts of a recorded conversation: `[name]` lines with hex below them. */
+/** A recorded auth exchange, stored as `[name]` headers followed by hex payloads. */
 export interface Vector {
   bytes(name: string): Uint8Array
   has(name: string): boolean
@@ -39,16 +39,16 @@ export function readVector(file: string): Vector {
   }
 }
 
-/** The random bytes of the recorded conversations: 1, 2, 3, … */
+/** The deterministic random source of the recorded exchanges, which returns the bytes 1, 2, 3, and so on. */
 export const recordedRandom: RandomBytes = bytes => Uint8Array.from({ length: bytes }, (_, i) => i + 1)
 
-/** A clock that stands where it is put. */
+/** Returns a frozen clock whose time changes only through `at()`. */
 export function stoppedClock(now = 0): { now: () => number; at: (millis: number) => void } {
   let time = now
   return { now: () => time, at: millis => void (time = millis) }
 }
 
-/** What a function throws; throws itself when it does not. */
+/** Returns the error that a function throws, and fails if it does not throw. */
 export function thrownBy(run: () => unknown): unknown {
   try {
     run()

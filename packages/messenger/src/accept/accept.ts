@@ -10,11 +10,11 @@ import type { Transport } from '../transport.js'
 import type { AcceptHandshakeInit, AcceptInit } from './init.js'
 
 /**
- * Does the server's half of a handshake with a client that has connected. It owns the transport from then on.
+ * Performs the server side of the handshake on an accepted transport, and takes ownership of the transport.
  *
- * @returns a connection that is ready for messages. Its `peer` is what the client says about itself: its name with the
- *   global_id, addresses, features
- * @throws MessengerError, the authenticator's error, or the signal's reason. The transport is destroyed then
+ * @returns a connection that is ready for messages. Its `peer` holds the identity that the client reported: entity name
+ *   with global_id, addresses and features
+ * @throws MessengerError, the authenticator's error, or the signal's reason. The transport is destroyed in each case
  */
 export async function accept(transport: Transport, init: AcceptInit): Promise<Connection> {
   const msgr2 = init.protocol === 'msgr2'
@@ -43,13 +43,13 @@ export async function accept(transport: Transport, init: AcceptInit): Promise<Co
   }
 }
 
-/** An IPv4 address on a socket that listens on IPv6. */
-const MAPPED = /^::ffff:(?=\d+\.)/i
+/** Prefix of an IPv4-mapped IPv6 address, as reported by a dual-stack socket. */
+const IPV4_MAPPED_PREFIX = /^::ffff:(?=\d+\.)/i
 
 type RemoteEnd = { readonly [K in 'remoteAddress' | 'remotePort']: Socket[K] | undefined }
 
-/** Where an accepted socket comes from: `remote` of its transport. */
+/** Returns the remote address of an accepted socket, for use as `Transport.remote`. */
 export function remoteAddr(socket: RemoteEnd, type: EntityAddrType): EntityAddr {
-  const host = (socket.remoteAddress ?? '').replace(MAPPED, '').replace(/%.*$/, '')
+  const host = (socket.remoteAddress ?? '').replace(IPV4_MAPPED_PREFIX, '').replace(/%.*$/, '')
   return { type, nonce: 0, host, port: socket.remotePort ?? 0 }
 }

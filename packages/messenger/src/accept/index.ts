@@ -1,20 +1,20 @@
 /*
-  The server half of msgr2 and msgr1, for test servers such as a monitor in the same process.
+  The server side of msgr2 and msgr1, for test servers such as an in-process monitor.
 
     const server = createServer(async socket => {
       const connection = await accept(socketTransport(socket, remoteAddr(socket, 'msgr2')), {
         protocol: 'msgr2',
-        addrs,                                  // our own, as the monmap has them
+        addrs,                                  // the server's addresses in the monmap
         name: { type: EntityType.Mon, num: 0n },
-        authenticator: authServer.session()     // of @cephwire/auth/server, a new one for each connection
+        authenticator: authServer.session()     // from @cephwire/auth/server, one per connection
       })
       for await (const message of connection) …
     })
 
-  `connection.peer` is what the client says about itself (CLIENT_IDENT): name with its global_id, addrs, features.
+  `connection.peer` holds the client's CLIENT_IDENT: entity name with global_id, addresses and features.
 
-  Faults come from outside. A Transport of your own sees the bytes: it can drop, cut or delay them. `wrapWire` sees messages
-  and the pieces of each, after the handshake: it can drop or corrupt one, skip a sequence number, or never answer a
+  Fault injection is left to the caller. A custom Transport can drop, truncate or delay bytes. `wrapWire` intercepts messages
+  and their encoded buffers after the handshake, so it can drop or corrupt a message, skip a sequence number, or ignore a
   KEEPALIVE2. The diagnostics channels `ceph:msgr:frame:in` and `…:out` report each frame with the peer's address.
 */
 export { accept, remoteAddr } from './accept.js'

@@ -1,12 +1,12 @@
 /*
-  The server's half of the msgr2 handshake   src/msg/async/ProtocolV2.cc, handle_auth_request and what follows
+  The server side of the msgr2 handshake     src/msg/async/ProtocolV2.cc, from handle_auth_request on
 
-    client: AUTH_REQUEST                      server: AUTH_BAD_METHOD; the client may ask again
+    client: AUTH_REQUEST                      server: AUTH_BAD_METHOD; the client may retry
                                                       AUTH_REPLY_MORE
-    client: AUTH_REQUEST_MORE                         AUTH_BAD_METHOD, the end
+    client: AUTH_REQUEST_MORE                         AUTH_BAD_METHOD, which is final
                                                       AUTH_DONE and, without waiting, AUTH_SIGNATURE
     client: AUTH_SIGNATURE
-    client: CLIENT_IDENT                              IDENT_MISSING_FEATURES; the client may try again
+    client: CLIENT_IDENT                              IDENT_MISSING_FEATURES; the client may retry
                                                       SERVER_IDENT
 */
 import { BLANK_ADDR, formatEntityAddr, formatEntityAddrvec, sameEntityAddr } from '@cephwire/codec'
@@ -22,39 +22,39 @@ import {
 import { exchangeBanners } from '../handshake/banner.js'
 import { exchangeSignatures } from '../handshake/signature.js'
 import { createWireV2 } from '../wire.js'
-import { afterRefusal } from './init.js'
+import { waitForRetry } from './init.js'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { AuthDoneResult, ServerAuthenticator } from '../authenticator.js'
-import type { ConnectionPlace } from '../errors.js'
+import type { ErrorContext } from '../errors.js'
 import type { ClientIdent } from '../frames/control.js'
 import type { Revision } from '../frames/frame.js'
 import type { FrameStream } from '../frames/frame-stream.js'
 import type { Wire } from '../wire.js'
 import type { AcceptHandshakeInit } from './init.js'
 
-/** AUTH_REQUESTs of one connection: each may try another method. */
+/** Maximum number of AUTH_REQUEST frames per connection. Each may try a different auth method. */
 const MAX_REQUESTS = 3
-/** CLIENT_IDENTs of one connection. */
+/** Maximum number of CLIENT_IDENT frames per connection. */
 const MAX_IDENTS = 3
 
 export async function acceptV2(stream: FrameStream, init: AcceptHandshakeInit): Promise<Wire> {
-  const { authenticator, name, remote, revision: newest = 1, verifyCrc } = init
-  if (authenticator === undefined) throw new TypeError('msgr2 needs an authenticator')
-  const { place } = stream
-  place.phase = 'BANNER_ACCEPTING'
-  const revision = await exchangeBanners(stream, newest, verifyCrc)
+  const { authenticator, name, remote, revision: maxRevision = 1, verifyCrc } = init
+  if (authenticator === undefined) throw new TypeError('msgr2 requires an authenticator')
+  const { context } = stream
+  context.phase = 'BANNER_ACCEPTING'
+  const revision = await exchangeBanners(stream, maxRevision, verifyCrc)
 
-  place.phase = 'HELLO_ACCEPTING'
+  context.phase = 'HELLO_ACCEPTING'
   await stream.write(Tag.Hello, { entityType: name.type, peerAddr: remote })
   const { entityType: peerType, peerAddr: selfAddr } = (await stream.read(Tag.Hello)).value
 
   const { globalId, conMode } = await authenticate(stream, authenticator, { revision, peerType })
 
-  place.phase = 'SESSION_ACCEPTING'
+  context.phase = 'SESSION_ACCEPTING'
   const ident = await identify(stream, init)
-  // Only now: frames before this are small.
+  // The pre-auth frame size limit stays in force until the session is established.
   stream.authenticated()
-  place.phase = 'READY'
+  context.phase = 'READY'
   return createWireV2(stream, { revision, conMode, peerType, ident, globalId, selfAddr })
 }
 
@@ -63,45 +63,45 @@ async function authenticate(
   auth: ServerAuthenticator,
   { revision, peerType }: { readonly revision: Revision; readonly peerType: number }
 ): Promise<AuthDoneResult> {
-  const { place, limits } = stream
-  // Secure frames of revision 0 repeat their nonces (CVE-2020-1759): never accepted.
-  const possible = (modes: readonly number[]): readonly number[] =>
+  const { context, limits } = stream
+  // Revision 0 reuses nonces in secure mode (CVE-2020-1759), so that combination is never accepted.
+  const usableModes = (modes: readonly number[]): readonly number[] =>
     revision === 1 ? modes : modes.filter(mode => mode !== ConMode.Secure)
   for (let requests = 1; ; requests++) {
-    place.phase = 'AUTH_ACCEPTING'
-    const { method, payload, preferredModes: wanted } = (await stream.read(Tag.AuthRequest)).value
-    const preferredModes = possible(wanted)
+    context.phase = 'AUTH_ACCEPTING'
+    const { method, payload, preferredModes: requestedModes } = (await stream.read(Tag.AuthRequest)).value
+    const preferredModes = usableModes(requestedModes)
     let step = auth.begin({ method, preferredModes, payload, peerType })
-    const begun = step.kind !== 'bad_method'
+    const isMethodAccepted = step.kind !== 'bad_method'
     for (let round = 0; step.kind === 'more'; round++) {
       if (round >= limits.maxAuthRounds) {
-        throw new UnexpectedFrameError(Tag.AuthRequestMore, place, `came more than ${round} times`)
+        throw new UnexpectedFrameError(Tag.AuthRequestMore, context, `was received more than ${round} times`)
       }
       await stream.write(Tag.AuthReplyMore, step.payload)
-      place.phase = 'AUTH_ACCEPTING_MORE'
+      context.phase = 'AUTH_ACCEPTING_MORE'
       step = auth.more((await stream.read(Tag.AuthRequestMore)).value)
     }
     if (step.kind === 'done') {
       const { globalId, conMode, secrets } = step
-      if (!preferredModes.includes(conMode)) throw ConModeError.notOffered(conMode, preferredModes, place)
+      if (!preferredModes.includes(conMode)) throw ConModeError.notOffered(conMode, preferredModes, context)
       await stream.write(Tag.AuthDone, step)
       await exchangeSignatures(stream, secrets, { conMode, side: 'server' })
       return { globalId, conMode }
     }
-    const refusal = { ...step, method, allowedModes: possible(step.allowedModes) }
+    const refusal = { ...step, method, allowedModes: usableModes(step.allowedModes) }
     await stream.write(Tag.AuthBadMethod, refusal)
-    const error = new AuthRefusedError(refusal, place)
-    await afterRefusal(stream, error)
-    if (begun || requests === MAX_REQUESTS) throw error
+    const error = new AuthRefusedError(refusal, context)
+    await waitForRetry(stream, error)
+    if (isMethodAccepted || requests === MAX_REQUESTS) throw error
   }
 }
 
-/** Accepts a CLIENT_IDENT as a monitor does, and answers with a SERVER_IDENT for a lossy session. */
+/** Validates a CLIENT_IDENT as a monitor does, and replies with a SERVER_IDENT for a lossy session. */
 async function identify(stream: FrameStream, init: AcceptHandshakeInit): Promise<ClientIdent> {
   const { addrs, name, globalSeq, features, requiredFeatures } = init
   for (let idents = 1; ; idents++) {
     const { value: ident } = await stream.read(Tag.ClientIdent)
-    checkAddrs(ident, addrs, stream.place)
+    checkAddrs(ident, addrs, stream.context)
     const missing = requiredFeatures & ~ident.supportedFeatures
     if (missing === 0n) {
       await stream.write(Tag.ServerIdent, {
@@ -116,17 +116,17 @@ async function identify(stream: FrameStream, init: AcceptHandshakeInit): Promise
       return ident
     }
     await stream.write(Tag.IdentMissingFeatures, missing)
-    const error = FeatureMismatchError.missingAtPeer(missing, stream.place)
-    await afterRefusal(stream, error)
+    const error = FeatureMismatchError.missingAtPeer(missing, stream.context)
+    await waitForRetry(stream, error)
     if (idents === MAX_IDENTS) throw error
   }
 }
 
-function checkAddrs({ addrs, targetAddr }: ClientIdent, own: EntityAddrvec, place: ConnectionPlace): void {
+function checkAddrs({ addrs, targetAddr }: ClientIdent, own: EntityAddrvec, context: ErrorContext): void {
   if (addrs[0] === undefined || sameEntityAddr(addrs[0], BLANK_ADDR)) {
-    throw new MalformedFrameError('The peer does not say what its address is', place)
+    throw new MalformedFrameError('CLIENT_IDENT has no client address', context)
   }
   if (own.some(addr => sameEntityAddr(addr, targetAddr))) return
-  const text = `The peer wants ${formatEntityAddr(targetAddr)}, this is ${formatEntityAddrvec(own)}`
-  throw new PeerMismatchError(text, place)
+  const text = `The peer targets ${formatEntityAddr(targetAddr)}, but this server is ${formatEntityAddrvec(own)}`
+  throw new PeerMismatchError(text, context)
 }

@@ -8,8 +8,9 @@ import type { Transport } from '../transport.js'
 type MaybeSocket = Duplex & { readonly setNoDelay?: () => unknown }
 
 /**
- * Whether a stream is a TCP or TLS socket. A socket is done with a buffer when it calls back, and never reuses the memory of
- * a received chunk. Other streams may keep, transfer or reuse memory, even if they imitate `setNoDelay()`.
+ * Returns whether a stream is a TCP or TLS socket. A socket has released a buffer when it invokes the write callback,
+ * and never reuses the memory of a received chunk. Other streams may retain, transfer or reuse memory, even if they
+ * implement `setNoDelay()`.
  */
 const isSocket = (stream: MaybeSocket): boolean => stream.setNoDelay !== undefined && 'bytesRead' in stream
 
@@ -28,17 +29,17 @@ export function socketTransport(socket: Duplex, remote: EntityAddr): Transport {
   return adapter.toTransport(remote)
 }
 
-/** Adapts a Duplex to a Transport. Its creator passes the received chunks to `push()`. */
+/** Adapter from a Duplex to a Transport. The caller feeds received chunks to `push()`. */
 export class DuplexAdapter {
   readonly #stream: MaybeSocket
-  readonly #reads: Pick<SocketReads, 'room'>
+  readonly #reads: Pick<SocketReads, 'destination'>
   readonly #state = new StreamState()
   readonly #copiesWrites: boolean
   #hasPeerEnded: boolean
-  /** Resolves `end()`. */
+  /** Callback that resolves the pending `end()` promise. */
   #onEnded: (() => void) | undefined
 
-  constructor(stream: MaybeSocket, reads: Pick<SocketReads, 'room'> = { room: undefined }) {
+  constructor(stream: MaybeSocket, reads: Pick<SocketReads, 'destination'> = { destination: undefined }) {
     this.#stream = stream
     this.#reads = reads
     this.#copiesWrites = !isSocket(stream)
@@ -62,7 +63,7 @@ export class DuplexAdapter {
   toTransport(remote: EntityAddr): Transport {
     // Node's own iterator is several times slower for each chunk.
     const chunks = {
-      next: (room?: Uint8Array) => this.#next(room),
+      next: (destination?: Uint8Array) => this.#next(destination),
       return: () => {
         this.destroy()
         return Promise.resolve({ value: undefined, done: true } as const)
@@ -89,10 +90,10 @@ export class DuplexAdapter {
     this.#stream.destroy(cause)
   }
 
-  #next(room: Uint8Array | undefined): Promise<IteratorResult<Uint8Array, undefined>> {
+  #next(destination: Uint8Array | undefined): Promise<IteratorResult<Uint8Array, undefined>> {
     const { received } = this.#state
-    // Queued chunks come before the bytes of the next read, so that read cannot go to the destination.
-    this.#reads.room = received.length === 0 ? room : undefined
+    // Queued chunks precede the bytes of the next read, so that read cannot go directly to the destination.
+    this.#reads.destination = received.length === 0 ? destination : undefined
     if (this.#stream.isPaused()) this.#stream.resume()
     return received.next()
   }
@@ -124,7 +125,7 @@ export class DuplexAdapter {
     })
   }
 
-  /** Not every Duplex emits 'close' after both of its sides have ended. */
+  /** Resolves `end()` once both sides of the stream have ended. Not every Duplex emits 'close' at that point. */
   #checkEnded(): void {
     if (this.#hasPeerEnded && this.#stream.writableFinished) this.#onEnded?.()
   }

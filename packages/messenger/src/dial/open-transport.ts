@@ -6,10 +6,10 @@ import { describeType } from './stream-state.js'
 import { webStreamTransport } from './web-streams.js'
 import type { Duplex } from 'node:stream'
 import type { EntityAddr } from '@cephwire/codec'
-import type { Place } from '../place.js'
+import type { ConnectionContext } from '../error-context.js'
 import type { Dial, Transport, WebStreamPair } from '../transport.js'
 
-/** The result of a dial, adapted. */
+/** The result of a dial, wrapped as a Transport. */
 interface Dialled {
   readonly transport: Transport
   /** Settles when a stream that is still connecting has connected. */
@@ -21,10 +21,15 @@ interface Dialled {
  *
  * @throws ConnectionFaultError if the dial fails; TypeError if it returns no usable stream; the signal's reason
  */
-export function openTransport(dial: Dial, addr: EntityAddr, place: Place, signal: AbortSignal): Promise<Transport> {
+export function openTransport(
+  dial: Dial,
+  addr: EntityAddr,
+  context: ConnectionContext,
+  signal: AbortSignal
+): Promise<Transport> {
   const fault = (cause: unknown): never => {
     const reason = isError(cause) ? cause.message : String(cause)
-    throw new ConnectionFaultError(`Cannot connect: ${reason}`, place, { cause })
+    throw new ConnectionFaultError(`Cannot connect: ${reason}`, context, { cause })
   }
   let transport: Transport | undefined
   async function open(): Promise<Transport> {
@@ -59,7 +64,10 @@ export function openTransport(dial: Dial, addr: EntityAddr, place: Place, signal
   })
 }
 
-/** Recognises streams by their methods, because they may come from another realm or from `readable-stream`. */
+/**
+ * Wraps the result of a dial as a Transport. Streams are duck-typed, because they may come from another realm or from
+ * `readable-stream`.
+ */
 function adapt(result: unknown, addr: EntityAddr): Dialled {
   if (isTransport(result)) return { transport: result }
   if (isWebStreamPair(result)) return { transport: webStreamTransport(result, addr), opened: result.opened }

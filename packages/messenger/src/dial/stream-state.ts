@@ -1,8 +1,8 @@
 import { Queue } from '@cephwire/internal'
 
 /**
- * The state that a transport keeps beside its stream. Third-party streams do not reliably report their own destruction, so
- * the transport settles its reader and its writes itself.
+ * Read queue and pending writes of a transport. Third-party streams do not reliably report their own destruction, so
+ * the transport settles pending reads and writes itself.
  */
 export class StreamState {
   /** Chunks that the connection has not read yet. */
@@ -16,7 +16,7 @@ export class StreamState {
     return this.#isClosed
   }
 
-  /** Runs a write, which rejects as soon as the stream is closed. */
+  /** Starts a write and returns a promise that also rejects if the stream closes first. */
   write(start: (done: (error?: Error | null) => void) => void): Promise<void> {
     if (this.#isClosed) return Promise.reject(this.#cause ?? closedError())
     return new Promise((resolve, reject) => {
@@ -29,7 +29,7 @@ export class StreamState {
     })
   }
 
-  /** Rejects the writes in flight. The reader gets the queued chunks, then `cause` or the end. Idempotent. */
+  /** Rejects the writes in flight. The reader receives the queued chunks, followed by `cause` or EOF. Idempotent. */
   close(cause?: Error): void {
     if (this.#isClosed) return
     this.#isClosed = true

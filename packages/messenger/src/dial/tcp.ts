@@ -55,7 +55,10 @@ function createSocket(addr: EntityAddr): { readonly socket: Socket; readonly tra
   return { socket, transport: adapter.toTransport(addr) }
 }
 
-/** workerd implements `onread` with BYOB reads, which detach the buffer. Ours are shared between reads and sockets. */
+/**
+ * Returns false on workerd, which implements `onread` with BYOB reads. Those detach the buffer, and the read buffers
+ * here are shared between reads and sockets.
+ */
 function supportsOnread(): boolean {
   return !('WebSocketPair' in globalThis)
 }

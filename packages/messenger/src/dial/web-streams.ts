@@ -16,8 +16,16 @@ export function webStreamTransport(pair: WebStreamPair, remote: EntityAddr): Tra
   /** The read in flight: workerd allows only one at a time. */
   let reading: Promise<void> | undefined
 
+  /** Reads one chunk. Yields to the event loop after an empty chunk, since an endless series of them would starve timers. */
+  async function readChunk(): ReturnType<typeof reader.read> {
+    const result = await reader.read()
+    const isEmpty = (result.value as Partial<ArrayBufferView> | null | undefined)?.byteLength === 0
+    if (isEmpty) await new Promise(resolve => setTimeout(resolve, 0))
+    return result
+  }
+
   function read(): Promise<void> {
-    return (reading ??= reader.read().then(
+    return (reading ??= readChunk().then(
       ({ done, value }) => {
         reading = undefined
         hasPeerEnded = done

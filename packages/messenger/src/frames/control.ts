@@ -1,5 +1,5 @@
 /*
-  Control frames: every frame of msgr2 that is not a message has one segment, and the tables below are its content.
+  Control frames: all msgr2 frames other than MESSAGE. Each has a single segment, whose layout is declared below.
   Source: src/msg/async/frames_v2.h.
 */
 import { entityAddrCodec, entityAddrvecCodec, utimeCodec } from '@cephwire/codec'
@@ -9,8 +9,8 @@ import type { Codec, Features } from '@cephwire/codec'
 import type { Bytes, Value } from '@cephwire/codec/struct'
 import type { AuthBadMethod } from '../authenticator.js'
 
-/** A frame with a single field: its value stands for the frame. `name` is for errors. */
-const only = <T>(name: string, { encode, decode }: Codec<T>): Codec<T> => ({
+/** Returns the codec of a single-field frame, which decodes to the bare field value. `name` appears in errors. */
+const singleField = <T>(name: string, { encode, decode }: Codec<T>): Codec<T> => ({
   encode,
   decode: r => r.field(name, decode)
 })
@@ -18,7 +18,7 @@ const only = <T>(name: string, { encode, decode }: Codec<T>): Codec<T> => ({
 export const helloCodec = record({
   /** The sender's EntityType. */
   entityType: u8,
-  /** The receiver's address, as the sender sees it. */
+  /** The receiver's address as seen by the sender. */
   peerAddr: entityAddrCodec
 })
 export type Hello = Value<typeof helloCodec>
@@ -26,9 +26,9 @@ export type Hello = Value<typeof helloCodec>
 const payload = named('auth_payload', blob)
 
 export const authRequestCodec = record({
-  /** CEPH_AUTH_* */
+  /** The requested auth method: a CEPH_AUTH_* value. */
   method: u32,
-  /** ConModes, the most wanted first. */
+  /** Connection modes in order of preference. */
   preferredModes: list(u32),
   payload
 })
@@ -41,34 +41,34 @@ export const authBadMethodCodec: Codec<AuthBadMethod> = record({
   allowedModes: list(u32)
 })
 
-/** AUTH_REPLY_MORE and AUTH_REQUEST_MORE. */
-export const authMoreCodec: Codec<Bytes> = only('auth_payload', blob)
+/** Codec of the AUTH_REPLY_MORE and AUTH_REQUEST_MORE payload. */
+export const authMoreCodec: Codec<Bytes> = singleField('auth_payload', blob)
 
 export const authDoneCodec = record({
   globalId: u64,
-  /** The ConMode that the server has chosen. */
+  /** The connection mode that the server selected. */
   conMode: u32,
   payload
 })
 export type AuthDone = Value<typeof authDoneCodec>
 
-/** HMAC-SHA256 of the handshake so far. */
-export const authSignatureCodec: Codec<Bytes> = only('signature', rest)
+/** Codec of AUTH_SIGNATURE: an HMAC-SHA256 of the preceding handshake bytes. */
+export const authSignatureCodec: Codec<Bytes> = singleField('signature', rest)
 
 const identTail = {
-  /** The sender's number: a client's global_id, a monitor's rank. */
+  /** The sender's entity number: the global_id of a client, or the rank of a monitor. */
   gid: s64,
   globalSeq: u64,
   supportedFeatures: u64,
   requiredFeatures: u64,
-  /** CEPH_MSG_CONNECT_LOSSY */
+  /** Connection flags: CEPH_MSG_CONNECT_LOSSY or 0. */
   flags: u64,
   cookie: u64
 }
 
 export const clientIdentCodec = record({
   addrs: entityAddrvecCodec,
-  /** The server's address as the client dialled it. */
+  /** The server address that the client intends to reach. */
   targetAddr: entityAddrCodec,
   ...identTail
 })
@@ -77,10 +77,13 @@ export type ClientIdent = Value<typeof clientIdentCodec>
 export const serverIdentCodec = record({ addrs: entityAddrvecCodec, ...identTail })
 export type ServerIdent = Value<typeof serverIdentCodec>
 
-/** The features that the client lacks. */
-export const identMissingFeaturesCodec: Codec<Features> = only('features', u64)
+/** Codec of IDENT_MISSING_FEATURES: the required feature bits that the client lacks. */
+export const identMissingFeaturesCodec: Codec<Features> = singleField('features', u64)
 
-/** Resumes a session. Monitors keep no sessions, so their clients never meet this frame or its answers. */
+/**
+ * Codec of SESSION_RECONNECT, which resumes a lossless session. Monitor sessions are lossy, so monitor clients never
+ * use this frame or its replies.
+ */
 export const sessionReconnectCodec = record({
   addrs: entityAddrvecCodec,
   clientCookie: u64,
@@ -91,13 +94,13 @@ export const sessionReconnectCodec = record({
 })
 export type SessionReconnect = Value<typeof sessionReconnectCodec>
 
-/** SESSION_RESET: whether the peer has forgotten the whole session. */
-export const sessionResetCodec: Codec<boolean> = only('full', bool)
+/** Codec of SESSION_RESET: true for a full reset, in which the peer has discarded all session state. */
+export const sessionResetCodec: Codec<boolean> = singleField('full', bool)
 
-/** SESSION_RETRY, SESSION_RETRY_GLOBAL, SESSION_RECONNECT_OK and ACK: one sequence number. */
-export const seqCodec: Codec<bigint> = only('seq', u64)
+/** Codec of SESSION_RETRY, SESSION_RETRY_GLOBAL, SESSION_RECONNECT_OK and ACK, which carry one sequence number. */
+export const seqCodec: Codec<bigint> = singleField('seq', u64)
 
-/** The content of each control frame that a connection reads or writes. */
+/** Codecs of the control frames that a connection reads or writes, by tag. */
 const controlFrames = {
   [Tag.Hello]: helloCodec,
   [Tag.AuthRequest]: authRequestCodec,
@@ -118,7 +121,7 @@ export type ControlValue<T extends ControlTag> = ReturnType<(typeof controlFrame
 export const controlCodec = <T extends ControlTag>(tag: T): Codec<ControlValue<T>> =>
   controlFrames[tag] as unknown as Codec<ControlValue<T>>
 
-/** A received control frame: its tag says what the value is. */
+/** A decoded control frame, as a union discriminated by `tag`. */
 export type ControlFrame<T extends ControlTag> = {
   readonly [K in T]: { readonly tag: K; readonly value: ControlValue<K> }
 }[T]

@@ -1,4 +1,4 @@
-/** Frames without a connection, for tools and tests. */
+/** Standalone msgr2 frame encoders and decoders, for tools and tests. */
 export { decodeBannerPayload, encodeBanner } from '../handshake/banner.js'
 export type { Banner } from '../handshake/banner.js'
 export { FrameDecoder } from './frame-stream.js'

@@ -1,117 +1,131 @@
 /*
-  Bytes that have come and were not read yet, and all that saves memory on their way: a large message is put together where
-  it stays, sockets read it to that place, and the next one may have its memory.
+  Buffering of received bytes, with few copies. A large frame is reassembled in its final buffer, sockets read directly into
+  that buffer, and the buffer comes from the buffer pool, so that a later frame can reuse it.
 */
 import { acquireBuffer, markReleasable } from '@cephwire/internal'
 
 const EMPTY: Uint8Array = new Uint8Array(0)
 
-/** Set aside for a piece when little of it has come: a peer may declare more than it sends. */
-const FIRST_BYTES = 2 * 1024 * 1024
+/**
+ * Initial cap on a reassembly buffer. A peer may declare more bytes than it sends, so the declared size is not trusted.
+ */
+const INITIAL_MAX_ALLOC_BYTES = 2 * 1024 * 1024
 
-/** Takes bytes as they come, and gives them in pieces of exact sizes. A piece that came in one chunk is not copied. */
+/**
+ * Queue of received bytes that turns arbitrary chunks into reads of exact sizes. A read within one chunk is zero-copy.
+ */
 export class ReceiveBuffer {
-  /** A piece that has not come in one chunk is put together here. It stands before the chunk. */
-  #piece = EMPTY
+  /** Reassembly buffer from the buffer pool, for a read that spans chunks. Its bytes precede those of `#chunk`. */
+  #assembly = EMPTY
   #filled = 0
-  /** What is left of the last chunk. */
+  /** Unread remainder of the last chunk. */
   #chunk = EMPTY
-  /** The largest piece so far: so much is set aside at once for the next. */
-  #largest = FIRST_BYTES
+  /** Size of the largest reassembled read so far. A later read may allocate this many bytes up front. */
+  #largest = INITIAL_MAX_ALLOC_BYTES
 
-  /** Bytes that can be taken. */
+  /** Number of buffered bytes. */
   get length(): number {
     return this.#filled + this.#chunk.length
   }
 
-  /** Where the next bytes belong, if that is known. Whoever reads them may put them there. */
-  get room(): Uint8Array | undefined {
-    return this.#filled < this.#piece.length ? this.#piece.subarray(this.#filled) : undefined
+  /** Unfilled part of the reassembly buffer, if any. A transport may read directly into it. */
+  get destination(): Uint8Array | undefined {
+    return this.#filled < this.#assembly.length ? this.#assembly.subarray(this.#filled) : undefined
   }
 
-  /** @param chunk is kept, so it must not change afterwards */
+  /** Appends a chunk. The chunk is retained, so the caller must not modify it afterwards. */
   push(chunk: Uint8Array): void {
-    const missing = this.#piece.length - this.#filled
+    const missing = this.#assembly.length - this.#filled
     if (missing > 0) {
       const part = chunk.subarray(0, missing)
-      // Bytes that were read to their place are there.
-      if (part.buffer !== this.#piece.buffer) this.#piece.set(part, this.#filled)
+      // No copy is needed if the transport read directly into the destination.
+      if (part.buffer !== this.#assembly.buffer) this.#assembly.set(part, this.#filled)
       this.#filled += part.length
       chunk = chunk.subarray(part.length)
     }
     if (this.#chunk.length === 0) this.#chunk = chunk
     else if (chunk.length > 0) {
-      // Nobody takes what comes: it gets room for more, or each chunk would copy all that came before.
-      const waiting = this.#take(this.length)
-      this.#piece = acquireBuffer(2 * (waiting.length + chunk.length))
-      this.push(waiting)
+      // The reader is not consuming. Grow geometrically, so that each chunk does not copy the whole backlog.
+      const backlog = this.#take(this.length)
+      this.#assembly = acquireBuffer(2 * (backlog.length + chunk.length))
+      this.push(backlog)
       this.push(chunk)
     }
   }
 
-  /** The next `length` bytes. Undefined if some of them are missing: ask again when more have come. */
+  /** Removes and returns the next `length` bytes, or returns undefined if fewer are buffered. */
   take(length: number): Uint8Array | undefined {
-    const have = this.length
-    if (have >= length) return this.#take(length)
-    if (have > 0 && this.#filled === this.#piece.length) {
-      const begun = this.#take(have)
-      this.#piece = acquireBuffer(Math.min(length, Math.max(this.#largest, 2 * have)))
-      this.push(begun)
+    const buffered = this.length
+    if (buffered >= length) return this.#take(length)
+    if (buffered > 0 && this.#filled === this.#assembly.length) {
+      const prefix = this.#take(buffered)
+      this.#assembly = acquireBuffer(Math.min(length, Math.max(this.#largest, 2 * buffered)))
+      this.push(prefix)
     }
     return undefined
   }
 
   #take(length: number): Uint8Array {
-    const piece = this.#piece
-    if (piece.length > 0) {
-      const filled = piece.subarray(0, this.#filled)
-      this.#piece = EMPTY
+    const assembly = this.#assembly
+    if (assembly.length > 0) {
+      const filled = assembly.subarray(0, this.#filled)
+      this.#assembly = EMPTY
       this.#filled = 0
       this.#largest = Math.max(this.#largest, filled.length)
-      if (piece.length === length) {
-        markReleasable(piece)
-        return piece
+      if (assembly.length === length) {
+        markReleasable(assembly)
+        return assembly
       }
       this.#chunk = Buffer.concat([filled, this.#chunk])
     }
     const bytes = this.#chunk.subarray(0, length)
-    // An empty view would keep the memory of the chunk.
+    // An empty view would keep the chunk's memory alive.
     this.#chunk = length < this.#chunk.length ? this.#chunk.subarray(length) : EMPTY
     return bytes
   }
 }
 
-/** All sockets read into this one: Node would make 64 KiB for each read. */
+/** Read buffer shared by all sockets. Without it, Node allocates 64 KiB per read. */
 const readBuffer = Buffer.allocUnsafeSlow(64 * 1024)
-/** After one large piece comes another, most of the time. So much of it tells where the rest belongs. */
+/**
+ * Short read buffer for use after a large frame. Another large frame usually follows, and reading only its start lets
+ * the remainder go directly to its destination.
+ */
 const headBuffer = readBuffer.subarray(0, 1024)
 
-/** How a socket reads, as `onread` of its constructor: to where the bytes belong, or else into the one buffer. */
+/**
+ * A socket's `onread` option. Reads go directly to their destination if it is known, otherwise to the shared read
+ * buffer.
+ */
 export class SocketReads {
-  /** Where the next bytes belong, if that is known. */
-  room: Uint8Array | undefined
-  #hasFilledRoom = false
+  /** Buffer that the next received bytes belong in, if known. */
+  destination: Uint8Array | undefined
+  #filledDestination = false
   readonly #received: (chunk: Uint8Array) => void
 
-  /** @param received gets each chunk, which does not change afterwards */
+  /** @param received called with each chunk, which is not modified afterwards */
   constructor(received: (chunk: Uint8Array) => void) {
     this.#received = received
   }
 
-  /** Node asks right after a read, so a room that the reader names then serves for the read after the next. */
-  readonly buffer = (): Uint8Array => this.room ?? (this.#hasFilledRoom ? headBuffer : readBuffer)
+  /**
+   * Returns the buffer for the next read. Node calls this right after a read, so a destination that is set later takes
+   * effect one read later.
+   */
+  readonly buffer = (): Uint8Array => this.destination ?? (this.#filledDestination ? headBuffer : readBuffer)
 
   readonly callback = (length: number, buffer: Uint8Array): boolean => {
-    const { room } = this
+    const { destination } = this
     const bytes = buffer.subarray(0, length)
-    const isLent = buffer === readBuffer || buffer === headBuffer
-    this.#hasFilledRoom = length === room?.length && !isLent
-    this.room = room !== undefined && length < room.length ? room.subarray(length) : undefined
-    if (!isLent) this.#received(bytes)
-    else if (room === undefined || length > room.length) this.#received(Buffer.from(bytes))
+    const isShared = buffer === readBuffer || buffer === headBuffer
+    this.#filledDestination = length === destination?.length && !isShared
+    this.destination =
+      destination !== undefined && length < destination.length ? destination.subarray(length) : undefined
+    if (!isShared) this.#received(bytes)
+    else if (destination === undefined || length > destination.length) this.#received(Buffer.from(bytes))
     else {
-      room.set(bytes)
-      this.#received(room.subarray(0, length))
+      destination.set(bytes)
+      this.#received(destination.subarray(0, length))
     }
     return true
   }

@@ -3,9 +3,8 @@ import { onAbort, systemClock, withDeadline } from '@cephwire/internal'
 import { Connection } from '../connection.js'
 import { tagName } from '../constants.js'
 import { ConnectionFaultError } from '../errors.js'
-import { RecentFrames } from '../frames/recent-frames.js'
-import { limitsWith } from '../limits.js'
-import { Place } from '../place.js'
+import { ConnectionContext, RecentFrames } from '../error-context.js'
+import { resolveLimits } from '../limits.js'
 import { tagV1Name } from '../v1/frames.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { StreamInit } from '../frames/byte-stream.js'
@@ -13,36 +12,36 @@ import type { Transport } from '../transport.js'
 import type { Wire } from '../wire.js'
 import type { SessionInit } from './init.js'
 
-/** One attempt to get a connection: where it is, and what it consists of. */
+/** A connection attempt: the peer address, and functions that open the transport and run the handshake. */
 interface Attempt {
-  /** The peer's address. Its type is that of the protocol. */
+  /** The peer's address. Its type selects the protocol. */
   readonly addr: EntityAddr
-  /** The first phase. */
+  /** The initial protocol state. */
   readonly phase: string
   readonly onPhase?: ((phase: string) => void) | undefined
-  readonly open: (place: Place, signal: AbortSignal) => Promise<Transport>
+  readonly open: (context: ConnectionContext, signal: AbortSignal) => Promise<Transport>
   readonly handshake: (init: StreamInit) => Promise<Wire>
 }
 
-/** Opens a transport and does a handshake over it, within `handshakeTimeout`. A failure destroys the transport. */
+/** Opens a transport and runs the handshake within `handshakeTimeout`. Destroys the transport on failure. */
 export async function establish(
-  { clock = systemClock, limits: changed, keepalive2, signal }: SessionInit,
+  { clock = systemClock, limits: overrides, keepalive2, signal }: SessionInit,
   { addr, phase, onPhase, open, handshake }: Attempt
 ): Promise<Connection> {
   signal?.throwIfAborted()
-  const limits = limitsWith(changed)
+  const limits = resolveLimits(overrides)
   const timeout = limits.handshakeTimeout
   const names = addr.type === 'legacy' ? tagV1Name : tagName
   const frames = new RecentFrames({ clock, capacity: limits.maxRecentFrames, tagName: names })
-  const place = new Place(formatEntityAddr(addr), frames, onPhase)
-  place.phase = phase
-  const late = (): Error => new ConnectionFaultError(`No session after ${timeout} ms`, place)
-  const wire = await withDeadline({ clock, timeout, late, signals: [signal] }, async signal => {
-    const transport = await open(place, signal)
+  const context = new ConnectionContext(formatEntityAddr(addr), frames, onPhase)
+  context.phase = phase
+  const onTimeout = (): Error => new ConnectionFaultError(`Handshake timed out after ${timeout} ms`, context)
+  const wire = await withDeadline({ clock, timeout, onTimeout, signals: [signal] }, async signal => {
+    const transport = await open(context, signal)
     const stopWaiting = onAbort(signal, () => transport.destroy(signal.reason as Error))
     try {
       signal.throwIfAborted()
-      const wire = await handshake({ transport, place, limits })
+      const wire = await handshake({ transport, context, limits })
       signal.throwIfAborted()
       return wire
     } catch (error) {

@@ -10,72 +10,75 @@ import type { Dial } from '../transport.js'
 
 /** Options that `connect` and `accept` share. */
 export interface SessionInit {
-  /** Features to advertise. Default: all that the codec knows; a client leaves out SERVER_UMBRELLA. */
+  /** Feature bits to advertise. Default: `CEPH_FEATURES_ALL`, without SERVER_UMBRELLA for a client. */
   readonly features?: Features
-  /** Default true; false for a peer with ms_crc_data = false. */
+  /** Whether to verify payload CRCs. Set to false for a peer with `ms_crc_data = false`. Default: true. */
   readonly verifyCrc?: boolean
-  /** A number that grows with each connection. Default 1. */
+  /** The global_seq of the handshake, a counter that should increase with each connection. Default: 1. */
   readonly globalSeq?: bigint
   readonly clock?: Clock
-  /** Sends KEEPALIVE2 by itself, and ends the connection when the peer is silent. Default: off. */
+  /** Enables periodic KEEPALIVE2 frames, and faults the connection if the peer stops responding. Default: off. */
   readonly keepalive2?: Keepalive2Options
   readonly limits?: Partial<MessengerLimits>
-  /** Gives up the handshake. It has no effect after that. */
+  /** Signal that aborts the handshake. It has no effect on an established connection. */
   readonly signal?: AbortSignal
 }
 
-/** How this side presents itself. */
+/** The local identity that a client presents in the handshake. */
 export interface Self {
-  /** An EntityType. Default: a client. */
+  /** The local entity type. Default: `EntityType.Client`. */
   readonly type?: EntityType
   /**
-   * Our address. Default: the one that the peer sees, with type `any` and a nonce. A client with several connections must pass
-   * the `selfAddr` of its first connection to all later ones: the blocklist fences an address, and another route gives another
-   * default.
+   * The local address. Default: the IP address that the peer reports, with type `any` and a nonce. A client with
+   * several connections must pass the `selfAddr` of its first connection to all later ones: blocklisting works by
+   * address, and a different route would yield a different default.
    */
   readonly addr?: EntityAddr
-  /** u32 that tells clients on one host apart. Default: random. */
+  /** The address nonce, a u32 that distinguishes clients on the same host. Default: random. */
   readonly nonce?: number
 }
 
 /** Options of `connect`. */
 export interface ConnectInit extends SessionInit {
-  /** The peer's address as its map has it. Its type chooses the protocol: `legacy` is msgr1, `msgr2` is msgr2. */
+  /** The peer's address as listed in the cluster map. Type `legacy` selects msgr1, and type `msgr2` selects msgr2. */
   readonly addr: EntityAddr
-  /** Where to dial instead, for a forwarded port or another network. The peer is still told `addr`. */
+  /** Address to dial instead of `addr`, such as a forwarded port. The handshake still uses `addr`. */
   readonly dialAddr?: EntityAddr
   readonly self?: Self
-  /** msgr2 needs one. On msgr1 a monitor does not use it: its clients authenticate by messages, after `connect`. */
+  /**
+   * The authenticator, required for msgr2. Unused for a monitor on msgr1, whose clients authenticate with MAuth
+   * messages after `connect`.
+   */
   readonly authenticator?: ClientAuthenticator
-  /** What the peer must be. Default: anything on msgr2, a monitor on msgr1. */
+  /** Expected entity type of the peer. Default: any type on msgr2, a monitor on msgr1. */
   readonly peerType?: EntityType
-  /** Allowed connection modes, the most wanted first. Default: secure, then crc. msgr2 only. */
+  /** Allowed msgr2 connection modes in order of preference, like `ms_client_mode`. Default: secure, then crc. */
   readonly preferredModes?: readonly ConMode[]
-  /** Features that the peer must have. Default: MSG_ADDR2. */
+  /** Feature bits that the peer must support. Default: MSG_ADDR2. */
   readonly requiredFeatures?: Features
   /**
-   * Whether to accept a session that the peer keeps for a reconnect, as an MDS does. It still ends with its connection.
-   * Default false.
+   * Whether to accept a lossless session, as an MDS requires. The session is still not resumed after a connection
+   * fault. Default: false.
    */
   readonly acceptLossless?: boolean
   /** Opens the byte stream: any Duplex, a pair of web streams or a Transport. Default: TCP. */
   readonly dial?: Dial
   /**
-   * Called with each step of the attempt, in the words of ProtocolV2.cc and ProtocolV1.cc: first `CONNECTING`, which is
-   * dialling, at last `READY`. An error that it throws ends the attempt.
+   * Called on each protocol state change with the state's name in ProtocolV2.cc or ProtocolV1.cc, from `CONNECTING`
+   * (the dial) to `READY`. If the callback throws, the attempt fails.
    */
   readonly onPhase?: (phase: string) => void
 }
 
-/** What the client's half of both handshakes needs: the options with their defaults. */
+/** Options of the client-side handshakes, with defaults applied. */
 export type HandshakeInit = ConnectInit &
   Required<Pick<ConnectInit, 'features' | 'verifyCrc' | 'globalSeq' | 'preferredModes' | 'requiredFeatures'>> & {
     readonly self: Self & { readonly type: EntityType }
   }
 
 /**
- * No daemon of Umbrella has proved its encodings here yet. To a client without this bit it writes as Tentacle does, which is
- * proved.
+ * Feature bit that clients do not advertise, because Umbrella encodings have not been tested against a real daemon.
+ * Without the bit, an Umbrella daemon uses the Tentacle encodings, which are tested.
  */
 const SERVER_UMBRELLA = 1n << 52n
 
@@ -90,7 +93,10 @@ export function withDefaults(init: ConnectInit): HandshakeInit {
   })
 }
 
-/** Our address for a peer that sees us at `seen`: any protocol, and no port, since nobody can connect to it. */
+/**
+ * Returns the local address, given the address `seen` by the peer. It has type `any` and port 0, as clients do not
+ * listen.
+ */
 export function selfAddr({ addr, nonce }: Self, seen: EntityAddr): EntityAddr {
   return addr ?? { type: 'any', nonce: nonce ?? randomBytes(4).readUInt32LE(), host: seen.host, port: 0 }
 }

@@ -9,35 +9,35 @@ import type { Side } from '../onwire/secure.js'
 const SIGNATURE_BYTES = 32
 
 /**
- * What both sides do after AUTH_DONE: they protect their frames as agreed, and exchange AUTH_SIGNATUREs of all bytes that
- * each has received.
+ * Switches to the negotiated connection mode after AUTH_DONE, and exchanges AUTH_SIGNATURE frames. Each side signs all
+ * bytes that it has received.
  *
- * @throws FrameIntegrityError if the peer has signed other bytes than those that this side has sent
+ * @throws FrameIntegrityError if the peer's signature does not match the bytes that were sent
  */
 export async function exchangeSignatures(
   stream: FrameStream,
   secrets: AuthSecrets,
   { conMode, side }: { readonly conMode: ConMode; readonly side: Side }
 ): Promise<void> {
-  const { place } = stream
+  const { context } = stream
   const { received, sent } = stream.endPreAuth()
   if (conMode === ConMode.Secure) {
     const { connectionSecret } = secrets
     if (connectionSecret === undefined || connectionSecret.length < CONNECTION_SECRET_BYTES) {
       const text = `Secure mode was chosen without a connection secret of ${CONNECTION_SECRET_BYTES} bytes`
-      throw new MalformedFrameError(text, place)
+      throw new MalformedFrameError(text, context)
     }
-    stream.protect(secureSeal(connectionSecret, side), secureOpen(connectionSecret, side, place))
+    stream.protect(secureSeal(connectionSecret, side), secureOpen(connectionSecret, side, context))
   }
-  place.phase = side === 'client' ? 'AUTH_CONNECTING_SIGN' : 'AUTH_ACCEPTING_SIGN'
+  context.phase = side === 'client' ? 'AUTH_CONNECTING_SIGN' : 'AUTH_ACCEPTING_SIGN'
   await stream.write(Tag.AuthSignature, sign(secrets, received))
   const { value: signature } = await stream.read(Tag.AuthSignature)
   if (signature.length !== SIGNATURE_BYTES || !timingSafeEqual(signature, sign(secrets, sent))) {
-    throw new FrameIntegrityError('signature', place)
+    throw new FrameIntegrityError('signature', context)
   }
 }
 
-/** HMAC-SHA256; zeros if the method has no session key. */
+/** Returns the HMAC-SHA256 of `bytes`, or 32 zero bytes if the auth method has no session key. */
 function sign({ sessionKey }: AuthSecrets, bytes: Uint8Array): Uint8Array {
   if (sessionKey === undefined) return new Uint8Array(SIGNATURE_BYTES)
   return createHmac('sha256', sessionKey).update(bytes).digest()

@@ -1,42 +1,53 @@
 /*
-  One side of msgr1, as v1/frames.ts shows it: a banner with addresses, connects or their replies until one is READY or SEQ,
-  then messages.
+  Parser for one direction of a msgr1 connection (see v1/frames.ts): the banner with addresses, then connect requests or replies
+  up to READY or SEQ, then messages.
 */
 import { CephFeature, EntityType, haveFeature } from '@cephwire/codec'
 import { BannerError, FrameIntegrityError, UnexpectedFrameError } from '../errors.js'
-import { ADDR_BYTES, BANNER, TagV1, checkAuthorizerLen, protocolVersion, tagV1Name, tailBytes } from '../v1/frames.js'
+import {
+  ADDR_BYTES,
+  BANNER,
+  TagV1,
+  checkAuthorizerLen,
+  protocolVersion,
+  tagV1Name,
+  controlPayloadBytes
+} from '../v1/frames.js'
 import { MSG_HEADER_V1_BYTES, bodyBytesV1, decodeMessageV1, verifyHeaderV1 } from '../v1/message.js'
 import { take, takeBody } from './parser.js'
 import { msgConnectParser, msgConnectReplyParser, msgHeaderV1Parser } from './structs.js'
 import type { Message } from '../frames/message.js'
 import type { MsgHeaderV1 } from '../v1/message.js'
 import type { Side } from '../onwire/secure.js'
-import type { Need, Parser, ParserOwner, RecordedBytes, RecordedFrame, SideEvent } from './parser.js'
+import type { WaitCondition, Parser, ParserOwner, RecordedBytes, RecordedFrame, SideEvent } from './parser.js'
 
-/** What one side of msgr1 has to know of the other. */
+/** State shared by the parsers for the two directions of a msgr1 connection. */
 export interface SharedV1 {
-  /** Of the last connect, and of the last reply to one. */
+  /** Feature bits of the last ceph_msg_connect. `replyFeatures` has those of the last reply. */
   connectFeatures: bigint
   replyFeatures: bigint
-  /** Tags of the replies that the client has not read yet. */
+  /** Tags of the connect replies that the client's parser has not consumed yet. */
   readonly replies: number[]
-  /** Entity types, as far as they are known. */
+  /** Entity types of client and server, if known. */
   readonly types: { [S in Side]?: number | undefined }
 }
 
 const EMPTY = new Uint8Array(0)
 
-/** Servers whose protocol has a version of its own. Daemons of one kind have another one among themselves. */
+/**
+ * Server types that a client's protocol_version identifies. Daemons of the same type use a different version with each
+ * other.
+ */
 const serverTypes: readonly number[] = [EntityType.Mon, EntityType.Mds, EntityType.Osd]
 
-/** One side, from its banner on. */
+/** Parses one direction of a msgr1 connection, starting at its banner. */
 export function* parseV1(shared: SharedV1, owner: ParserOwner): Parser {
   const { side } = owner
   const struct = side === 'client' ? msgConnectParser : msgConnectReplyParser
   yield* parseBanner(side === 'client' ? 1 : 2, owner)
   for (let reply = 0; reply !== TagV1.Ready && reply !== TagV1.Seq;) {
     const part = struct.decodeAt(yield* take(struct.span))
-    checkAuthorizerLen(part, owner.place)
+    checkAuthorizerLen(part, owner.context)
     yield* take(part.authorizerLen)
     const lengths = [struct.span, part.authorizerLen]
     if ('tag' in part) {
@@ -57,9 +68,9 @@ export function* parseV1(shared: SharedV1, owner: ParserOwner): Parser {
   yield* parseMessagesV1(shared, owner)
 }
 
-/** Either side, from any tag on. */
+/** Parses one direction of an established msgr1 connection, starting at any tag. */
 export function* parseMessagesV1(shared: SharedV1, owner: ParserOwner): Parser {
-  const { place, limits, emit } = owner
+  const { context, limits, emit } = owner
   for (;;) {
     const tag = (yield* take(1))[0]!
     if (tag === TagV1.Close) {
@@ -67,14 +78,14 @@ export function* parseMessagesV1(shared: SharedV1, owner: ParserOwner): Parser {
       continue
     }
     if (tag !== TagV1.Msg) {
-      const tail = tailBytes[tag]
-      if (tail === undefined) throw new UnexpectedFrameError(tag, place, undefined, tagV1Name(tag))
+      const tail = controlPayloadBytes[tag]
+      if (tail === undefined) throw new UnexpectedFrameError(tag, context, undefined, tagV1Name(tag))
       yield* take(tail)
       emit(handshake(tag, tagV1Name(tag), tail === 0 ? [] : [tail]))
       continue
     }
     const bytes = yield* take(MSG_HEADER_V1_BYTES)
-    const header = verifyHeaderV1(msgHeaderV1Parser.decodeAt(bytes), bytes, limits, place)
+    const header = verifyHeaderV1(msgHeaderV1Parser.decodeAt(bytes), bytes, limits, context)
     shared.types[owner.side] = header.srcType
     const peers = [header.srcType, shared.types[owner.side === 'client' ? 'server' : 'client']]
     const msgAuth = haveFeature(shared.connectFeatures & shared.replyFeatures, CephFeature.MSG_AUTH)
@@ -84,9 +95,9 @@ export function* parseMessagesV1(shared: SharedV1, owner: ParserOwner): Parser {
   }
 }
 
-function* parseBanner(addrs: number, { place, emit }: ParserOwner): Generator<Need, void, RecordedBytes> {
+function* parseBanner(addrs: number, { context, emit }: ParserOwner): Generator<WaitCondition, void, RecordedBytes> {
   const banner = yield* take(BANNER.length)
-  if (banner.some((byte, i) => byte !== BANNER[i])) throw new BannerError('This is no banner of msgr1', place)
+  if (banner.some((byte, i) => byte !== BANNER[i])) throw new BannerError('Invalid msgr1 banner', context)
   const lengths = [BANNER.length]
   for (let i = 0; i < addrs; i++) lengths.push((yield* take(ADDR_BYTES)).length)
   emit(handshake(0, 'BANNER', lengths))
@@ -96,12 +107,12 @@ function handshake(tag: number, name: string, lengths: readonly number[]): SideE
   return { kind: 'frame', protocol: 'msgr1', tag, name, lengths, segments: [], missing: 0 }
 }
 
-/** @returns undefined for a message that its sender did not complete */
+/** Decodes a recorded msgr1 message. Returns undefined if the sender aborted the message. */
 function messageOf(
   header: MsgHeaderV1,
   body: RecordedBytes,
   msgAuth: boolean,
-  { place }: ParserOwner
+  { context }: ParserOwner
 ): RecordedFrame | undefined {
   const { frontLen, middleLen, dataLen } = header
   const { seq, tid, type, priority, version, compatVersion } = header
@@ -117,12 +128,12 @@ function messageOf(
   } as const
   if (body.missing > 0) return { ...facts, message: bare }
   try {
-    const message = decodeMessageV1(header, body.bytes, { msgAuth }, { verifyCrc: true, place })
+    const message = decodeMessageV1(header, body.bytes, { msgAuth }, { verifyCrc: true, context })
     return message && { ...facts, message }
   } catch (error) {
-    // The header has its own checksum, so its lengths are right and the next frame can be found.
+    // The header has its own CRC, so its lengths are valid and parsing can continue at the next frame.
     if (!(error instanceof FrameIntegrityError)) throw error
-    const message = decodeMessageV1(header, body.bytes, { msgAuth }, { verifyCrc: false, place })
+    const message = decodeMessageV1(header, body.bytes, { msgAuth }, { verifyCrc: false, context })
     return { ...facts, message, damaged: error.part }
   }
 }

@@ -8,21 +8,21 @@ import { MESSAGE_HEADER_BYTES, MessageSegment, toMessage } from '../frames/messa
 import { crcOpen } from '../onwire/crc.js'
 import { take, takeBody } from './parser.js'
 import { bannerPayloadParser, msgHeaderV2Parser, preambleParser } from './structs.js'
-import type { ConnectionPlace } from '../errors.js'
+import type { ErrorContext } from '../errors.js'
 import type { Frame, Preamble, Revision } from '../frames/frame.js'
 import type { ParserOwner, RecordedBytes, Parser, SideEvent } from './parser.js'
 
-/** What one side of msgr2 has to know of the other. */
+/** State shared by the parsers for the two directions of a msgr2 connection. */
 export interface SharedV2 {
-  /** The features in each banner so far. */
+  /** Supported feature bits of each banner parsed so far. */
   readonly supported: bigint[]
-  /** Whether what follows is encrypted. */
+  /** Whether the connection has switched to secure mode. */
   secure: boolean
 }
 
-/** One side, from its banner on. */
+/** Parses one direction of a msgr2 connection, starting at its banner. */
 export function* parseV2(shared: SharedV2, owner: ParserOwner): Parser {
-  const length = checkBannerHead(yield* take(BANNER_HEAD_BYTES), owner.limits.maxBannerBytes, owner.place)!
+  const length = checkBannerHead(yield* take(BANNER_HEAD_BYTES), owner.limits.maxBannerBytes, owner.context)!
   const banner = yield* take(length)
   shared.supported.push(bannerPayloadParser.decodeAt(banner).supported)
   const lengths = [BANNER_HEAD_BYTES + length]
@@ -30,20 +30,20 @@ export function* parseV2(shared: SharedV2, owner: ParserOwner): Parser {
   yield* parseFramesV2(shared, owner)
 }
 
-/** One side, from the start of any frame on, until frames are encrypted. */
+/** Parses one direction of a msgr2 connection from a frame boundary until secure mode begins. */
 export function* parseFramesV2(shared: SharedV2, owner: ParserOwner): Parser {
-  const { place, limits, emit } = owner
-  const strict = { 0: crcOpen(0, place), 1: crcOpen(1, place) }
-  const lax = { 0: crcOpen(0, place, { verifyCrc: false }), 1: crcOpen(1, place, { verifyCrc: false }) }
+  const { context, limits, emit } = owner
+  const strict = { 0: crcOpen(0, context), 1: crcOpen(1, context) }
+  const lax = { 0: crcOpen(0, context, { verifyCrc: false }), 1: crcOpen(1, context, { verifyCrc: false }) }
   while (!shared.secure) {
     const bytes = yield* take(preambleParser.span)
-    // A side sends its first frame after the other's banner, so both are known here.
+    // Each side sends its first frame after receiving the other's banner, so both banners are known here.
     const revision = revisionOf(shared)
-    const preamble = parsePreamble(bytes, place)
-    checkPreamble(preamble, limits, true, place)
+    const preamble = parsePreamble(bytes, context)
+    checkPreamble(preamble, limits, context, { authenticated: true })
     const body = yield* takeBody(strict[revision].bodyBytes(preamble))
     if (body.missing > 0) {
-      emit(inPart(preamble, body))
+      emit(partialFrame(preamble, body))
       continue
     }
     let damaged: string | undefined
@@ -51,7 +51,7 @@ export function* parseFramesV2(shared: SharedV2, owner: ParserOwner): Parser {
     try {
       frame = strict[revision].openBody(preamble, body.bytes)
     } catch (error) {
-      // The preamble has its own checksum, so its lengths are right. Peers may also be configured to send no checksums.
+      // The preamble has its own CRC, so its lengths are valid. Also, a peer may have data CRCs disabled.
       if (!(error instanceof FrameIntegrityError)) throw error
       damaged = error.part
       frame = lax[revision].openBody(preamble, body.bytes)
@@ -68,10 +68,14 @@ export function* parseFramesV2(shared: SharedV2, owner: ParserOwner): Parser {
   }
 }
 
-/** @throws FrameIntegrityError if the checksum is wrong */
-function parsePreamble(bytes: Uint8Array, place: ConnectionPlace): Preamble {
+/**
+ * Decodes a recorded preamble.
+ *
+ * @throws FrameIntegrityError on a CRC mismatch
+ */
+function parsePreamble(bytes: Uint8Array, context: ErrorContext): Preamble {
   const { tag, numSegments, length0, length1, length2, length3, flags, crc } = preambleParser.decodeAt(bytes)
-  if (crc !== preambleCrc(bytes)) throw new FrameIntegrityError('preamble', place)
+  if (crc !== preambleCrc(bytes)) throw new FrameIntegrityError('preamble', context)
   // A fifth length keeps an invalid segment count visible to checkPreamble().
   return { tag, lengths: [length0, length1, length2, length3, 0].slice(0, numSegments), flags }
 }
@@ -90,8 +94,8 @@ function named({ tag, lengths }: Preamble): {
   return { kind: 'frame', protocol: 'msgr2', tag, name: tagName(tag), lengths }
 }
 
-/** What is known about a frame with missing bytes. A message has its header, if that was recorded. */
-function inPart(preamble: Preamble, { bytes, missing }: RecordedBytes): SideEvent {
+/** Returns the event for a partially captured frame. It includes the message header if that was captured. */
+function partialFrame(preamble: Preamble, { bytes, missing }: RecordedBytes): SideEvent {
   const hasHeader = preamble.tag === Tag.Message && bytes.length >= MESSAGE_HEADER_BYTES
   const message = hasHeader ? toMessage(msgHeaderV2Parser.decodeAt(bytes), []) : undefined
   return { ...named(preamble), segments: [], missing, message }

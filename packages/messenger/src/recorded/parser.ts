@@ -1,4 +1,4 @@
-import type { ConnectionPlace, FrameRecord } from '../errors.js'
+import type { ErrorContext, FrameRecord } from '../errors.js'
 import type { MessengerLimits } from '../limits.js'
 import type { Message } from '../frames/message.js'
 import type { Side } from '../onwire/secure.js'
@@ -7,70 +7,71 @@ import type { Side } from '../onwire/secure.js'
 export interface RecordedFrame extends Pick<FrameRecord, 'tag' | 'name' | 'lengths'> {
   readonly kind: 'frame'
   readonly protocol: 'msgr1' | 'msgr2'
-  /** The content on msgr2; empty if bytes are missing. */
+  /** The segments of a msgr2 frame. Empty on msgr1, or if the frame was only partially captured. */
   readonly segments: readonly Uint8Array[]
-  /** Only messages have it. Its sections are empty if bytes are missing. */
+  /** The decoded message, if the frame is one. Its sections are empty if the frame was only partially captured. */
   readonly message?: Message | undefined
-  /** Entity types of sender and receiver of a message of msgr1, as far as the recording shows them. */
+  /** Entity types of the sender and the receiver of a msgr1 message, where the recording reveals them. */
   readonly peers?: readonly (number | undefined)[]
-  /** Bytes that were sent but not recorded. */
+  /** Number of bytes that were sent but not captured. */
   readonly missing: number
-  /** The part with a wrong checksum: `segment 1`, `front`. */
+  /** The part that failed its CRC check, such as `segment 1` or `front`. */
   readonly damaged?: string | undefined
 }
 
-/** Bytes that could not be read. */
+/** A range of a recording that could not be parsed. */
 export interface RecordedGap {
   readonly kind: 'unread'
-  /** Bytes that were recorded. */
+  /** Number of bytes that were captured but not parsed. */
   readonly bytes: number
-  /** Bytes that were not. */
+  /** Number of bytes that were sent but not captured. */
   readonly missing: number
+  /** Human-readable reason why the range was not parsed. */
   readonly why: string
 }
 
-/** What one side of a connection says. */
+/** An event parsed from one direction of a connection. */
 export type SideEvent =
   | RecordedFrame
-  /** From here on both sides encrypt. */
+  /** Marker for the switch to secure mode, after which both directions are encrypted. */
   | { readonly kind: 'secure' }
   | RecordedGap
 
-/** What a recording says, in the order of the wire. */
+/** An event parsed from a recording, with its sender. Events are reported in wire order. */
 export type RecordedEvent = SideEvent & { readonly from: Side }
 
-/** What a parser needs of the recording. */
+/** The environment that a RecordedSession provides to the parser of one direction. */
 export interface ParserOwner {
   readonly side: Side
-  readonly place: ConnectionPlace
+  readonly context: ErrorContext
   readonly limits: MessengerLimits
   readonly emit: (event: SideEvent) => void
 }
 
-/** What a parser waits for: bytes, or something that the other side has to say first. */
-export type Need =
+/** A parser's wait condition: a number of bytes, or a predicate on the progress of the other direction. */
+export type WaitCondition =
   | {
       readonly bytes: number
-      /** Whether it can continue if some of them were not recorded. */
+      /** Whether the parser tolerates capture gaps within these bytes. */
       readonly gaps: boolean
     }
   | (() => boolean)
 
-/** Recorded bytes up to the first gap, and how many are missing in all gaps. */
+/** Captured bytes up to the first gap, and the total number of bytes lost in gaps. */
 export interface RecordedBytes {
   readonly bytes: Uint8Array
   readonly missing: number
 }
 
-/** Reads one side of a conversation, from top to bottom. */
-export type Parser = Generator<Need, void, RecordedBytes>
+/** A generator that parses one direction of a connection and yields whenever it needs more input. */
+export type Parser = Generator<WaitCondition, void, RecordedBytes>
 
-/** Waits for this many bytes. */
-export function* take(bytes: number): Generator<Need, Uint8Array, RecordedBytes> {
+/** Reads the given number of contiguous bytes. */
+export function* take(bytes: number): Generator<WaitCondition, Uint8Array, RecordedBytes> {
   return bytes === 0 ? new Uint8Array(0) : (yield { bytes, gaps: false }).bytes
 }
 
-/** Waits for this many bytes, some of which may be missing. */
-export function* takeBody(bytes: number): Generator<Need, RecordedBytes, RecordedBytes> {
+/** Reads the given number of bytes, tolerating capture gaps. */
+export function* takeBody(bytes: number): Generator<WaitCondition, RecordedBytes, RecordedBytes> {
   return bytes === 0 ? { bytes: new Uint8Array(0), missing: 0 } : yield { bytes, gaps: true }
 }

@@ -12,7 +12,7 @@ import type { MessengerLimits } from '../limits.js'
 import type { SharedV1 } from './parse-v1.js'
 import type { SharedV2 } from './parse-v2.js'
 import type { Side } from '../onwire/secure.js'
-import type { Need, Parser, ParserOwner, RecordedBytes, RecordedEvent, SideEvent } from './parser.js'
+import type { WaitCondition, Parser, ParserOwner, RecordedBytes, RecordedEvent, SideEvent } from './parser.js'
 
 export interface RecordedSessionInit {
   /** Whether the recording starts with the first byte of the connection. */
@@ -20,89 +20,89 @@ export interface RecordedSessionInit {
   readonly limits?: MessengerLimits
 }
 
-const greetings: ReadonlyMap<string, Found['protocol']> = new Map([
+const bannerPrefixes: ReadonlyMap<string, FrameMatch['protocol']> = new Map([
   ['ceph v2', 'msgr2'],
   ['ceph v0', 'msgr1']
 ])
-const GREETING_BYTES = 7
+const BANNER_PREFIX_BYTES = 7
 
 const NOTHING: RecordedBytes = { bytes: new Uint8Array(0), missing: 0 }
 
-/** A body with missing bytes. */
+/** A frame body that contains a capture gap. */
 interface Gap {
   /** The bytes before the gap. */
   readonly head: Uint8Array
   missing: number
-  /** Bytes of the body that are still to come. */
+  /** Number of body bytes that remain to be consumed. */
   left: number
 }
 
-/** The state of one side. */
+/** Parser state for one direction of the connection. */
 interface SideState {
   readonly owner: ParserOwner
   readonly queue: ReceiveBuffer
   state: 'greeting' | 'parsing' | 'seeking'
   parser: Parser | undefined
-  need: Need | undefined
+  need: WaitCondition | undefined
   gap: Gap | undefined
-  /** Bytes since the last frame that were not read, and why. */
+  /** Number of bytes skipped since the last frame. `why` has the reason. */
   unread: number
   missing: number
   why: string
 }
 
 /**
- * Reads a connection from a recording of both directions: the handshake, frames in crc mode, and messages of msgr1.
- * Encrypted bytes are only counted. After a gap, or in the middle of a connection, it finds the next frame by the checksum
- * of its header.
+ * Parser for a captured connection, such as a TCP stream from a pcap file. It decodes the handshake, msgr2 frames in
+ * crc mode, and msgr1 messages. Encrypted bytes are only counted. After a gap, or if the capture starts mid-stream, it
+ * resynchronizes at the next header with a valid CRC.
  */
 export class RecordedSession {
   readonly #sides: Readonly<Record<Side, SideState>>
   readonly #fromStart: boolean
   readonly #sharedV1: SharedV1 = { connectFeatures: ~0n, replyFeatures: ~0n, replies: [], types: {} }
   readonly #sharedV2: SharedV2 = { supported: [], secure: false }
-  #protocol: Found['protocol'] | undefined
+  #protocol: FrameMatch['protocol'] | undefined
   #foreign = false
   #events: RecordedEvent[] = []
 
   constructor({ fromStart, limits = defaultMessengerLimits }: RecordedSessionInit) {
     this.#fromStart = fromStart
-    const place = { peer: '', phase: '' }
+    const context = { peer: '', phase: '' }
     const ownerOf = (from: Side): ParserOwner => ({
       side: from,
-      place,
+      context,
       limits,
       emit: (event: SideEvent) => void this.#events.push({ ...event, from })
     })
     this.#sides = { client: createSide(ownerOf('client')), server: createSide(ownerOf('server')) }
   }
 
-  /** Undefined until the first banner or frame. */
-  get protocol(): Found['protocol'] | undefined {
+  /** The detected protocol, or undefined until the first banner or frame. */
+  get protocol(): FrameMatch['protocol'] | undefined {
     return this.#protocol
   }
 
-  /** Whether this is not a connection of Ceph, by its first bytes. Then nothing of it is read. */
+  /** Whether the first bytes showed that this is not a Ceph connection. All further input is then ignored. */
   get foreign(): boolean {
     return this.#foreign
   }
 
-  /** Bytes that are kept until more come. */
+  /** Number of bytes buffered while waiting for more input. */
   get heldBytes(): number {
     return Object.values(this.#sides).reduce((sum, { queue, gap }) => sum + queue.length + (gap?.head.length ?? 0), 0)
   }
 
-  /** Takes the next bytes of a side. They are not copied. @returns what they complete */
+  /** Appends captured bytes from one side, without copying them, and returns the events that they complete. */
   push(from: Side, bytes: Uint8Array): readonly RecordedEvent[] {
     if (this.#foreign) return []
     this.#sides[from].queue.push(bytes)
     this.#advance(from)
-    // The other side may have waited for this.
+    // The other direction's parser may have been waiting for these bytes.
     this.#advance(from === 'client' ? 'server' : 'client')
     return this.#takeEvents()
   }
 
-  /** The next bytes of a side were sent but not recorded. @returns what that completes */
+  /** Reports a capture gap of `bytes` bytes from one side, and returns the events that the gap completes. */
   lose(from: Side, bytes: number): readonly RecordedEvent[] {
     const side = this.#sides[from]
     for (let left = this.#foreign ? 0 : bytes; left > 0;) {
@@ -119,21 +119,21 @@ export class RecordedSession {
       } else {
         side.unread += drain(side).length
         side.missing += lost
-        if (!this.#sharedV2.secure) this.#loseTrack(from, 'a gap in the recording')
+        if (!this.#sharedV2.secure) this.#resync(from, 'a gap in the recording')
       }
       this.#advance(from)
     }
     return this.#takeEvents()
   }
 
-  /** The connection or the recording has ended. @returns what was left over */
+  /** Marks the end of the connection or the recording, and returns events for any unparsed remainder. */
   end(): readonly RecordedEvent[] {
     for (const side of Object.values(this.#sides)) {
       side.unread += drain(side).length + (side.gap?.head.length ?? 0)
       side.missing += side.gap?.missing ?? 0
       if (side.state === 'parsing' && !this.#sharedV2.secure) side.why = 'it ends inside a frame'
       side.gap = undefined
-      if (!this.#foreign) tellUnread(side)
+      if (!this.#foreign) emitUnread(side)
     }
     return this.#takeEvents()
   }
@@ -148,24 +148,24 @@ export class RecordedSession {
     const side = this.#sides[from]
     for (let moved = true; moved;) {
       if (this.#sharedV2.secure) {
-        if (side.why !== 'encrypted') tellUnread(side)
+        if (side.why !== 'encrypted') emitUnread(side)
         side.why = 'encrypted'
         side.unread += drain(side).length
         return
       }
-      if (side.state === 'greeting') moved = this.#greet(from)
+      if (side.state === 'greeting') moved = this.#detectProtocol(from)
       else if (side.state === 'seeking') moved = this.#seek(from)
       else moved = this.#parse(from)
     }
   }
 
-  /** @returns whether there may be more to do */
-  #greet(from: Side): boolean {
+  /** Detects the protocol from the banner prefix. Returns whether progress was made. */
+  #detectProtocol(from: Side): boolean {
     const side = this.#sides[from]
-    if (side.queue.length < GREETING_BYTES) return false
+    if (side.queue.length < BANNER_PREFIX_BYTES) return false
     const bytes = drain(side)
     side.queue.push(bytes)
-    const protocol = greetings.get(String.fromCharCode(...bytes.subarray(0, GREETING_BYTES)))
+    const protocol = bannerPrefixes.get(String.fromCharCode(...bytes.subarray(0, BANNER_PREFIX_BYTES)))
     if (protocol !== undefined && (this.#protocol ?? protocol) === protocol) {
       this.#protocol = protocol
       side.state = 'parsing'
@@ -177,7 +177,7 @@ export class RecordedSession {
       for (const side of Object.values(this.#sides)) drain(side)
       return false
     }
-    this.#loseTrack(from, 'the recording begins later')
+    this.#resync(from, 'the recording begins later')
     return true
   }
 
@@ -185,12 +185,12 @@ export class RecordedSession {
     const side = this.#sides[from]
     const bytes = drain(side)
     const found = findFrame(bytes, this.#protocol)
-    const end = found?.at ?? Math.max(0, bytes.length - FIND_BYTES + 1)
+    const end = found?.at ?? Math.max(0, bytes.length - SYNC_WINDOW_BYTES + 1)
     side.unread += end
-    // A few bytes are copied, so that they do not keep a large buffer.
+    // Copy the short tail, so that it does not keep a large buffer alive.
     side.queue.push(found === undefined ? bytes.slice(end) : bytes.subarray(end))
     if (found === undefined) return false
-    tellUnread(side)
+    emitUnread(side)
     this.#protocol = found.protocol
     side.state = 'parsing'
     side.parser =
@@ -212,15 +212,15 @@ export class RecordedSession {
     } catch (error) {
       if (!CephError.isCephError(error)) throw error
       if (typeof need === 'object') side.unread += need.bytes
-      this.#loseTrack(from, error.message)
+      this.#resync(from, error.message)
     }
     return true
   }
 
-  #loseTrack(from: Side, why: string): void {
+  #resync(from: Side, why: string): void {
     const sides = [this.#sides[from]]
     const other = this.#sides[from === 'client' ? 'server' : 'client']
-    // It waits for this side, in vain.
+    // If the other parser is blocked on this one, it would wait forever.
     if (typeof other.need === 'function') sides.push(other)
     for (const side of sides) {
       Object.assign(side, { state: 'seeking', parser: undefined, need: undefined, gap: undefined, why })
@@ -228,7 +228,7 @@ export class RecordedSession {
   }
 }
 
-function tellUnread(side: SideState): void {
+function emitUnread(side: SideState): void {
   const { owner, unread: bytes, missing, why } = side
   if (bytes > 0 || missing > 0) owner.emit({ kind: 'unread', bytes, missing, why })
   side.unread = side.missing = 0
@@ -249,7 +249,7 @@ function createSide(owner: ParserOwner): SideState {
 
 const drain = ({ queue }: SideState): Uint8Array => queue.take(queue.length)!
 
-/** What the parser waits for; undefined if it has not come yet. */
+/** Returns the input that the parser is waiting for, or undefined if it is not available yet. */
 function available(side: SideState): RecordedBytes | undefined {
   const { queue, need, gap } = side
   if (need === undefined) return NOTHING
@@ -264,24 +264,24 @@ function available(side: SideState): RecordedBytes | undefined {
   return { bytes: gap.head, missing: gap.missing }
 }
 
-/** Where a frame begins, and of which protocol. */
-interface Found {
+/** Offset and protocol of a frame found during resynchronization. */
+interface FrameMatch {
   readonly at: number
   readonly protocol: 'msgr1' | 'msgr2'
 }
 
-/** Bytes that decide about a place: tag and header of a msgr1 message. A preamble is shorter. */
-const FIND_BYTES = 1 + MSG_HEADER_V1_BYTES
+/** Number of bytes needed to recognize a frame: a msgr1 tag and message header. A msgr2 preamble is shorter. */
+const SYNC_WINDOW_BYTES = 1 + MSG_HEADER_V1_BYTES
 
 const LAST_TAG = Math.max(...Object.values(Tag))
 
 /**
- * The first place where the checksum of a preamble fits, or on msgr1 that of a message's header. Of other bytes, one place
- * in four thousand million would fit.
+ * Finds the first offset with a msgr2 preamble or msgr1 message header whose CRC is valid. The chance of a false match
+ * is 1 in 2^32 per offset.
  *
- * @param protocol the only one to look for, if it is known
+ * @param protocol restricts the search to this protocol, if known
  */
-function findFrame(bytes: Uint8Array, protocol?: Found['protocol']): Found | undefined {
+function findFrame(bytes: Uint8Array, protocol?: FrameMatch['protocol']): FrameMatch | undefined {
   for (let at = 0; at + PREAMBLE_BYTES <= bytes.length; at++) {
     if (protocol !== 'msgr1' && isPreamble(bytes, at)) return { at, protocol: 'msgr2' }
     if (protocol !== 'msgr2' && isMessageV1(bytes, at)) return { at, protocol: 'msgr1' }
@@ -298,7 +298,7 @@ function isPreamble(bytes: Uint8Array, at: number): boolean {
 }
 
 function isMessageV1(bytes: Uint8Array, at: number): boolean {
-  if (bytes[at] !== TagV1.Msg || at + FIND_BYTES > bytes.length) return false
-  const header = bytes.subarray(at + 1, at + FIND_BYTES)
+  if (bytes[at] !== TagV1.Msg || at + SYNC_WINDOW_BYTES > bytes.length) return false
+  const header = bytes.subarray(at + 1, at + SYNC_WINDOW_BYTES)
   return msgHeaderV1Parser.decodeAt(header).crc === headerCrcV1(header)
 }

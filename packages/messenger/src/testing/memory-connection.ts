@@ -4,7 +4,7 @@ import type { EntityAddr } from '@cephwire/codec'
 import type { Clock } from '@cephwire/internal'
 import type { Transport } from '../transport.js'
 
-/** Two transports joined in memory. Each receives what the other writes, in the same pieces. */
+/** Returns two connected in-memory transports. Each write on one end arrives as one chunk on the other end. */
 export function transportPair(remote: EntityAddr = BLANK_ADDR): readonly [Transport, Transport] {
   const left = new Queue<Uint8Array>()
   const right = new Queue<Uint8Array>()
@@ -25,22 +25,22 @@ export function transportPair(remote: EntityAddr = BLANK_ADDR): readonly [Transp
   return [end(left, right), end(right, left)]
 }
 
-/** Who is connected with whom. */
+/** Client and server addresses of an in-memory connection. */
 export interface MemoryLink {
   readonly client: EntityAddr
   readonly server: EntityAddr
 }
 
-/** What a connection needs of its network. */
-interface MemoryConnectionInit extends MemoryLink, Omit<MemoryPipeInit, 'held' | 'arrived'> {
-  readonly holdsToServer: () => boolean
-  readonly holdsToClient: () => boolean
+/** Constructor options of MemoryConnection, provided by the network. */
+interface MemoryConnectionInit extends MemoryLink, Omit<MemoryPipeInit, 'isBlocked' | 'arrived'> {
+  readonly blocksToServer: () => boolean
+  readonly blocksToClient: () => boolean
   readonly arrived: (to: 'client' | 'server', bytes: number) => void
   /** Called when both ends are destroyed. */
   readonly closed: () => void
 }
 
-/** A connection in memory. Both ends have to be destroyed by their owners. */
+/** A simulated TCP connection. Each end must be destroyed by its owner. */
 export class MemoryConnection implements MemoryLink {
   readonly client: EntityAddr
   readonly server: EntityAddr
@@ -52,18 +52,18 @@ export class MemoryConnection implements MemoryLink {
   constructor(init: MemoryConnectionInit) {
     this.client = init.client
     this.server = init.server
-    const pipe = (to: 'client' | 'server', held: () => boolean): MemoryPipe =>
+    const pipe = (to: 'client' | 'server', isBlocked: () => boolean): MemoryPipe =>
       new MemoryPipe({
         ...init,
-        held,
+        isBlocked,
         arrived: bytes => {
           init.arrived(to, bytes)
-          // A side that has closed does not read any more.
+          // The sender has closed its end and stopped reading, so writes to it fail.
           if (bytes === 0) (to === 'client' ? this.#toServer : this.#toClient).refuseWrites(new Error('write EPIPE'))
         }
       })
-    this.#toServer = pipe('server', init.holdsToServer)
-    this.#toClient = pipe('client', init.holdsToClient)
+    this.#toServer = pipe('server', init.blocksToServer)
+    this.#toClient = pipe('client', init.blocksToClient)
     let open = 2
     const end = (remote: EntityAddr, incoming: MemoryPipe, outgoing: MemoryPipe): Transport => {
       let destroyed = false
@@ -84,54 +84,54 @@ export class MemoryConnection implements MemoryLink {
     this.serverEnd = end(init.client, this.#toServer, this.#toClient)
   }
 
-  /** Fails at both ends. Bytes under way are lost. */
+  /** Fails both ends with ECONNRESET and discards the bytes in flight. */
   reset(): void {
-    const why = new Error('read ECONNRESET')
+    const error = new Error('read ECONNRESET')
     for (const pipe of [this.#toServer, this.#toClient]) {
-      pipe.refuseWrites(why)
-      pipe.stop(why)
+      pipe.refuseWrites(error)
+      pipe.stop(error)
     }
   }
 
-  /** Moves on if nothing holds it up any more. */
+  /** Resumes delivery in both directions, unless a fault still blocks it. */
   release(): void {
     this.#toServer.release()
     this.#toClient.release()
   }
 }
 
-/** An abort without a reason would make a DOMException, which is slow. Nobody sees this one. */
+/** Internal abort reason. Aborting without a reason would create a DOMException, which is slow. */
 const CANCELLED = new Error('Cancelled')
 
-/** What a pipe needs to know of the network. */
+/** Constructor options of MemoryPipe, provided by the network. */
 interface MemoryPipeInit {
   readonly clock: Clock
-  /** Cuts a write into pieces that arrive one after the other. None is empty. */
+  /** Splits a write into non-empty fragments that are delivered in order. */
   readonly cut: (bytes: Uint8Array) => readonly Uint8Array[]
-  /** Milliseconds that the next piece is under way. */
+  /** Returns the latency of the next fragment in milliseconds. */
   readonly delay: () => number
-  /** Whether nothing arrives at present. */
-  readonly held: () => boolean
-  /** Bytes that may be under way or unread before a write waits. */
+  /** Returns whether a fault currently blocks delivery. */
+  readonly isBlocked: () => boolean
+  /** Number of bytes in flight or unread above which writes block. */
   readonly window: number
-  /** Called for each piece that arrives, and for the end with 0 bytes. */
+  /** Called with the size of each delivered fragment, and with 0 for EOF. */
   readonly arrived: (bytes: number) => void
 }
 
-/** One direction of a connection in memory: written bytes arrive later, in order. */
+/** One direction of an in-memory connection. It delivers written bytes in order, after a delay. */
 class MemoryPipe {
-  /** What has arrived. */
+  /** Delivered chunks that the receiver has not read yet. */
   readonly chunks: Queue<Uint8Array> = new Queue<Uint8Array>(bytes => this.#read(bytes.length))
   readonly #init: MemoryPipeInit
-  /** Pieces with the times of their arrival. The last one is the end, which has no bytes. */
-  readonly #underWay: { readonly at: number; readonly bytes: Uint8Array | undefined }[] = []
+  /** Fragments in flight, with their arrival times. An entry without bytes represents EOF. */
+  readonly #inFlight: { readonly at: number; readonly bytes: Uint8Array | undefined }[] = []
   readonly #cancel = new AbortController()
   #lastArrival = 0
-  #moving = false
-  /** Bytes under way or unread. */
+  #isDelivering = false
+  /** Number of bytes in flight or unread. */
   #unread = 0
   #writers: { readonly resolve: () => void; readonly reject: (error: Error) => void }[] = []
-  /** Why nothing can be written any more. */
+  /** The error with which writes reject once the pipe is closed. */
   #closed: Error | undefined
 
   constructor(init: MemoryPipeInit) {
@@ -146,40 +146,40 @@ class MemoryPipe {
     return new Promise((resolve, reject) => this.#writers.push({ resolve, reject }))
   }
 
-  /** The writer writes no more. The reader's end comes after what is under way. */
+  /** Closes the writing end. The reader sees EOF after the bytes in flight. */
   finish(): void {
     if (this.#closed !== undefined) return
     this.refuseWrites(new Error('The connection is closed'))
     if (!this.chunks.ended) this.#send(undefined)
   }
 
-  refuseWrites(why: Error): void {
-    this.#closed ??= why
-    for (const { reject } of this.#writers.splice(0)) reject(why)
+  refuseWrites(error: Error): void {
+    this.#closed ??= error
+    for (const { reject } of this.#writers.splice(0)) reject(error)
   }
 
-  /** The reader reads no more. What it has not read is lost. */
+  /** Closes the reading end and discards unread bytes. */
   stop(error?: Error): void {
     if (this.chunks.ended) return
-    this.#underWay.length = 0
+    this.#inFlight.length = 0
     this.#cancel.abort(CANCELLED)
     this.chunks.clear()
     this.chunks.end(error)
     this.#read(this.#unread)
   }
 
-  /** Moves on if nothing holds it up any more. */
+  /** Schedules delivery of the next fragment, unless a fault blocks it. */
   release(): void {
-    const next = this.#underWay[0]
-    const { clock, held } = this.#init
-    if (next === undefined || this.#moving || held()) return
-    this.#moving = true
+    const next = this.#inFlight[0]
+    const { clock, isBlocked } = this.#init
+    if (next === undefined || this.#isDelivering || isBlocked()) return
+    this.#isDelivering = true
     clock.sleep(next.at - clock.now(), { signal: this.#cancel.signal }).then(
       () => {
-        this.#moving = false
-        // The reader may have stopped in this very moment.
-        if (held() || this.chunks.ended) return
-        this.#arrive(this.#underWay.shift()!.bytes)
+        this.#isDelivering = false
+        // The reading end may have been closed in the same tick.
+        if (isBlocked() || this.chunks.ended) return
+        this.#arrive(this.#inFlight.shift()!.bytes)
         this.release()
       },
       () => undefined
@@ -188,7 +188,7 @@ class MemoryPipe {
 
   #send(bytes: Uint8Array | undefined): void {
     this.#lastArrival = Math.max(this.#lastArrival, this.#init.clock.now() + this.#init.delay())
-    this.#underWay.push({ at: this.#lastArrival, bytes })
+    this.#inFlight.push({ at: this.#lastArrival, bytes })
     this.#unread += bytes?.length ?? 0
     this.release()
   }

@@ -5,105 +5,110 @@ import type { Transport, TransportDial } from '../transport.js'
 import type { MemoryLink } from './memory-connection.js'
 
 /**
- * Faults between hosts:
+ * A network fault to inject:
  *
- * - `partition`: nothing arrives and dialling hangs; bytes that were sent arrive when it is over
- * - `to-server`, `to-client`: the same in one direction
- * - `stall`: the server's process is stopped, as by SIGSTOP: dialling succeeds, nothing is read or sent
- * - `refuse`: nobody listens
+ * - `partition`: no bytes are delivered and dials hang. Bytes that were sent are delivered when the fault ends
+ * - `to-server`, `to-client`: a partition in one direction
+ * - `stall`: the server process is suspended, as by SIGSTOP. Dials succeed, but the server neither reads nor writes
+ * - `refuse`: dials fail with ECONNREFUSED
  */
 export type NetworkFault = 'partition' | 'to-server' | 'to-client' | 'stall' | 'refuse'
 
-/** Chooses connections: those for which all given fields hold. */
+/** Filter that selects the connections matching all given fields. */
 export interface LinkMatch {
-  /** The host that dials. */
+  /** The client's host. */
   readonly from?: string
-  /** The dialled address; without a port, any port of the host. */
+  /** The server's address. If the port is omitted, all ports of the host match. */
   readonly to?: { readonly host: string; readonly port?: number }
 }
 
-/** Options of a network in memory. Times are milliseconds. */
+/** Options of {@link createMemoryNetwork}. */
 export interface MemoryNetworkInit {
-  /** Nothing arrives unless this clock moves. */
+  /** The clock that drives delivery. Bytes arrive only when it advances. */
   readonly clock: Clock
-  /** Numbers from 0 to 1, without 1. */
+  /** Returns a random number in the range [0, 1). */
   readonly random: () => number
-  /** The least and the most time that bytes are under way. Each connection has its own pace within it. Default 0, 0. */
-  readonly latency?: readonly [least: number, most: number]
-  /** The probability that a write arrives in pieces. Default 0. */
+  /**
+   * Minimum and maximum one-way latency in milliseconds. Each connection draws its own range within it. Default: [0,
+   * 0].
+   */
+  readonly latency?: readonly [min: number, max: number]
+  /** Probability that a write is split into several fragments. Default: 0. */
   readonly cutting?: number
-  /** Bytes under way or unread in one direction before a write waits. Default 64 KiB. */
+  /** Flow control window: bytes in flight or unread in one direction above which writes block. Default: 64 KiB. */
   readonly window?: number
-  /** Called with everything that happens. */
+  /** Called for every network event. */
   readonly observe?: (event: NetworkEvent) => void
 }
 
-/** Something that happened to a connection. */
+/** An event on a simulated connection. */
 export interface NetworkEvent extends MemoryLink {
   readonly kind: 'dial' | 'refused' | 'open' | 'arrived' | 'reset' | 'closed'
-  /** Of `arrived`: at which end, and how many bytes; 0 is the end of the stream. */
+  /** For `arrived` events: the receiving end. `bytes` is the number of bytes delivered, or 0 for EOF. */
   readonly to?: 'client' | 'server'
   readonly bytes?: number
 }
 
-/** A port with a listener. */
+/** A listening port on the in-memory network. */
 export interface MemoryPort {
   readonly port: number
-  /** Resets connections that were not accepted yet. Others continue. */
+  /** Stops listening and resets the connections in the backlog. Accepted connections stay open. */
   close(): Promise<void>
 }
 
 /**
- * A network in memory. Bytes of one connection stay in order. Everything depends only on the clock and the random numbers.
+ * A simulated TCP network with fault injection. It preserves byte order within a connection, and is deterministic for a
+ * given clock and random source.
  */
 export interface MemoryNetwork {
   /** Dials from the host 10.255.0.1. */
   readonly dial: TransportDial
-  /** Dials from another host. */
+  /** Returns a dial function whose connections originate from `host`. */
   dialFrom(host: string): TransportDial
   /**
-   * Listens.
+   * Starts listening, and calls `onTransport` for each accepted connection.
    *
-   * @param at port 0 chooses a free one
-   * @throws an Error when the port is in use
+   * @param at the address to bind. Port 0 selects a free port
+   * @throws Error if the port is in use
    */
   readonly listen: (
     at: { readonly host: string; readonly port: number },
     onTransport: (transport: Transport) => void
   ) => Promise<MemoryPort>
-  /** Connections with an end that is not destroyed. */
+  /** The open connections: at least one end has not been destroyed. */
   readonly connections: readonly MemoryLink[]
-  /** Starts a fault. @returns ends it. The same fault may be started several times; each one is ended by itself */
+  /** Injects a fault and returns a function that removes it. Repeated injections of the same fault are independent. */
   fault(fault: NetworkFault, match?: LinkMatch): () => void
-  /** Ends all faults. */
+  /** Removes all injected faults. */
   heal(): void
-  /** Fails connections at both ends. Bytes under way are lost. @returns how many connections */
+  /** Resets the matching connections, discards their bytes in flight, and returns the number of connections. */
   reset(match?: LinkMatch): number
 }
 
 interface Listening {
   readonly onTransport: (transport: Transport) => void
-  /** Connections that the system has accepted, but not the process. */
+  /** The listen backlog: established connections that the server has not accepted yet. */
   readonly backlog: Set<MemoryConnection>
 }
 
 const CLIENT_HOST = '10.255.0.1'
 const FIRST_PORT = 40_000
 const LAST_PORT = 65_535
-/** Most cuts of one write. */
+/** Maximum number of split points in one write. */
 const MAX_CUTS = 3
 
+/** Creates a simulated network for deterministic tests. */
 export function createMemoryNetwork(init: MemoryNetworkInit): MemoryNetwork {
-  const { clock, random, latency: [least, most] = [0, 0], cutting = 0, window = 65_536, observe } = init
+  const { clock, random, latency: [minLatency, maxLatency] = [0, 0], cutting = 0, window = 65_536, observe } = init
   const listening = new Map<string, Listening>()
   const connections = new Set<MemoryConnection>()
   const faults = new Faults(() => {
     for (const connection of [...connections]) connection.release()
-    for (const [key, { backlog }] of listening) for (const connection of [...backlog]) handOver(key, connection)
+    for (const [key, { backlog }] of listening) for (const connection of [...backlog]) acceptPending(key, connection)
   })
   let lastPort = FIRST_PORT
 
-  /** Ports are used again when all have had their turn. */
+  /** Returns the next free ephemeral port, wrapping around at the end of the range. */
   const freePort = (): number => {
     const isTaken = (): boolean =>
       [...listening.keys()].some(key => key.endsWith(`:${lastPort}`)) ||
@@ -116,11 +121,11 @@ export function createMemoryNetwork(init: MemoryNetworkInit): MemoryNetwork {
   const cut = (bytes: Uint8Array): readonly Uint8Array[] => {
     if (cutting === 0 || random() >= cutting) return [bytes]
     const cuts = Array.from({ length: 1 + Math.floor(random() * MAX_CUTS) }, () => Math.floor(random() * bytes.length))
-    const places = [0, ...cuts.sort((a, b) => a - b), bytes.length]
-    return places.slice(1).flatMap((end, i) => (end > places[i]! ? [bytes.subarray(places[i], end)] : []))
+    const offsets = [0, ...cuts.sort((a, b) => a - b), bytes.length]
+    return offsets.slice(1).flatMap((end, i) => (end > offsets[i]! ? [bytes.subarray(offsets[i], end)] : []))
   }
 
-  const handOver = (key: string, connection: MemoryConnection): void => {
+  const acceptPending = (key: string, connection: MemoryConnection): void => {
     const listener = listening.get(key)
     if (listener === undefined || faults.has('stall', connection)) return
     if (listener.backlog.delete(connection)) listener.onTransport(connection.serverEnd)
@@ -133,8 +138,8 @@ export function createMemoryNetwork(init: MemoryNetworkInit): MemoryNetwork {
       cut,
       delay,
       window,
-      holdsToServer: () => faults.has('stall', link) || faults.has('partition', link) || faults.has('to-server', link),
-      holdsToClient: () => faults.has('stall', link) || faults.has('partition', link) || faults.has('to-client', link),
+      blocksToServer: () => faults.has('stall', link) || faults.has('partition', link) || faults.has('to-server', link),
+      blocksToClient: () => faults.has('stall', link) || faults.has('partition', link) || faults.has('to-client', link),
       arrived: (to, bytes) => observe?.({ kind: 'arrived', ...link, to, bytes }),
       closed: () => {
         connections.delete(connection)
@@ -151,8 +156,8 @@ export function createMemoryNetwork(init: MemoryNetworkInit): MemoryNetwork {
       signal.throwIfAborted()
       const link: MemoryLink = { client: { type: 'any', nonce: 0, host, port: freePort() }, server }
       const key = `${server.host}:${server.port}`
-      const slowest = least + (most - least) * random()
-      const delay = (): number => least + (slowest - least) * random()
+      const slowest = minLatency + (maxLatency - minLatency) * random()
+      const delay = (): number => minLatency + (slowest - minLatency) * random()
       const refuse = (): never => {
         observe?.({ kind: 'refused', ...link })
         throw new Error(`connect ECONNREFUSED ${key}`)
@@ -163,7 +168,7 @@ export function createMemoryNetwork(init: MemoryNetworkInit): MemoryNetwork {
       const listener = listening.get(key)
       if (listener === undefined || faults.has('refuse', link)) return refuse()
       const connection = connect(link, delay, listener)
-      handOver(key, connection)
+      acceptPending(key, connection)
       try {
         await clock.sleep(delay(), { signal })
         await faults.none(['partition', 'to-client'], link, signal)
@@ -219,18 +224,18 @@ interface Rule {
   readonly match: LinkMatch
 }
 
-/** The present faults. */
+/** The set of active network faults. */
 class Faults {
   readonly #changed: () => void
   readonly #rules = new Set<Rule>()
   readonly #waiting = new Set<() => void>()
 
-  /** @param changed called when a fault has ended */
+  /** @param changed called after a fault is removed */
   constructor(changed: () => void) {
     this.#changed = changed
   }
 
-  /** @returns ends it; a second call does nothing */
+  /** Adds a fault and returns an idempotent function that removes it. */
   add(fault: NetworkFault, match: LinkMatch = {}): () => void {
     const rule = { fault, match }
     this.#rules.add(rule)
@@ -254,7 +259,11 @@ class Faults {
     return to === undefined || (to.host === server.host && (to.port ?? server.port) === server.port)
   }
 
-  /** Waits until there is none of these faults. @throws the signal's reason */
+  /**
+   * Waits until none of the given faults affects the connection.
+   *
+   * @throws the signal's reason
+   */
   async none(faults: readonly NetworkFault[], link: MemoryLink, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
     while (faults.some(fault => this.has(fault, link))) {

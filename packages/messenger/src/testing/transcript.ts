@@ -1,8 +1,8 @@
 /*
-  A recorded session as text
+  Text format of a recorded session
 
     # comment
-    name: value                what was recorded, up to the first empty line
+    name: value                header fields, up to the first empty line
                                …
     > label                    from the client; `<` from the server
       hex digits               any number of lines
@@ -10,15 +10,15 @@
 import { CodecError } from '@cephwire/codec'
 import { fromHex, toHex } from '@cephwire/codec/testing'
 
-/** The bytes of a frame or a banner. Entries are in the order in which they were complete. */
+/** The wire bytes of one frame or banner. Entries are ordered by the time at which they were complete. */
 export interface TranscriptEntry {
   readonly from: 'client' | 'server'
-  /** Says to people what it is. */
+  /** Human-readable description of the entry. */
   readonly label: string
   readonly bytes: Uint8Array
 }
 
-/** A recorded session of a client with a server, byte for byte. */
+/** A byte-exact recording of a session between a client and a server. */
 export interface Transcript {
   readonly comments: readonly string[]
   readonly header: Readonly<Record<string, string>>
@@ -27,6 +27,7 @@ export interface Transcript {
 
 const HEX_LINE_BYTES = 48
 
+/** Formats a transcript as text, with the bytes in hex. */
 export function formatTranscript({ comments, header, entries }: Transcript): string {
   const lines = comments.map(comment => `# ${comment}`)
   for (const [name, value] of Object.entries(header)) lines.push(`${name}: ${value}`)
@@ -39,7 +40,11 @@ export function formatTranscript({ comments, header, entries }: Transcript): str
   return `${lines.join('\n')}\n`
 }
 
-/** @throws CodecError with the number of a line that does not belong into a transcript */
+/**
+ * Parses the text format that {@link formatTranscript} produces.
+ *
+ * @throws CodecError with the line number if a line is invalid
+ */
 export function parseTranscript(text: string): Transcript {
   const comments: string[] = []
   const header: Record<string, string> = {}
@@ -51,7 +56,7 @@ export function parseTranscript(text: string): Transcript {
     else if (entry !== null) entries.push({ from: entry[1] === '>' ? 'client' : 'server', label: entry[2]!, hex: '' })
     else if (field !== null && entries.length === 0) header[field[1]!] = field[2]!
     else if (line.startsWith('  ') && entries.length > 0) entries.at(-1)!.hex += line
-    else if (line !== '') throw new CodecError(`Line ${i + 1} is no line of a transcript`)
+    else if (line !== '') throw new CodecError(`Line ${i + 1} is not a valid transcript line`)
   }
   return { comments, header, entries: entries.map(({ from, label, hex }) => ({ from, label, bytes: fromHex(hex) })) }
 }

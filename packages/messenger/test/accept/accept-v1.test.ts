@@ -36,7 +36,7 @@ function pair(init: Partial<AcceptInit> = {}): { readonly near: Transport; reado
   return { near, accepting }
 }
 
-/** ceph_msg_connect, field by field. */
+/** Encodes a ceph_msg_connect field by field. */
 function msgConnect(fields: { features?: bigint; protocol?: number; connectSeq?: number; authorizer?: Uint8Array }) {
   const { features = CEPH_FEATURES_ALL, protocol = 15, connectSeq = 0, authorizer = new Uint8Array(0) } = fields
   const w = new Writer().u64(features).u32(8).u32(1).u32(connectSeq).u32(protocol)
@@ -47,14 +47,14 @@ const hello = concat(ascii('ceph v027'), encode(entityAddrCodec, clientAddrV1, 0
 const GREETING_BYTES = 281
 const REPLY_BYTES = 26
 
-/** A client that speaks bytes. */
-async function speak(near: Transport): Promise<(length: number) => Promise<Uint8Array>> {
+/** Exchanges banners as a raw client, and returns a function that reads bytes from the server. */
+async function exchangeBanners(near: Transport): Promise<(length: number) => Promise<Uint8Array>> {
   const chunks = near.chunks[Symbol.asyncIterator]()
   let buffer = new Uint8Array(0)
   const take = async (length: number): Promise<Uint8Array> => {
     while (buffer.length < length) {
       const { value, done } = (await chunks.next()) as IteratorResult<Uint8Array, undefined>
-      if (done === true) throw new Error(`The server left ${buffer.length} of ${length} bytes`)
+      if (done === true) throw new Error(`The server closed after ${buffer.length} of ${length} bytes`)
       buffer = Uint8Array.from(concat(buffer, value))
     }
     const bytes = buffer.subarray(0, length)
@@ -67,7 +67,7 @@ async function speak(near: Transport): Promise<(length: number) => Promise<Uint8
 }
 
 describe('accept() on msgr1', () => {
-  it('agrees with connect()', async () => {
+  it('accept() completes a msgr1 handshake with connect(), and both sides exchange messages', async () => {
     const { near, accepting } = pair()
     const [client, server] = await Promise.all([
       connect({ addr: monAddrV1, peerType: EntityType.Mon, clock, dial: () => Promise.resolve(near) }),
@@ -88,10 +88,10 @@ describe('accept() on msgr1', () => {
   })
 
   for (const [title, features] of [
-    ['READY to who does not know sequences', CEPH_FEATURES_ALL & ~CephFeature.RECONNECT_SEQ],
-    ['footers without signatures to who does not know them', CEPH_FEATURES_ALL & ~CephFeature.MSG_AUTH]
+    ['READY instead of SEQ to a client without RECONNECT_SEQ', CEPH_FEATURES_ALL & ~CephFeature.RECONNECT_SEQ],
+    ['the old message footer to a client without MSG_AUTH', CEPH_FEATURES_ALL & ~CephFeature.MSG_AUTH]
   ] as const) {
-    it(`sends ${title}`, async () => {
+    it(`accept() sends ${title}`, async () => {
       const { near, accepting } = pair()
       const [client, server] = await Promise.all([
         connect({ addr: monAddrV1, features, requiredFeatures: 0n, clock, dial: () => Promise.resolve(near) }),
@@ -105,7 +105,7 @@ describe('accept() on msgr1', () => {
     })
   }
 
-  it('greets first, with its v1 address and that of the client', async () => {
+  it('accept() sends the msgr1 banner first, followed by the server and client addresses', async () => {
     const { near, accepting } = pair()
     const { value } = (await near.chunks[Symbol.asyncIterator]().next()) as { value: Uint8Array }
     const seen = parseEntityAddr('v1:10.0.0.9:50000/4711')
@@ -116,7 +116,7 @@ describe('accept() on msgr1', () => {
     await failure(accepting)
   })
 
-  it('fills in the IP of a client that does not know it', async () => {
+  it('accept() substitutes the socket address when a msgr1 client reports a blank IP', async () => {
     const { near, accepting } = pair()
     const take = near.chunks[Symbol.asyncIterator]()
     await take.next()
@@ -129,15 +129,15 @@ describe('accept() on msgr1', () => {
   })
 
   for (const [title, fields, tag, expected] of [
-    ['BADPROTOVER to another protocol version', { protocol: 24 }, 10, UnexpectedFrameError],
-    ['FEATURES where some are missing', { features: 1n }, 12, FeatureMismatchError],
-    ['BADAUTHORIZER to an authorizer', { authorizer: pattern(50) }, 11, UnexpectedFrameError],
-    ['RESETSESSION to who goes on with a session', { connectSeq: 3 }, 2, UnexpectedFrameError]
+    ['BADPROTOVER to a wrong protocol version', { protocol: 24 }, 10, UnexpectedFrameError],
+    ['FEATURES to a client without required features', { features: 1n }, 12, FeatureMismatchError],
+    ['BADAUTHORIZER to an authorizer sent to a monitor', { authorizer: pattern(50) }, 11, UnexpectedFrameError],
+    ['RESETSESSION to an attempt to resume a session', { connectSeq: 3 }, 2, UnexpectedFrameError]
   ] as const) {
-    it(`answers ${title}, and lets the client try again`, async () => {
+    it(`accept() replies ${title}, and allows a retry`, async () => {
       const requiredFeatures = CephFeature.CRUSH_V4
       const { near, accepting } = pair({ requiredFeatures })
-      const take = await speak(near)
+      const take = await exchangeBanners(near)
       await near.write(msgConnect(fields))
       const reply = await take(REPLY_BYTES)
       expect(reply[0]).to.equal(tag)
@@ -147,9 +147,9 @@ describe('accept() on msgr1', () => {
       await (await accepting).close()
     })
 
-    it(`ends with that when the client goes away after ${title}`, async () => {
+    it(`accept() rejects with ${expected.name} if the client disconnects after it replied ${title}`, async () => {
       const { near, accepting } = pair({ requiredFeatures: CephFeature.CRUSH_V4 })
-      const take = await speak(near)
+      const take = await exchangeBanners(near)
       await near.write(msgConnect(fields))
       await take(REPLY_BYTES)
       near.destroy()
@@ -157,9 +157,9 @@ describe('accept() on msgr1', () => {
     })
   }
 
-  it('lets a client try five times', async () => {
+  it('accept() rejects after five failed msgr1 connect attempts', async () => {
     const { near, accepting } = pair()
-    const take = await speak(near)
+    const take = await exchangeBanners(near)
     for (let i = 0; i < 5; i++) {
       await near.write(msgConnect({ protocol: 1 }))
       await take(REPLY_BYTES)
@@ -169,9 +169,9 @@ describe('accept() on msgr1', () => {
   })
 
   for (const length of [4096, 0x7fffffff, 0xffffffff]) {
-    it(`refuses an authorizer of ${length} bytes before it comes`, async () => {
+    it(`accept() rejects a declared authorizer length of ${length} bytes before reading the authorizer`, async () => {
       const { near, accepting } = pair()
-      await speak(near)
+      await exchangeBanners(near)
       const connect = msgConnect({})
       new DataView(connect.buffer, connect.byteOffset).setUint32(28, length, true)
       await near.write(connect)
@@ -182,14 +182,14 @@ describe('accept() on msgr1', () => {
   }
 
   for (const banner of ['ceph v026', 'ceph v2\n\x10', 'GET / HTT']) {
-    it(`closes at a client that says ${JSON.stringify(banner)}`, async () => {
+    it(`accept() rejects with BannerError when a msgr1 client sends ${JSON.stringify(banner)}`, async () => {
       const { near, accepting } = pair()
       await near.write(ascii(banner))
       expect(await failure(accepting)).to.be.instanceOf(BannerError)
     })
   }
 
-  it('takes small messages only before the client has authenticated by messages', async () => {
+  it('limits msgr1 message sections to 64 KiB until the client has authenticated with MAuth', async () => {
     let authenticated = false
     const { near, accepting } = pair({ authenticated: () => authenticated })
     const [client, server] = await Promise.all([
@@ -210,7 +210,7 @@ describe('accept() on msgr1', () => {
     client.destroy()
   })
 
-  it('cannot be had without a v1 address', async () => {
+  it('accept() rejects with PeerMismatchError for msgr1 if the server has no v1 address', async () => {
     const { accepting } = pair({ addrs: [monAddr] })
     expect(await failure(accepting)).to.be.instanceOf(PeerMismatchError)
   })

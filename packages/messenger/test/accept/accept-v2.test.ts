@@ -36,7 +36,7 @@ import type { Phase } from './support/scripted-client.js'
 
 const name = { type: EntityType.Mon, num: 2n }
 
-async function both(
+async function connectedPair(
   conMode: ConMode,
   init: Partial<AcceptInit> = {}
 ): Promise<{ readonly client: Connection; readonly server: Connection }> {
@@ -69,22 +69,22 @@ describe('accept() on msgr2', () => {
     ['msgr2.1 in secure mode', ConMode.Secure, 1],
     ['msgr2.0 in crc mode', ConMode.Crc, 0]
   ] as const) {
-    it(`agrees with connect() on ${title}`, async () => {
-      const { client, server } = await both(conMode, { revision })
+    it(`accept() completes a handshake with connect() on ${title}, and both sides exchange messages`, async () => {
+      const { client, server } = await connectedPair(conMode, { revision })
       expect([client.protocol, server.protocol]).to.deep.equal([`msgr2.${revision}`, `msgr2.${revision}`])
       expect([client.conMode, server.conMode]).to.deep.equal([conMode, conMode])
       expect([client.globalId, server.globalId]).to.deep.equal([4242n, 4242n])
       expect(client.peer.name).to.deep.equal(name)
       expect(client.peer.addrs).to.deep.equal([monAddr, monAddrV1])
       expect(server.peer.name).to.deep.equal({ type: EntityType.Client, num: 4242n })
-      // A client does not claim SERVER_UMBRELLA.
+      // A client does not advertise SERVER_UMBRELLA.
       expect(server.peer.features).to.equal(CEPH_FEATURES_ALL & ~(1n << 52n))
       expect(server.selfAddr).to.deep.equal(monAddr)
       expect(client.selfAddr).to.include({ type: 'any', host: '10.0.0.9', port: 0 })
 
       client.send({ type: 50, tid: 7n, front: ascii('question'), data: pattern(100_000) })
-      const question = await server[Symbol.asyncIterator]().next()
-      expect(question.value).to.deep.include({
+      const request = await server[Symbol.asyncIterator]().next()
+      expect(request.value).to.deep.include({
         type: 50,
         tid: 7n,
         seq: 1n,
@@ -92,19 +92,19 @@ describe('accept() on msgr2', () => {
         data: pattern(100_000)
       })
       server.send({ type: 51, tid: 7n, front: ascii('answer') })
-      const answer = await client[Symbol.asyncIterator]().next()
-      expect(answer.value).to.deep.include({ type: 51, tid: 7n, seq: 1n, front: ascii('answer') })
+      const reply = await client[Symbol.asyncIterator]().next()
+      expect(reply.value).to.deep.include({ type: 51, tid: 7n, seq: 1n, front: ascii('answer') })
       expect(await client.keepalive2()).to.equal(0)
       await client.close()
       expect(await server.closed).to.be.instanceOf(ConnectionFaultError)
     })
   }
 
-  it('never takes secure mode on msgr2.0', async () => {
-    const asked: (readonly number[])[] = []
+  it('accept() removes secure mode from the connection modes on msgr2.0', async () => {
+    const requestedModes: (readonly number[])[] = []
     const authenticator = scriptedServerAuthenticator({
       begin({ preferredModes }) {
-        asked.push(preferredModes)
+        requestedModes.push(preferredModes)
         return { kind: 'bad_method', result: -95, allowedMethods: [2], allowedModes: [2, 1] }
       }
     })
@@ -113,16 +113,16 @@ describe('accept() on msgr2', () => {
     await client.authRequest(2, [2, 1])
     const { segments } = await client.read(Tag.AuthBadMethod)
     expect(decode(authBadMethodCodec, segments[0]!)).to.deep.include({ result: -95, allowedModes: [1] })
-    expect(asked).to.deep.equal([[1]])
+    expect(requestedModes).to.deep.equal([[1]])
     client.destroy()
   })
 
-  it('signs with zeros where the method has no session key', async () => {
+  it('accept() uses an all-zero AUTH_SIGNATURE when the auth method has no session key', async () => {
     const [near, far] = transportPair(clientAddr)
     const clock = createFakeClock()
     const authenticator: ServerAuthenticator = {
       begin: () => ({ kind: 'done', globalId: 9n, conMode: ConMode.Crc, payload: new Uint8Array(0), secrets: {} }),
-      more: () => expect.fail('Nothing was asked')
+      more: () => expect.fail('Unexpected AUTH_REQUEST_MORE')
     }
     const [client] = await Promise.all([
       connect({ addr: monAddr, authenticator: noneAuthenticator(), clock, dial: () => Promise.resolve(near) }),
@@ -132,8 +132,8 @@ describe('accept() on msgr2', () => {
     await client.close()
   })
 
-  it('puts the wrapped wire to use', async () => {
-    const { client, server } = await both(ConMode.Crc, {
+  it('accept() sends messages through the Wire that wrapWire returns', async () => {
+    const { client, server } = await connectedPair(ConMode.Crc, {
       wrapWire: wire => ({ ...wire, message: (message, seq, ackSeq) => wire.message(message, seq + 10n, ackSeq) })
     })
     server.send({ type: 4, front: ascii('a') })
@@ -142,15 +142,15 @@ describe('accept() on msgr2', () => {
     await server.close()
   })
 
-  it('needs an authenticator', async () => {
+  it('accept() rejects with TypeError for msgr2 without an authenticator', async () => {
     const [, far] = transportPair()
     const init = { protocol: 'msgr2', addrs: [monAddr], name, clock: createFakeClock() } as const
     expect(await failure(accept(far, init))).to.be.instanceOf(TypeError)
   })
 
-  describe('deadline', () => {
+  describe('handshake timeout', () => {
     for (const phase of phases.slice(0, -1)) {
-      it(`SV-01 ends a client that says nothing at ${phase} after 10 s`, async () => {
+      it(`accept() times out after 10 s when the client stalls in the ${phase} phase`, async () => {
         const { client, accepting, clock } = accepted()
         await client.upTo(phase)
         await clock.advance(9_999)
@@ -158,22 +158,22 @@ describe('accept() on msgr2', () => {
         await clock.advance(1)
         const error = await failure(accepting)
         expect(error).to.be.instanceOf(ConnectionFaultError)
-        expect(error.message).to.include('No session after 10000 ms')
+        expect(error.message).to.include('Handshake timed out after 10000 ms')
         await client.rest()
       })
     }
 
-    it('SV-01 ends a client that sends a byte a second', async () => {
+    it('accept() times out when the client trickles one byte per second', async () => {
       const { client, accepting, clock } = accepted()
       const banner = encodeBanner({ supported: 1n, required: 0n })
       for (const byte of banner.subarray(0, 10)) {
         await client.raw(Uint8Array.of(byte))
         await clock.advance(1000)
       }
-      expect((await failure(accepting)).message).to.include('No session after')
+      expect((await failure(accepting)).message).to.include('Handshake timed out after')
     })
 
-    it('throws the reason of its signal', async () => {
+    it('accept() rejects with the reason of an aborted signal', async () => {
       const abort = new AbortController()
       const { client, accepting } = accepted({ accept: { signal: abort.signal } })
       await client.upTo('auth')
@@ -190,7 +190,7 @@ describe('accept() on msgr2', () => {
         begin: () => ({ kind: 'bad_method', result: -95, allowedMethods: [2], allowedModes: [2, 1] })
       })
 
-    it('SV-18 lets a client try three methods', async () => {
+    it('accept() rejects with AuthRefusedError after three rejected auth methods', async () => {
       const { client, accepting } = accepted({ accept: { authenticator: refusing() } })
       await client.upTo('auth')
       for (const method of [255, 1, 4]) {
@@ -209,7 +209,7 @@ describe('accept() on msgr2', () => {
       expect(await client.rest()).to.have.lengthOf(0)
     })
 
-    it('lets a refused client succeed with another method', async () => {
+    it('accept() succeeds when a rejected client retries with another auth method', async () => {
       let refusals = 0
       const good = scriptedServerAuthenticator()
       const begin: ServerAuthenticator['begin'] = request =>
@@ -224,7 +224,7 @@ describe('accept() on msgr2', () => {
       await (await accepting).close()
     })
 
-    it('ends with the refusal when the client goes away', async () => {
+    it('accept() rejects with AuthRefusedError when the client disconnects after AUTH_BAD_METHOD', async () => {
       const { client, accepting } = accepted({ accept: { authenticator: refusing() } })
       await client.upTo('auth')
       await client.authRequest()
@@ -233,7 +233,7 @@ describe('accept() on msgr2', () => {
       expect(await failure(accepting)).to.be.instanceOf(AuthRefusedError)
     })
 
-    it('is over with the refusal of an answer', async () => {
+    it('accept() allows no retry after it has rejected an AUTH_REQUEST_MORE', async () => {
       const authenticator = scriptedServerAuthenticator({
         more: () => ({ kind: 'bad_method', result: -13, allowedMethods: [2], allowedModes: [2, 1] })
       })
@@ -249,7 +249,7 @@ describe('accept() on msgr2', () => {
       expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ errno: -13 })
     })
 
-    it('does not go round for ever', async () => {
+    it('accept() rejects when authentication exceeds four round trips', async () => {
       const authenticator = scriptedServerAuthenticator({ more: () => ({ kind: 'more', payload: ascii('more') }) })
       const error = await attackServer(
         'more',
@@ -262,7 +262,7 @@ describe('accept() on msgr2', () => {
       expect(error.message).to.include('more than 4 times')
     })
 
-    it('does not take a mode from its authenticator that the client has not asked for', async () => {
+    it('accept() rejects with ConModeError if the authenticator selects a mode that the client did not offer', async () => {
       const authenticator = scriptedServerAuthenticator({
         begin: () => ({ kind: 'done', globalId: 1n, conMode: ConMode.Secure, payload: ascii(''), secrets: {} })
       })
@@ -270,7 +270,7 @@ describe('accept() on msgr2', () => {
       expect(error).to.be.instanceOf(ConModeError)
     })
 
-    it('does not start secure mode without a secret', async () => {
+    it('accept() rejects if the authenticator selects secure mode without a connection secret', async () => {
       const authenticator = scriptedServerAuthenticator({
         begin: () => ({ kind: 'done', globalId: 1n, conMode: ConMode.Secure, payload: ascii(''), secrets: {} })
       })
@@ -278,7 +278,7 @@ describe('accept() on msgr2', () => {
       expect(error).to.be.instanceOf(MalformedFrameError)
     })
 
-    it('hands on what its authenticator throws, and says nothing to the client', async () => {
+    it('accept() rejects with the error that the authenticator throws', async () => {
       const fault = new MalformedFrameError('The monitor is not in quorum')
       const authenticator = scriptedServerAuthenticator({
         begin() {
@@ -296,19 +296,19 @@ describe('accept() on msgr2', () => {
       ['of 33 bytes', new Uint8Array(33)]
     ] as const) {
       for (const conMode of [ConMode.Crc, ConMode.Secure]) {
-        it(`SV-07 closes at a signature ${title} in mode ${conMode}`, async () => {
+        it(`accept() rejects an AUTH_SIGNATURE ${title} in con_mode ${conMode}`, async () => {
           const error = await attackServer('sign', client => client.frame(Tag.AuthSignature, [signature]), { conMode })
           expect(error).to.be.instanceOf(FrameIntegrityError)
         })
       }
     }
 
-    it('SV-07 closes at a CLIENT_IDENT in place of the signature', async () => {
+    it('accept() rejects a CLIENT_IDENT sent instead of AUTH_SIGNATURE', async () => {
       const error = await attackServer('sign', client => client.control(Tag.ClientIdent, clientIdentCodec, goodIdent))
       expect(error).to.be.instanceOf(UnexpectedFrameError).and.to.include({ tag: Tag.ClientIdent })
     })
 
-    it('SV-07 closes at the server’s own signature', async () => {
+    it('accept() rejects its own AUTH_SIGNATURE reflected by the client', async () => {
       const own: Uint8Array[] = []
       const error = await attackServer('more', async client => {
         await client.control(Tag.AuthRequestMore, authMoreCodec, ascii('more'))
@@ -319,7 +319,7 @@ describe('accept() on msgr2', () => {
       expect(error).to.be.instanceOf(FrameIntegrityError).and.to.include({ part: 'signature' })
     })
 
-    it('closes at any changed bit of the signature', async () => {
+    it('accept() rejects an AUTH_SIGNATURE with a flipped bit', async () => {
       for (const bit of [0, 100, 255]) {
         const error = await attackServer('sign', client =>
           client.control(Tag.AuthSignature, authSignatureCodec, flipBit(client.signature, bit))
@@ -328,7 +328,7 @@ describe('accept() on msgr2', () => {
       }
     })
 
-    it('closes at any changed bit of a secure frame', async () => {
+    it('accept() rejects a secure-mode frame with a flipped bit', async () => {
       for (const bit of [0, 300, 32 * 8, 95 * 8]) {
         const error = await attackServer(
           'sign',
@@ -353,22 +353,22 @@ describe('accept() on msgr2', () => {
 
     for (const [title, addrs] of [
       ['no address', []],
-      ['the address of nobody', [parseEntityAddr('-')]]
+      ['a blank address', [parseEntityAddr('-')]]
     ] as const) {
-      it(`closes at ${title} of the client`, async () => {
+      it(`accept() rejects a CLIENT_IDENT with ${title}`, async () => {
         expect(await ident({ addrs })).to.be.instanceOf(MalformedFrameError)
       })
     }
 
     for (const target of ['v2:10.0.0.1:3301/0', 'v2:10.0.0.1:3300/1', '10.0.0.1:3300/0', 'v1:10.0.0.1:3300/0', '-']) {
-      it(`closes at target ${target}`, async () => {
+      it(`accept() rejects a CLIENT_IDENT with the wrong target address ${target}`, async () => {
         const error = await ident({ targetAddr: parseEntityAddr(target) })
         expect(error).to.be.instanceOf(PeerMismatchError)
-        expect(error.message).to.include('this is [v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0]')
+        expect(error.message).to.include('this server is [v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0]')
       })
     }
 
-    it('takes any of its addresses for a target', async () => {
+    it("accept() allows any of the server's addresses as the CLIENT_IDENT target", async () => {
       const { client, accepting } = accepted()
       await client.upTo('ident')
       await client.control(Tag.ClientIdent, clientIdentCodec, { ...goodIdent, targetAddr: monAddrV1 })
@@ -376,7 +376,7 @@ describe('accept() on msgr2', () => {
       await (await accepting).close()
     })
 
-    it('says which features are missing, and lets the client try again', async () => {
+    it('accept() replies with IDENT_MISSING_FEATURES and allows the client to retry', async () => {
       const required = CephFeature.MSG_ADDR2 | CephFeature.CRUSH_V4
       const { client, accepting } = accepted({ accept: { requiredFeatures: required } })
       await client.upTo('ident')
@@ -388,7 +388,7 @@ describe('accept() on msgr2', () => {
       await (await accepting).close()
     })
 
-    it('ends with the missing features when the client goes away', async () => {
+    it('accept() rejects with FeatureMismatchError when the client disconnects after IDENT_MISSING_FEATURES', async () => {
       const { client, accepting } = accepted({ accept: { requiredFeatures: CephFeature.CRUSH_V4 } })
       await client.upTo('ident')
       await client.control(Tag.ClientIdent, clientIdentCodec, { ...goodIdent, supportedFeatures: 1n })
@@ -398,7 +398,7 @@ describe('accept() on msgr2', () => {
       expect(error).to.be.instanceOf(FeatureMismatchError).and.to.include({ missing: CephFeature.CRUSH_V4 })
     })
 
-    it('closes at a message of any size in its place, without waiting for it', async () => {
+    it('accept() rejects an oversized MESSAGE before CLIENT_IDENT by its preamble alone', async () => {
       const error = await attackServer('ident', client => {
         const [preamble] = client.seal.seal(Tag.Message, encodeMessageV2({ type: 4, front: pattern(70_000) }, 1n, 0n))
         return client.raw(preamble!)
@@ -407,7 +407,7 @@ describe('accept() on msgr2', () => {
     })
   })
 
-  describe('SV-03 frames out of place', () => {
+  describe('unexpected frames', () => {
     const allowed: Readonly<Record<Exclude<Phase, 'banner'>, readonly number[]>> = {
       hello: [Tag.Hello],
       auth: [Tag.AuthRequest],
@@ -417,7 +417,7 @@ describe('accept() on msgr2', () => {
       ready: [Tag.Message, Tag.Keepalive2, Tag.Keepalive2Ack, Tag.Ack]
     }
     for (const [phase, tags] of Object.entries(allowed) as [Exclude<Phase, 'banner'>, readonly number[]][]) {
-      it(`close at ${phase}`, async () => {
+      it(`the server faults with UnexpectedFrameError on every tag that is not allowed in the ${phase} phase`, async () => {
         for (let tag = 0; tag < 32; tag++) {
           if (tags.includes(tag)) continue
           const segments = tag === Tag.Message ? encodeMessageV2({ type: 4, front: ascii('a') }, 1n, 0n) : [pattern(40)]
@@ -427,13 +427,13 @@ describe('accept() on msgr2', () => {
       })
     }
 
-    it('close when a second banner comes', async () => {
+    it('accept() rejects a second banner as a corrupt preamble', async () => {
       const banner = encodeBanner({ supported: 1n, required: 0n })
       const error = await attackServer('banner', client => client.raw(banner, banner, new Uint8Array(6)))
       expect(error).to.be.instanceOf(FrameIntegrityError).and.to.include({ part: 'preamble' })
     })
 
-    it('close when msgr2 features are required that nobody has', async () => {
+    it('accept() rejects a banner that requires an unknown msgr2 feature', async () => {
       const error = await attackServer('banner', client =>
         client.raw(encodeBanner({ supported: 1n, required: 1n << 63n }))
       )
@@ -443,7 +443,7 @@ describe('accept() on msgr2', () => {
     })
   })
 
-  it('sends what AUTH_DONE needs and no more', async () => {
+  it('accept() sends exactly the global_id, con_mode and auth payload in AUTH_DONE', async () => {
     const { client, accepting } = accepted()
     await client.upTo('more')
     await client.control(Tag.AuthRequestMore, authMoreCodec, ascii('more'))

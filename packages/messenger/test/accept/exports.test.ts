@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import * as accept from '@cephwire/messenger/accept'
 
 describe('@cephwire/messenger/accept', () => {
-  it('exports these names and no others', () => {
+  it('the accept entry point exports exactly accept and remoteAddr', () => {
     expect(Object.keys(accept)).to.have.members(['accept', 'remoteAddr'])
   })
 })
@@ -14,13 +14,13 @@ describe('remoteAddr()', () => {
     ['fe80::1%eth0', 'fe80::1'],
     ['::1', '::1']
   ] as const) {
-    it(`takes ${remoteAddress} for ${host}`, () => {
+    it(`remoteAddr() maps the socket address ${remoteAddress} to host ${host}`, () => {
       const addr = accept.remoteAddr({ remoteAddress, remotePort: 7 }, 'msgr2')
       expect(addr).to.deep.equal({ type: 'msgr2', nonce: 0, host, port: 7 })
     })
   }
 
-  it('has no address of a socket that is gone', () => {
+  it('remoteAddr() returns a blank address for a destroyed socket', () => {
     const addr = accept.remoteAddr({ remoteAddress: undefined, remotePort: undefined }, 'legacy')
     expect(addr).to.deep.equal({ type: 'legacy', nonce: 0, host: '', port: 0 })
   })

@@ -6,43 +6,43 @@ import { vector } from '../support/vectors.js'
 import { attackServer } from './support/accepted.js'
 import type { Phase } from './support/scripted-client.js'
 
-/** Rows of the server's side: at which phase, what, and the error that it ends in. */
+/** Test cases: the frame vector to send, the handshake phase in which to send it, and the expected error. */
 const rows: readonly (readonly [string, Phase, new (...args: never[]) => Error])[] = [
-  ['FR-01', 'hello', MalformedFrameError],
-  ['FR-02', 'hello', MalformedFrameError],
-  ['FR-03', 'hello', MalformedFrameError],
-  ['FR-04', 'hello', FrameIntegrityError],
-  ['FR-05-tag0', 'hello', UnexpectedFrameError],
-  ['FR-05-tag23', 'hello', UnexpectedFrameError],
-  ['FR-05-tag255', 'hello', UnexpectedFrameError],
-  ['FR-06', 'hello', MalformedFrameError],
-  ['FR-07', 'auth', FrameTooLargeError],
-  ['FR-08', 'auth', FrameTooLargeError],
-  ['FR-09', 'more', FrameTooLargeError],
-  ['FR-10a', 'more', FrameTooLargeError],
-  ['FR-10b', 'ident', FrameTooLargeError],
-  ['FR-11a', 'hello', MalformedFrameError],
-  ['FR-11b', 'ready', MalformedFrameError],
-  ['FR-14-40', 'ready', MalformedFrameError],
-  ['FR-14-42', 'ready', MalformedFrameError],
-  ['FR-15-front', 'ready', FrameTooLargeError],
-  ['FR-15-data', 'ready', FrameTooLargeError],
-  ['FR-15-control', 'ready', FrameTooLargeError],
-  ['FR-16', 'auth', FrameTooLargeError],
-  ['FR-18-hello', 'hello', FrameIntegrityError],
-  ['FR-24-marker3', 'hello', MalformedFrameError],
-  ['FR-24-elen1', 'hello', MalformedFrameError],
-  ['FR-24-elen65535', 'hello', MalformedFrameError]
+  ['segment-count-0', 'hello', MalformedFrameError],
+  ['segment-count-5', 'hello', MalformedFrameError],
+  ['segment-count-255', 'hello', MalformedFrameError],
+  ['bad-preamble-crc', 'hello', FrameIntegrityError],
+  ['unknown-tag-0', 'hello', UnexpectedFrameError],
+  ['unknown-tag-23', 'hello', UnexpectedFrameError],
+  ['unknown-tag-255', 'hello', UnexpectedFrameError],
+  ['empty-control-frame', 'hello', MalformedFrameError],
+  ['length-0x7fffffff', 'auth', FrameTooLargeError],
+  ['length-0x80000000', 'auth', FrameTooLargeError],
+  ['length-0xffffffff', 'more', FrameTooLargeError],
+  ['length-0xfffffffc', 'more', FrameTooLargeError],
+  ['front-length-0xfffffff1', 'ident', FrameTooLargeError],
+  ['control-empty-last-segment', 'hello', MalformedFrameError],
+  ['message-empty-last-segment', 'ready', MalformedFrameError],
+  ['message-header-length-40', 'ready', MalformedFrameError],
+  ['message-header-length-42', 'ready', MalformedFrameError],
+  ['oversized-front', 'ready', FrameTooLargeError],
+  ['oversized-data', 'ready', FrameTooLargeError],
+  ['oversized-control', 'ready', FrameTooLargeError],
+  ['oversized-pre-auth', 'auth', FrameTooLargeError],
+  ['hello-bad-segment-crc', 'hello', FrameIntegrityError],
+  ['hello-bad-addr-marker', 'hello', MalformedFrameError],
+  ['hello-sockaddr-length-1', 'hello', MalformedFrameError],
+  ['hello-sockaddr-length-65535', 'hello', MalformedFrameError]
 ]
 
-describe('SV-03 hostile frames to a server', () => {
+describe('hostile frames sent to a server', () => {
   for (const [id, phase, expected] of rows) {
-    it(`${id} at ${phase} ends in one ${expected.name}`, async () => {
+    it(`the server fails with ${expected.name} on the frame "${id}" in the ${phase} phase`, async () => {
       expect(await attackServer(phase, client => client.raw(vector(id)))).to.be.instanceOf(expected)
     })
   }
 
-  it('FR-16 a handshake of more than 256 KiB ends, in frames of any size', async () => {
+  it('accept() rejects a handshake whose frames total more than 256 KiB', async () => {
     const blob = pattern(60_000)
     const u32 = new Uint8Array(4)
     new DataView(u32.buffer).setUint32(0, blob.length, true)

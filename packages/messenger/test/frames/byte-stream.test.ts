@@ -2,18 +2,17 @@ import { expect } from 'chai'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { BannerError, ConnectionFaultError } from '../../src/errors.js'
 import { ByteStream } from '../../src/frames/byte-stream.js'
-import { RecentFrames } from '../../src/frames/recent-frames.js'
+import { ConnectionContext, RecentFrames } from '../../src/error-context.js'
 import { defaultMessengerLimits } from '../../src/limits.js'
-import { Place } from '../../src/place.js'
 import { pattern } from '../support/bytes.js'
 import { failure } from '../support/attack.js'
 
-/** Bytes over a transport that gives these chunks, and how often it was asked for one. */
-function stream(...chunks: readonly Uint8Array[]): { readonly bytes: ByteStream; readonly asked: () => number } {
-  let asked = 0
+/** Returns a ByteStream over a transport that yields the given chunks, and a counter of transport reads. */
+function stream(...chunks: readonly Uint8Array[]): { readonly bytes: ByteStream; readonly reads: () => number } {
+  let reads = 0
   const given = chunks[Symbol.iterator]()
   const next = (): Promise<IteratorResult<Uint8Array>> => {
-    asked++
+    reads++
     return Promise.resolve(given.next())
   }
   const transport = {
@@ -22,39 +21,39 @@ function stream(...chunks: readonly Uint8Array[]): { readonly bytes: ByteStream;
     write: () => Promise.reject(new Error('EPIPE')),
     destroy: () => undefined
   } as const
-  const place = new Place('x', new RecentFrames({ clock: createFakeClock(), capacity: 1 }))
-  return { bytes: new ByteStream({ transport, place, limits: defaultMessengerLimits }), asked: () => asked }
+  const context = new ConnectionContext('x', new RecentFrames({ clock: createFakeClock(), capacity: 1 }))
+  return { bytes: new ByteStream({ transport, context, limits: defaultMessengerLimits }), reads: () => reads }
 }
 
 describe('ByteStream', () => {
-  it('waits only for bytes that have not come', async () => {
-    const { bytes, asked } = stream(pattern(6), pattern(4))
+  it('take() reads from the transport only when too few bytes are buffered', async () => {
+    const { bytes, reads } = stream(pattern(6), pattern(4))
     expect(await bytes.take(2)).to.deep.equal(pattern(6).subarray(0, 2))
     expect(await bytes.take(3)).to.have.lengthOf(3)
-    expect(asked()).to.equal(1)
+    expect(reads()).to.equal(1)
     expect(await bytes.take(5)).to.have.lengthOf(5)
-    expect(asked()).to.equal(2)
+    expect(reads()).to.equal(2)
   })
 
-  it('shows a banner as it comes, so that a stranger is refused at its first wrong byte', async () => {
-    const { bytes, asked } = stream(pattern(2), pattern(1), pattern(9))
+  it('takeBanner() checks each partial banner, so a mismatch fails without further reads', async () => {
+    const { bytes, reads } = stream(pattern(2), pattern(1), pattern(9))
     const seen: number[] = []
     const banner = bytes.takeBanner(10, head => {
       seen.push(head.length)
-      if (head.length > 2) throw new BannerError('Who is this')
+      if (head.length > 2) throw new BannerError('Wrong banner')
     })
     expect(await failure(banner)).to.be.instanceOf(BannerError)
     expect(seen).to.deep.equal([2, 3])
-    expect(asked()).to.equal(2)
+    expect(reads()).to.equal(2)
   })
 
-  it('takes no more than the banner', async () => {
+  it('takeBanner() leaves the bytes after the banner in the buffer', async () => {
     const { bytes } = stream(pattern(12))
     expect(await bytes.takeBanner(10, () => undefined)).to.deep.equal(pattern(12).subarray(0, 10))
     expect(bytes.received.length).to.equal(2)
   })
 
-  it('makes faults of the end of the transport, and of its errors', async () => {
+  it('reports EOF and transport write errors as ConnectionFaultError', async () => {
     const { bytes } = stream()
     const end = await failure(bytes.take(1))
     expect(end).to.be.instanceOf(ConnectionFaultError)

@@ -36,13 +36,13 @@ const sessionReconnect = {
   msgSeq: 5n
 }
 
-/** Each codec with bytes: from real monitors, from the documents, else by hand. */
+/** Sample payloads for each control frame codec: recorded from real monitors, taken from the spec, or handwritten. */
 const samples: readonly (readonly [string, Codec<unknown>, Uint8Array])[] = [
-  ['HELLO', helloCodec as Codec<unknown>, body(vector('OK-hello-mon-127.0.0.1:50000'))],
+  ['HELLO', helloCodec as Codec<unknown>, body(vector('valid-hello-mon-127.0.0.1:50000'))],
   ['HELLO of a real monitor', helloCodec as Codec<unknown>, recorded('Client-v2.1-crc-cephx', 'HELLO')],
-  ['AUTH_REQUEST', authRequestCodec as Codec<unknown>, body(vector('OK-auth-request-admin-crc'))],
-  ['AUTH_BAD_METHOD', authBadMethodCodec as Codec<unknown>, body(vector('AU-01'))],
-  ['AUTH_REPLY_MORE', authMoreCodec as Codec<unknown>, body(vector('OK-challenge'))],
+  ['AUTH_REQUEST', authRequestCodec as Codec<unknown>, body(vector('valid-auth-request-admin-crc'))],
+  ['AUTH_BAD_METHOD', authBadMethodCodec as Codec<unknown>, body(vector('bad-method-eacces'))],
+  ['AUTH_REPLY_MORE', authMoreCodec as Codec<unknown>, body(vector('valid-challenge'))],
   ['AUTH_DONE of a real monitor', authDoneCodec as Codec<unknown>, recorded('Client-v2.1-secure-cephx', 'AUTH_DONE')],
   ['AUTH_SIGNATURE', authSignatureCodec as Codec<unknown>, recorded('Client-v2.1-crc-cephx', 'AUTH_SIGNATURE')],
   ['CLIENT_IDENT', clientIdentCodec as Codec<unknown>, recorded('Client-v2.1-crc-cephx', 'CLIENT_IDENT')],
@@ -60,15 +60,15 @@ const samples: readonly (readonly [string, Codec<unknown>, Uint8Array])[] = [
 describe('control frames', () => {
   for (const [name, codec, bytes] of samples) {
     describe(name, () => {
-      it('comes back byte for byte', () => void checkRoundTrip(codec, bytes, CEPH_FEATURES_ALL))
+      it(`round-trips the payload of ${name} byte for byte`, () => void checkRoundTrip(codec, bytes, CEPH_FEATURES_ALL))
 
-      // A signature of another length is a wrong one.
+      // AUTH_SIGNATURE has no length field: a truncated signature decodes, and then fails verification.
       if (codec === authSignatureCodec) return
-      it('does not decode cut short', () => {
+      it(`rejects every truncation of ${name}`, () => {
         expect(acceptedTruncations(codec, bytes)).to.deep.equal([])
       })
 
-      it('throws nothing but CodecError at noise', () => {
+      it(`throws only CodecError when decoding a randomly corrupted ${name}`, () => {
         const random = createRandom(17)
         for (let i = 0; i < 300; i++) {
           const noise = Uint8Array.from(bytes)
@@ -83,23 +83,23 @@ describe('control frames', () => {
     })
   }
 
-  it('say what they say', () => {
+  it('decodes the expected field values from sample control frames', () => {
     expect(decode(helloCodec, samples[0]![2])).to.deep.equal({
       entityType: 1,
       peerAddr: { type: 'msgr2', nonce: 0, host: '127.0.0.1', port: 50000 }
     })
-    expect(decode(authBadMethodCodec, body(vector('AU-01')))).to.deep.equal({
+    expect(decode(authBadMethodCodec, body(vector('bad-method-eacces')))).to.deep.equal({
       method: 2,
       result: -13,
       allowedMethods: [2],
       allowedModes: [2]
     })
-    const request = decode(authRequestCodec, body(vector('OK-auth-request-admin-crc')))
+    const request = decode(authRequestCodec, body(vector('valid-auth-request-admin-crc')))
     expect(request).to.deep.include({ method: 2, preferredModes: [1] })
     expect(request.payload).to.deep.equal(
       Uint8Array.of(10, 8, 0, 0, 0, 5, 0, 0, 0, ...ascii('admin'), ...new Uint8Array(8))
     )
-    expect(decode(authMoreCodec, body(vector('OK-challenge')))).to.deep.equal(fromHex('01 8877665544332211'))
+    expect(decode(authMoreCodec, body(vector('valid-challenge')))).to.deep.equal(fromHex('01 8877665544332211'))
     expect(decode(seqCodec, fromHex('2a00000000000080'))).to.equal((1n << 63n) + 42n)
     expect(decode(identMissingFeaturesCodec, fromHex('0000000000000008'))).to.equal(1n << 59n)
     expect(decode(sessionResetCodec, fromHex('00'))).to.equal(false)
@@ -108,7 +108,7 @@ describe('control frames', () => {
     )
   })
 
-  it('say what a real monitor says', () => {
+  it('decodes SERVER_IDENT and AUTH_DONE frames recorded from a real monitor', () => {
     const ident = decode(serverIdentCodec, recorded('Client-v2.1-crc-none', 'SERVER_IDENT'))
     expect(ident).to.include({ gid: 0n, flags: 1n, cookie: 0n })
     expect(ident.addrs.map(({ type, host }) => [type, host])).to.deep.equal([

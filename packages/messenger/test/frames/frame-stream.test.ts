@@ -3,14 +3,14 @@ import { everySplit, everyTruncation } from '@cephwire/codec/testing'
 import { FrameTooLargeError, Tag } from '@cephwire/messenger'
 import { FrameDecoder, crcOpen, crcSeal, encodeMessageV2, secureOpen, secureSeal } from '@cephwire/messenger/frames'
 import type { Frame, Open, Seal } from '@cephwire/messenger/frames'
-import { concat, limits, pattern, place } from '../support/bytes.js'
+import { concat, limits, pattern, context } from '../support/bytes.js'
 
 const secret = pattern(64, 5)
 
 const modes: readonly (readonly [string, () => { seal: Seal; open: Open }])[] = [
-  ['crc of revision 0', () => ({ seal: crcSeal(0), open: crcOpen(0, place) })],
-  ['crc of revision 1', () => ({ seal: crcSeal(1), open: crcOpen(1, place) })],
-  ['secure', () => ({ seal: secureSeal(secret, 'server'), open: secureOpen(secret, 'client', place) })]
+  ['msgr2.0 crc', () => ({ seal: crcSeal(0), open: crcOpen(0, context) })],
+  ['msgr2.1 crc', () => ({ seal: crcSeal(1), open: crcOpen(1, context) })],
+  ['secure', () => ({ seal: secureSeal(secret, 'server'), open: secureOpen(secret, 'client', context) })]
 ]
 
 const frames: readonly Frame[] = [
@@ -29,27 +29,27 @@ describe('FrameDecoder', () => {
     describe(`in ${name} mode`, () => {
       const { seal } = mode()
       const bytes = concat(...frames.flatMap(({ tag, segments }) => seal.seal(tag, segments)))
-      const decoder = (): FrameDecoder => new FrameDecoder({ open: mode().open, limits, place })
+      const decoder = (): FrameDecoder => new FrameDecoder({ open: mode().open, limits, context })
 
-      it('decodes frames in one piece', () => {
+      it('FrameDecoder decodes several frames from a single chunk', () => {
         expect([...decoder().push(bytes)]).to.deep.equal(frames)
       })
 
-      it('decodes frames at every split', () => {
+      it('FrameDecoder decodes frames that are split into two chunks at any offset', () => {
         for (const [head, tail] of everySplit(bytes)) {
           const split = decoder()
           expect([...split.push(head), ...split.push(tail)], `after ${head.length}`).to.deep.equal(frames)
         }
       })
 
-      it('decodes frames byte by byte, each with its last byte', () => {
+      it('FrameDecoder decodes frames that arrive one byte at a time', () => {
         const single = decoder()
         const got: Frame[] = []
         for (const byte of bytes) got.push(...single.push(Uint8Array.of(byte)))
         expect(got).to.deep.equal(frames)
       })
 
-      it('waits for more at every truncation, and throws nothing', () => {
+      it('FrameDecoder waits for more input on any truncation, without throwing', () => {
         for (const prefix of everyTruncation(bytes)) {
           const got = [...decoder().push(prefix)]
           expect(got).to.deep.equal(frames.slice(0, got.length))
@@ -57,7 +57,7 @@ describe('FrameDecoder', () => {
         }
       })
 
-      it('keeps what is not iterated over', () => {
+      it('FrameDecoder keeps unconsumed frames for the next call', () => {
         const lazy = decoder()
         const [first] = lazy.push(bytes)
         expect(first).to.deep.equal(frames[0])
@@ -67,36 +67,36 @@ describe('FrameDecoder', () => {
     })
   }
 
-  it('hands out views of what came in one piece', () => {
+  it('FrameDecoder returns zero-copy segments for a frame within one chunk', () => {
     const bytes = concat(...crcSeal(1).seal(Tag.Keepalive2, [pattern(8)]))
-    const [frame] = new FrameDecoder({ open: crcOpen(1, place), limits, place }).push(bytes)
+    const [frame] = new FrameDecoder({ open: crcOpen(1, context), limits, context }).push(bytes)
     expect(frame!.segments[0]!.buffer).to.equal(bytes.buffer)
   })
 
-  it('takes other protection from the next frame on', () => {
-    const decoder = new FrameDecoder({ open: crcOpen(1, place), limits, place })
+  it('FrameDecoder can switch from crc to secure mode between two frames of one chunk', () => {
+    const decoder = new FrameDecoder({ open: crcOpen(1, context), limits, context })
     const plain = concat(...crcSeal(1).seal(Tag.Wait, [pattern(1)]))
     const sealed = concat(...secureSeal(secret, 'server').seal(Tag.Ack, [pattern(8)]))
     const received = decoder.push(concat(plain, sealed))
     expect(received.next().value).to.include({ tag: Tag.Wait })
-    decoder.open = secureOpen(secret, 'client', place)
+    decoder.open = secureOpen(secret, 'client', context)
     expect(received.next().value).to.include({ tag: Tag.Ack })
   })
 
-  it('takes large frames once the peer is authenticated, and not before', () => {
+  it('FrameDecoder accepts frames over 64 KiB only after authentication', () => {
     const bytes = concat(...crcSeal(1).seal(Tag.Message, [pattern(41), pattern(70_000)]))
-    const decoder = new FrameDecoder({ open: crcOpen(1, place), limits, place })
+    const decoder = new FrameDecoder({ open: crcOpen(1, context), limits, context })
     expect(() => [...decoder.push(bytes.subarray(0, 32))]).to.throw(FrameTooLargeError)
-    const trusting = new FrameDecoder({ open: crcOpen(1, place), limits, place })
+    const trusting = new FrameDecoder({ open: crcOpen(1, context), limits, context })
     trusting.authenticated = true
     expect([...trusting.push(bytes)]).to.have.length(1)
   })
 
   for (const [name, mode] of modes) {
-    it(`says which message is too large, before its bytes have come (${name})`, () => {
+    it(`FrameDecoder reports the tid of an oversized message before its body arrives, in ${name} mode`, () => {
       const { seal, open } = mode()
       const message = encodeMessageV2({ type: 43, tid: 7n, front: pattern(2000) }, 1n, 0n)
-      const decoder = new FrameDecoder({ open, limits: { ...limits, maxFrontBytes: 1999 }, place })
+      const decoder = new FrameDecoder({ open, limits: { ...limits, maxFrontBytes: 1999 }, context })
       decoder.authenticated = true
       const begin = concat(...seal.seal(Tag.Message, message)).subarray(0, 200)
       expect(() => [...decoder.push(begin)])

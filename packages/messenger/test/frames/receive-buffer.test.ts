@@ -4,11 +4,11 @@ import { releaseBuffer } from '@cephwire/internal'
 import { ReceiveBuffer, SocketReads } from '../../src/frames/receive-buffer.js'
 import { concat, pattern } from '../support/bytes.js'
 
-/** Bytes that are copied meanwhile. */
+/** Returns the number of bytes that `run` copies with set() and Buffer.concat(). */
 function countCopied(run: () => void): number {
   // eslint-disable-next-line @typescript-eslint/unbound-method -- called with the `this` of its caller
   const { set } = Uint8Array.prototype
-  // eslint-disable-next-line @typescript-eslint/unbound-method -- it needs none
+  // eslint-disable-next-line @typescript-eslint/unbound-method -- Buffer.concat() does not use `this`
   const { concat } = Buffer
   let copied = 0
   Uint8Array.prototype.set = function (this: Uint8Array, source, at) {
@@ -29,7 +29,7 @@ function countCopied(run: () => void): number {
   return copied
 }
 
-/** Receives a piece in two chunks, so that it is put together. */
+/** Receives `size` bytes in two chunks, which forces reassembly in a pooled buffer. */
 function receive(size: number, fill = 0): Uint8Array {
   const buffer = new ReceiveBuffer()
   buffer.push(new Uint8Array(1).fill(fill))
@@ -39,14 +39,14 @@ function receive(size: number, fill = 0): Uint8Array {
 }
 
 describe('ReceiveBuffer', () => {
-  // Pushes out the memory that other tests have given back, and takes its own again.
+  // Empty the buffer pool: evict the buffers that other tests released, then acquire the replacements.
   beforeEach(() => {
     const all = (): Uint8Array[] => Array.from({ length: 4 }, () => receive(2 * 1024 * 1024))
     all().forEach(releaseBuffer)
     all()
   })
 
-  it('gives views of what came in one chunk', () => {
+  it('take() returns zero-copy views for reads within one chunk', () => {
     const buffer = new ReceiveBuffer()
     const chunk = pattern(100)
     buffer.push(chunk)
@@ -56,7 +56,7 @@ describe('ReceiveBuffer', () => {
     expect(buffer.length).to.equal(0)
   })
 
-  it('puts a piece together that comes in several chunks', () => {
+  it('take() reassembles a read that spans several chunks', () => {
     const buffer = new ReceiveBuffer()
     const bytes = pattern(5000)
     expect(buffer.take(4000)).to.equal(undefined)
@@ -69,7 +69,7 @@ describe('ReceiveBuffer', () => {
     expect(buffer.length).to.equal(0)
   })
 
-  it('gives what came, however it came and is asked for', () => {
+  it('take() returns the pushed bytes in order for random chunk and read sizes', () => {
     for (let seed = 1; seed <= 100; seed++) {
       const random = createRandom(seed)
       const buffer = new ReceiveBuffer()
@@ -93,12 +93,12 @@ describe('ReceiveBuffer', () => {
       }
       taken.push(buffer.take(buffer.length)!)
       expect(concat(...taken), `seed ${seed}`).to.deep.equal(concat(...sent))
-      // What was given is not written to afterwards.
+      // Returned buffers are not modified afterwards.
       expect(taken.slice(0, -1)).to.deep.equal(copies)
     }
   })
 
-  it('copies each byte of a piece once, in chunks of any size', () => {
+  it('reassembly copies each byte exactly once, regardless of chunk size', () => {
     for (const size of [1, 7000]) {
       const bytes = pattern(10_000)
       const buffer = new ReceiveBuffer()
@@ -113,7 +113,7 @@ describe('ReceiveBuffer', () => {
     }
   })
 
-  it('copies bytes that nobody takes only a few times', () => {
+  it('push() copies an unconsumed backlog in amortized linear time', () => {
     const buffer = new ReceiveBuffer()
     const copied = countCopied(() => {
       for (let i = 0; i < 1000; i++) buffer.push(pattern(100))
@@ -122,26 +122,26 @@ describe('ReceiveBuffer', () => {
     expect(buffer.take(100_000)).to.deep.equal(concat(...Array.from({ length: 1000 }, () => pattern(100))))
   })
 
-  it('copies nothing that was read to its place', () => {
+  it('push() does not copy bytes that were read directly into the destination buffer', () => {
     const sent = pattern(200_000)
     const buffer = new ReceiveBuffer()
-    expect(buffer.room).to.equal(undefined)
+    expect(buffer.destination).to.equal(undefined)
     buffer.push(sent.subarray(0, 10))
     buffer.take(sent.length)
     const copied = countCopied(() => {
       for (const end of [50_000, 50_001, 200_000]) {
-        const room = buffer.room!
+        const destination = buffer.destination!
         const from = buffer.length
-        for (let i = from; i < end; i++) room[i - from] = sent[i]!
-        buffer.push(room.subarray(0, end - from))
+        for (let i = from; i < end; i++) destination[i - from] = sent[i]!
+        buffer.push(destination.subarray(0, end - from))
       }
     })
     expect(copied).to.equal(0)
-    expect(buffer.room).to.equal(undefined)
+    expect(buffer.destination).to.equal(undefined)
     expect(buffer.take(sent.length)).to.deep.equal(sent)
   })
 
-  it('sets aside no more than a little when a peer declares much and sends little', () => {
+  it('take() allocates at most 2 MiB when a peer declares a large frame but sends few bytes', () => {
     const buffer = new ReceiveBuffer()
     buffer.push(pattern(100))
     const before = process.memoryUsage().arrayBuffers
@@ -150,7 +150,7 @@ describe('ReceiveBuffer', () => {
     expect(buffer.take(100)).to.deep.equal(pattern(100))
   })
 
-  it('moves a piece that grows only until one of its size has come', () => {
+  it('grows the reassembly buffer for the first large read, and preallocates it for the next', () => {
     const size = 5 * 1024 * 1024
     const buffer = new ReceiveBuffer()
     const chunk = new Uint8Array(64 * 1024)
@@ -162,13 +162,13 @@ describe('ReceiveBuffer', () => {
     expect(copied).to.deep.equal([size + (2 + 4) * 1024 * 1024, size])
   })
 
-  it('receives a large piece where the last one was, if that is no longer needed', () => {
+  it('reuses a released buffer from the buffer pool for the next large read', () => {
     const size = 200_000
     const first = receive(size, 1)
     const second = receive(size, 2)
     expect(second.buffer).to.not.equal(first.buffer)
     releaseBuffer(second.subarray(10, 20))
-    // Only once, though somebody says it twice.
+    // Releasing a buffer twice adds it to the pool only once.
     releaseBuffer(second)
     const [third, fourth] = [receive(size, 3), receive(size, 4)]
     expect(third.buffer).to.equal(second.buffer)
@@ -179,56 +179,58 @@ describe('ReceiveBuffer', () => {
     }
   })
 
-  it('keeps no more memory for a piece than it needs, or a little', () => {
+  it('reuses a pooled buffer only if it is not much larger than the read', () => {
     releaseBuffer(receive(1_000_000))
     expect(receive(100_000).buffer.byteLength).to.equal(100_000)
     const freed = receive(900_000)
     releaseBuffer(freed)
-    // What is small leaves it alone.
+    // A small read does not use the pooled buffer.
     releaseBuffer(receive(1000))
     expect(receive(800_000).buffer).to.equal(freed.buffer)
   })
 
-  it('has memory for pieces of several sizes that come in turn', () => {
+  it('the buffer pool serves reads of several alternating sizes', () => {
     const sizes = [300_000, 600_000, 1_200_000]
     const first = sizes.map(size => receive(size))
     first.forEach(releaseBuffer)
     for (const [i, size] of sizes.entries()) expect(receive(size).buffer === first[i]!.buffer).to.equal(true)
   })
 
-  it('keeps 8 MiB for later pieces, and lets the oldest go', () => {
+  it('the buffer pool holds at most 8 MiB and evicts the oldest buffers', () => {
     const pieces = Array.from({ length: 6 }, () => receive(1_900_000))
     pieces.forEach(releaseBuffer)
     const later = pieces.map(() => receive(1_900_000).buffer)
     expect(pieces.map(({ buffer }) => later.includes(buffer))).to.deep.equal([false, false, true, true, true, true])
   })
 
-  it('uses no memory again that a piece shares with others', () => {
+  it('does not pool a view that shares its chunk with other data', () => {
     const buffer = new ReceiveBuffer()
     const chunk = pattern(100_000)
     buffer.push(chunk)
     releaseBuffer(buffer.take(70_000)!)
     buffer.take(90_000)
-    expect(buffer.room!.buffer).to.not.equal(chunk.buffer)
+    expect(buffer.destination!.buffer).to.not.equal(chunk.buffer)
   })
 })
 
 describe('SocketReads', () => {
-  /** Takes pieces of these sizes from a socket that reads as Node does. Says how many bytes came in memory of their own. */
-  function read(sizes: readonly number[], mostAtOnce: () => number): { pieces: Uint8Array[]; copied: number } {
+  /**
+   * Reads blocks of the given sizes through a simulated `onread` socket, and counts the bytes that had to be copied.
+   */
+  function read(sizes: readonly number[], maxReadSize: () => number): { pieces: Uint8Array[]; copied: number } {
     const sent = pattern(sizes.reduce((sum, size) => sum + size, 0))
     const received = new ReceiveBuffer()
     let [at, copied] = [0, 0]
     const reads = new SocketReads(chunk => {
-      if (chunk.buffer !== received.room?.buffer) copied += chunk.length
+      if (chunk.buffer !== received.destination?.buffer) copied += chunk.length
       received.push(chunk)
     })
     let next = reads.buffer()
     const pieces = sizes.map(size => {
       for (let piece = received.take(size); ; piece = received.take(size)) {
         if (piece !== undefined) return piece
-        reads.room = received.room
-        const bytes = sent.subarray(at, at + Math.min(next.length, mostAtOnce()))
+        reads.destination = received.destination
+        const bytes = sent.subarray(at, at + Math.min(next.length, maxReadSize()))
         next.set(bytes)
         at += bytes.length
         reads.callback(bytes.length, next)
@@ -239,12 +241,12 @@ describe('SocketReads', () => {
     return { pieces, copied }
   }
 
-  it('needs a kilobyte of new memory for each large piece after the first', () => {
+  it('SocketReads copies only 1 KiB for each large frame after the first', () => {
     const { copied } = read([32, 500_000, 32, 500_000, 32, 500_000], () => Infinity)
     expect(copied).to.equal(64 * 1024 + 2 * 1024)
   })
 
-  it('gives the bytes that came, whatever the sizes of pieces and reads are (seed 7)', () => {
+  it('SocketReads delivers all bytes in order for random frame and read sizes (seed 7)', () => {
     const random = createRandom(7)
     const size = (): number => 1 + random.below(2 ** (1 + random.below(18)))
     for (let round = 0; round < 50; round++)

@@ -2,52 +2,58 @@ import { expect } from 'chai'
 import { BannerError, FrameTooLargeError } from '@cephwire/messenger'
 import { decodeBannerPayload, encodeBanner } from '@cephwire/messenger/frames'
 import { BANNER_HEAD_BYTES, checkBannerHead } from '../../src/handshake/banner.js'
-import { ascii, place } from '../support/bytes.js'
+import { ascii, context } from '../support/bytes.js'
 import { vector } from '../support/vectors.js'
 
 describe('banner', () => {
-  it('is written as the documents have it', () => {
-    expect(encodeBanner({ supported: 3n, required: 0n })).to.deep.equal(vector('OK-banner'))
-    expect(encodeBanner({ supported: 1n, required: 0n })).to.deep.equal(vector('OK-banner-2.1-only'))
+  it('encodeBanner() matches the spec vectors', () => {
+    expect(encodeBanner({ supported: 3n, required: 0n })).to.deep.equal(vector('valid-banner'))
+    expect(encodeBanner({ supported: 1n, required: 0n })).to.deep.equal(vector('valid-banner-2.1-only'))
   })
 
-  it('is read, with what a newer one appends', () => {
-    expect(decodeBannerPayload(vector('OK-banner').subarray(BANNER_HEAD_BYTES))).to.deep.equal({
+  it('decodeBannerPayload() decodes the features and ignores appended bytes', () => {
+    expect(decodeBannerPayload(vector('valid-banner').subarray(BANNER_HEAD_BYTES))).to.deep.equal({
       supported: 3n,
       required: 0n
     })
-    expect(decodeBannerPayload(vector('BN-05').subarray(BANNER_HEAD_BYTES))).to.deep.equal({
+    expect(decodeBannerPayload(vector('banner-extended-payload').subarray(BANNER_HEAD_BYTES))).to.deep.equal({
       supported: 1n,
       required: 0n
     })
   })
 
-  it('has a length once its head is whole', () => {
+  it('checkBannerHead() returns the payload length only once the banner head is complete', () => {
     for (let length = 0; length < BANNER_HEAD_BYTES; length++) {
-      expect(checkBannerHead(vector('OK-banner').subarray(0, length), 1024, place)).to.equal(undefined)
+      expect(checkBannerHead(vector('valid-banner').subarray(0, length), 1024, context)).to.equal(undefined)
     }
-    expect(checkBannerHead(vector('OK-banner').subarray(0, 10), 1024, place)).to.equal(16)
-    expect(checkBannerHead(vector('BN-05').subarray(0, 10), 1024, place)).to.equal(17)
+    expect(checkBannerHead(vector('valid-banner').subarray(0, 10), 1024, context)).to.equal(16)
+    expect(checkBannerHead(vector('banner-extended-payload').subarray(0, 10), 1024, context)).to.equal(17)
   })
 
-  it('is refused at its first wrong byte', () => {
+  it('checkBannerHead() throws BannerError at the first mismatching byte', () => {
     for (let at = 0; at < 8; at++) {
-      const head = vector('OK-banner').slice(0, at + 1)
+      const head = vector('valid-banner').slice(0, at + 1)
       head[at]! ^= 0x20
-      expect(() => checkBannerHead(head, 1024, place), `byte ${at}`).to.throw(BannerError)
+      expect(() => checkBannerHead(head, 1024, context), `byte ${at}`).to.throw(BannerError)
     }
   })
 
-  it('is refused when it is shorter or longer than it may be', () => {
-    expect(() => checkBannerHead(vector('BN-06').subarray(0, 10), 1024, place)).to.throw(BannerError, '15 bytes')
-    expect(() => checkBannerHead(vector('BN-04').subarray(0, 10), 1024, place)).to.throw(FrameTooLargeError, '65535')
+  it('checkBannerHead() rejects a payload length that is too short or too long', () => {
+    expect(() => checkBannerHead(vector('banner-short-payload').subarray(0, 10), 1024, context)).to.throw(
+      BannerError,
+      '15 bytes'
+    )
+    expect(() => checkBannerHead(vector('banner-oversized-payload').subarray(0, 10), 1024, context)).to.throw(
+      FrameTooLargeError,
+      '65535'
+    )
   })
 
-  it('knows who else may answer', () => {
+  it('checkBannerHead() identifies msgr1, HTTP, SSH and TLS peers in its error message', () => {
     const hint =
       (head: Uint8Array): (() => void) =>
       () =>
-        void checkBannerHead(head, 1024, place)
+        void checkBannerHead(head, 1024, context)
     expect(hint(ascii('ceph v027'))).to.throw(BannerError, 'msgr1')
     expect(hint(ascii('HTTP/1.1 '))).to.throw(BannerError, 'HTTP')
     expect(hint(ascii('SSH-2.0-x'))).to.throw(BannerError, 'SSH')

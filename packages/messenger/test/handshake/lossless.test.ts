@@ -6,7 +6,7 @@ import { scriptedSession } from '../support/attack.js'
 import { goodIdent } from '../support/scripted-server.js'
 import type { ClientIdent } from '@cephwire/messenger/frames'
 
-/** What a client says of itself to a server that would keep its session. */
+/** Runs a handshake in which the server replies with the given SERVER_IDENT flags, and returns the CLIENT_IDENT. */
 async function identOf(acceptLossless: boolean, flags: bigint): Promise<ClientIdent> {
   const { server, connecting } = scriptedSession({ connect: { acceptLossless } })
   await server.upTo('sign')
@@ -17,8 +17,8 @@ async function identOf(acceptLossless: boolean, flags: bigint): Promise<ClientId
   return ident
 }
 
-describe('a session that the server would keep', () => {
-  it('is taken by who says so, under a cookie of its own each time', async () => {
+describe('lossless sessions', () => {
+  it('connect() with acceptLossless accepts a lossless session and sends a fresh non-zero cookie', async () => {
     const idents = [await identOf(true, 0n), await identOf(true, 0n)]
     expect(idents.map(({ flags }) => flags)).to.deep.equal([0n, 0n])
     const cookies = new Set(idents.map(({ cookie }) => cookie))
@@ -26,11 +26,11 @@ describe('a session that the server would keep', () => {
     expect(cookies.has(0n)).to.equal(false)
   })
 
-  it('may be lossy all the same', async () => {
+  it('connect() with acceptLossless also accepts a lossy session', async () => {
     expect((await identOf(true, 1n)).flags).to.equal(0n)
   })
 
-  it('is asked for by nobody else', async () => {
+  it('connect() requests a lossy session with cookie 0 by default', async () => {
     const { flags, cookie } = await identOf(false, 1n)
     expect({ flags, cookie }).to.deep.equal({ flags: 1n, cookie: 0n })
   })

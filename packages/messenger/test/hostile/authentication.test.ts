@@ -24,35 +24,35 @@ const bothModes = { connect: { preferredModes: [ConMode.Secure, ConMode.Crc] } }
 const secure = { conMode: ConMode.Secure } as const
 
 describe('hostile authentication', () => {
-  it('AU-01 reports a refusal with what it says', async () => {
-    const error = await attack('auth', server => server.raw(vector('AU-01')), bothModes)
+  it('connect() rejects with an AuthRefusedError that carries the fields of AUTH_BAD_METHOD', async () => {
+    const error = await attack('auth', server => server.raw(vector('bad-method-eacces')), bothModes)
     expect(error).to.be.instanceOf(AuthRefusedError)
     expect(error).to.deep.include({ errno: -13, allowedMethods: [2], allowedModes: [2], retryable: false })
   })
 
-  it('AU-01 lets the authenticator say it', async () => {
+  it('connect() rejects with the error that authenticator.refused() returns', async () => {
     class Refused extends MessengerError {
       override readonly code = 'ERR_CEPH_TEST'
     }
-    let told: AuthBadMethod | undefined
+    let received: AuthBadMethod | undefined
     const refused = (refusal: AuthBadMethod): Error => {
-      told = refusal
+      received = refusal
       return new Refused('no')
     }
-    const error = await attack('auth', server => server.raw(vector('AU-01')), {
+    const error = await attack('auth', server => server.raw(vector('bad-method-eacces')), {
       connect: { ...bothModes.connect, authenticator: scriptedAuthenticator({ refused }) }
     })
     expect(error).to.be.instanceOf(Refused)
-    expect(told).to.deep.equal({ method: 2, result: -13, allowedMethods: [2], allowedModes: [2] })
+    expect(received).to.deep.equal({ method: 2, result: -13, allowedMethods: [2], allowedModes: [2] })
   })
 
-  it('AU-02 refuses counts that the frame has no bytes for', async () => {
-    const error = await attack('auth', server => server.raw(vector('AU-02')))
+  it('connect() rejects an AUTH_BAD_METHOD whose list count exceeds the frame', async () => {
+    const error = await attack('auth', server => server.raw(vector('bad-method-oversized-count')))
     expect(error).to.be.instanceOf(MalformedFrameError)
     expect(error.cause).to.be.instanceOf(CodecError)
   })
 
-  it('AU-02 keeps the words few when thousands of methods are allowed', async () => {
+  it('keeps the error message short when AUTH_BAD_METHOD lists thousands of modes', async () => {
     const many = new Uint8Array(4 * 16_000).fill(0xff)
     const counted = (bytes: Uint8Array): Uint8Array =>
       concat(Uint8Array.of(bytes.length / 4, (bytes.length / 4) >> 8, 0, 0), bytes)
@@ -63,26 +63,26 @@ describe('hostile authentication', () => {
     }
   })
 
-  it('AU-03 never falls back to another method', async () => {
-    const error = await attack('auth', server => server.raw(vector('AU-03')))
+  it('connect() does not fall back to another auth method', async () => {
+    const error = await attack('auth', server => server.raw(vector('bad-method-allows-none')))
     expect(error).to.be.instanceOf(AuthRefusedError)
     expect(error).to.deep.include({ errno: -95, allowedMethods: [1] })
   })
 
-  it('AU-04 never falls back to another connection mode, and sends no credential', async () => {
-    let asked = 0
-    const authenticator = scriptedAuthenticator({ more: () => ascii(`credential ${++asked}`) })
-    const error = await attack('auth', server => server.raw(vector('AU-04')), {
+  it('connect() does not fall back to another connection mode, and sends no credentials', async () => {
+    let challenges = 0
+    const authenticator = scriptedAuthenticator({ more: () => ascii(`credential ${++challenges}`) })
+    const error = await attack('auth', server => server.raw(vector('bad-method-allows-crc')), {
       connect: { preferredModes: [ConMode.Secure], authenticator }
     })
     expect(error).to.be.instanceOf(ConModeError)
-    expect(error.message).to.include('allows crc, offered were secure')
-    expect(asked).to.equal(0)
+    expect(error.message).to.include('allows crc, but the client offered secure')
+    expect(challenges).to.equal(0)
   })
 
-  for (const id of ['AU-05-len0', 'AU-05-len1', 'AU-05-len8', 'AU-05-v0']) {
-    it(`${id} goes to the authenticator as it is, and what that throws reaches the caller`, async () => {
-      const thrown = new CodecError('this is no challenge')
+  for (const id of ['challenge-length-0', 'challenge-length-1', 'challenge-length-8', 'challenge-struct-v0']) {
+    it(`connect() passes the invalid frame "${id}" to the authenticator and rejects with its error`, async () => {
+      const thrown = new CodecError('invalid challenge')
       let payload: Uint8Array | undefined
       const more = (bytes: Uint8Array): never => {
         payload = bytes
@@ -96,7 +96,7 @@ describe('hostile authentication', () => {
     })
   }
 
-  it('AU-07 leaves an AUTH_DONE without a challenge to the authenticator, which refuses it', async () => {
+  it("connect() rejects with the authenticator's error for an AUTH_DONE that skips the challenge", async () => {
     const thrown = new CodecError('out of order')
     const done = (): never => {
       throw thrown
@@ -108,11 +108,11 @@ describe('hostile authentication', () => {
     expect(error).to.equal(thrown)
   })
 
-  for (const id of ['AU-08-7fffffff', 'AU-08-ffffffff', 'AU-08-plus1']) {
-    it(`${id} does not decode`, async () => {
+  for (const id of ['auth-done-length-0x7fffffff', 'auth-done-length-0xffffffff', 'auth-done-length-off-by-one']) {
+    it(`connect() rejects the undecodable frame "${id}" with MalformedFrameError`, async () => {
       const error = await attack('auth', server => server.raw(vector(id)))
       expect(error).to.be.instanceOf(MalformedFrameError)
-      expect(error.message).to.include('AUTH_DONE does not decode')
+      expect(error.message).to.include('Cannot decode frame AUTH_DONE')
     })
   }
 
@@ -124,7 +124,7 @@ describe('hostile authentication', () => {
     [[ConMode.Crc, ConMode.Secure], 3],
     [[ConMode.Crc, ConMode.Secure], 0xffffffff]
   ] as const) {
-    it(`AU-16 refuses con_mode ${chosen} where ${offered.join(' and ')} was offered, before any secret is made`, async () => {
+    it(`connect() rejects the unoffered con_mode ${chosen} after offering ${offered.join(' and ')}, before deriving secrets`, async () => {
       let done = 0
       const authenticator = scriptedAuthenticator({ done: () => (done++, secrets) })
       const authDone = { globalId: 1n, conMode: chosen, payload: ascii('done') }
@@ -137,7 +137,7 @@ describe('hostile authentication', () => {
   }
 
   for (const length of [undefined, 0, 39]) {
-    it(`AU-15 refuses secure mode with a connection secret of ${length ?? 'no'} bytes`, async () => {
+    it(`connect() rejects secure mode with a connection secret of ${length ?? 'no'} bytes`, async () => {
       const connectionSecret = length === undefined ? {} : { connectionSecret: new Uint8Array(length) }
       const authenticator = scriptedAuthenticator({
         done: () => ({ sessionKey: secrets.sessionKey, ...connectionSecret })
@@ -152,8 +152,8 @@ describe('hostile authentication', () => {
     })
   }
 
-  for (const id of ['AU-17-zero', 'AU-17-31', 'AU-17-33']) {
-    it(`${id} is no signature of the server`, async () => {
+  for (const id of ['signature-all-zero', 'signature-length-31', 'signature-length-33']) {
+    it(`connect() rejects the invalid AUTH_SIGNATURE "${id}"`, async () => {
       const error = await attack('sign', server => server.raw(vector(id)))
       expect(error)
         .to.be.instanceOf(FrameIntegrityError)
@@ -163,7 +163,7 @@ describe('hostile authentication', () => {
 
   for (const init of [{}, secure]) {
     const mode = 'conMode' in init ? 'secure' : 'crc'
-    it(`AU-17 refuses the client's own signature in ${mode} mode`, async () => {
+    it(`connect() rejects a reflected or all-zero invalid AUTH_SIGNATURE in ${mode} mode`, async () => {
       const { server, connecting } = scriptedSession(init)
       const taken: Uint8Array[] = []
       const take = server.take.bind(server)
@@ -181,7 +181,7 @@ describe('hostile authentication', () => {
       expect(await server.rest()).to.have.length(0)
     })
 
-    it(`AU-17 refuses a signature with one bit changed in any byte, in ${mode} mode`, async () => {
+    it(`connect() rejects an invalid AUTH_SIGNATURE with a flipped bit in any byte, in ${mode} mode`, async () => {
       for (let bit = 0; bit < 256; bit += STEP) {
         const error = await attack(
           'sign',
@@ -194,7 +194,10 @@ describe('hostile authentication', () => {
   }
 
   describe('tampering before authentication', () => {
-    /** A session whose bytes of one direction pass through `tamper`; how far each side came. */
+    /**
+     * Runs a handshake with one direction modified by `tamper`, checks that it fails before CLIENT_IDENT, and returns
+     * the error.
+     */
     async function tampered(
       direction: 'in' | 'out',
       tamper: (bytes: Uint8Array, at: number) => Uint8Array
@@ -225,13 +228,13 @@ describe('hostile authentication', () => {
       let identified = false
       const script = async (): Promise<void> => {
         await server.upTo('sign')
-        // The server has verified what the client received; the client now does the same the other way.
+        // The server has verified the client's signature. Now the client verifies the server's.
         await server.control(Tag.AuthSignature, authSignatureCodec, server.signature)
         await server.read(Tag.ClientIdent)
         identified = true
       }
       const scripted = script().catch(() => server.destroy())
-      // Where one side waits for bytes that the other does not know of, the deadline decides.
+      // If a corrupted length makes both sides wait, the handshake timeout fails the attempt.
       await clock.advance(10_000)
       await scripted
       expect(identified).to.equal(false)
@@ -250,29 +253,29 @@ describe('hostile authentication', () => {
       (bytes: Uint8Array, at: number): Uint8Array =>
         bit >= 8 * at && bit < 8 * (at + bytes.length) ? flipBit(bytes, bit - 8 * at) : bytes
 
-    it('AU-18 no byte of the server with a changed bit gets as far as CLIENT_IDENT', async () => {
+    it('a flipped bit in any handshake byte from the server fails the handshake before CLIENT_IDENT', async () => {
       const { server } = scriptedSession()
       await server.upTo('sign')
       const bits = 8 * concat(...server.sent).length
       for (let bit = 0; bit < bits; bit += STEP) expect(await tampered('in', flip(bit))).to.be.instanceOf(Error)
     })
 
-    it('AU-18 no byte of the client with a changed bit gets as far as CLIENT_IDENT', async () => {
+    it('a flipped bit in any handshake byte from the client fails the handshake before CLIENT_IDENT', async () => {
       const { server } = scriptedSession()
       await server.upTo('sign')
       const bits = 8 * concat(...server.received.slice(0, -2)).length
       for (let bit = 0; bit < bits; bit += STEP) expect(await tampered('out', flip(bit))).to.be.instanceOf(Error)
     })
 
-    it('AU-18 a banner with another feature word, which no crc covers, fails at the signatures', async () => {
-      // Compression on the wire, and not: both are msgr2.1 to this client.
+    it('the signature exchange detects modified banner features, which no CRC covers', async () => {
+      // Clear the compression bit. The client negotiates msgr2.1 either way.
       const error = await tampered('in', (bytes, at) =>
         at === 0 ? encodeBanner({ supported: 1n, required: 0n }) : bytes
       )
       expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ phase: 'AUTH_CONNECTING_SIGN' })
     })
 
-    it('AU-18 a frame that was rewritten with a right crc fails at the signatures', async () => {
+    it('the signature exchange detects a modified frame with a recomputed CRC', async () => {
       const error = await tampered('out', bytes => {
         if (bytes[0] !== Tag.AuthRequest) return bytes
         return concat(...crcSeal(1).seal(Tag.AuthRequest, [flipBit(bytes.subarray(32, -4), 100)]))
@@ -281,7 +284,7 @@ describe('hostile authentication', () => {
     })
   })
 
-  it('AU-18 the scripted server knows a wrong signature', async () => {
+  it('the scripted test server detects an invalid AUTH_SIGNATURE', async () => {
     const { server, connecting } = scriptedSession({ sessionKey: new Uint8Array(16) })
     await server.upTo('auth')
     expect(await failure(server.step())).to.be.instanceOf(WrongSignature)
@@ -290,13 +293,13 @@ describe('hostile authentication', () => {
 
   const none = { sessionKey: undefined, more: false, connect: { authenticator: noneAuthenticator() } } as const
 
-  it('AU-26 method none signs with zeros', async () => {
+  it('connect() uses an all-zero AUTH_SIGNATURE with auth method none', async () => {
     const { connection } = await readySession(none)
     expect(connection.globalId).to.equal(4242n)
     await connection.close()
   })
 
-  it('AU-26 method none takes nothing but zeros', async () => {
+  it('connect() rejects a non-zero AUTH_SIGNATURE with auth method none', async () => {
     for (let bit = 0; bit < 256; bit += 17) {
       const error = await attack(
         'sign',

@@ -13,10 +13,10 @@ import { attack, failure, nextMessage, readySession, scriptedSession } from '../
 import { ascii, concat, flipBit, pattern } from '../support/bytes.js'
 import { vector } from '../support/vectors.js'
 
-/** Bytes of a HELLO's segment, whose sender is a monitor. */
-const helloSegment = vector('OK-hello-mon-127.0.0.1:50000').subarray(PREAMBLE_BYTES, -4)
+/** The segment of a HELLO frame from a monitor. */
+const helloSegment = vector('valid-hello-mon-127.0.0.1:50000').subarray(PREAMBLE_BYTES, -4)
 
-/** A preamble whose first segment declares another alignment. */
+/** Returns a preamble whose first segment declares the given alignment. */
 function aligned(alignment: number, tag: number, length: number): Uint8Array {
   const bytes = Uint8Array.from(encodePreamble(tag, [length]))
   const view = new DataView(bytes.buffer)
@@ -25,7 +25,7 @@ function aligned(alignment: number, tag: number, length: number): Uint8Array {
   return bytes
 }
 
-function summed(segment: Uint8Array): Uint8Array {
+function withCrc(segment: Uint8Array): Uint8Array {
   const crc = new Uint8Array(4)
   new DataView(crc.buffer).setUint32(0, crc32c(0xffffffff, segment), true)
   return concat(segment, crc)
@@ -35,78 +35,80 @@ const message = (front: Uint8Array, middle?: Uint8Array, data?: Uint8Array): Uin
   encodeMessageV2({ type: 4, front, ...(middle && { middle }), ...(data && { data }) }, 1n, 0n)
 
 describe('hostile frames', () => {
-  for (const id of ['FR-01', 'FR-02', 'FR-03']) {
-    it(`${id} refuses a segment count that is not one to four`, async () => {
+  for (const id of ['segment-count-0', 'segment-count-5', 'segment-count-255']) {
+    it(`connect() rejects the frame "${id}", whose segment count is not one to four`, async () => {
       const error = await attack('hello', server => server.raw(vector(id)))
       expect(error).to.be.instanceOf(MalformedFrameError)
       expect(error.message).to.include('one to four segments')
     })
   }
 
-  it('FR-04 refuses a wrong preamble crc before any field is used', async () => {
-    const error = await attack('hello', server => server.raw(vector('FR-04')))
+  it('connect() rejects a wrong preamble CRC before using any preamble field', async () => {
+    const error = await attack('hello', server => server.raw(vector('bad-preamble-crc')))
     expect(error).to.be.instanceOf(FrameIntegrityError).and.to.include({ part: 'preamble', phase: 'HELLO_CONNECTING' })
   })
 
   for (const tag of [0, 23, 255]) {
-    it(`FR-05 refuses unknown tag ${tag} without its segment`, async () => {
-      const error = await attack('hello', server => server.raw(vector(`FR-05-tag${tag}`).subarray(0, PREAMBLE_BYTES)))
+    it(`connect() rejects the unknown tag ${tag} before reading the segment`, async () => {
+      const error = await attack('hello', server =>
+        server.raw(vector(`unknown-tag-${tag}`).subarray(0, PREAMBLE_BYTES))
+      )
       expect(error).to.be.instanceOf(UnexpectedFrameError).and.to.include({ tag })
       expect(error.message).to.include(`tag(${tag}) is unknown`)
     })
   }
 
-  it('FR-06 refuses an empty frame that needs a body', async () => {
-    const error = await attack('hello', server => server.raw(vector('FR-06')))
+  it('connect() rejects an empty control frame that requires a payload', async () => {
+    const error = await attack('hello', server => server.raw(vector('empty-control-frame')))
     expect(error).to.be.instanceOf(MalformedFrameError)
     expect(error.message).to.include('is empty')
   })
 
   for (const [id, declared] of [
-    ['FR-07', 0x7fffffff],
-    ['FR-08', 0x80000000],
-    ['FR-09', 0xffffffff],
-    ['FR-10a', 0xfffffffc],
-    ['FR-10b', 41 + 0xfffffff1]
+    ['length-0x7fffffff', 0x7fffffff],
+    ['length-0x80000000', 0x80000000],
+    ['length-0xffffffff', 0xffffffff],
+    ['length-0xfffffffc', 0xfffffffc],
+    ['front-length-0xfffffff1', 41 + 0xfffffff1]
   ] as const) {
-    it(`${id} refuses a length of ${declared} before the bytes`, async () => {
+    it(`connect() rejects a declared frame length of ${declared} before reading the body`, async () => {
       const error = await attack('hello', server => server.raw(vector(id)))
       expect(error).to.be.instanceOf(FrameTooLargeError).and.to.include({ declared, limit: 65536 })
     })
   }
 
   for (const [id, declared] of [
-    ['FR-07', 0x7fffffff],
-    ['FR-10b', 0xfffffff1]
+    ['length-0x7fffffff', 0x7fffffff],
+    ['front-length-0xfffffff1', 0xfffffff1]
   ] as const) {
-    it(`${id} refuses the same on a session`, async () => {
+    it(`an established connection faults on a declared segment length of ${declared}`, async () => {
       const error = await attack('ready', server => server.raw(vector(id)))
       expect(error).to.be.instanceOf(FrameTooLargeError).and.to.include({ declared })
     })
   }
 
-  for (const id of ['FR-11a', 'FR-11b']) {
-    it(`${id} refuses an empty last segment`, async () => {
+  for (const id of ['control-empty-last-segment', 'message-empty-last-segment']) {
+    it(`connect() rejects the frame "${id}" as malformed`, async () => {
       const error = await attack('hello', server => server.raw(vector(id)))
       expect(error).to.be.instanceOf(MalformedFrameError)
       expect(error.message).to.include('empty last segment')
     })
   }
 
-  it('FR-12 ignores what stands in the segment table beyond the count', async () => {
+  it('connect() ignores segment table entries beyond the segment count', async () => {
     const { server, connecting } = scriptedSession()
     await server.upTo('hello')
-    await server.raw(vector('FR-12'))
+    await server.raw(vector('hello-unused-segment-entry'))
     await server.read(Tag.AuthRequest)
     server.destroy()
     expect(await failure(connecting)).to.include({ phase: 'AUTH_CONNECTING' })
   })
 
   for (const alignment of [0, 3, 0x8000, 0xffff]) {
-    it(`FR-13 ignores alignment ${alignment}`, async () => {
+    it(`connect() ignores a declared segment alignment of ${alignment}`, async () => {
       const { server, connecting } = scriptedSession()
       await server.upTo('hello')
-      await server.raw(aligned(alignment, Tag.Hello, helloSegment.length), summed(helloSegment))
+      await server.raw(aligned(alignment, Tag.Hello, helloSegment.length), withCrc(helloSegment))
       await server.read(Tag.AuthRequest)
       server.destroy()
       await failure(connecting)
@@ -114,19 +116,19 @@ describe('hostile frames', () => {
   }
 
   for (const length of [40, 42]) {
-    it(`FR-14 refuses a message header of ${length} bytes`, async () => {
-      const error = await attack('ready', server => server.raw(vector(`FR-14-${length}`)))
+    it(`the connection faults on a message header of ${length} bytes`, async () => {
+      const error = await attack('ready', server => server.raw(vector(`message-header-length-${length}`)))
       expect(error).to.be.instanceOf(MalformedFrameError)
       expect(error.message).to.include(`header of ${length} bytes, expected 41`)
     })
   }
 
   for (const [id, limit] of [
-    ['FR-15-front', 16 * 1024 * 1024],
-    ['FR-15-data', 64 * 1024 * 1024],
-    ['FR-15-control', 64 * 1024]
+    ['oversized-front', 16 * 1024 * 1024],
+    ['oversized-data', 64 * 1024 * 1024],
+    ['oversized-control', 64 * 1024]
   ] as const) {
-    it(`${id} is refused by its preamble, without memory for it`, async () => {
+    it(`the connection rejects the frame "${id}" by its preamble, without allocating its body`, async () => {
       const before = process.memoryUsage().arrayBuffers
       const error = await attack('ready', server => server.raw(vector(id)))
       expect(error).to.be.instanceOf(FrameTooLargeError).and.to.include({ limit })
@@ -134,12 +136,12 @@ describe('hostile frames', () => {
     })
   }
 
-  it('FR-16 refuses a frame of 64 KiB and one byte before authentication', async () => {
-    const error = await attack('auth', server => server.raw(vector('FR-16')))
+  it('connect() rejects a frame of 64 KiB plus one byte before authentication', async () => {
+    const error = await attack('auth', server => server.raw(vector('oversized-pre-auth')))
     expect(error).to.be.instanceOf(FrameTooLargeError).and.to.include({ declared: 65537, limit: 65536 })
   })
 
-  it('FR-16 refuses a handshake of more than 256 KiB, in frames of any size', async () => {
+  it('connect() rejects a handshake whose frames total more than 256 KiB', async () => {
     const blob = pattern(60_000)
     const error = await attack('auth', async server => {
       for (let i = 0; i < 5; i++) await server.frame(Tag.AuthReplyMore, [concat(u32(blob.length), blob)])
@@ -149,8 +151,8 @@ describe('hostile frames', () => {
       .and.to.include({ limit: 256 * 1024 })
   })
 
-  it('FR-18 refuses a HELLO whose segment does not verify', async () => {
-    const error = await attack('hello', server => server.raw(vector('FR-18-hello')))
+  it('connect() rejects a HELLO with a wrong segment CRC', async () => {
+    const error = await attack('hello', server => server.raw(vector('hello-bad-segment-crc')))
     expect(error).to.be.instanceOf(FrameIntegrityError).and.to.include({ part: 'segment 0' })
   })
 
@@ -162,7 +164,7 @@ describe('hostile frames', () => {
     ['ident', Tag.ServerIdent]
   ] as const
   for (const [phase, tag] of phaseFrames) {
-    it(`FR-18 refuses frame ${tag} whose segment does not verify`, async () => {
+    it(`connect() rejects a handshake frame with tag ${tag} and a wrong segment CRC`, async () => {
       const [bytes] = crcSeal(1).seal(tag, [pattern(50)])
       const error = await attack(phase, server => server.raw(flipBit(bytes!, 8 * (bytes!.length - 1))))
       expect(error).to.be.instanceOf(FrameIntegrityError).and.to.include({ part: 'segment 0' })
@@ -171,7 +173,7 @@ describe('hostile frames', () => {
 
   for (const revision of [0, 1] as const) {
     for (const [segment, name] of ['header', 'front', 'middle', 'data'].entries()) {
-      it(`FR-18 refuses a message of revision ${revision} whose ${name} does not verify`, async () => {
+      it(`the connection faults on a wrong CRC in the ${name} segment of a revision ${revision} message`, async () => {
         const segments = message(ascii('front'), ascii('middle'), ascii('data'))
         const error = await attack(
           'ready',
@@ -190,7 +192,7 @@ describe('hostile frames', () => {
   }
 
   for (const lateStatus of [0x00, 0x03, 0x0f, 0xff]) {
-    it(`FR-19 refuses late_status 0x${lateStatus.toString(16)}`, async () => {
+    it(`the connection faults on the invalid late_status 0x${lateStatus.toString(16)}`, async () => {
       const bytes = concat(...crcSeal(1).seal(Tag.Message, message(ascii('front'))))
       bytes[bytes.length - 13] = lateStatus
       const error = await attack('ready', server => server.raw(bytes))
@@ -204,7 +206,7 @@ describe('hostile frames', () => {
     [1, 13, 0xf1],
     [0, 17, 0x01]
   ] as const) {
-    it(`FR-19 drops a frame of revision ${revision} with 0x${aborted.toString(16)}, and its seq does not count`, async () => {
+    it(`drops a revision ${revision} frame marked as aborted by 0x${aborted.toString(16)}, without consuming its seq`, async () => {
       const { server, connection } = await readySession({ revision })
       const bytes = concat(...crcSeal(revision).seal(Tag.Message, message(ascii('given up'))))
       bytes[bytes.length - epilogueBytes] = aborted
@@ -217,7 +219,7 @@ describe('hostile frames', () => {
   }
 
   for (const count of [2, 3, 4]) {
-    it(`FR-20 refuses a HELLO of ${count} segments`, async () => {
+    it(`connect() rejects a HELLO with ${count} segments`, async () => {
       const segments = [helloSegment, ...Array.from({ length: count - 1 }, () => ascii('more'))]
       const error = await attack('hello', server => server.frame(Tag.Hello, segments))
       expect(error).to.be.instanceOf(MalformedFrameError)
@@ -225,7 +227,7 @@ describe('hostile frames', () => {
     })
   }
 
-  it('FR-21 takes ten thousand frames in one piece', async () => {
+  it('the connection handles 10,000 frames in one chunk', async () => {
     const { server, connection } = await readySession()
     const [ack] = crcSeal(1).seal(Tag.Keepalive2Ack, [new Uint8Array(8)])
     await server.raw(...Array.from({ length: 10_000 }, () => ack!))
@@ -236,29 +238,29 @@ describe('hostile frames', () => {
   })
 
   for (const [id, name] of [
-    ['FR-23-client', 'client'],
-    ['FR-23-osd', 'osd']
+    ['hello-from-client', 'client'],
+    ['hello-from-osd', 'osd']
   ] as const) {
-    it(`FR-23 refuses a peer that is a ${name} where a mon was dialled`, async () => {
+    it(`connect() rejects a peer of type ${name} when a mon is expected`, async () => {
       const error = await attack('hello', server => server.raw(vector(id)), { connect: { peerType: 1 } })
       expect(error).to.be.instanceOf(PeerMismatchError)
       expect(error.message).to.include(`is a ${name}, expected a mon`)
     })
   }
 
-  for (const id of ['FR-24-marker3', 'FR-24-elen1', 'FR-24-elen65535']) {
-    it(`${id} does not decode`, async () => {
+  for (const id of ['hello-bad-addr-marker', 'hello-sockaddr-length-1', 'hello-sockaddr-length-65535']) {
+    it(`connect() rejects the undecodable frame "${id}" with MalformedFrameError`, async () => {
       const error = await attack('hello', server => server.raw(vector(id)))
       expect(error).to.be.instanceOf(MalformedFrameError)
       expect(error.cause).to.be.instanceOf(CodecError)
-      expect(error.message).to.include('HELLO does not decode')
+      expect(error.message).to.include('Cannot decode frame HELLO')
     })
   }
 
-  it('FR-24 takes an address of an unknown family for none', async () => {
+  it('connect() tolerates a HELLO address with an unknown address family', async () => {
     const { server, connecting } = scriptedSession()
     await server.upTo('hello')
-    await server.raw(vector('FR-24-family0x1234'))
+    await server.raw(vector('hello-unknown-addr-family'))
     await server.read(Tag.AuthRequest)
     server.destroy()
     expect(await failure(connecting)).to.include({ phase: 'AUTH_CONNECTING' })

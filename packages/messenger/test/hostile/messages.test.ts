@@ -7,7 +7,7 @@ import { attack, readySession } from '../support/attack.js'
 import { ascii } from '../support/bytes.js'
 
 describe('hostile messages', () => {
-  it('MS-15 takes gaps in seq, up to the end of u64', async () => {
+  it('the connection accepts gaps in message seq, up to the maximum u64', async () => {
     const { server, connection } = await readySession()
     const messages = connection[Symbol.asyncIterator]()
     for (const seq of [1n, 3n, 1n << 63n, (1n << 64n) - 1n]) {
@@ -22,7 +22,7 @@ describe('hostile messages', () => {
     [5n, 4n],
     [1n, 0n]
   ] as const) {
-    it(`MS-15 refuses seq ${second} behind ${first}`, async () => {
+    it(`the connection faults on message seq ${second} after seq ${first}`, async () => {
       const { server, connection } = await readySession()
       await server.message({}, first)
       await server.message({}, second)
@@ -34,26 +34,26 @@ describe('hostile messages', () => {
     })
   }
 
-  it('MS-15 refuses seq 0 as the first', async () => {
+  it('the connection faults if the first message has seq 0', async () => {
     const error = await attack('ready', server => server.message({}, 0n))
     expect(error).to.be.instanceOf(UnexpectedFrameError)
   })
 
-  it('refuses an ACK of what was never sent, takes one of what was', async () => {
+  it('the connection accepts an ACK for a sent message and faults on an ACK for an unsent one', async () => {
     const error = await attack('ready', async (server, connection) => {
       connection!.send({ type: 1, front: ascii('one') })
       await server.control(Tag.Ack, seqCodec, 1n)
       await server.control(Tag.Ack, seqCodec, 2n)
     })
     expect(error).to.be.instanceOf(UnexpectedFrameError).and.to.include({ tag: Tag.Ack })
-    expect(error.message).to.include('acknowledges seq 2, the last sent is 1')
+    expect(error.message).to.include('acknowledges seq 2, but the last seq sent is 1')
   })
 
   for (const [name, stamp] of [
     ['that was never sent', { sec: 0, nsec: 1 }],
-    ['of the far future', { sec: 0xffffffff, nsec: 999_999_999 }]
+    ['in the far future', { sec: 0xffffffff, nsec: 999_999_999 }]
   ] as const) {
-    it(`MS-16 a KEEPALIVE2_ACK with a stamp ${name} does not count`, async () => {
+    it(`a KEEPALIVE2_ACK with a stamp ${name} does not reset the keepalive timeout`, async () => {
       const clock = createFakeClock()
       const { server, connection } = await readySession({
         connect: { clock, keepalive2: { interval: 1000, timeout: 3000 } }
@@ -66,7 +66,7 @@ describe('hostile messages', () => {
     })
   }
 
-  it('MS-17 any message counts as a sign of life', async () => {
+  it('any received message resets the keepalive timeout', async () => {
     const clock = createFakeClock()
     const { server, connection } = await readySession({
       connect: { clock, keepalive2: { interval: 1000, timeout: 3000 } }

@@ -16,7 +16,7 @@ import type { Stalled } from '../support/stalled-transport.js'
 
 const nextTurn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
-/** A session over a transport whose peer may stop reading. */
+/** Establishes a session over a transport whose writes can be stalled. */
 async function stallableSession(
   clock = createFakeClock()
 ): Promise<{ connection: Connection; server: ScriptedServer; stalled: Stalled }> {
@@ -36,24 +36,24 @@ async function stallableSession(
 
 describe('hostile networks', () => {
   for (const phase of ['hello', 'auth', 'sign', 'ident'] as const) {
-    it(`NT-03 gives up at the deadline however slowly bytes keep coming in ${phase}`, async () => {
+    it(`connect() times out although the peer trickles bytes in the ${phase} phase`, async () => {
       const clock = createFakeClock()
       const { server, connecting } = scriptedSession({ connect: { clock } })
       await server.upTo(phase)
       const error = failure(connecting)
       const slow = new Uint8Array(32)
-      slow.set(vector('OK-hello-mon-127.0.0.1:50000').subarray(0, 31))
+      slow.set(vector('valid-hello-mon-127.0.0.1:50000').subarray(0, 31))
       for (let at = 0; at < 10; at++) {
         await server.raw(slow.subarray(at, at + 1))
         await clock.advance(1000)
       }
       expect(await error).to.be.instanceOf(ConnectionFaultError)
-      expect((await error).message).to.include('No session after 10000 ms')
+      expect((await error).message).to.include('Handshake timed out after 10000 ms')
       expect(clock.sleepers).to.equal(0)
     })
   }
 
-  it('NT-03 the deadline holds for a dial that does not listen, and what it comes to is thrown away', async () => {
+  it('connect() times out if the dial ignores its signal, and destroys the late transport', async () => {
     const clock = createFakeClock()
     const [client, peer] = transportPair(target)
     let dialled!: (transport: typeof client) => void
@@ -72,7 +72,7 @@ describe('hostile networks', () => {
     expect(await peer.chunks[Symbol.asyncIterator]().next()).to.deep.equal({ value: undefined, done: true })
   })
 
-  it('NT-03 a dial that aborts its own signal leaves no transport', async () => {
+  it('connect() destroys the transport if the signal is aborted inside the dial', async () => {
     const [client, peer] = transportPair(target)
     const abort = new AbortController()
     const reason = new Error('enough')
@@ -89,7 +89,7 @@ describe('hostile networks', () => {
     expect(await peer.chunks[Symbol.asyncIterator]().next()).to.deep.equal({ value: undefined, done: true })
   })
 
-  it('NT-03 the signal is heard at every turn of dialling and greeting', async () => {
+  it('connect() honors an abort at every microtask of the dial and banner exchange', async () => {
     for (let turns = 0; turns <= 20; turns++) {
       const clock = createFakeClock()
       const abort = new AbortController()
@@ -103,7 +103,7 @@ describe('hostile networks', () => {
     }
   })
 
-  it('NT-04 holds what is sent to a peer that does not read, and closes within closeTimeout', async () => {
+  it('buffers messages for a peer that does not read, and close() resolves within closeTimeout', async () => {
     const clock = createFakeClock()
     const { connection, stalled } = await stallableSession(clock)
     stalled.stall()
@@ -123,11 +123,11 @@ describe('hostile networks', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('NT-04 stops reading a peer that asks for answers and does not read them', async () => {
+  it('applies backpressure to a peer that floods KEEPALIVE2 without reading the acks', async () => {
     const { connection, server, stalled } = await stallableSession()
     stalled.stall()
-    const ask = encode(utimeCodec, { sec: 1, nsec: 0 })
-    for (let i = 0; i < 10_000; i++) await server.frame(Tag.Keepalive2, [ask])
+    const stamp = encode(utimeCodec, { sec: 1, nsec: 0 })
+    for (let i = 0; i < 10_000; i++) await server.frame(Tag.Keepalive2, [stamp])
     await nextTurn()
     await nextTurn()
     expect(connection.bufferedBytes + stalled.handedOver).to.be.lessThan(100 * 44)
@@ -141,7 +141,7 @@ describe('hostile networks', () => {
     [10_000, 10_000],
     [10_000, 2_500]
   ] as const) {
-    it(`NT-05 notices a vanished peer within ${interval} + ${timeout} ms`, async () => {
+    it(`detects a dead peer within the keepalive interval of ${interval} ms plus the timeout of ${timeout} ms`, async () => {
       const clock = createFakeClock()
       const { connection } = await readySession({ connect: { clock, keepalive2: { interval, timeout } } })
       await clock.advance(timeout - 1)
@@ -155,7 +155,7 @@ describe('hostile networks', () => {
       expect(clock.sleepers).to.equal(0)
     })
 
-    it(`NT-05 keeps a peer that answers, at ${interval} and ${timeout} ms`, async () => {
+    it(`stays connected while the peer acks keepalives, with interval ${interval} ms and timeout ${timeout} ms`, async () => {
       const clock = createFakeClock()
       const { connection, server } = await readySession({ connect: { clock, keepalive2: { interval, timeout } } })
       for (let tick = 0; tick < 10; tick++) {
@@ -171,7 +171,7 @@ describe('hostile networks', () => {
   }
 
   for (const phase of ['banner', 'hello', 'auth', 'sign', 'ident', 'ready'] as const) {
-    it(`NT-06 takes the peer's end in ${phase} for a fault`, async () => {
+    it(`reports a retryable fault when the peer disconnects in the ${phase} phase`, async () => {
       const error = await attack(phase, server => server.destroy())
       expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ retryable: true })
     })
@@ -200,24 +200,24 @@ describe('hostile networks', () => {
       authenticator: scriptedAuthenticator()
     })
 
-    it('NT-06 a half-close is an end', async () => {
-      const { port, close } = await listening(socket => void socket.end(vector('OK-banner')))
+    it('connect() rejects with ConnectionFaultError when the peer half-closes the socket', async () => {
+      const { port, close } = await listening(socket => void socket.end(vector('valid-banner')))
       const error = await failure(connect(init(port)))
       expect(error).to.be.instanceOf(ConnectionFaultError)
       expect(error.message).to.include('The peer closed the connection')
       await close()
     })
 
-    it('NT-01 a reset is a fault with its cause', async () => {
+    it('connect() rejects with ConnectionFaultError on a TCP reset', async () => {
       const { port, close } = await listening(
-        socket => void socket.write(vector('OK-banner'), () => socket.resetAndDestroy())
+        socket => void socket.write(vector('valid-banner'), () => socket.resetAndDestroy())
       )
       const error = await failure(connect(init(port)))
       expect(error).to.be.instanceOf(ConnectionFaultError)
       await close()
     })
 
-    it('NT-07 nobody listening is a fault with ECONNREFUSED', async () => {
+    it('connect() rejects with ECONNREFUSED as the cause when the port is closed', async () => {
       const { port, close } = await listening(() => undefined)
       await close()
       const error = await failure(connect(init(port)))
@@ -225,14 +225,14 @@ describe('hostile networks', () => {
       expect(error.cause).to.include({ code: 'ECONNREFUSED' })
     })
 
-    it('NT-02 a peer that accepts and is silent is given up at the deadline', async () => {
+    it('connect() times out when the peer accepts the socket but sends nothing', async () => {
       const { port, close } = await listening(() => undefined)
       const error = await failure(connect({ ...init(port), limits: { handshakeTimeout: 30 } }))
       expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ phase: 'BANNER_CONNECTING' })
       await close()
     })
 
-    it('gives up when its signal says so, with the reason', async () => {
+    it('connect() over TCP rejects with the reason of an aborted signal', async () => {
       const { port, close } = await listening(() => undefined)
       const abort = new AbortController()
       const error = failure(connect({ ...init(port), signal: abort.signal }))

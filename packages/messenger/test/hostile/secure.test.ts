@@ -18,15 +18,15 @@ import { STEP, ascii, concat, flipBit, pattern } from '../support/bytes.js'
 const secure = { conMode: ConMode.Secure } as const
 const HEAD = 96
 
-/** A message with all segments, the first of them longer than what the first block has room for: never, it has 41 bytes. */
+/** Segments of a message that uses all four. The 41-byte header always fits into the first block. */
 const segments = encodeMessageV2({ type: 4, front: pattern(20), middle: pattern(5), data: pattern(33) }, 1n, 0n)
 
 const sealed = (server: ScriptedServer, tag: number = Tag.Message, of: readonly Uint8Array[] = segments): Uint8Array =>
   concat(...server.seal.seal(tag, of))
 
 describe('hostile secure mode', () => {
-  /** @returns up to which byte */
-  const refusesChanges = async (
+  /** Checks that a bit flip anywhere in a byte range of a frame is rejected, and returns the end of the range. */
+  const expectBitFlipsRejected = async (
     make: (server: ScriptedServer) => Uint8Array,
     from: number,
     to?: number
@@ -47,21 +47,21 @@ describe('hostile secure mode', () => {
     return end / 8
   }
 
-  it('GC-01 refuses a first block with one bit changed in any byte', async () => {
-    expect(await refusesChanges(server => sealed(server), 0, HEAD)).to.equal(HEAD)
+  it('secure mode rejects a flipped bit in any byte of the first block', async () => {
+    expect(await expectBitFlipsRejected(server => sealed(server), 0, HEAD)).to.equal(HEAD)
   })
 
-  it('GC-02 refuses segments, epilogue and tag with one bit changed in any byte', async () => {
+  it('secure mode rejects a flipped bit in any byte of the segments, epilogue or GCM tag', async () => {
     // front 32, middle 16, data 48, epilogue 16, tag 16
-    expect(await refusesChanges(server => sealed(server), HEAD)).to.equal(HEAD + 128)
+    expect(await expectBitFlipsRejected(server => sealed(server), HEAD)).to.equal(HEAD + 128)
   })
 
-  it('GC-02 refuses the rest of a long first segment with one bit changed in any byte', async () => {
-    const end = await refusesChanges(server => sealed(server, Tag.Keepalive2, [pattern(60)]), HEAD)
+  it('secure mode rejects a flipped bit in the non-inline part of a long first segment', async () => {
+    const end = await expectBitFlipsRejected(server => sealed(server, Tag.Keepalive2, [pattern(60)]), HEAD)
     expect(end).to.equal(HEAD + 32)
   })
 
-  it('GC-03 reports an end within a frame after each byte as a fault', async () => {
+  it('secure mode reports EOF at any offset within a frame as a connection fault', async () => {
     const length = HEAD + 128
     for (let at = 1; at < length; at++) {
       const error = await attack(
@@ -76,14 +76,14 @@ describe('hostile secure mode', () => {
     }
   })
 
-  it('GC-04 refuses tags of zeros', async () => {
+  it('secure mode rejects an all-zero GCM tag', async () => {
     for (const end of [HEAD, HEAD + 128]) {
       const error = await attack('ready', server => server.raw(sealed(server).fill(0, end - 16, end)), secure)
       expect(error).to.be.instanceOf(FrameIntegrityError)
     }
   })
 
-  it('GC-05 refuses two frames in each other’s place', async () => {
+  it('secure mode rejects two reordered frames', async () => {
     const error = await attack(
       'ready',
       async server => {
@@ -95,7 +95,7 @@ describe('hostile secure mode', () => {
     expect(error).to.be.instanceOf(FrameIntegrityError)
   })
 
-  it('GC-06 refuses a frame for the second time, after the first was taken', async () => {
+  it('secure mode accepts a frame once and rejects its replay', async () => {
     const { server, connection } = await readySession(secure)
     const frame = sealed(server)
     await server.raw(frame, frame)
@@ -104,18 +104,18 @@ describe('hostile secure mode', () => {
     expect(await connection.closed).to.be.instanceOf(FrameIntegrityError)
   })
 
-  it('GC-07 refuses a frame of another connection', async () => {
+  it('secure mode rejects a frame from another connection', async () => {
     const other = secureSeal(pattern(64, 1), 'server')
     const error = await attack('ready', server => server.raw(...other.seal(Tag.Message, segments)), secure)
     expect(error).to.be.instanceOf(FrameIntegrityError)
   })
 
-  it('GC-08 ends the connection instead of using a nonce twice, and sends nothing after', async () => {
+  it('send() closes the connection and writes nothing when the GCM nonces are exhausted', async () => {
     const { server, connection } = await readySession(secure)
     const next = Reflect.get<GcmNonce, 'next'>(GcmNonce.prototype, 'next')
     let blocks = 0
     GcmNonce.prototype.next = function () {
-      // The header's block still has a nonce, the front's has none.
+      // The nonces run out between the header's block and the front's block.
       if (++blocks >= 2) throw new NonceExhaustedError('used up')
       return next.call(this)
     }
@@ -132,7 +132,7 @@ describe('hostile secure mode', () => {
     expect(await server.rest()).to.have.length(0)
   })
 
-  it('GC-08 ends the connection when a KEEPALIVE2 cannot be sealed', async () => {
+  it('keepalive2() closes the connection when the GCM nonces are exhausted', async () => {
     const { connection } = await readySession(secure)
     const next = Reflect.get<GcmNonce, 'next'>(GcmNonce.prototype, 'next')
     GcmNonce.prototype.next = function () {
@@ -146,7 +146,7 @@ describe('hostile secure mode', () => {
     expect(await connection.closed).to.be.instanceOf(NonceExhaustedError)
   })
 
-  it('GC-09 refuses a server that has the directions mixed up', async () => {
+  it("secure mode rejects a server that uses the client's nonce sequence", async () => {
     const error = await attack(
       'sign',
       server => {
@@ -158,7 +158,7 @@ describe('hostile secure mode', () => {
     expect(error).to.be.instanceOf(FrameIntegrityError).and.to.include({ part: 'frame' })
   })
 
-  it('GC-10 takes padding that is not zero and keeps it from the caller', async () => {
+  it('secure mode accepts non-zero padding and strips it from the message', async () => {
     const { server, connection } = await readySession(secure)
     await server.raw(...sealedWithPadding(0xaa))
     const value = await nextMessage(connection)
@@ -166,18 +166,18 @@ describe('hostile secure mode', () => {
     await connection.close()
   })
 
-  it('GC-11 refuses a frame of crc mode in secure mode', async () => {
+  it('a secure connection rejects a crc-mode frame', async () => {
     const error = await attack('ready', server => server.raw(...crcSeal(1).seal(Tag.Message, segments)), secure)
     expect(error).to.be.instanceOf(FrameIntegrityError)
   })
 
-  it('GC-11 refuses a frame of secure mode in crc mode', async () => {
+  it('a crc connection rejects a secure-mode frame', async () => {
     const seal = secureSeal(secrets.connectionSecret, 'server')
     const error = await attack('ready', server => server.raw(...seal.seal(Tag.Message, segments)))
     expect(error).to.be.instanceOf(FrameIntegrityError).and.to.include({ part: 'preamble' })
   })
 
-  it('GC-11 refuses AUTH_SIGNATURE in crc mode where secure was chosen', async () => {
+  it('connect() rejects a crc-mode AUTH_SIGNATURE after secure mode was negotiated', async () => {
     const error = await attack(
       'sign',
       server => server.raw(...crcSeal(1).seal(Tag.AuthSignature, [concat(server.signature)]), new Uint8Array(64)),
@@ -187,14 +187,14 @@ describe('hostile secure mode', () => {
   })
 
   for (const count of [2, 3, 4]) {
-    it(`GC-12 refuses a message of ${count} segments whose last is empty`, async () => {
-      const error = await attack('ready', server => server.raw(...sealedAsIs(server, count)), secure)
+    it(`secure mode rejects a message with ${count} segments whose last segment is empty`, async () => {
+      const error = await attack('ready', server => server.raw(...sealedWithEmptyLastSegment(server, count)), secure)
       expect(error).to.be.instanceOf(MalformedFrameError)
       expect(error.message).to.include('empty last segment')
     })
   }
 
-  it('GC-13 counts blocks over many frames', async () => {
+  it('secure mode keeps the nonce counters in sync over 2,000 frames', async () => {
     const { server, connection } = await readySession(secure)
     const messages = connection[Symbol.asyncIterator]()
     for (let seq = 1n; seq <= 2000n; seq++) {
@@ -204,8 +204,8 @@ describe('hostile secure mode', () => {
     await connection.close()
   })
 
-  it('keeps to MessengerError whatever the first block says', async () => {
-    // All that there are, and others.
+  it('secure mode fails only with MessengerError, whichever tag a frame has', async () => {
+    // Cover all defined tags and a sample of undefined ones.
     for (let tag = 0; tag < 256; tag += tag < 32 ? 1 : STEP) {
       const error = await attack(
         'ready',
@@ -220,7 +220,7 @@ describe('hostile secure mode', () => {
   })
 })
 
-/** The server's first nonce after its AUTH_SIGNATURE and SERVER_IDENT of three blocks. */
+/** Returns a function that encrypts a block with the server's nonce for the given block number. */
 function serverCipher(block: number): (plain: Uint8Array) => Uint8Array {
   const nonce = secrets.connectionSecret.slice(16, 28)
   const view = new DataView(nonce.buffer)
@@ -231,7 +231,7 @@ function serverCipher(block: number): (plain: Uint8Array) => Uint8Array {
   }
 }
 
-/** AUTH_SIGNATURE takes one block, SERVER_IDENT two. */
+/** Number of blocks that the server sends in the handshake: one for AUTH_SIGNATURE and two for SERVER_IDENT. */
 const BLOCKS_BEFORE = 3
 
 function sealedWithPadding(padding: number): Uint8Array[] {
@@ -246,8 +246,8 @@ function sealedWithPadding(padding: number): Uint8Array[] {
   return [serverCipher(BLOCKS_BEFORE)(head), serverCipher(BLOCKS_BEFORE + 1)(rest)]
 }
 
-/** What no honest sender does: a segment count that includes an empty last one. */
-function sealedAsIs(_server: ScriptedServer, count: number): Uint8Array[] {
+/** Seals an invalid frame whose segment count includes an empty last segment. */
+function sealedWithEmptyLastSegment(_server: ScriptedServer, count: number): Uint8Array[] {
   const all = [segments[0]!, ...[ascii('front'), ascii('middle')].slice(0, count - 2), new Uint8Array(0)]
   const head = new Uint8Array(80)
   head.set(

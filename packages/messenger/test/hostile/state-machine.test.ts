@@ -31,7 +31,7 @@ const allowed: Readonly<Record<Exclude<Phase, 'banner'>, readonly number[]>> = {
   ready: [Tag.Message, Tag.Keepalive2, Tag.Keepalive2Ack, Tag.Ack]
 }
 
-/** Well-formed segments of a frame: what matters is the tag. */
+/** Returns segments that pass preamble validation, so that only the tag is at fault. */
 function segmentsOf(tag: number): Uint8Array[] {
   if (tag === Tag.Message) return encodeMessageV2({ type: 4, front: ascii('front') }, 1n, 0n)
   return [new Uint8Array(tag === Tag.Wait ? 0 : 8)]
@@ -41,7 +41,7 @@ describe('frames out of order', () => {
   for (const phase of Object.keys(allowed) as (keyof typeof allowed)[]) {
     for (let tag = 0; tag < 32; tag++) {
       if (allowed[phase].includes(tag)) continue
-      it(`SM-01 in ${phase} refuses ${tagName(tag)}`, async () => {
+      it(`the client faults on an unexpected ${tagName(tag)} frame in the ${phase} phase`, async () => {
         const error = await attack(phase, server => server.frame(tag, segmentsOf(tag)))
         expect(error).to.be.instanceOf(UnexpectedFrameError).and.to.include({ tag })
         expect(error.phase).to.match(/^[A-Z_]+$/)
@@ -49,7 +49,7 @@ describe('frames out of order', () => {
     }
   }
 
-  it('SM-04 refuses WAIT, with and without content', async () => {
+  it('connect() rejects a WAIT frame, with or without a payload', async () => {
     for (const length of [0, 1]) {
       const error = await attack('ident', server => server.frame(Tag.Wait, [new Uint8Array(length)]))
       expect(error)
@@ -58,7 +58,7 @@ describe('frames out of order', () => {
     }
   })
 
-  it('SM-05 refuses a session that is not lossy', async () => {
+  it('connect() rejects a lossless session by default', async () => {
     const error = await attack('ident', server =>
       server.control(Tag.ServerIdent, serverIdentCodec, { ...goodIdent, flags: 0n })
     )
@@ -66,7 +66,7 @@ describe('frames out of order', () => {
     expect(error.message).to.include('lossless')
   })
 
-  it('SM-06 refuses a server that requires features which are unknown here', async () => {
+  it('connect() rejects a server that requires features the client does not support', async () => {
     const requiredFeatures = 1n << 62n
     const error = await attack(
       'ident',
@@ -76,7 +76,7 @@ describe('frames out of order', () => {
     expect(error).to.be.instanceOf(FeatureMismatchError).and.to.include({ missing: requiredFeatures })
   })
 
-  it('SM-06 refuses a server without features that are required here', async () => {
+  it('connect() rejects a server that lacks required features', async () => {
     const error = await attack('ident', server =>
       server.control(Tag.ServerIdent, serverIdentCodec, { ...goodIdent, supportedFeatures: 0n })
     )
@@ -85,7 +85,7 @@ describe('frames out of order', () => {
       .and.to.include({ missing: 1n << 59n })
   })
 
-  it('SM-06 names the features of IDENT_MISSING_FEATURES, however many', async () => {
+  it('connect() reports all feature bits of IDENT_MISSING_FEATURES', async () => {
     const missing = 0xffffffffffffffffn
     const error = await attack('ident', server =>
       server.control(Tag.IdentMissingFeatures, identMissingFeaturesCodec, missing)
@@ -93,9 +93,9 @@ describe('frames out of order', () => {
     expect(error).to.be.instanceOf(FeatureMismatchError).and.to.include({ missing })
   })
 
-  it('SM-07 answers four AUTH_REPLY_MORE and no fifth', async () => {
-    let answered = 0
-    const authenticator = scriptedAuthenticator({ more: () => ascii(`answer ${++answered}`) })
+  it('connect() replies to four AUTH_REPLY_MORE frames and rejects a fifth', async () => {
+    let replies = 0
+    const authenticator = scriptedAuthenticator({ more: () => ascii(`answer ${++replies}`) })
     const error = await attack(
       'auth',
       async server => {
@@ -104,10 +104,10 @@ describe('frames out of order', () => {
       { connect: { authenticator } }
     )
     expect(error).to.be.instanceOf(UnexpectedFrameError).and.to.include({ tag: Tag.AuthReplyMore })
-    expect(answered).to.equal(4)
+    expect(replies).to.equal(4)
   })
 
-  it('SM-08 ends the connection at the first AUTH_BAD_METHOD', async () => {
+  it('connect() rejects at the first AUTH_BAD_METHOD without retrying', async () => {
     let started = 0
     const authenticator = scriptedAuthenticator({ start: () => ascii(`start ${++started}`) })
     const refusal = { method: 2, result: -13, allowedMethods: [1, 2], allowedModes: [1, 2] }
@@ -123,11 +123,11 @@ describe('frames out of order', () => {
     expect(started).to.equal(1)
   })
 
-  for (const [what, other] of [
-    ['at another port', { port: 3301 }],
-    ['that was restarted at the same port, with another nonce', { nonce: 7 }]
+  for (const [difference, other] of [
+    ['a different port', { port: 3301 }],
+    ['a different nonce after a restart', { nonce: 7 }]
   ] as const) {
-    it(`NT-08 refuses a server ${what}, and shows both addresses`, async () => {
+    it(`connect() rejects a SERVER_IDENT with ${difference}, and reports both addresses`, async () => {
       const addrs = [{ ...target, ...other }]
       const error = await attack('ident', server =>
         server.control(Tag.ServerIdent, serverIdentCodec, { ...goodIdent, addrs })
@@ -137,7 +137,7 @@ describe('frames out of order', () => {
     })
   }
 
-  it('NT-08 keeps its words few when the server has 64 addresses', async () => {
+  it('keeps the error message short when a mismatched SERVER_IDENT has 64 addresses', async () => {
     const host = '2001:db8:aaaa:bbbb:cccc:dddd:eeee:ffff'
     const addrs = Array.from({ length: 64 }, (_, i) => ({
       type: 'msgr2' as const,
@@ -151,7 +151,7 @@ describe('frames out of order', () => {
     expect(error).to.be.instanceOf(PeerMismatchError)
   })
 
-  it('refuses every truncation of SERVER_IDENT and what is behind its end', async () => {
+  it('connect() rejects a SERVER_IDENT that is truncated or has an extra segment', async () => {
     const whole = encode(serverIdentCodec, goodIdent)
     for (let length = 1; length < whole.length; length++) {
       const error = await attack('ident', server => server.frame(Tag.ServerIdent, [whole.subarray(0, length)]))

@@ -28,15 +28,15 @@ import { vector } from '../support/vectors.js'
 
 describe('hostile msgr1', () => {
   for (const banner of ['ceph v026', 'ceph v028', '\0'.repeat(9)]) {
-    it(`V1-01 refuses banner ${JSON.stringify(banner)}`, async () => {
+    it(`connect() rejects the msgr1 banner ${JSON.stringify(banner)}`, async () => {
       const error = await attackV1('greeting', server => server.raw(greeting(targetV1, banner)))
       expect(error).to.be.instanceOf(BannerError)
       expect(error.phase).to.equal('CONNECTING_WAIT_BANNER_AND_IDENTIFY')
     })
   }
 
-  it('V1-02 tells msgr2 on a v1 address', async () => {
-    const error = await attackV1('greeting', server => server.raw(vector('OK-banner')))
+  it('connect() suggests the v2 address when a v1 address speaks msgr2', async () => {
+    const error = await attackV1('greeting', server => server.raw(vector('valid-banner')))
     expect(error).to.be.instanceOf(BannerError)
     expect(error.message).to.include('speaks msgr2, use its v2 address')
   })
@@ -47,7 +47,7 @@ describe('hostile msgr1', () => {
     { ...targetV1, nonce: 7 }
   ]
   for (const other of others) {
-    it(`V1-03 refuses a server at ${other.host}:${other.port}/${other.nonce}`, async () => {
+    it(`connect() rejects a msgr1 server that reports the wrong address ${other.host}:${other.port}/${other.nonce}`, async () => {
       const error = await attackV1('greeting', server => server.raw(greeting(other)))
       expect(error).to.be.instanceOf(PeerMismatchError)
       expect(error.message).to.include(
@@ -57,11 +57,11 @@ describe('hostile msgr1', () => {
   }
 
   for (const host of ['0.0.0.0', '']) {
-    it(`V1-04 takes a server that does not know its address, "${host}"`, async () => {
+    it(`connect() checks only the port and nonce of a msgr1 server that reports the blank IP "${host}"`, async () => {
       const { server, connecting } = sessionV1()
       await server.raw(greeting({ ...targetV1, host, ...(host === '' && { port: 0 }) }))
       if (host === '') {
-        // Without a family there is no port either, and that has to be the dialled one.
+        // An address without a family has no port either, so it cannot match the dialled port.
         expect(await failure(connecting)).to.be.instanceOf(PeerMismatchError)
         return
       }
@@ -71,7 +71,7 @@ describe('hostile msgr1', () => {
     })
   }
 
-  it('V1-04 refuses an address that does not decode', async () => {
+  it('connect() rejects an undecodable address after the msgr1 banner', async () => {
     for (const marker of [1, 2, 3]) {
       const bytes = greeting()
       bytes[9] = marker
@@ -81,19 +81,19 @@ describe('hostile msgr1', () => {
   })
 
   for (const tag of [0, 200, 6, 3, 2, 4, 7, 9, 14, 15, 16]) {
-    it(`V1-05 refuses tag ${tag} in answer to a connect`, async () => {
+    it(`connect() rejects tag ${tag} in a msgr1 connect reply`, async () => {
       const error = await attackV1('connect', server => server.raw(replyBytes({ tag })))
       expect(error).to.be.instanceOf(UnexpectedFrameError).and.to.include({ tag })
     })
   }
 
-  it('V1-06 names the protocol version that the peer wants', async () => {
+  it('connect() reports the protocol version from a BADPROTOVER reply', async () => {
     const error = await attackV1('connect', server => server.raw(replyBytes({ tag: 10, protocolVersion: 99 })))
     expect(error).to.be.instanceOf(BannerError)
     expect(error.message).to.include('version 99')
   })
 
-  it('V1-07 names the features that are missing', async () => {
+  it('connect() reports the missing features from a msgr1 FEATURES reply', async () => {
     const features = 0xffffffffffffffffn
     const error = await attackV1('connect', server => server.raw(replyBytes({ tag: 12, features })), {
       features: 1n << 59n
@@ -103,38 +103,38 @@ describe('hostile msgr1', () => {
       .and.to.include({ missing: features & ~(1n << 59n) })
   })
 
-  it('V1-07 refuses a server without features that are required here', async () => {
+  it('connect() rejects a msgr1 server that lacks required features', async () => {
     const error = await attackV1('connect', server => server.raw(replyBytes({ tag: 1, features: 0n })), {
       requiredFeatures: 2n
     })
     expect(error).to.be.instanceOf(FeatureMismatchError).and.to.include({ missing: 2n })
   })
 
-  it('V1-08 takes BADAUTHORIZER for a refusal, at once', async () => {
+  it('connect() rejects with AuthRefusedError on BADAUTHORIZER, without retrying', async () => {
     const error = await attackV1('connect', server => server.raw(replyBytes({ tag: 11 })))
     expect(error).to.be.instanceOf(AuthRefusedError).and.to.include({ errno: -13 })
   })
 
   for (const authorizerLen of [4096, 0x7fffffff, 0xffffffff]) {
-    it(`V1-09 refuses an authorizer of ${authorizerLen} bytes before them`, async () => {
+    it(`connect() rejects a declared authorizer reply of ${authorizerLen} bytes before reading it`, async () => {
       const error = await attackV1('connect', server => server.raw(replyBytes({ tag: 1, authorizerLen })))
       expect(error).to.be.instanceOf(FrameTooLargeError).and.to.include({ declared: authorizerLen, limit: 4095 })
     })
   }
 
-  it('V1-09 skips one of 4095 bytes', async () => {
+  it('connect() skips an authorizer reply of the maximum size, 4095 bytes', async () => {
     const { server, connecting } = sessionV1()
     await server.greet()
     await server.raw(replyBytes({ tag: 1, authorizerLen: 4095 }), new Uint8Array(4095))
     await (await connecting).close()
   })
 
-  it('V1-10 tries five times again for RETRY_GLOBAL, with the next global_seq', async () => {
+  it('connect() retries five times on RETRY_GLOBAL, each time with the next global_seq', async () => {
     const seqs: number[] = []
     const error = await attackV1('connect', async server => {
-      for (let asked = 0; asked < 6; asked++) {
-        await server.raw(replyBytes({ tag: 5, globalSeq: 0xfffffffe + asked }))
-        if (asked < 5) seqs.push(new DataView((await server.take(33)).slice().buffer).getUint32(12, true))
+      for (let attempt = 0; attempt < 6; attempt++) {
+        await server.raw(replyBytes({ tag: 5, globalSeq: 0xfffffffe + attempt }))
+        if (attempt < 5) seqs.push(new DataView((await server.take(33)).slice().buffer).getUint32(12, true))
       }
     })
     expect(error).to.be.instanceOf(UnexpectedFrameError).and.to.include({ tag: 5 })
@@ -145,13 +145,13 @@ describe('hostile msgr1', () => {
     [4, 'RETRY_SESSION'],
     [2, 'RESET_SESSION']
   ] as const) {
-    it(`V1-10 refuses ${name}: a lossy session has nothing to try again`, async () => {
+    it(`connect() rejects ${name}, which does not apply to a lossy session`, async () => {
       const error = await attackV1('connect', server => server.raw(replyBytes({ tag })))
       expect(error.message).to.include(name)
     })
   }
 
-  it('V1-10 sends a global_seq of more than 32 bits in 32', async () => {
+  it('connect() truncates global_seq to 32 bits on msgr1', async () => {
     const { server, connecting } = sessionV1({ globalSeq: (1n << 32n) + 5n })
     await server.raw(greeting())
     const bytes = await server.take(9 + 136 + 33)
@@ -160,7 +160,7 @@ describe('hostile msgr1', () => {
     await failure(connecting)
   })
 
-  it('V1-11 refuses a header with one bit changed in any byte', async () => {
+  it('the connection faults on a flipped bit in any byte of a msgr1 message header', async () => {
     for (let bit = 0; bit < 53 * 8; bit += STEP) {
       const error = await attackV1('open', server => server.raw(flipBit(messageBytes(), 8 + bit)))
       expect(error).to.be.instanceOf(FrameIntegrityError).and.to.include({ part: 'message header' })
@@ -169,7 +169,7 @@ describe('hostile msgr1', () => {
 
   for (const [i, limit] of [16 * 1024 * 1024, 16 * 1024 * 1024, 64 * 1024 * 1024].entries()) {
     for (const declared of [limit + 1, 0x80000000, 0xffffffff]) {
-      it(`V1-12 refuses section ${i} of ${declared} bytes before them`, async () => {
+      it(`rejects a declared length of ${declared} bytes for msgr1 message section ${i}, without allocating it`, async () => {
         const lengths = [0, 0, 0] as [number, number, number]
         lengths[i] = declared
         const before = process.memoryUsage().arrayBuffers
@@ -183,7 +183,7 @@ describe('hostile msgr1', () => {
   }
 
   for (const flags of [0, 2, 4, 6, 254]) {
-    it(`V1-13 drops a message with footer flags ${flags}, and its seq does not count`, async () => {
+    it(`drops an incomplete msgr1 message with footer flags ${flags}, without consuming its seq`, async () => {
       const { server, connecting } = sessionV1()
       await server.accept()
       const connection = await connecting
@@ -195,7 +195,7 @@ describe('hostile msgr1', () => {
   }
 
   for (const [section, name] of ['front', 'middle', 'data'].entries()) {
-    it(`V1-14 refuses a ${name} that does not verify`, async () => {
+    it(`the connection faults on a wrong CRC in the ${name} section of a msgr1 message`, async () => {
       const sections = { front: ascii('front'), middle: ascii('middle'), data: ascii('data') }
       const at = 54 + [0, 5, 11][section]!
       const error = await attackV1('open', server => server.raw(flipBit(messageBytes(sections), 8 * at)))
@@ -203,7 +203,7 @@ describe('hostile msgr1', () => {
     })
   }
 
-  it('V1-14 leaves data unverified that its sender has not summed', async () => {
+  it('skips the data CRC of a msgr1 message with the NOCRC footer flag', async () => {
     const { server, connecting } = sessionV1()
     await server.accept()
     const connection = await connecting
@@ -214,19 +214,19 @@ describe('hostile msgr1', () => {
 
   const openTags = new Set([6, 7, 8, 9, 14, 15])
   for (const tag of [...Array.from({ length: 18 }, (_, tag) => tag), 100, 255].filter(tag => !openTags.has(tag))) {
-    it(`V1-15 refuses tag ${tag} on a session`, async () => {
+    it(`an established msgr1 connection faults on the unexpected tag ${tag}`, async () => {
       const error = await attackV1('open', server => server.raw(Uint8Array.of(tag)))
       expect(error).to.be.instanceOf(UnexpectedFrameError).and.to.include({ tag })
     })
   }
 
-  it('V1-15 takes CLOSE for the end of the session: worth another try', async () => {
+  it('reports the msgr1 CLOSE tag as a retryable fault', async () => {
     const error = await attackV1('open', server => server.raw(Uint8Array.of(6)))
     expect(error).to.be.instanceOf(ConnectionFaultError).and.to.include({ retryable: true })
     expect(error.message).to.include('ended the session')
   })
 
-  it('V1-15 ignores KEEPALIVE, which nobody answers', async () => {
+  it('ignores the legacy msgr1 KEEPALIVE and sends no ack', async () => {
     const { server, connecting } = sessionV1()
     await server.accept()
     const connection = await connecting
@@ -236,13 +236,13 @@ describe('hostile msgr1', () => {
     expect(await server.rest()).to.have.length(0)
   })
 
-  it('V1-16 refuses an ACK of what was never sent', async () => {
+  it('a msgr1 connection faults on an ACK for an unsent message', async () => {
     const error = await attackV1('open', server => server.raw(pack([8, 8], [64, 1n])))
     expect(error).to.be.instanceOf(UnexpectedFrameError)
-    expect(error.message).to.include('acknowledges seq 1, the last sent is 0')
+    expect(error.message).to.include('acknowledges seq 1, but the last seq sent is 0')
   })
 
-  it('V1-16 takes an ACK of what was sent, and SEQ for out of place', async () => {
+  it('an established msgr1 connection accepts an ACK for a sent message and faults on SEQ', async () => {
     const error = await attackV1('open', async (server, connection) => {
       connection!.send({ type: 1, front: ascii('one') })
       await server.raw(pack([8, 8], [64, 1n]), pack([8, 13], [64, 0]))
@@ -254,7 +254,7 @@ describe('hostile msgr1', () => {
     ['in the future', [0xffffffff, 0]],
     ['of zeros', [0, 0]]
   ] as const) {
-    it(`V1-17 a KEEPALIVE2_ACK with a stamp ${name} is no sign of life`, async () => {
+    it(`a msgr1 KEEPALIVE2_ACK with a stamp ${name} does not reset the keepalive timeout`, async () => {
       const clock = createFakeClock()
       const { server, connecting } = sessionV1({ clock, keepalive2: { interval: 1000, timeout: 3000 } })
       await server.accept()
@@ -268,7 +268,7 @@ describe('hostile msgr1', () => {
     })
   }
 
-  it('V1-18 ignores data_off and takes an empty front', async () => {
+  it('accepts a msgr1 message with an empty front and ignores data_off', async () => {
     const { server, connecting } = sessionV1()
     await server.accept()
     const connection = await connecting
@@ -280,7 +280,7 @@ describe('hostile msgr1', () => {
     await connection.close()
   })
 
-  it('reports an end after each byte of greeting, reply and message as a fault', async () => {
+  it('reports EOF at any offset in the msgr1 banner, connect reply or message as a fault', async () => {
     const bytes = concat(greeting(), replyBytes({ tag: 13 }), pack([64, 0n]), messageBytes())
     for (let length = 0; length < bytes.length; length++) {
       const { server, connecting } = sessionV1()
@@ -292,7 +292,7 @@ describe('hostile msgr1', () => {
     }
   })
 
-  it('tells the peer its own address as the peer sees it, with a nonce', async () => {
+  it('connect() on msgr1 derives selfAddr from the IP that the server reports', async () => {
     const { server, connecting } = sessionV1()
     await server.accept()
     const connection = await connecting

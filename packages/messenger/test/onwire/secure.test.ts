@@ -5,12 +5,12 @@ import { FrameIntegrityError, Tag } from '@cephwire/messenger'
 import { NonceExhaustedError, crcSeal, describeFrame, secureOpen, secureSeal } from '@cephwire/messenger/frames'
 import type { Open, Side } from '@cephwire/messenger/frames'
 import { CONNECTION_SECRET_BYTES, GCM_NONCE_BYTES, GcmNonce } from '../../src/onwire/secure.js'
-import { concat, pattern, place } from '../support/bytes.js'
+import { concat, pattern, context } from '../support/bytes.js'
 import { readTranscript } from '../support/replay.js'
 
 const secret = pattern(64, 5)
 
-/** Frames of one direction as the documents have them, written down a second time. */
+/** Returns a reference encoder for secure-mode frames, written from the spec independently of secureSeal(). */
 function naiveSeal(from: Side): (tag: number, segments: readonly Uint8Array[]) => Uint8Array {
   const nonce = secret.slice(from === 'server' ? 16 : 28, from === 'server' ? 28 : 40)
   const counter = new DataView(nonce.buffer)
@@ -39,16 +39,16 @@ function opened(open: Open, bytes: Uint8Array): ReturnType<Open['openBody']> {
 }
 
 describe('secureSeal() and secureOpen()', () => {
-  it('need 40 bytes of secret', () => {
+  it('secureSeal() uses only the first 40 bytes of the connection secret', () => {
     expect(CONNECTION_SECRET_BYTES).to.equal(40)
     const short = secureSeal(secret.subarray(0, 40), 'client').seal(Tag.Wait, [pattern(1)])
     expect(concat(...short)).to.deep.equal(concat(...secureSeal(secret, 'client').seal(Tag.Wait, [pattern(1)])))
   })
 
   for (const side of ['client', 'server'] as const) {
-    it(`seal as the documents have it, from the ${side}, block by block`, () => {
+    it(`secure-mode frames from the ${side} match the reference encoder byte for byte`, () => {
       const seal = secureSeal(secret, side)
-      const open = secureOpen(secret, side === 'client' ? 'server' : 'client', place)
+      const open = secureOpen(secret, side === 'client' ? 'server' : 'client', context)
       const naive = naiveSeal(side)
       for (const shape of [
         [1],
@@ -75,11 +75,11 @@ describe('secureSeal() and secureOpen()', () => {
   }
 
   for (const name of ['Client-v2.1-secure-cephx', 'Client-v2.1-secure-cephx-aes256k']) {
-    it(`open and seal what a real monitor has: ${name}`, () => {
+    it(`secure mode round-trips every frame recorded with a real monitor in ${name}`, () => {
       const { header, entries } = readTranscript(name)
       const connectionSecret = fromHex(header['connection-secret']!)
       for (const from of ['client', 'server'] as const) {
-        const open = secureOpen(connectionSecret, from === 'client' ? 'server' : 'client', place)
+        const open = secureOpen(connectionSecret, from === 'client' ? 'server' : 'client', context)
         const seal = secureSeal(connectionSecret, from)
         const mine = entries.filter(entry => entry.from === from)
         const sealed = mine.slice(mine.findIndex(({ label }) => label.startsWith('AUTH_SIGNATURE')))
@@ -93,46 +93,46 @@ describe('secureSeal() and secureOpen()', () => {
     })
   }
 
-  it('come back whatever the segments are', () => {
+  it('secure mode round-trips random segments', () => {
     const random = createRandom(5)
     const seal = secureSeal(secret, 'client')
-    const open = secureOpen(secret, 'server', place)
+    const open = secureOpen(secret, 'server', context)
     for (let i = 0; i < 300; i++) {
       const segments = Array.from({ length: 1 + random.below(4) }, () => random.bytes(1 + random.below(200)))
       expect(opened(open, concat(...seal.seal(Tag.Message, segments)))).to.deep.equal({ tag: Tag.Message, segments })
     }
   })
 
-  it('know how many bytes follow for any length of 32 bits', () => {
-    const open = secureOpen(secret, 'server', place)
+  it('bodyBytes() does not overflow for segment lengths near 2^32', () => {
+    const open = secureOpen(secret, 'server', context)
     const bodyBytes = (...lengths: number[]): number => open.bodyBytes({ tag: Tag.Message, lengths, flags: 0 })
     expect(bodyBytes(41, 0xfffffff1)).to.equal(0x100000000 + 32)
     expect(bodyBytes(0xffffffff)).to.equal(0x100000000 - 48 + 16)
     expect(bodyBytes(41, 0x7fffffff, 1, 16)).to.equal(0x80000000 + 16 + 16 + 32)
   })
 
-  it('keep a client from opening its own frames', () => {
+  it('secureOpen() rejects a frame reflected to its sender', () => {
     const bytes = concat(...secureSeal(secret, 'client').seal(Tag.Wait, [pattern(1)]))
-    expect(() => opened(secureOpen(secret, 'client', place), bytes)).to.throw(FrameIntegrityError, 'frame')
+    expect(() => opened(secureOpen(secret, 'client', context), bytes)).to.throw(FrameIntegrityError, 'frame')
   })
 
-  it('copy the secret', () => {
+  it('secureSeal() copies the connection secret', () => {
     const mine = Uint8Array.from(secret)
     const seal = secureSeal(mine, 'client')
     mine.fill(0)
     const bytes = concat(...seal.seal(Tag.Wait, [pattern(1)]))
-    expect(opened(secureOpen(secret, 'server', place), bytes)).to.deep.include({ tag: Tag.Wait })
+    expect(opened(secureOpen(secret, 'server', context), bytes)).to.deep.include({ tag: Tag.Wait })
   })
 })
 
 const take = (nonce: GcmNonce, count: number): string[] => Array.from({ length: count }, () => toHex(nonce.next()))
 
 describe('GcmNonce', () => {
-  it('has 12 bytes', () => {
+  it('a GCM nonce is 12 bytes long', () => {
     expect(GCM_NONCE_BYTES).to.equal(12)
   })
 
-  it('begins with the secret and counts in the last eight bytes, little-endian', () => {
+  it('GcmNonce starts at the initial value and increments the last eight bytes, little-endian', () => {
     expect(take(new GcmNonce(fromHex('01020304 0000000000000000')), 3)).to.deep.equal([
       '010203040000000000000000',
       '010203040100000000000000',
@@ -140,7 +140,7 @@ describe('GcmNonce', () => {
     ])
   })
 
-  it('carries into the upper half of the counter', () => {
+  it('GcmNonce carries into the upper 32 bits of the counter', () => {
     expect(take(new GcmNonce(fromHex('aabbccdd feffffff 00000000')), 3)).to.deep.equal([
       'aabbccddfeffffff00000000',
       'aabbccddffffffff00000000',
@@ -148,7 +148,7 @@ describe('GcmNonce', () => {
     ])
   })
 
-  it('wraps at the end of the counter without touching the fixed part', () => {
+  it('GcmNonce wraps the 64-bit counter without changing the fixed field', () => {
     expect(take(new GcmNonce(fromHex('aabbccdd ffffffffffffffff')), 2)).to.deep.equal([
       'aabbccddffffffffffffffff',
       'aabbccdd0000000000000000'
@@ -156,7 +156,7 @@ describe('GcmNonce', () => {
   })
 
   for (const initial of ['aabbccdd 0000000000000000', 'aabbccdd 0500000000000000', 'aabbccdd 00000000ff000000']) {
-    it(`never comes back to ${initial}, nor goes on behind it`, () => {
+    it(`GcmNonce throws NonceExhaustedError instead of returning to the initial value ${initial}`, () => {
       const first = fromHex(initial)
       const last = Uint8Array.from(first)
       const view = new DataView(last.buffer)
@@ -167,7 +167,7 @@ describe('GcmNonce', () => {
     })
   }
 
-  it('is a copy of the secret', () => {
+  it('GcmNonce copies the initial value and does not modify it', () => {
     const secret = new Uint8Array(12)
     const nonce = new GcmNonce(secret)
     nonce.next()
@@ -177,7 +177,7 @@ describe('GcmNonce', () => {
     expect(secret).to.deep.equal(new Uint8Array(12).fill(9))
   })
 
-  it('counts two hundred thousand blocks', () => {
+  it('GcmNonce has the expected value after 200,000 increments', () => {
     const nonce = new GcmNonce(fromHex('00000000 fffffffe 00000000'))
     for (let i = 0; i < 200_000; i++) nonce.next()
     const start = new DataView(fromHex('fffffffe 00000000').buffer).getBigUint64(0, true)

@@ -7,12 +7,12 @@ import { expect } from 'chai'
 import { pcapOf } from '../support/pcap.js'
 import { readTranscript } from '../support/replay.js'
 
-/** Where the dissector looks for msgr1; it knows no msgr2. */
+/** The port on which Wireshark's dissector expects msgr1. The dissector does not support msgr2. */
 const PORT = 6789
 
 const installed = spawnSync('tshark', ['--version']).error === undefined
 const title = "a recorded msgr1 session, read by Wireshark's dissector"
-// Not a matter of Ceph: the reporter takes the reason from the title.
+// This suite needs tshark, not Ceph. The reporter reads the skip reason from the title.
 if (installed) describe(title, define)
 else describe.skip(`${title} (skipped: tshark is not installed)`, define)
 
@@ -44,7 +44,7 @@ function define(this: Mocha.Suite): void {
   })
   after(() => rmSync(folder, { recursive: true, force: true }))
 
-  /** Packets that the dissector takes for Ceph: who sent them and what they are. */
+  /** Runs tshark and returns the direction and summary of each packet that matches the filter. */
   function dissected(entries = transcript.entries, filter = 'ceph'): string[] {
     const file = join(folder, 'session.pcap')
     writeFileSync(file, pcapOf(entries, PORT))
@@ -61,27 +61,27 @@ function define(this: Mocha.Suite): void {
       .map(line => line.replace('10.0.0.1\t', '> ').replace('10.0.0.2\t', '< '))
   }
 
-  it('is recognised, message by message', () => {
+  it('Wireshark recognizes every message of a recorded msgr1 session', () => {
     const seen = dissected().map(line => line.replace('[Malformed Packet]', ''))
     expect(seen).to.deep.equal(conversation)
   })
 
-  it('has no malformed packet where the client claims to be older than the monmaps that the dissector does not know', () => {
+  it('Wireshark reports no malformed packet in a session with pre-Nautilus features, whose monmaps it can decode', () => {
     const { entries, header } = readTranscript('Client-v1-cephx-before-nautilus')
     expect(haveFeature(BigInt(header['features']!), CephFeature.SERVER_NAUTILUS)).to.equal(false)
     expect(dissected(entries)).to.deep.equal(conversation)
     expect(dissected(entries, '_ws.malformed')).to.deep.equal([])
   })
 
-  it('has no other malformed packet than the monmaps of today, as a session of `ceph` has', () => {
+  it('Wireshark flags only current-format monmaps as malformed, as it does for the `ceph` CLI', () => {
     const malformed = dissected(transcript.entries, '_ws.malformed')
     expect(malformed).to.deep.equal(['< Mon Map[Malformed Packet]', '< Mon Map[Malformed Packet]'])
   })
 
-  it('would have one if a message were cut short in its front', () => {
+  it('Wireshark flags a message with a truncated front as malformed', () => {
     const entries = transcript.entries.map(({ from, label, bytes }) => {
       if (!label.endsWith('type 15')) return { from, label, bytes }
-      // A map of a thousand subscriptions, of which there is one.
+      // Declare 1,000 subscriptions although the message contains one.
       const broken = Uint8Array.from(bytes)
       broken.set([0xe8, 3, 0, 0], 1 + 53)
       return { from, label, bytes: broken }

@@ -11,8 +11,8 @@ import type { RecordedEvent } from '@cephwire/messenger/recorded'
 
 type Piece = readonly [from: Side, bytes: Uint8Array]
 
-/** `client HELLO [36]`, `server MESSAGE [41, 3] seq 1`, `server unread 5+2: why`: recorded and missing bytes. */
-function words(event: RecordedEvent): string {
+/** Formats an event, such as `client HELLO [36]` or `server unread 5+2: reason` (5 captured and 2 missing bytes). */
+function formatEvent(event: RecordedEvent): string {
   if (event.kind === 'secure') return `${event.from} secure`
   if (event.kind === 'unread') return `${event.from} unread ${event.bytes}+${event.missing}: ${event.why}`
   const { from, name, lengths, message, missing, damaged } = event
@@ -24,9 +24,9 @@ function words(event: RecordedEvent): string {
   ].join(' ')
 }
 
-function listen(pieces: readonly Piece[], fromStart = true): string[] {
+function parseCapture(pieces: readonly Piece[], { fromStart = true } = {}): string[] {
   const session = new RecordedSession({ fromStart })
-  return [...pieces.flatMap(([from, bytes]) => session.push(from, bytes)), ...session.end()].map(words)
+  return [...pieces.flatMap(([from, bytes]) => session.push(from, bytes)), ...session.end()].map(formatEvent)
 }
 
 const banner = encodeBanner({ supported: 1n, required: 0n })
@@ -40,41 +40,41 @@ describe('RecordedSession', () => {
     const { entries } = readTranscript(name)
     const pieces = entries.map(({ from, bytes }): Piece => [from, bytes])
 
-    it(`hears what was said in ${name}`, () => {
-      const heard = listen(pieces)
+    it(`RecordedSession parses the frames of the transcript ${name}`, () => {
+      const parsed = parseCapture(pieces)
       if (name.includes('secure')) {
-        expect(heard.filter(line => !/encrypted/.test(line)).at(-1)).to.equal('server secure')
-        const sealed = entries.slice(heard.indexOf('server secure'))
+        expect(parsed.filter(line => !/encrypted/.test(line)).at(-1)).to.equal('server secure')
+        const sealed = entries.slice(parsed.indexOf('server secure'))
         for (const side of ['client', 'server'] as const) {
           const bytes = sealed.reduce((sum, { from, bytes }) => sum + (from === side ? bytes.length : 0), 0)
-          expect(heard).to.include(`${side} unread ${bytes}+0: encrypted`)
+          expect(parsed).to.include(`${side} unread ${bytes}+0: encrypted`)
         }
         return
       }
-      // On msgr1 a banner and the addresses behind it are one.
-      expect(heard).to.have.lengthOf(entries.length - (name.includes('v1') ? 3 : 0))
+      // On msgr1, a banner and the addresses that follow it form one event.
+      expect(parsed).to.have.lengthOf(entries.length - (name.includes('v1') ? 3 : 0))
       const labels = entries.map(({ from, label }) => `${from} ${label.replace(/ type \d+$/, '')}`)
       const labelled = labels.filter(label => label.includes(' ['))
       expect(labelled).to.have.length.greaterThan(6)
-      const titles = heard.map(line => line.replace(/ seq \d+$/, ''))
+      const titles = parsed.map(line => line.replace(/ seq \d+$/, ''))
       expect(titles.filter(title => labelled.includes(title))).to.deep.equal(labelled)
     })
 
-    it(`hears the same byte by byte in ${name}`, () => {
+    it(`RecordedSession parses the transcript ${name} identically when fed one byte at a time`, () => {
       const bytes = pieces.flatMap(([from, bytes]) => Array.from(bytes, byte => [from, Uint8Array.of(byte)] as const))
-      expect(listen(bytes)).to.deep.equal(listen(pieces))
+      expect(parseCapture(bytes)).to.deep.equal(parseCapture(pieces))
     })
   }
 
-  it('finds the next frame when the recording begins in the middle', () => {
+  it('RecordedSession resynchronizes at the next msgr2 frame when the capture starts mid-stream', () => {
     const cut = concat(message(7n, 'seven'), message(8n, 'eight')).subarray(10)
-    expect(listen([['server', cut]], false)).to.deep.equal([
+    expect(parseCapture([['server', cut]], { fromStart: false })).to.deep.equal([
       `server unread ${message(7n, 'seven').length - 10}+0: the recording begins later`,
       'server MESSAGE [41, 5] seq 8'
     ])
   })
 
-  it('finds the next message of msgr1, too', () => {
+  it('RecordedSession resynchronizes at the next msgr1 message when the capture starts mid-stream', () => {
     const { entries } = readTranscript('Client-v1-cephx')
     const server = entries.filter(({ from }) => from === 'server')
     const handshake = server.slice(
@@ -82,60 +82,62 @@ describe('RecordedSession', () => {
       server.findIndex(({ label }) => label.startsWith('MSG'))
     )
     const before = concat(...handshake.map(({ bytes }) => bytes)).length
-    const heard = listen([['server', concat(...server.map(({ bytes }) => bytes)).subarray(50)]], false)
-    expect(heard.slice(0, 2)).to.deep.equal([
+    const parsed = parseCapture([['server', concat(...server.map(({ bytes }) => bytes)).subarray(50)]], {
+      fromStart: false
+    })
+    expect(parsed.slice(0, 2)).to.deep.equal([
       `server unread ${before - 50}+0: the recording begins later`,
       'server MSG [33, 0, 0] seq 1'
     ])
-    expect(heard.at(-1)).to.equal('server MSG [71, 0, 148] seq 5')
+    expect(parsed.at(-1)).to.equal('server MSG [71, 0, 148] seq 5')
   })
 
-  it('says how much of a message was not recorded, and goes on behind it', () => {
+  it('RecordedSession reports the bytes missing from a message and continues with the next frame', () => {
     const session = new RecordedSession({ fromStart: true })
     const first = message(1n, 'a'.repeat(100))
-    const heard = [
+    const parsed = [
       ...session.push('client', concat(banner, first.subarray(0, 90))),
       ...session.lose('client', 30),
       ...session.push('client', concat(first.subarray(120), message(2n, 'b')))
     ]
-    expect(heard.map(words)).to.deep.equal([
+    expect(parsed.map(formatEvent)).to.deep.equal([
       'client BANNER [26]',
       'client MESSAGE [41, 100] seq 1 missing 30',
       'client MESSAGE [41, 1] seq 2'
     ])
   })
 
-  it('finds the next frame behind a gap of whole frames, however large it is', () => {
+  it('RecordedSession resynchronizes after a capture gap of 4 GiB', () => {
     const session = new RecordedSession({ fromStart: true })
-    const heard = [
+    const parsed = [
       ...session.push('client', banner),
       ...session.lose('client', 2 ** 32),
       ...session.push('client', concat(message(5n, 'x').subarray(20), message(6n, 'y')))
     ]
-    expect(heard.map(words)).to.deep.equal([
+    expect(parsed.map(formatEvent)).to.deep.equal([
       'client BANNER [26]',
       `client unread ${message(5n, 'x').length - 20}+${2 ** 32}: a gap in the recording`,
       'client MESSAGE [41, 1] seq 6'
     ])
   })
 
-  it('reads a message whose sum is wrong, and says so', () => {
+  it('RecordedSession decodes a message with a wrong CRC and marks it as damaged', () => {
     const wrong = message(1n, 'abc')
     wrong[32 + 41 + 4]! ^= 1
-    expect(listen([['client', concat(banner, wrong, message(2n, 'd'))]])).to.deep.equal([
+    expect(parseCapture([['client', concat(banner, wrong, message(2n, 'd'))]])).to.deep.equal([
       'client BANNER [26]',
       'client MESSAGE [41, 3] seq 1 damaged segment 1',
       'client MESSAGE [41, 1] seq 2'
     ])
   })
 
-  it('says on msgr1 who talks to whom, by the connection and by messages', () => {
+  it('RecordedSession infers the entity types of msgr1 peers from the handshake or from message headers', () => {
     const peersOf = (event: RecordedEvent): unknown => (event.kind === 'frame' ? event.peers : undefined)
     const { entries } = readTranscript(transcriptNames.find(name => name.includes('v1'))!)
     const whole = new RecordedSession({ fromStart: true })
-    const heard = entries.flatMap(({ from, bytes }) => whole.push(from, bytes)).filter(({ kind }) => kind === 'frame')
+    const parsed = entries.flatMap(({ from, bytes }) => whole.push(from, bytes)).filter(({ kind }) => kind === 'frame')
     // A client and a monitor.
-    const known = heard.flatMap(event =>
+    const known = parsed.flatMap(event =>
       peersOf(event) === undefined ? [] : [`${event.from} ${String(peersOf(event))}`]
     )
     expect(new Set(known)).to.deep.equal(new Set(['client 8,1', 'server 1,8']))
@@ -151,22 +153,22 @@ describe('RecordedSession', () => {
     ])
   })
 
-  it('leaves other protocols alone', () => {
+  it('RecordedSession ignores a connection that is not Ceph traffic', () => {
     const session = new RecordedSession({ fromStart: true })
     expect(session.push('client', new TextEncoder().encode('GET / HTTP/1.1\r\n\r\n'))).to.deep.equal([])
     expect(session).to.include({ foreign: true, heldBytes: 0 })
   })
 
-  it('survives any bytes, gaps included (seeded)', () => {
+  it('RecordedSession handles randomly corrupted input and gaps without throwing (seeded)', () => {
     const random = createRandom(20261217)
     const entries = transcriptNames.flatMap(name => readTranscript(name).entries)
     for (let run = 0; run < 300; run++) {
       const session = new RecordedSession({ fromStart: random.below(2) === 0 })
       const first = random.below(entries.length)
       let pushed = 0
-      let told = 0
+      let unreadBytes = 0
       const count = (events: readonly RecordedEvent[]): void => {
-        for (const event of events) if (event.kind === 'unread') told += event.bytes
+        for (const event of events) if (event.kind === 'unread') unreadBytes += event.bytes
       }
       for (const { from, bytes } of entries.slice(first, first + 12)) {
         const mutated = Uint8Array.from(bytes)
@@ -176,7 +178,7 @@ describe('RecordedSession', () => {
         pushed += mutated.length
       }
       count(session.end())
-      expect(told).to.be.at.most(pushed)
+      expect(unreadBytes).to.be.at.most(pushed)
       expect(session.heldBytes).to.equal(0)
     }
   })

@@ -12,7 +12,7 @@ export interface AttackInit extends ServerScript {
   readonly connect?: Partial<ConnectInit>
 }
 
-/** A client that connects to a scripted server. */
+/** Starts connect() on an in-memory transport, with a scripted server at the other end. */
 export function scriptedSession(init: AttackInit = {}): { server: ScriptedServer; connecting: Promise<Connection> } {
   const [client, peer] = transportPair(target)
   const server = new ScriptedServer(peer, init)
@@ -28,7 +28,7 @@ export function scriptedSession(init: AttackInit = {}): { server: ScriptedServer
   return { server, connecting }
 }
 
-/** An established session with a scripted server. */
+/** Establishes a session with a scripted server. */
 export async function readySession(init: AttackInit = {}): Promise<{ server: ScriptedServer; connection: Connection }> {
   const { server, connecting } = scriptedSession(init)
   await server.upTo('ready')
@@ -36,21 +36,21 @@ export async function readySession(init: AttackInit = {}): Promise<{ server: Scr
 }
 
 /**
- * Plays a server up to `phase`, then lets it strike.
+ * Runs a scripted server up to `phase`, then calls `misbehave`.
  *
- * @returns the one error that the client ends in, after everything that must hold then has been checked
+ * @returns the client's error, after checking the invariants of a failed connection
  */
 export async function attack(
   phase: Phase,
-  strike: (server: ScriptedServer, connection: Connection | undefined) => unknown,
+  misbehave: (server: ScriptedServer, connection: Connection | undefined) => unknown,
   init: AttackInit = {}
 ): Promise<MessengerError> {
   const { server, connecting } = scriptedSession(init)
   await server.upTo(phase)
   const connection = phase === 'ready' ? await connecting : undefined
-  await strike(server, connection)
+  await misbehave(server, connection)
   const error = connection === undefined ? await failure(connecting) : await connection.closed
-  await checkAftermath(server, error)
+  await checkFailure(server, error)
   if (connection !== undefined) await checkEnded(connection, error)
   return error as MessengerError
 }
@@ -67,22 +67,22 @@ export async function failure(promise: Promise<unknown>): Promise<Error> {
   } catch (error) {
     return error as Error
   }
-  throw new Error('It did not fail')
+  throw new Error('Expected the promise to reject')
 }
 
-/** The transport is destroyed, nothing more is sent, the error is readable and keeps secrets. */
-async function checkAftermath(server: ScriptedServer, error: unknown): Promise<void> {
+/** Checks that the client closed the transport, and that its error is a CephError that leaks no secrets. */
+async function checkFailure(server: ScriptedServer, error: unknown): Promise<void> {
   expect(CephError.isCephError(error), String(error)).to.equal(true)
   await server.rest()
-  checkText(error as Error)
+  checkErrorText(error as Error)
 }
 
 const forbidden = [secrets.sessionKey, secrets.connectionSecret].flatMap(secret =>
   (['hex', 'base64', 'latin1'] as const).map(encoding => Buffer.from(secret).toString(encoding))
 )
 
-export function checkText(error: Error): void {
-  // Where this repository lies on a disk must not decide.
+export function checkErrorText(error: Error): void {
+  // Strip stack frames, so that the result does not depend on the checkout path.
   const withoutFrames = (text: string): string => text.replace(/^\s+at .*$/gm, '')
   for (const text of [error.message, withoutFrames(error.stack ?? ''), withoutFrames(inspect(error))]) {
     expect(text.length).to.be.lessThan(4096)
@@ -91,7 +91,7 @@ export function checkText(error: Error): void {
   }
 }
 
-/** The error reached the iterator once; everything after says that the connection is closed. */
+/** Checks that the iterator throws the error exactly once, and that the connection stays closed. */
 async function checkEnded(connection: Connection, error: unknown): Promise<void> {
   const messages = connection[Symbol.asyncIterator]()
   let thrown: unknown

@@ -14,6 +14,6 @@ const view = createView({
   reserved: 'u16'
 })
 
-/** ceph_msg_header2, as another library reads it. */
+/** Decodes a ceph_msg_header2 with an independent codec library. */
 export const messageHeader = (bytes: Uint8Array): Readonly<Record<string, unknown>> =>
   Object.fromEntries(view(bytes).map(({ name, value }) => [name, value]))

@@ -10,7 +10,7 @@ const SYN = 2
 const ACK = 16
 const PSH = 8
 
-/** A capture of one TCP connection that carries these bytes, as libpcap writes it; without times. */
+/** Builds a pcap file, without timestamps, of one TCP connection that carries the given bytes. */
 export function pcapOf(entries: readonly Pick<TranscriptEntry, 'from' | 'bytes'>[], serverPort: number): Uint8Array {
   const next = { client: 1000, server: 5000 }
   const records: Uint8Array[] = []

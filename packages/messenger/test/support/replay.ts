@@ -14,7 +14,7 @@ import type {
 } from '@cephwire/messenger'
 import type { Open } from '@cephwire/messenger/frames'
 import type { Transcript, TranscriptEntry } from '@cephwire/messenger/testing'
-import { concat, place } from './bytes.js'
+import { concat, context } from './bytes.js'
 
 const folder = new URL('../transcripts/', import.meta.url)
 
@@ -30,14 +30,14 @@ export const serverBytes = ({ entries }: Transcript): Uint8Array =>
 const PREAMBLE = 32
 const CRC = 4
 
-/** Content of a recorded frame of crc mode with one segment. */
+/** Returns the payload of a recorded single-segment frame in crc mode. */
 function controlBody({ entries }: Transcript, label: string): Uint8Array {
   const entry = entries.find(entry => entry.label.startsWith(`${label} `))
   if (entry === undefined) throw new Error(`No ${label} was recorded`)
   return entry.bytes.subarray(PREAMBLE, -CRC)
 }
 
-/** Says what was said when the session was recorded, and takes only what was answered then. */
+/** Returns an authenticator that replays the recorded payloads and accepts only the recorded replies. */
 function recordedAuthenticator(transcript: Transcript): ClientAuthenticator {
   const request = decode(authRequestCodec, controlBody(transcript, 'AUTH_REQUEST'))
   const { 'session-key': sessionKey, 'connection-secret': connectionSecret } = transcript.header
@@ -46,7 +46,8 @@ function recordedAuthenticator(transcript: Transcript): ClientAuthenticator {
     ...(connectionSecret !== undefined && { connectionSecret: fromHex(connectionSecret) })
   }
   const same = (got: Uint8Array, recorded: Uint8Array): void => {
-    if (Buffer.compare(got, recorded) !== 0) throw new Error('The authenticator was given what was not recorded')
+    if (Buffer.compare(got, recorded) !== 0)
+      throw new Error('The authenticator received a payload that differs from the recording')
   }
   return {
     method: request.method,
@@ -58,13 +59,13 @@ function recordedAuthenticator(transcript: Transcript): ClientAuthenticator {
     done(payload, { globalId }) {
       const done = decode(authDoneCodec, controlBody(transcript, 'AUTH_DONE'))
       same(payload, done.payload)
-      if (globalId !== done.globalId) throw new Error('Another global_id than was recorded')
+      if (globalId !== done.globalId) throw new Error('The global_id differs from the recording')
       return secrets
     }
   }
 }
 
-/** Options with which a connection says what was recorded. */
+/** Returns connect() options with which the client reproduces the recorded bytes. */
 export function recordedInit(transcript: Transcript): Omit<ConnectInit, 'dial'> {
   const { header } = transcript
   const addr = parseEntityAddr(header['target']!)
@@ -78,11 +79,11 @@ export function recordedInit(transcript: Transcript): Omit<ConnectInit, 'dial'> 
   }
 }
 
-/** Messages that the recorded client sent, read without the code that is under test where that is possible. */
+/** Yields the messages that the recorded client sent, avoiding the code under test where possible. */
 function* sentMessages({ header, entries }: Transcript): Generator<OutgoingMessage> {
   const legacy = header['protocol'] === 'msgr1'
   const secret = header['connection-secret']
-  const open = secret === undefined ? undefined : secureOpen(fromHex(secret), 'server', place)
+  const open = secret === undefined ? undefined : secureOpen(fromHex(secret), 'server', context)
   for (const { from, label, bytes } of entries) {
     if (from === 'server') continue
     if (legacy && label.startsWith('MSG ')) yield decodeV1(bytes)
@@ -118,14 +119,14 @@ function decodeV1(bytes: Uint8Array): OutgoingMessage {
 }
 
 export interface Replayed {
-  /** Bytes that the client wrote, entry by entry as long as they agree. */
+  /** The bytes that the client wrote, split into the entries of the transcript. */
   readonly written: readonly { readonly label: string; readonly hex: string }[]
   readonly messages: readonly Message[]
   readonly roundTrips: number
   readonly surplus: number
 }
 
-/** Plays the server's part in the recorded order, and the client's requests where they stand. */
+/** Replays the server's side of a transcript, and issues the client's requests at their recorded positions. */
 export async function replay(transcript: Transcript): Promise<Replayed> {
   const init = recordedInit(transcript)
   const [client, server] = transportPair(init.addr)
@@ -171,7 +172,7 @@ export async function replay(transcript: Transcript): Promise<Replayed> {
   return { written, messages, roundTrips: pings.length, surplus: buffered.length }
 }
 
-/** What becomes of a connection that is given these chunks and then the end. */
+/** Feeds the chunks and then EOF to a client, and returns the events and the final error. */
 export async function eventTrace(
   transcript: Transcript,
   chunks: Iterable<Uint8Array>
@@ -182,7 +183,7 @@ export async function eventTrace(
   server.destroy()
   const trace: string[] = []
   try {
-    // The recorded server has gone on while this one listens to nobody.
+    // The server's bytes are prerecorded, so the client's writes are discarded.
     const dial = () => Promise.resolve({ ...client, write: () => Promise.resolve() })
     const connection = await connect({ ...init, dial })
     const { protocol, conMode, peer, globalId, selfAddr } = connection

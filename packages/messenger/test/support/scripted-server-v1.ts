@@ -5,13 +5,13 @@ import { crc32c } from '@cephwire/codec'
 import { expect } from 'chai'
 import type { EntityAddr } from '@cephwire/codec'
 import type { ConnectInit, Connection, MessengerError, Transport } from '@cephwire/messenger'
-import { checkText, failure } from './attack.js'
+import { checkErrorText, failure } from './attack.js'
 import { ascii, concat } from './bytes.js'
 
 export const targetV1 = parseEntityAddr('v1:10.0.0.1:6789/0')
 export const seenV1 = parseEntityAddr('v1:10.0.0.9:54321/0')
 
-/** Numbers one behind the other, little-endian. */
+/** Concatenates little-endian integers of the given bit widths. */
 export function pack(...fields: readonly (readonly [bits: 8 | 16 | 32 | 64, value: number | bigint])[]): Uint8Array {
   const pieces = fields.map(([bits, value]) => {
     const bytes = new Uint8Array(bits / 8)
@@ -35,7 +35,7 @@ export interface ReplyV1 {
   readonly authorizerLen?: number
 }
 
-/** ceph_msg_connect_reply, by hand. */
+/** Encodes a ceph_msg_connect_reply by hand. */
 export const replyBytes = ({
   tag,
   features = CEPH_FEATURES_ALL,
@@ -50,17 +50,17 @@ export interface MessageV1 {
   readonly front?: Uint8Array
   readonly middle?: Uint8Array
   readonly data?: Uint8Array
-  /** What the header says instead of the truth. */
+  /** Section lengths to declare in the header instead of the real ones. */
   readonly lengths?: readonly [number, number, number]
   readonly dataOff?: number
   readonly flags?: number
   readonly sums?: readonly [number, number, number]
   readonly headerCrc?: number
-  /** Whether the footer has room for a signature. */
+  /** Whether the footer includes the signature field. */
   readonly msgAuth?: boolean
 }
 
-/** MSG, by hand: tag, ceph_msg_header, sections, ceph_msg_footer. */
+/** Encodes a msgr1 message by hand: tag, ceph_msg_header, sections and ceph_msg_footer. */
 export function messageBytes(message: MessageV1 = {}): Uint8Array {
   const { seq = 1n, front = ascii('front'), middle = new Uint8Array(0), data = new Uint8Array(0) } = message
   const lengths = message.lengths ?? [front.length, middle.length, data.length]
@@ -88,7 +88,7 @@ export interface SessionV1 {
   readonly connecting: Promise<Connection>
 }
 
-/** The server's end of a msgr1 connection. */
+/** A scripted msgr1 server. */
 export class ServerV1 {
   readonly #transport: Transport
   readonly #chunks: AsyncIterator<Uint8Array>
@@ -114,13 +114,13 @@ export class ServerV1 {
     return bytes
   }
 
-  /** Greets, and waits for the client's ceph_msg_connect. */
+  /** Sends the banner and addresses, and waits for the client's ceph_msg_connect. */
   async greet(): Promise<void> {
     await this.raw(greeting())
     await this.take(9 + 136 + 33)
   }
 
-  /** Greets and accepts. */
+  /** Completes the handshake with a READY reply. */
   async accept(features = CEPH_FEATURES_ALL): Promise<void> {
     await this.greet()
     await this.raw(replyBytes({ tag: 1, features }))
@@ -146,20 +146,20 @@ export function sessionV1(init: Partial<ConnectInit> = {}): SessionV1 {
   return { server: new ServerV1(peer), connecting }
 }
 
-/** The error of a client whose server greets and then strikes. */
+/** Runs a scripted msgr1 server up to the given phase, calls `misbehave`, and returns the client's error. */
 export async function attackV1(
   at: 'greeting' | 'connect' | 'open',
-  strike: (server: ServerV1, connection: Connection | undefined) => unknown,
+  misbehave: (server: ServerV1, connection: Connection | undefined) => unknown,
   init: Partial<ConnectInit> = {}
 ): Promise<MessengerError> {
   const { server, connecting } = sessionV1(init)
   if (at === 'connect') await server.greet()
   if (at === 'open') await server.accept()
   const connection = at === 'open' ? await connecting : undefined
-  await strike(server, connection)
+  await misbehave(server, connection)
   const error = connection === undefined ? await failure(connecting) : await connection.closed
   await server.rest()
-  checkText(error!)
+  checkErrorText(error!)
   expect(error).to.have.property('cephError')
   return error as MessengerError
 }

@@ -18,7 +18,7 @@ import type { Codec } from '@cephwire/codec'
 import type { OutgoingMessage, Transport } from '@cephwire/messenger'
 import type { Frame, Open, Revision, Seal, ServerIdent } from '@cephwire/messenger/frames'
 import { secrets } from './authenticators.js'
-import { ascii, concat, place } from './bytes.js'
+import { ascii, concat, context } from './bytes.js'
 
 export const target = parseEntityAddr('v2:10.0.0.1:3300/0')
 export const seenAddr = parseEntityAddr('v2:10.0.0.9:54321/0')
@@ -33,23 +33,23 @@ export const goodIdent: ServerIdent = {
   cookie: 0n
 }
 
-/** What the client waits for, in the order of the handshake. */
+/** Handshake phases in order, named after the input that the client waits for. */
 export const phases = ['banner', 'hello', 'auth', 'sign', 'ident', 'ready'] as const
 export type Phase = (typeof phases)[number]
 
 export interface ServerScript {
   readonly revision?: Revision
-  /** What AUTH_DONE says. */
+  /** The connection mode to send in AUTH_DONE. */
   readonly conMode?: number
-  /** Default: the secrets that the scripted authenticator ends in. */
+  /** The key for AUTH_SIGNATURE. Default: the session key of the scripted authenticator. */
   readonly sessionKey?: Uint8Array | undefined
-  /** Whether it asks for AUTH_REQUEST_MORE. */
+  /** Whether the server sends an AUTH_REPLY_MORE challenge. */
   readonly more?: boolean
-  /** What a release to come says behind the known fields of each control frame but the signature. */
+  /** Bytes to append to each control frame except AUTH_SIGNATURE, to simulate a future release. */
   readonly appended?: Uint8Array
 }
 
-/** The server half of a handshake, step by step, so that a test can go wrong at any step. */
+/** A msgr2 server that performs the handshake step by step, so that a test can deviate at any step. */
 export class ScriptedServer {
   readonly #transport: Transport
   readonly #chunks: AsyncIterator<Uint8Array>
@@ -66,13 +66,13 @@ export class ScriptedServer {
     this.#chunks = transport.chunks[Symbol.asyncIterator]()
     this.#script = script
     this.seal = crcSeal(script.revision ?? 1)
-    // The client advertises msgr2.1, so its peer's frames to it are of the revision that this side chooses.
-    this.open = crcOpen(script.revision ?? 1, place)
+    // The client advertises msgr2.1, so the server's banner determines the revision.
+    this.open = crcOpen(script.revision ?? 1, context)
   }
 
   async raw(...pieces: readonly Uint8Array[]): Promise<void> {
     this.sent.push(...pieces)
-    // A client that refuses the first of several frames may be gone before the last is written.
+    // A client that rejects the first of several frames may disconnect before the last is written.
     await this.#transport.write(concat(...pieces)).catch(() => undefined)
   }
 
@@ -89,11 +89,11 @@ export class ScriptedServer {
     return this.frame(Tag.Message, encodeMessageV2({ type: 4, front: ascii('front'), ...message }, seq, 0n))
   }
 
-  /** The next bytes of the client, waited for. */
+  /** Reads exactly `length` bytes from the client. */
   async take(length: number): Promise<Uint8Array> {
     while (this.#buffer.length < length) {
       const { value, done } = (await this.#chunks.next()) as IteratorResult<Uint8Array, undefined>
-      if (done === true) throw new Error(`The client left ${this.#buffer.length} of ${length} bytes`)
+      if (done === true) throw new Error(`The client closed after ${this.#buffer.length} of ${length} bytes`)
       this.#buffer = concat(this.#buffer, value)
     }
     const bytes = this.#buffer.subarray(0, length)
@@ -110,7 +110,7 @@ export class ScriptedServer {
     return frame
   }
 
-  /** What the client still sent, up to the end of the connection. */
+  /** Reads all remaining bytes from the client until the connection closes. */
   async rest(): Promise<Uint8Array> {
     for (;;) {
       const { value, done } = (await this.#chunks.next()) as IteratorResult<Uint8Array, undefined>
@@ -119,12 +119,12 @@ export class ScriptedServer {
     }
   }
 
-  /** Goes on until the client waits for what belongs to `phase`. */
+  /** Advances the handshake until the client is waiting for the input of `phase`. */
   async upTo(phase: Phase): Promise<void> {
     while (phases[this.#phase] !== phase) await this.step()
   }
 
-  /** Does what the current phase wants. */
+  /** Performs the current handshake phase. */
   async step(): Promise<void> {
     switch (phases[this.#phase++]) {
       case 'banner':
@@ -146,11 +146,11 @@ export class ScriptedServer {
         await this.control(Tag.ServerIdent, serverIdentCodec, goodIdent)
         return
       default:
-        throw new Error('The handshake is over')
+        throw new Error('The handshake is already complete')
     }
   }
 
-  /** AUTH_SIGNATURE of this side, once authenticated. */
+  /** The server's valid AUTH_SIGNATURE, set after AUTH_DONE. */
   signature: Uint8Array = new Uint8Array(32)
 
   async #authenticate(): Promise<void> {
@@ -164,7 +164,7 @@ export class ScriptedServer {
     this.signature = this.#sign(this.received)
     if (conMode === ConMode.Secure) {
       this.seal = secureSeal(secrets.connectionSecret, 'server')
-      this.open = secureOpen(secrets.connectionSecret, 'server', place)
+      this.open = secureOpen(secrets.connectionSecret, 'server', context)
     }
     const { segments } = await this.read(Tag.AuthSignature)
     if (Buffer.compare(segments[0]!, expected) !== 0) {
@@ -187,5 +187,5 @@ export class ScriptedServer {
   }
 }
 
-/** The client has not received what this server sent. */
+/** Thrown when the client's AUTH_SIGNATURE does not match the bytes that the server sent. */
 export class WrongSignature extends Error {}

@@ -2,15 +2,15 @@ import type { Transport } from '@cephwire/messenger'
 
 export interface Stalled {
   readonly transport: Transport
-  /** From now on nothing that is written is taken. */
+  /** Blocks all subsequent writes. */
   stall(): void
-  /** Bytes that were handed over and not taken, at the moment. */
+  /** Number of bytes in writes that are currently blocked. */
   readonly pending: number
-  /** Bytes that were ever handed over while stalled. */
+  /** Total number of bytes written since the stall began. */
   readonly handedOver: number
 }
 
-/** A transport whose peer may stop reading: writes then wait until the transport is destroyed. */
+/** Wraps a transport to simulate a peer that stops reading. Stalled writes block until the transport is destroyed. */
 export function stallable(transport: Transport): Stalled {
   let stalled = false
   let pending = 0

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { fromHex } from '@cephwire/codec/testing'
 
-/** Bytes by the id of their row: written from the description of the protocol, not by our encoder. */
+/** Frame test vectors by name. They were written from the protocol spec, independently of the encoder under test. */
 const rows: ReadonlyMap<string, Uint8Array> = new Map(
   readFileSync(new URL('../vectors/frames.tsv', import.meta.url), 'utf8')
     .split('\n')
@@ -14,6 +14,6 @@ const rows: ReadonlyMap<string, Uint8Array> = new Map(
 
 export function vector(id: string): Uint8Array {
   const bytes = rows.get(id)
-  if (bytes === undefined) throw new Error(`No row ${id}`)
+  if (bytes === undefined) throw new Error(`Unknown test vector ${id}`)
   return bytes
 }

@@ -7,7 +7,7 @@ import { pattern } from '../support/bytes.js'
 describe('transportPair()', () => {
   const remote = parseEntityAddr('v2:10.0.0.1:3300/0')
 
-  it('carries what one writes to the other, in the same pieces', async () => {
+  it('transportPair() delivers each write to the other end as one chunk', async () => {
     const [left, right] = transportPair(remote)
     expect(left.remote).to.equal(remote)
     await left.write(pattern(3))
@@ -19,7 +19,7 @@ describe('transportPair()', () => {
     expect((await left.chunks[Symbol.asyncIterator]().next()).value).to.deep.equal(pattern(5))
   })
 
-  it('carries copies', async () => {
+  it('transportPair() copies written bytes', async () => {
     const [left, right] = transportPair()
     const bytes = pattern(3)
     await left.write(bytes)
@@ -27,7 +27,7 @@ describe('transportPair()', () => {
     expect((await right.chunks[Symbol.asyncIterator]().next()).value).to.deep.equal(pattern(3))
   })
 
-  it('ends behind what was written', async () => {
+  it('transportPair() delivers pending bytes before EOF when one end is destroyed', async () => {
     const [left, right] = transportPair()
     await left.write(pattern(3))
     left.destroy()
@@ -37,7 +37,7 @@ describe('transportPair()', () => {
     expect(await failure(right.write(pattern(1)))).to.be.instanceOf(Error)
   })
 
-  it('fails its own reader with the cause of destroy()', async () => {
+  it('destroy(cause) on a transportPair() end rejects its pending read with the cause', async () => {
     const [left, right] = transportPair()
     const waiting = failure(left.chunks[Symbol.asyncIterator]().next())
     const cause = new Error('reset')

@@ -8,7 +8,7 @@ import type { MemoryNetwork, MemoryNetworkInit, MemoryPort, VirtualClock } from 
 
 const ADDR = parseEntityAddr('v2:10.0.0.1:3300/0')
 
-/** Numbers from 0 to 1 that are the same in each run. */
+/** Returns a deterministic random number generator for the range [0, 1). */
 function seeded(seed: number): () => number {
   let state = seed
   return () => {
@@ -58,7 +58,7 @@ describe('createMemoryNetwork()', () => {
     return clock.advance(1000)
   }
 
-  it('connects after a round trip, and tells each end of the other', async () => {
+  it("dial() connects after one round trip, and each end has the other's address", async () => {
     const [client, server] = await pair()
     expect(clock.now()).to.equal(10)
     expect(client.remote).to.equal(ADDR)
@@ -68,7 +68,7 @@ describe('createMemoryNetwork()', () => {
     await end(client, server)
   })
 
-  it('carries copies in both directions, in order and in time', async () => {
+  it('delivers copies of written bytes in both directions, in order and after the latency', async () => {
     const [client, server] = await pair()
     const bytes = pattern(3)
     await client.write(bytes)
@@ -82,7 +82,7 @@ describe('createMemoryNetwork()', () => {
     await end(client, server)
   })
 
-  it('ends behind what was written; both ends are to be destroyed', async () => {
+  it('delivers EOF after pending bytes, and keeps the connection until both ends are destroyed', async () => {
     const [client, server] = await pair()
     await client.write(pattern(3))
     client.destroy()
@@ -96,7 +96,7 @@ describe('createMemoryNetwork()', () => {
     expect(events).to.deep.equal(['0 dial', '10 open', '15 arrived server 3', '15 arrived server 0', '15 closed'])
   })
 
-  it('fails its own reader with the cause of destroy()', async () => {
+  it('destroy(cause) rejects the pending read of the same end with the cause', async () => {
     const [client, server] = await pair()
     const waiting = failure(next(client))
     const cause = new Error('enough')
@@ -106,7 +106,7 @@ describe('createMemoryNetwork()', () => {
     await end(server)
   })
 
-  it('has no port beyond 65535, however many were used, and none twice at a time', async () => {
+  it('ephemeral ports wrap around at 65535 and skip ports in use', async () => {
     const first = await network.listen({ host: '10.0.0.1', port: 0 }, () => undefined)
     const ports = new Set<number>()
     for (let i = 0; i < 26_000; i++) {
@@ -118,13 +118,13 @@ describe('createMemoryNetwork()', () => {
     expect(ports.has(first.port)).to.equal(false)
   })
 
-  it('refuses where nobody listens', async () => {
+  it('dial() rejects with ECONNREFUSED when the port has no listener', async () => {
     await port.close()
     expect(await failure(clock.run(dial()))).to.have.property('message', 'connect ECONNREFUSED 10.0.0.1:3300')
     expect(network.connections).to.have.lengthOf(0)
   })
 
-  it('gives each that asks for any port another one, and a port to one alone', async () => {
+  it('listen() assigns distinct ports for port 0 and rejects with EADDRINUSE for a bound port', async () => {
     const any = { host: '10.0.0.1', port: 0 }
     const ports = [await network.listen(any, () => undefined), await network.listen(any, () => undefined)]
     expect(new Set([...ports.map(({ port }) => port), 0])).to.have.property('size', 3)
@@ -134,7 +134,7 @@ describe('createMemoryNetwork()', () => {
     )
   })
 
-  it('gives up dialling with the signal, at every stage', async () => {
+  it('dial() rejects with the abort reason at every stage and leaves no connection', async () => {
     for (const [after, connections] of [
       [0, 0],
       [3, 0],
@@ -153,7 +153,7 @@ describe('createMemoryNetwork()', () => {
     }
   })
 
-  it('makes a writer wait while too much is unread', async () => {
+  it('write() blocks while unread bytes exceed the flow control window', async () => {
     await begin({ window: 100 })
     const [client, server] = await pair()
     await client.write(pattern(100))
@@ -169,7 +169,7 @@ describe('createMemoryNetwork()', () => {
     await end(server)
   })
 
-  it('cuts what is written, and loses nothing', async () => {
+  it('splits writes into random fragments without losing bytes', async () => {
     await begin({ cutting: 0.5, latency: [1, 20] })
     const [client, server] = await pair()
     for (let i = 0; i < 100; i++) await client.write(pattern(100).fill(i))
@@ -183,7 +183,7 @@ describe('createMemoryNetwork()', () => {
     await end(server)
   })
 
-  it('does the same again with the same random numbers', async () => {
+  it('produces the same network events for the same random seed', async () => {
     const run = async (seed: number): Promise<string[]> => {
       await begin({ random: seeded(seed), cutting: 0.5, latency: [1, 20] })
       const [client, server] = await pair()
@@ -199,14 +199,14 @@ describe('createMemoryNetwork()', () => {
   describe('fault()', () => {
     const to = { host: ADDR.host, port: ADDR.port }
 
-    it('refuse: nobody is let in', async () => {
+    it('a refuse fault fails dials with ECONNREFUSED until it is removed', async () => {
       const stop = network.fault('refuse', { to })
       expect(await failure(clock.run(dial()))).to.have.property('message', 'connect ECONNREFUSED 10.0.0.1:3300')
       stop()
       await end(...(await pair()))
     })
 
-    it('partition: what is sent and dialled arrives when it is over', async () => {
+    it('a partition delays writes and dials until it is removed', async () => {
       const [client, server] = await pair()
       const stop = network.fault('partition', { to })
       await client.write(pattern(3))
@@ -224,7 +224,7 @@ describe('createMemoryNetwork()', () => {
       ['to-server', 4, undefined],
       ['to-client', undefined, 3]
     ] as const) {
-      it(`${fault}: only the other direction works`, async () => {
+      it(`a ${fault} fault blocks only that direction`, async () => {
         const ends = await pair()
         network.fault(fault, { to })
         await ends[0].write(pattern(3))
@@ -242,7 +242,7 @@ describe('createMemoryNetwork()', () => {
       })
     }
 
-    it('stall: dialling succeeds, nothing is read or answered until it is over', async () => {
+    it('a stall fault lets dials succeed but delivers no bytes until it is removed', async () => {
       const [client, server] = await pair()
       const stop = network.fault('stall', { to })
       await client.write(pattern(3))
@@ -258,7 +258,7 @@ describe('createMemoryNetwork()', () => {
       await end(client, server, second, accepted[1]!)
     })
 
-    it('stall: who is not accepted when the server goes is reset', async () => {
+    it('closing a stalled listener resets the connections in its backlog', async () => {
       network.fault('stall')
       const client = await clock.run(dial())
       await port.close()
@@ -267,7 +267,7 @@ describe('createMemoryNetwork()', () => {
       expect(network.connections).to.have.lengthOf(0)
     })
 
-    it('holds for the hosts that it is said for, and as often as it is said', async () => {
+    it('faults apply only to matching hosts and are removed independently', async () => {
       const stops = [
         network.fault('refuse', { to: { host: '10.0.0.2' } }),
         network.fault('refuse', { from: '10.255.0.2' }),
@@ -285,7 +285,7 @@ describe('createMemoryNetwork()', () => {
     })
   })
 
-  it('reset(): both ends fail, what is under way is lost', async () => {
+  it('reset() fails both ends with ECONNRESET and discards the bytes in flight', async () => {
     const [client, server] = await pair()
     const [other, otherServer] = await pair()
     await client.write(pattern(3))

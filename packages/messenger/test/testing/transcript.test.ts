@@ -13,11 +13,11 @@ describe('parseTranscript() and formatTranscript()', () => {
     ]
   } as const
 
-  it('are inverse', () => {
+  it('parseTranscript() round-trips the output of formatTranscript()', () => {
     expect(parseTranscript(formatTranscript(transcript))).to.deep.equal(transcript)
   })
 
-  it('refuse other lines, by their number', () => {
+  it('parseTranscript() throws CodecError with the line number for an invalid line', () => {
     expect(() => parseTranscript('# x\nwhat is this')).to.throw(CodecError, 'Line 2')
     expect(() => parseTranscript('> x\n  zz')).to.throw(CodecError)
   })

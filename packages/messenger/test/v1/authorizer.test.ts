@@ -16,7 +16,7 @@ import { ascii } from '../support/bytes.js'
 import type { AuthSecrets, ClientAuthenticator, ConnectInit, Connection } from '@cephwire/messenger'
 import type { AcceptInit, AuthStep, ServerAuthenticator } from '@cephwire/messenger/accept'
 
-/** Signs with one number. */
+/** Returns secrets with a toy message signer that is keyed by a number. */
 const signing = (secret: number): AuthSecrets => ({
   signMessage: block => Uint8Array.from(block, (byte, i) => (byte * 31 + i * secret) & 0xff)
 })
@@ -24,10 +24,10 @@ const signing = (secret: number): AuthSecrets => ({
 const client = (secret: number, overrides: Partial<ClientAuthenticator> = {}): ClientAuthenticator =>
   scriptedAuthenticator({ done: () => signing(secret), ...overrides })
 
-function server(secret: number, steps: readonly ('more' | 'done' | 'no')[], heard: string[] = []): ServerAuthenticator {
+function server(secret: number, steps: readonly ('more' | 'done' | 'no')[], calls: string[] = []): ServerAuthenticator {
   const left = [...steps]
-  const step = (said: string, payload: Uint8Array): AuthStep => {
-    heard.push(`${said} ${Buffer.from(payload).toString()}`)
+  const step = (method: string, payload: Uint8Array): AuthStep => {
+    calls.push(`${method} ${Buffer.from(payload).toString()}`)
     const kind = left.shift()
     if (kind === 'more') return { kind, payload: ascii('challenge') }
     if (kind === 'no') return { kind: 'bad_method', result: -13, allowedMethods: [], allowedModes: [] }
@@ -40,16 +40,20 @@ function server(secret: number, steps: readonly ('more' | 'done' | 'no')[], hear
   }
 }
 
-/** @param onWay changes what the client receives */
-function meet(
+/**
+ * Starts a msgr1 client and an OSD server on an in-memory transport.
+ *
+ * @param tamper modifies the bytes that the client receives
+ */
+function connectPair(
   init: Partial<ConnectInit>,
   acceptInit: Partial<AcceptInit>,
-  onWay: (bytes: Uint8Array) => Uint8Array = bytes => bytes
+  tamper: (bytes: Uint8Array) => Uint8Array = bytes => bytes
 ): { readonly connecting: Promise<Connection>; readonly accepting: Promise<Connection> } {
   const clock = createFakeClock()
   const [near, far] = transportPair({ ...clientAddr, port: 50_000 })
   const name = { type: EntityType.Osd, num: 3n }
-  const changed = { ...far, write: (bytes: Uint8Array) => far.write(onWay(bytes)) }
+  const changed = { ...far, write: (bytes: Uint8Array) => far.write(tamper(bytes)) }
   const accepting = accept(changed, { protocol: 'msgr1', addrs: [osdAddr], name, clock, ...acceptInit })
   const dial = (): Promise<typeof near> => Promise.resolve(near)
   const connecting = connect({ addr: osdAddr, peerType: EntityType.Osd, clock, dial, ...init })
@@ -59,23 +63,26 @@ function meet(
 }
 
 describe('an authorizer on msgr1', () => {
-  it('is shown, challenged and shown again; messages are signed from then on', async () => {
-    const heard: string[] = []
-    const welcomed: string[] = []
+  it('completes the msgr1 authorizer challenge, then exchanges signed messages', async () => {
+    const calls: string[] = []
+    const replies: string[] = []
     const authenticator = client(7, {
       more: payload => {
-        heard.push(Buffer.from(payload).toString())
+        calls.push(Buffer.from(payload).toString())
         return ascii('answer')
       },
       done: payload => {
-        welcomed.push(Buffer.from(payload).toString())
+        replies.push(Buffer.from(payload).toString())
         return signing(7)
       }
     })
-    const { connecting, accepting } = meet({ authenticator }, { authenticator: server(7, ['more', 'done'], heard) })
+    const { connecting, accepting } = connectPair(
+      { authenticator },
+      { authenticator: server(7, ['more', 'done'], calls) }
+    )
     const [near, far] = await Promise.all([connecting, accepting])
-    expect(heard).to.deep.equal(['begin 2 8 1 start', 'challenge', 'more answer'])
-    expect(welcomed).to.deep.equal(['welcome'])
+    expect(calls).to.deep.equal(['begin 2 8 1 start', 'challenge', 'more answer'])
+    expect(replies).to.deep.equal(['welcome'])
     expect({ globalId: far.globalId, name: far.peer.name }).to.deep.equal({
       globalId: 4242n,
       name: { type: EntityType.Client, num: 4242n }
@@ -90,8 +97,8 @@ describe('an authorizer on msgr1', () => {
     await far.close()
   })
 
-  it('may do without a challenge', async () => {
-    const { connecting, accepting } = meet({ authenticator: client(1) }, { authenticator: server(1, ['done']) })
+  it('connect() succeeds on msgr1 when the server accepts the authorizer without a challenge', async () => {
+    const { connecting, accepting } = connectPair({ authenticator: client(1) }, { authenticator: server(1, ['done']) })
     const [near, far] = await Promise.all([connecting, accepting])
     expect(near.protocol).to.equal('msgr1')
     await near.close()
@@ -99,26 +106,29 @@ describe('an authorizer on msgr1', () => {
   })
 
   for (const steps of [['no'], ['more', 'no']] as const) {
-    it(`is refused ${steps.length === 1 ? 'at once' : 'after the challenge'}`, async () => {
-      const refused = meet({ authenticator: client(1) }, { authenticator: server(1, steps) })
+    it(`connect() rejects when the server refuses the authorizer ${steps.length === 1 ? 'immediately' : 'after the challenge'}`, async () => {
+      const refused = connectPair({ authenticator: client(1) }, { authenticator: server(1, steps) })
       expect(await failure(refused.connecting))
         .to.be.instanceOf(AuthRefusedError)
         .and.to.include({ errno: -13 })
       await failure(refused.accepting)
-      const reason = new Error('the authenticator knows why')
-      const told = meet({ authenticator: client(1, { refused: () => reason }) }, { authenticator: server(1, steps) })
-      expect(await failure(told.connecting)).to.equal(reason)
-      await failure(told.accepting)
+      const reason = new Error('custom refusal')
+      const custom = connectPair(
+        { authenticator: client(1, { refused: () => reason }) },
+        { authenticator: server(1, steps) }
+      )
+      expect(await failure(custom.connecting)).to.equal(reason)
+      await failure(custom.accepting)
     })
   }
 
-  it('ends with what the authenticator throws, at a challenge or at the proof of the server', async () => {
+  it('connect() rejects with the error that the authenticator throws on a challenge or authorizer reply', async () => {
     const reason = new Error('no proof')
     const fail = (): never => {
       throw reason
     }
     for (const overrides of [{ more: fail }, { done: fail }]) {
-      const { connecting, accepting } = meet(
+      const { connecting, accepting } = connectPair(
         { authenticator: client(1, overrides) },
         { authenticator: server(1, ['more', 'done']) }
       )
@@ -130,18 +140,18 @@ describe('an authorizer on msgr1', () => {
     }
   })
 
-  it('is shown to no monitor', async () => {
-    const authenticator = client(1, { start: () => expect.fail('It was asked for an authorizer') })
+  it('connect() sends no authorizer to a monitor on msgr1', async () => {
+    const authenticator = client(1, { start: () => expect.fail('Unexpected call of start()') })
     const name = { type: EntityType.Mon, num: 0n }
-    const { connecting, accepting } = meet({ peerType: EntityType.Mon, authenticator }, { name })
+    const { connecting, accepting } = connectPair({ peerType: EntityType.Mon, authenticator }, { name })
     const [near, far] = await Promise.all([connecting, accepting])
     await near.close()
     await far.close()
   })
 
-  it('needs a peer that signs as this side does', async () => {
+  it('connect() with an authorizer rejects a msgr1 server that lacks CEPHX_V2', async () => {
     const features = CEPH_FEATURES_ALL & ~CephFeature.CEPHX_V2
-    const { connecting, accepting } = meet(
+    const { connecting, accepting } = connectPair(
       { authenticator: client(1) },
       { features, authenticator: server(1, ['done']) }
     )
@@ -150,9 +160,9 @@ describe('an authorizer on msgr1', () => {
     await failure(accepting)
   })
 
-  it('leaves messages unsigned where one side has no room for signatures', async () => {
+  it('msgr1 messages are not signed if the server lacks MSG_AUTH', async () => {
     const features = CEPH_FEATURES_ALL & ~CephFeature.MSG_AUTH
-    const { connecting, accepting } = meet(
+    const { connecting, accepting } = connectPair(
       { authenticator: client(1) },
       { features, authenticator: server(2, ['done']) }
     )
@@ -163,8 +173,8 @@ describe('an authorizer on msgr1', () => {
     await far.close()
   })
 
-  it('ends the connection at a message that the other has not signed', async () => {
-    const { connecting, accepting } = meet({ authenticator: client(1) }, { authenticator: server(2, ['done']) })
+  it('the connection faults on a msgr1 message signed with the wrong key', async () => {
+    const { connecting, accepting } = connectPair({ authenticator: client(1) }, { authenticator: server(2, ['done']) })
     const [near, far] = await Promise.all([connecting, accepting])
     far.send({ type: 98, front: ascii('forged') })
     expect(await near.closed)
@@ -173,12 +183,16 @@ describe('an authorizer on msgr1', () => {
     expect(await far.closed).to.be.instanceOf(ConnectionFaultError)
   })
 
-  it('ends the connection at a message whose signature was removed on the way', async () => {
+  it('the connection faults on a msgr1 message whose signature was stripped in transit', async () => {
     const MSG = 7
-    /** The footer of an unsigned message ends with a signature of 0 and the flag COMPLETE alone. */
+    /** Rewrites a message footer as unsigned: signature 0 and only the COMPLETE flag. */
     const unsign = (bytes: Uint8Array): Uint8Array =>
       bytes[0] === MSG ? Uint8Array.of(...bytes.subarray(0, -9), 0, 0, 0, 0, 0, 0, 0, 0, 1) : bytes
-    const { connecting, accepting } = meet({ authenticator: client(1) }, { authenticator: server(1, ['done']) }, unsign)
+    const { connecting, accepting } = connectPair(
+      { authenticator: client(1) },
+      { authenticator: server(1, ['done']) },
+      unsign
+    )
     const [near, far] = await Promise.all([connecting, accepting])
     far.send({ type: 98, front: ascii('forged') })
     expect(await near.closed)

@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { encodeMessageV1, messageSignature } from '../../src/v1/message.js'
 
 describe('encodeMessageV1()', () => {
-  it('takes bytes, or text as UTF-8, and nothing else', () => {
+  it('encodeMessageV1() accepts bytes or a UTF-8 string as the front and throws TypeError for other types', () => {
     const form = { src: { type: 8, num: 1n }, msgAuth: false }
     const bytes = (front: unknown): string => toHex(encodeMessageV1({ type: 1, front: front as never }, 1n, form)[0]!)
     expect(bytes('é')).to.equal(bytes(Uint8Array.of(0xc3, 0xa9)))
@@ -15,7 +15,7 @@ describe('messageSignature()', () => {
   const header = { crc: 0x01020304, frontLen: 5, middleLen: 6, dataLen: 7, seq: 0x1_0000_0009n }
   const footer = { frontCrc: 0x11121314, middleCrc: 0x21222324, dataCrc: 0x31323334 }
 
-  it('is of checksums, lengths and the lower half of the sequence number', () => {
+  it('messageSignature() signs the CRCs, the section lengths and the low 32 bits of seq', () => {
     let signed = ''
     messageSignature(
       block => {
@@ -29,7 +29,7 @@ describe('messageSignature()', () => {
     expect(signed).to.equal(words.join(''))
   })
 
-  it('is the exclusive or of what was made of it', () => {
+  it('messageSignature() XORs the four u64 words of the signed block', () => {
     const made = fromHex('0100000000000000 0002000000000000 0000040000000000 0000000000000080')
     expect(messageSignature(() => made, header, footer)).to.equal(0x8000_0000_0004_0201n)
   })

@@ -5,13 +5,15 @@ import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type { Connection } from '@cephwire/messenger'
 import type { AcceptInit, ServerAuthenticator } from '@cephwire/messenger/accept'
 import type { FakeClock } from '@cephwire/messenger/testing'
-import { checkText, failure } from '../../support/attack.js'
+import { checkErrorText, failure } from '../../support/attack.js'
 import { secrets } from '../../support/authenticators.js'
 import { ascii } from '../../support/bytes.js'
 import { ScriptedClient, clientAddr, monAddr, monAddrV1 } from './scripted-client.js'
 import type { ClientScript, Phase } from './scripted-client.js'
 
-/** The counterpart of scriptedAuthenticator(): one challenge, then the fixed secrets. */
+/**
+ * Returns the server counterpart of scriptedAuthenticator(), which sends one challenge and then yields fixed secrets.
+ */
 export function scriptedServerAuthenticator(overrides: Partial<ServerAuthenticator> = {}): ServerAuthenticator {
   let conMode: ConMode = ConMode.Crc
   return {
@@ -34,7 +36,7 @@ export interface Accepted {
   readonly clock: FakeClock
 }
 
-/** A server that accepts a scripted client. */
+/** Starts accept() on an in-memory transport, with a scripted client at the other end. */
 export function accepted(init: AcceptedInit = {}): Accepted {
   const [near, far] = transportPair({ ...clientAddr, port: 50_000 })
   const clock = createFakeClock()
@@ -51,22 +53,22 @@ export function accepted(init: AcceptedInit = {}): Accepted {
 }
 
 /**
- * Plays a client up to `phase`, then lets it strike.
+ * Runs a scripted client up to `phase`, then calls `misbehave`.
  *
- * @returns the one error that the server ends in: it has closed the connection, and keeps its secrets
+ * @returns the server's error, after checking that the connection is closed and the error leaks no secrets
  */
 export async function attackServer(
   phase: Phase,
-  strike: (client: ScriptedClient) => unknown,
+  misbehave: (client: ScriptedClient) => unknown,
   init: AcceptedInit = {}
 ): Promise<Error> {
   const { client, accepting, clock } = accepted(init)
   await client.upTo(phase)
   const connection = phase === 'ready' ? await accepting : undefined
-  await strike(client)
+  await misbehave(client)
   const error = connection === undefined ? await failure(accepting) : (await connection.closed)!
   await client.rest()
-  checkText(error)
-  if (clock.sleepers > 0) throw new Error('The handshake deadline is left over')
+  checkErrorText(error)
+  if (clock.sleepers > 0) throw new Error('The handshake timer was not cleared')
   return error
 }

@@ -17,7 +17,7 @@ import type { Codec } from '@cephwire/codec'
 import type { Transport } from '@cephwire/messenger'
 import type { ClientIdent, Frame, Open, Revision, Seal } from '@cephwire/messenger/frames'
 import { secrets } from '../../support/authenticators.js'
-import { ascii, concat, place } from '../../support/bytes.js'
+import { ascii, concat, context } from '../../support/bytes.js'
 
 export const monAddr = parseEntityAddr('v2:10.0.0.1:3300/0')
 export const monAddrV1 = parseEntityAddr('v1:10.0.0.1:6789/0')
@@ -34,7 +34,7 @@ export const goodIdent: ClientIdent = {
   cookie: 0n
 }
 
-/** What the server waits for, in the order of the handshake. */
+/** Handshake phases in order, named after the input that the server waits for. */
 export const phases = ['banner', 'hello', 'auth', 'more', 'sign', 'ident', 'ready'] as const
 export type Phase = (typeof phases)[number]
 
@@ -43,7 +43,7 @@ export interface ClientScript {
   readonly conMode?: ConMode
 }
 
-/** The client half of a handshake, step by step, so that a test can go wrong at any step. */
+/** A msgr2 client that performs the handshake step by step, so that a test can deviate at any step. */
 export class ScriptedClient {
   readonly #transport: Transport
   readonly #chunks: AsyncIterator<Uint8Array>
@@ -54,7 +54,7 @@ export class ScriptedClient {
   #phase = 0
   seal: Seal
   open: Open
-  /** AUTH_SIGNATURE of this side, once authenticated. */
+  /** The client's valid AUTH_SIGNATURE, set after AUTH_DONE. */
   signature: Uint8Array = new Uint8Array(32)
 
   constructor(transport: Transport, { revision = 1, conMode = ConMode.Crc }: ClientScript = {}) {
@@ -62,7 +62,7 @@ export class ScriptedClient {
     this.#chunks = transport.chunks[Symbol.asyncIterator]()
     this.#conMode = conMode
     this.seal = crcSeal(revision)
-    this.open = crcOpen(revision, place)
+    this.open = crcOpen(revision, context)
   }
 
   async raw(...pieces: readonly Uint8Array[]): Promise<void> {
@@ -81,7 +81,7 @@ export class ScriptedClient {
   async take(length: number): Promise<Uint8Array> {
     while (this.#buffer.length < length) {
       const { value, done } = (await this.#chunks.next()) as IteratorResult<Uint8Array, undefined>
-      if (done === true) throw new Error(`The server left ${this.#buffer.length} of ${length} bytes`)
+      if (done === true) throw new Error(`The server closed after ${this.#buffer.length} of ${length} bytes`)
       this.#buffer = concat(this.#buffer, value)
     }
     const bytes = this.#buffer.subarray(0, length)
@@ -97,7 +97,7 @@ export class ScriptedClient {
     return frame
   }
 
-  /** What the server still sent, up to the end of the connection. */
+  /** Reads all remaining bytes from the server until the connection closes. */
   async rest(): Promise<Uint8Array> {
     for (;;) {
       const { value, done } = (await this.#chunks.next()) as IteratorResult<Uint8Array, undefined>
@@ -138,7 +138,7 @@ export class ScriptedClient {
         await this.read(Tag.ServerIdent)
         return
       default:
-        throw new Error('The handshake is over')
+        throw new Error('The handshake is already complete')
     }
   }
 
@@ -153,7 +153,7 @@ export class ScriptedClient {
     this.signature = sign(concat(...this.#received))
     if (this.#conMode === ConMode.Secure) {
       this.seal = secureSeal(secrets.connectionSecret, 'client')
-      this.open = secureOpen(secrets.connectionSecret, 'client', place)
+      this.open = secureOpen(secrets.connectionSecret, 'client', context)
     }
     const { segments } = await this.read(Tag.AuthSignature)
     if (Buffer.compare(segments[0]!, sign(sent)) !== 0) throw new Error('The signature of the server is wrong')

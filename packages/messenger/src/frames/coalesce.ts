@@ -1,14 +1,14 @@
-/** Pieces from this size on are not copied to join others: handling them alone costs less. */
-const LARGE_BYTES = 64 * 1024
+/** Size from which a buffer is passed on as it is, because copying costs more than a separate write. */
+const NO_COPY_THRESHOLD_BYTES = 64 * 1024
 
-/** Copies small neighbours into one buffer, and leaves other pieces as they are. */
-export function joinSmall(pieces: readonly Uint8Array[]): Uint8Array[] {
+/** Coalesces runs of adjacent small buffers into single buffers. Large buffers are not copied. */
+export function coalesce(pieces: readonly Uint8Array[]): Uint8Array[] {
   const joined: Uint8Array[] = []
   let from = 0
   for (let i = 0; i <= pieces.length; i++) {
     const piece = pieces[i]
-    if (piece !== undefined && piece.length < LARGE_BYTES) continue
-    // Up to here all are small.
+    if (piece !== undefined && piece.length < NO_COPY_THRESHOLD_BYTES) continue
+    // All buffers in the range [from, i) are small.
     if (i === from + 1) joined.push(pieces[from]!)
     else if (i > from) joined.push(join(pieces, from, i))
     if (piece !== undefined) joined.push(piece)
@@ -17,7 +17,7 @@ export function joinSmall(pieces: readonly Uint8Array[]): Uint8Array[] {
   return joined
 }
 
-/** Buffer.concat() checks each piece, which takes longer than to copy it. */
+/** Concatenates a range of buffers. Faster than Buffer.concat(), whose argument validation costs more than the copy. */
 function join(pieces: readonly Uint8Array[], from: number, to: number): Uint8Array {
   let length = 0
   for (let i = from; i < to; i++) length += pieces[i]!.length

@@ -1,15 +1,15 @@
 /*
-  A client with a manager, OSD or MDS, for one connection     src/auth/cephx/CephxAuthorizeHandler.cc
+  The authorizer exchange with a manager, OSD or MDS     src/auth/cephx/CephxAuthorizeHandler.cc
 
     client                               service
     start   authorizer               →   begin
     more                             ←   CephXAuthorizeChallenge
-            authorizer, the answer   →   more
+            authorizer + response    →   more
     done                             ←   CephXAuthorizeReply
 */
-import { Reader, Writer, entityTypeName } from '@cephwire/codec'
+import { Errno, Reader, Writer, entityTypeName } from '@cephwire/codec'
 import { systemClock } from '@cephwire/internal'
-import { AuthMethod, CephxKeyUsage, Errno } from '../constants.js'
+import { AuthMethod, CephxKeyUsage } from '../constants.js'
 import { randomU64, systemRandom } from '../crypto.js'
 import { AuthError, AuthMethodRejectedError, TicketExpiredError } from '../errors.js'
 import { CONNECTION_SECRET_BYTES, CRC, SECURE, checkConMode, checkConnectionSecret, hiddenSecrets } from '../secrets.js'
@@ -26,38 +26,39 @@ import type { Authorizer, VerifiedAuthorizer } from './authorizer.js'
 import type { ServiceSecrets } from './key-server.js'
 import type { AuthTicket } from './structs.js'
 
-/** With a service, the messenger also signs the messages of msgr1. */
+/** Returns the function that signs msgr1 messages on a service connection. */
 const signing = (sessionKey: CryptoKey): { readonly signMessage: (block: Uint8Array) => Uint8Array } => ({
   signMessage: block => sessionKey.sign(block)
 })
 
 export interface CephxServiceInit {
-  /** Filled by an authentication with a monitor. */
+  /** The ticket store that was filled by authenticating with a monitor. */
   readonly tickets: TicketStore
   readonly service: ServiceId
   readonly random?: RandomBytes | undefined
-  /** The clock of `tickets`. */
+  /** The monotonic clock used with `tickets`. Default: `systemClock`. */
   readonly clock?: Pick<Clock, 'now'> | undefined
 }
 
 /**
- * The client: shows the ticket for the service.
+ * Creates a cephx authenticator for one connection to a manager, OSD or MDS. It presents the service ticket in an
+ * authorizer.
  *
- * `start` throws {@link TicketExpiredError} when there is no valid one.
+ * Its `start` method throws {@link TicketExpiredError} if the store has no valid ticket for the service.
  */
 export function cephxService({ tickets, service, random, clock = systemClock }: CephxServiceInit): ClientAuthenticator {
-  let begun: { readonly authorizer: Authorizer; readonly sessionKey: CryptoKey } | undefined
-  const started = (): NonNullable<typeof begun> => {
-    if (begun === undefined) throw new AuthError('The authorizer conversation has not started')
-    return begun
+  let exchange: { readonly authorizer: Authorizer; readonly sessionKey: CryptoKey } | undefined
+  const started = (): NonNullable<typeof exchange> => {
+    if (exchange === undefined) throw new AuthError('The authorizer exchange has not started')
+    return exchange
   }
   return {
     method: AuthMethod.Cephx,
     start() {
       const ticket = tickets.valid(service, clock.now())
       if (ticket === undefined) throw new TicketExpiredError(service, entityTypeName(service))
-      begun = { authorizer: buildAuthorizer(ticket, tickets.globalId, { random }), sessionKey: ticket.sessionKey }
-      return begun.authorizer.payload
+      exchange = { authorizer: buildAuthorizer(ticket, tickets.globalId, { random }), sessionKey: ticket.sessionKey }
+      return exchange.authorizer.payload
     },
     more: payload => started().authorizer.addChallenge(payload),
     done(payload, { conMode }) {
@@ -72,21 +73,23 @@ export function cephxService({ tickets, service, random, clock = systemClock }: 
 }
 
 export interface AuthorizerServerInit {
-  /** What this daemon is. */
+  /** The service type of this daemon. */
   readonly service: ServiceId
   readonly secrets: ServiceSecrets
-  /** Default: secure and crc. */
+  /** Allowed connection modes. Default: secure and crc. */
   readonly modes?: readonly ConMode[] | undefined
   readonly random?: RandomBytes | undefined
 }
 
-/** A daemon's side of one connection. */
+/** The daemon side of the authorizer exchange on one connection. */
 export interface AuthorizerSession extends ServerAuthenticator {
-  /** What the ticket says about the client: name, global_id, caps. Undefined until it is verified. */
+  /** The client's verified ticket, with its name, global_id and caps. Undefined until verification succeeds. */
   readonly ticket: AuthTicket | undefined
 }
 
-/** The service: verifies the ticket that a client shows. */
+/**
+ * Creates the daemon side of cephx for one connection. It challenges the client and verifies the client's authorizer.
+ */
 export function createAuthorizerServer(init: AuthorizerServerInit): AuthorizerSession {
   const { service, secrets, modes = [SECURE, CRC], random = systemRandom } = init
   let conMode: ConMode | undefined
@@ -106,9 +109,9 @@ export function createAuthorizerServer(init: AuthorizerServerInit): AuthorizerSe
     },
     begin({ method, preferredModes, payload }) {
       conMode = preferredModes.find((wanted): wanted is ConMode => modes.some(mode => mode === wanted))
-      if (conMode === undefined || method !== AuthMethod.Cephx) return refuse(Errno.OpNotSupp)
+      if (conMode === undefined || method !== AuthMethod.Cephx) return refuse(-Errno.EOPNOTSUPP)
       const verified = verify(payload)
-      if (verified === undefined) return refuse(Errno.Acces)
+      if (verified === undefined) return refuse(-Errno.EACCES)
       const value = { serverChallenge: (challenge = randomU64(random)) }
       const { sessionKey } = verified.info
       const usage = CephxKeyUsage.AuthorizeChallenge
@@ -121,9 +124,9 @@ export function createAuthorizerServer(init: AuthorizerServerInit): AuthorizerSe
       const verified = verify(payload)
       const expected = challenge === undefined ? undefined : plusOne(challenge)
       challenge = undefined
-      if (verified === undefined || conMode === undefined || expected === undefined) return refuse(Errno.Acces)
+      if (verified === undefined || conMode === undefined || expected === undefined) return refuse(-Errno.EACCES)
       const { info, authorize } = verified
-      if (authorize.serverChallengePlusOne !== expected) return refuse(Errno.Acces)
+      if (authorize.serverChallengePlusOne !== expected) return refuse(-Errno.EACCES)
       const { sessionKey } = info
       const connectionSecret = random(conMode === SECURE ? CONNECTION_SECRET_BYTES : 0)
       const reply = { noncePlusOne: plusOne(authorize.authorizerNonce), connectionSecret }

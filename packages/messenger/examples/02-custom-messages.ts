@@ -6,14 +6,14 @@ import { ConMode, connect, socketTransport } from '@cephwire/messenger'
 import { accept, remoteAddr } from '@cephwire/messenger/accept'
 import type { AddressInfo, Socket } from 'node:net'
 
-// Two messages: each has a number, and its fields in the order of the wire.
-const question = { type: 0x9001, codec: versioned({ v: 1, compat: 1 }, { text: string }) }
-const answer = { type: 0x9002, codec: versioned({ v: 1, compat: 1 }, { words: u32 }) }
+// Two message types, each with a type number and its fields in wire order.
+const request = { type: 0x9001, codec: versioned({ v: 1, compat: 1 }, { text: string }) }
+const reply = { type: 0x9002, codec: versioned({ v: 1, compat: 1 }, { words: u32 }) }
 
 const nothing = new Uint8Array(0)
 const done = { kind: 'done', globalId: 1n, conMode: ConMode.Crc, payload: nothing, secrets: {} } as const
 
-/** Counts words until the client goes. */
+/** Replies with word counts until the client disconnects. */
 async function serve(socket: Socket): Promise<void> {
   const connection = await accept(socketTransport(socket, remoteAddr(socket, 'msgr2')), {
     protocol: 'msgr2',
@@ -22,8 +22,8 @@ async function serve(socket: Socket): Promise<void> {
     authenticator: { begin: () => done, more: () => done }
   })
   for await (const { tid, front } of connection) {
-    const { text } = decode(question.codec, front)
-    connection.send({ type: answer.type, tid, front: encode(answer.codec, { words: text.split(' ').length }) })
+    const { text } = decode(request.codec, front)
+    connection.send({ type: reply.type, tid, front: encode(reply.codec, { words: text.split(' ').length }) })
   }
 }
 
@@ -33,9 +33,9 @@ const addr = parseEntityAddr(`v2:127.0.0.1:${(server.address() as AddressInfo).p
 
 const authenticator = { method: 1, start: () => nothing, more: () => nothing, done: () => ({}) }
 const connection = await connect({ addr, authenticator })
-connection.send({ type: question.type, tid: 1n, front: encode(question.codec, { text: 'how many words' }) })
+connection.send({ type: request.type, tid: 1n, front: encode(request.codec, { text: 'how many words' }) })
 for await (const { tid, front } of connection) {
-  console.log(tid, decode(answer.codec, front).words)
+  console.log(tid, decode(reply.codec, front).words)
   break
 }
 await connection.close()

@@ -2,7 +2,7 @@ import { parseEntityAddr } from '@cephwire/codec'
 import { MessengerError, connect } from '@cephwire/messenger'
 import { transportPair } from '@cephwire/messenger/testing'
 
-// Somebody else listens on the port.
+// Simulate an HTTP server listening on the port.
 const [ours, theirs] = transportPair()
 await theirs.write(new TextEncoder().encode('HTTP/1.1 400 Bad Request\r\n\r\n'))
 

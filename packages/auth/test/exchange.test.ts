@@ -23,14 +23,14 @@ import {
   authenticated,
   client,
   createMon,
-  join,
+  connectPair,
   keyTypes,
-  meet,
+  attemptHandshake,
   monAddrV1,
   reasonOf,
   renew
 } from './support/pair.js'
-import type { Joined, Mon } from './support/pair.js'
+import type { ConnectedPair, Mon } from './support/pair.js'
 
 async function rejection(promise: Promise<unknown>): Promise<Error> {
   try {
@@ -38,18 +38,21 @@ async function rejection(promise: Promise<unknown>): Promise<Error> {
   } catch (error) {
     return error as Error
   }
-  throw new Error('It did not fail')
+  throw new Error('Expected the promise to reject')
 }
 
-async function close({ client, mon }: Joined): Promise<void> {
+async function close({ client, mon }: ConnectedPair): Promise<void> {
   await client.close()
   await mon.close()
 }
 
-/** Authenticates by messages, as on msgr1. */
-async function joinLegacy(mon: Mon, authenticator: MonAuthenticator): Promise<Joined & { readonly replies: number[] }> {
-  const joined = await join(mon, authenticator, { connect: { addr: monAddrV1 }, accept: { protocol: 'msgr1' } })
-  const { client, mon: connection, session } = joined
+/** Connects over msgr1 and authenticates with MAuth messages. */
+async function connectPairV1(
+  mon: Mon,
+  authenticator: MonAuthenticator
+): Promise<ConnectedPair & { readonly replies: number[] }> {
+  const pair = await connectPair(mon, authenticator, { connect: { addr: monAddrV1 }, accept: { protocol: 'msgr1' } })
+  const { client, mon: connection, session } = pair
   const requests = connection[Symbol.asyncIterator]()
   const answers = client[Symbol.asyncIterator]()
   const replies: number[] = []
@@ -66,54 +69,54 @@ async function joinLegacy(mon: Mon, authenticator: MonAuthenticator): Promise<Jo
   const last = first.finished ? first : await exchange(first.protocol, authenticator.more(first.payload))
   expect(last.finished).to.equal(true)
   authenticator.done(last.payload, { globalId: last.globalId, conMode: CRC })
-  return { ...joined, replies }
+  return { ...pair, replies }
 }
 
 for (const keyType of keyTypes) {
   const { typeName } = CryptoKey.generate(keyType)
 
-  describe(`cephx between both halves, key type ${typeName}`, () => {
+  describe(`cephx between client and server, key type ${typeName}`, () => {
     for (const [title, mode, revision] of [
       ['msgr2.1 crc', CRC, 1],
       ['msgr2.1 secure', SECURE, 1],
       ['msgr2.0 crc', CRC, 0]
     ] as const) {
-      it(`authenticates on ${title}, with tickets for every service`, async () => {
+      it(`cephx authenticates on ${title} and fetches tickets for every service`, async () => {
         const mon = createMon(keyType)
         const tickets = new TicketStore()
-        const joined = await join(mon, client(mon, tickets), { mode, accept: { revision } })
-        expect(joined.client.protocol).to.equal(`msgr2.${revision}`)
-        expect(joined.client.conMode).to.equal(mode)
-        expect(joined.session).to.include({ authenticated: true, globalIdStatus: 'new_ok', globalId: 4100n })
-        expect(joined.session.entity).to.deep.equal(admin)
-        expect(joined.mon.globalId).to.equal(4100n)
+        const pair = await connectPair(mon, client(mon, tickets), { mode, accept: { revision } })
+        expect(pair.client.protocol).to.equal(`msgr2.${revision}`)
+        expect(pair.client.conMode).to.equal(mode)
+        expect(pair.session).to.include({ authenticated: true, globalIdStatus: 'new_ok', globalId: 4100n })
+        expect(pair.session.entity).to.deep.equal(admin)
+        expect(pair.mon.globalId).to.equal(4100n)
         expect(tickets.services()).to.have.members(Object.values(ServiceId))
         expect(tickets.get(ServiceId.Osd)!.sessionKey.type).to.equal(keyType)
-        joined.client.send({ type: 4, front: Uint8Array.of(1, 2, 3) })
-        const message = await joined.mon[Symbol.asyncIterator]().next()
+        pair.client.send({ type: 4, front: Uint8Array.of(1, 2, 3) })
+        const message = await pair.mon[Symbol.asyncIterator]().next()
         expect([...(message.value as Message).front]).to.deep.equal([1, 2, 3])
-        await close(joined)
+        await close(pair)
       })
     }
 
-    it('authenticates on msgr1 by messages', async () => {
+    it('cephx authenticates and renews tickets with MAuth messages on msgr1', async () => {
       const mon = createMon(keyType)
       const tickets = new TicketStore()
       const authenticator = client(mon, tickets)
-      const joined = await joinLegacy(mon, authenticator)
-      expect(joined.replies).to.deep.equal([0, 0])
-      expect(joined.session).to.include({ authenticated: true, globalIdStatus: 'new_ok', globalId: 4100n })
+      const pair = await connectPairV1(mon, authenticator)
+      expect(pair.replies).to.deep.equal([0, 0])
+      expect(pair.session).to.include({ authenticated: true, globalIdStatus: 'new_ok', globalId: 4100n })
       expect(tickets.services()).to.have.members(Object.values(ServiceId))
       await mon.clock.advance(3_000_000)
-      expect(renew(joined.session, authenticator)).to.include({ result: 0, finished: false })
-      await close(joined)
+      expect(renew(pair.session, authenticator)).to.include({ result: 0, finished: false })
+      await close(pair)
     })
 
-    it('reclaims its global_id on another protocol and another monitor of the cluster', async () => {
+    it('the client reclaims its global_id over another protocol and with another monitor', async () => {
       const mon = createMon(keyType)
       const tickets = new TicketStore()
-      await close(await joinLegacy(mon, client(mon, tickets)))
-      const again = await join(mon, client(mon, tickets))
+      await close(await connectPairV1(mon, client(mon, tickets)))
+      const again = await connectPair(mon, client(mon, tickets))
       expect(again.session).to.include({ globalId: 4100n, globalIdStatus: 'reclaim_ok' })
       await close(again)
       const { session } = authenticated(
@@ -129,31 +132,31 @@ for (const keyType of keyTypes) {
       expect(session).to.include({ globalId: 4100n, globalIdStatus: 'reclaim_ok' })
     })
 
-    it('refuses a wrong key on both sides', async () => {
+    it('connect() rejects with EACCES when the client has the wrong key', async () => {
       const mon = createMon(keyType)
       const authenticator = cephx({ entity: admin, key: CryptoKey.generate(keyType) })
-      const error = await rejection(join(mon, authenticator))
+      const error = await rejection(connectPair(mon, authenticator))
       expect(error).to.be.instanceOf(AuthMethodRejectedError)
       expect(error).to.deep.include({ errno: -13, allowedModes: [2, 1] })
     })
 
     for (const mode of [CRC, SECURE]) {
       for (const from of ['client', 'server'] as const) {
-        it(`notices any change of what the ${from} says, in mode ${mode}`, async () => {
+        it(`the handshake fails when any of the ${from}'s first four frames is modified, in con_mode ${mode}`, async () => {
           const mon = createMon(keyType)
           for (const frame of [0, 1, 2, 3]) {
-            const tamper = changing(from, frame)
-            const met = await meet(mon, client(mon), { mode, tamper })
-            // Another challenge or global_id ends in a refusal, all else at the signature.
+            const tamper = tamperWith(from, frame)
+            const outcome = await attemptHandshake(mon, client(mon), { mode, tamper })
+            // A modified challenge or global_id causes an auth rejection. Any other change fails the signature check.
             const refused = frame === 2
-            const victim = from === 'server' ? met.mon : met.client
+            const victim = from === 'server' ? outcome.mon : outcome.client
             const expected = refused ? AUTH_REFUSALS : [FrameIntegrityError]
             const reason = reasonOf(victim)
             expect(
               expected.some(type => reason instanceof type),
               `${from} ${frame}: ${String(reason)}`
             ).to.equal(true)
-            expect([met.client.status, met.mon.status]).to.deep.equal(['rejected', 'rejected'])
+            expect([outcome.client.status, outcome.mon.status]).to.deep.equal(['rejected', 'rejected'])
           }
         })
       }
@@ -163,8 +166,11 @@ for (const keyType of keyTypes) {
 
 const AUTH_REFUSALS = [AuthMethodRejectedError, AuthRefusedError]
 
-/** Changes one of banner, HELLO, and the two frames behind it, which one side writes, with a right checksum. */
-function changing(from: 'client' | 'server', frame: number) {
+/**
+ * Returns a hook that modifies one of a side's first four frames (banner, HELLO, two auth frames) and recomputes its
+ * CRC.
+ */
+function tamperWith(from: 'client' | 'server', frame: number) {
   return ([near, far]: readonly [Transport, Transport]): readonly [Transport, Transport] => {
     let written = 0
     const changed = (transport: Transport): Transport => ({
@@ -172,7 +178,7 @@ function changing(from: 'client' | 'server', frame: number) {
       write(bytes) {
         const frames = written === 0 || written > frame ? [bytes] : framesOf(bytes)
         return transport.write(
-          Buffer.concat(frames.map(bytes => (written++ === frame ? change(bytes, frame === 0) : bytes)))
+          Buffer.concat(frames.map(bytes => (written++ === frame ? change(bytes, { isBanner: frame === 0 }) : bytes)))
         )
       }
     })
@@ -180,7 +186,7 @@ function changing(from: 'client' | 'server', frame: number) {
   }
 }
 
-/** Frames of one segment, as all of a handshake are: what is said before a wait goes out together. */
+/** Splits a write into single-segment handshake frames, which may have been pipelined. */
 function framesOf(bytes: Uint8Array): readonly Uint8Array[] {
   const frames: Uint8Array[] = []
   for (let at = 0; at < bytes.length; at += frames.at(-1)!.length) {
@@ -190,10 +196,10 @@ function framesOf(bytes: Uint8Array): readonly Uint8Array[] {
   return frames
 }
 
-function change(bytes: Uint8Array, banner: boolean): Uint8Array {
+function change(bytes: Uint8Array, { isBanner }: { readonly isBanner: boolean }): Uint8Array {
   const changed = Uint8Array.from(bytes)
-  // Of the banner the feature of compression, which is for nothing here.
-  if (banner) changed[10]! ^= 2
+  // In the banner, flip the compression feature, which has no effect here.
+  if (isBanner) changed[10]! ^= 2
   else {
     changed[changed.length - 5]! ^= 1
     const crc = crc32c(0xffffffff, changed.subarray(PREAMBLE_BYTES, -4))
@@ -202,34 +208,34 @@ function change(bytes: Uint8Array, banner: boolean): Uint8Array {
   return changed
 }
 
-describe('none between both halves', () => {
-  it('authenticates on msgr2 in crc mode, and signs with zeros', async () => {
+describe('auth method none between client and server', () => {
+  it('auth method none authenticates on msgr2 in crc mode', async () => {
     const mon = createMon(CryptoKeyType.Aes, { methods: [AuthMethod.None] })
-    const joined = await join(mon, authNone({ entity: admin }), { mode: CRC })
-    expect(joined.session).to.include({ authenticated: true, globalIdStatus: 'new_ok', method: AuthMethod.None })
-    await close(joined)
+    const pair = await connectPair(mon, authNone({ entity: admin }), { mode: CRC })
+    expect(pair.session).to.include({ authenticated: true, globalIdStatus: 'new_ok', method: AuthMethod.None })
+    await close(pair)
   })
 
-  it('authenticates on msgr1 with one message', async () => {
+  it('auth method none authenticates on msgr1 with a single MAuth', async () => {
     const mon = createMon(CryptoKeyType.Aes, { methods: [AuthMethod.None] })
-    const joined = await joinLegacy(mon, authNone({ entity: admin }))
-    expect(joined.replies).to.deep.equal([0])
-    await close(joined)
+    const pair = await connectPairV1(mon, authNone({ entity: admin }))
+    expect(pair.replies).to.deep.equal([0])
+    await close(pair)
   })
 
-  it('has no secure mode', async () => {
+  it('auth method none is rejected with ENOTSUP in secure mode', async () => {
     const mon = createMon(CryptoKeyType.Aes, { methods: [AuthMethod.None] })
-    const error = await rejection(join(mon, authNone({ entity: admin }), { mode: SECURE }))
+    const error = await rejection(connectPair(mon, authNone({ entity: admin }), { mode: SECURE }))
     expect(error).to.include({ errno: -95 })
   })
 
-  it('is refused where cephx is required', async () => {
-    const error = await rejection(join(createMon(), authNone({ entity: admin }), { mode: CRC }))
+  it('auth method none is rejected with ENOTSUP when the monitor requires cephx', async () => {
+    const error = await rejection(connectPair(createMon(), authNone({ entity: admin }), { mode: CRC }))
     expect(error).to.be.instanceOf(AuthMethodRejectedError)
     expect(error).to.deep.include({ errno: -95, allowedMethods: [AuthMethod.Cephx] })
   })
 
-  it('gives an old global_id back to whoever says so', () => {
+  it('auth method none lets a client reclaim any global_id, with status reclaim_insecure', () => {
     const mon = createMon(CryptoKeyType.Aes, { methods: [AuthMethod.None] })
     const session = mon.server.session()
     const payload = authNone({ entity: admin, globalId: 77n }).start()
@@ -239,7 +245,7 @@ describe('none between both halves', () => {
   })
 })
 
-describe('the choice of a method on msgr1', () => {
+describe('auth method negotiation on msgr1', () => {
   const hello = (methods: readonly number[], serverMethods: readonly (1 | 2)[], features = CEPH_FEATURES_ALL) => {
     const mon = createMon(CryptoKeyType.Aes, { methods: serverMethods })
     const payload = client(mon).hello(methods)
@@ -247,29 +253,29 @@ describe('the choice of a method on msgr1', () => {
     return { protocol, result }
   }
 
-  it('is the server’s', () => {
+  it("the server's order of preference selects the auth method on msgr1", () => {
     expect(hello([1, 2], [2, 1])).to.deep.equal({ protocol: 2, result: 0 })
     expect(hello([1, 2], [1, 2])).to.deep.equal({ protocol: 1, result: 0 })
     expect(hello([1], [2, 1])).to.deep.equal({ protocol: 1, result: 0 })
   })
 
-  it('ends with −95 where there is none in common', () => {
+  it('the first MAuth fails with ENOTSUP when there is no common auth method', () => {
     expect(hello([1, 4], [2])).to.deep.equal({ protocol: 0, result: -95 })
   })
 
-  it('is not cephx for who cannot answer challenges to authorizers', () => {
+  it('the server does not select cephx for a msgr1 client without CEPHX_V2', () => {
     const features = CEPH_FEATURES_ALL & ~CephFeature.CEPHX_V2
     expect(hello([2], [2], features)).to.deep.equal({ protocol: 0, result: -95 })
   })
 })
 
-describe('a server that refuses', () => {
-  it('says so on both sides', async () => {
+describe('a rejected client', () => {
+  it('both connect() and accept() reject with EACCES for an unknown entity', async () => {
     const mon = createMon()
     const ghost = cephx({ entity: parseAuthEntity('client.ghost'), key: mon.key })
-    const met = await meet(mon, ghost)
-    expect(reasonOf(met.client)).to.be.instanceOf(AuthMethodRejectedError).and.to.include({ errno: -13 })
-    expect(reasonOf(met.mon)).to.be.instanceOf(AuthRefusedError).and.to.include({ errno: -13 })
-    expect(met.session.authenticated).to.equal(false)
+    const outcome = await attemptHandshake(mon, ghost)
+    expect(reasonOf(outcome.client)).to.be.instanceOf(AuthMethodRejectedError).and.to.include({ errno: -13 })
+    expect(reasonOf(outcome.mon)).to.be.instanceOf(AuthRefusedError).and.to.include({ errno: -13 })
+    expect(outcome.session.authenticated).to.equal(false)
   })
 })

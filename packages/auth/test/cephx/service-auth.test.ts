@@ -23,7 +23,7 @@ import { readVector, recordedRandom, stoppedClock, thrownBy } from '../support/v
 type More = AuthStep & { readonly kind: 'more' }
 type Done = AuthStep & { readonly kind: 'done' }
 
-/** The tickets after the two recorded conversations with the monitor. */
+/** Returns the ticket store that results from replaying the two recorded monitor exchanges. */
 function recordedTickets(): TicketStore {
   const tickets = new TicketStore()
   for (const file of ['tentacle-aes256k-secure', 'tentacle-aes256k-reclaim']) {
@@ -41,7 +41,7 @@ function recordedTickets(): TicketStore {
 describe('cephxService()', () => {
   const vector = readVector('tentacle-aes256k-mgr')
 
-  it('goes through tentacle-aes256k-mgr', () => {
+  it('cephxService() reproduces the authorizer exchange recorded with a Tentacle manager', () => {
     const service = ServiceId.Mgr
     const manager = cephxService({ tickets: recordedTickets(), service, random: recordedRandom, clock: stoppedClock() })
     expect(toHex(manager.start())).to.equal(toHex(vector.bytes('request')))
@@ -51,7 +51,7 @@ describe('cephxService()', () => {
     expect(toHex(secrets.connectionSecret!)).to.equal(toHex(vector.bytes('connection_secret')))
   })
 
-  it('refuses every truncation of what the manager said', () => {
+  it("cephxService() rejects every truncation of the manager's challenge and reply", () => {
     const tickets = recordedTickets()
     for (const name of ['challenge', 'done'] as const) {
       for (const cut of everyTruncation(vector.bytes(name))) {
@@ -65,7 +65,7 @@ describe('cephxService()', () => {
     }
   })
 
-  it('says which ticket is missing or over', () => {
+  it('start() throws a TicketExpiredError that names the service if its ticket is missing or expired', () => {
     const tickets = recordedTickets()
     const start = (store: TicketStore, now: number): unknown =>
       thrownBy(() => cephxService({ tickets: store, service: ServiceId.Mgr, clock: stoppedClock(now) }).start())
@@ -76,7 +76,7 @@ describe('cephxService()', () => {
     }
   })
 
-  it('throws when called out of order', () => {
+  it('cephxService() throws AuthError if more() or done() is called before start()', () => {
     const manager = cephxService({ tickets: recordedTickets(), service: ServiceId.Mgr, clock: stoppedClock() })
     expect(() => manager.more(vector.bytes('challenge'))).to.throw(AuthError)
     expect(() => manager.done(vector.bytes('done'), { globalId: 0n, conMode: SECURE })).to.throw(AuthError)
@@ -98,7 +98,7 @@ for (const keyType of keyTypes) {
     }
 
     for (const conMode of [CRC, SECURE]) {
-      it(`lets a client in that answers its challenge, in mode ${conMode}`, () => {
+      it(`the authorizer server accepts a correct challenge response in con_mode ${conMode}`, () => {
         const { daemon, begin, peer, globalId } = setUp()
         const session = daemon()
         const other = peer()
@@ -116,7 +116,7 @@ for (const keyType of keyTypes) {
 
     const refused = (step: AuthStep): number => (step.kind === 'bad_method' ? step.result : 0)
 
-    it('refuses an authorizer without an answer, a replayed answer, and an answer to another challenge', () => {
+    it('the authorizer server rejects a missing, stale or mismatched challenge response', () => {
       const { daemon, begin, peer } = setUp()
       const other = peer()
       const session = daemon()
@@ -129,7 +129,7 @@ for (const keyType of keyTypes) {
       expect(refused(another.more(other.more(challenge.payload)))).to.equal(-13)
     })
 
-    it('refuses a ticket for another service, of a wiped secret, or changed', () => {
+    it('the authorizer server rejects a ticket for another service or global_id, a corrupted ticket, and a wiped secret', () => {
       const { daemon, begin, peer, mon, tickets, globalId } = setUp()
       expect(refused(begin(daemon(ServiceId.Osd), peer().start()))).to.equal(-13)
       const lie = buildAuthorizer(tickets.get(ServiceId.Mgr)!, globalId + 1n).payload
@@ -141,7 +141,7 @@ for (const keyType of keyTypes) {
       expect(refused(begin(daemon(), peer().start()))).to.equal(-13)
     })
 
-    it('refuses every truncation, other methods and other modes', () => {
+    it('the authorizer server rejects truncated authorizers and unsupported auth methods or connection modes', () => {
       const { daemon, begin, peer } = setUp()
       for (const cut of everyTruncation(peer().start())) expect(refused(begin(daemon(), cut))).to.equal(-13)
       expect(refused(begin(daemon(), peer().start(), [99]))).to.equal(-95)

@@ -8,12 +8,12 @@ import type { ServerAuthenticator } from '@cephwire/messenger/accept'
 const addr = parseEntityAddr('v2:10.0.0.1:3300/0')
 const nothing = new Uint8Array(0)
 
-/** Proves nothing, as CEPH_AUTH_NONE. Real ones are in @cephwire/auth. */
+/** Stub authenticator with method CEPH_AUTH_NONE. @cephwire/auth has the real authenticators. */
 const clientAuth: ClientAuthenticator = { method: 1, start: () => nothing, more: () => nothing, done: () => ({}) }
 const done = { kind: 'done', globalId: 4117n, conMode: ConMode.Crc, payload: nothing, secrets: {} } as const
 const serverAuth: ServerAuthenticator = { begin: () => done, more: () => done }
 
-/** Sends every message back. */
+/** Echoes every message. */
 async function serve(): Promise<void> {
   const name = { type: EntityType.Mon, num: 0n }
   const connection = await accept(theirs, { protocol: 'msgr2', addrs: [addr], name, authenticator: serverAuth })
