@@ -3,7 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** A suite that asks Ceph's own tool; without it the suite is skipped, and its title says so. */
+/**
+ * Declares a suite that runs one of Ceph's tools. If the tool is not installed, the suite is skipped with a note in its
+ * title.
+ */
 export function describeWithTool(tool: string, title: string, body: (run: Run) => void): void {
   const found = spawnSync(tool, ['--help'], { env: cleanEnv({}) }).error === undefined
   if (found) describe(title, () => body((args, env) => run(tool, args, env)))
@@ -24,10 +27,10 @@ function run(tool: string, args: readonly string[], env: Readonly<Record<string,
 }
 
 function cleanEnv(env: Readonly<Record<string, string>>): Record<string, string> {
-  return { PATH: process.env['PATH'] ?? '', HOME: '/home/nobody', ...env }
+  return { PATH: process.env['PATH'] ?? '', HOME: '/home/user', ...env }
 }
 
-/** A directory that is removed after the suite. */
+/** Creates a temporary directory for the suite, and returns a function that resolves file names in it. */
 export function temporaryDirectory(): (name: string) => string {
   let directory = ''
   before(() => {

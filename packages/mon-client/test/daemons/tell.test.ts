@@ -139,7 +139,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
   })
 
   it('manager commands time out with reason no-mgr until a manager becomes active', async () => {
-    const error = await rejection(client.mgrCommand('pg stat', { timeout: 200 }), MonTimeoutError)
+    const error = await rejection(client.mgrCommand({ prefix: 'pg stat' }, { timeout: 200 }), MonTimeoutError)
     expect(error).to.include({ reason: 'no-mgr', mayHaveExecuted: false, operation: 'mgr command pg stat' })
     const mgr = await start({ type: ServiceId.Mgr })
     const answer = client.tell('mgr', 'version')

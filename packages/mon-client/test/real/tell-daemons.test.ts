@@ -160,7 +160,7 @@ for (const release of releasesUnderTest()) {
       it(`tell() and mgrCommand() reject an unknown command with EINVAL (${msMode})`, async () => {
         await withClient({ msMode }, async client => {
           for (const target of ['osd.0', 'mgr', 'mds.a', pgid]) {
-            const error = await rejection(client.tell(target, 'no such command'), MonCommandError)
+            const error = await rejection(client.tell(target, { prefix: 'no such command' }), MonCommandError)
             expect(error, target).to.include({ code: 'EINVAL', prefix: 'no such command' })
           }
           const stat = await client.mgrCommand({ prefix: 'pg stat', format: 'json' })

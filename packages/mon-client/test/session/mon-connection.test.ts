@@ -103,7 +103,7 @@ describe('openDedicatedConnection()', () => {
   })
 })
 
-describe('destroyedBy()', () => {
+describe('destroyOnAbort()', () => {
   it('leaves the connection open after the callback succeeds, even if the signal is aborted later', async () => {
     const connection = new FakeConnection()
     const controller = new AbortController()
