@@ -18,7 +18,7 @@ const checks: readonly Mutant[] = [
     'the signature of a message on msgr1 that was removed',
     'messenger/src/v1/message.ts',
     ['if (signMessage !== undefined && signed !==', 'if (signMessage !== undefined && signed !== 0n && signed !=='],
-    ['test/v1/authorizer.test.ts', 'removed on the way']
+    ['test/v1/authorizer.test.ts', 'signature was stripped']
   ),
   check(
     'the magic number in sealed values',
@@ -30,25 +30,25 @@ const checks: readonly Mutant[] = [
     'the signature of a handshake',
     'messenger/src/handshake/signature.ts',
     ['timingSafeEqual(signature, sign(secrets, sent))', 'true'],
-    hostile('authentication', 'AU-17')
+    hostile('authentication', 'rejects .*invalid AUTH_SIGNATURE')
   ),
   check(
     'the nonce of a server that was started again',
     'messenger/src/handshake/client.ts',
     ['sameEntityAddr(each, addr)', 'sameEntityAddr({ ...each, nonce: addr.nonce }, addr)'],
-    hostile('state-machine', 'NT-08')
+    hostile('state-machine', 'rejects a SERVER_IDENT with|mismatched SERVER_IDENT')
   ),
   check(
     'secure mode with revision 0',
     'messenger/src/handshake/client.ts',
     ['revision === 1 ? preferredModes', 'revision >= 0 ? preferredModes'],
-    hostile('banner', 'BN-08')
+    hostile('banner', 'msgr2.0 peer')
   ),
   check(
     'the tag of a secure block',
     'messenger/src/onwire/secure.ts',
     ['decipher.final()', 'void 0'],
-    hostile('secure', 'GC-01')
+    hostile('secure', 'any byte of the first block')
   ),
   check(
     'a nonce that comes for the second time',
@@ -60,32 +60,37 @@ const checks: readonly Mutant[] = [
     'the checksum of a preamble',
     'messenger/src/frames/frame.ts',
     ['view.getUint32(Offset.crc, true) !== crc32c(0, checksummed)', 'false'],
-    hostile('frames', 'FR-04')
+    hostile('frames', 'wrong preamble CRC')
   ),
   check(
     'the checksum of a segment',
     'messenger/src/onwire/crc.ts',
     ['crc32c(SEGMENT_SEED, bytes) !== crc', 'false'],
-    hostile('frames', 'FR-18')
+    hostile('frames', 'wrong segment CRC|wrong CRC in the')
   ),
   check(
     'the size of a front',
     'messenger/src/frames/frame.ts',
     ['front > limits.maxFrontBytes', 'false'],
-    hostile('frames', 'FR-15')
+    hostile('frames', 'without allocating its body')
   ),
   check(
     'the size of a handshake',
     'messenger/src/frames/frame-stream.ts',
     ['this.#preAuthBytes > limits.maxPreAuthBytes', 'false'],
-    hostile('frames', 'FR-16')
+    hostile('frames', '64 KiB plus one byte|more than 256 KiB')
   ),
-  check('global_id 0', 'auth/src/cephx/client.ts', ['globalId === 0n', 'false'], cephx('client-hostile', 'AU-20')),
+  check(
+    'global_id 0',
+    'auth/src/cephx/client.ts',
+    ['globalId === 0n', 'false'],
+    cephx('client-hostile', 'rejects global_id 0|a different global_id')
+  ),
   check(
     'the status of an answer that is complete otherwise',
     'auth/src/cephx/client.ts',
     ['if (status !== 0)', 'if (false)'],
-    cephx('client-hostile', 'AU-21')
+    cephx('client-hostile', 'a non-zero status')
   ),
   check(
     'the proof of a daemon',
@@ -97,13 +102,13 @@ const checks: readonly Mutant[] = [
     'the proof of a client',
     'auth/src/cephx/handler.ts',
     ['timingSafeEqual(encode(u64, expected), encode(u64, proof)) ? key : undefined', 'key'],
-    ['test/auth-server.test.ts', 'SV-0[45]']
+    ['test/auth-server.test.ts', 'wrong key and an unknown entity|replayed from another connection']
   ),
   check(
     'the code that authenticates what a key of type aes256k has sealed',
     'auth/src/crypto.ts',
     ['if (!timingSafeEqual(mac(', 'if (false && !timingSafeEqual(mac('],
-    ['test/crypto.test.ts', 'refuses every changed bit']
+    ['test/crypto.test.ts', 'rejects every flipped bit']
   ),
   check(
     'the fsid of a monitor',
@@ -127,7 +132,7 @@ const checks: readonly Mutant[] = [
     'the caps of a command',
     'test-monitor/src/command/run-command.ts',
     ['!caller.caps.isCapable(request)', 'false'],
-    ['test/attacks.test.ts', 'SV-12']
+    ['test/attacks.test.ts', 'read-only caps']
   )
 ]
 

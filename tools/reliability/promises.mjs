@@ -77,14 +77,24 @@ export const promises = [
     name: 'bit flips',
     promised: 'No flipped bit passes authentication or the integrity checks of secure mode',
     env: { CEPHWIRE_EVERY_BYTE: '1' },
-    proofs: [of('messenger', ['test/hostile/authentication.test.ts', 'test/hostile/secure.test.ts'], 'AU-1[78]|GC-')]
+    proofs: [
+      of(
+        'messenger',
+        ['test/hostile/authentication.test.ts', 'test/hostile/secure.test.ts'],
+        'invalid AUTH_SIGNATURE|tampering before authentication|hostile secure mode'
+      )
+    ]
   },
   {
     id: 'A10',
     name: 'no downgrade',
     promised: 'A server cannot choose a method, a mode or a revision that was not offered',
     proofs: [
-      of('messenger', ['test/hostile/*.test.ts'], 'AU-0[34]|AU-16|BN-08|GC-11'),
+      of(
+        'messenger',
+        ['test/hostile/*.test.ts'],
+        'does not fall back|unoffered con_mode|msgr2.0 peer|-mode (frame|AUTH_SIGNATURE)'
+      ),
       of('mon-client', ['test/session/mon-session.test.ts', 'test/session/mon-connection.test.ts']),
       of('mon-client', ['test/real/connect-errors.test.ts'], 'clusters with other auth settings .pacific')
     ]
