@@ -2,7 +2,7 @@ import { isDate } from 'node:util/types'
 import { Errno } from '@cephwire/codec'
 import { PoolFlag, PoolType } from '@cephwire/maps'
 import { NO_SNAP, OsdFlag } from '@cephwire/messages/osd-ops'
-import { PoolDeletedError, RadosError } from './errors.js'
+import { PoolDeletedError, PoolNotFoundError, RadosError } from './errors.js'
 import { ORDERED } from './pending-writes.js'
 import * as steps from './steps.js'
 import { traceOp } from './tracing.js'
@@ -195,6 +195,24 @@ export class IoContext {
       trace
     )
   }
+}
+
+/** Throws a TypeError unless the value is a pool name or a pool ID. */
+export function checkPoolRef(pool: unknown): void {
+  if (typeof pool === 'string' || typeof pool === 'bigint' || Number.isSafeInteger(pool)) return
+  throw new TypeError('The pool must be a Pool, a name (string) or an id (bigint or integer)')
+}
+
+/**
+ * Finds a pool by name or ID in the client's current osdmap, and returns an IoContext for it.
+ * @throws TypeError; PoolNotFoundError
+ */
+export function findPool(client: RadosClient, pool: string | bigint | number): IoContext {
+  checkPoolRef(pool)
+  for (const [id, name] of client.objecter.osdmap.newest?.poolNames ?? []) {
+    if (pool === name || pool === id || pool === Number(id)) return new IoContext(client, id, name)
+  }
+  throw new PoolNotFoundError({ pool: String(pool), oid: '' })
 }
 
 /** Throws a TypeError unless the name of an object, pool or lock is a string. */

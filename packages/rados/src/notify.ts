@@ -1,12 +1,14 @@
+import { toBytes } from '@cephwire/codec'
 import { notifyResult } from '@cephwire/messages/osd-ops'
 import { abortable, onAbort, setTimer, systemClock, toBuffer } from '@cephwire/internal'
 import { RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { LINGER_RESET } from './op.js'
 import { opKinds } from './pool-options.js'
 import * as steps from './steps.js'
-import { RECONNECT_DELAY_MS, WatchOpcode } from './watch.js'
+import { lingerHost, RECONNECT_DELAY_MS, WatchOpcode } from './watch.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
+import type { IoContext } from './io-context.js'
 import type { OpOptions } from './pool-options.js'
 import type { Watcher } from './steps.js'
 import type { LingerHost } from './watch.js'
@@ -32,6 +34,18 @@ export interface NotifyResult {
 }
 
 const DEFAULT_REPLY_TIMEOUT_MS = 10_000
+
+/** Implements `Pool#notify()`: sends the notification as one traced call, which `Rados#close()` waits for. */
+export function notifyObject(
+  io: IoContext,
+  oid: string,
+  payload: BytesLike,
+  options?: NotifyOptions
+): Promise<NotifyResult> {
+  const bytes = toBytes(payload, 'The payload')
+  const limits = { ...options, timeout: options?.timeout ?? io.client.timeout }
+  return io.trace('notify', oid, bytes.length, () => io.keepOpen(io => notify(lingerHost(io, oid), bytes, limits)))
+}
 
 /**
  * Sends a notification to all watchers of an object, and waits for their replies. Resends it after a linger reset.

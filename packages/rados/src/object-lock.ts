@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto'
+import { Errno } from '@cephwire/codec'
 import { setTimer, systemClock } from '@cephwire/internal'
 import { isErrno, LockLostError, PoolNotFoundError, RadosError, withMayHaveExecuted } from './errors.js'
-import { RETURNS_OUTPUT, wholeOutcome } from './io-context.js'
+import { checkName, RETURNS_OUTPUT, wholeOutcome } from './io-context.js'
 import { joinRequest } from './lifecycle.js'
 import { breakLockStep, lockStep, MAY_RENEW, MUST_RENEW, unlockStep } from './cls-lock.js'
 import { objectKey } from './op.js'
@@ -69,7 +70,7 @@ export interface LockHost {
 }
 
 /** Creates the LockHost for an object of a pool. */
-export const lockHost = (io: IoContext, oid: string): LockHost => ({
+const lockHost = (io: IoContext, oid: string): LockHost => ({
   ref: io.refOf(oid),
   key: objectKey({ request: { locator: io.locator, oid } }),
   mon: io.client.mon,
@@ -89,6 +90,14 @@ const withGivenCookie = new WeakMap<LockHost['mon'], Set<ObjectLock>>()
  * @throws the errors of `Pool#lock()`
  */
 export let takeLock: (host: LockHost, name: string, options: LockOptions) => Promise<ObjectLock>
+
+/** Implements `Pool#lock()`: acquires the lock as one traced call. Its renewals use the background client. */
+export function lockObject(io: IoContext, oid: string, name: string, options: LockOptions): Promise<ObjectLock> {
+  checkName(name, 'lock')
+  if (io.view.snapshot !== undefined) throw new RadosError(Errno.EROFS, io.refOf(oid))
+  const host = lockHost(io.through(io.client.background()), oid)
+  return io.trace('lock', oid, 0, () => io.keepOpen(() => takeLock(host, name, options)))
+}
 
 /** An advisory lock held by this client, as returned by `Pool#lock()`. It is renewed automatically until released. */
 export class ObjectLock implements AsyncDisposable {

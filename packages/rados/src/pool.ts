@@ -1,18 +1,16 @@
-import { Errno, toBytes } from '@cephwire/codec'
 import { checkOptions } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, SNAP_DIR } from '@cephwire/messages/osd-ops'
-import { isErrno, PoolDeletedError, RadosError } from './errors.js'
+import { isErrno, PoolDeletedError } from './errors.js'
 import { listInconsistencies } from './inconsistencies.js'
-import { checkName, FREES_SPACE, IoContext, RETURNS_OUTPUT } from './io-context.js'
+import { checkName, findPool, FREES_SPACE, IoContext, RETURNS_OUTPUT } from './io-context.js'
 import { listKinds, listPool } from './list.js'
 import { breakLockStep, lockInfoStep, lockNamesStep } from './cls-lock.js'
-import { notify, notifyKinds } from './notify.js'
-import { lockHost, lockKinds, takeLock } from './object-lock.js'
+import { notifyKinds, notifyObject } from './notify.js'
+import { lockKinds, lockObject } from './object-lock.js'
 import { omapEntries, omapKeys } from './omap.js'
 import { ReadOp, WriteOp } from './operation.js'
 import * as kinds from './pool-options.js'
 import { findSnapshot, knownSnapshots, nameOrId, rollbackId, snapshotId } from './pool-snapshots.js'
-import { findPool } from './pools.js'
 import * as steps from './steps.js'
 import { createReadStream, createWriteStream } from './streams.js'
 import { lingerHost, Watch } from './watch.js'
@@ -382,11 +380,7 @@ export class Pool {
   /** Notifies the watchers of an object and waits for their replies, or rejects with ENOENT. Implements `rados_notify2()`. */
   async notify(oid: string, payload: BytesLike, options?: NotifyOptions): Promise<NotifyResult> {
     checkOptions(options, notifyKinds, 'pool.notify')
-    const bytes = toBytes(payload, 'The payload')
-    const limits = { ...options, timeout: options?.timeout ?? this.#io.client.timeout }
-    return this.#io.trace('notify', oid, bytes.length, () =>
-      this.#io.keepOpen(io => notify(lingerHost(io, oid), bytes, limits))
-    )
+    return notifyObject(this.#io, oid, payload, options)
   }
 
   /** Returns the watchers of an object, as `rados listwatchers` does. */
@@ -402,11 +396,7 @@ export class Pool {
    */
   async lock(oid: string, name: string, options: LockOptions = {}): Promise<ObjectLock> {
     checkOptions(options, lockKinds, 'pool.lock')
-    checkName(name, 'lock')
-    const io = this.#io
-    if (io.view.snapshot !== undefined) throw new RadosError(Errno.EROFS, io.refOf(oid))
-    const host = lockHost(io.through(io.client.background()), oid)
-    return io.trace('lock', oid, 0, () => io.keepOpen(() => takeLock(host, name, options)))
+    return lockObject(this.#io, oid, name, options)
   }
 
   /** Returns the names of all advisory locks on an object, including locks that are no longer held. */
@@ -451,7 +441,7 @@ export class Pool {
     await this.#io.changePool(options, (pools, limits) => pools.removeSnapshot(this.id, name, limits))
   }
 
-  /** Returns the pool snapshots in the monitors' newest osdmap, oldest first. Implements `rados_ioctx_snap_list()`. */
+  /** Returns the pool snapshots in the latest osdmap, oldest first. Implements `rados_ioctx_snap_list()`. */
   async listSnapshots(options?: OpOptions): Promise<readonly PoolSnapshot[]> {
     checkOptions(options, kinds.opKinds, 'pool.listSnapshots')
     await this.#io.client.latestMap(this.name, options)

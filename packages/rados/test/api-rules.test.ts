@@ -66,7 +66,7 @@ describe('the API conventions in @cephwire/rados', () => {
     subject: () => api,
     members: {
       connect: { call: (_, options) => connect(options) },
-      ignoreErrno: { exempt: 'it does no I/O of its own' },
+      ignoreErrno: { exempt: 'does no I/O of its own' },
       isErrno: plain(() => api.isErrno(undefined, 'ENOENT')),
       stringifyJson: plain(() => api.stringifyJson(1n))
     }
@@ -84,7 +84,7 @@ describe('the API conventions in @cephwire/rados', () => {
     }
   })
 
-  /** Runs a call on a client of its own, which the call may end. */
+  /** Runs a call on a separate client, which the call may close. */
   async function withOwn(call: (own: Rados) => Promise<void>): Promise<void> {
     const own = await api.connect({ mon: rados.mon })
     cleanups.push(() => own.destroy())
@@ -117,7 +117,7 @@ describe('the API conventions in @cephwire/rados', () => {
     }
   })
 
-  /** The entry of a method that needs the object to exist. */
+  /** Returns the API rules entry of a method that requires an existing object. */
   const onObject = <Subject>(
     existing: () => string | Promise<string>,
     call: (oid: string, options: object) => unknown,
@@ -130,13 +130,13 @@ describe('the API conventions in @cephwire/rados', () => {
   const reading = (call: (oid: string, options: object) => unknown): MethodEntry<Pool> =>
     onObject(() => 'a', call, { bytes: true })
 
-  /** The entry of a write, which a snapshot refuses. */
+  /** Returns the API rules entry of a write method, which fails with EROFS on a snapshot. */
   const writing = (call: (target: Pool, oid: string, options: object) => unknown): MethodEntry<Pool> => ({
     call: async (_, options) => call(pool, await created(), options),
     refused: ['EROFS', () => call(pool.with({ snapshot: 'monday' }), 'a', {})]
   })
 
-  /** Test OSDs do not scrub, so the call ends with a refusal. */
+  /** Returns the API rules entry of a scrub listing. Test OSDs do not scrub, so the call fails with ENOTSUP. */
   const scrubErrors = (method: 'listInconsistentObjects' | 'listInconsistentSnapSets'): MethodEntry<Pool> => ({
     call: (_, options) => api.ignoreErrno<unknown>('ENOTSUP', pool[method](`${pool.id}.0`, options))
   })
@@ -327,7 +327,7 @@ describe('the API conventions in @cephwire/rados', () => {
     }
   })
 
-  it('new Striper() refuses an unknown option with a TypeError', () => {
+  it('new Striper() throws a TypeError for an unknown layout option', () => {
     expect(() => new api.Striper(pool, { objectsize: 1 } as object)).to.throw(TypeError, 'did you mean objectSize?')
   })
 
@@ -338,7 +338,7 @@ describe('the API conventions in @cephwire/rados', () => {
     return watch
   }
 
-  /** Notifies the watch, and returns its next event. */
+  /** Sends a notification to the watched object, and returns the watch's next event. */
   async function notified(watch: Watch): Promise<Notification> {
     const replied = pool.notify('a', 'x')
     const event = (await watch.next()).value as Notification

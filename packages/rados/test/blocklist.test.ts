@@ -15,7 +15,7 @@ describe('isBlocklisted()', () => {
     ['[::ffff:10.1.2.3]:0/77', '10.0.0.0:0/8', false]
   ] as const
   for (const [addr, range, expected] of cases) {
-    it(`returns ${expected} for ${addr} and the range ${range}`, () => {
+    it(`isBlocklisted() returns ${expected} for the address ${addr} and the blocklisted range ${range}`, () => {
       const rangeBlocklist = new Map([[parseEntityAddr(range), { sec: 0, nsec: 0 }]])
       expect(isBlocklisted({ blocklist: new Map(), rangeBlocklist }, addr)).to.equal(expected)
     })

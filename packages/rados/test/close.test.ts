@@ -18,7 +18,7 @@ describe('Rados#close()', () => {
   const fixture = useFixture()
   const { open, stored } = fixture
 
-  it('waits for writes in flight and in the throttle, and refuses new calls', async () => {
+  it('close() waits for in-flight and throttled writes, and rejects new calls with RadosClosedError', async () => {
     const { rados, pool } = await open({ maxInflightOps: 3 })
     const appends = Promise.all(Array.from({ length: 20 }, () => pool.append('a', 'x')))
     const closed = rados[Symbol.asyncDispose]()
@@ -43,10 +43,10 @@ describe('Rados#close()', () => {
 
   type Start = (client: Awaited<ReturnType<typeof open>>) => Promise<unknown>
   const calls: Readonly<Record<string, readonly [start: Start, result: unknown]>> = {
-    'pool()': [async ({ rados }) => (await rados.openPool('data')).name, 'data'],
+    'openPool()': [async ({ rados }) => (await rados.openPool('data')).name, 'data'],
     'createSnapshot()': [async ({ pool }) => (await pool.createSnapshot('s')).name, 's'],
-    'an omap of two pages': [async ({ pool }) => (await collect(pool.listOmap('a'))).length, 1100],
-    'omap keys of two pages': [async ({ pool }) => (await collect(pool.listOmapKeys('a'))).length, 1100],
+    'a two-page listOmap()': [async ({ pool }) => (await collect(pool.listOmap('a'))).length, 1100],
+    'a two-page listOmapKeys()': [async ({ pool }) => (await collect(pool.listOmapKeys('a'))).length, 1100],
     'a read stream': [({ pool }) => text(pool.createReadStream('a', { chunkBytes: 1 })), '0123456789'],
     'a write stream': [
       ({ pool }) => finished(pool.createWriteStream('b', { chunkBytes: 1 }).end('0123456789')),
@@ -64,7 +64,7 @@ describe('Rados#close()', () => {
     ]
   }
   for (const [name, [start, result]] of Object.entries(calls)) {
-    it(`lets ${name} finish that began before it`, async () => {
+    it(`close() waits for ${name} that is already in flight`, async () => {
       const client = await open()
       const entries = Array.from({ length: 1100 }, (_, i) => [`${i}`, ''] as const)
       await client.pool.writeOp('a').writeFull('0123456789').setOmap(entries).run()
@@ -74,7 +74,7 @@ describe('Rados#close()', () => {
     })
   }
 
-  it('lets a listing of several PGs finish that began before it', async () => {
+  it('close() waits for an object listing that spans several PGs', async () => {
     fixture.cluster.state.osdmap.addPool('wide', { size: 1, pgNum: 8 })
     const { rados } = await open()
     const pool = await rados.openPool('wide')
@@ -83,7 +83,7 @@ describe('Rados#close()', () => {
     expect(listed).to.have.lengthOf(20)
   })
 
-  it('stops waiting for abandoned iterators and streams, which then fail instead of ending early', async () => {
+  it('close() stops waiting for idle iterators and streams, which then fail instead of ending early', async () => {
     const { rados, pool } = await open()
     await pool.setOmap(
       'a',
@@ -98,7 +98,7 @@ describe('Rados#close()', () => {
     expectClosed(await rejectionOf(finished(stream.end('y'))), true)
   })
 
-  it('keeps locks and watches until the calls in flight have ended', async () => {
+  it('close() keeps locks and watches until the in-flight calls have completed', async () => {
     const { rados, pool } = await open()
     await pool.writeFull('a', '')
     const lock = await pool.lock('a', 'l')
@@ -112,14 +112,14 @@ describe('Rados#close()', () => {
     await lock.release()
   })
 
-  it('waits for a call only up to the timeout of that call', async () => {
+  it('close() waits for an unanswered op only until that op times out', async () => {
     const { rados, pool } = await open()
     fixture.cluster.osd(0).faults = { silent: true }
     const [error] = await Promise.all([rejectionOf(pool.append('a', 'x', { timeout: 50 })), rados.close()])
     expect(error).to.be.instanceOf(RadosTimeoutError).and.to.include({ mayHaveExecuted: true, retryable: false })
   })
 
-  it('rejects when a lock could not be released, and ends the client all the same', async () => {
+  it('close() rejects if a lock cannot be released, but still closes the client', async () => {
     const { rados, pool } = await open()
     await pool.lock('a', 'l', { duration: 0 })
     fixture.cluster.osd(0).faults = { errno: 5 }
@@ -130,7 +130,7 @@ describe('Rados#close()', () => {
     await rados.close()
   })
 
-  it('does not wait for the calls of another client on the same MonClient', async () => {
+  it('close() does not wait for the ops of another client on the same MonClient', async () => {
     const first = await open()
     const second = await open({ mon: first.rados.mon })
     fixture.cluster.osd(0).faults = { silent: true }
@@ -141,7 +141,7 @@ describe('Rados#close()', () => {
     expectClosed(await waiting, true)
   })
 
-  it('rejects unknown options, and leaves no listener on its signal', async () => {
+  it('close() rejects unknown options, and leaves no abort listener on its signal', async () => {
     const { rados } = await open()
     expect(await rejectionOf(rados.close({ timeOut: 1 } as never)))
       .to.have.property('message')
@@ -155,7 +155,7 @@ describe('Rados#close()', () => {
 describe('Aborting a Rados', () => {
   const fixture = useFixture()
   const reason = new Error('enough')
-  const endings: Readonly<
+  const shutdowns: Readonly<
     Record<string, (rados: Awaited<ReturnType<typeof fixture.open>>['rados']) => Promise<unknown>>
   > = {
     'destroy()': rados => rados.destroy(),
@@ -170,8 +170,8 @@ describe('Aborting a Rados', () => {
     'close() of the MonClient': rados => rados.mon.close(),
     'destroy() of the MonClient': rados => rados.mon.destroy()
   }
-  for (const [name, end] of Object.entries(endings)) {
-    it(`by ${name} says which writes were sent, and ends locks and watches`, async () => {
+  for (const [name, end] of Object.entries(shutdowns)) {
+    it(`${name} aborts locks and watches, and sets mayHaveExecuted only on writes that were sent`, async () => {
       const { rados, pool } = await fixture.open({ maxInflightOps: 2, timeout: 0 })
       await pool.writeFull('a', '')
       const lock = await pool.lock('a', 'l', { duration: 0 })
@@ -195,7 +195,7 @@ describe('Aborting a Rados', () => {
     })
   }
 
-  it('between two writes of one call says that the call may have been executed', async () => {
+  it('destroy() between two writes of a keepOpen() call rejects it with mayHaveExecuted', async () => {
     const { rados, pool } = await fixture.open()
     const call = pool.keepOpen(async pool => {
       await pool.append('a', '1')
@@ -205,7 +205,7 @@ describe('Aborting a Rados', () => {
     expectClosed(await rejectionOf(call), true)
   })
 
-  it('by close() of the MonClient does not wait for the dial of an OSD that never answers', async () => {
+  it('MonClient#close() does not wait for a pending dial to an unresponsive OSD', async () => {
     const { monHost, adminKey: key } = fixture.cluster
     let onOsdDial: (() => void) | undefined
     const rados = await connect({
@@ -227,7 +227,7 @@ describe('Aborting a Rados', () => {
     await rados.close()
   })
 
-  it('ends openPool() on a MonClient that stays open', async () => {
+  it('destroy() aborts openPool() even though the shared MonClient stays open', async () => {
     const { rados } = await fixture.open({ mon: (await fixture.open()).rados.mon })
     const [error] = await Promise.all([rejectionOf(rados.openPool('data')), rados.destroy()])
     expectClosed(error, false)
@@ -237,7 +237,7 @@ describe('Aborting a Rados', () => {
 describe('The error of keepOpen()', () => {
   const fixture = useFixture()
 
-  it('has mayHaveExecuted while another write of the call is in flight', async () => {
+  it('keepOpen() rejects with mayHaveExecuted while another write of the call is in flight', async () => {
     const { pool } = await fixture.open()
     fixture.cluster.osd(0).faults = { silent: true }
     const call = pool.keepOpen(pool => Promise.all([pool.stat('a', { timeout: 20 }), pool.append('a', 'x')]))
@@ -246,10 +246,10 @@ describe('The error of keepOpen()', () => {
 
   const first: Readonly<Record<string, readonly [call: (pool: Pool) => Promise<unknown>, mayHaveExecuted: boolean]>> = {
     'createSnapshot()': [pool => pool.createSnapshot('s'), true],
-    'a refused write': [pool => rejectionOf(pool.remove('none')), false]
+    'a write that the OSD rejected': [pool => rejectionOf(pool.remove('none')), false]
   }
   for (const [name, [call, mayHaveExecuted]] of Object.entries(first)) {
-    it(`has mayHaveExecuted: ${mayHaveExecuted} after ${name}`, async () => {
+    it(`keepOpen() rejects with mayHaveExecuted: ${mayHaveExecuted} if an op fails after ${name}`, async () => {
       const { pool } = await fixture.open()
       const failed = pool.keepOpen(pool => call(pool).then(() => pool.stat('none')))
       expect(await rejectionOf(failed)).to.include({ code: 'ENOENT', mayHaveExecuted })
@@ -260,7 +260,7 @@ describe('The error of keepOpen()', () => {
 describe('Watch#close()', () => {
   const fixture = useFixture()
 
-  it('rejects when the OSD has not removed the watch, and ends the iteration all the same', async () => {
+  it('watch.close() rejects if the unwatch fails, but still ends the iteration', async () => {
     const { pool } = await fixture.open()
     await pool.writeFull('a', '')
     const watch = pool.watch('a')

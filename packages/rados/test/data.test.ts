@@ -10,10 +10,10 @@ import type { TestCluster } from '@cephwire/test-monitor'
 const TEXT = 'héllo'
 const utf8 = new TextEncoder().encode(TEXT)
 
-/** For callers whom no compiler tells. */
+/** Parameter type that lets the tests pass invalid values, as JavaScript callers can. */
 type Anything = never
 
-describe('Data', () => {
+describe('Data arguments', () => {
   let cluster: TestCluster
   let rados: Rados
   let pool: Pool
@@ -31,8 +31,8 @@ describe('Data', () => {
     await cluster.destroy()
   })
 
-  /** Everything that takes data, and what is stored or sent then. */
-  const ways: Readonly<Record<string, (data: Anything) => Promise<unknown>>> = {
+  /** For each method that accepts data, a function that passes the data and returns what was stored or sent. */
+  const cases: Readonly<Record<string, (data: Anything) => Promise<unknown>>> = {
     writeFull: async data => {
       await pool.writeFull('o', data)
       return pool.read('o')
@@ -63,16 +63,16 @@ describe('Data', () => {
     'notify and reply': async data => {
       const watch = pool.watch('o')
       await watch.ready()
-      const answered = watch.next().then(({ value }) => (value as Notification | undefined)?.reply(data))
+      const replied = watch.next().then(({ value }) => (value as Notification | undefined)?.reply(data))
       try {
         const { replies } = await pool.notify('o', data)
-        await answered
+        await replied
         return replies[0]!.payload
       } finally {
         await watch.close()
       }
     },
-    'steps of an operation': async data => {
+    'a compound op': async data => {
       await pool
         .writeOp('o')
         .writeFull(data)
@@ -85,8 +85,8 @@ describe('Data', () => {
       return (await pool.readOp('o').compareXattr('x', data).read().run()).results[0]
     }
   }
-  for (const [name, way] of Object.entries(ways)) {
-    it(`is text as UTF-8 or bytes in any view, and nothing else (${name})`, async () => {
+  for (const [name, testCase] of Object.entries(cases)) {
+    it(`${name} accepts a UTF-8 string, any ArrayBufferView or an ArrayBuffer, and rejects other data with a TypeError`, async () => {
       const view = new DataView(utf8.buffer, 1, 3)
       for (const [data, expected] of [
         [TEXT, utf8],
@@ -94,31 +94,33 @@ describe('Data', () => {
         [view, utf8.subarray(1, 4)],
         [Uint8Array.from(utf8).buffer, utf8]
       ]) {
-        expect(Buffer.from((await way(data as never)) as Uint8Array)).to.deep.equal(Buffer.from(expected as Uint8Array))
+        expect(Buffer.from((await testCase(data as never)) as Uint8Array)).to.deep.equal(
+          Buffer.from(expected as Uint8Array)
+        )
       }
       for (const wrong of [5, null, {}, [1, 2]]) {
-        const error = await (async () => way(wrong as never))().catch((error: unknown) => error)
+        const error = await (async () => testCase(wrong as never))().catch((error: unknown) => error)
         expect(error, JSON.stringify(wrong)).to.be.instanceOf(TypeError)
       }
     })
   }
 
-  it('is text as UTF-8 in a stream, too', async () => {
+  it('a write stream encodes string chunks as UTF-8', async () => {
     await pipeline(Readable.from([TEXT, utf8]), pool.createWriteStream('o'))
     expect(Buffer.from(await pool.read('o')).toString()).to.equal(TEXT + TEXT)
   })
 
-  const places: Readonly<Record<string, (place: Anything) => unknown>> = {
-    'write() to an offset': offset => pool.write('o', 'x', { offset }),
-    'read() from an offset': offset => pool.read('o', { offset }),
-    'read() of a length': length => pool.read('o', { length }),
-    'read() into a buffer': length => pool.read('o', { length, into: new Uint8Array(5) }),
-    'truncate()': size => pool.truncate('o', size),
-    'a step that writes': offset => pool.writeOp('o').write('x', { offset }).run(),
-    'a step that reads': offset => pool.readOp('o').read({ offset }).run()
+  const offsetArguments: Readonly<Record<string, (value: Anything) => unknown>> = {
+    'the offset of write()': offset => pool.write('o', 'x', { offset }),
+    'the offset of read()': offset => pool.read('o', { offset }),
+    'the length of read()': length => pool.read('o', { length }),
+    'the length of read() into a buffer': length => pool.read('o', { length, into: new Uint8Array(5) }),
+    'the size of truncate()': size => pool.truncate('o', size),
+    'the offset of a write step': offset => pool.writeOp('o').write('x', { offset }).run(),
+    'the offset of a read step': offset => pool.readOp('o').read({ offset }).run()
   }
-  for (const [name, use] of Object.entries(places)) {
-    it(`has no place that is not a whole number: ${name}`, async () => {
+  for (const [name, use] of Object.entries(offsetArguments)) {
+    it(`${name} must be a non-negative safe integer`, async () => {
       await pool.writeFull('o', 'as it was')
       for (const wrong of [-1, 0.5, NaN, Infinity, 2 ** 53, '3', null, 5n]) {
         const error = await new Promise(resolve => resolve(use(wrong as never))).catch((error: unknown) => error)
@@ -128,7 +130,7 @@ describe('Data', () => {
     })
   }
 
-  it('has entries and keys in lists, not in an object or a string', async () => {
+  it('omap methods reject a plain object as entries, or a string as keys, with a TypeError', async () => {
     await pool.setOmap(
       'o',
       ['a', 'b', 'c', 'abc'].map(key => [key, 'x'])
@@ -143,7 +145,7 @@ describe('Data', () => {
     expect((await pool.getOmap('o', ['a', 'b', 'c', 'abc'])).size).to.equal(4)
   })
 
-  it('is written at offset 0 by default, and a bare number is refused as an offset', async () => {
+  it('write() defaults to offset 0, and rejects a number in place of the options', async () => {
     await pool.writeFull('o', 'abc')
     await pool.write('o', 'x')
     expect(await pool.write('o', 'y', 1 as never).catch((error: unknown) => error)).to.be.instanceOf(TypeError)
@@ -152,7 +154,7 @@ describe('Data', () => {
 })
 
 describe('The reply to a sparse read', () => {
-  it('may omit the data if it has no extents, as from an erasure-coded pool of Pacific', () => {
+  it('a sparse read reply without extents may omit its data, as Pacific does in erasure-coded pools', () => {
     expect(sparseRead(4096, 512).read(Uint8Array.of(0, 0, 0, 0), 0)).to.deep.equal([])
     expect(() => sparseRead(4096, 512).read(Uint8Array.of(1, 0, 0, 0), 0)).to.throw()
   })

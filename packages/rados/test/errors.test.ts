@@ -10,12 +10,12 @@ const failure = (work: Promise<unknown>): Promise<unknown> =>
 describe('ignoreErrno()', () => {
   const missing = new RadosError(2, { pool: 'p', oid: 'o' })
 
-  it('gives undefined for the error that it names, and the result without one', async () => {
+  it('ignoreErrno() resolves to undefined for the given errno, and to the result on success', async () => {
     expect(await ignoreErrno('ENOENT', Promise.reject<number>(missing))).to.equal(undefined)
     expect(await ignoreErrno('ENOENT', Promise.resolve(7))).to.equal(7)
   })
 
-  it('throws other errors', async () => {
+  it('ignoreErrno() rethrows errors with another errno', async () => {
     expect(await failure(ignoreErrno('EEXIST', Promise.reject(missing)))).to.equal(missing)
   })
 })

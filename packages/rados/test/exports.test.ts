@@ -4,7 +4,7 @@ import { describeExamples } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 
 describe('@cephwire/rados', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/rados exports exactly the documented names', () => {
     expect(Object.keys(rados).sort()).to.deep.equal([
       'BlocklistedError',
       'ExtentMismatchError',
@@ -31,10 +31,10 @@ describe('@cephwire/rados', () => {
     ])
   })
 
-  it('exports these names from /layout', () => {
+  it('@cephwire/rados/layout exports exactly the four striping functions', () => {
     expect(Object.keys(layout).sort()).to.deep.equal(['countObjects', 'periodOf', 'toImage', 'toObjects'])
   })
 })
 
-// test/real/objects.test.ts runs them: they need OSDs.
+// test/real/objects.test.ts runs the examples, since they need real OSDs.
 describeExamples(import.meta.url)

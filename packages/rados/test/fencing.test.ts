@@ -12,16 +12,17 @@ describe('A fenced client', () => {
   const fixture = useFixture()
   const { open, stored } = fixture
 
-  const ways: Readonly<Record<string, (client: Awaited<ReturnType<typeof open>>) => unknown>> = {
-    'its address in the osdmap': ({ rados }) => fixture.cluster.state.osdmap.blocklistAdd(rados.mon.addr, FOREVER),
-    'its host in the osdmap': () => fixture.cluster.state.osdmap.blocklistAdd('127.0.0.1:0/0', FOREVER),
-    'the reply of an OSD': ({ pool }) => {
+  const cases: Readonly<Record<string, (client: Awaited<ReturnType<typeof open>>) => unknown>> = {
+    'an osdmap entry for its address': ({ rados }) =>
+      fixture.cluster.state.osdmap.blocklistAdd(rados.mon.addr, FOREVER),
+    'an osdmap entry for its host': () => fixture.cluster.state.osdmap.blocklistAdd('127.0.0.1:0/0', FOREVER),
+    'an EBLOCKLISTED reply': ({ pool }) => {
       fixture.cluster.osd(0).faults = { errno: EBLOCKLISTED }
       return rejectionOf(pool.stat('a'))
     }
   }
-  for (const [way, fence] of Object.entries(ways)) {
-    it(`that learns it from ${way} loses all locks and watches, and stays fenced`, async () => {
+  for (const [testCase, fence] of Object.entries(cases)) {
+    it(`a client that is fenced by ${testCase} loses all locks and watches, and stays fenced`, async () => {
       const client = await open()
       const { rados, pool } = client
       const sibling = await open({ mon: rados.mon })
@@ -51,7 +52,7 @@ describe('A fenced client', () => {
     })
   }
 
-  it('stays fenced for a later Rados on the same MonClient', async () => {
+  it('a new Rados on a blocklisted MonClient is fenced even after the entry is removed', async () => {
     const mon = await connectToMonitors({ monHost: fixture.cluster.monHost, key: fixture.cluster.adminKey })
     const { rados, pool } = await open({ mon })
     const lock = await pool.lock('a', 'l')
@@ -64,12 +65,12 @@ describe('A fenced client', () => {
     expect(outcome).to.be.instanceOf(BlocklistedError)
   })
 
-  it('says which writes were sent, and never sends the others', async () => {
+  it('blocklisting fails a sent write with mayHaveExecuted, and a throttled write without it', async () => {
     const { rados, pool } = await open({ maxInflightOps: 1 })
     await pool.writeFull('a', 'before')
     fixture.cluster.osd(0).faults = { silent: true }
     const writes = ['1', '2'].map(text => rejectionOf(pool.append('a', text)))
-    // In one batch of maps: the entry has expired when the client first hears of it.
+    // Both epochs arrive in one batch, so the entry is already gone when the client first sees it.
     fixture.cluster.state.osdmap.blocklistAdd(rados.mon.addr, FOREVER)
     fixture.cluster.state.osdmap.blocklistClear()
     const [sent, throttled] = await Promise.all(writes)
@@ -77,7 +78,7 @@ describe('A fenced client', () => {
     expect(throttled).to.be.instanceOf(BlocklistedError).and.to.include({ mayHaveExecuted: false })
   })
 
-  it('knows that a write was not executed which the OSD refused', async () => {
+  it('a write that the OSD rejects with EBLOCKLISTED fails with mayHaveExecuted: false', async () => {
     const { pool } = await open()
     fixture.cluster.osd(0).faults = { errno: EBLOCKLISTED }
     expect(await rejectionOf(pool.append('a', 'x'))).to.include({ mayHaveExecuted: false })
@@ -88,7 +89,7 @@ describe('A client that fences another', () => {
   const fixture = useFixture()
 
   // An OSD waits for the epoch that an op carries. With an older epoch it could accept the fenced client's write afterwards.
-  it('has the osdmap with the entry for its next op when blocklistAdd() resolves, also through lost sessions', async () => {
+  it('blocklistAdd() resolves only after the objecter has the osdmap with the entry, even across monitor reconnects', async () => {
     const { cluster } = fixture
     const mon = await connectToMonitors({ monHost: cluster.monHost, key: cluster.adminKey })
     const ignore = (): void => undefined

@@ -9,7 +9,7 @@ describe('In a full pool', () => {
   const fixture = useFixture()
   const { open, stored } = fixture
 
-  /** Changes the flag at once, and resolves when the client has the map. */
+  /** Sets or clears the pool's full flag synchronously, and resolves when the client has the new osdmap. */
   const setFull = (rados: Rados, pool: Pool, isFull: boolean): Promise<unknown> => {
     const flags = new Set(isFull ? (['hashpspool', 'full'] as const) : (['hashpspool'] as const))
     fixture.cluster.state.osdmap.updatePool(Number(pool.id), { flags })
@@ -24,7 +24,7 @@ describe('In a full pool', () => {
     'a forced write': pool => pool.with({ full: 'force' }).writeFull('a', 'forced')
   }
   for (const [name, pass] of Object.entries(passing)) {
-    it(`${name} fails the writes that wait on its object, also in the throttle, and no others`, async () => {
+    it(`in a full pool, ${name} fails the blocked and throttled writes to its own object only`, async () => {
       const { rados, pool } = await open({ maxInflightOps: 2 })
       await pool.writeOp('a').writeFull('x').setXattr('k', 'v').run()
       await setFull(rados, pool, true)
@@ -44,7 +44,7 @@ describe('In a full pool', () => {
     })
   }
 
-  it('writes that fill the throttle do not keep a lock in another pool from being renewed', async () => {
+  it('a lock is renewed while writes to a full pool saturate the throttle', async () => {
     const { rados, pool } = await open({ maxInflightOps: 1 })
     fixture.cluster.state.osdmap.addPool('locks', { size: 1, pgNum: 1 })
     await setFull(rados, pool, true)
@@ -62,7 +62,7 @@ describe('In a full pool', () => {
     expect(outcome).to.equal('renewed')
   })
 
-  it('a removal fails a write that was sent before the client knew of the full pool', async () => {
+  it('a removal fails an earlier write that was sent before the client learned that the pool is full', async () => {
     const { rados, pool } = await open()
     await pool.writeFull('a', 'x')
     const isKnown = setFull(rados, pool, true)
@@ -76,7 +76,7 @@ describe('In a full pool', () => {
     expect(await collect(pool.list())).to.deep.equal([])
   })
 
-  it('a write that the OSD dropped is not resent after a removal has succeeded', async () => {
+  it('a write that the OSD dropped is not resent after a later removal has succeeded', async () => {
     const { pool } = await open()
     await pool.writeFull('a', 'x')
     const osd = fixture.cluster.osd(0)
@@ -97,7 +97,7 @@ describe('In a full pool', () => {
     expect(await collect(pool.list())).to.deep.equal([])
   })
 
-  it("a write with full: 'try' fails at once behind a waiting write, which is executed later", async () => {
+  it("a write with full: 'try' fails immediately behind a blocked write, which completes once the pool has space", async () => {
     const { rados, pool } = await open()
     await setFull(rados, pool, true)
     const waiting = pool.append('a', 'x')
@@ -106,7 +106,7 @@ describe('In a full pool', () => {
     await waiting
   })
 
-  it('a removal stays behind a throttled write while writes are paused', async () => {
+  it('a removal does not overtake a throttled write to its object while writes are paused', async () => {
     const { rados, pool } = await open({ maxInflightOps: 1 })
     fixture.cluster.state.osdmap.setFlags(['pausewr'])
     await setFull(rados, pool, true)
@@ -121,7 +121,7 @@ describe('In a full pool', () => {
 describe('A deleted pool', () => {
   const fixture = useFixture()
 
-  it('gives PoolNotFoundError for every call, which ignoreErrno() does not take for a missing object', async () => {
+  it("every call on a deleted pool rejects with PoolDeletedError, which ignoreErrno('ENOENT') does not swallow", async () => {
     const { rados, pool } = await fixture.open()
     fixture.cluster.state.osdmap.addPool('other', { size: 1, pgNum: 1 })
     const other = await rados.openPool('other')
@@ -160,7 +160,7 @@ describe('A deleted pool', () => {
 describe('Rados#openPool()', () => {
   const fixture = useFixture()
 
-  it('takes a string of digits as a name, and a number as an id', async () => {
+  it('openPool() treats a string of digits as a name, and a number as an ID', async () => {
     const { rados, pool } = await fixture.open()
     const digits = String(pool.id)
     expect(await rejectionOf(rados.openPool(digits)))
@@ -171,7 +171,7 @@ describe('Rados#openPool()', () => {
     expect((await rados.openPool(Number(digits))).name).to.equal('data')
   })
 
-  it('returns a pool that takes no string as the id of a snapshot', async () => {
+  it('with() and rollback() treat a string of digits as a snapshot name, not an ID', async () => {
     const { pool } = await fixture.open()
     const { id } = await pool.createSnapshot('first')
     expect(() => pool.with({ snapshot: String(id) })).to.throw(`No such snapshot: ${id}`)

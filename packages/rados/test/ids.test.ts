@@ -21,7 +21,7 @@ describe('Two installed copies of the package', () => {
     return (await import(pathToFileURL(join(directory, name, 'index.ts')).href)) as typeof RadosModule
   }
 
-  it('do not have their writes on one MonClient dropped as duplicates of each other', async () => {
+  it('two installed copies of the package on one MonClient use distinct tids, so no write is dropped as a duplicate', async () => {
     const { mon } = (await open()).rados
     for (const name of ['first', 'second']) {
       const rados = await (await loadCopy(name)).connect({ mon })

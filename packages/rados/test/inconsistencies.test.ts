@@ -6,11 +6,16 @@ import { decode, listInconsistentObjects, needsPrimary } from '../src/steps.js'
 
 const EPOCH = 16
 
-/** An object that one OSD has not, and of which another one has fewer bytes. */
+/** Encodes the scrub report of an object that is missing on one OSD and has the wrong size on another. */
 const objectOf = (name: string): Uint8Array => {
   const found = {
     attrs: new Map([['_colour', Buffer.from('red')]]),
-    ...{ size: 2n, omapDigestPresent: false, omapDigest: 0, dataDigestPresent: true, dataDigest: 7, selectedOi: true }
+    size: 2n,
+    omapDigestPresent: false,
+    omapDigest: 0,
+    dataDigestPresent: true,
+    dataDigest: 7,
+    selectedOi: true
   }
   return encode(inconsistentObjCodec, {
     errors: 0b101_0000n,
@@ -24,33 +29,35 @@ const objectOf = (name: string): Uint8Array => {
   })
 }
 
-describe('what a scrub has found', () => {
+describe('Scrub inconsistency listings', () => {
   const names = Array.from({ length: 600 }, (_, i) => `o${String(i).padStart(3, '0')}`)
 
-  it('is read in pages, each behind the last object of the one before', async () => {
-    const asked: (readonly [interval: number, name: string])[] = []
+  it('a scrub listing is read in pages, each starting after the last object of the previous page', async () => {
+    const requests: (readonly [interval: number, name: string])[] = []
     const { epoch, items } = await inconsistencies(cursor => {
       const step = listInconsistentObjects(cursor)
       expect(needsPrimary(step)).to.equal(true)
       const { interval, name, maxReturn } = decode(scrubLsInput, step.input)
-      asked.push([interval, name])
+      requests.push([interval, name])
       const page = names.filter(each => each > name).slice(0, Number(maxReturn))
       return Promise.resolve(step.read(encode(scrubLsOutput, { interval: EPOCH, vals: page.map(objectOf) }), 0))
     })
     expect(epoch).to.equal(EPOCH)
     expect(items.map(({ oid }) => oid)).to.deep.equal(names)
-    expect(asked).to.deep.equal([
+    expect(requests).to.deep.equal([
       [0, ''],
       [EPOCH, 'o255'],
       [EPOCH, 'o511']
     ])
   })
 
-  it('has names for errors, and no size of a copy that is missing', () => {
+  it('a scrub report decodes error bits to names, and has no size for a missing replica', () => {
     const output = encode(scrubLsOutput, { interval: EPOCH, vals: [objectOf('a')] })
     const [object] = listInconsistentObjects({ epoch: 0, limit: 1 }).read(output, 0).items
     expect(object).to.deep.include({
-      ...{ oid: 'a', namespace: 'ns', snapshot: undefined },
+      oid: 'a',
+      namespace: 'ns',
+      snapshot: undefined,
       errors: ['data_digest_mismatch', 'size_mismatch'],
       shardErrors: ['missing', 'size_mismatch_info']
     })

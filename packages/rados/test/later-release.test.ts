@@ -22,7 +22,7 @@ import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { Rados } from '@cephwire/rados'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-/** What is inside of a message as bytes. */
+/** Codecs of the maps that messages embed as encoded bytes, by field name. */
 const inside = new Map<string, Pick<Codec<unknown>, 'decode'>>([
   ['monmapBl', monMapCodec],
   ['fsmap', fsMapCodec],
@@ -30,10 +30,10 @@ const inside = new Map<string, Pick<Codec<unknown>, 'decode'>>([
   ['serviceMap', serviceMapCodec]
 ])
 
-/** A C struct, of which the clients in kernels check the length. */
+/** Type of the one message that cannot grow: a C struct whose length kernel clients check. */
 const FIXED = statfsReply.type
 
-/** Osdmaps, written again for a checksum that is right. */
+/** Re-encodes osdmaps as a later Ceph release would, with a valid CRC. */
 function laterMaps<T>(
   codec: Codec<T>,
   maps: ReadonlyMap<number, Uint8Array>,
@@ -42,7 +42,7 @@ function laterMaps<T>(
   return new Map(Array.from(maps, ([epoch, bytes]) => [epoch, encode(codec, read(laterRelease(bytes, read)))]))
 }
 
-/** The message as a later release would send it. */
+/** Re-encodes a message as a later Ceph release would send it, with higher versions and appended fields. */
 function later<T extends EncodedMessage>(message: T): T {
   const codec = messageCodec(message.type) as MessageCodec<object>
   let { front } = message
@@ -67,11 +67,11 @@ function later<T extends EncodedMessage>(message: T): T {
   return { ...message, version: message.version + 1, front }
 }
 
-describe('A cluster of a release that does not exist yet', () => {
+describe('A cluster of a future Ceph release', () => {
   let cluster: TestCluster
   let rados: Rados
   let restore = (): void => undefined
-  /** How many messages of each type came with more than a client can know. */
+  /** Number of messages of each type that were sent with unknown appended fields. */
   const sent = new Map<string, number>()
 
   before(async () => {
@@ -101,14 +101,14 @@ describe('A cluster of a release that does not exist yet', () => {
     await cluster.destroy()
   })
 
-  it('takes commands and tells its state', async () => {
+  it('commands, statfs and pool stats work against a future Ceph release that appends fields', async () => {
     const status = (await rados.mon.command({ prefix: 'status' })).json()
     expect(status).to.have.nested.property('osdmap.num_up_osds', 3)
     expect((await rados.mon.statfs()).objects).to.be.a('number')
     expect(await rados.mon.getPoolStats(['data'])).to.have.key('data')
   })
 
-  it('keeps objects, and places them', async () => {
+  it('objects are written and read against a future Ceph release that appends fields', async () => {
     const pool = await rados.openPool('data')
     const names = Array.from({ length: 20 }, (_, i) => `object ${i}`)
     await Promise.all(names.map(name => pool.writeFull(name, Buffer.from(name))))
@@ -116,7 +116,7 @@ describe('A cluster of a release that does not exist yet', () => {
     expect(read.map(bytes => Buffer.from(bytes).toString())).to.deep.equal(names)
   })
 
-  it('may say more of an object than is known', () => {
+  it('stat() ignores trailing bytes that a future Ceph release appends to its output', () => {
     const known = encode(statOutput, { size: 5n, mtime: { sec: 1, nsec: 2345 } })
     expect(stat().read(Uint8Array.from([...known, 0xfe, 0xed]), 0)).to.deep.equal({
       size: 5,
@@ -125,11 +125,11 @@ describe('A cluster of a release that does not exist yet', () => {
     })
   })
 
-  it('is watched: all its maps, its log and its keys', async () => {
+  it('map, key-value and health subscriptions work against a future Ceph release that appends fields', async () => {
     const { mon } = rados
     const first = async <T>(watched: AsyncIterable<T>): Promise<T> => {
       for await (const update of watched) return update
-      throw new Error('Nothing came')
+      throw new Error('The subscription ended without an update')
     }
     const maps = [mon.watch.monmap(), mon.watch.mgrmap(), mon.watch.fsmap(), mon.watch.servicemap()]
     for (const watched of maps) expect((await first<{ readonly map: unknown }>(watched)).map).to.be.an('object')
@@ -137,12 +137,12 @@ describe('A cluster of a release that does not exist yet', () => {
     expect((await first(mon.watch.health())).health).to.be.an('object')
   })
 
-  it('does not send whole osdmaps for each change', async () => {
+  it('incremental osdmaps of a future Ceph release are applied without falling back to full maps', async () => {
     const updates = rados.mon.watch.osdmap()
     const fulls: number[] = []
     for await (const { map, maps, diff } of updates) {
       fulls.push(maps.size)
-      if (diff !== undefined) expect(diff.words).to.have.lengthOf(1)
+      if (diff !== undefined) expect(diff.lines).to.have.lengthOf(1)
       if (fulls.length === 5) break
       if (map.flags === cluster.state.osdmap.map.flags) {
         if (fulls.length % 2 === 1) cluster.state.osdmap.setFlag('noout')

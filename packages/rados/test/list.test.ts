@@ -18,7 +18,7 @@ describe('Pool#list()', () => {
     rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     pool = await rados.openPool('data')
     const names = Array.from({ length: 300 }, (_, i) => `o${i}`)
-    // Some that have the same place.
+    // Objects with the same locator share a hash.
     const views = [pool, pool.with({ locator: 'o7' }), pool.with({ namespace: 'other' })]
     await Promise.all(names.map((name, i) => views[i % 3]!.writeFull(name, '')))
     all = await collect(pool.list({ allNamespaces: true }))
@@ -28,10 +28,10 @@ describe('Pool#list()', () => {
     await cluster.destroy()
   })
 
-  it('goes on behind any object, also one that is gone', async () => {
+  it('list({ after }) resumes after any entry, even if that object has been removed', async () => {
     expect(all).to.have.lengthOf(300)
     for (const at of [0, 1, 99, 100, 101, 298, 299]) {
-      // As it comes out of a file.
+      // The cursor must survive a round trip through JSON.
       const after = JSON.parse(JSON.stringify(all[at])) as ListedObject
       expect(await collect(pool.list({ allNamespaces: true, after }))).to.deep.equal(all.slice(at + 1))
     }
@@ -42,7 +42,7 @@ describe('Pool#list()', () => {
     await pool.with({ locator }).writeFull(oid, '')
   })
 
-  it('gives the objects of one placement group', async () => {
+  it('list({ pg }) returns exactly the objects of that PG, and throws for an invalid PG ID', async () => {
     const groups = Array.from({ length: 12 }, (_, seed) => `${pool.id}.${seed.toString(16)}`)
     const listed = await Promise.all(groups.map(pg => collect(pool.list({ allNamespaces: true, pg }))))
     const idsOf = (objects: readonly ListedObject[]): readonly string[] =>
@@ -64,7 +64,7 @@ describe('Pool#list()', () => {
     )
   })
 
-  it('gives each object to one of those who share the work', async () => {
+  it('list({ slice }) returns each object in exactly one slice', async () => {
     for (const of of [1, 2, 3, 7, 64]) {
       const parts = await Promise.all(
         Array.from({ length: of }, (_, number) =>

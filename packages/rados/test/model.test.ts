@@ -1,25 +1,25 @@
 import { connect } from '@cephwire/rados'
 import { createRandom } from '@cephwire/codec/testing'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { followModel } from './support/model.js'
+import { runModel } from './support/model.js'
 
-describe('objects and a Map in memory', () => {
+describe('Model test with test OSDs', () => {
   const seed = Number(process.env['CEPHWIRE_SEED'] ?? 1291)
 
-  it(`say the same after 3000 random operations while test OSDs go, come back and lose answers (seed ${seed})`, async () => {
+  it(`3000 random ops match an in-memory model while test OSDs restart and drop replies (seed ${seed})`, async () => {
     const cluster = await createTestMonitor({ osds: 3 })
     cluster.state.osdmap.addPool('data', { pgNum: 8 })
     const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     const random = createRandom(seed)
     const pool = await rados.openPool('data')
-    const goesOn = (done: number): boolean => {
+    const shouldContinue = (done: number): boolean => {
       if (done % 300 === 100) void cluster.osd(random.below(3)).stop()
       if (done % 300 === 200) for (const osd of cluster.osds) void osd.start()
       if (done % 300 === 250) cluster.osd(0).faults = { dropReplyEvery: 20 }
       return done < 3000
     }
     try {
-      await followModel({ pool, random, goesOn })
+      await runModel({ pool, random, shouldContinue })
     } finally {
       await rados.close()
       await cluster.destroy()

@@ -8,7 +8,7 @@ import type { WatchNotifyListener } from '../src/objecter.js'
 import type { LingerHost } from '../src/watch.js'
 
 describe('notify()', () => {
-  it('notifies again when the OSD has moved on right behind its answer, also without a limit', async () => {
+  it('notify() without a timeout is resent after a linger reset that directly follows the op reply', async () => {
     let listener: WatchNotifyListener | undefined
     let runs = 0
     const host: LingerHost = {

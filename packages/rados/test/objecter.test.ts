@@ -15,7 +15,7 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 const errorOf = (promise: Promise<unknown>): Promise<unknown> => promise.catch((error: unknown) => error)
 
-/** Makes the client authenticate as a new one, as it does after its ticket has expired. */
+/** Forces the client to authenticate with a new global_id, as it does after its ticket has expired. */
 async function changeGlobalId({ monitors: [monitor] }: TestCluster, { mon }: Rados): Promise<void> {
   const { globalId } = mon
   await monitor!.stop()
@@ -25,7 +25,7 @@ async function changeGlobalId({ monitors: [monitor] }: TestCluster, { mon }: Rad
   expect(mon.globalId).not.to.equal(globalId)
 }
 
-describe('Operations', () => {
+describe('Objecter', () => {
   let cluster: TestCluster
 
   beforeEach(async () => {
@@ -38,7 +38,7 @@ describe('Operations', () => {
     return { monHost: cluster.monHost, config: { auth_client_required: 'none' } }
   }
 
-  it('of a client are done though another one has used its session before', async () => {
+  it('writes of a second Rados on a reused MonClient are not dropped as duplicates', async () => {
     const mon = await connectToMonitors(access())
     for (const content of ['first', 'second']) {
       const rados = await connect({ mon })
@@ -50,7 +50,7 @@ describe('Operations', () => {
     await mon.close()
   })
 
-  it('end with their client, not with others that use its session', async () => {
+  it('closing one Rados fails only its own ops, not those of another client on the same MonClient', async () => {
     const mon = await connectToMonitors(access())
     const [one, two] = [await connect({ mon }), await connect({ mon })]
     const [its, others] = [await one.openPool('data'), await two.openPool('data')]
@@ -66,7 +66,7 @@ describe('Operations', () => {
     await mon.close()
   })
 
-  it('are not sent any more when they are cancelled all at once', async () => {
+  it('throttled ops are not sent when one signal aborts them all', async () => {
     const rados = await connect({ ...access(), maxInflightOps: 10 })
     const pool = await rados.openPool('data')
     // Opens the connections.
@@ -79,13 +79,13 @@ describe('Operations', () => {
     )
     stop.abort(new Error('enough'))
     await Promise.all(all)
-    // What was sent before is done by then.
+    // A barrier: the ops that were sent before the abort have completed by then.
     await others.writeFull('later', bytes(''))
     expect(await collect(pool.list())).to.have.lengthOf.within(1, 10)
     await rados.close()
   })
 
-  it('have their answers when ten thousand others were given up', async () => {
+  it('in-flight ops complete while 10,000 throttled ops are aborted', async () => {
     const rados = await connect({ ...access(), maxInflightOps: 10 })
     const pool = await rados.openPool('data')
     for (const osd of cluster.osds) osd.faults = { delay: 20 }
@@ -100,7 +100,7 @@ describe('Operations', () => {
     await rados.close()
   })
 
-  it('are not done twice when the client has another global_id, which OSDs do not know', async () => {
+  it('a write is not resent under a new global_id, and rejects with RadosOutcomeUnknownError', async () => {
     const one = await createTestMonitor({ osds: 1 })
     one.state.osdmap.addPool('data', { size: 1, pgNum: 1 })
     const rados = await connect({ monHost: one.monHost, key: one.adminKey })
@@ -116,7 +116,7 @@ describe('Operations', () => {
     await one.destroy()
   })
 
-  it('stay in order when some of them cannot be sent again, and make room for later ones', async () => {
+  it('writes stay in order when ops that cannot be resent fail and release throttle capacity', async () => {
     const one = await createTestMonitor({ osds: 1 })
     one.state.osdmap.addPool('data', { size: 1, pgNum: 1 })
     const rados = await connect({ monHost: one.monHost, key: one.adminKey, maxInflightOps: 4 })
@@ -137,14 +137,14 @@ describe('Operations', () => {
     await one.destroy()
   })
 
-  it('read as much as an object may have, and say what is more', async () => {
+  it('a 70 MiB read succeeds, and an oversized reply fails only its own op with EMSGSIZE', async () => {
     const rados = await connect(access())
     const pool = await rados.openPool('data')
     await pool.writeFull('large', bytes(''))
     await pool.truncate('large', 70 << 20)
     expect(await pool.read('large')).to.have.lengthOf(70 << 20)
     const tooMuch = errorOf(pool.readOp('large').read().read().read().read().run())
-    // These are on their way when the connection ends.
+    // These reads are in flight when the oversized reply resets the connection.
     const others = await Promise.all(Array.from({ length: 5 }, (_, i) => pool.read('large', { length: i })))
     expect(others.map(({ length }) => length)).to.deep.equal([0, 1, 2, 3, 4])
     expect(await tooMuch)
@@ -153,7 +153,7 @@ describe('Operations', () => {
     await rados.close()
   })
 
-  it('have their time though this process is busy before it has reached an OSD', async () => {
+  it('an op does not time out because the event loop was blocked before the OSD connection opened', async () => {
     const rados = await connect({ ...access(), timeout: 2000 })
     const pool = await rados.openPool('data')
     const written = pool.writeFull('a', 'x')
@@ -162,7 +162,7 @@ describe('Operations', () => {
     await rados.close()
   })
 
-  it('go to where their OSD is now, though its old host has gone without a word', async () => {
+  it('an op is resent to the new address of an OSD whose old connection is never reset', async () => {
     let isDead = false
     const silent: Socket[] = []
     const listen: NonNullable<TestClusterOptions['listen']> = async (at, onTransport) => {
@@ -195,17 +195,14 @@ describe('Operations', () => {
     }
   })
 
-  it('that make no sense fail alone, before the OSD is reached and after', async () => {
+  it('an op that cannot be encoded fails alone, both before and after the OSD connection is open', async () => {
     const rados = await connect(access())
     const pool = await rados.openPool('data')
-    const nonsense = (): Promise<unknown> =>
-      errorOf(
-        pool
-          .with({ snapContext: { seq: 1n, snaps: ['x' as never] } })
-          .writeOp('a')
-          .create()
-          .run({ timeout: 3000 })
-      )
+    // with() validates the snapshot context, so it is corrupted afterwards.
+    const snaps: bigint[] = []
+    const corrupt = pool.with({ snapContext: { seq: 1n, snaps } })
+    snaps.push('x' as never)
+    const nonsense = (): Promise<unknown> => errorOf(corrupt.writeOp('a').create().run({ timeout: 3000 }))
     for (let i = 0; i < 2; i++) {
       const [error, written] = await Promise.all([nonsense(), pool.append('b', bytes('x'), { timeout: 3000 })])
       expect(error).to.have.property('code').that.is.not.equal('ERR_CEPH_RADOS_TIMEOUT')
@@ -214,7 +211,7 @@ describe('Operations', () => {
     await rados.close()
   })
 
-  it('that wait for another map end when the session with the monitors was closed', async () => {
+  it('ops that wait for a new osdmap reject with RadosClosedError when the MonClient is closed', async () => {
     const mon = await connectToMonitors(access())
     const rados = await connect({ mon, timeout: 0 })
     cluster.state.osdmap.setFlags(['pausewr'])

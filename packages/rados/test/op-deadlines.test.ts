@@ -8,7 +8,7 @@ interface Waiting extends Timed {
   readonly name: string
 }
 
-/** Things that wait, and the names of those that were late. */
+/** Creates an OpDeadlines, with functions to start and finish named ops and a list of the ops that timed out. */
 function create(): {
   readonly timedOut: string[]
   readonly begin: (name: string, millis: number) => void
@@ -32,11 +32,11 @@ function create(): {
   return { timedOut, begin, end }
 }
 
-/** Timers that keep the process alive. */
+/** Returns the number of timers that keep the process alive. */
 const timers = (): number => process.getActiveResourcesInfo().filter(kind => kind === 'Timeout').length
 
 describe('OpDeadlines', () => {
-  it('calls back for what waits too long, the earliest first, and for nothing else', async () => {
+  it('OpDeadlines times out only expired ops, earliest deadline first', async () => {
     const { timedOut, begin, end } = create()
     begin('long', 60)
     begin('short', 20)
@@ -47,7 +47,7 @@ describe('OpDeadlines', () => {
     expect(timedOut).to.deep.equal(['short', 'long'])
   })
 
-  it('lets what was late while this process was busy have its answer first, but not for ever', async () => {
+  it('OpDeadlines grants a limited grace period to ops that expired while the event loop was blocked', async () => {
     const { timedOut, begin, end } = create()
     begin('answered', 100)
     begin('not answered', 100)
@@ -59,7 +59,7 @@ describe('OpDeadlines', () => {
     expect(timedOut).to.deep.equal(['not answered'])
   })
 
-  it('keeps the process alive while something waits, and with one timer for all', () => {
+  it('OpDeadlines uses a single timer, which keeps the process alive only while ops are in flight', () => {
     const before = timers()
     const { begin, end } = create()
     for (let i = 0; i < 100; i++) begin(`${i}`, 60_000 + i)
@@ -71,7 +71,7 @@ describe('OpDeadlines', () => {
     end('again')
   })
 
-  it('waits longer than a timer of Node can', () => {
+  it('OpDeadlines does not expire a deadline beyond the 32-bit limit of setTimeout() immediately', () => {
     const { timedOut, begin, end } = create()
     begin('a month', 2 ** 32)
     expect(timedOut).to.deep.equal([])

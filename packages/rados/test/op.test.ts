@@ -15,11 +15,11 @@ describe('outputsOf()', () => {
     )
   }
 
-  it('gives each step its part', () => {
+  it('outputsOf() splits the reply data among the steps by payload length', () => {
     expect(outputs([1, 3], '1234')).to.deep.equal(['a1', 'b234'])
   })
 
-  it('refuses an answer that has less than it says, or more, or not all outputs', () => {
+  it('outputsOf() throws CodecError if the output count or lengths do not match the reply data', () => {
     for (const [lengths, data] of [
       [[], ''],
       [[4], '1234'],

@@ -1,4 +1,5 @@
 import { buffer } from 'node:stream/consumers'
+import { finished } from 'node:stream/promises'
 import { connect, Striper } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -7,21 +8,21 @@ import { rejectionOf } from './support/errors.js'
 import { useFixture } from './support/fixture.js'
 import type { Readable } from 'node:stream'
 
-describe('Arguments that a user of node:fs may guess', () => {
+describe('Arguments in the style of node:fs', () => {
   const fixture = useFixture()
 
-  it('copy() takes the name of the source', async () => {
+  it('copy() accepts an object name as its source', async () => {
     const { pool } = await fixture.open()
     await pool.writeFull('a', 'text')
     await pool.copy('a', 'b')
     expect(await pool.read('b', { encoding: 'utf8' })).to.equal('text')
   })
 
-  it('a missing or misshapen argument is a TypeError that says what to pass', async () => {
+  it('a missing or malformed argument of a Pool method is a TypeError that names the expected form', async () => {
     const { pool } = await fixture.open()
     await pool.setOmap('a', [['k', 'v']])
     const calls: readonly (readonly [() => Promise<unknown>, string])[] = [
-      [() => pool.read('a', 'utf8'), "pass { encoding: 'utf8' }"],
+      [() => pool.read('a', 'utf9' as never), "an encoding such as 'utf8'"],
       [() => pool.getOmap('a', undefined as never), 'listOmap()'],
       [() => pool.removeOmap('a', undefined as never), 'clearOmap()'],
       [() => pool.setOmap('a', { k: 'v' } as never), 'Object.entries()'],
@@ -33,12 +34,66 @@ describe('Arguments that a user of node:fs may guess', () => {
       expect(error, text).to.be.instanceOf(TypeError).with.property('message').that.includes(text)
     }
   })
+
+  it('reads accept an encoding name in place of the options, and are typed as returning strings', async () => {
+    const { pool } = await fixture.open()
+    const striper = new Striper(pool)
+    fixture.cluster.objectClasses.set('test.echo', input => ({ output: input }))
+    await pool
+      .writeOp('a')
+      .writeFull('é')
+      .setXattr('x', 'é')
+      .setOmapHeader('é')
+      .setOmap(Object.entries({ x: 'é' }))
+      .run()
+    await striper.writeFull('s', 'é')
+    await striper.setXattr('s', 'x', 'é')
+    const values = pool
+      .readOp('a')
+      .read('utf8')
+      .getXattr('x', 'utf8')
+      .getOmapHeader('utf8')
+      .exec('test', 'echo', 'é', 'utf8')
+    const maps = await pool.readOp('a').getXattrs('utf8').getOmap(['x'], 'utf8').listOmap('utf8').run()
+    const texts: (string | undefined)[] = [
+      await pool.read('a', 'utf8'),
+      await pool.getXattr('a', 'x', 'utf8'),
+      await pool.getOmapHeader('a', 'utf8'),
+      await pool.exec('a', 'test', 'echo', 'é', 'utf8'),
+      (await pool.getXattrs('a', 'utf8')).get('x'),
+      (await pool.getOmap('a', ['x'], 'utf8')).get('x'),
+      (await collect(pool.listOmap('a', 'utf8')))[0]![1],
+      ...(await values.run()).results,
+      ...[maps.results[0], maps.results[1], maps.results[2].values].map(map => map.get('x')),
+      await striper.read('s', 'utf8'),
+      await striper.getXattr('s', 'x', 'utf8'),
+      (await striper.getXattrs('s', 'utf8')).get('x'),
+      ...(await collect<string>(pool.createReadStream('a', 'utf8'))),
+      ...(await collect<string>(striper.createReadStream('s', 'utf8')))
+    ]
+    expect(texts).to.deep.equal(Array(19).fill('é'))
+    const bytes: Buffer = await pool.read('a', { length: 1 })
+    expect(bytes).to.deep.equal(Buffer.of(0xc3))
+  })
+
+  it('read and write streams accept highWaterMark, and transfer the same data with it', async () => {
+    const { pool } = await fixture.open()
+    const striper = new Striper(pool)
+    await striper.writeFull('a', 'data')
+    const writable = pool.createWriteStream('a', { highWaterMark: 3 })
+    await finished(writable.end('data'))
+    expect(writable.writableHighWaterMark).to.equal(3)
+    for (const objects of [pool, striper]) {
+      const readable = objects.createReadStream('a', { highWaterMark: 3 })
+      expect([readable.readableHighWaterMark, String(await buffer(readable))]).to.deep.equal([3, 'data'])
+    }
+  })
 })
 
 describe('Options of reads', () => {
   const fixture = useFixture()
 
-  it('read() returns a Buffer for small and large objects, and for `into` a view of it', async () => {
+  it('read() returns a Buffer for small and large objects, and a view of `into` if that is given', async () => {
     const { pool } = await fixture.open()
     for (const size of [0, 5, 30_001, 300_000]) {
       await pool.writeFull('a', 'a'.repeat(size))
@@ -49,7 +104,7 @@ describe('Options of reads', () => {
     expect([filled.toString(), filled.buffer === into.buffer, filled.byteOffset]).to.deep.equal(['aaa', true, 2])
   })
 
-  it('`encoding` gives strings for data, xattrs and the omap, also in steps and in a Striper', async () => {
+  it('the option `encoding` returns strings for data, xattrs and omap values, in Pool, ReadOp and Striper', async () => {
     const { pool } = await fixture.open()
     const utf8 = { encoding: 'utf8' } as const
     await pool
@@ -81,7 +136,7 @@ describe('Options of reads', () => {
     expect(await pool.read('a', { encoding: 'hex', offset: 1 })).to.equal('a9')
   })
 
-  it('Striper#read() zeroes the holes of `into`', async () => {
+  it('Striper#read() zero-fills the holes of a striped object in the buffer `into`', async () => {
     const striper = new Striper((await fixture.open()).pool)
     await striper.writeFull('s', 'ab')
     await striper.truncate('s', 4)
@@ -91,7 +146,7 @@ describe('Options of reads', () => {
   })
 
   for (const kind of ['Pool', 'Striper'] as const) {
-    it(`${kind}#createReadStream() takes start, an inclusive end and an encoding, as fs does`, async () => {
+    it(`${kind}#createReadStream() accepts start, an inclusive end and an encoding, as node:fs does`, async () => {
       const { pool } = await fixture.open()
       const objects = kind === 'Pool' ? pool : new Striper(pool)
       const content = '0123456789'
@@ -116,7 +171,7 @@ describe('Options of reads', () => {
     })
   }
 
-  it('an abort ends an iterator with its reason, also within a page', async () => {
+  it("an abort rejects the next() of a listing with the signal's reason, even in the middle of a page", async () => {
     const { pool } = await fixture.open()
     for (const oid of ['a', 'b']) await pool.setOmap(oid, Object.entries({ k: '', l: '' }))
     const stop = new AbortController()
@@ -131,7 +186,7 @@ describe('Options of reads', () => {
 describe('Options of writes and of connect()', () => {
   const fixture = useFixture()
 
-  it('mtime is recorded, and refused unless it is a valid Date', async () => {
+  it('a write records the option mtime, and rejects an invalid Date', async () => {
     const { pool } = await fixture.open()
     const mtime = new Date(1_600_000_000_000)
     await pool.writeFull('a', '', { mtime })
@@ -140,10 +195,12 @@ describe('Options of writes and of connect()', () => {
     expect(await rejectionOf(pool.append('a', '', { mtime: {} as Date }))).to.be.instanceOf(TypeError)
   })
 
-  it('connect() refuses in-flight limits that differ from those of the other clients on its MonClient', async () => {
+  it('connect() rejects throttle limits that differ from those of another client on the same MonClient', async () => {
     const { rados } = await fixture.open({ maxInflightOps: 7 })
     await fixture.open({ mon: rados.mon, maxInflightOps: 7 })
-    expect(String(await rejectionOf(connect({ mon: rados.mon, maxInflightOps: 8 })))).to.match(/^TypeError.*share 7/)
+    expect(String(await rejectionOf(connect({ mon: rados.mon, maxInflightOps: 8 })))).to.match(
+      /^TypeError.*share a limit of 7/
+    )
   })
 })
 
@@ -160,7 +217,7 @@ describe('Names and ids', () => {
     expect([digits.isDeleted, await rados.listPools()]).to.deep.equal([true, [data]])
   })
 
-  it('copy() takes its source pool as a Pool, by name or by id, and openPool() keeps the view of a Pool', async () => {
+  it('copy() accepts its source pool as a Pool, a name or an ID, and openPool() keeps the namespace of a Pool', async () => {
     const { rados, pool } = await fixture.open()
     const target = await rados.openPool((await rados.createPool('other')).with({ namespace: 'ns' }))
     await pool.writeFull('a', 'x')
@@ -170,7 +227,7 @@ describe('Names and ids', () => {
     expect((await collect(target.list())).map(({ namespace }) => namespace)).to.deep.equal(Array(4).fill('ns'))
   })
 
-  it('rollback() refuses the id of a removed or unknown snapshot, and keeps the object', async () => {
+  it('rollback() rejects the ID of a removed or unknown snapshot with ENOENT, and leaves the object unchanged', async () => {
     const { pool } = await fixture.open()
     await pool.writeFull('a', 'old')
     expect(await rejectionOf(pool.rollback('a', 0))).to.include({ code: 'ENOENT' })
@@ -182,7 +239,7 @@ describe('Names and ids', () => {
     expect(await fixture.stored('a')).to.equal('new')
   })
 
-  it('a Pool of another cluster is refused, and not taken for the local pool with the same id', async () => {
+  it('a Pool of another cluster is rejected with a TypeError, not mistaken for the local pool with the same ID', async () => {
     const { rados, pool } = await fixture.open()
     await rados.mon.command('config set mon mon_allow_pool_delete true')
     await pool.writeFull('a', 'local')
@@ -205,7 +262,7 @@ describe('Names and ids', () => {
     expect(await rados.mon.pools.listSnapshots(pool)).to.deep.equal([])
   })
 
-  it('snapshots are read, rolled back, looked up and removed by name or by id', async () => {
+  it('pool snapshots can be read, rolled back to, looked up and removed by name or by ID', async () => {
     const { pool } = await fixture.open()
     for (const field of ['name', 'id'] as const) {
       await pool.writeFull('a', 'old')
@@ -221,10 +278,10 @@ describe('Names and ids', () => {
   })
 })
 
-describe('Arguments of callers without types', () => {
+describe('Invalid arguments from JavaScript callers', () => {
   const fixture = useFixture()
 
-  it('a missing xattr value, or malformed omap entries or keys, is a TypeError and changes nothing', async () => {
+  it('a missing xattr value, or malformed omap entries or keys, is a TypeError and leaves the object unchanged', async () => {
     const { pool } = await fixture.open()
     await pool.setXattr('a', 'x', 'kept')
     const calls = [
@@ -239,7 +296,38 @@ describe('Arguments of callers without types', () => {
     expect(await collect(pool.listOmapKeys('a'))).to.deep.equal([])
   })
 
-  it('a builder refuses options that it would ignore', async () => {
+  it('lock(), listLockers() and breakLock() reject a lock name that is not a string with a TypeError', async () => {
+    const { pool } = await fixture.open()
+    for (const name of [undefined, 7, {}] as never[]) {
+      const calls = [
+        pool.lock('a', name),
+        pool.listLockers('a', name),
+        pool.breakLock('a', name, { client: 1n, cookie: '' })
+      ]
+      for (const error of await Promise.all(calls.map(rejectionOf))) {
+        expect(error)
+          .to.be.instanceOf(TypeError)
+          .with.property('message')
+          .that.includes('The lock name must be a string')
+      }
+    }
+  })
+
+  it('with() throws a TypeError for a malformed snapContext, and a RangeError for a negative snapshot ID', async () => {
+    const { pool } = await fixture.open()
+    for (const snapContext of [
+      {},
+      { seq: 1n },
+      { snaps: [] },
+      { seq: 1n, snaps: {} },
+      { seq: 1n, snaps: [1] }
+    ] as never[]) {
+      expect(() => pool.with({ snapContext })).to.throw(TypeError, 'snapContext')
+    }
+    expect(() => pool.with({ snapContext: { seq: 1n, snaps: [-1n] } })).to.throw(RangeError)
+  })
+
+  it('op builder methods without options throw a TypeError if options are passed', async () => {
     const { pool } = await fixture.open()
     const op = pool.writeOp('a')
     for (const method of [pool.readOp.bind(pool), pool.writeOp.bind(pool), op.writeFull.bind(op), op.append.bind(op)]) {
@@ -247,7 +335,7 @@ describe('Arguments of callers without types', () => {
     }
   })
 
-  it('a range of length 0 is empty, and not the whole object', async () => {
+  it('sparseRead(), mapExtents() and checksum() treat a length of 0 as an empty range, not the whole object', async () => {
     const { pool } = await fixture.open()
     await pool.writeFull('a', 'data')
     const empty = { length: 0 }

@@ -8,12 +8,12 @@ const mapOf = (epoch: number): { readonly map: ReturnType<typeof createOsdMap> }
   return { map: createOsdMap({ fsid: '00112233-4455-6677-8899-aabbccddeeff', epoch }) }
 }
 
-describe('FollowedMap', () => {
-  it('goes on after a map that cannot be read, and says what it has skipped', async () => {
-    let asked = 0
+describe('OSDMapTracker', () => {
+  it('OSDMapTracker resubscribes after an undecodable osdmap, and reports that epochs were skipped', async () => {
+    let requests = 0
     async function* osdmap(): AsyncGenerator<ReturnType<typeof mapOf>> {
-      yield mapOf(asked === 0 ? 1 : 4)
-      if (asked++ === 0) throw new Error('unreadable')
+      yield mapOf(requests === 0 ? 1 : 4)
+      if (requests++ === 0) throw new Error('unreadable')
       await new Promise(() => undefined)
     }
     const seen: unknown[] = []

@@ -30,13 +30,13 @@ describe('Pool with test OSDs', () => {
     await cluster.destroy()
   })
 
-  it('writes and reads', async () => {
+  it('read() returns the data of writeFull() followed by append()', async () => {
     await pool.writeFull('a', bytes('hello'))
     await pool.append('a', bytes(' world'))
     expect(text(await pool.read('a'))).to.equal('hello world')
   })
 
-  it('reaches OSDs that it has not spoken with yet while the monitors have no quorum', async () => {
+  it('ops reach OSDs over new connections while the monitors have no quorum', async () => {
     const cluster = await createTestMonitor({ osds: 3 })
     cluster.state.osdmap.addPool('data', { pgNum: 32 })
     const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
@@ -50,7 +50,7 @@ describe('Pool with test OSDs', () => {
     await cluster.destroy()
   })
 
-  it('refuses options that do not exist, which would read or write something else', async () => {
+  it('connect() and Pool methods reject misspelt options, and suggest the correct name', async () => {
     const message = (call: Promise<unknown>): Promise<string> => call.then(() => 'done', String)
     const wrong = (options: object): object => options
     expect(await message(connect(wrong({ timeOut: 1 })))).to.include('did you mean timeout?')
@@ -62,7 +62,7 @@ describe('Pool with test OSDs', () => {
     expect(() => pool.with(wrong({ nameSpace: 'other' }))).to.throw('did you mean namespace?')
   })
 
-  it('reads into a buffer of the caller, as much as fits', async () => {
+  it("read({ into }) fills the caller's buffer with as much of the range as fits", async () => {
     const large = createRandom(1).bytes(300_000)
     await pool.writeFull('large', large)
     const into = new Uint8Array(250_000)
@@ -79,7 +79,7 @@ describe('Pool with test OSDs', () => {
     }
   })
 
-  it('reads the data of a part into a buffer, and leaves the rest of that alone', async () => {
+  it('sparseRead({ into }) copies the extents into the buffer, and leaves its other bytes unchanged', async () => {
     await pool.writeFull('short', 'hello')
     const into = Buffer.from('......')
     const { results } = await pool.readOp('short').sparseRead({ offset: 2, into }).run()
@@ -87,7 +87,7 @@ describe('Pool with test OSDs', () => {
     expect(text(into)).to.equal('llo...')
   })
 
-  it('gives what was read for good, though another read goes into a buffer', async () => {
+  it('the result of read() is not overwritten when reads with `into` recycle buffers through the buffer pool', async () => {
     const [one, two] = [1, 2].map(seed => createRandom(seed).bytes(200_000)) as [Uint8Array, Uint8Array]
     await Promise.all([pool.writeFull('one', one), pool.writeFull('two', two)])
     const into = new Uint8Array(200_000)
@@ -99,34 +99,34 @@ describe('Pool with test OSDs', () => {
     }
   })
 
-  it('reads nothing where no bytes are asked for', async () => {
+  it('read({ length: 0 }) returns an empty Buffer, but still rejects with ENOENT for a missing object', async () => {
     await pool.writeFull('some', bytes('hello'))
     expect(await pool.read('some', { offset: 1, length: 0 })).to.have.lengthOf(0)
     expect((await pool.readOp('some').read({ length: 0 }).read().run()).results.map(text)).to.deep.equal(['', 'hello'])
     expect(await failure(pool.read('none', { length: 0 }))).to.include({ code: 'ENOENT' })
   })
 
-  it('is found by its name and by its id', async () => {
+  it('openPool() finds a pool by name, by bigint ID and by number ID', async () => {
     const all = await Promise.all(['data', pool.id, Number(pool.id)].map(wanted => rados.openPool(wanted)))
     expect(all.map(({ name, id }) => [name, id])).to.deep.equal(all.map(() => ['data', pool.id]))
   })
 
-  it('is looked for as long as the client may take, while no monitor answers', async () => {
-    const hurried = await connect({ mon: rados.mon, timeout: 50 })
+  it("openPool() rejects with MonTimeoutError after the client's timeout when no monitor replies", async () => {
+    const impatient = await connect({ mon: rados.mon, timeout: 50 })
     cluster.monitor('a').faults.set({ silentTypes: [monGetVersion.type] })
-    const error = await hurried.openPool('data').catch((error: unknown) => error)
+    const error = await impatient.openPool('data').catch((error: unknown) => error)
     cluster.monitor('a').faults.clear()
     expect(error).to.be.instanceOf(MonTimeoutError).and.to.include({ timeout: 50 })
-    await hurried.close()
+    await impatient.close()
   })
 
-  it('takes an operation without steps for done, as librados does', async () => {
+  it('a compound op without steps succeeds without creating the object, as in librados', async () => {
     expect(await pool.readOp('none').run()).to.deep.equal({ version: 0n, results: [] })
     expect(await pool.writeOp('none').run()).to.deep.equal({ version: 0n, results: [] })
     expect(await failure(pool.stat('none'))).to.include({ code: 'ENOENT' })
   })
 
-  it('appends once though answers are lost', async () => {
+  it('append() is executed exactly once when OSD replies are dropped', async () => {
     for (const osd of cluster.osds) osd.faults = { dropReplyEvery: 3 }
     for (let i = 0; i < 9; i++) await pool.append('b', bytes(`${i}`))
     for (const osd of cluster.osds) osd.faults = {}
@@ -142,7 +142,7 @@ describe('Pool with test OSDs', () => {
     return error as RadosError
   }
 
-  it('says at the deadline why nothing has happened', async () => {
+  it('RadosTimeoutError reports the reason: pool-full, paused, slow or no-primary', async () => {
     const late = async (oid = 'late'): Promise<RadosError> => {
       // Waits for the newest map.
       await rados.openPool('data')
@@ -170,7 +170,7 @@ describe('Pool with test OSDs', () => {
     expect(text(await pool.read('late'))).to.equal('y')
   })
 
-  it('fails when its pool is deleted, and when the client is shut out', async () => {
+  it('a write rejects when its pool is deleted, and when the client is blocklisted by address or by host', async () => {
     const { osdmap } = cluster.state
     osdmap.addPool('short', { pgNum: 1 })
     const short = await rados.openPool('short')
@@ -184,13 +184,13 @@ describe('Pool with test OSDs', () => {
       .that.includes('No such pool')
     for (const osd of cluster.osds) osd.faults = {}
     const other = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    const its = await other.openPool('data')
-    await its.append('b', bytes('!'))
+    const otherPool = await other.openPool('data')
+    await otherPool.append('b', bytes('!'))
     osdmap.blocklistAdd(other.mon.addr, { sec: 4e9, nsec: 0 })
-    expect(await failure(its.append('b', bytes('!')))).to.be.instanceOf(BlocklistedError)
+    expect(await failure(otherPool.append('b', bytes('!')))).to.be.instanceOf(BlocklistedError)
     await other.close()
     const third = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
-    // Everybody on this host.
+    // Blocklists all clients on this host.
     await third.mon.command({ prefix: 'osd blocklist', blocklistop: 'add', addr: '127.0.0.1:0/0' })
     expect(await failure((await third.openPool('data')).append('b', bytes('!')))).to.be.instanceOf(BlocklistedError)
     osdmap.blocklistClear()
@@ -201,7 +201,7 @@ describe('Pool with test OSDs', () => {
     pool = await rados.openPool('data')
   })
 
-  it('has names and keys of any bytes, in their order', async () => {
+  it('object names and omap keys may contain non-UTF-8 bytes, and keys are listed in byte order', async () => {
     const [name, key] = ['caf\udce9', '\udc800_index']
     await pool.setOmap(name, [
       [key, bytes('1')],
@@ -212,7 +212,7 @@ describe('Pool with test OSDs', () => {
     await pool.remove(name)
   })
 
-  it('writes into a full pool, or hears at once that it cannot, where it is asked to', async () => {
+  it("in a full pool, full: 'try' fails a write with ENOSPC and full: 'force' executes it", async () => {
     const { osdmap } = cluster.state
     osdmap.updatePool(Number(pool.id), { flags: new Set(['hashpspool', 'full']) })
     await rados.openPool('data')
@@ -223,11 +223,11 @@ describe('Pool with test OSDs', () => {
     await rados.openPool('data')
   })
 
-  it('has errors of the OSD', async () => {
+  it('read() of a missing object rejects with ENOENT', async () => {
     expect(await failure(pool.read('nothing'))).to.include({ code: 'ENOENT' })
   })
 
-  it('copies an object with all that it has, also to another pool', async () => {
+  it('copy() copies data, xattrs and omap to another namespace, and rejects a missing or identical source', async () => {
     const other = pool.with({ namespace: 'copies' })
     await pool
       .writeOp('c')
@@ -246,14 +246,14 @@ describe('Pool with test OSDs', () => {
     expect(errors.map(error => (error as RadosError).code)).to.deep.equal(['ENOENT', 'EINVAL'])
   })
 
-  it('sets the time of a change, and removes an attribute that does not exist without an error', async () => {
+  it('a write op sets the given mtime, and removeXattr() succeeds for a missing xattr', async () => {
     const mtime = new Date(1_577_934_245_000)
     await pool.writeOp('t').create().run({ mtime })
     expect((await pool.stat('t')).mtime).to.deep.equal(mtime)
     await pool.removeXattr('t', 'nothing')
   })
 
-  it('says who has made a pool or a snapshot of two who want the same, and deletes nothing twice', async () => {
+  it('of two concurrent identical pool or snapshot ops only one succeeds, and deleting a deleted pool fails with ENOENT', async () => {
     const { pools } = rados.mon
     const { id } = pool
     const twice = async (change: () => Promise<unknown>): Promise<readonly string[]> => {
@@ -268,7 +268,7 @@ describe('Pool with test OSDs', () => {
     expect(await twice(() => pools.delete(both))).to.deep.equal(['ENOENT', 'ENOENT'])
   })
 
-  it('reads a snapshot, and refuses to write into it', async () => {
+  it('a pool snapshot returns the old data, and rejects writes with EROFS', async () => {
     await pool.writeFull('s', bytes('one'))
     const { id: snapshot } = await pool.createSnapshot('monday')
     await pool.writeFull('s', bytes('two'))
@@ -277,7 +277,7 @@ describe('Pool with test OSDs', () => {
     const error = await then.writeFull('s', bytes('three')).catch((error: unknown) => error)
     expect(error).to.include({ code: 'EROFS' })
     expect(text(await pool.read('s'))).to.equal('two')
-    // What is made later was not there then.
+    // An object created later does not exist in the snapshot.
     await pool.writeFull('later', bytes('x'))
     expect(await failure(then.read('later'))).to.include({ code: 'ENOENT' })
     await pool.removeSnapshot('monday')
@@ -286,7 +286,7 @@ describe('Pool with test OSDs', () => {
     expect(missing).to.include({ code: 'ENOENT' })
   })
 
-  it('calls a method that changes an object once, also when its answer is lost', async () => {
+  it('exec() runs a modifying class method exactly once when replies are dropped', async () => {
     cluster.objectClasses.set('count.up', (_, object) => {
       const value = bytes(String(Number(text(object?.data ?? bytes('0'))) + 1))
       return { output: value, object: { data: Buffer.from(value) } }
@@ -296,7 +296,7 @@ describe('Pool with test OSDs', () => {
     for (const osd of cluster.osds) osd.faults = {}
   })
 
-  it('has EIO when a method of a test throws, and the cluster log says what', async () => {
+  it("exec() rejects with EIO when a test OSD's class method throws, and the cluster log has the message", async () => {
     let calls = 0
     cluster.objectClasses.set('bad.method', () => {
       calls++
@@ -307,7 +307,7 @@ describe('Pool with test OSDs', () => {
     expect(cluster.state.log.entries.at(-1)!.entry.msg).to.include('my bug')
   })
 
-  it('lists each object once, also if the pool is split meanwhile', async () => {
+  it('list() returns each object once when the PGs split during the listing', async () => {
     const many = pool.with({ namespace: 'many' })
     const names = Array.from({ length: 100 }, (_, i) => `n${i}`)
     await Promise.all(names.map(name => many.writeFull(name, bytes(''))))
@@ -337,7 +337,7 @@ describe('streams with test OSDs', () => {
     await cluster.destroy()
   })
 
-  it('carry every byte in its place, though answers are lost', async () => {
+  it('write and read streams transfer every byte in order when OSD replies are dropped', async () => {
     const content = Buffer.from(Array.from({ length: 100_003 }, (_, i) => i % 251))
     const pieces = Array.from({ length: 37 }, (_, i) => content.subarray(i * 2703, (i + 1) * 2703))
     for (const osd of cluster.osds) osd.faults = { dropReplyEvery: 7 }
@@ -351,7 +351,7 @@ describe('streams with test OSDs', () => {
     expect(Buffer.concat(read).equals(content)).to.equal(true)
   })
 
-  it('take bytes whose buffer is used again at once', async () => {
+  it('a write stream copies its chunks, so the caller may reuse a buffer after the write callback', async () => {
     const stream = pool.createWriteStream('reused', { chunkBytes: 10 })
     const buffer = Buffer.alloc(25)
     for (let i = 0; i < 4; i++) {
@@ -364,7 +364,7 @@ describe('streams with test OSDs', () => {
     expect(text(await pool.read('reused'))).to.equal(expected)
   })
 
-  it('end at once when they are told to, though the OSD is silent', async () => {
+  it('destroy() and an abort end a stream immediately while the OSD is unresponsive', async () => {
     await pool.writeFull('silent', bytes('x'))
     for (const osd of cluster.osds) osd.faults = { silent: true }
     const read = pool.createReadStream('silent').on('data', () => undefined)
@@ -379,13 +379,13 @@ describe('streams with test OSDs', () => {
     for (const osd of cluster.osds) osd.faults = {}
   })
 
-  it('write nothing behind what others write when they are given up', async () => {
+  it('an aborted write stream discards its buffered chunks, so they cannot overwrite a later write', async () => {
     for (const osd of cluster.osds) osd.faults = { delay: 30 }
     const giveUp = new AbortController()
     const endless = Readable.from(
       (function* () {
         for (let i = 0; ; i++) {
-          // While pieces wait for their turn.
+          // Abort while chunks are waiting to be sent.
           if (i === 90) setImmediate(() => giveUp.abort())
           yield Buffer.alloc(100, 'x')
         }
@@ -400,7 +400,7 @@ describe('streams with test OSDs', () => {
     expect(text(await pool.read('again'))).to.equal('new')
   })
 
-  it('leave the object as it was until the first piece is there', async () => {
+  it('a write stream leaves the object unchanged until its first chunk is complete', async () => {
     await pool.writeFull('old', bytes('old'))
     const stream = pool.createWriteStream('old')
     await new Promise(resolve => stream.write('new', resolve))
@@ -410,7 +410,7 @@ describe('streams with test OSDs', () => {
     expect(text(await pool.read('old'))).to.equal('old')
   })
 
-  it('write from an offset on, and make an object even of nothing', async () => {
+  it('a write stream replaces the data from `start` on, and creates an empty object from empty input', async () => {
     await pool.writeFull('part', bytes('0123456789'))
     await pipeline(Readable.from([bytes('ab')]), pool.createWriteStream('part', { start: 4 }))
     expect(text(await pool.read('part'))).to.equal('0123ab')
@@ -418,7 +418,7 @@ describe('streams with test OSDs', () => {
     expect((await pool.stat('empty')).size).to.equal(0)
   })
 
-  it('fail with the error of the OSD', async () => {
+  it('a write stream fails with the errno that the OSD returns', async () => {
     for (const osd of cluster.osds) osd.faults = { errno: 28 }
     const writing = pipeline(
       Readable.from([Buffer.alloc(50_000)]),

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-describe('A read that a copy may answer', () => {
+describe('Replica reads', () => {
   let cluster: TestCluster
   let rados: Rados
   let pool: Pool
@@ -26,37 +26,37 @@ describe('A read that a copy may answer', () => {
   })
 
   const read = async (): Promise<string> => Buffer.from(await pool.read('a')).toString()
-  const copies = (): readonly number[] => [0, 1, 2].filter(osd => osd !== primary)
+  const replicas = (): readonly number[] => [0, 1, 2].filter(osd => osd !== primary)
 
-  it('needs a place that makes sense, if one is given', async () => {
+  it('connect() rejects a malformed crushLocation with a TypeError', async () => {
     const options = { monHost: cluster.monHost, key: cluster.adminKey, crushLocation: 'nowhere' }
     expect(await connect(options).catch(String)).to.include(
-      'TypeError: connect(): option crushLocation: expected types with names'
+      'TypeError: connect(): option crushLocation: expected type=name pairs'
     )
   })
 
-  it('goes to each of them in turn', async () => {
+  it("readPolicy 'balanced' sends reads to the primary and the replicas round-robin", async () => {
     cluster.osd(primary).faults = { errno: Errno.EIO }
-    const answers = await Promise.all(Array.from({ length: 6 }, () => read().catch(() => 'refused')))
-    expect(answers.filter(answer => answer === 'old')).to.have.lengthOf(4)
+    const results = await Promise.all(Array.from({ length: 6 }, () => read().catch(() => 'refused')))
+    expect(results.filter(result => result === 'old')).to.have.lengthOf(4)
   })
 
-  it('goes to the OSD that leads when a copy cannot answer, or is gone', async () => {
-    for (const osd of copies()) cluster.osd(osd).faults = { errno: EAGAIN }
+  it('a replica read falls back to the primary when the replica returns EAGAIN or is unreachable', async () => {
+    for (const osd of replicas()) cluster.osd(osd).faults = { errno: EAGAIN }
     expect(await Promise.all([read(), read(), read()])).to.deep.equal(['old', 'old', 'old'])
-    for (const osd of copies()) cluster.osd(osd).faults = { refuseConnections: true, dropReplyEvery: 1 }
+    for (const osd of replicas()) cluster.osd(osd).faults = { refuseConnections: true, dropReplyEvery: 1 }
     expect(await Promise.all([read(), read(), read()])).to.deep.equal(['old', 'old', 'old'])
   })
 
-  it('goes to the OSD that leads behind a write, and for what that alone knows', async () => {
-    for (const osd of copies()) cluster.osd(osd).faults = { errno: Errno.EIO }
-    const answers = [1, 2, 3].map(async i => {
+  it('reads go to the primary after an in-flight write, and for listWatchers() and listClones()', async () => {
+    for (const osd of replicas()) cluster.osd(osd).faults = { errno: Errno.EIO }
+    const results = [1, 2, 3].map(async i => {
       const writing = pool.writeFull('a', `${i}`)
       const reading = read()
       await writing
       return reading
     })
-    expect(await Promise.all(answers)).to.deep.equal(['1', '2', '3'])
+    expect(await Promise.all(results)).to.deep.equal(['1', '2', '3'])
     for (let i = 0; i < 3; i++) {
       expect(await pool.listWatchers('a')).to.deep.equal([])
       expect((await pool.listClones('a')).clones).to.have.lengthOf(1)

@@ -8,8 +8,8 @@ import type { TargetSpec, Target } from '../src/target.js'
 
 const [EXISTS, UP] = [1, 3]
 
-describe('targetIn()', () => {
-  /** Three OSDs, and a pool of one placement group that an upmap puts on osd.1 and osd.2. */
+describe('calcTarget()', () => {
+  /** An osdmap with three OSDs, and a pool whose single PG is upmapped to osd.1 and osd.2. */
   let map: OSDMap
   let pool: bigint
 
@@ -35,11 +35,11 @@ describe('targetIn()', () => {
     pools: new Map([[pool, { ...map.pools.get(pool)!, flags }]])
   })
 
-  it('is the OSD that leads the placement group of the object', () => {
+  it("calcTarget() returns the primary of the object's PG", () => {
     expect(calcTarget(map, spec())).to.include({ osd: 1, shard: -1, epoch: map.epoch })
   })
 
-  it('is the shard that can lead, of two that one OSD has in a pool with optimized erasure codes', () => {
+  it('calcTarget() skips a non-primary shard when the primary OSD holds two shards in an optimized EC pool', () => {
     const coded = { type: PoolType.Erasure, size: 4, flags: PoolFlag.EC_OPTIMIZATIONS, nonprimaryShards: new Set([1]) }
     const pools = new Map([[pool, { ...map.pools.get(pool)!, ...coded }]])
     // Shards 0, 2, 3 and 1.
@@ -47,7 +47,7 @@ describe('targetIn()', () => {
     expect(calcTarget({ ...map, pools, pgTemp, pgUpmap: new Map() }, spec())).to.include({ osd: 1, shard: 2 })
   })
 
-  it('has another interval when other OSDs serve the placement group, and with a split', () => {
+  it('the PG interval key changes with the acting set and with last_force_op_resend, but not with the epoch', () => {
     const interval = (map: OSDMap): string => (calcTarget(map, spec()) as { readonly interval: string }).interval
     const others = { ...map, pgUpmap: new Map([[`${pool}.0`, [1, 0]]]) }
     const split = { ...map, pools: new Map([[pool, { ...map.pools.get(pool)!, lastForceOpResend: 5 }]]) }
@@ -55,13 +55,18 @@ describe('targetIn()', () => {
     expect(interval({ ...map, epoch: 100 })).to.equal(interval(map))
   })
 
-  it('has another interval with all that makes an OSD forget its watches, such as another min_size', () => {
+  it('the PG interval key changes with size, min_size, pg_num_pending, stretch settings, flags and the up set', () => {
     const interval = (map: OSDMap): string => (calcTarget(map, spec()) as { readonly interval: string }).interval
     const { flags } = map.pools.get(pool)!
     const peeringCrush = { bucketCount: 2, bucketTarget: 1, bucketBarrier: 8, mandatoryMember: CRUSH_ITEM_NONE }
     const changes = [
-      ...[{}, { minSize: 7 }, { size: 3 }, { pgNumPending: 9 }, { flags: flags | PoolFlag.EC_OPTIMIZATIONS }],
-      ...[{ peeringCrush }, { peeringCrush: { ...peeringCrush, mandatoryMember: -3 } }]
+      {},
+      { minSize: 7 },
+      { size: 3 },
+      { pgNumPending: 9 },
+      { flags: flags | PoolFlag.EC_OPTIMIZATIONS },
+      { peeringCrush },
+      { peeringCrush: { ...peeringCrush, mandatoryMember: -3 } }
     ]
     const changed = changes.map(change => ({
       ...map,
@@ -73,20 +78,20 @@ describe('targetIn()', () => {
     expect(interval(moved)).to.not.equal(interval(map))
   })
 
-  it('is a group that there is, for a listing that began before groups were merged', () => {
+  it('calcTarget() maps the hash of a listing cursor to an existing PG after a PG merge', () => {
     const found = calcTarget(map, spec({ locator: { pool, key: '', nspace: '', hash: 0x8000_0007n } })) as Target
     expect(found.pg.seed).to.equal(0)
     expect(found.hash).to.equal(0x8000_0007)
   })
 
-  it('has another interval for writes when the pool becomes full: the OSD forgets those that were sent before', () => {
+  it('the PG interval key changes for writes but not for reads when the pool becomes full', () => {
     const full = withPool(PoolFlag.FULL)
     const intervals = (more: Partial<TargetSpec>): number =>
       new Set([map, full].map(map => (calcTarget(map, spec(more)) as { readonly interval: string }).interval)).size
     expect([intervals({ freesSpace: true }), intervals({ writes: false })]).to.deep.equal([2, 1])
   })
 
-  it('is in the cache tier of the pool, if there is one', () => {
+  it('calcTarget() redirects to the read or write cache tier, except with IGNORE_OVERLAY or for a PG op', () => {
     const tiers = { readTier: 7n, writeTier: 8n }
     const pools = [
       [pool, { ...map.pools.get(pool)!, ...tiers }],
@@ -102,7 +107,7 @@ describe('targetIn()', () => {
     expect(poolOf({ locator: { pool, key: '', nspace: '', hash: 0n } })).to.equal(pool)
   })
 
-  it('names the OSDs that would have to come back', () => {
+  it('calcTarget() names the OSDs that are down when the PG has no primary', () => {
     const down = { ...map, osdState: [UP, EXISTS, EXISTS] }
     expect(calcTarget(down, spec())).to.deep.include({
       reason: 'no-primary',
@@ -110,7 +115,7 @@ describe('targetIn()', () => {
     })
   })
 
-  it('is none for writes to a full pool, but for those that free space', () => {
+  it('calcTarget() blocks writes to a full pool, but not removals, reads or keepalives', () => {
     const full = withPool(PoolFlag.FULL_QUOTA)
     expect(calcTarget(full, spec())).to.include({ reason: 'pool-full', hint: 'pool data is full' })
     for (const more of [{ freesSpace: true }, { writes: false }, { isKeepalive: true }]) {
@@ -118,14 +123,14 @@ describe('targetIn()', () => {
     }
   })
 
-  it('names only OSDs that there are, where a shard of an erasure-coded pool has none', () => {
+  it('the timeout cause omits CRUSH_ITEM_NONE from the OSDs of an erasure-coded PG with a missing shard', () => {
     const pools = new Map([[pool, { ...map.pools.get(pool)!, type: PoolType.Erasure, size: 3 }]])
     const pgTemp = new Map([[`${pool}.0`, [1, CRUSH_ITEM_NONE, 2]]])
     const paused = { ...map, pools, pgTemp, flags: OSDMapFlag.PAUSEWR }
     expect(calcTarget(paused, spec())).to.deep.include({ reason: 'paused', osds: [1, 2] })
   })
 
-  it('is none for what the cluster pauses', () => {
+  it('calcTarget() blocks writes under pausewr, but not reads or keepalives', () => {
     const paused = { ...map, flags: OSDMapFlag.PAUSEWR }
     expect(calcTarget(paused, spec())).to.include({ reason: 'paused' })
     for (const more of [{ writes: false }, { isKeepalive: true }]) {
@@ -133,7 +138,7 @@ describe('targetIn()', () => {
     }
   })
 
-  it('is undefined for a pool that the map does not have', () => {
+  it('calcTarget() returns undefined for a pool that is not in the osdmap', () => {
     const locator = { pool: 99n, key: '', nspace: '', hash: -1n }
     expect(calcTarget(map, spec({ locator }))).to.equal(undefined)
   })

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import { Throttle } from '../src/throttle.js'
 
-describe('Inflight', () => {
-  it('lets requests begin in their order, as far as there is room', () => {
+describe('Throttle', () => {
+  it('the throttle admits ops in FIFO order as capacity is released', () => {
     const throttle = new Throttle({ maxInflightOps: 2, maxInflightBytes: 100 })
     const admitted: string[] = []
     for (const [name, bytes] of [
@@ -16,14 +16,14 @@ describe('Inflight', () => {
     expect(admitted).to.deep.equal(['a', 'b', 'c'])
   })
 
-  it('takes a limit of 0 as no limit', () => {
+  it('the throttle treats a limit of 0 as unlimited', () => {
     const throttle = new Throttle({ maxInflightOps: 0, maxInflightBytes: 0 })
     let admitted = 0
     for (let i = 0; i < 3; i++) throttle.acquire(10, () => admitted++)
     expect(admitted).to.equal(3)
   })
 
-  it('forgets those that are given up, and lets others pass', () => {
+  it('the throttle admits the next op when a queued op is cancelled', () => {
     const throttle = new Throttle({ maxInflightOps: 9, maxInflightBytes: 100 })
     const admitted: string[] = []
     const cancels = (
@@ -39,7 +39,7 @@ describe('Inflight', () => {
     expect(admitted).to.deep.equal(['a', 'c'])
   })
 
-  it('begins nothing during a pause, and then in order', () => {
+  it('the throttle admits nothing while paused, and then admits queued ops in order', () => {
     const throttle = new Throttle({ maxInflightOps: 2, maxInflightBytes: 100 })
     const admitted: string[] = []
     for (const name of ['a', 'b', 'c']) throttle.acquire(1, () => admitted.push(name))

@@ -28,7 +28,7 @@ describe('the tracing channel ceph:rados:op', () => {
     started.length = callers.length = 0
   })
 
-  it('has the client, the target, the sizes, and the result or the error of each call', async () => {
+  it('each trace on ceph:rados:op has the client, the object, the byte counts, and the result or error', async () => {
     const { rados, pool } = await open()
     const view = pool.with({ namespace: 'ns' })
     const written = await view.writeFull('a', 'hello')
@@ -41,7 +41,7 @@ describe('the tracing channel ceph:rados:op', () => {
     expect(started[2]).to.include({ ...target, operation: 'stat', oid: 'missing', error })
   })
 
-  it('starts synchronously in the async context of the caller, and once for an op that is resent', async () => {
+  it("a trace starts synchronously in the caller's async context, and only once for a resent op", async () => {
     const { pool } = await open()
     fixture.cluster.osd(0).faults = { dropReplyEvery: 2 }
     const calls = ['first', 'second'].map(name => caller.run(name, () => pool.append('a', name)))
@@ -50,7 +50,7 @@ describe('the tracing channel ceph:rados:op', () => {
     expect(started).to.have.lengthOf(2)
   })
 
-  it('names compound operations, listings, streams, locks, watches and notifications', async () => {
+  it('traces carry the operation name of compound ops, listings, streams, locks, watches and notifies', async () => {
     const { pool } = await open()
     await pool.writeOp('a').create().append('x').run()
     await pool.readOp('a').stat().read().run()

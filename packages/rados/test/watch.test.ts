@@ -33,22 +33,22 @@ describe('Pool#watch() and notify()', () => {
     return watch
   }
   const nextOf = async (watch: Watch): Promise<WatchEvent> => (await watch.next()).value!
-  /** What a watch has heard when it ends. */
-  const heard = async (watch: Watch): Promise<readonly string[]> => {
+  /** Collects the payloads and gap events of a watch until it ends. */
+  const received = async (watch: Watch): Promise<readonly string[]> => {
     const all: string[] = []
     for await (const event of watch) all.push(event.kind === 'notify' ? text(event.payload) : event.kind)
     return all
   }
 
-  it('bring a notification to everybody, and the replies back', async () => {
+  it('notify() reaches all watchers, and returns their replies', async () => {
     const [one, two] = [await watching(), await watching()]
     const notified = pool.notify('bell', bytes('ding'))
     const event = await nextOf(one)
-    if (event.kind !== 'notify') throw new Error('It has missed something')
+    if (event.kind !== 'notify') throw new Error('Expected a notification, not a gap')
     expect([text(event.payload), event.notifier]).to.deep.equal(['ding', rados.mon.globalId])
     await event.reply(bytes('dong'))
     await nextOf(two)
-    // Who asks for the next event has taken the last one.
+    // Requesting the next event acknowledges the previous notification.
     const waiting = two.next()
     const { replies, timedOut } = await notified
     expect(replies.map(({ payload }) => text(payload)).sort()).to.deep.equal(['', 'dong'])
@@ -57,7 +57,7 @@ describe('Pool#watch() and notify()', () => {
     expect(await waiting).to.deep.equal({ value: undefined, done: true })
   })
 
-  it('name those who do not reply in time', async () => {
+  it('notify() lists unresponsive watchers in timedOut, and rejects if its own timeout expires first', async () => {
     await watching()
     const { replies, timedOut } = await pool.notify('bell', bytes('ding'), { replyTimeout: 1000 })
     expect([replies.length, timedOut.map(({ client }) => client)]).to.deep.equal([0, [rados.mon.globalId]])
@@ -65,37 +65,37 @@ describe('Pool#watch() and notify()', () => {
     expect(late).to.be.instanceOf(RadosTimeoutError).and.to.have.property('hint').that.includes('has not replied')
   })
 
-  it('go on when their OSD goes, and when it comes back', async () => {
+  it('a watch reconnects when its OSD stops and restarts, and reports a gap', async () => {
     const watch = await watching()
-    const hearing = heard(watch)
+    const receiving = received(watch)
     for (const osd of cluster.osds) {
       await osd.stop()
       expect((await pool.notify('bell', bytes(`without ${osd.id}`))).replies).to.have.lengthOf(1)
       await osd.start()
     }
     await watch.close()
-    // Who has notified while the watch was on its way may have given up.
-    const all = new Set(await hearing)
+    // A gap is reported, since notifies may have timed out during the reconnect.
+    const all = new Set(await receiving)
     expect(all.delete('gap')).to.equal(true)
     expect([...all]).to.deep.equal(['without 0', 'without 1', 'without 2'])
   })
 
-  it('say how long ago their OSD has confirmed them, and when it does not know them', async () => {
+  it('sinceConfirmed is finite while the watch is registered, and Infinity before and after', async () => {
     const fresh = pool.watch('bell')
     watches.push(fresh)
     expect(fresh.sinceConfirmed).to.equal(Infinity)
     await fresh.ready()
     expect(fresh.sinceConfirmed).to.be.within(0, 1e9)
-    const hearing = heard(fresh).catch((error: unknown) => error)
+    const receiving = received(fresh).catch((error: unknown) => error)
     await pool.remove('bell')
-    await hearing
+    await receiving
     expect(fresh.sinceConfirmed).to.equal(Infinity)
   })
 
-  it('end with the object, or with a signal', async () => {
-    const hearing = heard(await watching()).catch((error: unknown) => error)
+  it("a watch ends with ENOENT when its object is removed, and with the signal's reason on abort", async () => {
+    const receiving = received(await watching()).catch((error: unknown) => error)
     await pool.remove('bell')
-    expect(await hearing)
+    expect(await receiving)
       .to.be.instanceOf(RadosError)
       .and.to.include({ code: 'ENOENT' })
     await pool.writeFull('bell', bytes(''))
@@ -108,12 +108,12 @@ describe('Pool#watch() and notify()', () => {
     expect(await pool.listWatchers('bell')).to.deep.equal([])
   })
 
-  it('hear notifications again after there were more than they keep, and say that they missed some', async () => {
+  it('a watch reports a gap when its notification queue overflows, and then delivers notifications again', async () => {
     const watch = await watching()
     const notify = (payload: string): Promise<unknown> =>
       pool.notify('bell', bytes(payload), { replyTimeout: 20_000, timeout: 0 })
     const notified = Array.from({ length: 1100 }, (_, i) => notify(`${i}`))
-    // Those that find no room are answered at once.
+    // Notifications that overflow the queue are acknowledged immediately.
     await Promise.race(notified)
     const kinds: string[] = []
     while (kinds.at(-1) !== 'gap') kinds.push((await nextOf(watch)).kind)
@@ -125,14 +125,14 @@ describe('Pool#watch() and notify()', () => {
     await Promise.all([...notified, event.reply(), last])
   })
 
-  it('answer though the cluster pauses writes and other operations wait', async () => {
+  it('a watch acknowledges notifications while writes are paused and the throttle is saturated', async () => {
     const busy = await connect({ monHost: cluster.monHost, key: cluster.adminKey, maxInflightOps: 2 })
-    const its = await busy.openPool('data')
-    const watch = its.watch('bell')
+    const otherPool = await busy.openPool('data')
+    const watch = otherPool.watch('bell')
     await watch.ready()
     cluster.state.osdmap.setFlags(['pausewr'])
     await busy.openPool('data')
-    const stuck = Array.from({ length: 5 }, (_, i) => its.append('bell', bytes(`${i}`)))
+    const stuck = Array.from({ length: 5 }, (_, i) => otherPool.append('bell', bytes(`${i}`)))
     const event = nextOf(watch).then(() => watch.next())
     expect((await pool.notify('bell', bytes('ding'), { replyTimeout: 3000 })).replies).to.have.lengthOf(1)
     cluster.state.osdmap.setFlags(['pausewr'], false)
@@ -142,7 +142,7 @@ describe('Pool#watch() and notify()', () => {
     expect((await event).done).to.equal(true)
   })
 
-  it('say so when they end before they are ready', async () => {
+  it('watch.ready() rejects if the watch is aborted or closed before it is registered', async () => {
     for (const osd of cluster.osds) osd.faults = { silent: true }
     const stop = new AbortController()
     const [stopped, closed] = [pool.watch('bell', { signal: stop.signal }), pool.watch('bell')]
@@ -153,7 +153,7 @@ describe('Pool#watch() and notify()', () => {
     for (const osd of cluster.osds) osd.faults = {}
   })
 
-  it('leave no watch behind when the client closes', async () => {
+  it('rados.close() unregisters all watches of the client from the OSD', async () => {
     const other = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     const watch = (await other.openPool('data')).watch('bell')
     await watch.ready()
@@ -166,7 +166,7 @@ describe('Pool#watch() and notify()', () => {
     expect(await pool.listWatchers('bell')).to.deep.equal([])
   })
 
-  it('end in time when the OSD cannot be reached, with the time that was given', async () => {
+  it('watch() and notify() time out after the given timeout when the OSD is unreachable', async () => {
     for (const osd of cluster.osds) {
       osd.faults = { refuseConnections: true }
       for (const connection of osd.connections) connection.destroy()

@@ -3,10 +3,10 @@ import { describeExamples } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 
 describe('@cephwire/rbd', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/rbd exports exactly Image, Rbd and stringifyJson', () => {
     expect(Object.keys(rbd).sort()).to.deep.equal(['Image', 'Rbd', 'stringifyJson'])
   })
 })
 
-// test/real/images.test.ts runs the second one.
+// test/real/images.test.ts runs the backup examples, since they need real OSDs.
 describeExamples(import.meta.url)

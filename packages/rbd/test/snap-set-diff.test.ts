@@ -4,7 +4,7 @@ import { expect } from 'chai'
 const HEAD = 2n ** 64n - 2n
 
 describe('objectChanges()', () => {
-  // Written before snapshot 2, changed in its first 10 bytes after it, cut to 50 bytes after snapshot 4.
+  // Written before snapshot 2, overwritten in its first 10 bytes after it, and truncated to 50 bytes after snapshot 4.
   const object = {
     seq: 4n,
     clones: [
@@ -14,18 +14,18 @@ describe('objectChanges()', () => {
     ]
   }
 
-  it('are the bytes that the clones between two snapshots do not share', () => {
+  it('objectChanges() returns the ranges outside the clone overlaps between two snapshots', () => {
     expect(objectChanges(object, 2n, 3n)).to.deep.equal({ data: [{ offset: 0, length: 10 }], zeros: [] })
     expect(objectChanges(object, 3n, 4n)).to.deep.equal({ data: [], zeros: [] })
   })
 
-  it('are zeros where the object has become shorter, or is gone', () => {
+  it('objectChanges() reports zeros where the object was truncated or removed', () => {
     expect(objectChanges(object, 4n, HEAD)).to.deep.equal({ data: [], zeros: [{ offset: 50, length: 50 }] })
     const gone = { seq: 4n, clones: object.clones.slice(0, 2) }
     expect(objectChanges(gone, 3n, HEAD)).to.deep.equal({ data: [], zeros: [{ offset: 0, length: 100 }] })
   })
 
-  it('are all bytes of an object that did not exist, or whose clones nobody can tell apart', () => {
+  it('objectChanges() reports all data of an object that is new, or has a clone without snapshot IDs', () => {
     expect(objectChanges(object, 1n, 2n)).to.deep.equal({ data: [{ offset: 0, length: 100 }], zeros: [] })
     expect(objectChanges(object, 0n, HEAD)).to.deep.equal({ data: [{ offset: 0, length: 50 }], zeros: [] })
     const [first, ...others] = object.clones
@@ -33,13 +33,13 @@ describe('objectChanges()', () => {
     expect(objectChanges(unknown, 3n, 4n)).to.deep.equal({ data: [{ offset: 0, length: 100 }], zeros: [] })
   })
 
-  it('are the whole object if one byte of it is enough', () => {
+  it('wholeObject() widens any change to the whole object, as data or as zeros', () => {
     const whole = [{ offset: 0, length: 4096 }]
     const changes = (from: bigint, to: bigint, set = object): object =>
       wholeObject(objectChanges(set, from, to), set, to, 4096)
     expect(changes(2n, 3n)).to.deep.equal({ data: whole, zeros: [] })
     expect(changes(3n, 4n)).to.deep.equal({ data: [], zeros: [] })
-    // It has become shorter, and is still there.
+    // The object was truncated, but still exists.
     expect(changes(4n, HEAD)).to.deep.equal({ data: whole, zeros: [] })
     expect(changes(3n, HEAD, { seq: 4n, clones: object.clones.slice(0, 2) })).to.deep.equal({ data: [], zeros: whole })
   })

@@ -11,7 +11,7 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 
-/** Prints the global_id of a librados client for each line of input, after a round trip to a monitor. */
+/** Python program that prints a librados client's global_id for each input line, after a round trip to a monitor. */
 const libradosIds = `
 import rados, sys
 with rados.Rados(conffile=sys.argv[1]) as cluster:
@@ -30,7 +30,7 @@ for (const release of releasesUnderTest()) {
       return clients.at(-1)!
     }
 
-    /** Reaches the monitor from 127.0.0.2, and the OSD from 127.0.0.3. */
+    /** Dials the monitor from 127.0.0.2, and the OSD from 127.0.0.3. */
     const fromTwoAddresses: Dial = async addr => {
       const { v1, v2 } = cluster.monitors[0]!
       const localAddress = [v1.port, v2.port].includes(addr.port) ? '127.0.0.2' : '127.0.0.3'
@@ -47,7 +47,7 @@ for (const release of releasesUnderTest()) {
     after(() => cluster.stop())
 
     for (const msMode of ['crc', 'legacy'] as const) {
-      it(`is fenced by its one address although it reaches the OSD from another (${msMode})`, async () => {
+      it(`blocklisting a client's address fences it even if it dials the OSD from another source IP (${msMode})`, async () => {
         const [old, next] = [await open({ msMode, dial: fromTwoAddresses }), await open()]
         const [oldPool, nextPool] = [await old.openPool('data'), await next.openPool('data')]
         expect(old.mon.addr).to.match(/^127\.0\.0\.2:0\//)
@@ -56,7 +56,7 @@ for (const release of releasesUnderTest()) {
         expect(stdout.toString()).to.include(old.mon.addr)
 
         await next.mon.blocklistAdd(old.mon.addr)
-        // A new handle has the osdmap with the entry, and so has the OSD that serves its write.
+        // openPool() waits for the osdmap with the entry, and the write makes the OSD catch up to that epoch.
         await (await next.openPool('data')).writeFull(msMode, 'new owner')
         const outcome = await oldPool.writeFull(msMode, 'old owner').catch((error: unknown) => error)
         expect(outcome).to.be.instanceOf(BlocklistedError)
@@ -64,7 +64,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('keeps its global_id and its locks when the monitor restarts, as librados keeps its own', async () => {
+    it('a client without cephx keeps its global_id and its locks across a monitor restart, as librados does', async () => {
       const python = cluster.python(libradosIds)
       const lines = createInterface({ input: python.stdout })[Symbol.asyncIterator]()
       const libradosId = async (): Promise<unknown> => (python.stdin.write('\n'), (await lines.next()).value)

@@ -1,7 +1,7 @@
 import { connect, LockLostError, RadosError } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
-import { describeEndings } from './endings.js'
+import { describeShutdown } from './shutdown.js'
 import { describeStriper } from './striper.js'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
@@ -38,12 +38,12 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('are held by one client at a time, and given back', async () => {
+    it('an exclusive lock is held by one client at a time, is visible to `rados lock`, and can be released', async () => {
       const lock = await one.lock('job', 'worker', { description: 'one' })
       expect(await failure(two.lock('job', 'worker'))).to.equal('EBUSY')
       const { exclusive, lockers } = await two.listLockers('job', 'worker')
       expect(exclusive).to.equal(true)
-      expect(await two.listLockers('job', 'nobody')).to.deep.equal({ exclusive: false, tag: '', lockers: [] })
+      expect(await two.listLockers('job', 'unused')).to.deep.equal({ exclusive: false, tag: '', lockers: [] })
       expect(lockers).to.have.lengthOf(1)
       expect(lockers[0]).to.include({ client: clients[0]!.mon.globalId, cookie: lock.cookie, description: 'one' })
       expect(await theirs('info', 'job', 'worker')).to.deep.include({ name: 'worker', type: 'exclusive', tag: '' })
@@ -56,7 +56,7 @@ for (const release of releasesUnderTest()) {
       expect(await one.listLocks('job')).to.deep.equal(['worker'])
     })
 
-    it('are shared by those who want that', async () => {
+    it('a shared lock is held by several clients with the same tag, and excludes other lockers', async () => {
       const options = { shared: true, tag: 'readers' }
       const locks = await Promise.all([one, two].map(pool => pool.lock('book', 'page', options)))
       expect(await failure(one.lock('book', 'page'))).to.equal('EBUSY')
@@ -65,7 +65,7 @@ for (const release of releasesUnderTest()) {
       await Promise.all(locks.map(lock => lock.release()))
     })
 
-    it('are renewed while their client lives, and end by themselves when it is gone', async () => {
+    it('a lock is renewed beyond its duration, and released when the client closes', async () => {
       const third = await connect({ conf: cluster.conf })
       const lock = await (await third.openPool('data')).lock('turn', 'it', { duration: 900 })
       const { lockers } = await one.listLockers('turn', 'it')
@@ -77,7 +77,7 @@ for (const release of releasesUnderTest()) {
       expect((await one.listLockers('turn', 'it')).lockers).to.deep.equal([])
     })
 
-    it('can be left behind when the client closes', async () => {
+    it('an abandoned lock remains on the object after the client closes', async () => {
       const third = await connect({ conf: cluster.conf })
       const lock = await (await third.openPool('data')).lock('left', 'it', { duration: 0 })
       lock.abandon()
@@ -87,7 +87,7 @@ for (const release of releasesUnderTest()) {
       await one.breakLock('left', 'it', lockers[0]!)
     })
 
-    it('can be taken away, and who had it hears of that', async () => {
+    it('breakLock() removes a lock, and the former holder gets LockLostError', async () => {
       const lock = await one.lock('job', 'worker', { duration: 600 })
       expect(await failure(two.breakLock('job', 'worker', { client: 1n, cookie: 'no' }))).to.equal('ENOENT')
       const [locker] = (await two.listLockers('job', 'worker')).lockers
@@ -99,7 +99,7 @@ for (const release of releasesUnderTest()) {
       await mine.release()
     })
 
-    describeEndings(() => ({ cluster, one }))
+    describeShutdown(() => ({ cluster, one }))
     describeStriper(() => ({ cluster, one, two }))
   })
 }

@@ -3,31 +3,34 @@ import { connect } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
-import { followModel } from '../support/model.js'
+import { runModel } from '../support/model.js'
 import { Python } from '../support/python.js'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
-/** Ten minutes and more show what a short run does not. */
+/** Duration of each test in seconds. Runs of ten minutes or more find bugs that short runs miss. */
 const SECONDS = Number(process.env['CEPHWIRE_MODEL_SECONDS'] ?? 12)
 const seed = Number(process.env['CEPHWIRE_SEED'] ?? 1291)
 const sleep = (millis: number): Promise<void> => new Promise(resolve => setTimeout(resolve, millis))
 
 const settings = {
-  ...{ mon_max_pg_per_osd: '1000', mon_osd_min_down_reporters: '3' },
-  // An OSD that is marked down six times in ten minutes ends by itself.
+  mon_max_pg_per_osd: '1000',
+  mon_osd_min_down_reporters: '3',
+  // By default, an OSD that is marked down six times in ten minutes exits.
   osd_max_markdown_count: '100000',
-  // One message in so many ends its connection.
+  // Resets the connection on one in 500 socket operations.
   ms_inject_socket_failures: '500',
-  // By themselves OSDs seldom ask to wait.
-  ...{ osd_backoff_on_peering: 'true', osd_backoff_on_degraded: 'true' },
-  // On disk, so that an OSD that is killed still has what it has promised to keep.
-  ...{ osd_objectstore: 'bluestore', bluestore_block_size: String(1 << 30) }
+  // By default, OSDs rarely send backoffs.
+  osd_backoff_on_peering: 'true',
+  osd_backoff_on_degraded: 'true',
+  // A persistent store, so that a killed OSD keeps its acknowledged writes.
+  osd_objectstore: 'bluestore',
+  bluestore_block_size: String(1 << 30)
 }
 
 for (const release of releasesUnderTest()) {
-  const trouble = 'OSDs go, freeze, are killed and marked out, and the pool is split'
+  const trouble = 'OSDs are marked down and out, frozen and killed, and PGs split'
   describeWithCeph(`objects while ${trouble} (${release})`, { release, programs }, function () {
     this.timeout((SECONDS + 240) * 1000)
     let cluster: Cluster
@@ -54,8 +57,8 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    /** Goes on for SECONDS. */
-    async function makeTrouble(): Promise<void> {
+    /** Thrashes the OSDs and splits PGs for the duration of the test. */
+    async function thrash(): Promise<void> {
       const end = performance.now() + SECONDS * 1000
       for (let round = 0; performance.now() < end; round++) {
         const osd = round % 3
@@ -73,12 +76,12 @@ for (const release of releasesUnderTest()) {
       }
     }
 
-    it(`are what a Map in memory says, after random operations of ${SECONDS} s (seed ${seed})`, async () => {
+    it(`${SECONDS} s of random ops match an in-memory model while OSDs are thrashed (seed ${seed})`, async () => {
       const python = new Python(cluster, 'secure')
       let over = false
-      const trouble = makeTrouble().finally(() => (over = true))
+      const trouble = thrash().finally(() => (over = true))
       try {
-        const counts = await followModel({ pool, random: createRandom(seed), goesOn: () => !over, python })
+        const counts = await runModel({ pool, random: createRandom(seed), shouldContinue: () => !over, python })
         measured(`${counts.operations} operations, ${counts.byPython} of ${counts.reads} reads by python3-rados`)
         expect(counts.byPython / counts.reads, 'the share of python3-rados').to.be.greaterThan(0.4)
       } finally {
@@ -87,9 +90,9 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it(`get each append of ${SECONDS} s once and in order`, async () => {
+    it(`${SECONDS} s of appends are executed exactly once and in order while OSDs are thrashed`, async () => {
       let over = false
-      const trouble = makeTrouble().finally(() => (over = true))
+      const trouble = thrash().finally(() => (over = true))
       const names = Array.from({ length: 12 }, (_, i) => `log${i}`)
       const counts = names.map(async name => {
         let count = 0

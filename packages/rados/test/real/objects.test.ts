@@ -33,7 +33,7 @@ for (const release of releasesUnderTest()) {
     let rados: Rados | undefined
     let pool: Pool
 
-    /** What the `rados` command says. */
+    /** Runs the `rados` command on the pool `data`, and returns its stdout. */
     const theirs = async (args: readonly string[], input?: Uint8Array): Promise<Buffer> => {
       const { code, stdout, stderr } = await cluster.rados(['-p', 'data', ...args], { input, timeout: 30_000 })
       if (code !== 0) throw new Error(`rados ${args.join(' ')}: ${stderr}`)
@@ -60,7 +60,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('are written and read as the rados command writes and reads them', async () => {
+    it('objects written by Pool are read by the `rados` command, and vice versa', async () => {
       const content = Uint8Array.from({ length: 300_000 }, (_, i) => i * 7)
       await pool.writeFull('ours', content)
       expect(Buffer.compare(await theirs(['get', 'ours', '-']), content)).to.equal(0)
@@ -80,7 +80,7 @@ for (const release of releasesUnderTest()) {
       expect((await failure(pool.read('ours'))).code).to.equal('ENOENT')
     })
 
-    it('are listed in parts, and from any object on', async () => {
+    it('list() matches `rados ls`, also in slices and when resumed after any object', async () => {
       const names = Array.from({ length: 200 }, (_, i) => `listed${i}`)
       await Promise.all(names.map((name, i) => (i % 5 === 0 ? pool.with({ locator: 'x' }) : pool).writeFull(name, '')))
       const all = await collect(pool.list())
@@ -100,17 +100,17 @@ for (const release of releasesUnderTest()) {
       await Promise.all(made.map(({ oid, locator }) => pool.with({ locator }).remove(oid)))
     })
 
-    it('are the same in secure mode', async () => {
+    it('objects written in secure mode are read back unchanged, also by the `rados` command', async () => {
       const secure = await connect({ conf: cluster.conf, msMode: 'secure' })
-      const its = await secure.openPool('data')
+      const otherPool = await secure.openPool('data')
       const content = Buffer.alloc(100_000, 'secret')
-      await its.writeFull('secret', content)
+      await otherPool.writeFull('secret', content)
       expect(Buffer.compare(await theirs(['get', 'secret', '-']), content)).to.equal(0)
-      expect(Buffer.compare(await its.read('secret'), content)).to.equal(0)
+      expect(Buffer.compare(await otherPool.read('secret'), content)).to.equal(0)
       await secure.close()
     })
 
-    it('have attributes and omaps like those of the rados command, however many entries', async () => {
+    it('xattrs and a multi-page omap match what the `rados` command reads and writes', async () => {
       await pool.writeFull('meta', bytes(''))
       await pool.setXattr('meta', 'one', bytes('1'))
       expect(await said('getxattr', 'meta', 'one')).to.equal('1')
@@ -132,8 +132,8 @@ for (const release of releasesUnderTest()) {
       expect((await said('listomapkeys', 'meta')).trim().split('\n')).to.have.lengthOf(2500)
     })
 
-    it('and their keys may have bytes that are not UTF-8', async () => {
-      // As RGW's bucket indexes have them; U+DC80 is the byte 0x80.
+    it('object names, xattr names and omap keys with non-UTF-8 bytes match the `rados` command', async () => {
+      // RGW's bucket indexes have such keys. U+DC80 stands for the byte 0x80.
       const [name, key, attribute] = ['caf\udce9', '\udc800_index', 'x\udcff']
       const raw = (text: string): Buffer => Buffer.from(encodeByteString(text))
       await pool.writeFull(name, bytes('latin1'))
@@ -155,7 +155,7 @@ for (const release of releasesUnderTest()) {
       await pool.remove(name)
     })
 
-    it('are copied with all that they have, and get the time that a change gives', async () => {
+    it('copy() preserves the data, xattrs and mtime of an object on real OSDs', async () => {
       const mtime = new Date(1_577_934_245_000)
       await pool.writeOp('old').writeFull(bytes('old')).setXattr('x', bytes('1')).run()
       await pool.writeOp('old').create().run({ mtime })
@@ -169,7 +169,7 @@ for (const release of releasesUnderTest()) {
       await pool.removeXattr('old', 'nothing')
     })
 
-    it('are changed and read in several steps at once, or not at all', async () => {
+    it('compound ops are atomic on real OSDs: a failed guard leaves the object unchanged', async () => {
       const make = pool.writeOp('lock').create({ exclusive: true }).append(bytes('free')).setXattr('owner', bytes('me'))
       await make.run()
       expect((await failure(make.run())).code).to.equal('EEXIST')
@@ -183,7 +183,7 @@ for (const release of releasesUnderTest()) {
       expect(text(await pool.read('lock'))).to.equal('taken')
     })
 
-    it('are streams, too', async () => {
+    it('an object written by a write stream is read back unchanged by a read stream', async () => {
       const content = Buffer.alloc(1_000_001, 'stream')
       const chunkBytes = 65_536
       await pipeline(
@@ -197,7 +197,7 @@ for (const release of releasesUnderTest()) {
       expect(Buffer.concat(chunks).equals(content)).to.equal(true)
     })
 
-    it('do what the programs of README.md say', async () => {
+    it('the programs in README.md print the documented output', async () => {
       const programs = programsOf(readFileSync(new URL('../../README.md', import.meta.url), 'utf8'))
       const printed = []
       for (const program of programs) {
@@ -212,7 +212,7 @@ for (const release of releasesUnderTest()) {
       expect(others).to.deep.equal(['blue\ngreen\n', `[ '${hostname()}' ]\n`, 'stored\n10000000\n'])
     })
 
-    it('are written in whole stripes where a pool has erasure codes, and lists come while it is merged', async () => {
+    it('a write stream aligns its writes in an erasure-coded pool, and list() works while the PGs merge', async () => {
       await ceph('osd erasure-code-profile set odd k=2 m=1 stripe_unit=12K crush-failure-domain=osd')
       await ceph('osd pool create coded 8 8 erasure odd')
       const coded = await rados!.openPool('coded')
@@ -226,7 +226,7 @@ for (const release of releasesUnderTest()) {
       for (let i = 0; i < 20; i++) expect(await collect(coded.list())).to.have.lengthOf(1)
     })
 
-    it('are listed with their namespaces, and classes answer beside them', async () => {
+    it('list({ allNamespaces }) matches `rados ls --all`, and exec() calls a class method', async () => {
       await Promise.all(
         Array.from({ length: 40 }, (_, i) => pool.with({ namespace: 'space' }).append(`n${i}`, bytes('x')))
       )
@@ -238,7 +238,7 @@ for (const release of releasesUnderTest()) {
       expect((await failure(pool.exec('theirs', 'hello', 'nothing'))).code).to.equal('ENOTSUP')
     })
 
-    it('are the same for the rados command where a pool has a cache tier', async () => {
+    it('reads and writes go through a writeback cache tier, as with the `rados` command', async () => {
       await ceph('osd pool create behind 4')
       await ceph('osd pool create front 4')
       const behind = await rados!.openPool('behind')
@@ -258,7 +258,7 @@ for (const release of releasesUnderTest()) {
       expect(text(await behind.read('old'))).to.equal('older')
     })
 
-    it('say at the deadline why nothing happens', async () => {
+    it('RadosTimeoutError reports `paused` after `ceph osd pause`, and `slow` for a stopped OSD process', async () => {
       await ceph('osd pause')
       // Waits for the newest map.
       await rados!.openPool('behind')
@@ -273,7 +273,7 @@ for (const release of releasesUnderTest()) {
       expect(slow.message).to.match(/osd\.\d has not replied/)
     })
 
-    it('say that no OSD serves them', async () => {
+    it('RadosTimeoutError reports `no-primary` for a pool whose CRUSH rule selects no OSD', async () => {
       await ceph('osd crush add-bucket nowhere root')
       await ceph('osd crush rule create-simple nowhere nowhere osd')
       await ceph('osd pool create homeless 1 1 replicated nowhere')
@@ -283,7 +283,7 @@ for (const release of releasesUnderTest()) {
       expect(error).to.include({ reason: 'no-primary', mayHaveExecuted: false }).and.have.deep.property('osds', [])
     })
 
-    it('say that their pool is full, and that it is gone', async () => {
+    it('writes time out with `pool-full` at the pool quota, and reads fail once the pool is deleted', async () => {
       await ceph('osd pool create small 1')
       const small = await rados!.openPool('small')
       await small.writeFull('a', bytes('x'))
@@ -297,21 +297,21 @@ for (const release of releasesUnderTest()) {
       expect(full).to.include({ reason: 'pool-full' })
       const later = await failure(small.writeFull('b', bytes('x'), { timeout: 300 }))
       expect(later).to.include({ reason: 'pool-full', mayHaveExecuted: false })
-      // What frees space is done.
+      // Removals succeed in a full pool.
       await small.remove('a')
       await ceph('config set mon mon_allow_pool_delete true')
       await ceph('osd pool delete small small --yes-i-really-really-mean-it')
       expect((await failure(small.read('b'))).message).to.include('No such pool')
     })
 
-    it('are out of reach for a client that was shut out, which says so', async () => {
+    it("a blocklisted client's write rejects with BlocklistedError, and other clients are unaffected", async () => {
       const other = await connect({ conf: cluster.conf })
-      const its = await other.openPool('data')
-      await its.append('meta', bytes('x'))
+      const otherPool = await other.openPool('data')
+      await otherPool.append('meta', bytes('x'))
       const admin = await connectToMonitors({ conf: cluster.conf })
       await admin.blocklistAdd(other.mon.addr)
       await admin.close()
-      const error = await failure(its.append('meta', bytes('x'), { timeout: 20_000 }))
+      const error = await failure(otherPool.append('meta', bytes('x'), { timeout: 20_000 }))
       expect(error).to.be.instanceOf(BlocklistedError)
       await other.close()
       await pool.append('meta', bytes('x'))

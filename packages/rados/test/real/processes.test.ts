@@ -7,8 +7,9 @@ import type { Cluster } from '@cephwire/tools/ceph'
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 
 /**
- * Makes each kind of change, and prints what the object is then. All depends on the first argument alone. So a second process
- * makes other changes with the tids of the first one: an OSD that takes them for the same client's does none of them.
+ * Program that performs each kind of write and prints the result. The data depends only on its argument, so a second
+ * process sends different writes with the same tids. An OSD that mistook both for one client would drop them as
+ * duplicates.
  */
 const program = `
 import { pipeline } from 'node:stream/promises'
@@ -67,18 +68,18 @@ await rados.close()
 `
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`processes one after the other (${release})`, { release, programs }, function () {
+  describeWithCeph(`consecutive client processes (${release})`, { release, programs }, function () {
     this.timeout(120_000)
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1 })
-      // An OSD remembers what it has done for each placement group.
+      // Duplicate detection is per PG, so all ops must go to one PG.
       await cluster.ceph(['osd', 'pool', 'create', 'data', '1', '1'])
     })
     after(() => cluster.stop())
 
     for (const msMode of ['legacy', 'crc', 'secure'] as const) {
-      it(`each change what is there, in every way (${msMode})`, async () => {
+      it(`the writes of a second process with the same tids are not dropped as duplicates (${msMode})`, async () => {
         const env = { CEPH_CONF: cluster.conf, MODE: msMode }
         for (const word of ['one', 'two']) {
           const { code, stdout, stderr } = await runProgram(program, { args: [word], env }).ended

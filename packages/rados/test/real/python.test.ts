@@ -2,17 +2,17 @@ import { connect } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
 import { expect } from 'chai'
 import { collect } from '../support/collect.js'
-import { answerOf, Python } from '../support/python.js'
+import { resultOf, Python } from '../support/python.js'
 import type { Pool, Rados, ReadOp, WriteOp } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
-/** The same in both languages. `o` is the name of an object: each has one of its own. */
+/** The same call in Python and in TypeScript. `o` is the object name; each side uses its own object. */
 type Step = readonly [python: string, ours: (pool: Pool, o: string) => unknown]
 
-/** For changes: librados gives nothing back. */
+/** Awaits a write and discards its result, since librados returns nothing for writes. */
 async function done(change: Promise<unknown>): Promise<void> {
   await change
 }
@@ -71,7 +71,7 @@ const steps: readonly Step[] = [
     'done(write_op(o, lambda op: op.zero(100, 100)))',
     (pool, o) => done(pool.writeOp(o).zero({ offset: 100, length: 100 }).run())
   ],
-  // OSDs of Pacific would abort if librados asked for it.
+  // A zero-length ZERO from librados would crash Pacific OSDs, so the Python side is skipped.
   ['done(None)', (pool, o) => done(pool.writeOp(o).zero({ offset: 3, length: 0 }).run())],
   ['done(None)', (pool, o) => done(pool.writeOp(`${o}no`).zero({ offset: 3, length: 0 }).run())],
   [
@@ -104,7 +104,7 @@ const steps: readonly Step[] = [
   }),
   ['done(io.set_xattr(o, "n", b"12"))', (pool, o) => done(pool.setXattr(o, 'n', '12'))],
   ...(['read', 'write'] as const).flatMap((kind): readonly Step[] =>
-    // librados says what the value is to the attribute, ours what the attribute is to the value.
+    // librados puts the given value on the left of the operator, and compareXattr() puts the xattr there.
     (['=', '!=', '<', '<=', '>', '>='] as const).flatMap((how, i) =>
       ['12', '2', '1'].map((value): Step => [
         `done(compare_xattr("${kind}", o, b"n", ${i + 1}, b"${value}"))`,
@@ -168,7 +168,7 @@ async function namesLike(pool: Pool, o: string): Promise<readonly string[]> {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`objects beside python3-rados (${release})`, { release, programs }, function () {
+  describeWithCeph(`objects compared with python3-rados (${release})`, { release, programs }, function () {
     this.timeout(120_000)
     let cluster: Cluster
     before(async () => {
@@ -178,17 +178,17 @@ for (const release of releasesUnderTest()) {
     after(() => cluster.stop())
 
     for (const msMode of ['crc', 'secure'] as const) {
-      it(`give the same bytes, names, lists and errors, step by step (${msMode})`, async () => {
+      it(`each call returns the same data, listings and errnos as python3-rados (${msMode})`, async () => {
         const python = new Python(cluster, msMode)
         const rados: Rados = await connect({ conf: cluster.conf, msMode })
         try {
           const pool = await rados.openPool('data')
           const [theirs, ours] = [`theirs-${msMode}`, `mine--${msMode}`]
           for (const [i, [expression, step]] of steps.entries()) {
-            const expected = await python.ask(expression, theirs)
-            expect(await answerOf(() => step(pool, ours)), `${i}: ${expression}`).to.deep.equal(expected)
-            // Each reads what the other one has written.
-            const [there, here] = [await answerOf(() => pool.read(theirs)), await python.ask('io.read(o)', ours)]
+            const expected = await python.evaluate(expression, theirs)
+            expect(await resultOf(() => step(pool, ours)), `${i}: ${expression}`).to.deep.equal(expected)
+            // Each side reads the object that the other side has written.
+            const [there, here] = [await resultOf(() => pool.read(theirs)), await python.evaluate('io.read(o)', ours)]
             expect(there, `what ${expression} has written`).to.deep.equal(here)
           }
         } finally {

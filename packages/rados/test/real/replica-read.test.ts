@@ -35,7 +35,8 @@ for (const release of releasesUnderTest()) {
       const rados = await connected()
       const pool = await rados.openPool('data')
       for (let i = 0; i < OBJECTS; i++) await pool.writeFull(`o${i}`, `${i}`)
-      // Only with the next write does a copy hear that all others have the one before: until then it sends readers away.
+      // A replica learns that a write is fully committed only with the next write to the PG; until then it returns
+      // EAGAIN.
       for (let i = 0; i < 200; i++) await pool.writeFull(`later${i}`, `${i}`)
     })
     after(async () => {
@@ -43,7 +44,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    /** Which OSDs have answered the reads of all objects, by their own counters. */
+    /** Reads all objects, and returns the number of reads that each OSD served according to its perf counters. */
     async function readersOf(
       options: RadosOptions,
       read: (pool: Pool, oid: string) => Promise<Uint8Array>
@@ -65,10 +66,11 @@ for (const release of releasesUnderTest()) {
       return after.map((count, osd) => count - before[osd]!)
     }
 
-    it('answers reads from the near site, if that is asked for', async () => {
+    it("readPolicy 'nearest' reads from the replica in the client's datacenter, and 'balanced' spreads reads over all", async () => {
       const read = (pool: Pool, oid: string): Promise<Uint8Array> => pool.read(oid)
       const crushLocation = 'datacenter=west host=mine'
-      // A copy answers when heartbeats have told it of the other OSD's clock, some seconds after they have met.
+      // A replica serves reads only once heartbeats have established the clock delta to the primary, seconds after
+      // peering.
       for (let tries = 0; tries < 20; tries++) {
         const [far] = await readersOf({ readPolicy: 'nearest', crushLocation }, read)
         if (far === 0) break
@@ -78,7 +80,7 @@ for (const release of releasesUnderTest()) {
       const config = { crush_location: 'datacenter=east', rados_replica_read_policy: 'localize' }
       expect(await readersOf({ config }, read)).to.deep.equal([OBJECTS, 0])
       const primaries = await readersOf({ crushLocation }, read)
-      expect(Math.min(...primaries), 'OSDs that lead').to.be.greaterThan(0)
+      expect(Math.min(...primaries), 'reads served by each primary').to.be.greaterThan(0)
       expect(
         await readersOf({ crushLocation, readPolicy: 'nearest' }, (pool, oid) =>
           pool.read(oid, { readPolicy: 'primary' })
@@ -88,7 +90,7 @@ for (const release of releasesUnderTest()) {
       expect(Math.min(...balanced)).to.be.greaterThan(OBJECTS / 4)
     })
 
-    it('answers reads of what was just written, too', async () => {
+    it('a replica read directly after a write returns the new data', async () => {
       const rados = await connected({ readPolicy: 'nearest', crushLocation: 'datacenter=west' })
       const pool = await rados.openPool('data')
       const read = async (oid: string): Promise<string> => {
@@ -99,13 +101,13 @@ for (const release of releasesUnderTest()) {
       expect(await Promise.all(oids.map(read))).to.deep.equal(oids)
     })
 
-    it('lets no read overtake a write that waits for the repair of its object', async () => {
+    it('a read does not overtake a write that waits for the recovery of its degraded object', async () => {
       await ceph('osd pool create degraded 1 1 replicated sites')
       const rados = await connected()
       const pool = await rados.openPool('degraded')
       const oids = Array.from({ length: 10 }, (_, i) => `o${i}`)
       for (const oid of oids) await pool.writeFull(oid, 'old')
-      // The second copy is made only when a write needs it.
+      // With norecover, the second replica is recovered only when a write needs it.
       await ceph('osd set norecover')
       await ceph('osd pool set degraded size 2')
       await rados.openPool('degraded')
@@ -114,11 +116,11 @@ for (const release of releasesUnderTest()) {
       expect((await Promise.all(reads)).map(bytes => Buffer.from(bytes).toString())).to.eql(oids.map(() => 'new'))
     })
 
-    it('answers reads from the other site while the near one is gone', async () => {
+    it('replica reads fall back to the other datacenter when the nearest OSD is killed', async () => {
       const rados = await connected({ readPolicy: 'nearest', crushLocation: 'datacenter=east' })
       const pool = await rados.openPool('data')
       expect(Buffer.from(await pool.read('o1')).toString()).to.equal('1')
-      // Nobody has told the monitors yet.
+      // The osdmap still lists the OSD as up.
       cluster.daemons.get('osd.0')!.signal('SIGKILL')
       const read = await Promise.all(Array.from({ length: OBJECTS }, (_, i) => pool.read(`o${i}`, { timeout: 60_000 })))
       expect(read.map(bytes => Buffer.from(bytes).toString())).to.deep.equal(read.map((_, i) => `${i}`))

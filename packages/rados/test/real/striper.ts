@@ -19,11 +19,11 @@ const failure = (call: Promise<unknown>): Promise<unknown> =>
     (error: unknown) => error
   )
 
-/** Runs in the cluster of locks.test.ts, with two clients of its pool `data`. */
+/** Declares the Striper tests. They run on the cluster of locks.test.ts, with two clients of its pool `data`. */
 export function describeStriper(
   given: () => { readonly cluster: Cluster; readonly one: Pool; readonly two: Pool }
 ): void {
-  describe('of striped objects', () => {
+  describe('Striper', () => {
     let tests = 0
     let namespace: string
     let pool: Pool
@@ -38,19 +38,19 @@ export function describeStriper(
     })
 
     const rados = async (line: string, input: Buffer = Buffer.alloc(0)): Promise<Buffer> => {
-      const words = ['-p', 'data', '-N', namespace, '--striper', ...line.split(' ')]
-      const { code, stdout, stderr } = await given().cluster.rados(words, { input })
+      const args = ['-p', 'data', '-N', namespace, '--striper', ...line.split(' ')]
+      const { code, stdout, stderr } = await given().cluster.rados(args, { input })
       if (code !== 0) throw new Error(stderr)
       return stdout
     }
-    /** The numbers and contents of the objects that a striped one has. */
+    /** Returns the index suffix and the content digest of each RADOS object of a striped object. */
     const partsOf = async (name: string): Promise<readonly string[]> => {
       const oids = (await collect(pool.list())).map(({ oid }) => oid).filter(oid => oid.startsWith(name))
       return Promise.all(oids.sort().map(async oid => `${oid.slice(name.length)} ${digest(await pool.read(oid))}`))
     }
 
-    it('leaves the same objects as rados after writes, holes and cuts in stripes', async () => {
-      // `rados` has no flags for a layout, but follows the one that it finds.
+    it('Striper leaves the same RADOS objects as `rados --striper` after writes, holes and truncations', async () => {
+      // `rados` has no layout flags, but keeps the layout of an existing object.
       await Promise.all(['a', 'b'].map(name => striper.writeFull(name, '')))
       const data = noise(7 * UNIT + 11)
       const sizes = [40 * UNIT, 27 * UNIT + 1, 14 * UNIT, 6 * UNIT, 4 * UNIT + 9, UNIT + 1, 0]
@@ -68,7 +68,7 @@ export function describeStriper(
       }
     })
 
-    it('has the default layout of rados, and each removes all objects of the other', async () => {
+    it('Striper has the default layout of `rados --striper`, and each removes all objects that the other wrote', async () => {
       const data = noise(4_300_000)
       await Promise.all([new Striper(pool).writeFull('a', data), rados('put b -', data)])
       expect((await striper.stat('a')).layout).to.deep.equal((await striper.stat('b')).layout)
@@ -82,7 +82,7 @@ export function describeStriper(
       expect(await partsOf('')).to.deep.equal([])
     })
 
-    it('reads what rados writes with a unit that does not divide the objects', async () => {
+    it('Striper reads an object that `rados --striper` wrote with a stripe unit that does not divide the object size', async () => {
       for (const count of [1, 2]) {
         const odd = new Striper(pool, { objectSize: 3 * UNIT, stripeCount: count })
         await odd.setXattr(`a${count}`, 'striper.layout.stripe_unit', `${2 * UNIT}`)
@@ -91,7 +91,7 @@ export function describeStriper(
       }
     })
 
-    it('shares its lock with readers of rados, and keeps it from removing', async () => {
+    it('a striper read stream shares its lock with `rados get`, and makes `rados rm` fail with EBUSY', async () => {
       await striper.writeFull('a', noise(9 * UNIT))
       const stream = striper.createReadStream('a', { chunkBytes: UNIT })
       await once(stream, 'readable')
@@ -104,7 +104,7 @@ export function describeStriper(
       expect(await failure(striper.read('a'))).to.include({ code: 'EBUSY' })
     })
 
-    it('ends a stream with an error, not with zeros, when its lock or its objects are gone', async () => {
+    it('a striper read stream fails instead of returning zeros when its client closes or its first object is removed', async () => {
       await striper.write('a', 'x', { offset: 30 * UNIT })
       const client = await connect({ conf: given().cluster.conf })
       const closing = new Striper((await client.openPool('data')).with({ namespace }))
@@ -123,7 +123,7 @@ export function describeStriper(
       expect(await failure(buffer(streams[1]!))).to.include({ code: 'ENOENT' })
     })
 
-    it('loses nothing when two clients append or write at once', async () => {
+    it('concurrent striper appends and writes from two clients lose no data', async () => {
       const letters = 'abcdefgh'.split('')
       const by = (i: number): Striper => (i % 2 === 0 ? striper : other)
       await Promise.all(
@@ -134,7 +134,7 @@ export function describeStriper(
     })
 
     for (const method of ['lock', 'getXattrs', 'remove', 'write'] as const) {
-      it(`leaves no lock and no lost objects when it is interrupted in pool.${method}()`, async () => {
+      it(`a striper write aborted during pool.${method}() leaves no lock and no orphaned objects`, async () => {
         await other.writeFull('a', noise(9 * UNIT))
         const stop = new AbortController()
         const { prototype } = pool.constructor as unknown as {
@@ -155,7 +155,7 @@ export function describeStriper(
       })
     }
 
-    it('reads a snapshot, and does not change it', async () => {
+    it('Striper reads a pool snapshot, and rejects a removal in it with EROFS', async () => {
       await striper.writeFull('a', noise(3 * UNIT))
       const old = new Striper(pool.with({ snapshot: (await pool.createSnapshot('striped')).id }))
       await striper.remove('a')
@@ -163,7 +163,7 @@ export function describeStriper(
       expect(await failure(old.remove('a'))).to.include({ code: 'EROFS' })
     })
 
-    it('names a damaged attribute, and leaves the object as it is', async () => {
+    it('Striper rejects with a StriperFormatError that names the corrupt xattr, and leaves the object unchanged', async () => {
       await striper.writeFull('a', 'hello')
       const damages = {
         'striper.size': [undefined, '', '-1', '1e3', '5\0', '9007199254740991', '18446744073709551615'],
@@ -185,7 +185,7 @@ export function describeStriper(
       expect(String(await rados('get a -'))).to.equal('hello')
     })
 
-    it('refuses sizes above its limits', async () => {
+    it('Striper rejects an oversized read with EMSGSIZE, and an oversized write or truncate with EFBIG', async () => {
       await striper.write('a', 'x', { offset: 2 ** 33 })
       expect(await failure(striper.read('a'))).to.include({ code: 'EMSGSIZE' })
       expect(await failure(striper.write('a', 'x', { offset: 2 ** 50 }))).to.include({ code: 'EFBIG' })
@@ -194,7 +194,7 @@ export function describeStriper(
       expect(String(await rados('stat a'))).to.include(`size ${2 ** 33 + 2}`)
     })
 
-    it('makes no object for a missing one, or for wrong arguments', async () => {
+    it('Striper creates no object when a call fails for a missing object or an invalid argument', async () => {
       const calls = [
         ['ENOENT', () => striper.read('a')],
         ['ENOENT', () => striper.truncate('a', 1)],
@@ -205,7 +205,7 @@ export function describeStriper(
         ['RangeError', () => striper.read('a', { length: -1 })],
         ['did you mean timeout', () => striper.writeFull('a', 'x', { timout: 1 } as never)]
       ] as const
-      for (const [says, call] of calls) expect(String(await failure(call()))).to.include(says)
+      for (const [expected, call] of calls) expect(String(await failure(call()))).to.include(expected)
       for (const wrong of [{ stripeUnit: 4096 }, { stripeCount: 0 }, { stripeUnit: 3 * UNIT }]) {
         expect(() => new Striper(pool, wrong)).to.throw(RangeError)
       }

@@ -15,13 +15,13 @@ async function nextOf(watch: Watch): Promise<WatchEvent> {
 }
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`objects that are watched (${release})`, { release, programs }, function () {
+  describeWithCeph(`watch/notify and snapshots (${release})`, { release, programs }, function () {
     this.timeout(120_000)
     let cluster: Cluster
     let rados: Rados | undefined
     let pool: Pool
 
-    /** Is closed after the test. */
+    /** Registers a watch to be closed after the test. */
     const opened = (watch: Watch): Watch => {
       watches.push(watch)
       return watch
@@ -52,7 +52,7 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('bring what the rados command notifies, which gets the reply', async () => {
+    it('a watch receives a notification from `rados notify`, and the command gets its reply', async () => {
       const watch = opened(pool.watch('bell'))
       await watch.ready()
       const { client, cookie } = (await pool.listWatchers('bell'))[0]!
@@ -60,50 +60,52 @@ for (const release of releasesUnderTest()) {
       expect(await theirs('listwatchers', 'bell')).to.include(`client.${client} cookie=${cookie}`)
       const notified = theirs('notify', 'bell', 'ding')
       const event = await nextOf(watch)
-      if (event.kind !== 'notify') throw new Error('It missed something')
+      if (event.kind !== 'notify') throw new Error('Expected a notification, not a gap')
       expect(text(event.payload)).to.include('ding')
       await event.reply(bytes('dong'))
       expect(await notified).to.match(new RegExp(`client\\.${client} .* 4 bytes|REPLY client\\.${client}`))
     })
 
-    it('tell who has replied and who has not', async () => {
+    it('notify() returns the replies of responsive watchers, and lists the others in timedOut', async () => {
       const quick = opened(pool.watch('bell'))
       const slow = opened(pool.watch('bell'))
       await Promise.all([quick.ready(), slow.ready()])
-      const answering = (async () => {
+      const replying = (async () => {
         for await (const event of quick) if (event.kind === 'notify') await event.reply(event.payload)
       })()
       const { replies, timedOut } = await pool.notify('bell', bytes('who'), { replyTimeout: 1000 })
       expect(replies.map(({ payload }) => text(payload))).to.deep.equal(['who'])
       expect(timedOut).to.have.lengthOf(1)
       await quick.close()
-      await answering
-      const nobody = await pool.notify('bell', bytes('who'), { replyTimeout: 1000 }).catch((error: unknown) => error)
-      expect(nobody).to.deep.include({ replies: [] })
+      await replying
+      const unanswered = await pool
+        .notify('bell', bytes('who'), { replyTimeout: 1000 })
+        .catch((error: unknown) => error)
+      expect(unanswered).to.deep.include({ replies: [] })
     })
 
-    it('stay watched while OSDs go and come back', async () => {
+    it('a watch keeps receiving notifications while OSDs are marked down and the PG interval changes', async () => {
       const watch = opened(pool.watch('bell'))
       await watch.ready()
-      const heard: string[] = []
+      const received: string[] = []
       const listening = (async () => {
-        for await (const event of watch) heard.push(event.kind === 'notify' ? text(event.payload) : 'gap')
+        for await (const event of watch) received.push(event.kind === 'notify' ? text(event.payload) : 'gap')
       })()
       for (const osd of [0, 1, 2]) {
         await ceph(`osd down ${osd}`)
         const { replies } = await pool.notify('bell', bytes(`osd.${osd}`))
         expect(replies).to.have.lengthOf(1)
       }
-      // The OSDs stay, and forget all watches.
+      // Changing the size starts a new interval on the same OSDs, which drop their watch connections.
       for (const size of ['size', 'min_size']) await ceph(`osd pool set data ${size} 2`)
       expect((await pool.notify('bell', bytes('size'), { timeout: 20_000 })).replies).to.have.lengthOf(1)
       await watch.close()
       await listening
-      // A notification whose connection breaks is sent again.
-      expect([...new Set(heard)].filter(what => what !== 'gap')).to.deep.equal(['osd.0', 'osd.1', 'osd.2', 'size'])
+      // A notify is resent after a connection reset, so duplicates are ignored.
+      expect([...new Set(received)].filter(what => what !== 'gap')).to.deep.equal(['osd.0', 'osd.1', 'osd.2', 'size'])
     })
 
-    it('end the watch when they are removed, and say so when it was interrupted', async () => {
+    it('a watch fails with ENOENT when its object is removed, and reports a gap after the OSD has timed it out', async () => {
       const gone = pool.watch('nothing')
       const error = await gone.next().catch((error: unknown) => error)
       expect(error).to.be.instanceOf(RadosError).and.to.include({ code: 'ENOENT' })
@@ -125,7 +127,7 @@ for (const release of releasesUnderTest()) {
       expect(events).to.deep.equal(['gap'])
     })
 
-    it('are kept in snapshots of the pool as the rados command keeps them', async () => {
+    it('a pool snapshot made by `rados mksnap` can be listed, read and rolled back to', async () => {
       await pool.writeFull('page', bytes('one'))
       await theirs('mksnap', 'monday')
       await pool.writeFull('page', bytes('three'))
@@ -137,7 +139,7 @@ for (const release of releasesUnderTest()) {
       expect(await theirs('get', 'page', '-')).to.equal('one')
     })
 
-    it('are kept in snapshots that their users manage', async () => {
+    it('a write with a snapshot context preserves the old data in a self-managed snapshot', async () => {
       const own = await rados!.openPool('own')
       const { mon } = rados!
       await own.writeFull('page', bytes('one'))

@@ -6,13 +6,13 @@ import type { TestCluster } from '@cephwire/test-monitor'
 /** A test cluster with one OSD and the pool `data`, and the clients of one test. */
 export interface Fixture {
   readonly cluster: TestCluster
-  /** Connects a client that is destroyed after the test. Its connection to the OSD is open. */
+  /** Connects a client, with its OSD connection already open, and destroys it after the test. */
   readonly open: (options?: RadosOptions) => Promise<{ readonly rados: Rados; readonly pool: Pool }>
   /** Reads an object as text through a new client. */
   readonly stored: (oid: string) => Promise<string>
 }
 
-/** Gives each test of the calling suite a new cluster. Its locks are always granted. */
+/** Sets up a new test cluster for each test of the calling suite. Its OSD grants every lock request. */
 export function useFixture(): Fixture {
   let cluster: TestCluster
   const clients: Rados[] = []

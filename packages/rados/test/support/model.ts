@@ -2,13 +2,13 @@ import { isDeepStrictEqual } from 'node:util'
 import { FIRST_MISMATCH } from '@cephwire/messages/osd-ops'
 import { expect } from 'chai'
 import { collect } from './collect.js'
-import { answerOf } from './python.js'
+import { resultOf } from './python.js'
 import type { Random } from '@cephwire/codec/testing'
 import type { Pool } from '@cephwire/rados'
-import type { Python, PythonAnswer } from './python.js'
+import type { Python, PythonResult } from './python.js'
 
-/** What an object should hold. */
-interface Truth {
+/** Expected state of an object in the model: data, xattrs and omap. */
+interface ModelObject {
   readonly data: Buffer
   readonly xattrs: ReadonlyMap<string, string>
   readonly omap: ReadonlyMap<string, string>
@@ -17,29 +17,29 @@ interface Truth {
 export interface ModelInit {
   readonly pool: Pool
   readonly random: Random
-  /** Whether to go on after so many operations. */
-  readonly goesOn: (done: number) => boolean
+  /** Returns whether to continue after the given number of ops. */
+  readonly shouldContinue: (done: number) => boolean
   readonly objects?: number
-  /** Operations on their way at the same time. */
+  /** Maximum number of ops in flight. Default: 16. */
   readonly outstanding?: number
-  /** Does half of the reads, always where nothing else is on its way to the object. */
-  readonly python?: Pick<Python, 'ask'>
+  /** A python3-rados process that performs half of the reads, only on objects without other ops in flight. */
+  readonly python?: Pick<Python, 'evaluate'>
 }
 
-const NEW: Truth = { data: Buffer.alloc(0), xattrs: new Map(), omap: new Map() }
-const MISSING: PythonAnswer = { errno: 2 }
+const NEW: ModelObject = { data: Buffer.alloc(0), xattrs: new Map(), omap: new Map() }
+const MISSING: PythonResult = { errno: 2 }
 const MAX_BYTES = 5000
 const WRITES = 12
 
-/** One question about an object: as python3-rados asks it, as we do, and the right answer. */
-type Read = readonly [python: string, ours: (pool: Pool, oid: string) => unknown, right: (now: Truth) => unknown]
+/** A kind of read: its python3-rados expression, its Pool call, and its expected result in the model. */
+type Read = readonly [python: string, ours: (pool: Pool, oid: string) => unknown, right: (now: ModelObject) => unknown]
 
 const readData: Read = [
   'io.read(o, io.stat(o)[0] + 1)',
   (pool, oid) => pool.read(oid),
   ({ data }) => data.toString('latin1')
 ]
-/** Data is asked for twice as often. */
+/** Kinds of reads to choose from. Data reads are listed twice, to double their frequency. */
 const READS: readonly Read[] = [
   readData,
   readData,
@@ -51,55 +51,52 @@ const READS: readonly Read[] = [
 export interface ModelCounts {
   operations: number
   reads: number
-  /** Reads that python3-rados did. */
+  /** Number of reads performed by python3-rados. */
   byPython: number
 }
 
-/**
- * Does random operations, many at a time, and compares every answer with a Map in memory: the method of Ceph's own
- * RadosModel.
- */
-export async function followModel(init: ModelInit): Promise<ModelCounts> {
-  const { pool, random, goesOn, objects = 50, outstanding = 16, python } = init
-  const truths = new Map<string, Truth>()
+/** Runs concurrent random ops, and checks every reply against an in-memory model, as Ceph's RadosModel does. */
+export async function runModel(init: ModelInit): Promise<ModelCounts> {
+  const { pool, random, shouldContinue, objects = 50, outstanding = 16, python } = init
+  const model = new Map<string, ModelObject>()
   const running = new Set<Promise<void>>()
-  /** Objects that are being read. A question that is asked again, since its answer was lost, would see later writes. */
+  /** Objects with a read in flight. They get no writes, since a resent read would see them. */
   const read = new Set<string>()
-  /** How many operations are on their way to each object. */
+  /** Number of in-flight ops on each object. */
   const busy = new Map<string, number>()
   const counts: ModelCounts = { operations: 0, reads: 0, byPython: 0 }
 
   const check = async (oid: string, [expression, ours, right]: Read): Promise<void> => {
-    const now = truths.get(oid)
-    const expected: PythonAnswer = now === undefined ? MISSING : { value: right(now) }
+    const now = model.get(oid)
+    const expected: PythonResult = now === undefined ? MISSING : { value: right(now) }
     counts.reads++
-    // Only our own operations on one object have an order.
+    // Only ops of the same client are ordered, so python3-rados reads only idle objects.
     const isAlone = (busy.get(oid) ?? 1) === 1
     const isPythons = python !== undefined && isAlone && counts.byPython < counts.reads / 2
     if (isPythons) counts.byPython++
-    const answer = isPythons
-      ? await lastAnswer(() => python.ask(expression, oid), expected)
-      : await answerOf(() => ours(pool, oid))
-    const how = isPythons ? 'by python3-rados' : isAlone ? 'by ours' : 'by ours, while writes were on their way'
-    expect(answer, `${oid}: ${expression}, ${how}`).to.deep.equal(expected)
+    const result = isPythons
+      ? await readWithRetry(() => python.evaluate(expression, oid), expected)
+      : await resultOf(() => ours(pool, oid))
+    const how = isPythons ? 'by python3-rados' : isAlone ? 'by ours' : 'by ours, with writes in flight'
+    expect(result, `${oid}: ${expression}, ${how}`).to.deep.equal(expected)
   }
 
-  /** Writes to one object are done in their order, so the truth of an answer is known when it is asked for. */
+  /** Runs one random op. Writes to an object are ordered, so the expected result is known when the op is submitted. */
   const step = async (oid: string): Promise<void> => {
-    const now = truths.get(oid)
-    const change = (next: Partial<Truth> | undefined): void => {
-      if (next === undefined) truths.delete(oid)
-      else truths.set(oid, { ...(now ?? NEW), ...next })
+    const now = model.get(oid)
+    const change = (next: Partial<ModelObject> | undefined): void => {
+      if (next === undefined) model.delete(oid)
+      else model.set(oid, { ...(now ?? NEW), ...next })
     }
     const bytes = Buffer.alloc(1 + random.below(MAX_BYTES), random.below(256))
     const [name, value] = [`k${random.below(10)}`, `${random.below(1e9)}`]
     const data = now?.data ?? NEW.data
     const offset = random.below(data.length + 1)
     const what = random.below(WRITES + READS.length)
-    const question = READS[what - WRITES]
-    if (question !== undefined) {
+    const query = READS[what - WRITES]
+    if (query !== undefined) {
       read.add(oid)
-      await check(oid, question)
+      await check(oid, query)
       return
     }
     switch (what) {
@@ -121,14 +118,14 @@ export async function followModel(init: ModelInit): Promise<ModelCounts> {
         return
       }
       case 4:
-        // Only an object that exists can be cut.
+        // A truncate does not create a missing object.
         if (now !== undefined) change({ data: data.subarray(0, offset) })
         await pool.truncate(oid, offset)
         return
       case 5: {
         change(undefined)
-        const answer = await answerOf(() => pool.remove(oid).then(() => null))
-        expect(answer, `${oid}: remove`).to.deep.equal(now === undefined ? MISSING : { value: null })
+        const result = await resultOf(() => pool.remove(oid).then(() => null))
+        expect(result, `${oid}: remove`).to.deep.equal(now === undefined ? MISSING : { value: null })
         return
       }
       case 6:
@@ -142,7 +139,7 @@ export async function followModel(init: ModelInit): Promise<ModelCounts> {
       case 8: {
         const end = offset + bytes.length
         const next = end < data.length ? Buffer.from(data).fill(0, offset, end) : data.subarray(0, offset)
-        // Zeros make no object.
+        // A zero does not create a missing object.
         if (now !== undefined) change({ data: next })
         await pool.writeOp(oid).zero({ offset, length: bytes.length }).run()
         return
@@ -161,7 +158,7 @@ export async function followModel(init: ModelInit): Promise<ModelCounts> {
       case 10: {
         const [from, to] = ['k3', 'k6']
         if (now !== undefined) change({ omap: new Map([...now.omap].filter(([key]) => key < from || key >= to)) })
-        const answer = await answerOf(() =>
+        const result = await resultOf(() =>
           pool
             .writeOp(oid)
             .assertExists()
@@ -169,55 +166,55 @@ export async function followModel(init: ModelInit): Promise<ModelCounts> {
             .run()
             .then(() => null)
         )
-        expect(answer, `${oid}: remove a range`).to.deep.equal(now === undefined ? MISSING : { value: null })
+        expect(result, `${oid}: remove a range`).to.deep.equal(now === undefined ? MISSING : { value: null })
         return
       }
       default: {
-        // All or nothing: the comparison is true every second time.
+        // Tests atomicity: the guard holds in half of the cases.
         const expected = bytes.length % 2 === 0 ? data : Buffer.concat([data, Buffer.of(1)])
         const isSame = expected === data
         if (isSame) change({ data: bytes, xattrs: new Map([...(now?.xattrs ?? []), [name, value]]) })
         const op = pool.writeOp(oid).setXattr(name, value).compareExtent(expected).writeFull(bytes)
-        const answer = await answerOf(() => op.run().then(() => null))
-        expect(answer, `${oid}: compare and write`).to.deep.equal(
+        const result = await resultOf(() => op.run().then(() => null))
+        expect(result, `${oid}: compare and write`).to.deep.equal(
           isSame ? { value: null } : { errno: FIRST_MISMATCH + data.length }
         )
       }
     }
   }
 
-  for (; goesOn(counts.operations); counts.operations++) {
+  for (; shouldContinue(counts.operations); counts.operations++) {
     let oid
     do oid = `model${random.below(objects)}`
     while (read.has(oid))
     busy.set(oid, (busy.get(oid) ?? 0) + 1)
     const begun = step(oid)
-    // A write that ends meanwhile must not let others begin.
+    // Only the completion of the read itself may unblock writes to the object.
     const reads = read.has(oid)
     const one = begun.finally(() => {
       busy.set(oid, busy.get(oid)! - 1)
       if (reads) read.delete(oid)
       running.delete(one)
     })
-    // The first failure ends the run; others must not end the process.
+    // The first failure ends the run; later ones must not become unhandled rejections.
     one.catch(() => undefined)
     running.add(one)
     if (running.size >= outstanding) await Promise.race(running)
   }
   await Promise.all(running)
   busy.clear()
-  for (let i = 0; i < objects; i++) for (const question of new Set(READS)) await check(`model${i}`, question)
+  for (let i = 0; i < objects; i++) for (const query of new Set(READS)) await check(`model${i}`, query)
   return counts
 }
 
 /**
- * When an OSD has just taken the place of another, that one still answers clients that have not heard of it either, from
- * before: librados was seen to read such an answer once in 20,000 times.
+ * Retries a python3-rados read until it matches, up to five times. Just after a primary change, the old primary can
+ * still serve stale data to a client with an old osdmap: librados was seen to do so about once in 20,000 reads.
  */
-async function lastAnswer(ask: () => Promise<PythonAnswer>, expected: PythonAnswer): Promise<PythonAnswer> {
+async function readWithRetry(evaluate: () => Promise<PythonResult>, expected: PythonResult): Promise<PythonResult> {
   for (let tries = 1; ; tries++) {
-    const answer = await ask()
-    if (isDeepStrictEqual(answer, expected) || tries === 5) return answer
+    const result = await evaluate()
+    if (isDeepStrictEqual(result, expected) || tries === 5) return result
     await new Promise(resolve => setTimeout(resolve, 500))
   }
 }

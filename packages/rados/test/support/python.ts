@@ -3,10 +3,13 @@ import { FIRST_MISMATCH } from '@cephwire/messages/osd-ops'
 import { ExtentMismatchError, RadosError } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** What librados does with an object: a value as JSON, with bytes as Latin-1, or the number of an error. */
-export type PythonAnswer = { readonly value: unknown } | { readonly errno: number }
+/** Result of a librados call: a JSON value, with bytes as Latin-1, or a positive errno. */
+export type PythonResult = { readonly value: unknown } | { readonly errno: number }
 
-/** Evaluates each line. `client` is a rados.Rados, `io` an IoCtx of the pool `data`, `placed` the same elsewhere. */
+/**
+ * Returns a Python program that evaluates each input line. `client` is a rados.Rados, `io` an Ioctx of the pool `data`,
+ * and `placed` an Ioctx with a namespace and a locator.
+ */
 const program = (msMode: string): string => `
 import ctypes, json, rados, sys
 from rados import LIBRADOS_CMPXATTR_OP_EQ as EQ, LIBRADOS_CMPXATTR_OP_GT as GT, LIBRADOS_CMPXATTR_OP_LT as LT
@@ -44,7 +47,7 @@ def read_op(name, *steps):
             step(op)
         io.operate_read_op(op, name)
 
-# What python3-rados lacks of librados.
+# Functions of librados that python3-rados lacks.
 c = ctypes.CDLL('librados.so.2')
 for each in ['rados_create_read_op', 'rados_create_write_op']:
     getattr(c, each).restype = ctypes.c_void_p
@@ -94,7 +97,7 @@ for line in sys.stdin:
     print(json.dumps(answer), flush=True)
 `
 
-/** A process with python3-rados, which is librados. */
+/** A child process that runs librados calls through python3-rados. */
 export class Python {
   readonly #child: ReturnType<Cluster['python']>
   readonly #waiting: ((line: string | undefined) => void)[] = []
@@ -106,15 +109,15 @@ export class Python {
       .on('close', () => this.#waiting.splice(0).forEach(resolve => resolve(undefined)))
   }
 
-  /** @param expression in which `o` is the name of the object */
-  readonly ask = async (expression: string, oid: string): Promise<PythonAnswer> => {
-    const question = expression.replace(/\bo\b/g, JSON.stringify(oid))
+  /** Evaluates a Python expression, in which `o` stands for the object name. */
+  readonly evaluate = async (expression: string, oid: string): Promise<PythonResult> => {
+    const query = expression.replace(/\bo\b/g, JSON.stringify(oid))
     const line = await new Promise<string | undefined>(resolve => {
       this.#waiting.push(resolve)
-      this.#child.stdin.write(`${JSON.stringify(question)}\n`)
+      this.#child.stdin.write(`${JSON.stringify(query)}\n`)
     })
     if (line === undefined) throw new Error('python3-rados has ended')
-    return JSON.parse(line) as PythonAnswer
+    return JSON.parse(line) as PythonResult
   }
 
   end(): void {
@@ -122,19 +125,19 @@ export class Python {
   }
 }
 
-/** What ours does, as `ask()` says what librados does. */
-export async function answerOf(step: () => unknown): Promise<PythonAnswer> {
+/** Runs a Pool call, and converts its result or error to the format of the python3-rados results. */
+export async function resultOf(step: () => unknown): Promise<PythonResult> {
   try {
     return { value: plain(await step()) }
   } catch (error) {
-    // librados has no error for that, but a number that says where.
+    // librados reports an extent mismatch as an errno that encodes the offset.
     if (error instanceof ExtentMismatchError) return { errno: FIRST_MISMATCH + error.offset }
     if (!(error instanceof RadosError)) throw error
     return { errno: -error.errno }
   }
 }
 
-/** As `plain` in Python above. */
+/** Converts a result to JSON values, as the Python function `plain()` does. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1')
   if (value instanceof Map) return plain([...value].sort())

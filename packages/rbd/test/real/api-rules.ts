@@ -1,6 +1,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { subscribe, tracingChannel, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
 import * as api from '@cephwire/rbd'
 import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
@@ -22,7 +27,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
   describe('the API conventions in @cephwire/rbd', () => {
     let rados: Rados
     let rbd: Rbd
-    /** A clone, with the snapshots `007` and `monday`, metadata, and `hello` at offset 10. */
+    /** The image under test: a clone with the snapshots `007` and `monday`, metadata, and `hello` at offset 10. */
     let image: Image
     let count = 0
     const unique = (): string => `new${count++}`
@@ -129,7 +134,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       }
     })
 
-    it('a pool is a Pool with its namespace, a name or an id, and a string is never an id', async () => {
+    it('rbd.open() accepts a pool as a Pool with its namespace, a name or an ID, and never treats a string as an ID', async () => {
       const pool = (await rados.openPool('other')).with({ namespace: 'api' })
       for (const spec of [
         { pool, name: 'web' },
@@ -142,7 +147,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(await rejectionOf(rbd.open(`${pool.id}/api/web`))).to.include({ code: 'ENOENT' })
     })
 
-    it('a snapshot is a name or an id, and a string is never an id', async () => {
+    it('at(), diff() and open() accept a snapshot name or ID, and never treat a string as an ID', async () => {
       const { id } = image.snapshots[1]!
       for (const snapshot of ['monday', id, Number(id)]) {
         expect(image.at(snapshot).spec).to.equal('other/api/web@monday')
@@ -152,7 +157,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(() => image.at(String(id))).to.throw('ENOENT')
     })
 
-    it('a malformed image spec is a TypeError', async () => {
+    it('open() and create() reject a malformed image spec with a TypeError', async () => {
       const objects = [
         { pool: 'other' },
         { pool: 'other', name: 'a', id: 'b' },
@@ -166,7 +171,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(await rejectionOf(rbd.create('other/new', -1))).to.be.instanceOf(RangeError)
     })
 
-    it('read() takes a range, an encoding and a buffer, whose holes it fills with zeros', async () => {
+    it('image.read() accepts a range, an encoding and a buffer, and zero-fills the holes in that buffer', async () => {
       expect(await image.read({ offset: 10, length: 5, encoding: 'utf8' })).to.equal('hello')
       expect(await image.read({ offset: SIZE + 1 })).to.have.lengthOf(0)
       const into = Buffer.from('xxxxxxxxxx')
@@ -176,12 +181,50 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(await rejectionOf(image.read({ into: [] as never }))).to.be.instanceOf(TypeError)
     })
 
-    it('createReadStream() takes an encoding', async () => {
+    it('image.createReadStream() emits strings when given an encoding', async () => {
       const chunks = await image.createReadStream({ end: 3, encoding: 'hex' }).toArray()
       expect(chunks.join('')).to.equal(await image.read({ length: 4, encoding: 'hex' }))
     })
 
-    it('read() without a length refuses more than 2 GiB', async () => {
+    it('read(), listMetadata() and createReadStream() accept an encoding name in place of the options', async () => {
+      const content: string = await image.read('latin1')
+      const color: string | undefined = (await image.listMetadata('utf8')).get('color')
+      expect([content.slice(10, 15), color]).to.deep.equal(['hello', 'blue'])
+      expect((await image.createReadStream('hex').toArray()).join('')).to.equal(await image.read('hex'))
+    })
+
+    it('createReadStream(), export() and exportDiff() accept highWaterMark, and emit the same bytes with it', async () => {
+      for (const method of ['createReadStream', 'export', 'exportDiff'] as const) {
+        const stream = image[method]({ highWaterMark: 100 })
+        expect(stream.readableHighWaterMark, method).to.equal(100)
+        expect((await buffer(stream)).equals(await buffer(image[method]())), method).to.equal(true)
+      }
+    })
+
+    it('exportTo() and exportDiffTo() accept a file: URL, and reject other URLs with a TypeError', async () => {
+      const directory = await mkdtemp(join(tmpdir(), 'cephwire-url-'))
+      try {
+        const [full, diff] = [join(directory, 'a b.img'), join(directory, 'a#b.diff')]
+        await image.exportTo(pathToFileURL(full))
+        await image.exportDiffTo(pathToFileURL(diff))
+        expect((await readFile(full)).equals(await image.read())).to.equal(true)
+        expect((await readFile(diff)).equals(await buffer(image.exportDiff()))).to.equal(true)
+      } finally {
+        await rm(directory, { recursive: true })
+      }
+      expect(await rejectionOf(image.exportTo(new URL('https://example.com/a')))).to.be.instanceOf(TypeError)
+    })
+
+    it('createSnapshot() resolves to the new snapshot, as listSnapshots() returns it', async () => {
+      for (const features of [undefined, ['layering'] as const]) {
+        const fresh = await rbd.create(`other/api/${unique()}`, SIZE, { features })
+        const snapshot = await fresh.createSnapshot('s')
+        expect(snapshot).to.include({ name: 's', size: SIZE, protected: false })
+        expect(await fresh.listSnapshots()).to.deep.equal([snapshot])
+      }
+    })
+
+    it('image.read() without a length rejects with a RangeError for more than 2 GiB', async () => {
       const large = await rbd.create('other/api/large', 2 ** 31 + 1)
       const error = await large.read().catch((error: unknown) => error)
       expect(error).to.be.instanceOf(RangeError).with.property('message').that.includes('createReadStream()')
@@ -192,12 +235,12 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(inspect(image)).to.include(`spec: '${image.spec}'`)
     })
 
-    it('new Rbd() refuses anything but a Rados', () => {
+    it('new Rbd() throws a TypeError for an argument that is not a Rados', () => {
       expect(() => new api.Rbd(Promise.resolve() as never)).to.throw(TypeError, 'not a promise: await it')
       expect(() => new api.Rbd({} as never)).to.throw(TypeError, 'expected a Rados')
     })
 
-    it('createReadStream() includes `end`, and stops at the end of the image', async () => {
+    it('image.createReadStream() includes the byte at `end`, and stops at the end of the image', async () => {
       const read = async (start: number, end: number): Promise<string> =>
         Buffer.concat(await image.createReadStream({ start, end }).toArray()).toString()
       expect([await read(11, 13), await read(SIZE - 1, Infinity), await read(SIZE + 1, SIZE + 9)]).to.deep.equal([
@@ -208,7 +251,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(() => image.createReadStream({ start: 2, end: 1 })).to.throw(RangeError)
     })
 
-    it('exportTo() gives a function chunks that it may keep and modify, unless reuseChunks is set', async () => {
+    it('exportTo() passes chunks that the callback may keep and modify, unless reuseChunks is set', async () => {
       const large = await rbd.create(`other/api/${unique()}`, 40 * SIZE, { features: ['layering'] })
       const pool = (await rados.openPool('other')).with({ namespace: 'api' })
       for (let object = 0; object < 10; object++) {
@@ -224,12 +267,12 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(Buffer.concat(copied).equals(expected)).to.equal(true)
     })
 
-    it('a client or an `end` of another type is a TypeError', () => {
+    it('new Rbd() with a promise, and createReadStream() with a string as `end`, throw a TypeError', () => {
       expect(() => new api.Rbd(Promise.resolve(rados) as never)).to.throw(TypeError, 'expected a Rados')
       expect(() => image.createReadStream({ end: '3' as never })).to.throw(TypeError)
     })
 
-    it('an abort destroys a paused stream with the reason', async () => {
+    it("an abort destroys a paused export stream with the signal's reason", async () => {
       const controller = new AbortController()
       const stream = image.export({ signal: controller.signal })
       await once(stream, 'readable')
@@ -237,7 +280,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(await once(stream, 'error')).to.deep.equal([controller.signal.reason])
     })
 
-    it('each call is traced once on ceph:rbd:op, and its ops run in its async context', async () => {
+    it('each RBD call is traced once on ceph:rbd:op, and its RADOS ops run in its async context', async () => {
       const calls = tracingChannel<unknown, RbdOpTrace>('ceph:rbd:op')
       const current = new AsyncLocalStorage<unknown>()
       const ended: RbdOpTrace[] = []

@@ -14,7 +14,10 @@ const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 const seed = Number(process.env['CEPHWIRE_SEED'] ?? 1291)
 const IMAGES = Number(process.env['CEPHWIRE_IMAGES'] ?? 8)
 
-/** Does to images what their operators do over the years, and says what librbd reads in each snapshot at the end. */
+/**
+ * Python program that applies random histories to images through librbd, and prints a digest of each snapshot and of
+ * HEAD.
+ */
 const generator = `
 import hashlib, json, random, rados, rbd, sys
 cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2'})
@@ -80,14 +83,14 @@ print(json.dumps(made))
 
 interface Made {
   readonly name: string
-  /** Of each snapshot, and of the image as it is now. */
+  /** SHA-256 of the content of each snapshot, followed by that of HEAD. */
   readonly digests: readonly string[]
   readonly history: string
 }
 
 const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
 
-/** What somebody has who brings an earlier copy up to date with the changes, as `rbd import-diff` does. */
+/** Applies the extents of `image.diff()` to an earlier copy of the image, as `rbd import-diff` does. */
 async function restore(earlier: Uint8Array, image: Image, options: DiffOptions): Promise<Uint8Array> {
   const copy = new Uint8Array(image.size)
   copy.set(earlier.subarray(0, image.size))
@@ -106,7 +109,7 @@ for (const release of releasesUnderTest()) {
     let made: readonly Made[]
 
     before(async () => {
-      // memstore changes snapshots.
+      // BlueStore, because memstore corrupts the data of snapshots.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
       await cluster.ceph(['osd', 'pool', 'create', 'rbd', '4'])
@@ -123,8 +126,8 @@ for (const release of releasesUnderTest()) {
     })
 
     for (const wholeObject of [false, true]) {
-      const what = wholeObject ? 'changed objects' : 'changes'
-      it(`are restored from their ${what}, after rollbacks, removed snapshots and flattening (seed ${seed})`, async () => {
+      const what = wholeObject ? 'whole-object diffs' : 'exact diffs'
+      it(`${what} restore every snapshot of images with rollbacks, removed snapshots and flattening (seed ${seed})`, async () => {
         const wrong: string[] = []
         let count = 0
         for (const { name, digests, history } of made) {
@@ -149,13 +152,13 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('lose what a rollback has changed only if the caller asks for fastDiff', async () => {
+    it('a diff misses the changes of a snapshot rollback only with fastDiff', async () => {
       const image = await rbd.open('rbd/rolled@d')
       expect(await image.diff({ from: 'c', fastDiff: true }).next()).to.include({ done: true })
       expect(Buffer.concat(await image.exportDiff({ from: 'c' }).toArray()).includes('old')).to.equal(true)
     })
 
-    it('do not become zeros when the pool of their objects is deleted', async () => {
+    it('an export fails instead of returning zeros when the data pool has been deleted', async () => {
       await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
       const image = await rbd.create('rbd/elsewhere', 2 ** 20, { dataPool: 'data' })
       await cluster.ceph(['osd', 'pool', 'rm', 'data', 'data', '--yes-i-really-really-mean-it'])

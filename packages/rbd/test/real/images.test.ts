@@ -20,7 +20,10 @@ const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 const seed = Number(process.env['CEPHWIRE_SEED'] ?? 1291)
 const IMAGES = Number(process.env['CEPHWIRE_IMAGES'] ?? 8)
 
-/** Makes images of all kinds with librbd: each writes, cuts, grows, takes snapshots and is cloned at random. */
+/**
+ * Python program that creates varied images through librbd, with random writes, discards, resizes, snapshots and
+ * clones.
+ */
 const generator = `
 import json, random, rados, rbd, sys
 random.seed(${seed})
@@ -70,7 +73,7 @@ for i in range(${IMAGES}):
         snapshots = [each['name'] for each in image.list_snaps()]
     made.append({'pool': pools.index(io), 'namespace': io.get_namespace(), 'name': name, 'snapshots': snapshots})
 
-# Larger than what is read at once: a change that begins with zeros, one of nothing but zeros, and many small stripes.
+# Larger than one read batch: an extent that starts with zeros, an all-zero extent, and many small stripes.
 io = cluster.open_ioctx('rbd')
 for name, layout in [('large', {'order': 24}), ('fine', {'order': 22, 'stripe_unit': 4096, 'stripe_count': 2})]:
     api.create(io, name, 34 << 20, old_format=False, **layout)
@@ -80,7 +83,7 @@ for name, layout in [('large', {'order': 24}), ('fine', {'order': 22, 'stripe_un
         image.write(random.randbytes(1 << 20), 33 << 20)
     made.append({'pool': 0, 'namespace': '', 'name': name, 'snapshots': []})
 
-# With erasure codes, and stripes that lie after the end of their object.
+# An erasure-coded data pool, with stripes beyond the end of their object.
 api.create(io, 'coded', 1 << 20, 18, old_format=False, data_pool='coded', stripe_unit=65536, stripe_count=2)
 with rbd.Image(io, 'coded') as image:
     image.write(b'short' * 1000, 0)
@@ -103,7 +106,7 @@ interface Made {
   readonly snapshots: readonly string[]
 }
 
-/** What `rbd diff` lists. */
+/** An entry of the JSON output of `rbd diff`. */
 interface Listed {
   readonly offset: number
   readonly length: number
@@ -133,7 +136,7 @@ for (const release of releasesUnderTest()) {
 
     before(async () => {
       directory = await mkdtemp(join(tmpdir(), 'cephwire-backup-'))
-      // memstore changes snapshots.
+      // BlueStore, because memstore corrupts the data of snapshots.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
       for (const pool of pools) await cluster.ceph(['osd', 'pool', 'create', pool, '8'])
@@ -154,18 +157,21 @@ for (const release of releasesUnderTest()) {
       await rm(directory, { recursive: true })
     })
 
-    /** Each image, now and in each of its snapshots, and what \`rbd\` calls it. */
+    /**
+     * Calls a function for each snapshot and for HEAD of every generated image, with its spec and the earlier
+     * snapshots.
+     */
     async function forEach(
-      look: (spec: string, image: Image, earlier: readonly (string | undefined)[]) => Promise<void>
+      visit: (spec: string, image: Image, earlier: readonly (string | undefined)[]) => Promise<void>
     ): Promise<void> {
       for (const { pool, namespace, name, snapshots } of made) {
         const image = await rbd.open({ pool: pools[pool], namespace, name })
         expect(image.snapshots.map(({ name }) => name)).to.deep.equal(snapshots)
         const spec = [pools[pool], namespace, name].filter(word => word !== '').join('/')
         for (const [i, snapshot] of snapshots.entries()) {
-          await look(`${spec}@${snapshot}`, image.at(snapshot), [undefined, ...snapshots.slice(0, i)])
+          await visit(`${spec}@${snapshot}`, image.at(snapshot), [undefined, ...snapshots.slice(0, i)])
         }
-        await look(spec, image, [undefined, ...snapshots])
+        await visit(spec, image, [undefined, ...snapshots])
       }
     }
 
@@ -174,10 +180,10 @@ for (const release of releasesUnderTest()) {
       if (code !== 0) throw new Error(`rbd ${args.join(' ')}: ${stderr}`)
       return stdout
     }
-    const expectSame = (ours: Buffer, right: Buffer, what: string): void => {
-      if (ours.equals(right)) return
-      const at = ours.findIndex((byte, i) => byte !== right[i])
-      expect([ours.length, at], `length, and the first other byte of ${what}`).to.deep.equal([right.length, -1])
+    const expectSame = (ours: Buffer, expected: Buffer, what: string): void => {
+      if (ours.equals(expected)) return
+      const at = ours.findIndex((byte, i) => byte !== expected[i])
+      expect([ours.length, at], `length, and the first differing byte of ${what}`).to.deep.equal([expected.length, -1])
     }
 
     const fileOf = async (write: (path: string) => Promise<void>): Promise<Buffer> => {
@@ -198,25 +204,25 @@ for (const release of releasesUnderTest()) {
       return runProgram(program, { args, env }).ended
     }
 
-    it(`have the content that rbd exports (seed ${seed})`, async () => {
+    it(`export(), exportTo(), read() and createReadStream() return the same content as \`rbd export\` (seed ${seed})`, async () => {
       let count = 0
       await forEach(async (spec, image) => {
         count++
-        const right = await contentOf(spec)
-        expectSame(await bytesOf(image.export()), right, spec)
-        expectSame(await fileOf(path => image.exportTo(path)), right, `the file of ${spec}`)
-        expectSame(await image.read({ offset: 1 }), right.subarray(1), `a read of ${spec}`)
+        const expected = await contentOf(spec)
+        expectSame(await bytesOf(image.export()), expected, spec)
+        expectSame(await fileOf(path => image.exportTo(path)), expected, `the file of ${spec}`)
+        expectSame(await image.read({ offset: 1 }), expected.subarray(1), `a read of ${spec}`)
         const [start, end] = [Math.floor(image.size / 3), Math.floor(image.size / 2)]
         expectSame(
           await bytesOf(image.createReadStream({ start, end })),
-          right.subarray(start, end + 1),
+          expected.subarray(start, end + 1),
           `a range of ${spec}`
         )
       })
       measured(`${made.length} images, ${count} states`)
     })
 
-    it('have the changes that rbd lists and exports, between any two snapshots', async () => {
+    it('diff() and exportDiff() match `rbd diff` and `rbd export-diff` between any two snapshots', async () => {
       let count = 0
       await forEach(async (spec, image, earlier) => {
         for (const from of earlier) {
@@ -227,7 +233,7 @@ for (const release of releasesUnderTest()) {
           for await (const { offset, length, exists } of image.diff({ from })) {
             ours.push({ offset, length, exists: String(exists) })
           }
-          // Pacific also lists what was cut off meanwhile.
+          // Pacific also lists ranges that were truncated in between.
           if (release === 'pacific' && !isDeepStrictEqual(ours, listed)) {
             for (const part of ours)
               expect(
@@ -237,11 +243,11 @@ for (const release of releasesUnderTest()) {
             continue
           }
           expect(ours, `${spec} since ${from}`).to.deep.equal(listed)
-          const right = await theirs('export-diff', spec, '-', '--no-progress', ...since)
-          expectSame(await bytesOf(image.exportDiff({ from })), right, `${spec} since ${from}`)
+          const expected = await theirs('export-diff', spec, '-', '--no-progress', ...since)
+          expectSame(await bytesOf(image.exportDiff({ from })), expected, `${spec} since ${from}`)
           expectSame(
             await fileOf(path => image.exportDiffTo(path, { from })),
-            right,
+            expected,
             `the file of ${spec} since ${from}`
           )
         }
@@ -249,17 +255,17 @@ for (const release of releasesUnderTest()) {
       measured(`${count} diffs`)
     })
 
-    it('have the changed objects that rbd lists, and the clones', async () => {
+    it('whole-object diffs match `rbd diff --whole-object`, and listChildren() matches `rbd children`', async () => {
       await forEach(async (spec, image, earlier) => {
         for (const from of earlier) {
           const since = from === undefined ? [] : ['--from-snap', from]
-          const words = ['diff', spec, '--whole-object', ...since, '--format', 'json']
-          const listed = JSON.parse((await theirs(...words)).toString()) as Listed[]
+          const args = ['diff', spec, '--whole-object', ...since, '--format', 'json']
+          const listed = JSON.parse((await theirs(...args)).toString()) as Listed[]
           const ours: Listed[] = []
           for await (const { offset, length, exists } of image.diff({ from, wholeObject: true, fastDiff: true })) {
             ours.push({ offset, length, exists: String(exists) })
           }
-          // Without maps of its objects, rbd also lists parts of them.
+          // Without object maps, rbd also lists partial objects.
           if (image.features.has('fast-diff')) expect(ours, `${spec} since ${from}`).to.deep.equal(listed)
           for await (const { offset, length } of image.diff({ from })) {
             const isIn = ours.some(part => offset >= part.offset && offset + length <= part.offset + part.length)
@@ -279,7 +285,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('are imported by rbd with their snapshots from format 2', async () => {
+    it('`rbd import --export-format 2` restores an image and its snapshots from export({ format: 2 })', async () => {
       const image = await rbd.open('rbd/encrypted')
       const input = await bytesOf(image.export({ format: 2 }))
       const { code, stderr } = await cluster.rbd(['import', '--export-format', '2', '-', 'imported'], { input })
@@ -287,7 +293,7 @@ for (const release of releasesUnderTest()) {
       for (const at of ['', '@s0']) expectSame(await contentOf(`imported${at}`), await contentOf(`encrypted${at}`), at)
     })
 
-    it('are restored by rbd from what the program of the README has backed up', async () => {
+    it("`rbd import-diff` restores every snapshot from the files of the README's backup program", async () => {
       const { code, stderr } = await runExample('02-backup', 'other', directory)
       expect(code, stderr).to.equal(0)
       const images = made.filter(({ pool, snapshots }) => pool === 1 && snapshots.length > 0)
@@ -305,7 +311,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('are not backed up by it on top of a snapshot that has gone', async () => {
+    it("the README's backup program fails if the base snapshot of the last backup has been removed", async () => {
       await theirs('create', 'other/broken', '--size', '1')
       await theirs('snap', 'create', 'other/broken@monday')
       expect((await runExample('02-backup', 'other', directory)).stdout).to.match(/^\S+broken\S+\.diff\n$/)
@@ -314,7 +320,7 @@ for (const release of releasesUnderTest()) {
       expect(await runExample('02-backup', 'other', directory)).to.include({ code: 1, stdout: '' })
     })
 
-    it('are uploaded by the recipe for S3, and found by the one for Kubernetes when they have grown', async () => {
+    it('the S3 recipe uploads full and incremental backups, and the Kubernetes recipe reports a grown volume', async () => {
       const rclone = 'case $1 in lsf) mkdir -p "$2"; ls "$2";; rcat) cat >"$2";; moveto) mv "$2" "$3";; esac'
       await writeFile(join(directory, 'rclone'), `#!/bin/sh\n${rclone}\n`, { mode: 0o755 })
       await theirs('create', 'other/volume', '--size', '8')
@@ -329,11 +335,11 @@ for (const release of releasesUnderTest()) {
       await theirs('snap', 'create', 'other/volume@saturday')
       expect(await runExample('grown-volumes', 'other', used)).to.include({ code: 0, stdout: 'shop/orders: +4 MiB\n' })
       const { stdout } = await runExample('backup-to-s3', 'other', bucket)
-      const right = await theirs('export-diff', 'other/volume@saturday', '--from-snap', 'friday', '-')
-      expectSame(await readFile(stdout.trim()), right, stdout)
+      const expected = await theirs('export-diff', 'other/volume@saturday', '--from-snap', 'friday', '-')
+      expectSame(await readFile(stdout.trim()), expected, stdout)
     })
 
-    it('leave no file, and no diff that rbd takes, wherever an export is interrupted', async () => {
+    it('an aborted export leaves no file, and `rbd import-diff` rejects a truncated diff', async () => {
       const image = await rbd.open('rbd/large')
       const before = await readdir(directory)
       for (const share of [0, 0.2, 0.5, 0.6]) {
@@ -350,18 +356,18 @@ for (const release of releasesUnderTest()) {
       expect((await cluster.rbd(['import-diff', '-', 'cut'], { input })).code).to.not.equal(0)
     })
 
-    it('have the changes that came before a snapshot which was taken after they were opened', async () => {
+    it('exportDiff() of HEAD includes changes that precede a snapshot created after the image was opened', async () => {
       await theirs('create', 'later', '--size', '4')
       await fill('later', '1M')
       await theirs('snap', 'create', 'later@one')
       await fill('later', '2M')
       const image = await rbd.open('rbd/later')
       await theirs('snap', 'create', 'later@two')
-      const right = await theirs('export-diff', 'later', '--from-snap', 'one', '-')
-      expectSame(await bytesOf(image.exportDiff({ from: 'one' })), right, 'later')
+      const expected = await theirs('export-diff', 'later', '--from-snap', 'one', '-')
+      expectSame(await bytesOf(image.exportDiff({ from: 'one' })), expected, 'later')
     })
 
-    it('do not become zeros when they or their snapshots are removed', async () => {
+    it('reads and exports fail with ENOENT instead of returning zeros after the image or snapshot is removed', async () => {
       await theirs('create', 'going', '--size', '4')
       await fill('going', '1M')
       await theirs('snap', 'create', 'going@one')
@@ -380,7 +386,7 @@ for (const release of releasesUnderTest()) {
       await expectGone(image.listExtents().next())
     })
 
-    it('do not lose the extents of a parent that is removed after they were flattened', async () => {
+    it('listExtents() of a clone fails if the clone is flattened and its parent removed during the iteration', async () => {
       await theirs('create', 'base', '--size', '4')
       await fill('base', '1M')
       await theirs('snap', 'create', 'base@s')
@@ -393,7 +399,7 @@ for (const release of releasesUnderTest()) {
         .and.include('(parent of rbd/flat)')
     })
 
-    it('are not exported with a misspelt option', async () => {
+    it('export(), exportDiff() and diff() throw for a misspelt option or an invalid format', async () => {
       const image = await rbd.open('rbd/encrypted')
       expect(() => image.exportDiff({ fromSnap: 's0' } as never)).to.throw('fromSnap')
       expect(() => image.diff({ form: 's0' } as never)).to.throw('did you mean from?')

@@ -16,7 +16,10 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
 
-/** Opens an image, writes and keeps it open: says `ready`, then does what comes on stdin, a line of Python each. */
+/**
+ * Returns a Python program that opens an image with librbd, writes to it, prints `ready`, and then evaluates each line
+ * of stdin.
+ */
 const librbd = (name: string): string => `
 import rados, rbd, sys
 cluster = rados.Rados(conffile=sys.argv[1], name='client.admin')
@@ -31,7 +34,7 @@ for line in sys.stdin:
 
 const restorers: (() => void)[] = []
 
-/** Lets something happen just before the next call of this method of any pool. */
+/** Runs a hook once, just before the next call of the given method on any Pool. */
 function beforeNext(method: 'lock' | 'listWatchers' | 'writeFull', happen: () => Promise<unknown>): void {
   const real = Reflect.get(Pool.prototype, method)
   const restore = (): void => void Reflect.set(Pool.prototype, method, real)
@@ -43,15 +46,18 @@ function beforeNext(method: 'lock' | 'listWatchers' | 'writeFull', happen: () =>
   })
 }
 
-/** What `rbd info` says, without what differs between two images of one kind. */
-const same = ({ id, ...rest }: Record<string, unknown>): unknown => ({
+/** Normalizes the output of `rbd info` by blanking the ID, name and timestamps. */
+const normalizeInfo = ({ id, ...rest }: Record<string, unknown>): unknown => ({
   ...rest,
-  ...{ name: '', block_name_prefix: String(rest['block_name_prefix']).replace(String(id), 'ID') },
-  ...{ create_timestamp: '', access_timestamp: '', modify_timestamp: '' }
+  name: '',
+  block_name_prefix: String(rest['block_name_prefix']).replace(String(id), 'ID'),
+  create_timestamp: '',
+  access_timestamp: '',
+  modify_timestamp: ''
 })
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`changes of images (${release})`, { release, programs }, () => {
+  describeWithCeph(`image operations (${release})`, { release, programs }, () => {
     let cluster: Cluster
     let rados: Rados | undefined
     let rbd: Rbd
@@ -73,17 +79,17 @@ for (const release of releasesUnderTest()) {
       await cluster.stop()
     })
 
-    it('are finished by close() of their client, as are reads through a parent', async () => {
+    it('rados.close() waits for in-flight image operations, and for reads that go through a parent', async () => {
       const parent = await rbd.create('other/drained', 2 ** 20)
       await parent.createSnapshot('s')
       await parent.at('s').clone('other/drained-clone')
       const client = await connect({ conf: cluster.conf })
-      const its = new Rbd(client)
-      const [image, clone] = await Promise.all([its.open('other/drained'), its.open('other/drained-clone')])
+      const closing = new Rbd(client)
+      const [image, clone] = await Promise.all([closing.open('other/drained'), closing.open('other/drained-clone')])
       await clone.read({ length: 1 })
       const streamed = clone.createReadStream()
       await once(streamed, 'readable')
-      const calls = [its.create('other/late', 2 ** 22), image.resize(2 ** 21), clone.refresh()] as const
+      const calls = [closing.create('other/late', 2 ** 22), image.resize(2 ** 21), clone.refresh()] as const
       const [[late], read, all] = await Promise.all([
         Promise.all(calls),
         clone.read({ length: 10 }),
@@ -113,27 +119,27 @@ for (const release of releasesUnderTest()) {
     }
     const blocklist = async (): Promise<unknown> => (await cluster.ceph(['osd', 'blocklist', 'ls'])).stdout.toString()
 
-    /** `rbd object-map check` succeeds for a wrong map, too, and sets a flag. */
-    async function expectRightMaps(...specs: string[]): Promise<void> {
+    /** Verifies object maps with `rbd object-map check`, which reports an invalid map only by setting an image flag. */
+    async function expectValidMaps(...specs: string[]): Promise<void> {
       for (const spec of specs) {
         await theirs('object-map', 'check', spec)
         expect((await info(spec))['flags'], spec).to.deep.equal([])
       }
     }
 
-    /** A client of librbd that has written to the image, and has its lock. */
+    /** Starts a librbd client that has written to the image and owns its exclusive lock. */
     async function writerOf(
       name: string
-    ): Promise<{ say: (line: string) => Promise<unknown>; end: () => Promise<unknown> }> {
+    ): Promise<{ evaluate: (line: string) => Promise<unknown>; end: () => Promise<unknown> }> {
       const python = cluster.python(librbd(name))
       const exited = once(python, 'exit')
       const lines = createInterface(python.stdout)[Symbol.asyncIterator]()
-      const heard = async (): Promise<unknown> => (await lines.next()).value
-      expect(await heard()).to.equal('ready')
+      const nextLine = async (): Promise<unknown> => (await lines.next()).value
+      expect(await nextLine()).to.equal('ready')
       return {
-        say: line => {
+        evaluate: line => {
           python.stdin.write(`${line}\n`)
-          return heard()
+          return nextLine()
         },
         end: () => {
           python.stdin.end('image.close()\n')
@@ -148,7 +154,7 @@ for (const release of releasesUnderTest()) {
       await work(new Rbd(user)).finally(() => user.close())
     }
 
-    it('are new images as rbd makes them', async () => {
+    it('create() produces the same `rbd info` and object map as `rbd create` with equivalent options', async () => {
       await theirs('namespace', 'create', 'rbd/space')
       const striped = { objectSize: 65_536, stripe: { unit: 4096, count: 3 } }
       const kinds = [
@@ -167,50 +173,50 @@ for (const release of releasesUnderTest()) {
         const space = (flags as readonly string[]).includes('--namespace') ? 'space/' : ''
         const image = await rbd.create(`rbd/${space}ours${i}`, 10_000_000, options)
         await theirs('create', `theirs${i}`, '--size', '10000000B', ...flags)
-        const [ours, right] = [await info(`rbd/${space}ours${i}`), await info(`rbd/${space}theirs${i}`)]
+        const [ours, expected] = [await info(`rbd/${space}ours${i}`), await info(`rbd/${space}theirs${i}`)]
         expect(ours['id']).to.equal(image.id)
-        expect(same(ours)).to.deep.equal(same(right))
-        if (image.features.has('object-map')) await expectRightMaps(`rbd/${space}ours${i}`)
+        expect(normalizeInfo(ours)).to.deep.equal(normalizeInfo(expected))
+        if (image.features.has('object-map')) await expectValidMaps(`rbd/${space}ours${i}`)
       }
       expect(await rejectionOf(rbd.create('rbd/ours0', 1))).to.include({ code: 'EEXIST' })
       expect(await rejectionOf(rbd.create('rbd/none/x', 1))).to.include({ code: 'ENOENT' })
       expect(await theirs('ls')).to.equal('ours0\nours1\nours3\ntheirs0\ntheirs1\ntheirs3\n')
     })
 
-    it('wait until a client of librbd has written what it has begun, which goes on afterwards', async () => {
+    it('createSnapshot() and resize() acquire the exclusive lock from a librbd writer, which continues afterwards', async () => {
       await rbd.create('rbd/busy', 8 * 2 ** 20)
-      const { say, end } = await writerOf('busy')
+      const { evaluate, end } = await writerOf('busy')
       const image = await rbd.open('rbd/busy')
       await image.createSnapshot('one')
-      expect(await say(`image.write(b'second' * 1000, 0)`)).to.equal('6000')
+      expect(await evaluate(`image.write(b'second' * 1000, 0)`)).to.equal('6000')
       await image.resize(12 * 2 ** 20)
-      expect(await say('image.size()')).to.equal(String(12 * 2 ** 20))
-      expect(await say(`image.write(b'third', 11 << 20)`)).to.equal('5')
+      expect(await evaluate('image.size()')).to.equal(String(12 * 2 ** 20))
+      expect(await evaluate(`image.write(b'third', 11 << 20)`)).to.equal('5')
       await image.createSnapshot('two')
       expect(await rejectionOf(image.createSnapshot('two'))).to.include({ code: 'EEXIST' })
       expect(await rejectionOf(image.resize(1))).to.include({ code: 'EINVAL' })
       await end()
       expect(await image.at('one').read({ length: 10, encoding: 'utf8' })).to.equal('firstfirst')
       expect(await image.at('two').read({ length: 10, encoding: 'utf8' })).to.equal('secondseco')
-      await expectRightMaps('busy', 'busy@one', 'busy@two')
+      await expectValidMaps('busy', 'busy@one', 'busy@two')
       const changed = JSON.parse(
         await theirs('diff', '--from-snap', 'one', 'busy@two', '--format', 'json')
       ) as unknown[]
       expect(changed).to.have.lengthOf(2)
     })
 
-    it('get the lock from a client of librbd that writes without a pause', async () => {
+    it('createSnapshot() acquires the exclusive lock from a librbd client that writes continuously', async () => {
       const image = await rbd.create('rbd/restless', 2 ** 20)
-      const { say, end } = await writerOf('restless')
+      const { evaluate, end } = await writerOf('restless')
       const untilTwoSnapshots = 'iter(lambda: len(list(image.list_snaps())) < 2, False)'
-      const writing = say(`all(image.write(b'x' * 4096, 0) for _ in ${untilTwoSnapshots})`)
+      const writing = evaluate(`all(image.write(b'x' * 4096, 0) for _ in ${untilTwoSnapshots})`)
       await image.createSnapshot('one')
       await image.createSnapshot('two')
       expect(await writing).to.equal('True')
       await end()
     })
 
-    it('are clones that librbd reads, and whose parent it keeps', async () => {
+    it('clone() creates a clone that `rbd export` reads and `rbd children` lists', async () => {
       const parent = await rbd.open('rbd/busy')
       await parent.protectSnapshot('one')
       expect(parent.snapshots[0]).to.include({ name: 'one', protected: true })
@@ -221,7 +227,7 @@ for (const release of releasesUnderTest()) {
       expect(await rejectionOf(parent.clone('other/x'))).to.include({ code: 'EINVAL' })
     })
 
-    it('fail with errors that name the image or the snapshot, and no RADOS object', async () => {
+    it('error messages name the image or snapshot spec, not a RADOS object', async () => {
       await rbd.create('other/taken', 4096)
       const image = await rbd.create('other/named', 4096)
       await image.createSnapshot('s')
@@ -243,7 +249,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('of several clients at once all are made', async () => {
+    it('concurrent createSnapshot() calls from several clients all succeed', async () => {
       await rbd.create('rbd/shared', 2 ** 20)
       const others = await Promise.all([1, 2, 3].map(() => connect({ conf: cluster.conf })))
       try {
@@ -251,13 +257,13 @@ for (const release of releasesUnderTest()) {
         await Promise.all(images.flatMap((image, i) => [image.createSnapshot(`s${i}`), image.createSnapshot(`t${i}`)]))
         const names = (await rbd.open('rbd/shared')).snapshots.map(({ name }) => name)
         expect(names).to.have.members(['s0', 's1', 's2', 't0', 't1', 't2'])
-        await expectRightMaps('shared')
+        await expectValidMaps('shared')
       } finally {
         for (const other of others) await other.close()
       }
     })
 
-    it('go on when the owner of the image has died: it is shut out first', async () => {
+    it('createSnapshot() blocklists a dead lock owner and breaks its exclusive lock', async () => {
       await rbd.create('rbd/orphan', 2 ** 20)
       const python = cluster.python(librbd('orphan'))
       await once(python.stdout, 'data')
@@ -271,7 +277,7 @@ for (const release of releasesUnderTest()) {
       expect(await blocklist()).to.match(/127\.0\.0\.1:0\/\d+/)
     })
 
-    it('leave no half of an image when they are interrupted', async () => {
+    it('an aborted create() leaves no partially created image', async () => {
       for (let millis = 0; millis < 30; millis++) {
         const stop = new AbortController()
         const making = rbd.create(`other/stopped${millis}`, 2 ** 20, { signal: stop.signal }).catch(() => undefined)
@@ -283,7 +289,7 @@ for (const release of releasesUnderTest()) {
       await theirs('ls', '-l', 'other')
     })
 
-    it('are clones that inherit what those of rbd inherit', async () => {
+    it('clone() inherits the same layout, features and metadata as `rbd clone`', async () => {
       await script(
         'create base -s 1M --object-size 64K --stripe-unit 4K --stripe-count 3 --data-pool other --image-feature layering',
         'image-meta set base colour blue',
@@ -293,11 +299,11 @@ for (const release of releasesUnderTest()) {
       )
       const parent = await rbd.open('rbd/base@s')
       const clone = await parent.clone('rbd/our-heir', { objectSize: undefined })
-      expect(same(await info('our-heir'))).to.deep.equal(same(await info('heir')))
+      expect(normalizeInfo(await info('our-heir'))).to.deep.equal(normalizeInfo(await info('heir')))
       expect(await clone.listMetadata()).to.deep.equal(await (await rbd.open('rbd/heir')).listMetadata())
     })
 
-    it('need layering for clones and for protection', async () => {
+    it('clone() and protectSnapshot() reject with ENOSYS without the feature layering', async () => {
       const image = await rbd.create('rbd/flat', 1, { features: [] })
       await image.createSnapshot('s')
       expect(await rejectionOf(image.protectSnapshot('s'))).to.include({ code: 'ENOSYS' })
@@ -305,7 +311,7 @@ for (const release of releasesUnderTest()) {
       expect(await rejectionOf(cloning)).to.include({ code: 'ENOSYS' })
     })
 
-    it('are refused for wrong options and names', async () => {
+    it('create() and other RBD calls reject invalid features, options and names', async () => {
       for (const [options, message] of [
         [{ features: ['layring'] }, 'unknown feature layring'],
         [{ features: ['exclusive-lock', 'journaling'] }, 'journaling needs librbd'],
@@ -330,7 +336,7 @@ for (const release of releasesUnderTest()) {
       expect(() => rbd.list('other', { ns: 's' } as never)).to.throw(TypeError, 'option ns')
     })
 
-    it('do not make an empty object map out of one that is lost', async () => {
+    it('resize() rejects an image whose object map is missing, instead of creating an empty map', async () => {
       const image = await rbd.create('rbd/unmapped', 2 ** 20)
       await (await rados!.openPool('rbd')).remove(`rbd_object_map.${image.id}`)
       expect((await rejectionOf(image.resize(2 ** 24))).message).to.include('rbd object-map rebuild')
@@ -339,8 +345,8 @@ for (const release of releasesUnderTest()) {
       expect(empty.size).to.equal(2 ** 24)
     })
 
-    it('are refused for a data pool without overwrites, or with pool snapshots', async () => {
-      // One OSD cannot serve this pool. An empty image does not need that.
+    it('create() rejects a data pool that is erasure-coded without overwrites, or has pool snapshots', async () => {
+      // This pool cannot go active with one OSD, but an empty image needs no data objects.
       await cluster.ceph(['osd', 'pool', 'create', 'coded', '1', '1', 'erasure'])
       try {
         const create = (name: string): Promise<unknown> => rbd.create(`rbd/${name}`, 1, { dataPool: 'coded' })
@@ -355,7 +361,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('need only the profile rbd for one namespace, and reading needs only rbd-read-only', async () => {
+    it('image operations need only `profile rbd` on one namespace, and reads only `profile rbd-read-only`', async () => {
       const namespace = 'tenant'
       await script('namespace create rbd/tenant')
       await asUser('client.tenant', 'profile rbd pool=rbd namespace=tenant', async rbd => {
@@ -374,7 +380,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('make one image when several clients create the same name', async () => {
+    it('concurrent create() calls with the same name create one image, and the others fail with EEXIST', async () => {
       const results = await Promise.allSettled([
         script('create twin -s 1M'),
         ...[1, 2, 3].map(() => rbd.create('rbd/twin', 2 ** 20))
@@ -382,10 +388,10 @@ for (const release of releasesUnderTest()) {
       const errors = results.flatMap(result => (result.status === 'rejected' ? [String(result.reason)] : []))
       expect(errors).to.have.lengthOf(3)
       for (const error of errors) expect(error).to.match(/EEXIST|File exists/)
-      await expectRightMaps('twin')
+      await expectValidMaps('twin')
     })
 
-    it('make rbd wait, which then makes its own', async () => {
+    it('`rbd resize` waits while createSnapshot() holds the exclusive lock, and then succeeds', async () => {
       const image = await rbd.create('rbd/both', 2 ** 20)
       const pool = await rados!.openPool('rbd')
       let resizing: Promise<void> | undefined
@@ -393,7 +399,7 @@ for (const release of releasesUnderTest()) {
         const watch = pool.watch(`rbd_header.${image.id}`)
         await watch.ready()
         resizing = script('resize both -s 20M')
-        // rbd has found the lock, and asks its owner.
+        // Wait until rbd has found the lock and sent a request to its owner.
         for await (const { kind } of watch) if (kind === 'notify') break
         await watch.close()
       })
@@ -403,13 +409,13 @@ for (const release of releasesUnderTest()) {
       expect(image.size).to.equal(20 * 2 ** 20)
       await Promise.all([script('snap create both@theirs'), image.resize(2 ** 25), image.createSnapshot('more')])
       expect(await info('both')).to.include({ size: 2 ** 25, snapshot_count: 3 })
-      await expectRightMaps('both', 'both@ours', 'both@theirs', 'both@more')
+      await expectValidMaps('both', 'both@ours', 'both@theirs', 'both@more')
     })
 
     const contentAt = async (image: string, snapshot: string): Promise<string> =>
       (await theirs('export', `${image}@${snapshot}`, '-')).slice(0, 5)
 
-    it('include in a snapshot what a quiesce hook flushes, with and without exclusive-lock, as rbd does', async () => {
+    it('createSnapshot() includes the data that a quiesce hook flushes, with and without exclusive-lock, as rbd does', async () => {
       for (const [name, options] of [
         ['frozen', {}],
         ['frozen-unlocked', { features: [] }]
@@ -422,7 +428,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('fail a snapshot with the errno of a quiesce hook, unless the error is ignored or the hook skipped', async () => {
+    it("createSnapshot() rejects with the errno of a failed quiesce hook, unless quiesce is 'ignore-error' or 'skip'", async () => {
       const image = await rbd.create('rbd/failing', 4096)
       const hooks = await withQuiesceClient(cluster, 'failing', { result: -5 }, async () => {
         await image.createSnapshot('skipped', { quiesce: 'skip' })
@@ -437,16 +443,17 @@ for (const release of releasesUnderTest()) {
       expect(await rejectionOf(image.createSnapshot('s', { quiesce: 'no' as never }))).to.be.instanceOf(TypeError)
     })
 
-    it('wait for a slow quiesce hook, and keep the client quiesced while taking the lock is slow', async () => {
+    it('createSnapshot() waits for a slow quiesce hook, and renews the quiesce while acquiring the lock is slow', async () => {
       const image = await rbd.create('rbd/slow', 4096)
-      // The hook outlasts one notification, and the lock the 10 s after which librbd unquiesces by itself.
+      // The hook outlasts one notification timeout, and the lock outlasts the 10 s after which librbd unquiesces by
+      // itself.
       beforeNext('lock', () => sleep(10_200))
       const hooks = await withQuiesceClient(cluster, 'slow', { delaySeconds: 5.2 }, () => image.createSnapshot('s'))
       expect(hooks).to.deep.equal(['quiesce', 'unquiesce'])
       expect(await contentAt('slow', 's')).to.equal('fresh')
     })
 
-    it('let rbd take a group snapshot that begins while they own the lock, also after a malformed notification', async () => {
+    it('`rbd group snap create` succeeds while this client owns the exclusive lock, even after a malformed notification', async () => {
       const image = await rbd.create('rbd/member', 4096)
       await script('group create team', 'group image add team member')
       const [pool, header] = [await rados!.openPool('rbd'), `rbd_header.${image.id}`]
@@ -466,7 +473,7 @@ for (const release of releasesUnderTest()) {
       expect(await theirs('group', 'snap', 'ls', 'team')).to.match(/\bs +(ok|complete)/)
     })
 
-    it('do not shut out an owner that has just closed the image', async () => {
+    it('resize() does not blocklist a lock owner that has just closed the image', async () => {
       const image = await rbd.create('rbd/left', 2 ** 20)
       const before = await blocklist()
       beforeNext('listWatchers', (await writerOf('left')).end)
@@ -474,7 +481,7 @@ for (const release of releasesUnderTest()) {
       expect(await blocklist()).to.equal(before)
     })
 
-    it('do not shut out their own client when it could not give the locks back', async () => {
+    it("createSnapshot() breaks this client's own stale locks without blocklisting it", async () => {
       const image = await rbd.create('rbd/kept', 2 ** 20)
       const pool = await rados!.openPool('rbd')
       const before = await blocklist()
@@ -485,7 +492,7 @@ for (const release of releasesUnderTest()) {
       expect(await blocklist()).to.equal(before)
     })
 
-    it('finish a snapshot that has begun when the signal comes, and keep their watch meanwhile', async () => {
+    it('createSnapshot() completes a started snapshot after an abort, and keeps its header watch meanwhile', async () => {
       const image = await rbd.create('rbd/aborted', 2 ** 20)
       const stop = new AbortController()
       let watchers = 0
@@ -496,33 +503,33 @@ for (const release of releasesUnderTest()) {
       })
       expect(await rejectionOf(image.createSnapshot('s', { signal: stop.signal }))).to.equal(stop.signal.reason)
       expect(watchers).to.equal(1)
-      await expectRightMaps('aborted@s')
+      await expectValidMaps('aborted@s')
     })
 
-    it('keep the content of a snapshot whose map could not be written', async () => {
+    it('a snapshot keeps its content when writing its object map fails', async () => {
       const image = await rbd.create('rbd/cut', 2 ** 20)
-      const { say, end } = await writerOf('cut')
+      const { evaluate, end } = await writerOf('cut')
       beforeNext('writeFull', () => Promise.reject(new Error('cut off')))
       await rejectionOf(image.createSnapshot('s'))
-      await say(`image.write(b'later', 0)`)
+      await evaluate(`image.write(b'later', 0)`)
       await end()
       await image.refresh()
       expect(await image.at('s').read({ length: 5, encoding: 'utf8' })).to.equal('first')
       expect((await theirs('export', 'cut@s', '-')).slice(0, 5)).to.equal('first')
     })
 
-    it('go by the features that the image has once they have its lock', async () => {
+    it('resize() uses the image features as read after the exclusive lock is acquired', async () => {
       const image = await rbd.create('rbd/turned', 2 ** 20, { features: ['exclusive-lock'] })
       beforeNext('lock', () => script('feature enable turned object-map', 'object-map rebuild turned'))
       await image.resize(2 ** 24)
-      await expectRightMaps('turned')
+      await expectValidMaps('turned')
       beforeNext('lock', () => script('feature enable turned journaling'))
       expect(await rejectionOf(image.resize(2 ** 25))).to.include({ code: 'ENOTSUP' })
     })
 
     describeApiRules(() => ({ cluster, rados: rados! }))
 
-    describe('are refused with the reason, and leave the header as it was,', () => {
+    describe('unsupported images', () => {
       before(() => script('mirror pool enable rbd image', 'mirror pool peer add rbd client.mirror@far'))
 
       async function expectRefusal(work: Promise<unknown>, reason: string): Promise<void> {
@@ -531,7 +538,9 @@ for (const release of releasesUnderTest()) {
         expect(error.message).to.include(reason)
       }
 
-      /** Opens a new image, lets `spoil` change it, and tries each change. @returns its id */
+      /**
+       * Creates an image, applies `spoil`, and expects every modification to fail with ENOTSUP. Returns the image ID.
+       */
       async function expectNoChanges(
         name: string,
         reason: string,
@@ -551,7 +560,7 @@ for (const release of releasesUnderTest()) {
         return image.id
       }
 
-      it('for an image with journaling', async () => {
+      it('modifying an image with journaling fails with ENOTSUP, and leaves its header unchanged', async () => {
         await expectNoChanges('journaled', 'journaling', () => script('feature enable journaled journaling'))
       })
 
@@ -559,7 +568,7 @@ for (const release of releasesUnderTest()) {
         ['journal', 'journaling'],
         ['snapshot', 'non-primary']
       ] as const) {
-        it(`for a mirrored copy in ${mode} mode, which can be read`, async () => {
+        it(`a non-primary image with ${mode} mirroring can be read, but modifying it fails with ENOTSUP`, async () => {
           await expectNoChanges(mode, reason, () =>
             script(`mirror image enable ${mode} ${mode}`, `mirror image demote ${mode}`)
           )
@@ -569,14 +578,14 @@ for (const release of releasesUnderTest()) {
         })
       }
 
-      it('for the source of a migration; neither it nor the target can be opened', async () => {
+      it('modifying a migration source fails with ENOTSUP, and neither source nor target can be opened', async () => {
         const id = await expectNoChanges('moving', 'migrated', () => script('migration prepare moving other/moved'))
         await expectRefusal(rbd.open({ pool: 'rbd', id }), 'migrated')
         await expectRefusal(rbd.open('other/moved'), 'migrated')
       })
 
-      it('for an image with a dirty cache, which cannot be opened', async () => {
-        // The cache is a plugin of librbd, which sets this feature.
+      it('opening or modifying an image with a dirty cache fails with ENOTSUP', async () => {
+        // librbd's persistent write-back cache plugin sets this feature bit.
         const input = encode(record({ features: u64, mask: u64 }), { features: 2048n, mask: 2048n })
         await expectNoChanges('dirty', 'cache', (pool, header) =>
           pool.exec(header, 'rbd', 'set_features', input, { writes: true })
@@ -584,7 +593,7 @@ for (const release of releasesUnderTest()) {
         await expectRefusal(rbd.open('rbd/dirty'), 'cache')
       })
 
-      it('for an image of format 1, which is listed and keeps its name', async () => {
+      it('a format 1 image is listed and reserves its name, but opening it fails with ENOTSUP', async () => {
         await script('create old -s 1M --image-format 1')
         await expectRefusal(rbd.open('rbd/old'), 'format 1')
         expect(await rejectionOf(rbd.create('rbd/old', 1))).to.include({ code: 'EEXIST' })
@@ -596,6 +605,6 @@ for (const release of releasesUnderTest()) {
 
 const rejectionOf = (promise: Promise<unknown>): Promise<Error> =>
   promise.then(
-    () => expect.fail('it was done'),
+    () => expect.fail('Expected a rejection'),
     (error: unknown) => error as Error
   )

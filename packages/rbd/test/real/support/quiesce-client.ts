@@ -2,7 +2,10 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** The Python bindings have no rbd_quiesce_watch(), so this calls librbd through ctypes. */
+/**
+ * Returns a Python program with a quiesce hook. It calls librbd through ctypes, since the bindings lack
+ * `rbd_quiesce_watch()`.
+ */
 const program = (image: string, result: number, delaySeconds: number): string => `
 import sys, threading, time
 from ctypes import *

@@ -26,8 +26,8 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 
-export function describeEndings(context: () => { readonly cluster: Cluster; readonly one: Pool }): void {
-  describe('closing, fencing and losing a pool', () => {
+export function describeShutdown(context: () => { readonly cluster: Cluster; readonly one: Pool }): void {
+  describe('shutdown, fencing and pool deletion', () => {
     let admin: MonClient
     let python: Python
     const clients: Rados[] = []
@@ -52,29 +52,29 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
       await admin.close()
     })
 
-    it('close() stores every append and striper write in flight exactly once, and releases locks', async () => {
+    it('close() drains in-flight appends and striper writes, each executed exactly once, and releases locks', async () => {
       const { rados, pool } = await open()
       await pool.lock('drained', 'it', { duration: 0 })
       const appends = Array.from({ length: 20 }, () => pool.append('drained', 'x'))
       await Promise.all([...appends, new Striper(pool).append('drained', 'y'), rados.close()])
       const { one } = context()
-      expect(await python.ask('io.read(o)', 'drained')).to.deep.equal({ value: 'x'.repeat(20) })
+      expect(await python.evaluate('io.read(o)', 'drained')).to.deep.equal({ value: 'x'.repeat(20) })
       expect((await one.listLockers('drained', 'it')).lockers).to.deep.equal([])
       expect(text(await new Striper(one).read('drained'))).to.equal('y')
       await new Striper(one).remove('drained')
     })
 
-    it('release() of a broken lock fails, as it does in librados', async () => {
+    it('release() of a broken lock rejects, as rados_unlock() fails in librados', async () => {
       const { pool } = await open()
-      await python.ask("done(io.lock_exclusive(o, 'it', 'c'))", 'broken')
+      await python.evaluate("done(io.lock_exclusive(o, 'it', 'c'))", 'broken')
       await breakLocks('broken', 'it')
-      expect(await python.ask("io.unlock(o, 'it', 'c')", 'broken')).to.deep.equal({ errno: 2 })
+      expect(await python.evaluate("io.unlock(o, 'it', 'c')", 'broken')).to.deep.equal({ errno: 2 })
       const lock = await pool.lock('broken', 'it', { duration: 0 })
       await breakLocks('broken', 'it')
       expect(await rejectionOf(lock.release())).to.be.instanceOf(LockLostError)
     })
 
-    it('release() under another global_id removes the lock from the OSD', async () => {
+    it('release() removes the lock from the OSD after the global_id has changed', async () => {
       const [before, after] = [await open(), await open()]
       let present = before
       const host = {
@@ -96,7 +96,7 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
       expect((await after.pool.listLockers('renamed', 'it')).lockers).to.deep.equal([])
     })
 
-    it('a striper read stream fails if its lock was broken while it was read', async () => {
+    it('a striper read stream fails with LockLostError if its lock is broken during the read', async () => {
       const striper = new Striper((await open()).pool)
       await striper.writeFull('stolen', Buffer.alloc(1 << 20))
       const read = async (): Promise<void> => {
@@ -109,13 +109,14 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
       await striper.remove('stolen')
     })
 
-    // A range or a host would fence the other clients of this cluster, so these clients come from addresses of their own.
+    // A range or host entry would fence the other clients of this cluster, so these clients use separate source
+    // addresses.
     const entries = [
       ['its address', '127.0.0.1', (addr: string) => `add ${addr}`],
       ['its host', '127.0.1.1', () => 'add 127.0.1.1:0/0'],
       ['a range', '127.0.2.9', () => 'range add 127.0.2.0/24']
     ] as const
-    for (const [entry, localAddress, words] of entries) {
+    for (const [entry, localAddress, args] of entries) {
       it(`an idle client that is blocklisted by ${entry} loses its lock and watch, and stays fenced`, async () => {
         const { rados, pool } = await open('data', { dial: dialFrom(localAddress) })
         const oid = `fenced by ${entry}`
@@ -123,20 +124,20 @@ export function describeEndings(context: () => { readonly cluster: Cluster; read
         const lock = await pool.lock(oid, 'it', { duration: 0 })
         const watch = pool.watch(oid)
         await watch.ready()
-        // The OSD may disconnect the watch before the map arrives, which yields `missed` first.
+        // The OSD may disconnect the watch before the map arrives, which yields a gap event first.
         const next = rejectionOf(collect(watch))
-        await admin.command(`osd blocklist ${words(rados.mon.addr)}`)
+        await admin.command(`osd blocklist ${args(rados.mon.addr)}`)
         expect(await abortOf(lock.signal)).to.be.instanceOf(BlocklistedError)
         expect(await next).to.be.instanceOf(BlocklistedError)
         await admin.command('osd blocklist clear')
         expect(await rejectionOf((await rados.openPool('data')).writeFull(oid, 'after'))).to.be.instanceOf(
           BlocklistedError
         )
-        expect(await python.ask('io.read(o)', oid)).to.deep.equal({ value: 'before' })
+        expect(await python.evaluate('io.read(o)', oid)).to.deep.equal({ value: 'before' })
       })
     }
 
-    it('a removal in a full pool is not undone by a waiting write, and a deleted pool is no missing object', async () => {
+    it('a removal in a full pool cancels the blocked write with EDQUOT, and a deleted pool is not reported as a missing object', async () => {
       await admin.command('osd pool create small 1')
       const { rados, pool } = await open('small')
       await pool.writeFull('a', 'x'.repeat(100))

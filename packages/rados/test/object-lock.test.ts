@@ -15,23 +15,26 @@ const timeout = (wasSent: boolean): Error =>
 
 describe('ObjectLock', () => {
   let clock: Clock
-  /** The methods that the OSD was asked for, and when. */
-  let asked: { readonly method: string; readonly at: number }[]
-  /** The replies to the next requests: an error, or the milliseconds until success. Then all succeed at once. */
+  /** The cls_lock methods that were called on the OSD, with the time of each call. */
+  let requests: { readonly method: string; readonly at: number }[]
+  /**
+   * Scripted replies to the next requests: an error, or a delay in milliseconds before success. Later requests succeed
+   * at once.
+   */
   let replies: (Error | number)[]
   let mon: { globalId: bigint }
   let held: Set<Resource>
 
   beforeEach(() => {
     clock = install({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] })
-    asked = []
+    requests = []
     replies = []
     mon = { globalId: 7n }
     held = new Set()
   })
   afterEach(() => clock.uninstall())
 
-  function listener(
+  function acquire(
     duration: number,
     { key = 'o', ...options }: { cookie?: string; key?: string } = {}
   ): Promise<ObjectLock> {
@@ -41,7 +44,7 @@ describe('ObjectLock', () => {
       mon,
       run: async ([step]) => {
         const [, method = ''] = /^lock(lock|unlock|break_lock)/.exec(Buffer.from(step!.input).toString())!
-        asked.push({ method, at: clock.now })
+        requests.push({ method, at: clock.now })
         const reply = replies.shift()
         if (reply instanceof Error) throw reply
         if (reply !== undefined) await new Promise(resolve => setTimeout(resolve, reply))
@@ -54,37 +57,37 @@ describe('ObjectLock', () => {
     }
     return takeLock(host, 'name', { duration, ...options })
   }
-  const times = (): readonly number[] => asked.map(({ at }) => at)
-  const methods = (): readonly string[] => asked.map(({ method }) => method)
+  const times = (): readonly number[] => requests.map(({ at }) => at)
+  const methods = (): readonly string[] => requests.map(({ method }) => method)
 
-  it('schedules renewals from the time of the request, not of a late reply', async () => {
+  it('lock renewals are scheduled from the time of the request, not from a late reply', async () => {
     replies = [2000]
-    await Promise.all([listener(9000), clock.tickAsync(7000)])
+    await Promise.all([acquire(9000), clock.tickAsync(7000)])
     expect(times()).to.deep.equal([0, 3000, 6000])
   })
 
-  it('requests the lock again before returning it, if it may have expired', async () => {
+  it('lock() renews before it resolves if the reply was so late that the lock may have expired', async () => {
     replies = [10_000]
-    const [before] = await Promise.all([listener(9000).then(times), clock.tickAsync(10_000)])
+    const [before] = await Promise.all([acquire(9000).then(times), clock.tickAsync(10_000)])
     expect(before).to.deep.equal([0, 10_000])
   })
 
-  it('rejects if another client has taken the lock during a late reply', async () => {
+  it('lock() rejects with EBUSY if another client acquired the lock while the reply was late', async () => {
     replies = [10_000, new RadosError(16, ref)]
-    const [error] = await Promise.all([rejectionOf(listener(9000)), clock.tickAsync(10_000)])
+    const [error] = await Promise.all([rejectionOf(acquire(9000)), clock.tickAsync(10_000)])
     expect(error).to.include({ code: 'EBUSY' })
   })
 
-  it('unlocks after a failed request only if the request was sent', async () => {
+  it('a failed lock() sends an unlock only if its request may have been executed', async () => {
     replies = [timeout(false), busy, timeout(true)]
-    for (let i = 0; i < 3; i++) await rejectionOf(listener(0))
+    for (let i = 0; i < 3; i++) await rejectionOf(acquire(0))
     await clock.tickAsync(0)
     expect(methods()).to.deep.equal(['lock', 'lock', 'lock', 'unlock'])
     expect(held.size).to.equal(0)
   })
 
-  it('aborts its signal when the lock expires while a renewal has no reply', async () => {
-    const lock = await listener(9000)
+  it('lock.signal is aborted when the lock expires while a renewal is in flight', async () => {
+    const lock = await acquire(9000)
     replies = [60_000]
     await clock.tickAsync(8999)
     expect(lock.signal.aborted).to.equal(false)
@@ -92,65 +95,65 @@ describe('ObjectLock', () => {
     expect(lock.signal.reason).to.be.instanceOf(LockLostError)
   })
 
-  it('rejects release() and disposal of a lock that was no longer held', async () => {
-    const lock = await listener(0)
+  it('release() and asyncDispose reject with LockLostError if the lock was no longer held', async () => {
+    const lock = await acquire(0)
     replies = [missing]
     expect(await rejectionOf(lock.release())).to.be.instanceOf(LockLostError)
     expect(await rejectionOf(lock[Symbol.asyncDispose]())).to.be.instanceOf(LockLostError)
   })
 
-  it('sends no unlock for a lock that a renewal found missing', async () => {
-    const lock = await listener(9000)
+  it('release() sends no unlock after a renewal has failed with ENOENT', async () => {
+    const lock = await acquire(9000)
     replies = [missing]
     await clock.tickAsync(3000)
     expect(await rejectionOf(lock.release())).to.equal(lock.signal.reason)
     expect(methods()).to.deep.equal(['lock', 'lock'])
   })
 
-  it('does not unlock a held lock after a failed request with the same cookie', async () => {
-    const lock = await listener(0, { cookie: 'c' })
+  it('a failed lock() does not unlock a held lock that has the same cookie', async () => {
+    const lock = await acquire(0, { cookie: 'c' })
     replies = [timeout(true)]
-    await rejectionOf(listener(0, { cookie: 'c' }))
+    await rejectionOf(acquire(0, { cookie: 'c' }))
     await clock.tickAsync(0)
     expect(methods()).to.deep.equal(['lock', 'lock'])
     await lock.release()
     expect(methods()).to.deep.equal(['lock', 'lock', 'unlock'])
   })
 
-  it('is lost when a later request with the same cookie is granted, and does not unlock that lock', async () => {
-    const first = await listener(0, { cookie: 'c' })
-    const second = await listener(0, { cookie: 'c' })
+  it('a lock is lost when a later lock with the same cookie is granted, and its release() leaves the later lock held', async () => {
+    const first = await acquire(0, { cookie: 'c' })
+    const second = await acquire(0, { cookie: 'c' })
     expect(first.signal.reason).to.be.instanceOf(LockLostError)
     expect(await rejectionOf(first.release())).to.be.instanceOf(LockLostError)
     replies = [100]
-    const third = listener(0, { cookie: 'c' })
+    const third = acquire(0, { cookie: 'c' })
     const [error] = await Promise.all([rejectionOf(second.release()), third, clock.tickAsync(100)])
     expect(error).to.be.instanceOf(LockLostError)
     expect(methods()).to.deep.equal(['lock', 'lock', 'lock'])
   })
 
-  it('is released after a request in flight with the same cookie is refused', async () => {
-    const lock = await listener(0, { cookie: 'c' })
+  it('release() waits for an in-flight lock() with the same cookie, and unlocks once that is rejected', async () => {
+    const lock = await acquire(0, { cookie: 'c' })
     replies = [new RadosError(17, ref)]
-    await Promise.all([rejectionOf(listener(0, { cookie: 'c' })), lock.release()])
+    await Promise.all([rejectionOf(acquire(0, { cookie: 'c' })), lock.release()])
     expect(methods()).to.deep.equal(['lock', 'lock', 'unlock'])
   })
 
-  it('is independent of a lock with the same cookie on another object', async () => {
-    const lock = await listener(0, { cookie: 'c' })
-    await listener(0, { cookie: 'c', key: 'other' })
+  it('locks with the same cookie on different objects are independent', async () => {
+    const lock = await acquire(0, { cookie: 'c' })
+    await acquire(0, { cookie: 'c', key: 'other' })
     await lock.release()
   })
 
-  it('releases a lock of an earlier global_id by breaking it', async () => {
-    const lock = await listener(0)
+  it('release() uses break_lock for a lock acquired under an earlier global_id', async () => {
+    const lock = await acquire(0)
     mon.globalId = 8n
     await lock.release()
     expect(methods()).to.deep.equal(['lock', 'break_lock'])
   })
 
-  it('breaks its lock if the global_id changes while the unlock waits', async () => {
-    const lock = await listener(0)
+  it('release() falls back to break_lock if the global_id changes while the unlock is in flight', async () => {
+    const lock = await acquire(0)
     replies = [missing]
     const released = lock.release()
     mon.globalId = 8n
@@ -158,8 +161,8 @@ describe('ObjectLock', () => {
     expect(methods()).to.deep.equal(['lock', 'unlock', 'break_lock'])
   })
 
-  it('tries again at close() after a release() that timed out, and reports a lock that remains', async () => {
-    const lock = await listener(0)
+  it('close() retries a lock release that timed out, and rejects if the retry times out too', async () => {
+    const lock = await acquire(0)
     replies = [timeout(true), timeout(true), missing]
     expect(await rejectionOf(lock.release())).to.be.instanceOf(RadosTimeoutError)
     expect(await rejectionOf([...held][0]!.release())).to.be.instanceOf(RadosTimeoutError)
