@@ -93,7 +93,7 @@ async function verdicts(type: string, files: readonly string[]): Promise<Readonl
     files.map((file, i) => {
       const line = lines[i] ?? ''
       if (line === `${file}: encodes to the same bytes`) return [file, 'same']
-      return [file, line.startsWith(`${file}: encodes to other bytes`) ? 'decoded' : 'refused']
+      return [file, line.startsWith(`${file}: encodes to different bytes`) ? 'decoded' : 'refused']
     })
   )
 }

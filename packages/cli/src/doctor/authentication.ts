@@ -1,5 +1,5 @@
 import { AuthMethod, AuthMethodRejectedError } from '@cephwire/auth'
-import { errnoName } from '@cephwire/codec'
+import { Errno, errnoName } from '@cephwire/codec'
 import { conModeName } from '@cephwire/messenger'
 import { failed, ok, skipped, warning, cipherName, errorCode, formatList, reason } from './check.js'
 import { TENTACLE } from './mon-status.js'
@@ -20,10 +20,8 @@ interface ClientIdentity {
   readonly fsid: string | undefined
 }
 
-const EACCES = -13
-const ENOTSUP = -95
-/** EAGAIN, EBUSY and ETIMEDOUT: the monitor cannot process authentication yet. */
-const RETRYABLE_ERRNOS: readonly number[] = [-11, -16, -110]
+/** Errnos with which a monitor reports that it cannot process authentication yet. */
+const RETRYABLE_ERRNOS: readonly number[] = [-Errno.EAGAIN, -Errno.EBUSY, -Errno.ETIMEDOUT]
 
 /** Returns whether a monitor accepts the connection but does not complete authentication, as when out of quorum. */
 export function isAuthStalled(probe: Probe): boolean {
@@ -89,8 +87,8 @@ function rejectionProblem(
   { cluster }: ClusterView,
   { name, credentials }: ClientIdentity
 ): Problem {
-  if (error.errno === ENOTSUP) return methodProblem(error, name)
-  if (error.errno !== EACCES) {
+  if (error.errno === -Errno.ENOTSUP) return methodProblem(error, name)
+  if (error.errno !== -Errno.EACCES) {
     return {
       problem: 'refused',
       summary: `${name} is rejected with ${errnoName(error.errno)}`,

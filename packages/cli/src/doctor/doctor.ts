@@ -39,7 +39,7 @@ import type { ClusterView, Probe } from './probe.js'
 export async function doctorCommand(line: CommandLine, io: Io): Promise<number> {
   const { flags, args } = line
   const { format = 'plain' } = flags
-  if (args.length > 1) throw new UsageError(`doctor: unexpected argument '${args[1]!}'`)
+  if (args.length > 1) throw new UsageError(`doctor: unexpected argument: ${args.slice(1).join(' ')}`)
   const checks = redactStrings(await withSpinner('probing the monitors', io, runChecks(line, io)))
   const json = (): string => `${escapeJson(JSON.stringify(checks, undefined, format === 'json' ? 0 : 4))}\n`
   // The format is cleared because the sink prefixes JSON output with an empty line, as `ceph` does.

@@ -96,7 +96,7 @@ function finding(error: KeyringError | ConfigError, { entity, sources }: Resolve
       ]
     }
   }
-  if (/This is a key/.test(summary)) {
+  if (/Expected a (bare key|keyring) but found/.test(summary)) {
     return {
       problem: 'key-misplaced',
       summary,
@@ -104,7 +104,7 @@ function finding(error: KeyringError | ConfigError, { entity, sources }: Resolve
       advice: ['Use the matching flag: -k for a keyring, --keyfile for a bare key.']
     }
   }
-  const isKeyError = /^([^ ]+: )?(The key|A key|Unknown key)/.test(summary)
+  const isKeyError = /^([^ ]+: )?(The key|A key|Key type|Invalid secret length|Unknown key)/.test(summary)
   return {
     problem: isKeyError ? 'key-malformed' : 'keyring-malformed',
     summary,

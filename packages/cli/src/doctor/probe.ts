@@ -1,5 +1,5 @@
 import { AuthMethodRejectedError, authNone, cephx } from '@cephwire/auth'
-import { CodecError, EntityType, decode } from '@cephwire/codec'
+import { CodecError, EntityType, Errno, decode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps'
 import { SubscribeFlag, decodeFront, encodeMessage, monMap, monSubscribe, ping } from '@cephwire/messages'
 import { ConMode, connect } from '@cephwire/messenger'
@@ -48,8 +48,6 @@ interface ProbeInit {
   readonly signal: AbortSignal
 }
 
-const ENOTSUP = -95
-
 /**
  * Probes one monitor address, trying each auth method until the monitor supports one. Failures are returned in `error`.
  * @throws only the reason of `init.signal`
@@ -58,7 +56,7 @@ export async function probe(target: Target, init: ProbeInit): Promise<Probe> {
   const [first = 'none', ...others] = init.credentials?.methods ?? ['none' as const]
   let result = await probeBy(first, target, init)
   for (const method of others) {
-    if (!(result.error instanceof AuthMethodRejectedError) || result.error.errno !== ENOTSUP) break
+    if (!(result.error instanceof AuthMethodRejectedError) || result.error.errno !== -Errno.ENOTSUP) break
     result = await probeBy(method, target, init)
   }
   init.signal.throwIfAborted()

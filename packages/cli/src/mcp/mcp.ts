@@ -15,7 +15,7 @@ import type { Io } from '../io.js'
  */
 export async function mcpCommand(line: CommandLine, io: Io): Promise<number> {
   const { args } = line
-  if (args.length > 1) throw new UsageError(`mcp: unexpected argument '${args[1]!}'`)
+  if (args.length > 1) throw new UsageError(`mcp: unexpected argument: ${args.slice(1).join(' ')}`)
   await warnAboutKey(line, io)
   const sdk = await import('./sdk.js')
   const cluster = new Cluster(line, io)

@@ -38,8 +38,8 @@ export async function settings(
       ['format', 'json']
     ])
     try {
-      const answer = (await client.command(commandToJson(help), { signal })).json()
-      return nonSecretTypes.has(text(fields(answer)['type']))
+      const reply = (await client.command(commandToJson(help), { signal })).json()
+      return nonSecretTypes.has(text(fields(reply)['type']))
     } catch {
       signal.throwIfAborted()
       return false

@@ -164,6 +164,6 @@ function checkLength(bytes: number): void {
 
 async function take(input: ByteReader, length: number): Promise<Uint8Array> {
   const bytes = await input.read(length)
-  if (bytes === undefined) throw new FileError('it ends inside a packet')
+  if (bytes === undefined) throw new FileError('unexpected end of file in a packet')
   return bytes
 }

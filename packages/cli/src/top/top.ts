@@ -11,7 +11,7 @@ import type { Io } from '../io.js'
 /** Runs `cephwire top`, a full-screen cluster view, until `q` or ^C. Without a terminal it prints a line per change. */
 export async function topCommand(line: CommandLine, io: Io): Promise<number> {
   const { args } = line
-  if (args.length > 1) throw new UsageError(`top: unexpected argument '${args[1]!}'`)
+  if (args.length > 1) throw new UsageError(`top: unexpected argument: ${args.slice(1).join(' ')}`)
   const terminal = { hungUp: false }
   const exitCode = await withClient(line, io, client => top(client, io, () => (terminal.hungUp = true)))
   // After a hangup, Node would abort while trying to reset the missing terminal in exit().

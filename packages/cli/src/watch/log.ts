@@ -11,7 +11,7 @@ import type { Io } from '../io.js'
 /** Implements `ceph -w`: prints the status, then follows the cluster log until ^C, across monitor failovers. */
 export async function watchLog(line: CommandLine, io: Io): Promise<number> {
   const { watch = { level: 'info', channel: 'cluster' }, format } = line.flags
-  if (line.args.length > 0) throw new UsageError(`-w: unexpected argument '${line.args[0]!}'`)
+  if (line.args.length > 0) throw new UsageError(`-w: unexpected argument: ${line.args.join(' ')}`)
   const json = isJson(format)
   return withClient(line, io, async client => {
     // Subscribe first, so that a script that waits for the status and then logs a line does not miss that line.

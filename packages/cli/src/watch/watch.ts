@@ -64,7 +64,7 @@ function parse({ flags, args: [, ...args] }: CommandLine): WatchArguments {
     throw new UsageError(`watch: unknown level ${word}, expected one of ${Object.values(LogLevel).join(', ')}`)
   const kind = kindOf(name, level)
   if (kind === undefined) throw new UsageError(`watch: cannot watch ${name}, expected one of ${kindNames.join(', ')}`)
-  if (others.length > 0) throw new UsageError(`watch: unexpected argument '${others[0]!}'`)
+  if (others.length > 0) throw new UsageError(`watch: unexpected argument: ${others.join(' ')}`)
   const count = values.count === undefined ? Infinity : /^\d{1,9}$/.test(values.count) ? Number(values.count) : 0
   if (count < 1) throw new UsageError('watch: --count requires a positive integer')
   return { kind, count, print: format === 'plain' ? plainLines : ({ json }) => `${stringify(json)}\n` }

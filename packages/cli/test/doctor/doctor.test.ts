@@ -339,7 +339,7 @@ describe('cephwire doctor', function () {
 
   it('doctor exits with 2 for extra arguments or an unsupported format', async () => {
     for (const [args, line] of [
-      [['doctor', 'who'], "doctor: unexpected argument 'who'"],
+      [['doctor', 'who'], 'doctor: unexpected argument: who'],
       [['doctor', '-f', 'xml'], 'doctor: --format takes plain, json or json-pretty, not xml']
     ] as const) {
       const io = fakeIo()

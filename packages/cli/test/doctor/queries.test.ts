@@ -193,15 +193,15 @@ describe('cephwire doctor: checks of command replies', () => {
   })
 })
 
-function all(answer: QueryResult): Parameters<typeof checkCaps>[0] {
+function all(reply: QueryResult): Parameters<typeof checkCaps>[0] {
   return {
-    quorumStatus: answer,
-    health: answer,
-    timeSync: answer,
-    versions: answer,
-    mgrStat: answer,
-    osdStat: answer,
-    commands: answer,
-    entity: answer
+    quorumStatus: reply,
+    health: reply,
+    timeSync: reply,
+    versions: reply,
+    mgrStat: reply,
+    osdStat: reply,
+    commands: reply,
+    entity: reply
   }
 }

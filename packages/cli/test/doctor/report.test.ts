@@ -5,7 +5,7 @@ import { formatChecks, verdict } from '../../src/doctor/report.js'
 
 const finding = {
   problem: 'unresponsive',
-  summary: 'accepts the connection and sends nothing, for as long as anybody was ready to wait for it',
+  summary: 'accepts the connection and sends nothing, for as long as the probe waited',
   details: ['since yesterday'],
   explanation: 'Something is listening.',
   advice: ['Look what it is:', "  ss -ltnp 'sport = 3300'"]
@@ -23,7 +23,7 @@ describe('cephwire doctor: report', () => {
     expect(formatChecks(checks, { colour: false })).to.deep.equal([
       'ok   node: Node 20.19.0',
       'FAIL monitor v2:10.0.0.1:3300: accepts the connection and sends nothing, for as',
-      '     long as anybody was ready to wait for it',
+      '     long as the probe waited',
       '       since yesterday',
       '     Something is listening.',
       '     -> Look what it is:',

@@ -75,12 +75,12 @@ describe('packetsOf()', () => {
     const { exitCode, out, err } = await decoded(capture.subarray(0, capture.length - 1))
     expect(exitCode).to.equal(1)
     expect(out).to.equal(session().split('\n').slice(0, 5).join('\n') + '\n')
-    expect(err).to.equal('Error: -: it ends inside a packet\n')
+    expect(err).to.equal('Error: -: unexpected end of file in a packet\n')
   })
 
   const bad: readonly [title: string, bytes: Uint8Array, message: string][] = [
     ['an empty file', new Uint8Array(0), 'empty file'],
-    ['a two-byte file', Uint8Array.of(0xd4, 0xc3), 'it ends inside a packet'],
+    ['a two-byte file', Uint8Array.of(0xd4, 0xc3), 'unexpected end of file in a packet'],
     ['a file in another format', Buffer.from('GIF89a'), 'not a pcap or pcapng file'],
     ['a capture without packets', pcapOf([]), 'no Ceph connection found'],
     [

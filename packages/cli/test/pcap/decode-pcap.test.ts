@@ -199,7 +199,7 @@ describe('cephwire decode --pcap', () => {
         expect(io.stderr.text()).to.match(
           exitCode === 0
             ? /^$/
-            : /^Error: -: (it |empty file|not a pcap|invalid |too m|packet of |no Ceph connection)[^\n]+\n$/
+            : /^Error: -: (unexpected end |empty |not a pcap|invalid |too m|packet of |no Ceph connection)[^\n]+\n$/
         )
       }
     })

@@ -121,12 +121,12 @@ for (const release of releasesUnderTest()) {
       expect(bad).to.include({ exitCode: 2, stderr: 'Error ENOENT: \n' })
     })
 
-    for (const [asked, port] of [
+    for (const [requested, port] of [
       ['v1', 'v2'],
       ['v2', 'v1']
     ] as const) {
-      it(`cephwire suggests --ms-mode when a ${port} port is addressed as ${asked}`, async () => {
-        const addr = `${asked}:127.0.0.1:${cluster.monitors[0]![port].port}`
+      it(`cephwire suggests --ms-mode when a ${port} port is addressed as ${requested}`, async () => {
+        const addr = `${requested}:127.0.0.1:${cluster.monitors[0]![port].port}`
         const args = ['-m', addr, '-k', cluster.keyring, '--connect-timeout', '5', '--no-config-file', 'fsid']
         const { exitCode, stderr } = await cephwire(args)
         expect(exitCode).to.equal(1)

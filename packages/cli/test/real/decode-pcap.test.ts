@@ -44,8 +44,8 @@ for (const release of releasesUnderTest()) {
         output = (await cluster.ceph(['--ms_mon_client_mode', 'crc', 'status'])).stdout.toString()
       })
       expect(lines.filter(line => line.includes('not read'))).to.deep.equal([])
-      const asked = lines.findIndex(line => line.includes('MMonCommand {"prefix":"status"'))
-      expect(lines.slice(asked).find(line => line.includes('MMonCommandAck'))).to.match(/ r=0 \d+ bytes$/)
+      const requested = lines.findIndex(line => line.includes('MMonCommand {"prefix":"status"'))
+      expect(lines.slice(requested).find(line => line.includes('MMonCommandAck'))).to.match(/ r=0 \d+ bytes$/)
       expect(output).to.include('cluster:')
     })
 

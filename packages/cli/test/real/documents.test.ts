@@ -27,7 +27,7 @@ const programs: readonly (readonly [document: string, text: string, prints: RegE
 ]
 
 /** Example programs that serve HTTP until killed, with the path to request. */
-const servers: readonly (readonly [document: string, text: string, path: string, answer: RegExp])[] = [
+const servers: readonly (readonly [document: string, text: string, path: string, expected: RegExp])[] = [
   ['packages/observe/README.md', 'createHandler', 'metrics', /^cephwire_up 1$/m],
   ['docs/recipes.md', 'createServer', '', /^HEALTH_\w+\n$/]
 ]
@@ -78,12 +78,12 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    for (const [document, text, path, answer] of servers) {
+    for (const [document, text, path, expected] of servers) {
       it(`the server example with ${text} in ${document} serves the expected response`, async () => {
         const port = await freePort()
         const { child, ended } = started(find(document, text).replace(/listen\(\d+/, `listen(${port}`))
         let body = ''
-        for (let tries = 0; tries < 300 && !answer.test(body); tries++) {
+        for (let tries = 0; tries < 300 && !expected.test(body); tries++) {
           await sleep(100)
           body = await fetch(`http://127.0.0.1:${port}/${path}`).then(
             response => response.text(),
@@ -92,7 +92,7 @@ for (const release of releasesUnderTest()) {
         }
         child.kill()
         await ended
-        expect(body).to.match(answer)
+        expect(body).to.match(expected)
       })
     }
 

@@ -106,20 +106,20 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
         let { map } = await newestMap()
         const pool = [...map.poolNames].find(([, name]) => name === 'wide')![0]
         for (const name of NAMES) {
-          const ask = async (): Promise<{ readonly epoch: number }> =>
+          const request = async (): Promise<{ readonly epoch: number }> =>
             (await mon.command({ prefix: 'osd map', pool: 'wide', object: name, format: 'json' })).json<{
               epoch: number
             }>()
-          let answer = await ask()
+          let reply = await request()
           // The osdmap keeps changing for a while as OSDs request pg_temp mappings.
-          while (answer.epoch !== map.epoch) {
+          while (reply.epoch !== map.epoch) {
             map = (await newestMap()).map
-            answer = await ask()
+            reply = await request()
           }
           const { pg } = osdMapObjectToPg(map, { pool, name })!
           const { up, upPrimary, acting, actingPrimary } = osdMapPgToOsds(map, pg)
           const placed = { up, up_primary: upPrimary, acting, acting_primary: actingPrimary }
-          expect(answer, name).to.deep.include(placed)
+          expect(reply, name).to.deep.include(placed)
         }
       }
     })

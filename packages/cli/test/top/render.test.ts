@@ -14,7 +14,7 @@ function screen(model: ClusterModel, columns: number, rows: number): string[] {
   return [...lines, ...new Array<string>(rows - lines.length).fill('')]
 }
 
-// Models recorded from a real cluster (16.2.15), with the screens that tmux showed for them.
+// Models recorded from a real cluster (16.2.15), with the expected screens.
 const situations = ['healthy', 'monitor-stopped', 'no-quorum', 'slow-ops']
 const sizes = [
   [80, 24],
@@ -24,7 +24,7 @@ const sizes = [
 describe('top: overview', () => {
   for (const name of situations) {
     for (const [columns, rows] of sizes) {
-      it(`top renders the recorded ${name} cluster as captured on a ${columns}×${rows} terminal`, () => {
+      it(`top renders the recorded ${name} cluster as expected on a ${columns}×${rows} terminal`, () => {
         const shown = file(`${name}-${columns}x${rows}.txt`).split('\n').slice(0, rows)
         expect(screen(recorded(name), columns, rows)).to.deep.equal(shown)
       })

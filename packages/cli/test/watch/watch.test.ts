@@ -122,7 +122,7 @@ describe('cephwire watch', () => {
     [['pgmap'], 'watch: cannot watch pgmap'],
     [['toString'], 'watch: cannot watch toString'],
     [['log', 'loud'], 'watch: unknown level loud'],
-    [['health', 'now'], "watch: unexpected argument 'now'"],
+    [['health', 'now'], 'watch: unexpected argument: now'],
     [['health', '--count', '0'], 'watch: --count requires a positive integer'],
     [['health', '--often'], "watch: Unknown option '--often'"],
     [['health', '-f', 'xml'], 'watch: --format takes plain or json, not xml'],

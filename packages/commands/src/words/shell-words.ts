@@ -24,6 +24,6 @@ export function shellWords(line: string): readonly string[] {
       word = (word ?? '') + char
     }
   }
-  if (quote !== `unterminated ${quote} quote`) throw new ArgumentError(`a ${quote} is not closed`)
+  if (quote !== '') throw new ArgumentError(`unterminated ${quote} quote`)
   return word === undefined ? words : [...words, word]
 }

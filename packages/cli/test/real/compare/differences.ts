@@ -11,20 +11,20 @@ export interface Difference {
 /** Known differences from `ceph`. The tests fail if an entry no longer differs or is missing from REFERENCE.md. */
 export const differences = {
   session: {
-    text: 'Errors are one line that says where to look: the file and line, the address, the entity. `ceph` writes a log and an errno.'
+    text: 'Errors are a single line that names the location: the file and line, the address or the entity. `ceph` prints a log and an errno.'
   },
-  file: { text: 'Errors about files of `-i` and `-o` have no words of Python.' },
-  usage: { text: 'Usage, version and errors about flags start with `cephwire`.' },
+  file: { text: "Errors about `-i` and `-o` files do not use Python's wording." },
+  usage: { text: 'Usage, version and flag errors start with `cephwire`.' },
   choices: {
-    text: 'Advice about wrong words is that of Reef and later, with every release. It includes arguments with choices.',
+    text: 'Hints for an invalid command follow Reef and later on every release, and include arguments with choices.',
     releases: ['pacific']
   },
-  key: { text: 'A key on the command line causes a warning, since other users can see it.' },
-  keyfile: { text: 'A keyfile that cannot be read is an error. `ceph` looks for a keyring then.' },
-  fsid: { text: 'Monitors of another cluster than `fsid` names are refused.' },
+  key: { text: 'A key on the command line causes a warning, because other users can see it.' },
+  keyfile: { text: 'An unreadable keyfile is an error. `ceph` falls back to a keyring.' },
+  fsid: { text: 'Monitors whose fsid differs from the configured `fsid` are rejected.' },
   lines: {
-    text: '`-f`, `-s` and `--format` in a line of the prompt or of stdin count for that line, and other flags such as `-n` and `-o` are errors there; `ceph` ignores them all.'
+    text: 'In interactive mode, `-f`, `-s` and `--format` apply to their line, and other flags such as `-n` and `-o` are errors; `ceph` ignores them all.'
   },
-  traceback: { text: 'Wrong words together with `-o` are reported as usual; `ceph` ends with a traceback.' }
+  traceback: { text: 'An invalid command with `-o` is reported normally; `ceph` crashes with a traceback.' }
 } as const satisfies Readonly<Record<string, Difference>>
 export type DifferenceName = keyof typeof differences
