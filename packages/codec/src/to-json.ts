@@ -1,5 +1,4 @@
-import { toBytes } from './bytes.js'
-import { toHex } from './hex.js'
+import { toBytes, toHex } from './bytes.js'
 import { isIterable, isMap, mapToJson, snakeCase } from './json.js'
 import { entityAddrToJson, formatEntityAddr } from './types/entity-addr.js'
 import { entityTypeName } from './types/entity-type.js'

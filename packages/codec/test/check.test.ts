@@ -44,7 +44,7 @@ import {
 } from '@cephwire/codec/struct'
 import type { Codec, Encode } from '@cephwire/codec'
 
-/** What JavaScript may give for any value. */
+/** Sample values of every JavaScript type, keyed by label. */
 const values: Readonly<Record<string, unknown>> = {
   undefined,
   null: null,
@@ -70,7 +70,7 @@ const values: Readonly<Record<string, unknown>> = {
 
 const unsigned = ['5']
 const signed = ['5', '-1']
-/** The wire types, and all values that they take. */
+/** Wire types, each with the labels of the sample values that it must accept. */
 const types: Readonly<Record<string, readonly [{ readonly encode: Encode<never> }, readonly string[]]>> = {
   u8: [u8, unsigned],
   u16: [u16, unsigned],
@@ -97,7 +97,7 @@ const types: Readonly<Record<string, readonly [{ readonly encode: Encode<never> 
   'optional(u8)': [optional(u8), ['undefined', '5']],
   'nested(u8)': [nested(u8), unsigned],
   'record()': [record({ a: u8, b: u8 }), []],
-  'record() of what may be missing': [record({ a: optional(u8) }), ['bytes', 'list', 'set', 'map', 'object']],
+  'record() with only optional fields': [record({ a: optional(u8) }), ['bytes', 'list', 'set', 'map', 'object']],
   'struct()': [struct({ v: 1, compat: 1 }, { a: string }), []],
   'versioned()': [versioned({ v: 1, compat: 1 }, { a: bool, b: bool }), []],
   'packed()': [packed({ a: 'u8' }), []],
@@ -111,9 +111,9 @@ const types: Readonly<Record<string, readonly [{ readonly encode: Encode<never> 
   entityAddrvecCodec: [entityAddrvecCodec, []]
 }
 
-describe('encode() takes from JavaScript', () => {
-  for (const [name, [codec, taken]] of Object.entries(types)) {
-    it(`for ${name} ${taken.length === 0 ? 'nothing of another type' : taken.join(', ')}`, () => {
+describe('runtime type checks of encode()', () => {
+  for (const [name, [codec, expected]] of Object.entries(types)) {
+    it(`encode() with ${name} accepts ${expected.length === 0 ? 'no value of a wrong type' : `only these samples: ${expected.join(', ')}`}`, () => {
       const accepted = Object.entries(values).filter(([, value]) => {
         try {
           encode(codec, value as never)
@@ -123,11 +123,11 @@ describe('encode() takes from JavaScript', () => {
           return false
         }
       })
-      expect(accepted.map(([name]) => name)).to.have.members(taken)
+      expect(accepted.map(([name]) => name)).to.have.members(expected)
     })
   }
 
-  it('text as UTF-8 wherever bytes are', () => {
+  it('encode() accepts a string as UTF-8 for every bytes field', () => {
     const both = record({ a: blob, b: rest })
     const value = { a: 'é', b: 'ab' } as unknown as { a: Uint8Array; b: Uint8Array }
     expect(decode(both, encode(both, value))).to.deep.equal({ a: Uint8Array.of(0xc3, 0xa9), b: Uint8Array.of(97, 98) })
@@ -138,7 +138,7 @@ describe('encode() takes from JavaScript', () => {
   })
 })
 
-describe('an error of encode()', () => {
+describe('errors of encode()', () => {
   const mon = record({ rank: u8, weight: u16, name: string, pgBytes: map(u32, u64), isUp: named('up', bool) })
   const mons = versioned({ v: 1, compat: 1 }, { fsid: uuidCodec, mons: list(mon) })
   const good = { rank: 0, weight: 0, name: 'a', pgBytes: new Map<number, bigint>(), isUp: true }
@@ -152,32 +152,32 @@ describe('an error of encode()', () => {
     throw new Error('nothing was thrown')
   }
 
-  it('has the path of the field, by the names that errors of decode() have', () => {
+  it('an encoding error has the field path, with the same field names as decoding errors', () => {
     const cases: readonly (readonly [object, string])[] = [
       [{ weight: 0.5 }, '0.5 is not a u16 (mons[1].weight)'],
       [{ weight: undefined }, 'undefined is not a u16 (mons[1].weight)'],
       [{ rank: 5n }, '5n is not a u8 (mons[1].rank)'],
       [{ isUp: 1 }, '1 is not a boolean (mons[1].up)'],
       [{ pgBytes: { 7: 1n } }, 'An object is not a map (mons[1].pg_bytes)'],
-      [{ pgBytes: new Map([[7, 4096]]) }, '4096 is not a u64, which takes a bigint (mons[1].pg_bytes[7])']
+      [{ pgBytes: new Map([[7, 4096]]) }, '4096 is not a u64: expected a bigint (mons[1].pg_bytes[7])']
     ]
     for (const [wrong, message] of cases) expect(thrown(wrong).message).to.equal(message)
     expect(thrown({ pgBytes: new Map([[7, 1]]) }).path).to.deep.equal(['mons', '[1]', 'pg_bytes', '[7]'])
   })
 
-  it('does not show text, which may be secret', () => {
+  it('an encoding error does not quote a string value, which may be secret', () => {
     expect(thrown({ weight: 'secret' }).message).to.equal('A string is not a u16 (mons[1].weight)')
   })
 
-  it('has the path where a codec by hand was given something else, and keeps what the engine said', () => {
+  it('encode() wraps a TypeError from a hand-written codec in a CodecError with path and cause', () => {
     const error = thrown({ name: undefined })
     expect(error.message).to.equal('undefined is not a string (mons[1].name)')
-    const byHand: Codec<{ readonly inner: { readonly id: number } }> = {
+    const handWritten: Codec<{ readonly inner: { readonly id: number } }> = {
       encode: (w, { inner }) => void w.u8(inner.id),
       decode: r => ({ inner: { id: r.u8() } })
     }
     const outer = record({
-      hand: { ...u8, ...byHand, json: () => null, zero: { inner: { id: 0 } }, compare: undefined }
+      hand: { ...u8, ...handWritten, json: () => null, zero: { inner: { id: 0 } }, compare: undefined }
     })
     expect(() => encode(outer, { hand: {} as never }))
       .to.throw(CodecError, /undefined.*\(hand\)$/)
@@ -185,7 +185,7 @@ describe('an error of encode()', () => {
       .that.is.instanceOf(TypeError)
   })
 
-  it('is left alone if it is of another kind', () => {
+  it('encode() rethrows a RangeError from a codec unchanged', () => {
     const mine = new RangeError('mine')
     const codec: Codec<number> = {
       encode() {

@@ -12,12 +12,12 @@ import {
 import { acceptedTruncations, checkRoundTrip } from '@cephwire/codec/testing'
 import type { Codec, Features } from '@cephwire/codec'
 
-/** A codec whose values nobody looks into. */
+/** Erases a codec's value type, so that different codecs fit in one table. */
 const erase = <T>(codec: Codec<T>): Codec<unknown> => codec as unknown as Codec<unknown>
 
-/** The types of this package in ceph-object-corpus, and what the encoder of some bytes knew of its peer. */
+/** This package's types in ceph-object-corpus, with the peer features that each object was encoded for. */
 const types: Readonly<Record<string, { codec: Codec<unknown>; features?: (bytes: Uint8Array) => Features }>> = {
-  // Marker 0 is the form for a peer without MSG_ADDR2: what a release before Kraken wrote always.
+  // Marker 0 is the form for peers without MSG_ADDR2, and the only form that releases before Kraken wrote.
   entity_addr_t: { codec: erase(entityAddrCodec), features: bytes => (bytes[0] === 0 ? 0n : CEPH_FEATURES_ALL) },
   entity_addrvec_t: { codec: erase(entityAddrvecCodec) },
   entity_name_t: { codec: erase(entityNameCodec) },
@@ -27,7 +27,9 @@ const types: Readonly<Record<string, { codec: Codec<unknown>; features?: (bytes:
 
 const corpus = process.env['CEPH_OBJECT_CORPUS']
 
-/** Objects of a type in a release: RELEASE/TYPE/HASH, or RELEASE/objects/TYPE/HASH as the corpus itself has it. */
+/**
+ * Returns the paths of a type's corpus objects: RELEASE/TYPE/HASH, or the upstream layout RELEASE/objects/TYPE/HASH.
+ */
 function objects(root: string, release: string, type: string): string[] {
   const folder = [join(root, release, type), join(root, release, 'objects', type)].find(path => existsSync(path))
   return folder === undefined ? [] : readdirSync(folder).map(name => join(folder, name))
@@ -35,8 +37,8 @@ function objects(root: string, release: string, type: string): string[] {
 
 describe('ceph-object-corpus', () => {
   if (corpus === undefined) {
-    it('is skipped: set CEPH_OBJECT_CORPUS to a folder with RELEASE/TYPE/HASH', function () {
-      console.log('      CEPH_OBJECT_CORPUS is not set: nothing was compared with what Ceph itself encoded')
+    it('corpus tests are skipped unless CEPH_OBJECT_CORPUS names a folder with RELEASE/TYPE/HASH', function () {
+      console.log('      CEPH_OBJECT_CORPUS is not set: skipping the comparison with Ceph-encoded objects')
       this.skip()
     })
     return
@@ -48,7 +50,7 @@ describe('ceph-object-corpus', () => {
       for (const release of readdirSync(corpus).sort()) {
         const files = objects(corpus, release, type)
         if (files.length === 0) continue
-        it(`of ${release} comes back byte for byte, and no shorter: ${files.length} objects`, () => {
+        it(`${type} from the ${release} corpus round-trips and rejects every truncation (${files.length} objects)`, () => {
           for (const file of files) {
             const bytes = Uint8Array.from(readFileSync(file))
             checkRoundTrip(codec, bytes, features?.(bytes))
@@ -58,7 +60,7 @@ describe('ceph-object-corpus', () => {
         })
       }
 
-      it('was there', () => {
+      it(`the corpus contains at least one ${type}`, () => {
         expect(seen).to.be.greaterThan(0)
       })
     })

@@ -10,7 +10,7 @@ const script = `
   console.log(crc32c(5, bytes) === crc32cPortable(5, bytes))
 `
 
-describe('the WebAssembly part of crc32c()', () => {
+describe('WebAssembly CRC-32C', () => {
   const tables = Uint32Array.from({ length: 16 * 256 }, (_, i) =>
     crc32cPortable(
       0,
@@ -18,10 +18,10 @@ describe('the WebAssembly part of crc32c()', () => {
     )
   )
 
-  for (const folds of [true, false]) {
-    // crc32c() itself would go on without it if it were wrong.
-    it(`is right by itself, ${folds ? 'with' : 'without'} the vectors of the processor`, () => {
-      const crc32c = compileCrc32c(tables, folds)!
+  for (const simd of [true, false]) {
+    // Tested directly, because crc32c() silently falls back to JavaScript if the module is wrong.
+    it(`the WebAssembly CRC-32C matches the JavaScript one, ${simd ? 'with' : 'without'} SIMD`, () => {
+      const crc32c = compileCrc32c(tables, { simd })!
       const random = createRandom(35)
       const bytes = random.bytes(300_000)
       for (let i = 0; i < 200; i++) {
@@ -35,7 +35,7 @@ describe('the WebAssembly part of crc32c()', () => {
     })
   }
 
-  it('is done without where WebAssembly is switched off', () => {
+  it('crc32c() falls back to JavaScript when WebAssembly is disabled', () => {
     const flags = ['--no-expose-wasm']
     const source = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--input-type=module']
     const cwd = new URL('..', import.meta.url)

@@ -5,8 +5,8 @@ import { createRandom, everySplit } from '@cephwire/codec/testing'
 const ascii = (text: string): Uint8Array => new TextEncoder().encode(text)
 const ones = (length: number): Uint8Array => new Uint8Array(length).fill(1)
 
-/** src/test/common/test_crc32c.cc of Ceph: seed, bytes, result. */
-const known: readonly (readonly [string, number, Uint8Array, number])[] = [
+/** Test vectors from Ceph's src/test/common/test_crc32c.cc: label, seed, input, expected CRC. */
+const vectors: readonly (readonly [string, number, Uint8Array, number])[] = [
   ['"foo bar baz"', 0, ascii('foo bar baz'), 4119623852],
   ['"foo bar baz"', 1234, ascii('foo bar baz'), 881700046],
   ['"whiz bang boom"', 0, ascii('whiz bang boom'), 2360230088],
@@ -18,20 +18,20 @@ const known: readonly (readonly [string, number, Uint8Array, number])[] = [
 ]
 
 describe('crc32c()', () => {
-  for (const [what, seed, bytes, crc] of known) {
-    it(`gives ${crc} for ${what} from ${seed}, as Ceph's own test has it`, () => {
+  for (const [label, seed, bytes, crc] of vectors) {
+    it(`crc32c() of ${label} with seed ${seed} is ${crc}, as in Ceph's unit test`, () => {
       expect(crc32c(seed, bytes)).to.equal(crc)
       expect(crc32cPortable(seed, bytes)).to.equal(crc)
     })
   }
 
-  it('leaves the seed as it is for no bytes, and returns a u32', () => {
+  it('crc32c() of empty input returns the seed as a u32', () => {
     const none = new Uint8Array()
     expect(crc32c(0, none)).to.equal(0)
     expect(crc32c(0xffffffff, none)).to.equal(0xffffffff)
   })
 
-  it('continues: the CRC of a part is the seed of the next, wherever the cut is', () => {
+  it('crc32c() chained over two parts equals the CRC of the whole, for every split', () => {
     const bytes = createRandom(32).bytes(300)
     const whole = crc32cPortable(0xffffffff, bytes)
     for (const [head, tail] of everySplit(bytes)) {
@@ -39,10 +39,10 @@ describe('crc32c()', () => {
     }
   })
 
-  it('gives the same through whichever implementation a length is sent to, and at every alignment', () => {
+  it('crc32c() matches crc32cPortable() at every size threshold and alignment', () => {
     const random = createRandom(33)
     const bytes = random.bytes(250_000)
-    // The last of some are where inputs are folded, in pieces of 32 KiB with a tail of 3392 bytes.
+    // Boundary lengths of the folding path, which works in chunks of 32 KiB with a tail of 3392 bytes.
     const folded = [6143, 6144, 6145, 6207, 6208, 36_159, 36_160, 36_161, 36_224, 68_928, 114_689, 240_000]
     const lengths = [0, 1, 7, 8, 15, 16, 17, 95, 96, 97, 111, 112, 2047, 2048, 4096, ...folded]
     for (const length of lengths) {

@@ -12,7 +12,7 @@ import {
 } from '@cephwire/codec'
 
 describe('CephError', () => {
-  it('is told by its brand, so that a second copy of the package makes no difference', () => {
+  it('CephError.isCephError() recognizes errors from a second copy of the package', () => {
     const fromAnotherCopy = Object.assign(new Error('x'), { cephError: true, code: 'ERR_CEPH_CODEC' })
     expect(CephError.isCephError(fromAnotherCopy)).to.equal(true)
     expect(CephError.isCephError(new CodecError('x'))).to.equal(true)
@@ -21,20 +21,20 @@ describe('CephError', () => {
     }
   })
 
-  it('carries its cause, and none where there is none', () => {
+  it('a CephError has a cause property only if a cause was given', () => {
     const cause = new Error('inner')
     expect(new CodecError('x', { cause }).cause).to.equal(cause)
     expect(new CodecError('x')).not.to.have.property('cause')
   })
 
-  it('is printed without fields that are not set, which are there all the same', () => {
+  it('util.inspect() of a CephError omits undefined fields, which remain readable', () => {
     const error = new CodecError('x')
     expect(inspect(error)).to.include("code: 'ERR_CEPH_CODEC'").and.not.include('undefined')
     expect(error).to.have.property('offset', undefined)
     expect(inspect(new CodecError('x', { offset: 3 }))).to.include('offset: 3')
   })
 
-  it('has the name of its class and a code of its own', () => {
+  it('each CodecError subclass has its class name and a distinct code', () => {
     const errors = [
       new CodecError('x'),
       new TruncatedError('x'),
@@ -54,7 +54,7 @@ describe('CephError', () => {
 })
 
 describe('isError()', () => {
-  it('knows errors of another realm, as those of Node are under Jest', () => {
+  it('isError() recognizes errors from another realm, as under Jest', () => {
     const foreign: unknown = runInNewContext("Object.assign(new TypeError('x'), { cephError: true })")
     expect(foreign).not.to.be.instanceOf(Error)
     expect(isError(foreign)).to.equal(true)
@@ -64,14 +64,14 @@ describe('isError()', () => {
 })
 
 describe('CodecError', () => {
-  it('says the place in words and keeps it as fields', () => {
+  it('CodecError includes offset and field path in its message and as properties', () => {
     const error = new CodecError('Not so', { offset: 18, path: ['monmap', 'mons', '[2]', 'addrs', '[0]'] })
     expect(error.message).to.equal('Not so at offset 18 (monmap.mons[2].addrs[0])')
     expect(error).to.include({ offset: 18 })
     expect(error.path).to.deep.equal(['monmap', 'mons', '[2]', 'addrs', '[0]'])
   })
 
-  it('says only what is known of the place', () => {
+  it('CodecError omits a missing offset or path from its message', () => {
     expect(new CodecError('Not so').message).to.equal('Not so')
     expect(new CodecError('Not so', { offset: 0 }).message).to.equal('Not so at offset 0')
     expect(new CodecError('Not so', { path: ['epoch'] }).message).to.equal('Not so (epoch)')
@@ -79,10 +79,10 @@ describe('CodecError', () => {
 })
 
 describe('IncompatibleVersionError', () => {
-  it('says what the struct needs and what this decoder knows', () => {
+  it('IncompatibleVersionError reports struct_v, struct_compat and the supported version', () => {
     expect(new IncompatibleVersionError(9, 8, 7, { offset: 2 }))
       .to.include({ structV: 9, structCompat: 8, supported: 7 })
       .and.have.property('message')
-      .that.equals('Encoding too new: struct_v 9 needs a decoder of version 8, this one knows 7 at offset 2')
+      .that.equals('Encoding too new: struct_v 9 needs a decoder of version 8, this decoder supports 7 at offset 2')
   })
 })

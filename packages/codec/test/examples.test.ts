@@ -21,7 +21,7 @@ describeExamples(
       '4 bytes left over in a struct of a known version at offset 17',
       '01000000'
     ],
-    '07-find-what-is-wrong.ts': ['entity_addr_t of unknown type at offset 51 ([1])', 'ERR_CEPH_CODEC', 51, ['[1]']],
+    '07-diagnose-invalid-input.ts': ['entity_addr_t of unknown type at offset 51 ([1])', 'ERR_CEPH_CODEC', 51, ['[1]']],
     '09-a-packed-struct-and-its-crc.node.ts': [
       [
         { name: 'tag', offset: 0, length: 1, value: 17 },
@@ -33,8 +33,14 @@ describeExamples(
     '02-a-wire-table.ts': [
       4096n,
       '{"fsid":"01234567-89ab-cdef-0123-456789abcdef","name":"rbd","pg_bytes":{"7":4096},"pg_temp":[{"pg":"1.1f","osds":[2,0]}]}',
-      ...['fsid', 6, 16, 'name', 22, 7, 'pg_bytes', 29, 16, 'pg_temp', 45, 33],
-      ...['pg_temp [0] pg', 49, 17, 'pg_temp [0] osds', 66, 12]
+      ...[
+        ['fsid', 6, 16],
+        ['name', 22, 7],
+        ['pg_bytes', 29, 16],
+        ['pg_temp', 45, 33],
+        ['pg_temp [0] pg', 49, 17],
+        ['pg_temp [0] osds', 66, 12]
+      ].flat()
     ]
   },
   { browser: true }

@@ -6,7 +6,7 @@ import * as struct from '@cephwire/codec/struct'
 import * as testing from '@cephwire/codec/testing'
 
 describe('@cephwire/codec', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/codec exports exactly the expected names', () => {
     expect(Object.keys(codec)).to.have.members([
       'BLANK_ADDR',
       'CEPH_FEATURES_ALL',
@@ -33,7 +33,7 @@ describe('@cephwire/codec', () => {
       'defaultReaderLimits',
       'encode',
       'encodeByteString',
-      'ownBytes',
+      'copyBytes',
       'errnoName',
       'errnoNumber',
       'errnoText',
@@ -93,15 +93,15 @@ describe('@cephwire/codec', () => {
     ])
   })
 
-  it('exports these from ./decode-only', () => {
+  it('@cephwire/codec/decode-only exports exactly the expected names', () => {
     expect(Object.keys(decodeOnly)).to.have.members(['createParser', 'createView'])
   })
 
-  it('exports these from ./packed', () => {
+  it('@cephwire/codec/packed exports exactly the expected names', () => {
     expect(Object.keys(packed)).to.have.members(['packed'])
   })
 
-  it('exports these from ./struct', () => {
+  it('@cephwire/codec/struct exports exactly the expected names', () => {
     expect(Object.keys(struct).sort()).to.deep.equal([
       'Table',
       'before',
@@ -110,6 +110,7 @@ describe('@cephwire/codec', () => {
       'byteString',
       'convert',
       'defined',
+      'derivedFrom',
       'enumeration',
       'f32',
       'f64',
@@ -118,7 +119,6 @@ describe('@cephwire/codec', () => {
       'hashSet',
       'like',
       'list',
-      'madeOf',
       'map',
       'named',
       'nested',
@@ -152,7 +152,7 @@ describe('@cephwire/codec', () => {
     ])
   })
 
-  it('exports these from ./testing', () => {
+  it('@cephwire/codec/testing exports exactly the expected names', () => {
     expect(Object.keys(testing)).to.have.members([
       'acceptedTruncations',
       'checkRoundTrip',

@@ -16,38 +16,38 @@ import type { Codec } from '@cephwire/codec'
 const MAX = 2n ** 64n - 1n
 
 describe('dumpInt() and dumpUnsigned()', () => {
-  it('give a number where that says all digits, else a bigint', () => {
+  it('dumpUnsigned() returns a number for a safe integer, otherwise a bigint', () => {
     expect([2n ** 53n - 1n, 2n ** 53n, 2n ** 60n].map(dumpUnsigned)).to.deep.equal([2 ** 53 - 1, 2n ** 53n, 2n ** 60n])
   })
 
-  it('take 64 bits as signed, and as not', () => {
+  it('dumpInt() interprets 64 bits as signed, and dumpUnsigned() as unsigned', () => {
     expect([MAX, -1n, -(2n ** 63n)].map(dumpInt)).to.deep.equal([-1, -1, -(2n ** 63n)])
     expect([MAX, -1n, 0n].map(dumpUnsigned)).to.deep.equal([MAX, MAX, 0])
   })
 })
 
 describe('stringifyJson()', () => {
-  it('writes a Buffer and a Uint8Array as base64', () => {
+  it('stringifyJson() serializes a Buffer and a Uint8Array as base64', () => {
     expect(stringifyJson([Buffer.from('hi'), Uint8Array.of(255)])).to.equal('["aGk=","/w=="]')
   })
 
-  it('leaves out methods, as JSON.stringify does', () => {
+  it('stringifyJson() omits methods, like JSON.stringify()', () => {
     expect(stringifyJson({ code: 0, text: () => '' })).to.equal('{"code":0}')
   })
 
-  it('writes all digits, and leaves out what is undefined', () => {
+  it('stringifyJson() prints all digits of a bigint, and omits undefined properties', () => {
     expect(stringifyJson({ a: MAX, b: undefined, c: [null, true, 1.5, {}] })).to.equal(
       '{"a":18446744073709551615,"c":[null,true,1.5,{}]}'
     )
   })
 
-  it('writes what is in a Map and a Set, which JSON.stringify leaves out', () => {
+  it('stringifyJson() serializes the contents of a Map and a Set', () => {
     expect(stringifyJson({ a: new Map([[1n, new Set([MAX])]]) })).to.equal('{"a":{"1":[18446744073709551615]}}')
     expect(stringifyJson(new Map([[{ b: 1 }, 2]]))).to.equal('[{"key":{"b":1},"val":2}]')
   })
 
   for (const indent of [0, 2, 4]) {
-    it(`writes what has no bigint as JSON.stringify does, ${indent} spaces a level`, () => {
+    it(`stringifyJson() matches JSON.stringify() for values without bigints, with indent ${indent}`, () => {
       const values = [{ 'a"': [], b: [1, { c: 'x\n', d: {} }], e: [undefined, NaN], f: new Date(0) }, 'text', null, []]
       for (const value of values) {
         expect(stringifyJson(value, indent)).to.equal(JSON.stringify(value, undefined, indent))
@@ -57,37 +57,37 @@ describe('stringifyJson()', () => {
 })
 
 describe('printable()', () => {
-  const made = printable<{ readonly pools: ReadonlyMap<bigint, bigint> }>(fieldsToJson)
+  const addToJson = printable<{ readonly pools: ReadonlyMap<bigint, bigint> }>(fieldsToJson)
   const pools = new Map([
     [1n, MAX],
     [2n, 3n]
   ])
-  const value = made({ pools })
+  const value = addToJson({ pools })
 
-  it('lets JSON.stringify print a Map and a bigint: a number where that says all digits, else text', () => {
+  it('printable() lets JSON.stringify() serialize Maps and bigints, with unsafe integers as strings', () => {
     expect(JSON.stringify({ value })).to.equal('{"value":{"pools":{"1":"18446744073709551615","2":3}}}')
     const map = printable<ReadonlyMap<bigint, bigint>>(toJson)(new Map([[1n, MAX]]))
     expect(JSON.stringify([map])).to.equal('[{"1":"18446744073709551615"}]')
   })
 
-  it('lets stringifyJson() print all digits', () => {
+  it('stringifyJson() prints the bigints of a printable() value with all digits', () => {
     const print = printable<{ readonly gid: bigint }>(({ gid }) => ({ gid }))
     expect(stringifyJson({ in: [print({ gid: MAX })] })).to.equal('{"in":[{"gid":18446744073709551615}]}')
     expect(stringifyJson(dumped({ gid: MAX }))).to.equal('{"gid":18446744073709551615}')
   })
 
-  it('adds no field: the value equals one without, and a copy has none', () => {
+  it('printable() adds a non-enumerable toJSON() that a spread copy does not inherit', () => {
     expect(value).to.deep.equal({ pools })
     expect(Object.keys({ ...value })).to.deep.equal(['pools'])
     expect('toJSON' in { ...value }).to.equal(false)
   })
 
-  it('prints what is printable inside a value', () => {
+  it('JSON.stringify() serializes nested printable() values', () => {
     const outer = printable<{ readonly inner: object }>(({ inner }) => ({ inner }))
     expect(JSON.stringify(outer({ inner: dumped({ gid: MAX }) }))).to.equal('{"inner":{"gid":"18446744073709551615"}}')
   })
 
-  it('is what withJson() does to each decoded value', () => {
+  it('withJson() adds toJSON() to each decoded value', () => {
     const codec: Codec<{ readonly gid: bigint }> = withJson(({ gid }) => ({ id: gid }), {
       encode: (w, { gid }) => void w.u64(gid),
       decode: r => ({ gid: r.u64() })
@@ -98,7 +98,7 @@ describe('printable()', () => {
 })
 
 describe('parseJson() of ./testing', () => {
-  it('reads as JSON.parse does, with all digits', () => {
+  it('parseJson() parses like JSON.parse(), but returns unsafe integers as bigints', () => {
     const text =
       '{"a 9007199254740993":[9007199254740993,-1,1.5e3,0.94999998807907104,"9007199254740993, \\"2"],"b":18446744073709551615}'
     expect(parseJson(text)).to.deep.equal({

@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { defaultReaderLimits } from '@cephwire/codec'
 
 describe('defaultReaderLimits', () => {
-  it('are the ones that docs/limits.md gives, and cannot be changed', () => {
+  it('defaultReaderLimits is frozen and matches docs/limits.md', () => {
     expect(defaultReaderLimits).to.deep.equal({
       maxCount: 16_777_216,
       maxStringBytes: 16_777_216,

@@ -10,13 +10,13 @@ import { expect } from 'chai'
 const root = fileURLToPath(new URL('..', import.meta.url))
 const require = createRequire(import.meta.url)
 
-/** It finds out which cuts of an object decode, by the class of the error. */
+/** Script that relies on `instanceof CodecError` across two entry points of the package. */
 const acrossEntryPoints = `
 const { entityNameCodec } = require('@cephwire/codec')
 console.log(require('@cephwire/codec/testing').acceptedTruncations(entityNameCodec, new Uint8Array(9)).length)
 `
 
-describe('the package as npm packs it', () => {
+describe('the npm tarball', () => {
   let folder: string
 
   const run = (command: string, args: readonly string[], cwd = folder): string =>
@@ -35,18 +35,18 @@ describe('the package as npm packs it', () => {
 
   after(() => rmSync(folder, { recursive: true, force: true }))
 
-  it('needs no other package: the layout libraries are in it, with their licences', () => {
+  it('the npm tarball has no dependencies, and bundles the layout libraries with their licences', () => {
     expect(require(join(folder, 'package/package.json'))).not.to.have.property('dependencies')
     const licences = readFileSync(join(folder, 'package/dist/LICENSES.txt'), 'utf8')
     expect(licences).to.include('binary-parser 2.3.0 (MIT)').and.include('buffer-layout 1.2.2 (MIT)')
   })
 
-  it('has one class of each error for all entry points', () => {
+  it('all entry points of the npm tarball share the same error classes', () => {
     const flags = ['--no-warnings', '--input-type=commonjs', '-e']
     expect(run(process.execPath, [...flags, acrossEntryPoints])).to.equal('0\n')
   })
 
-  it('contains what it says and neither tests nor build information', () => {
+  it('the npm tarball contains the expected files, and no tests or .tsbuildinfo', () => {
     const packed = join(folder, 'package')
     const files = readdirSync(packed)
     expect(files).to.have.members([

@@ -1,5 +1,6 @@
 import { expect } from 'chai'
 import { CodecError, TruncatedError, Writer, decode, encode } from '@cephwire/codec'
+import { createParser } from '@cephwire/codec/decode-only'
 import { packed } from '@cephwire/codec/packed'
 import { fromHex } from '@cephwire/codec/testing'
 
@@ -30,12 +31,12 @@ const value = {
 const bytes = fromHex('ff feff fdffffff ffffffffffffffff feff fdffffff fcffffffffffffff 0102 01020304 aabbcc')
 
 describe('packed()', () => {
-  it('lays fields out without gaps and knows where they are', () => {
+  it('packed() lays out fields without padding, and reports their offsets', () => {
     expect(everything.span).to.equal(38)
     expect([everything.offsetOf('a'), everything.offsetOf('d'), everything.offsetOf('j')]).to.deep.equal([0, 7, 35])
   })
 
-  it('encodes and decodes every kind, 64 bits exactly', () => {
+  it('packed() round-trips a struct of mixed field types, with exact 64-bit integers', () => {
     expect(everything.toBytes(value)).to.deep.equal(bytes)
     expect(everything.decodeAt(bytes)).to.deep.equal(value)
     expect(encode(everything, value)).to.deep.equal(bytes)
@@ -43,19 +44,46 @@ describe('packed()', () => {
     expect(Object.keys(everything.decodeAt(bytes))).to.deep.equal(Object.keys(value))
   })
 
-  it('decodes at an offset, of any Uint8Array', () => {
+  const integers = [
+    { kind: 's8', min: -0x80, max: 0x7f, hex: ['80', '7f'] },
+    { kind: 's16be', min: -0x8000, max: 0x7fff, hex: ['8000', '7fff'] },
+    { kind: 's32be', min: -0x80000000, max: 0x7fffffff, hex: ['80000000', '7fffffff'] },
+    { kind: 's64be', min: -(2n ** 63n), max: 2n ** 63n - 1n, hex: ['8000000000000000', '7fffffffffffffff'] },
+    { kind: 'u64be', min: 0n, max: 2n ** 64n - 1n, hex: ['0000000000000000', 'ffffffffffffffff'] }
+  ] as const
+  for (const { kind, min, max, hex } of integers) {
+    it(`packed() round-trips the minimum and maximum ${kind}, and rejects values out of range`, () => {
+      const codec = packed({ min: kind, max: kind })
+      const encoded = fromHex(hex.join(''))
+      expect(codec.toBytes({ min, max })).to.deep.equal(encoded)
+      expect(codec.decodeAt(encoded)).to.deep.equal({ min, max })
+      expect(createParser(codec.fields).decodeAt(encoded)).to.deep.equal({ min, max })
+      const below = typeof min === 'bigint' ? min - 1n : min - 1
+      const above = typeof max === 'bigint' ? max + 1n : max + 1
+      for (const invalid of [below, above]) {
+        expect(() => codec.toBytes({ min, max: invalid })).to.throw(CodecError, `is not a ${kind} (max)`)
+        expect(() => codec.accessors.max.set(Buffer.from(encoded), invalid)).to.throw(RangeError)
+      }
+    })
+  }
+
+  it('packed() encodes a u64be with the most significant byte first', () => {
+    expect(packed({ id: 'u64be' }).toBytes({ id: 0x0102030405060708n })).to.deep.equal(fromHex('0102030405060708'))
+  })
+
+  it('a packed struct decodes at an offset within a Uint8Array subarray', () => {
     const pair = packed({ x: 'u8', y: 'u16' })
     expect(pair.decodeAt(fromHex('00 00 01 02 03 ff').subarray(1), 1)).to.deep.equal({ x: 1, y: 0x0302 })
   })
 
-  it('copies byte fields', () => {
+  it('decoding a packed struct copies its byte array fields', () => {
     const source = Uint8Array.from(bytes)
     const decoded = everything.decodeAt(source)
     source.fill(0)
     expect(decoded.j).to.deep.equal(fromHex('aa bb cc'))
   })
 
-  it('refuses bytes that are missing, byte fields too, and says where', () => {
+  it('decoding a truncated packed struct throws TruncatedError with the offset', () => {
     expect(() => everything.decodeAt(bytes.subarray(0, 37))).to.throw(TruncatedError, 'Need 38 bytes, have 37')
     expect(() => everything.decodeAt(bytes, 1))
       .to.throw(TruncatedError)
@@ -64,7 +92,7 @@ describe('packed()', () => {
     expect(() => decode(everything, bytes.subarray(0, 37))).to.throw(TruncatedError)
   })
 
-  it('refuses a value that does not fit, and names the field', () => {
+  it('encoding a packed struct throws for an out-of-range value, and names the field', () => {
     const wrong: Partial<Record<keyof typeof value, readonly unknown[]>> = {
       a: [-1, 256, 0.5, '1', 1n],
       b: [-1, 0x10000],
@@ -86,25 +114,25 @@ describe('packed()', () => {
     }
   })
 
-  it('refuses a value without one of its fields, rather than to leave old bytes in place', () => {
+  it('encoding a packed struct throws for a missing field instead of reusing stale bytes', () => {
     const rest = Object.fromEntries(Object.entries(value).slice(1))
     expect(() => everything.toBytes(rest as typeof value)).to.throw(CodecError, 'undefined is not a u8')
   })
 
-  it('returns results that later calls do not overwrite', () => {
+  it('results of a packed codec are not overwritten by later calls', () => {
     const [encoded, decoded] = [everything.toBytes(value), everything.decodeAt(bytes)]
     everything.decodeAt(new Uint8Array(everything.span))
     expect([encoded, decoded]).to.deep.equal([bytes, value])
   })
 
-  it('decodes a Buffer at an offset, and copies its byte arrays', () => {
+  it('a packed struct decodes from a Buffer at an offset, and copies its byte arrays', () => {
     const input = Buffer.concat([fromHex('00'), bytes])
     const decoded = everything.decodeAt(input, 1)
     input.fill(0)
     expect(decoded).to.deep.equal(value)
   })
 
-  it('an accessor reads and writes only its own field, and rejects an integer that is out of range', () => {
+  it('a packed field accessor touches only its own field, and rejects out-of-range integers', () => {
     const buffer = Buffer.from(bytes)
     const { b, d, g } = everything.accessors
     expect([b.get(buffer), d.get(buffer), g.get(buffer)]).to.deep.equal([value.b, value.d, value.g])
@@ -116,11 +144,11 @@ describe('packed()', () => {
     expect(() => g.set(buffer, 2n ** 63n)).to.throw(RangeError)
   })
 
-  it('rejects an unknown wire type when the struct is declared', () => {
+  it('packed() throws a TypeError for an unknown wire type', () => {
     expect(() => packed({ a: 'u48' as 'u8' })).to.throw(TypeError, 'Unknown field type "u48"')
   })
 
-  it('writes into a Writer behind what is there', () => {
+  it('a packed codec appends to a Writer that already has content', () => {
     const w = new Writer().u8(9)
     packed({ x: 'u16' }).encode(w, { x: 1 }, 0n)
     expect(w.finish()).to.deep.equal(fromHex('09 01 00'))

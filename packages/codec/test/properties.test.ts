@@ -16,10 +16,10 @@ import { createRandom } from '@cephwire/codec/testing'
 import type { Codec } from '@cephwire/codec'
 
 const seed = 7
-/** Random inputs for each decoder. */
+/** Number of random inputs per decoder. */
 const ROUNDS = Number(process.env['CEPHWIRE_MUTATIONS'] ?? 750)
 
-/** A codec whose values nobody looks into. */
+/** Erases a codec's value type, so that different codecs fit in one table. */
 const erase = <T>(codec: Codec<T>): Codec<unknown> => codec as unknown as Codec<unknown>
 
 const codecs: Readonly<Record<string, Codec<unknown>>> = {
@@ -31,8 +31,8 @@ const codecs: Readonly<Record<string, Codec<unknown>>> = {
   packed: erase(packed({ a: 'u8', b: 'u64', c: 'bytes:3', d: 'u16be' }))
 }
 
-/** Every way of a Reader to read something of a length that the input declares. */
-const greedy: Readonly<Record<string, (r: Reader) => unknown>> = {
+/** All Reader methods that trust a length or count from the input. */
+const sizedReads: Readonly<Record<string, (r: Reader) => unknown>> = {
   string: r => r.string(),
   text: r => r.text(),
   blob: r => r.blob(),
@@ -52,7 +52,7 @@ const greedy: Readonly<Record<string, (r: Reader) => unknown>> = {
   }
 }
 
-/** The value that a decoder gives, or the CodecError that it throws; anything else it throws goes through. */
+/** Runs a decoder and returns its value or its CodecError. Rethrows any other error. */
 function attempt<T>(act: () => T): T | CodecError {
   try {
     return act()
@@ -64,12 +64,12 @@ function attempt<T>(act: () => T): T | CodecError {
 
 describe('decoders', () => {
   for (const [name, codec] of Object.entries(codecs)) {
-    it(`throw nothing but CodecError at random bytes: ${name} (seed ${seed})`, () => {
+    it(`${name} throws only CodecError for random input (seed ${seed})`, () => {
       const property = fc.property(fc.uint8Array({ maxLength: 160 }), bytes => void attempt(() => decode(codec, bytes)))
       fc.assert(property, { seed, numRuns: ROUNDS })
     })
 
-    it(`give, where they take bytes, a value that encodes to bytes of the same value: ${name} (seed ${seed})`, () => {
+    it(`${name} round-trips every value that it decodes from random input (seed ${seed})`, () => {
       const random = createRandom(seed)
       let accepted = 0
       for (let i = 0; i < ROUNDS; i++) {
@@ -86,8 +86,8 @@ describe('decoders', () => {
     })
   }
 
-  for (const [name, read] of Object.entries(greedy)) {
-    it(`refuse a length or count of 0xffffffff in 20 bytes at once: ${name}`, () => {
+  for (const [name, read] of Object.entries(sizedReads)) {
+    it(`Reader#${name}() rejects a declared size of 0xffffffff without allocating`, () => {
       const bytes = new Uint8Array(20).fill(0xff)
       const before = process.memoryUsage().arrayBuffers
       const error = attempt(() => read(new Reader(bytes)))
@@ -97,7 +97,7 @@ describe('decoders', () => {
   }
 })
 
-/** Random bytes with the start of an address or of a vector of them, so that some get past the first check. */
+/** Overwrites the start of random bytes with a valid address or addrvec header, so that some inputs decode. */
 function plausible(bytes: Uint8Array, i: number): Uint8Array {
   const addr = [1, 1, 1, 40, 0, 0, 0, i % 5, 0, 0, 0, bytes[11]!, 0, 0, 0, i % 2 === 0 ? 28 : 16, 0, 0, 0]
   const family = i % 2 === 0 ? 10 : 2

@@ -23,7 +23,7 @@ function thrownBy(act: () => unknown): CodecError {
 
 describe('Reader', () => {
   describe('scalars', () => {
-    it('are little-endian and of the width that their name says', () => {
+    it('Reader decodes little-endian scalars of every width', () => {
       expect(reader('ff').u8()).to.equal(0xff)
       expect(reader('01 02').u16()).to.equal(0x0201)
       expect(reader('01 02 03 ff').u32()).to.equal(0xff030201)
@@ -36,12 +36,12 @@ describe('Reader', () => {
       expect(reader('00 00 00 00 00 00 f0 3f').f64()).to.equal(1)
     })
 
-    it('take a bool of any number but 0 as true', () => {
+    it('Reader#bool() returns true for any nonzero byte', () => {
       const r = reader('00 01 02')
       expect([r.bool(), r.bool(), r.bool()]).to.deep.equal([false, true, true])
     })
 
-    it('move the offset and leave the rest', () => {
+    it('reading a scalar advances the offset and reduces the remaining bytes', () => {
       const r = reader('01 02 00 03 04')
       r.u8()
       r.u16()
@@ -52,14 +52,14 @@ describe('Reader', () => {
 
     const widths = { u8: 1, u16: 2, u32: 4, u64: 8, s8: 1, s16: 2, s32: 4, s64: 8, f32: 4, f64: 8 } as const
     for (const [name, width] of Object.entries(widths) as [keyof typeof widths, number][]) {
-      it(`refuse a ${name} of which a byte is missing`, () => {
+      it(`Reader#${name}() throws TruncatedError when one byte is missing`, () => {
         const error = thrownBy(() => new Reader(new Uint8Array(width - 1))[name]())
         expect(error).to.be.instanceOf(TruncatedError)
         expect(error.message).to.equal(`Need ${width} bytes, have ${width - 1} at offset 0`)
       })
     }
 
-    it('are read from the window of a larger buffer and no further', () => {
+    it('a Reader on a subarray does not read past the end of the subarray', () => {
       const window = new Reader(fromHex('aa 01 00 bb').subarray(1, 3))
       expect(window.u16()).to.equal(1)
       expect(() => window.u8()).to.throw(TruncatedError)
@@ -67,7 +67,7 @@ describe('Reader', () => {
   })
 
   describe('#bytes() and #skip()', () => {
-    it('hand out a view, not a copy', () => {
+    it('Reader#bytes() returns a view of the input, not a copy', () => {
       const bytes = fromHex('01 02 03')
       const view = new Reader(bytes).bytes(2)
       bytes[0] = 9
@@ -75,7 +75,7 @@ describe('Reader', () => {
     })
 
     for (const length of [-1, 0.5, Number.NaN, Number.POSITIVE_INFINITY]) {
-      it(`refuse a computed length of ${length}`, () => {
+      it(`Reader#bytes(), skip() and within() reject a length of ${length}`, () => {
         expect(() => reader('01 02').bytes(length)).to.throw(CodecError, 'is not a number of bytes')
         expect(() => reader('01 02').skip(length)).to.throw(CodecError)
         expect(() => reader('01 02').within(length, r => r.rest())).to.throw(CodecError)
@@ -84,18 +84,18 @@ describe('Reader', () => {
   })
 
   describe('#blob() and #string()', () => {
-    it('read a length and so many bytes', () => {
+    it('Reader#blob() and string() read length-prefixed bytes', () => {
       expect(reader('02 00 00 00 aa bb cc').blob()).to.deep.equal(fromHex('aa bb'))
       expect(reader('03 00 00 00 6d 6f 6e').string()).to.equal('mon')
       expect(reader('00 00 00 00').string()).to.equal('')
     })
 
-    it('refuse a length that is longer than the input, whatever it is', () => {
+    it('Reader#blob() and string() throw TruncatedError for a length beyond the input', () => {
       expect(() => reader('03 00 00 00 aa bb').blob()).to.throw(TruncatedError, 'bufferlist of 3 bytes')
       expect(() => reader('ff ff ff ff aa').string()).to.throw(TruncatedError, 'string of 4294967295 bytes')
     })
 
-    it('refuse what is within the input but over the limit', () => {
+    it('Reader throws LimitError for a string or bufferlist over the size limit', () => {
       const bytes = fromHex('03 00 00 00 61 62 63')
       expect(() => new Reader(bytes, { maxBlobBytes: 2 }).blob()).to.throw(LimitError)
       expect(() => new Reader(bytes, { maxBlobBytes: 2 }).nested(r => r.rest())).to.throw(LimitError)
@@ -106,7 +106,7 @@ describe('Reader', () => {
   })
 
   describe('#list(), #set() and #map()', () => {
-    it('read a count and so many elements, in the order of the wire', () => {
+    it('Reader#list(), set() and map() read count-prefixed elements in wire order', () => {
       expect(reader('02 00 00 00 07 05').list(r => r.u8())).to.deep.equal([7, 5])
       expect([...reader('02 00 00 00 07 05').set(r => r.u8())]).to.deep.equal([7, 5])
       expect([
@@ -120,7 +120,7 @@ describe('Reader', () => {
       ])
     })
 
-    it('refuse a count that cannot be in the bytes that are left, before anything is read', () => {
+    it('Reader#list() rejects a count that exceeds the remaining input before reading any element', () => {
       let reads = 0
       const error = thrownBy(() => reader('03 00 00 00 00 00 00 00 00 00 00 00').list(() => reads++, 4))
       expect(error).to.be.instanceOf(TruncatedError)
@@ -128,23 +128,23 @@ describe('Reader', () => {
       expect(reads).to.equal(0)
     })
 
-    it('refuse a count over the limit', () => {
+    it('Reader#list() throws LimitError for a count over maxCount', () => {
       const bytes = fromHex('03 00 00 00 01 02 03')
       expect(() => new Reader(bytes, { maxCount: 2 }).list(r => r.u8())).to.throw(LimitError)
       expect(new Reader(bytes, { maxCount: 3 }).list(r => r.u8())).to.have.length(3)
     })
 
-    it('refuse an element of a set and a key of a map that come twice', () => {
-      expect(() => reader('02 00 00 00 07 07').set(r => r.u8())).to.throw(CodecError, 'twice')
+    it('Reader#set() and map() reject a duplicate element or key', () => {
+      expect(() => reader('02 00 00 00 07 07').set(r => r.u8())).to.throw(CodecError, 'Duplicate element')
       expect(() =>
         reader('02 00 00 00 07 01 07 02').map(
           r => r.u8(),
           r => r.u8()
         )
-      ).to.throw(CodecError, 'key 7 twice')
+      ).to.throw(CodecError, 'Duplicate key 7')
     })
 
-    it('keep every entry of a map whose keys are objects', () => {
+    it('Reader#map() keeps every entry when the keys are equal but distinct objects', () => {
       const map = reader('02 00 00 00 07 01 07 02').map(
         r => ({ pool: r.u8() }),
         r => r.u8()
@@ -157,28 +157,28 @@ describe('Reader', () => {
   })
 
   describe('#optional()', () => {
-    it('reads a flag, then the value if there is one', () => {
+    it('Reader#optional() reads a presence flag, then the value if present', () => {
       expect(reader('00 05').optional(r => r.u8())).to.equal(undefined)
       expect(reader('01 05').optional(r => r.u8())).to.equal(5)
     })
   })
 
   describe('#within() and #exactly()', () => {
-    it('bound what is inside and go on behind it', () => {
+    it('Reader#within() bounds the inner decoder, then skips the unread bytes', () => {
       const r = reader('01 02 03 04')
       expect(r.within(3, inner => [inner.u8(), inner.remaining])).to.deep.equal([1, 2])
       expect(r.u8()).to.equal(4)
     })
 
-    it('refuse to read over the inner bound though the buffer goes on', () => {
+    it('Reader#within() throws TruncatedError on a read past its bound, even if the buffer continues', () => {
       expect(() => reader('01 02 03 04').within(1, r => r.u16())).to.throw(TruncatedError, 'Need 2 bytes, have 1')
     })
 
-    it('refuse a bound that is wider than the one around it', () => {
+    it('Reader#within() rejects a bound that exceeds the enclosing bound', () => {
       expect(() => reader('01 02 03 04').within(2, r => r.within(3, inner => inner.u8()))).to.throw(TruncatedError)
     })
 
-    it('refuse what is left over where exactly so many bytes are asked for', () => {
+    it('Reader#exactly() throws TrailingBytesError when bytes are left unread', () => {
       expect(() => reader('01 02').exactly(2, r => r.u8())).to.throw(
         TrailingBytesError,
         '1 bytes left over at offset 1'
@@ -186,7 +186,7 @@ describe('Reader', () => {
       expect(reader('01 02').exactly(2, r => r.u16())).to.equal(0x0201)
     })
 
-    it('refuse to nest deeper than the limit', () => {
+    it('Reader#within() throws LimitError when nested deeper than maxDepth', () => {
       const dive = (r: Reader, depth: number): void => {
         if (depth > 0) r.within(r.remaining, inner => dive(inner, depth - 1))
       }
@@ -194,7 +194,7 @@ describe('Reader', () => {
       expect(() => dive(reader('00'), defaultReaderLimits.maxDepth + 1)).to.throw(LimitError)
     })
 
-    it('count the depth of what is open, not of what is done', () => {
+    it('sequential calls of Reader#within() do not count toward maxDepth', () => {
       const r = new Reader(new Uint8Array(4), { maxDepth: 1 })
       for (let i = 0; i < 4; i++) r.within(1, inner => inner.u8())
       expect(r.remaining).to.equal(0)
@@ -202,7 +202,7 @@ describe('Reader', () => {
   })
 
   describe('#nested()', () => {
-    it('reads a struct inside a bufferlist and skips what is behind it there', () => {
+    it('Reader#nested() decodes a struct inside a bufferlist, and skips its unread bytes', () => {
       const r = reader('03 00 00 00 01 02 03 09')
       expect(r.nested(inner => inner.u8())).to.equal(1)
       expect(r.u8()).to.equal(9)
@@ -210,7 +210,7 @@ describe('Reader', () => {
   })
 
   describe('errors', () => {
-    it('name the fields, the indexes and the keys on the way, outermost first', () => {
+    it('a decoding error lists the enclosing field names, indexes and keys, outermost first', () => {
       const bytes = fromHex('01 00 00 00  05 00 00 00 6e 6f 64 65 31  02 00 00 00  01 00 02')
       const error = thrownBy(() =>
         new Reader(bytes).field('mons', mons =>
@@ -225,7 +225,7 @@ describe('Reader', () => {
       expect(error.message).to.equal('Need 2 bytes, have 1 at offset 19 (mons[node1][1].rank)')
     })
 
-    it('name a key that failed by its index, and forget fields that are done', () => {
+    it('a decoding error in a map key reports the entry index, and omits completed fields', () => {
       const error = thrownBy(() => {
         const r = reader('01  01 00 00 00 05 00')
         r.field('done', field => field.u8())
@@ -239,7 +239,7 @@ describe('Reader', () => {
       expect(error.path).to.deep.equal(['pools', '[0]'])
     })
 
-    it('of #fail() carry the place and the cause', () => {
+    it('Reader#fail() throws an error with offset, path and cause', () => {
       const cause = new Error('inner')
       const error = thrownBy(() => reader('00').field('epoch', r => r.fail('Not so', cause)))
       expect(error).to.include({ message: 'Not so at offset 0 (epoch)', offset: 0, cause })
@@ -247,7 +247,7 @@ describe('Reader', () => {
   })
 
   describe('limits', () => {
-    it('fall back to the default where one is left out or undefined', () => {
+    it('a Reader limit that is undefined falls back to its default', () => {
       const limits = { maxCount: undefined } as unknown as { maxCount: number }
       const count = defaultReaderLimits.maxCount + 1
       const bytes = new Uint8Array(4 + count)

@@ -12,7 +12,7 @@ function keyOf(type: 1 | 2, seed: number): string {
 }
 
 describe('redactKeys()', () => {
-  it('hides keys of both types: whole, truncated, encoded twice, and in an encoded keyring', () => {
+  it('redactKeys() hides cephx keys that are whole, truncated, double-encoded or in a base64 keyring', () => {
     for (let seed = 0; seed < 500; seed++) {
       const key = keyOf(seed % 2 === 0 ? 1 : 2, seed)
       for (const text of [key, key.slice(0, 17), base64(key), base64(`[client.admin]\n\tkey = ${key}\n`)]) {
@@ -22,13 +22,13 @@ describe('redactKeys()', () => {
     }
   })
 
-  it('leaves other text as it is', () => {
+  it('redactKeys() leaves text without a cephx key unchanged', () => {
     for (const text of ['/srv/AQUARIUM/AQABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/keyring', 'client.admin', '']) {
       expect([containsKey(text), redactKeys(text)]).to.deep.equal([false, text])
     }
   })
 
-  it('is applied to the message and stack of every CephError', () => {
+  it('cephx keys are redacted from the message and stack of a CephError', () => {
     const error = new CodecError(`Not an address: ${keyOf(1, 0)}`)
     expect(error.message).to.equal('Not an address: (a key, hidden)')
     expect(error.stack).to.not.include(keyOf(1, 0))

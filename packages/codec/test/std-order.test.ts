@@ -2,7 +2,7 @@ import { compareUtf8, sortedByKey, sortedByNumber } from '@cephwire/codec'
 import { expect } from 'chai'
 
 describe('the order of std::map and std::set', () => {
-  const words = [
+  const strings = [
     '',
     'a',
     'aa',
@@ -17,20 +17,20 @@ describe('the order of std::map and std::set', () => {
     'a\u{1f600}'
   ]
 
-  it('is that of the bytes of UTF-8, also where UTF-16 has another', () => {
-    const byBytes = [...words].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
-    expect([...words].sort(compareUtf8)).to.deep.equal(byBytes)
-    expect([...words].sort()).to.not.deep.equal(byBytes)
+  it('compareUtf8() sorts by UTF-8 bytes, even where UTF-16 order differs', () => {
+    const byBytes = [...strings].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
+    expect([...strings].sort(compareUtf8)).to.deep.equal(byBytes)
+    expect([...strings].sort()).to.not.deep.equal(byBytes)
   })
 
-  it('sorts a map by its keys, and leaves the one that it is given as it is', () => {
-    const map = new Map(words.map((word, i) => [word, i]))
+  it('sortedByKey() returns a sorted copy without modifying its input', () => {
+    const map = new Map(strings.map((word, i) => [word, i]))
     const before = [...map.keys()]
-    expect([...sortedByKey(map).keys()]).to.deep.equal([...words].sort(compareUtf8))
+    expect([...sortedByKey(map).keys()]).to.deep.equal([...strings].sort(compareUtf8))
     expect([...map.keys()]).to.deep.equal(before)
   })
 
-  it('sorts numbers by their value', () => {
+  it('sortedByNumber() sorts keys numerically', () => {
     expect([
       ...sortedByNumber(
         new Map([

@@ -7,7 +7,7 @@ const strict = { strict: true }
 const head = { v: 2, compat: 1 }
 
 describe('strict decoding', () => {
-  /** A struct with one u64. */
+  /** Returns an encoded struct with a single u64 field. */
   const withU64 = (structV: number): Uint8Array => fromHex(`0${structV} 01 08000000 0500000000000000`)
   const declaredAsU32: Readonly<Record<string, { decode: (r: Reader) => { size: number } }>> = {
     'versioned()': versioned(head, { size: u32 }),
@@ -16,7 +16,7 @@ describe('strict decoding', () => {
   }
 
   for (const [name, codec] of Object.entries(declaredAsU32)) {
-    it(`rejects a u64 that ${name} reads as a u32, which the default mode accepts`, () => {
+    it(`only strict mode rejects a u64 field that ${name} misreads as a u32`, () => {
       for (const structV of [1, 2]) {
         expect(decode(codec, withU64(structV))).to.include({ size: 5 })
         expect(() => decode(codec, withU64(structV), strict)).to.throw(
@@ -26,25 +26,25 @@ describe('strict decoding', () => {
       }
     })
 
-    it(`accepts the fields that a newer struct_v appends to ${name}`, () => {
+    it(`strict mode with ${name} accepts fields appended by a newer struct_v`, () => {
       expect(decode(codec, withU64(3), strict)).to.deep.equal(decode(codec, withU64(3)))
     })
   }
 
-  it('checks a known struct inside a newer one, and a known struct around a newer one', () => {
+  it('strict mode checks each nested struct according to its own struct_v', () => {
     const codec = versioned(head, { inner: versioned(head, { a: u8 }) })
     expect(() => decode(codec, fromHex('03 01 08000000  02 01 02000000 07 ff'), strict)).to.throw('offset 13 (inner)')
     expect(() => decode(codec, fromHex('02 01 09000000  03 01 02000000 07 ff  ee'), strict)).to.throw(/offset 14$/)
     expect(decode(codec, fromHex('03 01 08000000  02 01 01000000 07  ee'), strict)).to.deep.equal({ inner: { a: 7 } })
   })
 
-  it('rejects unread bytes in a bufferlist, unless the enclosing struct is newer', () => {
+  it('strict mode rejects unread bytes in a bufferlist, unless the enclosing struct is newer', () => {
     const codec = versioned(head, { inner: nested(record({ a: u8 })) })
     expect(() => decode(codec, fromHex('02 01 06000000 02000000 07 ff'), strict)).to.throw(TrailingBytesError)
     expect(decode(codec, fromHex('03 01 06000000 02000000 07 ff'), strict)).to.deep.equal({ inner: { a: 7 } })
   })
 
-  it('accepts a struct whose last field is rest', () => {
+  it('strict mode accepts a struct whose last field consumes the remaining bytes', () => {
     expect(decode(versioned(head, { size: u32, more: rest }), withU64(2), strict).more).to.have.lengthOf(4)
   })
 })

@@ -7,8 +7,8 @@ import { expect } from 'chai'
 setFlagsFromString('--expose-gc')
 const gc = runInNewContext('gc') as () => void
 
-describe('memory of structs', () => {
-  it('is that of their fields, however many a peer sends', () => {
+describe('memory use of structs', () => {
+  it('a decoded four-field struct uses less than 200 bytes of heap', () => {
     const codec = printed(struct({ v: 1, compat: 1 }, { a: u8, b: u8, c: u8, d: u8 }))
     const bytes = Uint8Array.from([1, 1, 4, 0, 0, 0, 1, 2, 3, 4])
     const values = Array.from({ length: 20_000 }, () => codec.zero)
@@ -21,15 +21,15 @@ describe('memory of structs', () => {
     expect(each).to.be.lessThan(200)
   })
 
-  it('does not grow with each version of two bytes that a peer makes up', () => {
-    const planned: number[] = []
+  it('a wire table compiles at most 256 versions, however many u16 versions a peer sends', () => {
+    const compiled: number[] = []
     const table = new Table({ a: u8 }, version => {
-      planned.push(version)
+      compiled.push(version)
       return undefined
     })
     for (let version = 0; version < 1000; version++) {
       expect(table.decode(new Reader(Uint8Array.of(7)), version)).to.deep.equal({ a: 7 })
     }
-    expect(planned).to.have.length(256)
+    expect(compiled).to.have.length(256)
   })
 })

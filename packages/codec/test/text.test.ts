@@ -7,7 +7,7 @@ const string = (bytes: Uint8Array): string => new Reader(withLength(bytes)).stri
 const text = (bytes: Uint8Array): string => new Reader(withLength(bytes)).text()
 
 describe('strings', () => {
-  it('come out of the short cut for ASCII as they come out of the decoder, at every length', () => {
+  it('the ASCII fast path for strings matches TextDecoder at every length up to 200', () => {
     const reference = new TextDecoder()
     for (let length = 0; length <= 200; length++) {
       const bytes = Uint8Array.from({ length }, (_, i) => (i * 37) % 128)
@@ -17,7 +17,7 @@ describe('strings', () => {
     }
   })
 
-  it('come back from UTF-8 of one to four bytes a character, wherever it stands', () => {
+  it('strings round-trip with UTF-8 characters of one to four bytes at various positions', () => {
     for (const character of ['ä', '→', '😀', '\u0000']) {
       for (const pad of [0, 1, 9, 30, 95, 96, 97, 300]) {
         const value = 'x'.repeat(pad) + character + 'y'
@@ -28,12 +28,12 @@ describe('strings', () => {
     }
   })
 
-  it('keep a byte order mark', () => {
+  it('decoding a string preserves a byte order mark', () => {
     expect(string(fromHex('ef bb bf 61'))).to.equal('\ufeffa')
     expect(text(fromHex('ef bb bf 61'))).to.equal('\ufeffa')
   })
 
-  it('refuse bytes that are not UTF-8, where the string starts', () => {
+  it('Reader#string() rejects invalid UTF-8, and reports the offset of the string', () => {
     for (const hex of ['ff', 'c3', 'c0 80', 'ed a0 80', 'f4 90 80 80', '61 80']) {
       expect(() => string(fromHex(hex)), hex)
         .to.throw(CodecError, 'String is not UTF-8')
@@ -42,17 +42,17 @@ describe('strings', () => {
     expect(() => string(new Uint8Array(500).fill(0xff))).to.throw(CodecError)
   })
 
-  it('meant for people have U+FFFD for what is not UTF-8', () => {
+  it('Reader#text() replaces invalid UTF-8 with U+FFFD', () => {
     expect(text(fromHex('61 ff 62'))).to.equal('a\ufffdb')
   })
 
-  it('with half a surrogate pair are refused, not changed silently', () => {
+  it('Writer#string() rejects a lone surrogate instead of replacing it', () => {
     for (const value of ['\ud800', 'a\udc00b', `${'x'.repeat(300)}\ud83d`]) {
       expect(() => new Writer().string(value)).to.throw(CodecError, 'surrogate')
     }
   })
 
-  it('of any bytes come back, with U+DC80 to U+DCFF for what is not UTF-8', () => {
+  it('byteString() round-trips arbitrary bytes, mapping invalid UTF-8 to U+DC80 to U+DCFF', () => {
     const bytesOf = (value: string): string => toHex(new Writer().byteString(value).finish().subarray(4))
     const [plain, latin, mixed] = ['61 62', '63 61 66 e9', '80 61 c3 a4 c3 ed a0 80 f0 9f 98 80 f0 9f ff']
     const expected = ['ab', 'caf\udce9', '\udc80aä\udcc3\udced\udca0\udc80😀\udcf0\udc9f\udcff']
@@ -73,7 +73,7 @@ describe('strings', () => {
     }
   })
 
-  it('made at random come back', () => {
+  it('random Unicode strings round-trip through Writer and Reader', () => {
     const random = createRandom(20)
     for (let i = 0; i < 500; i++) {
       const points = Array.from({ length: random.below(40) }, () => {

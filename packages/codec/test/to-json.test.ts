@@ -3,11 +3,11 @@ import { fieldsToJson, parseEntityAddr, toJson } from '@cephwire/codec'
 import { expect } from 'chai'
 
 describe('toJson()', () => {
-  it('names fields as Ceph does, and leaves out how a value was encoded', () => {
+  it('toJson() converts field names to snake_case, and omits the encoding metadata', () => {
     expect(toJson({ globalId: 1n, encoding: { structV: 2 }, crushLoc: undefined })).to.deep.equal({ global_id: 1n })
   })
 
-  it('leaves the keys of a map as they are, one named encoding too', () => {
+  it('toJson() leaves Map keys unchanged, including a key named "encoding"', () => {
     const pairs = new Map([
       ['camelCase', 'a'],
       ['encoding', 'b']
@@ -15,12 +15,12 @@ describe('toJson()', () => {
     expect(toJson({ metadata: pairs })).to.deep.equal({ metadata: { camelCase: 'a', encoding: 'b' } })
   })
 
-  it('writes addresses that are keys as text', () => {
+  it('toJson() formats address keys of a Map as strings', () => {
     const blocklist = new Map([[parseEntityAddr('v1:10.0.0.1:0/7'), { sec: 0, nsec: 0 }]])
     expect(toJson({ blocklist })).to.deep.equal({ blocklist: { 'v1:10.0.0.1:0/7': '0.000000' } })
   })
 
-  it('loses no entry of a map whose keys are structs, or print alike: it is a list, as Ceph makes it', () => {
+  it('toJson() converts a Map with struct keys or colliding keys to a list of key/val pairs', () => {
     const byPg = new Map([
       [{ pool: 1n, seed: 0 }, [2]],
       [{ pool: 1n, seed: 1 }, [3]]
@@ -41,11 +41,11 @@ describe('toJson()', () => {
     ])
   })
 
-  it('writes names of daemons that are keys as text', () => {
+  it('toJson() formats entity name keys of a Map as strings', () => {
     expect(toJson(new Map([[{ type: 1, num: 0n }, 5]]))).to.deep.equal({ 'mon.0': 5 })
   })
 
-  it('loses nothing of what JSON has no word for', () => {
+  it('toJson() preserves bigints, typed arrays, Maps and Sets, from any realm', () => {
     const value = {
       big: 2n ** 64n,
       bytes: Uint8Array.of(0xab, 1),
@@ -66,12 +66,12 @@ describe('toJson()', () => {
     expect(toJson(foreign)).to.deep.equal({ set: [1], map: { 1: 2 }, bytes: '01' })
   })
 
-  it('takes fields for what they are, whatever their names are', () => {
+  it('toJson() does not mistake plain objects for Ceph types because of their field names', () => {
     const pools = [{ type: 'replicated', id: 1 }, { encoding: 'utf-8' }, { type: 'a', nonce: 1, host: 'b' }]
     expect(toJson(pools)).to.deep.equal(pools)
   })
 
-  it('takes over what a value says of itself', () => {
+  it("fieldsToJson() uses a field's own toJSON() method", () => {
     const key = { secret: 'x', toJSON: () => ({ camelCase: 1 }) }
     expect(fieldsToJson({ key })).to.deep.equal({ key: { camelCase: 1 } })
   })

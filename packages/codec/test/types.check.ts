@@ -1,4 +1,4 @@
-/* Compiled, never run: what the types promise and what they refuse. */
+/* Compile-time tests of the public types. This file is never executed. */
 import { CodecError, EntityType, Reader, Writer, decode, encode, entityAddrvecCodec } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
 import { createView } from '@cephwire/codec/decode-only'
@@ -17,7 +17,7 @@ import type {
 import type { FieldView } from '@cephwire/codec/decode-only'
 import type { Packed } from '@cephwire/codec/packed'
 
-// The wire type picks the JavaScript type.
+// The wire type determines the JavaScript type.
 const header = packed({ tid: 'u64', delta: 's64', type: 'u16', tag: 'bytes:4' })
 header.decodeAt(new Uint8Array(22)) satisfies { tid: bigint; delta: bigint; type: number; tag: Uint8Array }
 header.offsetOf('tid') satisfies number
@@ -25,7 +25,7 @@ header.offsetOf('tid') satisfies number
 header.offsetOf('seq')
 // @ts-expect-error a u64 is a bigint
 header.toBytes({ tid: 1, delta: 0n, type: 1, tag: new Uint8Array(4) })
-// @ts-expect-error no field may be left out
+// @ts-expect-error every field is required
 header.toBytes({ tid: 1n })
 // @ts-expect-error there is no such wire type
 packed({ tid: 'u48' })
@@ -40,9 +40,9 @@ r.map(
   r => r.blob()
 ) satisfies Map<number, Uint8Array>
 r.versioned(2, (r, structV) => (structV > 1 ? r.u8() : undefined)) satisfies number | undefined
-// @ts-expect-error a set of objects could not tell its elements apart
+// @ts-expect-error a Set cannot detect duplicate objects
 r.set(r => ({ pool: r.u8() }))
-// @ts-expect-error the offset moves by reading only
+// @ts-expect-error the offset is read-only
 r.offset = 3
 
 const w = new Writer()
@@ -57,14 +57,14 @@ decode(entityAddrvecCodec, new Uint8Array(), { maxCounts: 3 } satisfies Partial<
 // @ts-expect-error features are a u64
 encode(entityAddrvecCodec, [], 3)
 
-// A half of a codec is enough for one direction.
+// decode() needs only the decoder half of a codec.
 decode({ decode: r => r.u8() }, new Uint8Array(1)) satisfies number
 export const utime: Decode<Utime> = r => ({ sec: r.u32(), nsec: r.u32() })
 export const codec: Codec<bigint> = { encode: (w, value) => void w.u64(value), decode: r => r.u64() }
 export const features: Features = 1n
 
 'msgr2' satisfies EntityAddrType
-// @ts-expect-error the types have Ceph's names
+// @ts-expect-error address types use Ceph's names
 'v2' satisfies EntityAddrType
 const addr: EntityAddr = { type: 'any', nonce: 0, host: '', port: 0 }
 // @ts-expect-error values are read-only

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { fromHex } from '@cephwire/codec/testing'
 
-/** The bytes of test/vectors/NAME.hex. */
+/** Reads the test vector test/vectors/NAME.hex. */
 export function vector(name: string): Uint8Array {
   return fromHex(readFileSync(new URL(`vectors/${name}.hex`, import.meta.url), 'utf8'))
 }

@@ -9,13 +9,13 @@ const written = (act: (w: Writer) => void): string => {
 }
 
 describe('Writer', () => {
-  it('writes little-endian scalars, calls chained', () => {
+  it('Writer encodes little-endian scalars with chained calls', () => {
     expect(written(w => w.u8(1).u16(2).u32(3).u64(4n))).to.equal('01' + '0200' + '03000000' + '0400000000000000')
     expect(written(w => w.s8(-1).s16(-2).s32(-3).s64(-4n))).to.equal('ff' + 'feff' + 'fdffffff' + 'fcffffffffffffff')
     expect(written(w => w.f32(1).f64(1).bool(true).bool(false))).to.equal('0000803f' + '000000000000f03f' + '0100')
   })
 
-  it('writes the extremes of each type and refuses what is one beyond', () => {
+  it('Writer accepts the minimum and maximum of each integer type, and rejects values out of range', () => {
     const cases = [
       ['u8', 0, 0xff],
       ['u16', 0, 0xffff],
@@ -34,7 +34,7 @@ describe('Writer', () => {
     }
   })
 
-  it('writes the extremes of 64 bits and refuses what is one beyond, and numbers', () => {
+  it('Writer accepts the full 64-bit ranges, and rejects out-of-range bigints and plain numbers', () => {
     expect(new Reader(new Writer().u64(2n ** 64n - 1n).finish()).u64()).to.equal(2n ** 64n - 1n)
     expect(new Reader(new Writer().s64(-(2n ** 63n)).finish()).s64()).to.equal(-(2n ** 63n))
     for (const value of [-1n, 2n ** 64n, 1 as unknown as bigint]) {
@@ -45,7 +45,7 @@ describe('Writer', () => {
     }
   })
 
-  it('grows as it must, whatever the first size and wherever it runs full', () => {
+  it('Writer grows correctly from any initial capacity', () => {
     for (let size = 0; size <= 20; size++) {
       const w = new Writer(size)
       w.u8(1).u16(2).u32(3).u64(4n).f32(0).f64(0).s8(-1).s16(-1).s32(-1).s64(-1n)
@@ -67,7 +67,7 @@ describe('Writer', () => {
     }
   })
 
-  it('writes many small values as it writes few', () => {
+  it('Writer preserves 10,000 small values across repeated growth', () => {
     const w = new Writer()
     for (let i = 0; i < 10_000; i++) w.u32(i)
     const r = new Reader(w.finish())
@@ -75,7 +75,7 @@ describe('Writer', () => {
     expect(w.length).to.equal(40_000)
   })
 
-  it('writes zeros where there was something else before', () => {
+  it('Writer#zeros() never exposes stale bytes, and rejects an invalid length', () => {
     const random = createRandom(1)
     for (let i = 0; i < 100; i++) new Writer().bytes(random.bytes(100))
     expect(written(w => w.zeros(100))).to.equal('00'.repeat(100))
@@ -83,14 +83,14 @@ describe('Writer', () => {
     expect(() => new Writer().zeros(0.5)).to.throw(CodecError)
   })
 
-  it('hands out plain bytes, of the length written', () => {
+  it('Writer#finish() returns a plain Uint8Array of the written length', () => {
     const bytes = new Writer().u16(1).finish()
     expect(Object.getPrototypeOf(bytes)).to.equal(Uint8Array.prototype)
     expect(bytes).to.have.length(2)
   })
 
   describe('#list(), #set(), #map() and #optional()', () => {
-    it('write a count, then the elements in the order given', () => {
+    it('Writer#list(), set() and map() write a count, then the elements in iteration order', () => {
       expect(written(w => w.list([7, 5], (w, v) => w.u8(v)))).to.equal('02000000' + '0705')
       expect(written(w => w.set(new Set([7, 5]), (w, v) => w.u8(v)))).to.equal('02000000' + '0705')
       const map = new Map([[7, 'a']])
@@ -104,14 +104,14 @@ describe('Writer', () => {
       expect(bytes).to.equal('01000000' + '07' + '01000000' + '61')
     })
 
-    it('count the elements of an iterable that has no length', () => {
+    it('Writer#list() counts the elements of a generator', () => {
       function* three(): Generator<number> {
         yield* [1, 2, 3]
       }
       expect(written(w => w.list(three(), (w, v) => w.u8(v)))).to.equal('03000000' + '010203')
     })
 
-    it('write a flag in front of an optional value', () => {
+    it('Writer#optional() writes a presence flag before the value', () => {
       expect(written(w => w.optional(5, (w, v) => w.u8(v)).optional(undefined, (w, v: number) => w.u8(v)))).to.equal(
         '0105' + '00'
       )
@@ -119,7 +119,7 @@ describe('Writer', () => {
   })
 
   describe('#nested() and #versioned()', () => {
-    it('fill the length in afterwards, also when the buffer was replaced meanwhile', () => {
+    it('Writer#nested() and versioned() fill in the length even after the buffer was reallocated', () => {
       const w = new Writer(4)
       w.versioned(2, 1, w => w.nested(w => w.zeros(1000)))
       const r = new Reader(w.finish())

@@ -1,4 +1,4 @@
-export { fromHex, toHex } from '../hex.js'
+export { fromHex, toHex } from '../bytes.js'
 
 /** Formats bytes like `hexdump -C`: 16 bytes per line, with offset and ASCII columns. */
 export function hexDump(bytes: Uint8Array): string {

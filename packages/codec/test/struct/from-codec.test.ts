@@ -12,23 +12,23 @@ describe('fromCodec()', () => {
   const port = fromCodec(portCodec, { zero: 3300, min: 2, json: port => `:${port}` })
   const listener = versioned({ v: 2, compat: 1 }, { port: since(2, port) })
 
-  it('makes a hand-written codec a field of a table, with its JSON and default value', () => {
+  it('fromCodec() turns a hand-written codec into a table field with JSON and a default value', () => {
     const bytes = fromHex('02 01 02000000 1a85')
     expect(encode(listener, { port: 6789 })).to.deep.equal(bytes)
     expect(listener.json(decode(listener, bytes))).to.deep.equal({ port: ':6789' })
     expect(decode(listener, fromHex('01 01 00000000'))).to.deep.equal({ port: 3300 })
   })
 
-  it('names the field in errors of the codec', () => {
+  it('errors from a fromCodec() field include the field name', () => {
     expect(() => encode(listener, { port: 0x10000 })).to.throw(CodecError, '(port)')
     expect(() => decode(listener, fromHex('02 01 01000000 1a'))).to.throw(TruncatedError, '(port)')
   })
 
-  it('checks the count of a list against the minimum size', () => {
+  it('a list of fromCodec() elements checks its count against the minimum element size', () => {
     expect(() => decode(list(port), fromHex('02000000 1a85 1a'))).to.throw('2 elements of at least 2 bytes')
   })
 
-  it('accepts a packed struct, and prints it with toJson() by default', () => {
+  it('fromCodec() accepts a packed struct, and converts it with toJson() by default', () => {
     const codec = record({ head: fromCodec(packed({ dataOff: 'u16' }), { zero: { dataOff: 0 } }) })
     expect(codec.json(decode(codec, fromHex('0700')))).to.deep.equal({ head: { data_off: 7 } })
   })

@@ -39,7 +39,7 @@ const poolCodec = struct(
   { v: 3, compat: 1 },
   {
     pgNum: u32,
-    /** Came with struct_v 2. */
+    /** Target pg_num, added in struct_v 2. */
     pgNumTarget: since(2, u32, sameAs('pgNum')),
     mode: since(3, u8, 7),
     name: string
@@ -51,21 +51,21 @@ const sumOf = ({ a, b }: { readonly a: number; readonly b: number }): number => 
 describe('record()', () => {
   const point = record({ x: u8, farAway: u16 })
 
-  it('reads and writes its fields in the order of the table', () => {
+  it('record() encodes and decodes its fields in declaration order', () => {
     expect(decode(point, fromHex('01 0200'))).to.deep.equal({ x: 1, farAway: 2 })
     expect(toHex(encode(point, { farAway: 2, x: 1 }))).to.equal('010200')
   })
 
-  it('prints its fields with their names in Ceph', () => {
+  it('record() converts field names to snake_case in JSON', () => {
     const json: Json<typeof point> = point.json({ x: 1, farAway: 2 })
     expect(json).to.deep.equal({ x: 1, far_away: 2 })
   })
 
-  it('knows how small it can be and what it is when it is missing', () => {
+  it('record() computes its minimum size and default value from its fields', () => {
     expect(point).to.deep.include({ min: 3, zero: { x: 0, farAway: 0 } })
   })
 
-  it('makes its plan when the first value is read, and each plan once', () => {
+  it('a wire table compiles each struct version lazily and only once', () => {
     const versions: number[] = []
     const irregular = (version: number): undefined => void versions.push(version)
     const type = struct({ v: 2, compat: 1, irregular }, { a: u8, b: since(2, u8) })
@@ -75,7 +75,7 @@ describe('record()', () => {
     expect(versions).to.deep.equal([2, 1])
   })
 
-  it('names the field in errors', () => {
+  it('record() includes the field name in decoding errors', () => {
     const codec = record({ points: list(point), last: named('lastOne', u32) })
     const read = (hex: string): unknown => decode(codec, fromHex(hex))
     expect(() => read('01000000 01 02'))
@@ -91,29 +91,29 @@ describe('struct()', () => {
   const pool: Value<typeof poolCodec> = { pgNum: 8, pgNumTarget: 16, mode: 1, name: 'p' }
   const bytes = '03 01 0e000000 08000000 10000000 01 01000000 70'
 
-  it('writes a header and the fields of the newest struct_v', () => {
+  it('struct() encodes a header and the fields of the newest struct_v', () => {
     expect(toHex(encode(poolCodec, pool))).to.equal(bytes.replaceAll(' ', ''))
   })
 
-  it('remembers how a value was written, and what a newer encoder appended', () => {
+  it('struct() round-trips a newer struct_v and its unknown trailing bytes', () => {
     const newer = '09 01 10000000 08000000 10000000 01 01000000 70 beef'
     const value = decode(poolCodec, fromHex(newer))
     expect(value).to.deep.equal({ ...pool, encoding: { structV: 9, tail: fromHex('beef') } })
     expect(toHex(encode(poolCodec, value))).to.equal(newer.replaceAll(' ', ''))
   })
 
-  it('gives fields that an older struct_v lacks the value that they mean there', () => {
+  it('struct() fills in defaults for fields that an older struct_v lacks', () => {
     const old = '01 01 09000000 08000000 01000000 70'
     const value = decode(poolCodec, fromHex(old))
     expect(value).to.deep.include({ pgNum: 8, pgNumTarget: 8, mode: 7, name: 'p' })
     expect(toHex(encode(poolCodec, value))).to.equal(old.replaceAll(' ', ''))
   })
 
-  it('refuses what a newer encoder has broken', () => {
+  it('struct() throws IncompatibleVersionError when struct_compat is too new', () => {
     expect(() => decode(poolCodec, fromHex('09 04 00000000'))).to.throw(IncompatibleVersionError)
   })
 
-  it('lets the features of the peer choose the struct_v', () => {
+  it("struct() selects the encoded struct_v from the peer's features", () => {
     const codec = struct(
       { v: 2, compat: 1, vFor: features => (features === 0n ? { structV: 1, newest: 1 } : { structV: 2 }) },
       { a: u8, b: since(2, u8) }
@@ -123,21 +123,24 @@ describe('struct()', () => {
     expect(toHex(encode(codec, value, 1n))).to.equal('0201020000000102')
   })
 
-  it('reads and writes headers from before there was a length', () => {
+  it('struct() round-trips legacy headers without struct_compat or length', () => {
     const codec = struct({ v: 3, compat: 2, compatV: 2, lenV: 3 }, { a: u8 })
     for (const hex of ['0105', '020205', '03020100000005']) {
       expect(toHex(encode(codec, decode(codec, fromHex(hex))))).to.equal(hex)
     }
   })
 
-  it('refuses a struct_v that is too old to be known', () => {
+  it('struct() rejects a struct_v below the oldest supported version', () => {
     const codec = struct({ v: 3, compat: 2, oldest: 2 }, { a: u8 })
-    expect(() => decode(codec, fromHex('01 01 01000000 05'))).to.throw(CodecError, 'struct_v 1 is older than 2')
+    expect(() => decode(codec, fromHex('01 01 01000000 05'))).to.throw(
+      CodecError,
+      'struct_v 1 is older than the oldest supported version, 2'
+    )
     const dated = struct({ v: 3, compat: 2, oldest: 2, oldestRelease: 'Jewel' }, { a: u8 })
-    expect(() => decode(dated, fromHex('01 01 01000000 05'))).to.throw(CodecError, 'from before Jewel')
+    expect(() => decode(dated, fromHex('01 01 01000000 05'))).to.throw(CodecError, '2 (Jewel)')
   })
 
-  it('makes what an old struct_v lacks of the fields in front of it', () => {
+  it('derivedFrom() computes a field that an older struct_v lacks from the preceding fields', () => {
     const codec = struct({ v: 2, compat: 1 }, { a: u8, b: u8, sum: since(2, u8, derivedFrom(sumOf)) })
     expect(decode(codec, fromHex('01 01 02000000 0304'))).to.deep.include({ a: 3, b: 4, sum: 7 })
     expect(decode(codec, fromHex('02 01 03000000 030409'))).to.deep.include({ sum: 9 })
@@ -145,12 +148,12 @@ describe('struct()', () => {
 })
 
 describe('versioned()', () => {
-  it('skips what a newer encoder appended and forgets it', () => {
+  it('versioned() skips and discards bytes that a newer encoder appended', () => {
     const codec = versioned({ v: 1, compat: 1 }, { a: u8 })
     expect(decode(codec, fromHex('02 01 02000000 05 06'))).to.deep.equal({ a: 5 })
   })
 
-  it('replaces the steps of a version that is irregular', () => {
+  it('versioned() applies per-field overrides for an irregular struct_v', () => {
     const swapped: Irregular = version =>
       version > 1
         ? undefined
@@ -171,20 +174,20 @@ describe('versioned()', () => {
 })
 
 describe('fields', () => {
-  it('before() has another type in older versions', () => {
+  it('before() decodes a field with its legacy wire type in older versions', () => {
     const codec = versioned({ v: 2, compat: 1 }, { pool: before(2, convert(u32, BigInt, Number), u64) })
     expect(decode(codec, fromHex('01 01 04000000 05000000'))).to.deep.equal({ pool: 5n })
     expect(decode(codec, fromHex('02 01 08000000 0500000000000000'))).to.deep.equal({ pool: 5n })
   })
 
-  it('onlySince() is left out of older values', () => {
+  it('onlySince() omits a field from values decoded from older versions', () => {
     const codec = versioned({ v: 2, compat: 1 }, { a: u8, flags: onlySince(2, u8) })
     const old: Value<typeof codec> = decode(codec, fromHex('01 01 01000000 05'))
     expect(old).to.deep.equal({ a: 5 })
     expect(toHex(encode(codec, old))).to.equal('0201020000000500')
   })
 
-  it('unused() is skipped when it is read and written as nothing', () => {
+  it('unused() skips a field when decoding, and encodes its default value', () => {
     const codec = record({ old: unused(list(u8)), a: u8 })
     expect(decode(codec, fromHex('01000000 07 05'))).to.deep.equal({ a: 5 })
     expect(toHex(encode(codec, { a: 5 }))).to.equal('0000000005')
@@ -198,7 +201,7 @@ describe('wire types', () => {
     return value
   }
 
-  it('set() and map() write in the order of std::set and std::map', () => {
+  it('set() and map() encode in the sorted order of std::set and std::map', () => {
     expect(toHex(encode(set(u8), new Set([3, 1, 2])))).to.equal('03000000010203')
     const values = new Map([
       ['b', 1],
@@ -207,27 +210,27 @@ describe('wire types', () => {
     expect(toHex(encode(map(string, u8), values))).to.equal('02000000010000006102010000006201')
   })
 
-  it('hashSet() and hashMap() write in the order that they have', () => {
+  it('hashSet() and hashMap() encode in insertion order', () => {
     expect([...roundTrip(hashSet(u8), '03000000 030102')]).to.deep.equal([3, 1, 2])
     expect([...roundTrip(hashMap(u8, u8), '02000000 02ff 01fe').keys()]).to.deep.equal([2, 1])
     expect(hashSet(u8).json(new Set([2, 1]))).to.deep.equal([2, 1])
   })
 
-  it('map() is an object in JSON', () => {
+  it('map() converts to a JSON object', () => {
     expect(map(u64, u8).json(new Map([[7n, 1]]))).to.deep.equal({ 7: 1 })
   })
 
-  it('believe no count that the input cannot hold', () => {
+  it('list() throws TruncatedError for a count that exceeds the input', () => {
     const wide = record({ a: u64, b: u64 })
     expect(() => decode(list(wide), fromHex('02000000 0000000000000000'))).to.throw(TruncatedError, 'at least 16 bytes')
   })
 
-  it('refuse more elements than are allowed', () => {
+  it('list() throws LimitError for a count over its declared limit', () => {
     const codec = list(u8, { max: 1, noun: 'hit sets' })
     expect(() => decode(codec, fromHex('02000000 0102'))).to.throw(LimitError, '2 hit sets are over the limit of 1')
   })
 
-  it('refuse too many elements before they read one', () => {
+  it('list(), set() and map() check their count limit before decoding any element', () => {
     const unread = like(u8, { check: () => expect.fail('An element was read') })
     const limit = { max: 1, noun: 'things' }
     for (const codec of [list(unread, limit), set(unread, limit), map(unread, unread, limit)]) {
@@ -235,18 +238,18 @@ describe('wire types', () => {
     }
   })
 
-  it('say of what there are two where a name comes twice', () => {
+  it('map() names the element type and the key in a duplicate key error', () => {
     const codec = map(string, u8, { max: 9, noun: 'classes' })
     expect(() => decode(codec, fromHex('02000000 01000000 61 01 01000000 61 02'))).to.throw('Two classes named "a"')
   })
 
-  it('give one and the same container for all that are empty', () => {
+  it('list(), set() and map() reuse one shared instance for empty containers', () => {
     for (const codec of [list(u8), set(u8), map(u8, u8)]) {
       expect(decode<unknown>(codec, new Uint8Array(4))).to.equal(decode<unknown>(codec, new Uint8Array(4)))
     }
   })
 
-  it('printed() gives values and their JSON a toJSON, for integers that JSON.stringify has no word for', () => {
+  it('printed() lets JSON.stringify() serialize decoded values that contain bigints', () => {
     const codec = printed(record({ a: u64, b: u8 }))
     const value = decode(codec, fromHex('ffffffffffffffff 02'))
     expect(value).to.deep.equal({ a: 2n ** 64n - 1n, b: 2 })
@@ -255,7 +258,7 @@ describe('wire types', () => {
     }
   })
 
-  it('optional(), nested(), padded() and trailing() put something around a value', () => {
+  it('optional(), nested(), padded() and trailing() handle the framing around a value', () => {
     expect(roundTrip(optional(u8), '01 05')).to.equal(5)
     expect(roundTrip(optional(u8), '00')).to.equal(undefined)
     expect(roundTrip(nested(u8), '01000000 05')).to.equal(5)
@@ -263,7 +266,7 @@ describe('wire types', () => {
     expect(decode(trailing(u8), new Uint8Array(0))).to.equal(0)
   })
 
-  it('like() checks what is read, prints it otherwise and changes what it means when it is missing', () => {
+  it('like() overrides the JSON form, default value and validation of a wire type', () => {
     const even = like(u8, {
       json: (value: number) => `${value}!`,
       zero: 2,
@@ -274,12 +277,12 @@ describe('wire types', () => {
     expect(() => decode(even, Uint8Array.of(3))).to.throw(CodecError, '3 is odd')
   })
 
-  it('pick() takes fields of JSON in the order given, as far as they are there', () => {
+  it('pick() returns properties in the given order, and skips missing ones', () => {
     const json: { readonly a: number; readonly b: number; readonly c?: number } = { a: 1, b: 2 }
     expect(JSON.stringify(pick(json, 'c', 'b', 'a'))).to.equal('{"b":2,"a":1}')
   })
 
-  it('defined() leaves out what is undefined', () => {
+  it('defined() removes undefined properties', () => {
     const json: { readonly a: number; readonly b?: number } = defined({ b: undefined as number | undefined, a: 1 })
     expect(Object.keys(json)).to.deep.equal(['a'])
   })

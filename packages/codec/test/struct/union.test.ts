@@ -21,38 +21,38 @@ const variants = { user: record({}), trash: record({ originalName: string }) }
 describe('enumeration()', () => {
   const type = enumeration(u32, members)
 
-  it('decodes a number to its name, and encodes the name to the number', () => {
+  it('enumeration() maps between wire numbers and member names', () => {
     expect(decode(type, fromHex('02000000')) satisfies 'user' | 'trash').to.equal('trash')
     expect(encode(type, 'trash')).to.deep.equal(fromHex('02000000'))
     expect(list(type).json(['trash'])).to.deep.equal(['trash'])
   })
 
-  it('rejects an unknown number, and lists the members', () => {
+  it('enumeration() rejects an unknown number, and lists the members in the error', () => {
     expect(() => decode(type, fromHex('01000000'))).to.throw(
       CodecError,
       'Unknown enum value 1, expected one of 0 (user), 2 (trash)'
     )
   })
 
-  it('encodes nothing but the names of its members', () => {
+  it('enumeration() throws when encoding anything but a member name', () => {
     for (const value of ['group', 'toString', 2, undefined]) {
       expect(() => encode(type, value as never)).to.throw(CodecError, 'expected one of user, trash')
     }
   })
 
-  it('defaults to its first member in a struct_v without the field', () => {
+  it('enumeration() defaults to its first member in a struct_v without the field', () => {
     const codec = versioned({ v: 2, compat: 1 }, { type: since(2, type) })
     expect(decode(codec, fromHex('01 01 00000000'))).to.deep.equal({ type: 'user' })
   })
 
-  it('rejects a declaration without members or with a duplicate number', () => {
+  it('enumeration() rejects a declaration without members or with a duplicate number', () => {
     expect(() => enumeration(u8, {})).to.throw(TypeError, 'at least one member')
     expect(() => enumeration(u8, { a: 1, b: 1 })).to.throw(TypeError, 'distinct numbers')
   })
 })
 
 describe('openEnumeration()', () => {
-  it('keeps an unknown value as a number, in both directions', () => {
+  it('openEnumeration() round-trips an unknown value as a number', () => {
     const types = list(openEnumeration(u8, members))
     expect(decode(types, fromHex('02000000 02 09'))).to.deep.equal(['trash', 9])
     expect(encode(types, ['trash', 9])).to.deep.equal(fromHex('02000000 02 09'))
@@ -64,35 +64,35 @@ describe('union()', () => {
   const trash: Value<typeof namespace> = { type: 'trash', value: { originalName: 'a' } }
   const bytes = fromHex('02000000 01000000 61')
 
-  it('encodes and decodes the tag and the variant that the tag selects', () => {
+  it('union() round-trips the tag and the variant that the tag selects', () => {
     expect(encode(namespace, trash)).to.deep.equal(bytes)
     expect(decode(namespace, bytes)).to.deep.equal(trash)
     expect(decode(namespace, fromHex('00000000'))).to.deep.equal({ type: 'user', value: {} })
     expect(acceptedTruncations(namespace, bytes)).to.deep.equal([])
   })
 
-  it('narrows the type of the value by the tag', () => {
+  it('checking the tag of a union() narrows the TypeScript type of its value', () => {
     const decoded = decode(namespace, bytes)
     expect(decoded.type === 'trash' && (decoded.value.originalName satisfies string)).to.equal('a')
     // @ts-expect-error each member of the tag needs a variant
     union(enumeration(u32, members), { user: u8 })
   })
 
-  it('has JSON, a default value, and fields in explain()', () => {
+  it('union() provides a JSON form, a default value, and field paths for explain()', () => {
     expect(namespace.json(trash)).to.deep.equal({ type: 'trash', value: { original_name: 'a' } })
     expect(namespace.zero).to.deep.equal({ type: 'user', value: {} })
     const paths = explain(namespace, bytes).fields.map(({ path }) => path.join('.'))
     expect(paths).to.deep.equal(['type', 'value', 'value.original_name'])
   })
 
-  it('names the tag or the field of the variant in errors', () => {
+  it('union() errors name the tag or the failing field of the variant', () => {
     expect(() => decode(namespace, fromHex('07000000'))).to.throw(CodecError, '(type)')
     expect(() => encode(namespace, { type: 'group' } as never)).to.throw(CodecError, '(type)')
     expect(() => encode(namespace, { type: 'trash', value: {} } as never)).to.throw(CodecError, '(value.original_name)')
     expect(() => encode(namespace, null as never)).to.throw(CodecError, 'null is not a union')
   })
 
-  it('keeps the bytes of an unknown variant if the tag is an open enum', () => {
+  it('union() with an open enum tag round-trips the bytes of an unknown variant', () => {
     const open = versioned({ v: 1, compat: 1 }, { namespace: union(openEnumeration(u32, members), variants) })
     const codec = record({ open, next: u8 })
     const input = fromHex('01 01 06000000 09000000 aabb  05')

@@ -4,7 +4,7 @@ import { everySplit, everyTruncation, fromHex } from '@cephwire/codec/testing'
 describe('everySplit() and everyTruncation()', () => {
   const bytes = fromHex('01 02')
 
-  it('cut a buffer in two everywhere, the ends included', () => {
+  it('everySplit() yields every two-part split of a buffer, including empty parts', () => {
     expect([...everySplit(bytes)].map(([head, tail]) => [head.length, tail.length])).to.deep.equal([
       [0, 2],
       [1, 1],
@@ -12,7 +12,7 @@ describe('everySplit() and everyTruncation()', () => {
     ])
   })
 
-  it('give every proper prefix', () => {
+  it('everyTruncation() yields every proper prefix of a buffer', () => {
     expect([...everyTruncation(bytes)]).to.deep.equal([fromHex(''), fromHex('01')])
   })
 })

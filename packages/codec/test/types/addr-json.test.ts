@@ -12,17 +12,17 @@ describe('addresses in JSON', () => {
     ['any', 'any'],
     ['cidr', 'cidr']
   ] as const) {
-    it(`call ${type} what ceph calls it: ${printed}`, () => {
+    it(`entityAddrToJson() prints the address type ${type} as ${printed}`, () => {
       expect(entityAddrToJson({ ...v2, type }).type).to.equal(printed)
     })
   }
 
-  it('have host and port in one, and brackets around a host of IPv6', () => {
+  it('entityAddrToJson() joins host and port, with brackets around an IPv6 host', () => {
     expect(entityAddrToJson(v2)).to.deep.equal({ type: 'v2', addr: '10.0.0.1:3300', nonce: 7 })
     expect(entityAddrToJson({ ...v2, host: 'fd00::1' }).addr).to.equal('[fd00::1]:3300')
   })
 
-  it('stand in an addrvec in their order', () => {
+  it('entityAddrvecToJson() preserves the order of the addresses', () => {
     const v1: EntityAddr = { ...v2, type: 'legacy', port: 6789 }
     expect(entityAddrvecToJson([v2, v1])).to.deep.equal({ addrvec: [entityAddrToJson(v2), entityAddrToJson(v1)] })
     expect(entityAddrvecToJson([])).to.deep.equal({ addrvec: [] })

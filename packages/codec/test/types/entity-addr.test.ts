@@ -20,7 +20,7 @@ const msgr2: EntityAddr = { type: 'msgr2', nonce: 0, host: '10.0.0.1', port: 330
 const any6: EntityAddr = { type: 'any', nonce: 7, host: 'fd00::1', port: 6789 }
 const legacy: EntityAddr = { type: 'legacy', nonce: 5, host: '127.0.1.2', port: 2 }
 
-/** A copy of the bytes with some of them set. */
+/** Returns a copy of `bytes` with `values` written at offset `at`. */
 function patched(bytes: Uint8Array, at: number, ...values: number[]): Uint8Array {
   const copy = Uint8Array.from(bytes)
   copy.set(values, at)
@@ -29,26 +29,26 @@ function patched(bytes: Uint8Array, at: number, ...values: number[]): Uint8Array
 
 describe('entity_addr_t', () => {
   describe('versioned', () => {
-    it('of IPv4 is as the layout says', () => {
+    it('an IPv4 entity_addr_t round-trips its test vector', () => {
       expect(checkRoundTrip(entityAddrCodec, vector('entity-addr-msgr2-ipv4'))).to.deep.equal(msgr2)
     })
 
-    it("of IPv6 has Linux's family on the wire, whatever this host has", () => {
+    it("an IPv6 entity_addr_t uses Linux's AF_INET6 on every platform", () => {
       expect(checkRoundTrip(entityAddrCodec, vector('entity-addr-any-ipv6'))).to.deep.equal(any6)
     })
 
-    it('keeps flowinfo and scope_id of IPv6', () => {
+    it('an IPv6 entity_addr_t round-trips flowinfo and scope_id', () => {
       const addr: EntityAddr = { ...any6, host: 'fe80::1', flowinfo: 5, scopeId: 2 }
       expect(decode(entityAddrCodec, encode(entityAddrCodec, addr))).to.deep.equal(addr)
     })
 
-    it('keeps every type', () => {
+    it('entity_addr_t round-trips every address type', () => {
       for (const type of ['none', 'legacy', 'msgr2', 'any', 'cidr'] as const) {
         expect(decode(entityAddrCodec, encode(entityAddrCodec, { ...msgr2, type }))).to.deep.equal({ ...msgr2, type })
       }
     })
 
-    it('of no address reserves 28 bytes as Ceph does, and may come without any', () => {
+    it('a blank entity_addr_t encodes a 28-byte sockaddr like Ceph, and also decodes without one', () => {
       const bytes = encode(entityAddrCodec, BLANK_ADDR)
       expect(bytes).to.have.length(7 + 12 + 28)
       expect(decode(entityAddrCodec, bytes)).to.deep.equal(BLANK_ADDR)
@@ -56,19 +56,19 @@ describe('entity_addr_t', () => {
       expect(decode(entityAddrCodec, short)).to.deep.equal(BLANK_ADDR)
     })
 
-    it('writes any as legacy for a peer without NAUTILUS', () => {
+    it('entity_addr_t encodes type any as legacy for a peer without SERVER_NAUTILUS', () => {
       const old = CEPH_FEATURES_ALL & ~(1n << 2n)
       expect(decode(entityAddrCodec, encode(entityAddrCodec, any6, old)).type).to.equal('legacy')
       expect(decode(entityAddrCodec, encode(entityAddrCodec, any6, CephFeature.MSG_ADDR2)).type).to.equal('legacy')
       expect(decode(entityAddrCodec, encode(entityAddrCodec, any6)).type).to.equal('any')
     })
 
-    it('skips what a newer encoder appended', () => {
+    it('entity_addr_t skips bytes that a newer encoder appended', () => {
       const bytes = patched(Uint8Array.from([...vector('entity-addr-msgr2-ipv4'), 0xaa]), 3, 29)
       expect(decode(entityAddrCodec, bytes)).to.deep.equal(msgr2)
     })
 
-    it('refuses a type, a marker and a sockaddr that do not exist', () => {
+    it('entity_addr_t rejects an invalid marker, type or sockaddr length', () => {
       const bytes = vector('entity-addr-msgr2-ipv4')
       expect(() => decode(entityAddrCodec, patched(bytes, 0, 2))).to.throw(CodecError, 'marker 2')
       expect(() => decode(entityAddrCodec, patched(bytes, 7, 9))).to.throw(CodecError, 'unknown type')
@@ -79,38 +79,38 @@ describe('entity_addr_t', () => {
       expect(() => decode(entityAddrCodec, long)).to.throw(CodecError, 'IPv4 sockaddr of 28 bytes')
     })
 
-    it('has no host where the family is neither IPv4 nor IPv6', () => {
+    it('entity_addr_t decodes to an empty host for a family other than IPv4 and IPv6', () => {
       const bytes = patched(vector('entity-addr-msgr2-ipv4'), 19, 1)
       expect(decode(entityAddrCodec, bytes)).to.deep.equal({ ...msgr2, host: '', port: 0 })
     })
   })
 
   describe('legacy', () => {
-    it('has its family in network byte order and 128 bytes of sockaddr', () => {
+    it('a legacy entity_addr_t has a big-endian family and a 128-byte sockaddr', () => {
       expect(checkRoundTrip(entityAddrCodec, vector('entity-addr-legacy-ipv4'), 0n)).to.deep.equal(legacy)
       expect(encode(entityAddrCodec, legacy, 0n)).to.have.length(136)
     })
 
-    it('of IPv6 comes back', () => {
+    it('a legacy IPv6 entity_addr_t round-trips', () => {
       const addr: EntityAddr = { ...any6, type: 'legacy' }
       const bytes = encode(entityAddrCodec, addr, 0n)
       expect(toHex(bytes.subarray(8, 12))).to.equal('000a' + '1a85')
       expect(decode(entityAddrCodec, bytes)).to.deep.equal(addr)
     })
 
-    it('of no family is of type none and keeps its nonce', () => {
+    it('a legacy entity_addr_t without a family decodes as type none and keeps its nonce', () => {
       const addr: EntityAddr = { ...BLANK_ADDR, nonce: 1 }
       expect(decode(entityAddrCodec, encode(entityAddrCodec, addr, 0n))).to.deep.equal(addr)
     })
   })
 
   for (const name of ['entity-addr-msgr2-ipv4', 'entity-addr-any-ipv6', 'entity-addr-legacy-ipv4']) {
-    it(`refuses ${name} cut short at every length`, () => {
+    it(`entityAddrCodec rejects every truncation of ${name}`, () => {
       expect(acceptedTruncations(entityAddrCodec, vector(name))).to.deep.equal([])
     })
   }
 
-  it('has no encoding for a name of a host or a port that is none', () => {
+  it('encoding an entity_addr_t throws for a host name or an invalid port', () => {
     for (const host of ['localhost', '10.0.0', '10.0.0.256', 'fe80::1%eth0', '::g']) {
       expect(() => encode(entityAddrCodec, { ...msgr2, host }), host).to.throw(CodecError, 'Not an IP address')
     }
@@ -129,24 +129,24 @@ describe('entity_addr_t', () => {
       '-'
     ]
     for (const text of texts) {
-      it(`${text} goes both ways`, () => {
+      it(`parseEntityAddr() and formatEntityAddr() round-trip "${text}"`, () => {
         expect(formatEntityAddr(parseEntityAddr(text))).to.equal(text)
       })
     }
 
-    it('of an address may leave out port and nonce, and an IPv6 address without them its brackets', () => {
+    it('parseEntityAddr() accepts an address without port, nonce or IPv6 brackets', () => {
       expect(parseEntityAddr('10.0.0.1')).to.deep.equal({ type: 'any', nonce: 0, host: '10.0.0.1', port: 0 })
       expect(parseEntityAddr('any:10.0.0.1/9')).to.deep.equal({ type: 'any', nonce: 9, host: '10.0.0.1', port: 0 })
       expect(parseEntityAddr('fd00::1').host).to.equal('fd00::1')
       expect(parseEntityAddr('[fd00::1]').host).to.equal('fd00::1')
     })
 
-    it('without a prefix has the type that the caller says', () => {
+    it('parseEntityAddr() uses the default type for an address without a prefix', () => {
       expect(parseEntityAddr('10.0.0.1:3300', 'msgr2').type).to.equal('msgr2')
       expect(parseEntityAddr('v1:10.0.0.1:3300', 'msgr2').type).to.equal('legacy')
     })
 
-    it('of IPv6 is brought to the one form that decoding gives', () => {
+    it('parseEntityAddr() canonicalizes IPv6 addresses to the form that the decoder produces', () => {
       const forms = {
         'FD00:0:0::1': 'fd00::1',
         '1:0:0:2:0:0:0:3': '1:0:0:2::3',
@@ -166,12 +166,12 @@ describe('entity_addr_t', () => {
       }
     })
 
-    it('of a cidr and of a family that is unknown is as Ceph prints it', () => {
+    it('formatEntityAddr() prints a cidr address and an unknown family like Ceph', () => {
       expect(formatEntityAddr({ type: 'cidr', nonce: 24, host: '10.0.0.0', port: 0 })).to.equal('cidr:10.0.0.0:0/24')
       expect(formatEntityAddr({ ...BLANK_ADDR, type: 'any' })).to.equal('(unrecognized address family 0)/0')
     })
 
-    it('that is no address is refused', () => {
+    it('parseEntityAddr() rejects malformed addresses', () => {
       const bad = [
         '',
         'v2:',
@@ -187,7 +187,7 @@ describe('entity_addr_t', () => {
     })
   })
 
-  it('is the same as another when type, IP, port and nonce are', () => {
+  it('sameEntityAddr() compares type, IP address, port and nonce', () => {
     expect(sameEntityAddr(msgr2, { ...msgr2 })).to.equal(true)
     for (const other of [{ nonce: 1 }, { port: 1 }, { host: '10.0.0.2' }, { type: 'any' as const }]) {
       expect(sameEntityAddr(msgr2, { ...msgr2, ...other })).to.equal(false)

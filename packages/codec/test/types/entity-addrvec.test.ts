@@ -21,31 +21,31 @@ const v2: EntityAddr = { type: 'msgr2', nonce: 0, host: '10.0.0.1', port: 3300 }
 const v1: EntityAddr = { type: 'legacy', nonce: 0, host: '10.0.0.1', port: 6789 }
 
 describe('entity_addrvec_t', () => {
-  it('with marker 2 is a vector', () => {
+  it('an entity_addrvec_t with marker 2 round-trips as a list of addresses', () => {
     expect(checkRoundTrip(entityAddrvecCodec, vector('entity-addrvec-mon'))).to.deep.equal([v2, v1])
     expect(acceptedTruncations(entityAddrvecCodec, vector('entity-addrvec-mon'))).to.deep.equal([])
     expect(checkRoundTrip(entityAddrvecCodec, fromHex('02 00 00 00 00'))).to.deep.equal([])
   })
 
-  it('with marker 1 is one versioned address', () => {
+  it('an entity_addrvec_t with marker 1 decodes to a single versioned address', () => {
     expect(decode(entityAddrvecCodec, encode(entityAddrCodec, v2))).to.deep.equal([v2])
   })
 
-  it('with marker 0 is one legacy address, a blank one too', () => {
+  it('an entity_addrvec_t with marker 0 decodes to a single legacy address, even if blank', () => {
     expect(decode(entityAddrvecCodec, encode(entityAddrCodec, v1, 0n))).to.deep.equal([v1])
     expect(decode(entityAddrvecCodec, encode(entityAddrCodec, BLANK_ADDR, 0n))).to.deep.equal([BLANK_ADDR])
   })
 
-  it('refuses another marker', () => {
+  it('entity_addrvec_t rejects an unknown marker', () => {
     expect(() => decode(entityAddrvecCodec, fromHex('03 00 00 00 00'))).to.throw(CodecError, 'marker 3')
   })
 
-  it('is the legacy address alone for a peer without MSG_ADDR2, or a blank one', () => {
+  it('entity_addrvec_t encodes only the legacy or a blank address for a peer without MSG_ADDR2', () => {
     expect(encode(entityAddrvecCodec, [v2, v1], 0n)).to.deep.equal(encode(entityAddrCodec, v1, 0n))
     expect(encode(entityAddrvecCodec, [v2], 0n)).to.deep.equal(encode(entityAddrCodec, BLANK_ADDR, 0n))
   })
 
-  it('refuses a count that its bytes cannot hold at once, and more addresses than any daemon has', () => {
+  it('entity_addrvec_t rejects a count that exceeds the input or the limit of 64 addresses', () => {
     expect(() => decode(entityAddrvecCodec, Uint8Array.from([2, 255, 255, 255, 255, ...new Uint8Array(15)]))).to.throw(
       TruncatedError
     )
@@ -54,7 +54,7 @@ describe('entity_addrvec_t', () => {
     expect(() => decode(entityAddrvecCodec, many)).to.throw(LimitError, '65 addresses')
   })
 
-  it('names the address that is wrong', () => {
+  it('an entity_addrvec_t decoding error reports the index of the invalid address', () => {
     const bytes = vector('entity-addrvec-mon')
     bytes[5 + 35] = 9
     expect(() => decode(entityAddrvecCodec, bytes))
@@ -62,19 +62,19 @@ describe('entity_addrvec_t', () => {
       .with.deep.property('path', ['[1]'])
   })
 
-  it('gives the address of either protocol', () => {
+  it('msgr2Addr() and legacyAddr() return the address of their protocol, or undefined', () => {
     expect([msgr2Addr([v1, v2]), legacyAddr([v1, v2])]).to.deep.equal([v2, v1])
     expect([msgr2Addr([v1]), legacyAddr([])]).to.deep.equal([undefined, undefined])
   })
 
   describe('text', () => {
     for (const text of ['[v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0]', 'v2:10.0.0.1:3300/0', '-', '[-,-]']) {
-      it(`${text} goes both ways`, () => {
+      it(`parseEntityAddrvec() and formatEntityAddrvec() round-trip "${text}"`, () => {
         expect(formatEntityAddrvec(parseEntityAddrvec(text))).to.equal(text)
       })
     }
 
-    it('of IPv6 is not mistaken for a vector, nor a vector for it', () => {
+    it('parseEntityAddrvec() distinguishes IPv6 brackets from addrvec brackets', () => {
       expect(parseEntityAddrvec('[fd00::1]:3300').map(addr => addr.host)).to.deep.equal(['fd00::1'])
       expect(parseEntityAddrvec('[fd00::1]').map(addr => addr.host)).to.deep.equal(['fd00::1'])
       const both = '[v2:[fd00::1]:3300/0,v1:[fd00::1]:6789/0]'
@@ -82,12 +82,12 @@ describe('entity_addrvec_t', () => {
       expect(parseEntityAddrvec('[[fd00::1]:3300]')).to.have.length(1)
     })
 
-    it('without a prefix is of msgr2', () => {
+    it('parseEntityAddrvec() treats an address without a prefix as msgr2', () => {
       expect(parseEntityAddrvec('10.0.0.1:3300')).to.deep.equal([v2])
       expect(parseEntityAddrvec('[10.0.0.1:3300,v1:10.0.0.1:6789]')).to.deep.equal([v2, v1])
     })
 
-    it('that is no vector is refused', () => {
+    it('parseEntityAddrvec() rejects malformed addrvecs', () => {
       for (const text of ['10.0.0.1,10.0.0.2', '[]', '[10.0.0.1,]', '[10.0.0.1', '[fd00::1],[fd00::2]', 'mon-a']) {
         expect(() => parseEntityAddrvec(text), text).to.throw(CodecError, 'Not an address')
       }

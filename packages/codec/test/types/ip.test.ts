@@ -16,7 +16,7 @@ const texts = fc.oneof(
 )
 
 describe('isIPv4() and isIPv6()', () => {
-  it('say the same as Node', () => {
+  it('isIPv4() and isIPv6() agree with node:net on random input', () => {
     const seen = new Set<string>()
     fc.assert(
       fc.property(texts, text => {
@@ -28,7 +28,7 @@ describe('isIPv4() and isIPv6()', () => {
     expect(seen.size, 'addresses of both kinds, and other texts').to.equal(3)
   })
 
-  it('refuse an IPv6 address with a zone: the wire has no place for it', () => {
+  it('isIPv6() rejects an address with a zone, which the wire format cannot represent', () => {
     expect(isIPv6('fe80::1%eth0')).to.equal(false)
   })
 })

@@ -3,13 +3,13 @@ import { formatSockaddr, parseEntityAddr, decode, encode, entityAddrCodec } from
 import { createRandom } from '@cephwire/codec/testing'
 
 describe('sockaddr', () => {
-  it('is printed as IP and port, IPv6 in brackets', () => {
+  it('formatSockaddr() prints IP address and port, with IPv6 in brackets', () => {
     expect(formatSockaddr({ host: '10.0.0.1', port: 3300 })).to.equal('10.0.0.1:3300')
     expect(formatSockaddr({ host: 'fd00::1', port: 3300 })).to.equal('[fd00::1]:3300')
     expect(formatSockaddr({ host: '', port: 0 })).to.equal('(unrecognized address family 0)')
   })
 
-  it('of IPv6 has one text for its bytes, with the longest run of zeros left out', () => {
+  it('random IPv6 addresses have one canonical form, with the longest run of zeros compressed', () => {
     const random = createRandom(6)
     for (let i = 0; i < 500; i++) {
       const words = Array.from({ length: 8 }, () => (random.below(2) === 0 ? 0 : random.below(0x10000)))

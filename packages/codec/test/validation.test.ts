@@ -17,10 +17,10 @@ import {
 import { bundleForBrowser } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 
-/** Passes a value as a caller without a compiler would. */
+/** Bypasses type checking, to pass a value as a JavaScript caller could. */
 const untyped = (value: unknown): never => value as never
 
-describe('a mistake in a declaration', () => {
+describe('invalid declarations', () => {
   const head = { v: 1, compat: 1 }
   const mistakes: readonly (readonly [declare: () => unknown, message: string])[] = [
     [() => record({ a: untyped('u32') }), 'The field "a" must be a wire type'],
@@ -45,7 +45,7 @@ describe('a mistake in a declaration', () => {
     [() => packed({ a: untyped(u32) }), 'The field types of a packed struct are strings']
   ]
 
-  it('throws when the type is declared, and names the mistake', () => {
+  it('an invalid wire type declaration throws immediately with a descriptive message', () => {
     for (const [declare, message] of mistakes) expect(declare).to.throw(message)
   })
 })
@@ -53,7 +53,7 @@ describe('a mistake in a declaration', () => {
 describe('the arguments of decode() and explain()', () => {
   const bytes = fromHex('02000000 aabb')
 
-  it('may be an ArrayBuffer or any view of one', () => {
+  it('decode() and explain() accept an ArrayBuffer or any view of one', () => {
     const { buffer } = Uint8Array.from(bytes)
     for (const input of [buffer, new DataView(buffer), new Uint16Array(buffer)]) {
       expect(decode(blob, input)).to.deep.equal(fromHex('aabb'))
@@ -61,7 +61,7 @@ describe('the arguments of decode() and explain()', () => {
     }
   })
 
-  it('are a TypeError if the input is not binary, or an option is unknown', () => {
+  it('decode() and explain() throw a TypeError for non-binary input or an unknown option', () => {
     for (const run of [decode, explain]) {
       expect(() => run(blob, untyped('02000000aabb'))).to.throw(TypeError, 'fromHex()')
       expect(() => run(blob, bytes, untyped(true))).to.throw(TypeError, '{ strict: true }')
@@ -71,7 +71,7 @@ describe('the arguments of decode() and explain()', () => {
 })
 
 describe('the entry point ./testing', () => {
-  it('can be bundled for a browser', async () => {
+  it('@cephwire/codec/testing can be bundled for a browser', async () => {
     const script = await bundleForBrowser(new URL('../src/testing/index.ts', import.meta.url))
     expect(script).to.include('hexDump')
   })
