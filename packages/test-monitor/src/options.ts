@@ -7,6 +7,7 @@ import type { Clock } from '@cephwire/messenger'
 import type { RandomBytes } from '@cephwire/auth'
 import type { OptionKinds, WrongOption } from '@cephwire/internal'
 import type { Uuid } from '@cephwire/codec'
+import type { MsMode } from './conf.js'
 import type { Listen } from './connection/listener.js'
 
 /**
@@ -138,6 +139,41 @@ export const clusterOptionKinds = {
   authTicketTtl: 'number',
   serviceTicketTtl: 'number'
 } as const satisfies OptionKinds<TestClusterOptions>
+
+/** Options of `formatConf()` and `writeConf()`. */
+export interface ConfOptions {
+  /**
+   * Messenger mode. `legacy` lists only msgr1 addresses; `crc` and `secure` force that msgr2 mode. Default: the
+   * client's choice.
+   */
+  readonly msMode?: MsMode
+  /** Path of the directory as the client sees it, for example inside a container or chroot. Default: `dir`. */
+  readonly clientDir?: string
+  /** Additional settings for the `[global]` section. */
+  readonly settings?: Readonly<Record<string, string>>
+}
+
+/** Options of `TestCluster.close()`. */
+export interface CloseOptions {
+  /** Signal whose abort destroys the cluster immediately. `close()` then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined
+  /**
+   * Milliseconds after which the cluster is destroyed. Default: 0, which leaves `limits.handlerTimeout` as the only
+   * limit.
+   */
+  readonly timeout?: number | undefined
+}
+
+export const confKinds = {
+  msMode: ['legacy', 'crc', 'secure'],
+  clientDir: 'string',
+  settings: 'object'
+} as const satisfies OptionKinds<ConfOptions>
+
+export const closeKinds = {
+  signal: 'signal',
+  timeout: 'number'
+} as const satisfies OptionKinds<CloseOptions>
 
 export const keyTypes: Readonly<Record<'aes' | 'aes256k', CryptoKeyType>> = {
   aes: CryptoKeyType.Aes,

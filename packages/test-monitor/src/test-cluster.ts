@@ -15,7 +15,9 @@ import { Watches } from './osd/watches.js'
 import {
   authMethods,
   checkClusterOptions,
+  closeKinds,
   clusterOptionKinds,
+  confKinds,
   conModes,
   defaultTestMonitorLimits,
   keyTypes,
@@ -31,48 +33,11 @@ import { parseSignature } from './command/signature.js'
 import { addSampleData } from './sample-data.js'
 import type { AuthChange, AuthEntry } from './state/auth-state.js'
 import type { ClusterContext } from './connection/mon-session.js'
-import type { MsMode } from './conf.js'
 import type { NewLogEntry } from './state/log-state.js'
-import type { TestClusterOptions, TestMonitorInit } from './options.js'
+import type { CloseOptions, ConfOptions, TestClusterOptions, TestMonitorInit } from './options.js'
 import type { ClassMethod } from './osd/classes/class-method.js'
 import type { OsdContext } from './osd/test-osd.js'
 import type { ManagerContext } from './test-manager.js'
-import type { OptionKinds } from '@cephwire/internal'
-
-/** Options of `formatConf()` and `writeConf()`. */
-export interface ConfOptions {
-  /**
-   * Messenger mode. `legacy` lists only msgr1 addresses; `crc` and `secure` force that msgr2 mode. Default: the
-   * client's choice.
-   */
-  readonly msMode?: MsMode
-  /** Path of the directory as the client sees it, for example inside a container or chroot. Default: `dir`. */
-  readonly clientDir?: string
-  /** Additional settings for the `[global]` section. */
-  readonly settings?: Readonly<Record<string, string>>
-}
-
-/** Options of `TestCluster.close()`. */
-export interface CloseOptions {
-  /** Signal whose abort destroys the cluster immediately. `close()` then rejects with the signal's reason. */
-  readonly signal?: AbortSignal | undefined
-  /**
-   * Milliseconds after which the cluster is destroyed. Default: 0, which leaves `limits.handlerTimeout` as the only
-   * limit.
-   */
-  readonly timeout?: number | undefined
-}
-
-const confKinds = {
-  msMode: ['legacy', 'crc', 'secure'],
-  clientDir: 'string',
-  settings: 'object'
-} as const satisfies OptionKinds<ConfOptions>
-
-const closeKinds = {
-  signal: 'signal',
-  timeout: 'number'
-} as const satisfies OptionKinds<CloseOptions>
 
 /** Maximum time to wait for the last replies to be flushed, in case a client does not read them. */
 const FLUSH_TIMEOUT_MS = 1000
