@@ -63,7 +63,7 @@ export const promises = [
       of('codec', ['test/properties.test.ts']),
       of('auth', ['test/properties.test.ts']),
       of('messages', ['test/properties.test.ts']),
-      of('maps', ['test/*.test.ts', 'test/**/*.test.ts'], 'throws nothing but CodecError|refuses it cut anywhere')
+      of('maps', ['test/*.test.ts', 'test/**/*.test.ts'], 'throws only CodecError|intact and rejects every truncation')
     ]
   },
   {
@@ -147,7 +147,7 @@ export const promises = [
     name: 'flat memory',
     promised: '100,000 commands and 1,000 lost sessions retain less than 2 MiB on the heap and 1 MiB off it',
     env: { CEPHWIRE_LEAKS: '1' },
-    proofs: [of('mon-client', ['test/leaks.test.ts'], 'What a client leaves behind')]
+    proofs: [of('mon-client', ['test/leaks.test.ts'], 'Memory leaks of a client')]
   },
   {
     id: 'A18',

@@ -55,14 +55,15 @@ describe('packed()', () => {
     it(`packed() round-trips the minimum and maximum ${kind}, and rejects values out of range`, () => {
       const codec = packed({ min: kind, max: kind })
       const encoded = fromHex(hex.join(''))
-      expect(codec.toBytes({ min, max })).to.deep.equal(encoded)
+      // TypeScript cannot relate the type of the values to `kind` inside the loop.
+      expect(codec.toBytes({ min, max } as never)).to.deep.equal(encoded)
       expect(codec.decodeAt(encoded)).to.deep.equal({ min, max })
       expect(createParser(codec.fields).decodeAt(encoded)).to.deep.equal({ min, max })
       const below = typeof min === 'bigint' ? min - 1n : min - 1
       const above = typeof max === 'bigint' ? max + 1n : max + 1
       for (const invalid of [below, above]) {
-        expect(() => codec.toBytes({ min, max: invalid })).to.throw(CodecError, `is not a ${kind} (max)`)
-        expect(() => codec.accessors.max.set(Buffer.from(encoded), invalid)).to.throw(RangeError)
+        expect(() => codec.toBytes({ min, max: invalid } as never)).to.throw(CodecError, `is not a ${kind} (max)`)
+        expect(() => codec.accessors.max.set(Buffer.from(encoded), invalid as never)).to.throw(RangeError)
       }
     })
   }

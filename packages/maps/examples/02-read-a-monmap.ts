@@ -1,7 +1,7 @@
 import { decode, fromHex } from '@cephwire/codec'
 import { monMapCodec, monMapToJson, monsByRank } from '@cephwire/maps'
 
-// What a monitor sends to a client without the feature MONENC: struct_v 2.
+// The monmap that a monitor sends to a client without the feature MONENC: struct_v 2.
 const bytes = fromHex(`
   0200 00112233445566778899aabbccddeeff 03000000 01000000
   01000000 61 01 0101 1c000000 01000000 00000000 10000000 0200 1a85 0a000001 0000000000000000

@@ -22,5 +22,5 @@ const inc = createOsdMapIncremental({
   newPools: new Map([[1n, { ...rbd, size: 2 }]])
 })
 const next = applyIncremental(map, inc)
-for (const line of diffOsdMaps(map, next).words) console.log(line)
+for (const line of diffOsdMaps(map, next).lines) console.log(line)
 console.log(`${encode(osdMapCodec, next).length} bytes`)

@@ -1,57 +1,57 @@
 import { CephError, CodecError } from '@cephwire/codec'
 import type { Uuid } from '@cephwire/codec'
 
-/** The root of errors about maps whose bytes are well formed. Bytes that are not are a CodecError. */
+/** Base class of errors about well-formed cluster maps. Malformed bytes throw a CodecError instead. */
 export abstract class MapError extends CephError {
   abstract override readonly code: `ERR_CEPH_MAP_${string}`
 }
 
-/** An increment that does not follow on the map that it was to be applied to. */
+/** Error for an incremental whose epoch does not directly follow the epoch of the map. */
 export class MapGapError extends MapError {
   override readonly code = 'ERR_CEPH_MAP_GAP'
-  /** Epoch of the map. */
+  /** Epoch of the map that the incremental was applied to. */
   readonly have: number
-  /** Epoch of the increment; it would have to be one more. */
+  /** Epoch of the incremental, which should have been `have + 1`. */
   readonly got: number
 
   constructor(have: number, got: number) {
-    super(`An increment to epoch ${got} does not apply to a map of epoch ${have}`)
+    super(`An incremental for epoch ${got} does not apply to a map of epoch ${have}`)
     this.have = have
     this.got = got
   }
 }
 
-/** A map of another cluster. */
+/** Error for a map whose fsid belongs to a different cluster. */
 export class MapFsidError extends MapError {
   override readonly code = 'ERR_CEPH_MAP_FSID'
   readonly expected: Uuid
   readonly actual: Uuid
 
   constructor(expected: Uuid, actual: Uuid) {
-    super(`A map of the cluster ${actual}, expected is ${expected}`)
+    super(`The map belongs to cluster ${actual}, expected ${expected}`)
     this.expected = expected
     this.actual = actual
   }
 }
 
-/** A CRUSH map or a rule of it by which nothing can be placed. */
+/** Error for a CRUSH map or rule that cannot compute a placement. */
 export class CrushPlacementError extends MapError {
   override readonly code = 'ERR_CEPH_MAP_CRUSH'
 }
 
-/** A checksum that is not that of the bytes: they have been changed on their way, or were never right. */
+/** Error for an osdmap or incremental whose CRC does not match its bytes. */
 export class MapCrcError extends CodecError {
   override readonly code = 'ERR_CEPH_MAP_CRC'
-  /** Of what: `OSDMap` or `OSDMap::Incremental`. */
-  readonly what: string
-  /** CRC-32C that was declared. */
+  /** Name of the corrupt struct: `OSDMap` or `OSDMap::Incremental`. */
+  readonly structName: string
+  /** CRC-32C stored in the encoded map. */
   readonly expected: number
-  /** CRC-32C that was found. */
+  /** CRC-32C computed from the map's bytes. */
   readonly actual: number
 
-  constructor(what: string, expected: number, actual: number) {
-    super(`Checksum of ${what} is ${actual}, declared is ${expected}`)
-    this.what = what
+  constructor(structName: string, expected: number, actual: number) {
+    super(`Checksum of ${structName} is ${actual}, expected ${expected}`)
+    this.structName = structName
     this.expected = expected
     this.actual = actual
   }

@@ -4,7 +4,10 @@ import { cephReleaseName } from './releases.js'
 import type { Features } from '@cephwire/codec'
 import type { Json, Value } from '@cephwire/codec/struct'
 
-/** The first release whose clients had to know a feature, oldest first: src/common/ceph_strings.cc, ceph_release_features */
+/**
+ * Client features that each release added as a requirement, oldest first: `ceph_release_features()` in
+ * src/common/ceph_strings.cc.
+ */
 const steps: readonly (readonly [number, Features])[] = [
   [1, CephFeature.CRUSH_TUNABLES],
   [4, CephFeature.CRUSH_TUNABLES2 | CephFeature.OSDHASHPSPOOL],
@@ -18,11 +21,11 @@ const steps: readonly (readonly [number, Features])[] = [
 ]
 
 /**
- * The number of the oldest release whose clients know as much as these features say, see cephReleaseName; 0 when they
- * do not even reach the first.
+ * Infers a client's Ceph release number from its feature bits. Returns 0 if the features predate every release. See
+ * {@link cephReleaseName}.
  *
- * This is how today's releases guess. They take a client of Pacific for one of Reef, because it still sets a bit that
- * has another meaning since. Pacific itself calls everything since Luminous `luminous`.
+ * Uses the heuristic of current releases, which report a Pacific client as Reef because it still sets a bit that was
+ * later reused. Pacific itself reports every client since Luminous as `luminous`.
  */
 export function cephReleaseFromFeatures(features: Features): number {
   const missing = steps.findIndex(([, needed]) => !haveFeature(features, needed))
@@ -32,24 +35,24 @@ export function cephReleaseFromFeatures(features: Features): number {
 const types: readonly number[] = Object.values(EntityType)
 const typeName = (type: number): string => (types.includes(type) ? entityTypeName(type) : 'unknown')
 
-/** Peers with the same features. */
+/** Returns the JSON for a group of peers with identical feature bits. */
 const groupJson = (features: Features, num: bigint) => ({
-  /** Hexadecimal. */
+  /** Feature bits in hexadecimal. */
   features: `0x${features.toString(16)}`,
   release: cephReleaseName(cephReleaseFromFeatures(features)),
   num: dumpUnsigned(num)
 })
 type FeatureGroupJson = Readonly<ReturnType<typeof groupJson>>
 
-/** The output of `ceph features -f json`: by `mon`, `mds`, `osd`, `client`, `mgr`. */
+/** The output of `ceph features -f json`, keyed by `mon`, `mds`, `osd`, `client` and `mgr`. */
 export type FeatureMapJson = Json<typeof featureMapCodec>
 
-/** Who is connected to the monitors, and what they know: src/mon/mon_types.h, FeatureMap */
+/** Codec for `FeatureMap` (src/mon/mon_types.h), which counts the monitors' peers by entity type and feature bits. */
 export const featureMapCodec = printed(
   like(
     struct(
       { v: 1, compat: 1 },
-      { /** How many there are, by EntityType and by features. */ m: map(u32, map(u64, u64)) }
+      { /** Number of peers, keyed by EntityType and then by feature bits. */ m: map(u32, map(u64, u64)) }
     ),
     {
       json: ({ m }): Readonly<Record<string, readonly FeatureGroupJson[]>> =>

@@ -3,7 +3,7 @@ import { bool, like, list, map, printed, s64, since, string, struct, u8 } from '
 import type { Codec } from '@cephwire/codec'
 import type { Json, Value } from '@cephwire/codec/struct'
 
-/** How bad it is: src/include/health.h, health_status_t */
+/** Health severity levels: `health_status_t` in src/include/health.h. */
 export const HealthStatus = { ERR: 0, WARN: 1, OK: 2 } as const
 export type HealthStatus = (typeof HealthStatus)[keyof typeof HealthStatus]
 
@@ -11,7 +11,7 @@ const names: ReadonlyMap<number, string> = new Map(
   Object.entries(HealthStatus).map(([name, status]) => [status, `HEALTH_${name}`])
 )
 
-/** `HEALTH_WARN` for 1; '' for a status without a name, as Ceph has it. */
+/** Returns the name of a health status, such as `HEALTH_WARN` for 1. Like Ceph, returns '' for an unknown status. */
 export function healthStatusName(status: number): string {
   return names.get(status) ?? ''
 }
@@ -19,16 +19,16 @@ export function healthStatusName(status: number): string {
 const check = struct(
   { v: 2, compat: 1 },
   {
-    /** A HealthStatus; other numbers are kept as they come. */
+    /** Severity: a {@link HealthStatus}. Unknown numbers are preserved. */
     severity: like(u8, { json: healthStatusName }),
     summary: string,
     detail: list(string),
-    /** How much of it there is; 0 before struct_v 2 (Octopus). */
+    /** Number of affected items; 0 before struct_v 2 (Octopus). */
     count: since(2, s64)
   }
 )
 
-/** One thing that is not well: src/mon/health_check.h, health_check_t */
+/** Codec for one failing health check: `health_check_t` in src/mon/health_check.h. */
 export const healthCheckCodec = printed(
   like(check, {
     json(value) {
@@ -42,26 +42,26 @@ export type HealthCheckJson = Json<typeof healthCheckCodec>
 
 const checkMap = struct(
   { v: 1, compat: 1 },
-  { /** By code, such as `OSD_DOWN`. */ checks: map(string, healthCheckCodec) }
+  { /** Health checks, keyed by a code such as `OSD_DOWN`. */ checks: map(string, healthCheckCodec) }
 )
 
-/** Everything that is not well, as one part of a cluster sees it: health_check_map_t */
+/** Codec for `health_check_map_t`: the failing health checks that one cluster component reports. */
 export const healthCheckMapCodec = printed(like(checkMap, { json: value => checkMap.json(value).checks }))
 export type HealthCheckMap = Value<typeof healthCheckMapCodec>
 
-/** A check that an operator does not want to hear of: health_mute_t */
+/** Codec for `health_mute_t`: a health check that an operator has muted. */
 export const healthMuteCodec = printed(
   struct(
     { v: 1, compat: 1 },
     {
       code: string,
-      /** Until when; 0 for ever. */
+      /** Expiry time of the mute; zero if it never expires. */
       ttl: like(utimeCodec, { json: ttl => (ttl.sec === 0 && ttl.nsec === 0 ? undefined : formatUtime(ttl)) }),
-      /** Whether it stays when the check goes, or gets worse. */
+      /** Whether the mute persists after the check clears or gets worse. */
       sticky: bool,
-      /** Of the check, when it was muted. */
+      /** Summary of the health check at the time it was muted. */
       summary: string,
-      /** Of the check, when it was muted. */
+      /** Count of the health check at the time it was muted. */
       count: s64
     }
   )
@@ -69,11 +69,11 @@ export const healthMuteCodec = printed(
 export type HealthMute = Value<typeof healthMuteCodec>
 export type HealthMuteJson = Json<typeof healthMuteCodec>
 
-/** All mutes by code, as monitors store them. */
+/** Codec for the monitors' stored health mutes, keyed by health check code. */
 export const healthMutesCodec: Codec<ReadonlyMap<string, HealthMute>> = map(string, healthMuteCodec)
 
 export const { json: healthCheckToJson } = healthCheckCodec
-/** The checks by code, as in `ceph health detail -f json` but for `muted`. */
+/** Converts health checks to JSON, keyed by code, as in `ceph health detail -f json` but without `muted`. */
 export const { json: healthCheckMapToJson } = healthCheckMapCodec
-/** One of `mutes` in `ceph health -f json`. */
+/** Converts a health mute to JSON, as in the `mutes` of `ceph health -f json`. */
 export const { json: healthMuteToJson } = healthMuteCodec

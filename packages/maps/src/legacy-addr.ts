@@ -1,5 +1,5 @@
 /*
-  The one address of a daemon that peers before Nautilus know      src/msg/msg_types.h, entity_addrvec_t
+  Single addresses for peers before Nautilus, which lack addrvecs      src/msg/msg_types.h, entity_addrvec_t
 */
 import {
   BLANK_ADDR,
@@ -15,24 +15,33 @@ import {
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 import type { WireType } from '@cephwire/codec/struct'
 
-/** The msgr1 address, or the first one: legacy_or_front_addr. Old releases ranked monitors by it. */
+/**
+ * Returns the msgr1 address of an addrvec, or else its first address, like `legacy_or_front_addr()`. Old releases
+ * ranked monitors by this address.
+ */
 export function legacyOrFrontAddr(addrs: EntityAddrvec): EntityAddr {
   return legacyAddr(addrs) ?? addrs[0] ?? BLANK_ADDR
 }
 
-/** `10.0.0.1:6789/0`: get_legacy_str */
+/** Formats an addrvec's legacy address as `10.0.0.1:6789/0`, like Ceph's `get_legacy_str()`. */
 export function formatLegacyAddr(addrs: EntityAddrvec): string {
   const addr = legacyOrFrontAddr(addrs)
   return `${formatSockaddr(addr)}/${addr.nonce}`
 }
 
-/** The msgr1 address or, so that an old peer sees the daemon at all, another one that passes for it. */
+/**
+ * Returns the msgr1 address of an addrvec. Falls back to another address retyped as legacy, so that old peers still see
+ * the daemon.
+ */
 export function asLegacyAddr(addrs: EntityAddrvec): EntityAddr {
   const real = addrs.find(({ type }) => type === 'legacy' || type === 'any')
   return { ...(real ?? addrs[0] ?? BLANK_ADDR), type: 'legacy' }
 }
 
-/** Addresses of which one is written. All forms are read: an entity_addr_t is an entity_addrvec_t of one address. */
+/**
+ * Declares an addrvec field that is encoded as a single entity_addr_t. Decoding accepts every form, since an
+ * entity_addr_t is also a valid addrvec.
+ */
 export const singleAddr = (
   pick: (addrs: EntityAddrvec) => EntityAddr = addrs => legacyAddr(addrs) ?? BLANK_ADDR
 ): WireType<EntityAddrvec> => ({
@@ -40,12 +49,12 @@ export const singleAddr = (
   encode: (w, addrs, features) => entityAddrCodec.encode(w, pick(addrs), features)
 })
 
-/** marker, struct_v, struct_compat, length */
+/** Size in bytes of an entity_addr_t header: marker, struct_v, struct_compat and length. */
 const HEADER_BYTES = 7
 const TYPE_AND_NONCE_BYTES = 8
 const ELEN_BYTES = 4
 
-/** The order in which Ceph sorts addresses: by their bytes in memory, which are type, nonce and sockaddr. */
+/** Compares two addresses as Ceph does: by their in-memory bytes, which are type, nonce and sockaddr. */
 export function compareEntityAddr(a: EntityAddr, b: EntityAddr): number {
   if (sameEntityAddr(a, b)) return 0
   const [x, y] = [a, b].map(addr => {

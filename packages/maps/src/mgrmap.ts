@@ -22,43 +22,45 @@ import { cephReleaseName } from './releases.js'
 import type { EntityAddrvec, EntityAddrvecJson } from '@cephwire/codec'
 import type { Irregular, Json, Step, Value, WireType } from '@cephwire/codec/struct'
 
-/** Bits of a MgrMap's flags: src/mon/MgrMap.h, FLAG_* */
+/** Flags of a MgrMap: FLAG_* in src/mon/MgrMap.h. */
 export const MgrMapFlag = { Down: 1n } as const
 export type MgrMapFlag = (typeof MgrMapFlag)[keyof typeof MgrMapFlag]
 
-/** Option::type_t */
+/** Names of the option types (`Option::type_t`), indexed by wire value. */
 const types = ['uint', 'int', 'str', 'float', 'bool', 'addr', 'addrvec', 'uuid', 'size', 'secs', 'millisecs']
-/** Option::level_t */
+/** Names of the option levels (`Option::level_t`), indexed by wire value. */
 const levels = ['basic', 'advanced', 'dev']
 
-/** `str` for 2, as Ceph prints it; `unknown` for a number without a name. */
+/** Returns the name of a manager module option's type, such as `str` for 2, or `unknown`. */
 export function mgrOptionTypeName(type: number): string {
   return types[type] ?? 'unknown'
 }
 
-/** `advanced` for 1, as Ceph prints it; `unknown` for a number without a name. */
+/** Returns the name of a manager module option's level, such as `advanced` for 1, or `unknown`. */
 export function mgrOptionLevelName(level: number): string {
   return levels[level] ?? 'unknown'
 }
 
-/** More than there are modules, or values of an option. */
-const strings = set(string, { most: 4096, what: 'strings' })
+/** Wire type of a set of module names or option values, limited to far more entries than any real map has. */
+const strings = set(string, { max: 4096, noun: 'strings' })
 
-/** An option that a module of the manager has: src/mon/MgrMap.h, MgrMap::ModuleOption. A map has thousands. */
+/**
+ * Wire type of a manager module's option: `MgrMap::ModuleOption` in src/mon/MgrMap.h. A map holds thousands of options.
+ */
 const moduleOption = struct(
   { v: 1, compat: 1 },
   {
     name: string,
-    /** 2 is str: see mgrOptionTypeName. */
+    /** Option type, such as 2 for `str`. See {@link mgrOptionTypeName}. */
     type: like(u8, { json: mgrOptionTypeName }),
-    /** 1 is advanced: see mgrOptionLevelName. */
+    /** Option level, such as 1 for `advanced`. See {@link mgrOptionLevelName}. */
     level: like(u8, { json: mgrOptionLevelName }),
-    /** A mask of Option::flag_t: 1, it can be changed while the module runs. */
+    /** Bitmask of `Option::flag_t`: 1 means that the option can be changed at runtime. */
     flags: u32,
     defaultValue: string,
     min: string,
     max: string,
-    /** The values that it may have; empty: any. */
+    /** Allowed values of the option. Empty if any value is allowed. */
     enumAllowed: strings,
     desc: string,
     longDesc: string,
@@ -70,16 +72,16 @@ export const mgrModuleOptionCodec = printed(moduleOption)
 export type MgrModuleOption = Value<typeof mgrModuleOptionCodec>
 export type MgrModuleOptionJson = Json<typeof mgrModuleOptionCodec>
 
-/** A module that a manager has found: MgrMap::ModuleInfo */
+/** Codec for a manager module's description: `MgrMap::ModuleInfo`. */
 export const mgrModuleInfoCodec = printed(
   struct(
     { v: 2, compat: 1 },
     {
       name: string,
       canRun: bool,
-      /** Why it cannot run. */
+      /** Reason why the module cannot run. */
       errorString: string,
-      /** By name. */
+      /** Options of the module, keyed by name. */
       moduleOptions: since(2, map(string, moduleOption))
     }
   )
@@ -89,7 +91,7 @@ export type MgrModuleInfoJson = Json<typeof mgrModuleInfoCodec>
 
 const modules = list(mgrModuleInfoCodec)
 
-/** Old managers only name their modules. */
+/** Wire type of the legacy module list, which contains only the module names. */
 const moduleNames = convert(
   strings,
   (names): readonly MgrModuleInfo[] =>
@@ -102,7 +104,7 @@ const moduleNames = convert(
   modules => new Set(modules.map(({ name }) => name))
 )
 
-/** Newer ones name them once more, in front. */
+/** Wire type of the current module list: the legacy list of names, followed by the full descriptions. */
 const namesAndModules: typeof modules = {
   ...modules,
   decode(r) {
@@ -118,26 +120,26 @@ const namesAndModules: typeof modules = {
 const standby = struct(
   { v: 4, compat: 1 },
   {
-    /** Its global_id. */
+    /** global_id of the standby manager. */
     gid: like(u64, { json: dumpInt }),
-    /** The part after `mgr.`. */
+    /** Daemon name, without the `mgr.` prefix. */
     name: string,
     availableModules: since(2, before(3, moduleNames, namesAndModules)),
-    /** Features of its connection; 0 before struct_v 4. */
+    /** Feature bits of the manager's connection; 0 before struct_v 4. */
     mgrFeatures: since(4, u64)
   }
 )
 
-/** A manager that waits to take over: MgrMap::StandbyInfo */
+/** Codec for a standby manager: `MgrMap::StandbyInfo`. */
 export const mgrStandbyInfoCodec = printed(
   like(standby, { json: info => pick(standby.json(info), 'gid', 'name', 'mgr_features', 'available_modules') })
 )
 export type MgrStandbyInfo = Value<typeof mgrStandbyInfoCodec>
 export type MgrStandbyJson = Json<typeof mgrStandbyInfoCodec>
 
-/** A client of the cluster inside the active manager, to be blocklisted when the manager fails. */
+/** A RADOS client instance inside the active manager, which is blocklisted when the manager fails. */
 export interface MgrClient {
-  /** The module that it works for; undefined before struct_v 12 (Pacific). */
+  /** Name of the module that owns the client. Undefined before struct_v 12 (Pacific). */
   readonly name?: string | undefined
   readonly addrs: EntityAddrvec
 }
@@ -151,7 +153,7 @@ const clientsWithoutNames = convert(
   clients => clients.map(({ addrs }) => addrs)
 )
 
-/** Two lists: clients_addrs, clients_names. */
+/** Wire type of the manager's clients, encoded as two parallel lists: clients_addrs and clients_names. */
 const clients: WireType<readonly MgrClient[], readonly (EntityAddrvecJson & { readonly name?: string })[]> = {
   decode(r) {
     const list = addrvecs.decode(r)
@@ -169,7 +171,10 @@ const clients: WireType<readonly MgrClient[], readonly (EntityAddrvecJson & { re
   zero: []
 }
 
-/** struct_v 2 to 5 name the available modules behind the enabled ones; before struct_v 4 nothing else is said of them. */
+/**
+ * Field overrides for MgrMap struct_v 2 to 5, where the names of the available modules follow the enabled modules.
+ * Before struct_v 4, only the names are encoded.
+ */
 const namesOfModules: Irregular = structV => {
   if (structV < 2 || structV > 5) return undefined
   const modules: Step = {
@@ -199,26 +204,26 @@ const mgrMap = struct(
   },
   {
     epoch: u32,
-    /** Where the active manager serves clients; empty while there is none. */
+    /** Addresses of the active manager. Empty if no manager is active. */
     activeAddrs: before(6, singleAddr(), entityAddrvecCodec),
-    /** Its global_id; 0 for none. */
+    /** global_id of the active manager; 0 if there is none. */
     activeGid: like(u64, { json: dumpInt }),
-    /** Whether it is ready, not only chosen. */
+    /** Whether the active manager has finished initializing. */
     available: bool,
-    /** The part after `mgr.`; '' for none. */
+    /** Name of the active manager, without the `mgr.` prefix; '' if there is none. */
     activeName: string,
-    /** By global_id. */
+    /** Standby managers, keyed by global_id. */
     standbys: like(map(u64, mgrStandbyInfoCodec), {
       json: standbys => Array.from(sortedByNumber(standbys).values(), mgrStandbyInfoCodec.json)
     }),
-    /** Modules that were enabled, beside those that always are. */
+    /** Names of the enabled modules, excluding always-on modules. */
     modules: since(2, strings),
-    /** URI by module: `dashboard` → `https://…` */
+    /** Service URIs, keyed by module: `dashboard` → `https://…`. */
     services: since(3, map(string, string)),
     availableModules: since(4, modules),
-    /** When the active manager became so, or was lost; 0 before struct_v 7. */
+    /** Time at which the active manager last changed or was lost; zero before struct_v 7. */
     activeChange: since(7, utimeCodec),
-    /** Modules that cannot be disabled, by number of the release: see cephReleaseName. */
+    /** Names of the always-on modules, keyed by release number. See {@link cephReleaseName}. */
     alwaysOnModules: since(
       8,
       like(map(u32, strings), {
@@ -228,18 +233,18 @@ const mgrMap = struct(
           )
       })
     ),
-    /** Features of the active manager's connection; 0 before struct_v 9. */
+    /** Feature bits of the active manager's connection; 0 before struct_v 9. */
     activeMgrFeatures: since(9, u64),
-    /** Epoch of the osdmap with the blocklist entry of the last manager that failed; 0 for none. */
+    /** Epoch of the osdmap that blocklists the most recently failed manager; 0 if there is none. */
     lastFailureOsdEpoch: since(10, u32),
     clients: since(11, before(12, clientsWithoutNames, clients)),
-    /** A mask of {@link MgrMapFlag}; undefined before struct_v 13 (Reef). */
+    /** Bitmask of {@link MgrMapFlag}. Undefined before struct_v 13 (Reef). */
     flags: onlySince(13, like(u64, { json: dumpInt })),
-    /** Modules that are always on, but were disabled; undefined before struct_v 14 (Tentacle). */
+    /** Always-on modules that were force-disabled. Undefined before struct_v 14 (Tentacle). */
     forceDisabledModules: onlySince(
       14,
       like(strings, {
-        // Ceph prints each under the same name, of which JSON keeps the last.
+        // Ceph prints every module under the same key, so a JSON parser keeps only the last one.
         json(names): { readonly module?: string } {
           const last = strings.json(names).at(-1)
           return last === undefined ? {} : { module: last }
@@ -249,14 +254,14 @@ const mgrMap = struct(
   }
 )
 
-/** Which manager is active, which wait, and what their modules are: src/mon/MgrMap.h */
+/** The manager map: the active and standby managers and their modules (src/mon/MgrMap.h). */
 export type MgrMap = Value<typeof mgrMap>
 
 /**
- * MgrMap in all its encodings, from Kraken's to that of Tentacle.
+ * Codec for the MgrMap, in all encodings from Kraken to Tentacle.
  *
- * `encode` writes what a monitor would write for a peer with these features. A decoded map comes out byte for byte,
- * what newer releases appended included, for features of the kind that it was written for.
+ * `encode` matches a monitor's output for the given peer features. With compatible features, a decoded map re-encodes
+ * byte for byte, including fields that newer releases appended.
  */
 export const mgrMapCodec = printed(
   like(mgrMap, {
@@ -278,8 +283,9 @@ export const { json: mgrModuleOptionToJson } = mgrModuleOptionCodec
 export const { json: mgrModuleInfoToJson } = mgrModuleInfoCodec
 export const { json: mgrStandbyInfoToJson } = mgrStandbyInfoCodec
 /**
- * The map as `ceph mgr dump -f json` prints it, names and order included: src/mon/MgrMap.h, dump().
+ * Converts a MgrMap to JSON as `ceph mgr dump -f json` prints it, with the same keys and order. Implements
+ * `MgrMap::dump()`.
  *
- * A map with the fields of Reef or Tentacle is printed as these do, others as Pacific does.
+ * A map with the fields of Reef or Tentacle uses that release's format; any other map uses Pacific's.
  */
 export const { json: mgrMapToJson } = mgrMapCodec

@@ -5,7 +5,7 @@ import { asLegacyAddr, singleAddr } from './legacy-addr.js'
 import type { Utime } from '@cephwire/codec'
 import type { Irregular, Step, Value, WireType } from '@cephwire/codec/struct'
 
-/** Features that monitors agree on: src/mon/mon_types.h, ceph::features::mon. Not the features of a connection. */
+/** Monitor quorum features: `ceph::features::mon` in src/mon/mon_types.h. Distinct from connection features. */
 export const MonFeature = {
   KRAKEN: 1n << 0n,
   LUMINOUS: 1n << 1n,
@@ -26,10 +26,10 @@ export const MonFeature = {
 } as const
 export type MonFeature = (typeof MonFeature)[keyof typeof MonFeature]
 
-/** A mask of {@link MonFeature}. */
+/** Bitmask of {@link MonFeature}. */
 export type MonFeatures = bigint
 
-/** Where the name that Ceph prints is not the constant in lower case. */
+/** Monitor feature names that Ceph does not print as the lowercase constant. */
 const printedNames: Readonly<Partial<Record<string, string>>> = {
   OSDMAP_PRUNE: 'osdmap-prune',
   PINGING: 'elector-pinging'
@@ -39,12 +39,14 @@ const names: ReadonlyMap<bigint, string> = new Map(
   Object.entries(MonFeature).map(([name, bit]) => [bit, printedNames[name] ?? name.toLowerCase()])
 )
 
-/** Names of the bits that are set, the lowest first, as Ceph prints them: `unknown` for a bit without a name. */
+/**
+ * Returns the names of the monitor features in a mask, lowest bit first. Like Ceph, lists unnamed bits as `unknown`.
+ */
 export function monFeatureNames(features: MonFeatures): string[] {
   return bitNames(features, names, 'unknown')
 }
 
-/** mon_feature_t: src/mon/mon_types.h */
+/** Codec for `mon_feature_t` (src/mon/mon_types.h). */
 export const monFeatureCodec: WireType<MonFeatures, readonly string[]> = {
   encode: (w, features) => void w.versioned(1, 1, w => w.u64(features)),
   decode: r => r.versioned(1, r => r.u64()),
@@ -53,7 +55,7 @@ export const monFeatureCodec: WireType<MonFeatures, readonly string[]> = {
   zero: 0n
 }
 
-/** The release by which these features came, newest first. */
+/** Release number that introduced each monitor feature, newest first. */
 const releases: readonly (readonly [MonFeature, number])[] = [
   [MonFeature.UMBRELLA, 21],
   [MonFeature.TENTACLE, 20],
@@ -68,25 +70,31 @@ const releases: readonly (readonly [MonFeature, number])[] = [
   [MonFeature.KRAKEN, 11]
 ]
 
-/** The release that features stand for, 0 for none: infer_ceph_release_from_mon_features */
+/**
+ * Infers a release number from monitor features, or 0 if none is set. Implements
+ * `infer_ceph_release_from_mon_features()`.
+ */
 export function inferRelease(features: MonFeatures): number {
   return releases.find(([bit]) => (features & bit) !== 0n)?.[1] ?? 0
 }
 
-/** What came after the peers before Nautilus. */
+/** Fields of mon_info_t that peers before Nautilus do not decode. */
 const newerInfo = {
-  /** Among those of one priority, how often it is chosen. */
+  /** Relative weight for choosing among monitors of equal priority. */
   weight: since(4, u16),
-  /** Bucket by type: `datacenter` → `dc1`. */
+  /** CRUSH location of the monitor, as bucket names keyed by type: `datacenter` → `dc1`. */
   crushLoc: since(5, map(string, string)),
-  /** When it joined; undefined before struct_v 6 (Tentacle). */
+  /** Time at which the monitor was added. Undefined before struct_v 6 (Tentacle). */
   timeAdded: onlySince(6, utimeCodec)
 }
 const newerInfoTable = new Table(newerInfo)
 
 const infoV = ({ timeAdded }: { readonly timeAdded?: Utime | undefined }): number => (timeAdded === undefined ? 5 : 6)
 
-/** For a peer before Nautilus a monitor writes struct_v 2, but appends all the same what is newer. */
+/**
+ * Field override for mon_info_t struct_v 2. For peers before Nautilus, a monitor writes that version but still appends
+ * the newer fields.
+ */
 const appendNewer: Irregular = structV => {
   if (structV !== 2) return undefined
   const priority: Step = {
@@ -100,7 +108,7 @@ const appendNewer: Irregular = structV => {
   return { priority }
 }
 
-/** One monitor of a monmap: src/mon/MonMap.cc, mon_info_t */
+/** Codec for one monitor of a monmap: `mon_info_t` in src/mon/MonMap.cc. */
 export const monInfoCodec = printed(
   struct(
     {
@@ -113,13 +121,13 @@ export const monInfoCodec = printed(
       irregular: appendNewer
     },
     {
-      /** The part after `mon.`. */
+      /** Monitor name, without the `mon.` prefix. */
       name: string,
-      /** Where it serves clients and the other monitors. */
+      /** Addresses on which the monitor serves clients and other monitors. */
       publicAddrs: like(before(3, singleAddr(asLegacyAddr), entityAddrvecCodec), {
         json: addrs => addrs.map(entityAddrToJson)
       }),
-      /** Clients only try the monitors with the lowest number. */
+      /** Connection priority. Clients try only the monitors with the lowest value. */
       priority: since(2, u16),
       ...newerInfo
     }

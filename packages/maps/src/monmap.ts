@@ -21,7 +21,7 @@ import {
   defined,
   like,
   list,
-  madeOf,
+  derivedFrom,
   map,
   onlySince,
   printed,
@@ -52,13 +52,13 @@ const monOfAddr = (name: string, addr: EntityAddr): MonInfo => ({
   crushLoc: new Map()
 })
 
-/** More monitors than any cluster has: in some places a rank is one byte. */
-const monLimit = { most: 255, what: 'monitors' }
+/** Limit on the number of monitors in a monmap. Some encodings store a rank in one byte. */
+const monLimit = { max: 255, noun: 'monitors' }
 const MAX_NAME_BYTES = 255
-/** entity_name_t and the shorter form of entity_addr_t. */
+/** Minimum encoded size in bytes of an entity_inst_t: an entity_name_t and the shorter form of entity_addr_t. */
 const MIN_INST_BYTES = 28
 
-/** The monitors of struct_v 1: vector<entity_inst_t>, by rank. They have no names, so they get their ranks for names. */
+/** Decodes the monitors of a struct_v 1 monmap, a vector<entity_inst_t> in rank order. The ranks serve as names. */
 function decodeMonInsts(r: Reader): MonInfos {
   const decodeInst = (r: Reader): EntityAddr => {
     entityNameCodec.decode(r)
@@ -68,14 +68,14 @@ function decodeMonInsts(r: Reader): MonInfos {
   return new Map(addrs.map((addr, rank) => [String(rank), monOfAddr(String(rank), addr)]))
 }
 
-/** The monitors of struct_v 2 to 5: map<string, entity_addr_t>. */
+/** Wire type of the monitors in monmap struct_v 2 to 5: map<string, entity_addr_t>. */
 const monAddrs = map(string, entityAddrCodec, monLimit)
 
 function decodeMonAddrs(r: Reader): MonInfos {
   return new Map(Array.from(monAddrs.decode(r), ([name, addr]) => [name, monOfAddr(name, addr)]))
 }
 
-/** Before struct_v 6, one address of each monitor comes after the epoch. */
+/** Field overrides for monmaps before struct_v 6, in which one address per monitor follows the epoch. */
 const addrsAfterEpoch: Irregular = structV => {
   if (structV >= 6) return undefined
   const epoch: Step = {
@@ -102,7 +102,7 @@ const addrsAfterEpoch: Irregular = structV => {
   return structV === 5 ? { epoch } : { epoch, mons }
 }
 
-/** Ranks before struct_v 6: the order of the addresses, then of the names. */
+/** Computes the ranks of a monmap before struct_v 6, by sorting the monitors by address and then by name. */
 function legacyRanks({ mons }: { readonly mons: MonInfos }): string[] {
   return [...mons.values()]
     .map(({ name, publicAddrs }) => ({ name, addr: legacyOrFrontAddr(publicAddrs) }))
@@ -110,7 +110,7 @@ function legacyRanks({ mons }: { readonly mons: MonInfos }): string[] {
     .map(({ name }) => name)
 }
 
-/** How the monitors elect their leader: src/mon/MonMap.h, election_strategy */
+/** Monitor election strategies: `election_strategy` in src/mon/MonMap.h. */
 export const ElectionStrategy = { Classic: 1, Disallow: 2, Connectivity: 3 } as const
 export type ElectionStrategy = (typeof ElectionStrategy)[keyof typeof ElectionStrategy]
 
@@ -134,67 +134,68 @@ const monMap = struct(
   },
   {
     fsid: uuidCodec,
-    /** 0: not of a cluster, but made from a configuration. */
+    /** Epoch of the monmap; 0 for a bootstrap map built from the configuration. */
     epoch: u32,
     lastChanged: utimeCodec,
     created: utimeCodec,
-    /** Features that are never taken away again. */
+    /** Monitor features that can never be unset. */
     persistentFeatures: since(4, monFeatureCodec),
     optionalFeatures: since(4, monFeatureCodec),
-    /** By name. */
+    /** Monitors, keyed by name. */
     mons: map(string, monInfoCodec, monLimit),
-    /** Names by rank: `ranks[0]` has rank 0. Each name of `mons` once. */
-    ranks: since(6, list(string, { ...monLimit, what: 'ranks' }), madeOf(legacyRanks)),
-    /** Number of the oldest release whose monitors may join: see cephReleaseName. 0: unknown. */
+    /** Monitor names in rank order. Contains each key of `mons` exactly once. */
+    ranks: since(6, list(string, { ...monLimit, noun: 'ranks' }), derivedFrom(legacyRanks)),
+    /** Oldest release whose monitors may join, as a release number; 0 if unknown. See {@link cephReleaseName}. */
     minMonRelease: since(
       7,
       u8,
-      madeOf((map: { readonly persistentFeatures: bigint }) => inferRelease(map.persistentFeatures))
+      derivedFrom((map: { readonly persistentFeatures: bigint }) => inferRelease(map.persistentFeatures))
     ),
-    /** Ranks that were removed with this epoch. */
+    /** Ranks that were removed in this epoch. */
     removedRanks: since(8, set(u32)),
-    /** An {@link ElectionStrategy}; other numbers are kept as they come. */
+    /** Election strategy: an {@link ElectionStrategy}. Unknown numbers are preserved. */
     strategy: since(8, u8, ElectionStrategy.Classic),
-    /** Names of monitors that may not lead. */
+    /** Names of the monitors that may not become leader. */
     disallowedLeaders: since(8, set(string)),
     stretchModeEnabled: since(9, bool),
-    /** Name; '' for none. */
+    /** Name of the stretch mode tiebreaker monitor; '' if there is none. */
     tiebreakerMon: since(9, string),
-    /** Names of monitors in a site that is down, in stretch mode. */
+    /** Names of the monitors in a failed site, in stretch mode. */
     stretchMarkedDownMons: since(9, set(string)),
-    /** Counts changes of the ciphers; undefined, like the three below, before struct_v 10 (Tentacle). */
+    /** Counter of cipher changes. Undefined before struct_v 10 (Tentacle), like the other `auth…` fields. */
     authEpoch: onlySince(10, u32),
-    /** Type of the keys that the monitors make for services: as CryptoKey's type, 1 aes, 2 aes256k. */
+    /** Cipher of the service keys that the monitors generate, as a CryptoKey type: 1 is aes, 2 is aes256k. */
     authServiceCipher: onlySince(10, u32),
-    /** Types of keys that may be used. */
+    /** Allowed cephx key ciphers, as CryptoKey types. */
     authAllowedCiphers: onlySince(10, list(u32)),
-    /** Type of the keys that are made for users. */
+    /** Cipher of newly created user keys, as a CryptoKey type. */
     authPreferredCipher: onlySince(10, u32)
   }
 )
 
-/** The monitors of a cluster and where they are: src/mon/MonMap.cc */
+/** The monitor map: a cluster's monitors and their addresses (src/mon/MonMap.cc). */
 export interface MonMap extends Value<typeof monMap> {}
 
-/** Refuses maps that Ceph's own decoder takes, only to fail an assertion later. */
+/** Rejects inconsistent monmaps that Ceph's decoder accepts but that later fail an assertion. */
 function checkMons({ mons, ranks }: MonMap, r: Reader): void {
   for (const [name, info] of mons) {
     const nameBytes = toBytes(name).length
-    if (nameBytes === 0 || nameBytes > MAX_NAME_BYTES) r.fail(`A monitor's name of ${nameBytes} bytes`)
-    if (info.name !== name) r.fail(`The monitor ${JSON.stringify(name)} names itself ${JSON.stringify(info.name)}`)
+    if (nameBytes === 0 || nameBytes > MAX_NAME_BYTES) r.fail(`Invalid monitor name of ${nameBytes} bytes`)
+    if (info.name !== name)
+      r.fail(`The monitor ${JSON.stringify(name)} has the inner name ${JSON.stringify(info.name)}`)
   }
   if (ranks.some((name, rank) => ranks.indexOf(name) !== rank)) r.fail('A monitor has two ranks')
-  const stranger = ranks.find(name => !mons.has(name))
-  if (stranger !== undefined) r.fail(`A rank for ${JSON.stringify(stranger)}, which is no monitor`)
+  const unknownName = ranks.find(name => !mons.has(name))
+  if (unknownName !== undefined) r.fail(`A rank for ${JSON.stringify(unknownName)}, which is not a monitor`)
   if (ranks.length !== mons.size) r.fail(`${ranks.length} ranks for ${mons.size} monitors`)
 }
 
-/** The monitors in the order of their ranks. */
+/** Returns the monitors of a monmap in rank order. */
 export function monsByRank({ ranks, mons }: MonMap): MonInfo[] {
   return ranks.flatMap(name => mons.get(name) ?? [])
 }
 
-/** CEPH_CRYPTO_*, as monmaps of Tentacle print them. */
+/** Cipher names (CEPH_CRYPTO_*) as Tentacle prints them in a monmap, indexed by key type. */
 const ciphers: readonly string[] = ['none', 'aes', 'aes256k']
 const cipherName = (type: number): string => ciphers[type] ?? `unknown(${type})`
 const cipherJson = (value = 0): { readonly name: string; readonly value: number } => ({
@@ -202,17 +203,17 @@ const cipherJson = (value = 0): { readonly name: string; readonly value: number 
   value
 })
 
-/** std::map<std::string, std::string> as Ceph prints it: `{datacenter=dc1,rack=r1}` */
+/** Formats a CRUSH location as Ceph prints a std::map: `{datacenter=dc1,rack=r1}`. */
 const formatCrushLoc = (crushLoc: MonInfo['crushLoc']): string =>
   `{${Array.from(sortedByKey(crushLoc), ([type, bucket]) => `${type}=${bucket}`).join(',')}}`
 
-/** std::set<std::string> as Ceph prints it: `a,b` */
+/** Formats names as Ceph prints a std::set: `a,b`. */
 const formatNames = (names: ReadonlySet<string>): string => [...names].sort(compareUtf8).join(',')
 
-/** utime_t::gmtime */
+/** Formats a time like `utime_t::gmtime()`, with the suffix `Z`. */
 const gmtime = (time: Utime): string => formatUtime(time).replace('+0000', 'Z')
 
-/** Tentacle prints a colon in front of the fraction. */
+/** Formats a monitor's `time_added` as Tentacle does, with a colon before the fractional seconds. */
 const formatTimeAdded = (time: Utime): string => formatUtime(time).replace(/\.(?=\d{6}\+0000$)/, ':')
 
 function monJson(info: MonInfo, rank: number, isTentacle: boolean) {
@@ -231,7 +232,10 @@ function monJson(info: MonInfo, rank: number, isTentacle: boolean) {
   })
 }
 
-/** A map with the fields of Tentacle is printed as Tentacle does, others as Pacific and Reef do. */
+/**
+ * Converts a monmap to JSON, in Tentacle's format if the map has Tentacle's fields, otherwise in that of Pacific and
+ * Reef.
+ */
 function dump(map: MonMap) {
   const isTentacle = map.authEpoch !== undefined
   const leaders = formatNames(map.disallowedLeaders)
@@ -248,7 +252,7 @@ function dump(map: MonMap) {
     min_mon_release: map.minMonRelease,
     min_mon_release_name: cephReleaseName(map.minMonRelease),
     election_strategy: map.strategy,
-    // The colons and spaces are Ceph's.
+    // The trailing colon and space in these keys match Ceph's output.
     'disallowed_leaders: ': isTentacle ? undefined : leaders,
     disallowed_leaders: isTentacle ? leaders : undefined,
     stretch_mode: map.stretchModeEnabled,
@@ -265,31 +269,31 @@ function dump(map: MonMap) {
 export interface MonMapJson extends ReturnType<typeof dump> {}
 
 /**
- * MonMap in all its encodings, from Ceph's first to that of Tentacle.
+ * Codec for the MonMap, in all encodings from Ceph's first release to Tentacle.
  *
- * `encode` writes what a monitor would write for a peer with these features. A decoded map comes out byte for byte,
- * what newer releases appended included, for features of the kind that it was written for.
+ * `encode` matches a monitor's output for the given peer features. With compatible features, a decoded map re-encodes
+ * byte for byte, including fields that newer releases appended.
  */
 export const monMapCodec: WireType<MonMap, MonMapJson> = printed(like(monMap, { check: checkMons, json: dump }))
 
 /**
- * The map as `ceph mon dump -f json` prints it, names and order included, but for `quorum`, which the map does not have:
- * src/mon/MonMap.cc, dump().
+ * Converts a monmap to JSON as `ceph mon dump -f json` prints it, with the same keys and order. Omits `quorum`, which
+ * is not part of the map. Implements `MonMap::dump()`.
  */
 export const { json: monMapToJson } = monMapCodec
 
-/** What `createMonMap` cannot know. */
+/** Argument of {@link createMonMap}. Only `fsid` and `mons` are required. */
 export type MonMapInit = Pick<MonMap, 'fsid'> &
   Partial<Omit<MonMap, 'mons' | 'ranks' | 'encoding'>> & {
-    /** By rank. */
+    /** Monitors in rank order. */
     readonly mons: readonly MonInfo[]
   }
 
-const made = printable<MonMap>(monMapToJson)
+const printableMonMap = printable<MonMap>(monMapToJson)
 
-/** A monmap with the monitors in the order of their ranks; what is not given is empty or 0. */
+/** Creates a monmap from monitors in rank order. Omitted fields default to empty or 0. */
 export function createMonMap({ mons, ...given }: MonMapInit): MonMap {
-  return made({
+  return printableMonMap({
     ...monMap.zero,
     strategy: ElectionStrategy.Classic,
     ...given,
@@ -298,7 +302,7 @@ export function createMonMap({ mons, ...given }: MonMapInit): MonMap {
   })
 }
 
-/** Control characters in names would act on the terminal. */
+/** Escapes control characters as `\xNN`, so that a name cannot send commands to the terminal. */
 const escapeControls = (text: string): string =>
   text.replace(/\p{Cc}/gu, char => `\\x${char.codePointAt(0)!.toString(16).padStart(2, '0')}`)
 
@@ -318,9 +322,9 @@ function authLines(map: MonMap): string[] {
 }
 
 /**
- * The text that `ceph mon dump` prints for the map, each line with its newline: src/mon/MonMap.cc, print().
+ * Formats a monmap as `ceph mon dump` prints it, with a trailing newline. Implements `MonMap::print()`.
  *
- * A map of Tentacle has its four lines about ciphers. Control characters are written as `\x1b`.
+ * A Tentacle map includes four lines about ciphers. Control characters are escaped, as in `\x1b`.
  */
 export function formatMonMap(map: MonMap): string {
   const leaders = formatNames(map.disallowedLeaders)

@@ -1,4 +1,4 @@
-/** Names of Ceph's releases by number: src/common/ceph_strings.cc, ceph_release_name */
+/** Ceph release names, indexed by release number, as in `ceph_release_name()` (src/common/ceph_strings.cc). */
 const names: readonly string[] = [
   'unknown',
   'argonaut',
@@ -25,12 +25,12 @@ const names: readonly string[] = [
   'vampire'
 ]
 
-/** `pacific` for 16; `unknown` for a number without a name. */
+/** Returns the name of a Ceph release, such as `pacific` for 16, or `unknown`. */
 export function cephReleaseName(release: number): string {
   return names[release] ?? 'unknown'
 }
 
-/** 16 for `pacific`; undefined for a word that is no release. */
+/** Returns the number of a Ceph release, such as 16 for `pacific`, or undefined if the name is unknown. */
 export function parseCephRelease(name: string): number | undefined {
   const release = names.indexOf(name)
   return release > 0 ? release : undefined

@@ -5,20 +5,20 @@ import type { Json, Value } from '@cephwire/codec/struct'
 const daemon = struct(
   { v: 2, compat: 1 },
   {
-    /** Its global_id. */
+    /** global_id of the service daemon. */
     gid: u64,
     addr: like(entityAddrCodec, { json: addr => `${formatSockaddr(addr)}/${addr.nonce}` }),
-    /** Epoch of the map that it came with. */
+    /** Servicemap epoch in which the daemon registered. */
     startEpoch: u32,
     startStamp: utimeCodec,
-    /** What it said about itself when it registered: `hostname`, `ceph_version`. */
+    /** Metadata that the daemon reported when it registered, such as `hostname` and `ceph_version`. */
     metadata: map(string, string),
-    /** What it is doing, by task; empty before struct_v 2. */
+    /** Status of the daemon's tasks, keyed by task name. Empty before struct_v 2. */
     taskStatus: since(2, map(string, string))
   }
 )
 
-/** One daemon of a service: src/mgr/ServiceMap.cc, ServiceMap::Daemon */
+/** Codec for one daemon of a service: `ServiceMap::Daemon` in src/mgr/ServiceMap.cc. */
 export const serviceDaemonCodec = printed(
   like(daemon, {
     json: value => pick(daemon.json(value), 'start_epoch', 'start_stamp', 'gid', 'addr', 'metadata', 'task_status')
@@ -27,7 +27,7 @@ export const serviceDaemonCodec = printed(
 export type ServiceDaemon = Value<typeof serviceDaemonCodec>
 export type ServiceDaemonJson = Json<typeof serviceDaemonCodec>
 
-/** A service in the output of `ceph service dump -f json`: `summary` stands among the daemons. */
+/** A service in the output of `ceph service dump -f json`. Ceph prints `summary` inside `daemons`. */
 export interface ServiceJson {
   readonly daemons: Readonly<Record<string, ServiceDaemonJson | string>>
 }
@@ -35,14 +35,14 @@ export interface ServiceJson {
 const service = struct(
   { v: 1, compat: 1 },
   {
-    /** By name. */
+    /** Daemons of the service, keyed by name. */
     daemons: map(string, serviceDaemonCodec),
-    /** A line for `ceph -s`; '' for one that counts the daemons. */
+    /** Status line for `ceph -s`. If empty, Ceph prints the number of daemons. */
     summary: string
   }
 )
 
-/** The daemons of one kind, such as the gateways of `rgw`: ServiceMap::Service */
+/** Codec for `ServiceMap::Service`: all daemons of one service, such as the `rgw` gateways. */
 export const serviceCodec = printed(
   like(service, {
     json(value): ServiceJson {
@@ -54,9 +54,9 @@ export const serviceCodec = printed(
 export type Service = Value<typeof serviceCodec>
 
 /**
- * Daemons that are not part of the cluster itself, but registered with its manager.
+ * Codec for the ServiceMap, which lists external daemons, such as radosgw, that have registered with the manager.
  *
- * A decoded map comes out byte for byte, what newer releases appended included.
+ * A decoded map re-encodes byte for byte, including fields that newer releases appended.
  */
 export const serviceMapCodec = printed(
   struct(
@@ -64,7 +64,7 @@ export const serviceMapCodec = printed(
     {
       epoch: u32,
       modified: utimeCodec,
-      /** By kind: `rgw`. */
+      /** Services, keyed by a name such as `rgw`. */
       services: map(string, serviceCodec)
     }
   )
@@ -72,7 +72,7 @@ export const serviceMapCodec = printed(
 export type ServiceMap = Value<typeof serviceMapCodec>
 export type ServiceMapJson = Json<typeof serviceMapCodec>
 
-/** As `ceph service dump -f json` prints them, names and order included. */
+/** Converts a service daemon to JSON as `ceph service dump -f json` prints it, with the same keys and order. */
 export const { json: serviceDaemonToJson } = serviceDaemonCodec
 export const { json: serviceToJson } = serviceCodec
 export const { json: serviceMapToJson } = serviceMapCodec

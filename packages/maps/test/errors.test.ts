@@ -3,7 +3,7 @@ import { MapCrcError, MapError, MapFsidError, MapGapError } from '@cephwire/maps
 import { expect } from 'chai'
 
 describe('MapError', () => {
-  it('is a CephError with a code of its own kind', () => {
+  it('a MapError subclass is a CephError with its own name and code', () => {
     class ExampleError extends MapError {
       override readonly code = 'ERR_CEPH_MAP_EXAMPLE'
     }
@@ -13,12 +13,12 @@ describe('MapError', () => {
   })
 })
 
-describe('errors about osdmaps', () => {
-  it('say what was expected and what came', () => {
+describe('osdmap errors', () => {
+  it('MapGapError, MapCrcError and MapFsidError carry the expected and actual values', () => {
     expect(new MapGapError(5, 9)).to.include({ code: 'ERR_CEPH_MAP_GAP', have: 5, got: 9 })
     expect(new MapCrcError('OSDMap', 1, 2)).to.include({
       code: 'ERR_CEPH_MAP_CRC',
-      what: 'OSDMap',
+      structName: 'OSDMap',
       expected: 1,
       actual: 2
     })

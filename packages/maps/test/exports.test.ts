@@ -4,7 +4,7 @@ import * as poolStat from '@cephwire/maps/pool-stat'
 import { expect } from 'chai'
 
 describe('@cephwire/maps', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/maps exports exactly the expected names', () => {
     expect(Object.keys(maps).sort()).to.deep.equal([
       'CRUSH_ITEM_NONE',
       'CrushBucketAlg',
@@ -126,7 +126,7 @@ describe('@cephwire/maps', () => {
     ])
   })
 
-  it('exports some of them by subpaths that load nothing else', () => {
+  it('the monmap and pool-stat subpaths export a subset of @cephwire/maps', () => {
     for (const part of [monmap, poolStat]) expect(maps).to.include({ ...part })
     expect(Object.keys(monmap).sort()).to.deep.equal([
       'ElectionStrategy',

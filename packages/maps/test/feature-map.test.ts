@@ -3,9 +3,12 @@ import { checkRoundTrip, fromHex, toHex } from '@cephwire/codec/testing'
 import { cephReleaseFromFeatures, cephReleaseName, featureMapCodec, featureMapToJson } from '@cephwire/maps'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
-import { expectCheap, itWithstands } from './support/hostile.js'
+import { expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'
 
-/** What `ceph features -f json` of Reef prints of clients of Pacific and Reef, and that of Tentacle of its own. */
+/**
+ * Feature bits of Pacific, Reef and Tentacle clients, with the release name that `ceph features` of Reef (Tentacle for
+ * the last) prints.
+ */
 const printed = [
   [0x3f01cfbdfffdffffn, 'reef'],
   [0x3f01cfbffffdffffn, 'reef'],
@@ -20,7 +23,7 @@ const vector = fromHex(`
   10000000 01000000 ${pacific} 0100000000000000`)
 
 describe('featureMapCodec', () => {
-  it('reads how many peers of each type know what, and writes it again', () => {
+  it('featureMapCodec round-trips peer counts by entity type and features', () => {
     expect(checkRoundTrip(featureMapCodec, vector)).to.deep.equal({
       m: new Map([
         [EntityType.Mon, new Map([[printed[0][0], 3n]])],
@@ -31,27 +34,27 @@ describe('featureMapCodec', () => {
     })
   })
 
-  it('writes types in the order of their numbers', () => {
+  it('featureMapCodec encodes entity types in numeric order', () => {
     const { m } = checkRoundTrip(featureMapCodec, vector)
     expect(toHex(encode(featureMapCodec, { m: new Map([...m].reverse()) }))).to.equal(toHex(vector))
   })
 
-  it('keeps what a newer release appended', () => {
+  it('featureMapCodec round-trips trailing bytes from a newer release', () => {
     const bytes = fromHex('02 01 06000000 00000000 abcd')
     expect(checkRoundTrip(featureMapCodec, bytes).encoding).to.deep.equal({ structV: 2, tail: fromHex('abcd') })
   })
 
-  itWithstands('FeatureMap', featureMapCodec, [vector], featureMapToJson)
+  itHandlesCorruption('FeatureMap', featureMapCodec, [vector], featureMapToJson)
 
-  it('reads 256 KiB of groups in time and memory', () => {
+  it('a 256 KiB FeatureMap decodes within the time and memory limits', () => {
     const groups = new Map(Array.from({ length: 16_000 }, (_, i) => [BigInt(i), 1n] as const))
     const bytes = encode(featureMapCodec, { m: new Map([[EntityType.Client, groups]]) })
-    expect(expectCheap(featureMapCodec, bytes)).to.not.equal(undefined)
+    expect(expectBoundedDecode(featureMapCodec, bytes)).to.not.equal(undefined)
   })
 })
 
 describe('featureMapToJson()', () => {
-  it('prints what ceph features prints', () => {
+  it('featureMapToJson() matches the output of ceph features', () => {
     const m = new Map([
       [EntityType.Client, new Map(printed.map(([features], i) => [features, BigInt(i)]))],
       [EntityType.Mon, new Map([[1n, 1n]])],
@@ -68,7 +71,7 @@ describe('featureMapToJson()', () => {
 })
 
 describe('cephReleaseFromFeatures()', () => {
-  it('is the first release that asked as much of its clients', () => {
+  it('cephReleaseFromFeatures() returns the newest release whose required client features are all set', () => {
     for (const [features, release] of printed)
       expect(cephReleaseName(cephReleaseFromFeatures(features))).to.equal(release)
     const step = [0n, 1n << 18n, (1n << 18n) | (1n << 25n) | (1n << 30n), CEPH_FEATURES_ALL]

@@ -9,31 +9,32 @@ import { erase } from './support/corpus.js'
 import { readText, readVector, releases } from './support/vectors.js'
 import type { Codec } from '@cephwire/codec'
 
-/** Beyond 2⁵³, where a number would end in zeros, signed or not. */
+/** A test integer above 2⁵³ that fits both s64 and u64, and that a number would round. */
 const BIG = 2n ** 62n + 1n
 
-/** A copy in which every integer of 64 bits is BIG, but for keys. */
-function raised(value: unknown): unknown {
+/** Returns a deep copy in which every bigint, except Map keys, is replaced with BIG. */
+function withBigIntegers(value: unknown): unknown {
   if (typeof value === 'bigint') return BIG
   if (typeof value !== 'object' || value === null) return value
-  if (value instanceof Map) return new Map(Array.from(value as Map<unknown, unknown>, ([key, v]) => [key, raised(v)]))
-  if (Array.isArray(value)) return value.map(raised)
+  if (value instanceof Map)
+    return new Map(Array.from(value as Map<unknown, unknown>, ([key, v]) => [key, withBigIntegers(v)]))
+  if (Array.isArray(value)) return value.map(withBigIntegers)
   if (Object.getPrototypeOf(value) !== Object.prototype) return value
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, raised(field)]))
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, withBigIntegers(field)]))
 }
 
-/** Managers tell each other nanoseconds. */
+/** Features of a daemon peer, which include OS_PERF_STAT_NS for latencies in nanoseconds. */
 const DAEMON = CEPH_FEATURES_ALL | CephFeature.OS_PERF_STAT_NS
 
-/** Bytes of a value whose integers of 64 bits are BIG, and the names under which its JSON has them. */
-interface Raised {
+/** An encoded value whose 64-bit integers are all BIG, and the JSON keys that must contain BIG. */
+interface BigIntegerCase {
   readonly codec: Codec<unknown>
   readonly bytes: Uint8Array
   readonly names: string
 }
 
-function raise<T>(codec: Codec<T>, value: T, names: string): Raised {
-  return { codec: erase(codec), bytes: encode(codec, raised(value) as T, DAEMON), names }
+function bigIntegerCase<T>(codec: Codec<T>, value: T, names: string): BigIntegerCase {
+  return { codec: erase(codec), bytes: encode(codec, withBigIntegers(value) as T, DAEMON), names }
 }
 
 const osdMap = maps.decodeOsdMap(dumpBytes('18.2.7'))
@@ -44,8 +45,8 @@ const check = { severity: 1, summary: '', count: 0n, detail: [] }
 const latency = { osCommitLatencyNs: 0n, osApplyLatencyNs: 0n }
 const mute = { code: 'A', ttl: { sec: 0, nsec: 0 }, sticky: false, summary: '', count: 0n }
 
-const raisedMaps: Readonly<Record<string, Raised>> = {
-  OSDMap: raise(
+const bigIntegerCases: Readonly<Record<string, BigIntegerCase>> = {
+  OSDMap: bigIntegerCase(
     maps.osdMapCodec,
     {
       ...osdMap,
@@ -55,7 +56,7 @@ const raisedMaps: Readonly<Record<string, Raised>> = {
     },
     'features quota_max_bytes begin'
   ),
-  pg_pool_t: raise(
+  pg_pool_t: bigIntegerCase(
     maps.pgPoolCodec,
     maps.createPgPool({
       hitSetParams: { type: 'bloom', bloom: { fppMicro: 0, targetSize: 0n, seed: 0n } },
@@ -64,22 +65,38 @@ const raisedMaps: Readonly<Record<string, Raised>> = {
     'auid snap_seq snapid quota_max_bytes quota_max_objects tier_of read_tier write_tier target_max_bytes ' +
       'target_max_objects target_size seed expected_num_objects'
   ),
-  FSMap: raise(maps.fsMapCodec, fsMap, 'gid state_seq features flags max_file_size max_xattr_size mds_0 metadata_pool'),
-  MgrMap: raise(maps.mgrMapCodec, mgrMap, 'flags active_gid active_mgr_features gid mgr_features'),
-  ServiceMap: raise(maps.serviceMapCodec, decode(maps.serviceMapCodec, readVector('servicemap-18.2.7')), 'gid'),
-  FeatureMap: raise(maps.featureMapCodec, { m: new Map([[1, new Map([[1n, 1n]])]]) }, 'num'),
-  health_check_map_t: raise(maps.healthCheckMapCodec, { checks: new Map([['A', check]]) }, 'count'),
-  health_mute_t: raise(maps.healthMuteCodec, mute, 'count'),
-  PGMapDigest: raise(maps.pgMapDigestCodec, digest, 'num_pg num_pg_active num_pg_unknown num_osd num_bytes log_size'),
-  osd_stat_t: raise(
+  FSMap: bigIntegerCase(
+    maps.fsMapCodec,
+    fsMap,
+    'gid state_seq features flags max_file_size max_xattr_size mds_0 metadata_pool'
+  ),
+  MgrMap: bigIntegerCase(maps.mgrMapCodec, mgrMap, 'flags active_gid active_mgr_features gid mgr_features'),
+  ServiceMap: bigIntegerCase(
+    maps.serviceMapCodec,
+    decode(maps.serviceMapCodec, readVector('servicemap-18.2.7')),
+    'gid'
+  ),
+  FeatureMap: bigIntegerCase(maps.featureMapCodec, { m: new Map([[1, new Map([[1n, 1n]])]]) }, 'num'),
+  health_check_map_t: bigIntegerCase(maps.healthCheckMapCodec, { checks: new Map([['A', check]]) }, 'count'),
+  health_mute_t: bigIntegerCase(maps.healthMuteCodec, mute, 'count'),
+  PGMapDigest: bigIntegerCase(
+    maps.pgMapDigestCodec,
+    digest,
+    'num_pg num_pg_active num_pg_unknown num_osd num_bytes log_size'
+  ),
+  osd_stat_t: bigIntegerCase(
     maps.osdStatCodec,
     { ...digest.osdSum, osPerfStat: latency, encoding: undefined },
     'seq num_shards_repaired commit_latency_ns total allocated'
   ),
-  pool_stat_t: raise(maps.poolStatCodec, digest.pgSum, 'num_bytes num_objects_repaired log_size ondisk_log_size total')
+  pool_stat_t: bigIntegerCase(
+    maps.poolStatCodec,
+    digest.pgSum,
+    'num_bytes num_objects_repaired log_size ondisk_log_size total'
+  )
 }
 
-/** Types that a map is or has in it. */
+/** Codecs of the maps and their component types, keyed by Ceph type name. */
 const codecs: Readonly<Record<string, Codec<unknown>>> = {
   CompatSet: erase(maps.compatSetCodec),
   CrushWrapper: erase(maps.crushMapCodec),
@@ -103,7 +120,7 @@ const codecs: Readonly<Record<string, Codec<unknown>>> = {
   pool_stat_t: erase(maps.poolStatCodec)
 }
 
-/** Bytes of real monitors and managers. */
+/** Test vectors captured from real monitors and managers. */
 const vectors: readonly (readonly [string, Uint8Array])[] = releases.flatMap(release => [
   ['OSDMap', dumpBytes(release)] as const,
   ['OSDMap::Incremental', readChain(release).incs.at(-1)!] as const,
@@ -126,9 +143,9 @@ function expectPrinted(codec: Codec<unknown>, bytes: Uint8Array): void {
   expect(value).to.have.property('toJSON')
 }
 
-describe('The JSON of maps', () => {
-  for (const [type, { codec, bytes, names }] of Object.entries(raisedMaps)) {
-    it(`has all digits of an integer of 64 bits: ${type}`, () => {
+describe('JSON of maps', () => {
+  for (const [type, { codec, bytes, names }] of Object.entries(bigIntegerCases)) {
+    it(`the JSON of ${type} keeps full precision for 64-bit integers`, () => {
       const text = stringifyJson(decode(codec, bytes))
       const exact = names.split(' ').filter(name => text.includes(`"${name}":${BIG}`))
       expect(exact.join(' ')).to.equal(names)
@@ -136,12 +153,12 @@ describe('The JSON of maps', () => {
     })
   }
 
-  it('has the features that Ceph prints of OSDs and managers, digit for digit', () => {
+  it('the JSON of a MgrMap has exactly the feature bits that ceph mgr dump prints', () => {
     const features = (text: string): unknown => text.match(/"(active_mgr_|mgr_)?features":\d+/g)
     expect(features(stringifyJson(mgrMap))).to.deep.equal(features(readText('mgrmap-18.2.7.json')))
   })
 
-  it('is what JSON.stringify prints of a decoded map, with integers beyond 2⁵³ as text', () => {
+  it('JSON.stringify() of a decoded map matches stringifyJson(), with unsafe integers as strings', () => {
     for (const [type, bytes] of vectors) expectPrinted(codecs[type]!, bytes)
     const { osd_xinfo: printed } = JSON.parse(JSON.stringify(osdMap)) as maps.OSDMapJson
     expect(printed.map(({ features }) => String(features))).to.deep.equal(
@@ -149,7 +166,7 @@ describe('The JSON of maps', () => {
     )
   })
 
-  it('has the pools of an osdmap, however it came to be', () => {
+  it('JSON.stringify() includes the pools of decoded, incrementally updated and constructed osdmaps', () => {
     const { base, incs } = readChain('18.2.7')
     const applied = incs.reduce(
       (map, inc) => maps.applyIncremental(map, maps.decodeOsdMapIncremental(inc)),
@@ -162,7 +179,7 @@ describe('The JSON of maps', () => {
     }
   })
 
-  it('is printed of the parts of a map that are no Map and no array, but read like one', () => {
+  it('JSON.stringify() serializes the lazy Maps and vectors of an osdmap', () => {
     const { pools, osdXinfo, osdWeight } = osdMap
     const printed = JSON.parse(JSON.stringify({ pools, osdXinfo, osdWeight })) as Record<string, object>
     expect(Object.keys(printed['pools']!)).to.deep.equal([...pools.keys()].map(String))
@@ -172,9 +189,9 @@ describe('The JSON of maps', () => {
   })
 
   const corpus = process.env['CEPH_OBJECT_CORPUS']
-  it('is what JSON.stringify prints of every map in ceph-object-corpus', function () {
+  it('JSON.stringify() matches stringifyJson() for every map in ceph-object-corpus', function () {
     if (corpus === undefined) {
-      console.log('      CEPH_OBJECT_CORPUS is not set: no map of it was printed')
+      console.log('      CEPH_OBJECT_CORPUS is not set: skipping the corpus maps')
       this.skip()
     }
     for (const release of readdirSync(corpus)) {

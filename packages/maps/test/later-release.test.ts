@@ -7,7 +7,7 @@ import { erase } from './support/corpus.js'
 import { readVector } from './support/vectors.js'
 import type { Codec } from '@cephwire/codec'
 
-/** Maps of the newest release that is known, each with all that it can have. */
+/** Fully populated maps from the newest supported release. */
 const vectors: readonly (readonly [string, Codec<unknown>, Uint8Array])[] = [
   ['MonMap', erase(maps.monMapCodec), readVector('v10-20.2.4-ciphers')],
   ['MgrMap', erase(maps.mgrMapCodec), readVector('mgrmap-20.2.4')],
@@ -19,7 +19,7 @@ const vectors: readonly (readonly [string, Codec<unknown>, Uint8Array])[] = [
   ['health_mute_t', erase(maps.healthMutesCodec), readVector('health-mutes-20.2.4')]
 ]
 
-/** The newest encodings of all parts: a map that allows crimson has the newest section for OSDs. */
+/** Encodes an osdmap with the newest version of every part. Setting allowCrimson selects the newest OSD section. */
 function newest(map: maps.OSDMap): Uint8Array {
   return encode(maps.osdMapCodec, { ...map, allowCrimson: true, encoding: undefined })
 }
@@ -32,9 +32,9 @@ const laterInc = (inc: maps.OSDMapIncremental): Uint8Array =>
     )
   )
 
-describe('Maps of a release that does not exist yet', () => {
+describe('forward compatibility with a future Ceph release', () => {
   for (const [name, codec, bytes] of vectors) {
-    it(`are read, printed and written again: ${name}`, () => {
+    it(`${name} from a future release decodes, prints and re-encodes with its known fields intact`, () => {
       const grown = laterRelease(bytes, bytes => decode(codec, bytes))
       expect(grown.length).to.be.greaterThan(bytes.length)
       const map = decode(codec, grown)
@@ -44,18 +44,18 @@ describe('Maps of a release that does not exist yet', () => {
     })
   }
 
-  it('are read, printed and written again: OSDMap', () => {
+  it('an OSDMap from a future release decodes, prints and re-encodes with its known fields intact', () => {
     const bytes = newest(maps.decodeOsdMap(dumpBytes('20.2.4')))
     const map = maps.decodeOsdMap(later(bytes))
     const before = maps.decodeOsdMap(bytes)
     expect(map.encoding!.clientV).to.be.greaterThan(before.encoding!.clientV)
     expect(stringifyJson(map)).to.equal(stringifyJson(before))
     expect(maps.formatOsdMap(map)).to.equal(maps.formatOsdMap(before))
-    expect(maps.diffOsdMaps(before, map).words).to.deep.equal([])
+    expect(maps.diffOsdMaps(before, map).lines).to.deep.equal([])
     expect(stringifyJson(maps.decodeOsdMap(encode(maps.osdMapCodec, map)))).to.equal(stringifyJson(before))
   })
 
-  it('place groups as before', () => {
+  it('an osdmap from a future release yields the same PG placement', () => {
     const bytes = newest(maps.decodeOsdMap(dumpBytes('20.2.4')))
     const [before, map] = [bytes, later(bytes)].map(bytes => maps.decodeOsdMap(bytes)) as [maps.OSDMap, maps.OSDMap]
     for (const pool of before.pools.keys()) {
@@ -65,7 +65,7 @@ describe('Maps of a release that does not exist yet', () => {
     }
   })
 
-  it('follow from each other by increments with unknown fields', () => {
+  it('incrementals with unknown fields from a future release produce the same osdmaps', () => {
     const { base, incs } = readChain('20.2.4')
     const first = newest(maps.decodeOsdMap(base))
     let [map, known] = [maps.decodeOsdMap(later(first)), maps.decodeOsdMap(first)]
@@ -73,7 +73,7 @@ describe('Maps of a release that does not exist yet', () => {
       const inc = maps.decodeOsdMapIncremental(bytes)
       known = maps.applyIncremental(known, inc)
       map = maps.applyIncremental(map, maps.decodeOsdMapIncremental(laterInc(inc)))
-      expect(maps.diffOsdMaps(known, map).words).to.deep.equal([])
+      expect(maps.diffOsdMaps(known, map).lines).to.deep.equal([])
     }
     expect(stringifyJson(map)).to.equal(stringifyJson(known))
   })

@@ -20,11 +20,11 @@ import {
 } from '@cephwire/maps'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
-import { LARGE, expectCheap, itWithstands } from './support/hostile.js'
+import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'
 import { readText, readVector, releases } from './support/vectors.js'
 import type { MgrMap } from '@cephwire/maps'
 
-/** Without the one bit of SERVER_NAUTILUS that is not of its incarnation. */
+/** Features of a pre-Nautilus peer: all but the SERVER_NAUTILUS bit. The incarnation bits stay set. */
 const beforeNautilus = CEPH_FEATURES_ALL & ~(CephFeature.SERVER_NAUTILUS & 0xffffn)
 
 const names = [...releases.map(release => `mgrmap-${release}`), 'mgrmap-down-18.2.7']
@@ -32,7 +32,7 @@ const pacific = readVector('mgrmap-16.2.15')
 const tentacle = readVector('mgrmap-20.2.4')
 
 describe('mgrMapCodec', () => {
-  it('decodes every field of a map of Tentacle', () => {
+  it('mgrMapCodec decodes every field of a Tentacle MgrMap', () => {
     const map = decode(mgrMapCodec, tentacle)
     const addrs = [
       { type: 'msgr2', nonce: map.activeAddrs[0]!.nonce, host: '127.0.0.1', port: 6812 },
@@ -59,7 +59,7 @@ describe('mgrMapCodec', () => {
     expect([...map.standbys.values()].map(({ name }) => name)).to.deep.equal(['y'])
   })
 
-  it('decodes modules and their options', () => {
+  it('mgrMapCodec decodes manager modules and their options', () => {
     const { availableModules, standbys } = decode(mgrMapCodec, pacific)
     expect(availableModules.map(({ name, canRun, errorString }) => [name, canRun, errorString])).to.deep.equal([
       ['broken', false, 'Something is missing'],
@@ -105,20 +105,20 @@ describe('mgrMapCodec', () => {
     expect([...standbys.values()][0]?.availableModules).to.have.lengthOf(3)
   })
 
-  it('decodes a map without a manager', () => {
+  it('mgrMapCodec decodes a MgrMap without an active manager', () => {
     const map = decode(mgrMapCodec, readVector('mgrmap-down-18.2.7'))
     expect(map).to.deep.include({ activeAddrs: [], activeGid: 0n, activeName: '', available: false })
     expect(map.flags).to.equal(MgrMapFlag.Down)
   })
 
   for (const name of names) {
-    it(`${name} encodes to the same bytes`, () => {
+    it(`MgrMap ${name} round-trips byte for byte`, () => {
       checkRoundTrip(mgrMapCodec, readVector(name))
     })
   }
 
   for (const release of releases) {
-    it(`writes struct_v 5 for an old peer as a monitor of ${release} does, and reads it`, () => {
+    it(`mgrMapCodec encodes struct_v 5 for a pre-Nautilus peer like a ${release} monitor, and decodes it`, () => {
       const old = readVector(`mgrmap-before-nautilus-${release}`)
       const map = decode(mgrMapCodec, readVector(`mgrmap-${release}`))
       expect(toHex(encode(mgrMapCodec, map, beforeNautilus))).to.equal(toHex(old))
@@ -129,14 +129,14 @@ describe('mgrMapCodec', () => {
     })
   }
 
-  it('reads struct_v 2 and 3, which name modules and no more', () => {
-    const words = (w: Writer, ...words: string[]): Writer => w.list(words, (w, word) => w.string(word))
+  it('mgrMapCodec decodes struct_v 2 and 3, which list only module names', () => {
+    const strings = (w: Writer, ...strings: string[]): Writer => w.list(strings, (w, word) => w.string(word))
     const body = (w: Writer): Writer => {
       w.u32(1).zeros(136).u64(0n).bool(true).string('x')
       w.u32(1)
         .u64(7n)
-        .versioned(2, 1, w => words(w.u64(7n).string('y'), 'm'))
-      return words(words(w, 'e'), 'e', 'f')
+        .versioned(2, 1, w => strings(w.u64(7n).string('y'), 'm'))
+      return strings(strings(w, 'e'), 'e', 'f')
     }
     const v2 = checkRoundTrip(mgrMapCodec, new Writer().versioned(2, 1, body).finish(), 0n)
     expect(v2).to.deep.include({ epoch: 1, modules: new Set(['e']), services: new Map(), clients: [] })
@@ -144,31 +144,31 @@ describe('mgrMapCodec', () => {
       ['e', 'f'].map(name => ({ name, canRun: true, errorString: '', moduleOptions: new Map() }))
     )
     expect(v2.standbys.get(7n)?.availableModules.map(({ name }) => name)).to.deep.equal(['m'])
-    const v3 = new Writer().versioned(3, 1, w => words(body(w), 'e', 'a:b')).finish()
+    const v3 = new Writer().versioned(3, 1, w => strings(body(w), 'e', 'a:b')).finish()
     const services = new Uint8Array(v3)
     services[v3.length - 4 - 3 - 4 - 1 - 4] = 1
     expect(checkRoundTrip(mgrMapCodec, services, 0n).services).to.deep.equal(new Map([['e', 'a:b']]))
   })
 
-  it('writes an old map anew for a peer of today', () => {
+  it('a constructed MgrMap encodes as struct_v 12, 13 or 14, depending on its fields', () => {
     const old = decode(mgrMapCodec, readVector('mgrmap-before-nautilus-16.2.15'))
-    const made: MgrMap = { ...old, encoding: undefined }
-    expect(decode(mgrMapCodec, encode(mgrMapCodec, made)).encoding?.structV).to.equal(12)
-    expect(decode(mgrMapCodec, encode(mgrMapCodec, { ...made, flags: 0n })).encoding?.structV).to.equal(13)
-    const disabled = { ...made, flags: 0n, forceDisabledModules: new Set(['b', 'a']) }
+    const constructed: MgrMap = { ...old, encoding: undefined }
+    expect(decode(mgrMapCodec, encode(mgrMapCodec, constructed)).encoding?.structV).to.equal(12)
+    expect(decode(mgrMapCodec, encode(mgrMapCodec, { ...constructed, flags: 0n })).encoding?.structV).to.equal(13)
+    const disabled = { ...constructed, flags: 0n, forceDisabledModules: new Set(['b', 'a']) }
     const again = decode(mgrMapCodec, encode(mgrMapCodec, disabled))
     expect(again.encoding?.structV).to.equal(14)
     expect([...again.forceDisabledModules!]).to.deep.equal(['a', 'b'])
   })
 
-  it('keeps what a newer release appends', () => {
+  it('mgrMapCodec round-trips trailing bytes from a newer release', () => {
     const newer = new Uint8Array([...tentacle, 1, 2, 3])
     newer[0] = 99
     new DataView(newer.buffer).setUint32(2, newer.length - 6, true)
     expect(checkRoundTrip(mgrMapCodec, newer).encoding).to.deep.equal({ structV: 99, tail: new Uint8Array([1, 2, 3]) })
   })
 
-  it('refuses clients with more names than addresses', () => {
+  it('mgrMapCodec rejects more client names than client addresses', () => {
     const map = decode(mgrMapCodec, tentacle)
     const bytes = encode(mgrMapCodec, { ...map, clients: [] })
     // clients_addrs, clients_names, flags, force_disabled_modules
@@ -178,25 +178,25 @@ describe('mgrMapCodec', () => {
     expect(() => decode(mgrMapCodec, name)).to.throw(CodecError, '1 names for 0 clients')
   })
 
-  it('refuses what is there twice: an option, a standby, an enabled module', () => {
+  it('mgrMapCodec rejects a duplicate enabled module, and accepts altered module and option names', () => {
     const map = decode(mgrMapCodec, pacific)
     const enabled = toHex(encode(mgrMapCodec, { ...map, modules: new Set(['ab', 'cd']) }))
     const twice = enabled.replace('020000006162020000006364', '020000006162020000006162')
-    expect(() => decode(mgrMapCodec, fromHex(twice))).to.throw(CodecError, 'twice')
+    expect(() => decode(mgrMapCodec, fromHex(twice))).to.throw(CodecError, 'Duplicate element')
     const option = toHex(pacific).replaceAll(toHex(Buffer.from('spare')), toHex(Buffer.from('tiny\0')))
     expect(decode(mgrMapCodec, fromHex(option)).availableModules[1]?.name).to.equal('tiny\0')
     const key = toHex(pacific).replaceAll('05000000726174696f', '05000000726174696e')
     expect([...decode(mgrMapCodec, fromHex(key)).availableModules[2]!.moduleOptions.keys()]).to.include('ratin')
   })
 
-  it('keeps names that mean something elsewhere', () => {
+  it('a MgrMap service named __proto__ is preserved without prototype pollution', () => {
     const map: MgrMap = { ...decode(mgrMapCodec, pacific), services: new Map([['__proto__', 'x']]) }
     const json = mgrMapToJson(decode(mgrMapCodec, encode(mgrMapCodec, map)))
     expect(Object.entries(json.services)).to.deep.equal([['__proto__', 'x']])
     expect(({} as { x?: unknown }).x).to.equal(undefined)
   })
 
-  itWithstands(
+  itHandlesCorruption(
     'mgrmaps',
     mgrMapCodec,
     [...names.map(readVector), readVector('mgrmap-before-nautilus-18.2.7')],
@@ -204,11 +204,11 @@ describe('mgrMapCodec', () => {
   )
 })
 
-/** A MgrMap up to its enabled modules. */
+/** Writes the leading fields of a MgrMap, up to the active manager's name. */
 const head = (w: Writer): Writer => w.u32(1).u8(2).u32(0).u64(0n).bool(false).u32(0)
 
 function mapOf(structV: number, body: (w: Writer) => void): Uint8Array {
-  return new Writer(LARGE).versioned(structV, 6, body).finish()
+  return new Writer(LARGE_INPUT_BYTES).versioned(structV, 6, body).finish()
 }
 
 function many(w: Writer, count: number, each: (w: Writer, i: number) => void): Writer {
@@ -232,10 +232,10 @@ const emptyOption = (w: Writer, i: number): void =>
 const modulesOf = (count: number): Uint8Array =>
   mapOf(6, w => many(head(w).u32(0), count, (w, i) => void w.string(letters(i))).zeros(8))
 
-const wordyOption = (w: Writer, i: number): void => {
-  const words = (w: Writer): void =>
+const optionWithValues = (w: Writer, i: number): void => {
+  const strings = (w: Writer): void =>
     void many(w.u32(0).u16(0).u32(0).zeros(12), 1024, (w, i) => void w.string(letters(i))).zeros(16)
-  w.string(letters(i)).versioned(1, 1, words)
+  w.string(letters(i)).versioned(1, 1, strings)
 }
 
 const huge: Readonly<Record<string, Uint8Array>> = {
@@ -247,13 +247,13 @@ const huge: Readonly<Record<string, Uint8Array>> = {
     const module = (w: Writer): void => void many(w.u32(0).u8(0).u32(0), 4_500, emptyOption)
     head(w).zeros(12).u32(1).versioned(2, 1, module)
   }),
-  'values of options': mapOf(6, w => {
+  'option values': mapOf(6, w => {
     head(w)
       .zeros(12)
       .u32(1)
-      .versioned(2, 1, w => void many(w.u32(0).u8(0).u32(0), 31, wordyOption))
+      .versioned(2, 1, w => void many(w.u32(0).u8(0).u32(0), 31, optionWithValues))
   }),
-  'releases with modules that are always on': mapOf(8, w => {
+  'always-on module sets': mapOf(8, w => {
     many(head(w).zeros(16).zeros(8), 32_500, (w, i) => void w.u32(i).u32(0))
   }),
   clients: mapOf(12, w => {
@@ -262,22 +262,22 @@ const huge: Readonly<Record<string, Uint8Array>> = {
   })
 }
 
-describe('mgrmaps of a hostile monitor', () => {
-  for (const [what, bytes] of Object.entries(huge)) {
-    it(`with as many ${what} as fit into 256 KiB are read in time and memory`, () => {
-      expect(bytes.length).to.be.within(0.8 * LARGE, LARGE)
-      expect(expectCheap(mgrMapCodec, bytes)?.epoch).to.equal(1)
+describe('malformed mgrmaps', () => {
+  for (const [label, bytes] of Object.entries(huge)) {
+    it(`a 256 KiB MgrMap full of ${label} decodes within the time and memory limits`, () => {
+      expect(bytes.length).to.be.within(0.8 * LARGE_INPUT_BYTES, LARGE_INPUT_BYTES)
+      expect(expectBoundedDecode(mgrMapCodec, bytes)?.epoch).to.equal(1)
     })
   }
 
-  it('with more modules than there are for managers are over the limit', () => {
+  it('a MgrMap with more than 4096 enabled modules throws LimitError', () => {
     expect(decode(mgrMapCodec, modulesOf(4096)).modules.size).to.equal(4096)
     expect(() => decode(mgrMapCodec, modulesOf(4097))).to.throw(LimitError, '4097 strings')
   })
 
-  it('with a count of 2³² − 1 are refused before anything is made for it', () => {
+  it('a MgrMap with 0xffffffff written at any offset either decodes or throws CodecError', () => {
     const outcomes = new Set<string>()
-    // Behind the first modules are others of the same kind.
+    // Sample the offsets beyond the first modules, since the remaining modules have the same layout.
     for (let at = 2; at + 4 <= pacific.length; at += at < 1000 ? 1 : 7) {
       const bytes = pacific.slice()
       new DataView(bytes.buffer).setUint32(at, 0xffffffff, true)
@@ -293,7 +293,8 @@ describe('mgrmaps of a hostile monitor', () => {
   })
 })
 
-// One MgrMap::ModuleOption of the corpus has bytes behind it that are not its own; those inside the others will do.
+// MgrMap::ModuleOption is omitted: one corpus object has stray trailing bytes. The options nested in the other types
+// cover it.
 describeCorpus({
   MgrMap: erase(mgrMapCodec),
   'MgrMap::ModuleInfo': erase(mgrModuleInfoCodec),
@@ -304,7 +305,7 @@ const reef = decode(mgrMapCodec, readVector('mgrmap-18.2.7'))
 
 describe('mgrMapToJson()', () => {
   for (const name of names) {
-    it(`gives what ceph mgr dump prints for ${name}, order included`, () => {
+    it(`mgrMapToJson() matches ceph mgr dump for ${name}, including key order`, () => {
       const json = mgrMapToJson(decode(mgrMapCodec, readVector(name)))
       const printed: unknown = parseJson(readText(`${name}.json`))
       expect(json).to.deep.equal(printed)
@@ -312,7 +313,7 @@ describe('mgrMapToJson()', () => {
     })
   }
 
-  it('gives the last of the modules that were disabled by force, as JSON.parse does: Ceph prints one name for all', () => {
+  it("mgrMapToJson() keeps only the last force-disabled module, like JSON.parse() of Ceph's duplicate keys", () => {
     const disabled = (...modules: string[]): unknown =>
       mgrMapToJson({ ...reef, forceDisabledModules: new Set(modules) }).force_disabled_modules
     expect(disabled('b', 'a')).to.deep.equal({ module: 'b' })
@@ -320,21 +321,21 @@ describe('mgrMapToJson()', () => {
     expect(readText('mgrmap-20.2.4.json')).to.include('{"module":"crash","module":"status"}')
   })
 
-  it('gives clients without names for a map of Octopus', () => {
+  it('mgrMapToJson() omits client names for an Octopus MgrMap', () => {
     const map: MgrMap = { ...reef, clients: [{ addrs: [{ type: 'any', nonce: 7, host: '10.0.0.1', port: 0 }] }] }
     expect(mgrMapToJson(map).active_clients).to.deep.equal([
       { addrvec: [{ type: 'any', addr: '10.0.0.1:0', nonce: 7 }] }
     ])
   })
 
-  it('gives integers as Ceph does, which takes some for signed', () => {
+  it('mgrMapToJson() prints active_gid as signed and the features as unsigned, like Ceph', () => {
     const json = mgrMapToJson({ ...reef, activeGid: 2n ** 64n - 1n, activeMgrFeatures: 2n ** 64n - 1n })
     expect(json).to.include({ active_gid: -1, active_mgr_features: 2n ** 64n - 1n })
   })
 })
 
 describe('mgrOptionTypeName() and mgrOptionLevelName()', () => {
-  it('name types and levels as Ceph does, others unknown', () => {
+  it(`mgrOptionTypeName() and mgrOptionLevelName() return Ceph's names, or "unknown"`, () => {
     expect([0, 2, 9, 10, 11].map(mgrOptionTypeName)).to.deep.equal(['uint', 'str', 'secs', 'millisecs', 'unknown'])
     expect([0, 1, 2, 3].map(mgrOptionLevelName)).to.deep.equal(['basic', 'advanced', 'dev', 'unknown'])
   })

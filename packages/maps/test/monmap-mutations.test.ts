@@ -2,11 +2,11 @@ import { CodecError, decode, encode, IncompatibleVersionError, LimitError, Trunc
 import { fromHex, toHex } from '@cephwire/codec/testing'
 import { createMonMap, formatMonMap, monMapCodec } from '@cephwire/maps'
 import { expect } from 'chai'
-import { expectCheap } from './support/hostile.js'
+import { expectBoundedDecode } from './support/hostile.js'
 import { monmapV9, readVector } from './support/vectors.js'
 import type { MonInfo, MonMap } from '@cephwire/maps'
 
-/** Offsets in the monmap of Pacific. */
+/** Byte offsets of fields in the Pacific monmap test vector. */
 const At = {
   structV: 0,
   compat: 1,
@@ -42,41 +42,41 @@ const FSID = '00112233-4455-6677-8899-aabbccddeeff'
 const encoded = (map: Partial<MonMap>, mons: readonly MonInfo[] = [mon('a')]): Uint8Array =>
   encode(monMapCodec, { ...createMonMap({ fsid: FSID, mons }), ...map })
 
-describe('monmaps of a hostile monitor', () => {
+describe('malformed monmaps', () => {
   for (const count of [0xffffffff, 0x80000000, 0x7fffffff]) {
-    it(`with ${count} monitors declared are refused before anything is made for them`, () => {
+    it(`a monmap that declares ${count} monitors is rejected before allocating`, () => {
       expect(read(patched(At.numMon, u32(count)))).to.throw(TruncatedError)
     })
   }
 
-  it('with 256 monitors are over the limit', () => {
+  it('a monmap with 256 monitors throws LimitError', () => {
     const mons = Array.from({ length: 256 }, (_, i) => mon(`m${i}`))
     expect(read(encoded({}, mons))).to.throw(LimitError, '256 monitors')
   })
 
-  it('with 256 monitors in an old encoding are over the limit', () => {
+  it('a legacy-encoded monmap with 256 monitors throws LimitError', () => {
     const mons = Array.from({ length: 256 }, (_, i) => mon(`m${i}`))
     const old = encode(monMapCodec, createMonMap({ fsid: FSID, mons }), 0n)
     expect(read(old)).to.throw(LimitError, '256 monitors')
   })
 
-  it('with no monitors are read, as Ceph makes them itself: whoever looks for a monitor has to refuse them', () => {
+  it('a monmap without monitors decodes, since Ceph itself creates such maps', () => {
     expect(read(encoded({}, []))().mons.size).to.equal(0)
   })
 
-  it('with another length than theirs are refused', () => {
+  it('a monmap with a wrong struct length is rejected', () => {
     for (const length of [0, 402, 404, 0xffffffff]) {
       expect(read(patched(At.len, u32(length))), String(length)).to.throw(CodecError)
     }
   })
 
-  it('that say older decoders may not read them are refused as such', () => {
+  it('a monmap with a struct_compat that is too new throws IncompatibleVersionError', () => {
     expect(read(patched(At.compat, [11])))
       .to.throw(IncompatibleVersionError)
       .that.includes({ structV: 9, structCompat: 11, supported: 10 })
   })
 
-  it('of a newer version are read, and what it appended is kept', () => {
+  it('a monmap with a newer struct_v round-trips with its trailing bytes', () => {
     const original = readVector('v10-20.2.4-ipv6')
     const newer = new Uint8Array(original.length + 50).fill(0xee)
     newer.set(original)
@@ -86,37 +86,37 @@ describe('monmaps of a hostile monitor', () => {
     expect(toHex(encode(monMapCodec, map))).to.equal(toHex(newer))
   })
 
-  it('with a monitor that ends elsewhere are refused', () => {
+  it('a monmap whose mon_info_t has a wrong length is rejected', () => {
     const toTheEnd = monmapV9.length - (At.firstInfoLen + 4)
     for (const length of [0x57, 0x59, 0xffffffff, toTheEnd + 1]) {
       expect(read(patched(At.firstInfoLen, u32(length))), String(length)).to.throw(CodecError)
     }
   })
 
-  it('with a monitor that reaches past its map are refused, even where more bytes follow', () => {
+  it('a mon_info_t that extends past the end of the monmap is rejected, even if more bytes follow', () => {
     const bytes = new Uint8Array(monmapV9.length + 100)
     bytes.set(patched(At.firstInfoLen, u32(monmapV9.length - (At.firstInfoLen + 4) + 1)))
     expect(read(bytes)).to.throw(TruncatedError)
   })
 
-  it('with a name twice are refused', () => {
+  it('a monmap with a duplicate monitor name is rejected', () => {
     const bytes = encoded({ ranks: ['a', 'b'] }, [mon('a'), mon('b')])
     const text = toHex(bytes)
     expect(read(fromHex(text.replaceAll('0100000062', '0100000061')))).to.throw(CodecError, 'Two monitors named "a"')
   })
 
-  it('with two monitors at one address are read', () => {
+  it('a monmap with two monitors at the same address decodes', () => {
     expect(decode(monMapCodec, encoded({}, [mon('a'), mon('b')])).mons.size).to.equal(2)
   })
 
-  it('with an empty name, a name of 256 bytes or one that is not UTF-8 are refused', () => {
+  it('a monitor name that is empty, 256 bytes long or invalid UTF-8 is rejected', () => {
     expect(read(encoded({}, [mon('')]))).to.throw(CodecError, 'name of 0 bytes')
     expect(read(encoded({}, [mon('x'.repeat(256))]))).to.throw(CodecError, 'name of 256 bytes')
     expect(read(encoded({}, [mon('é'.repeat(128))]))).to.throw(CodecError, 'name of 256 bytes')
     expect(read(patched(At.numMon + 8, [0xff]))).to.throw(CodecError, 'UTF-8')
   })
 
-  it('with names that mean something elsewhere keep them as they are', () => {
+  it('monitor names such as __proto__ are preserved, and formatMonMap() escapes control characters', () => {
     const names = ['\u0000', 'a\n\x1b[2J', '__proto__', 'constructor', 'x'.repeat(255)]
     const map = decode(
       monMapCodec,
@@ -130,17 +130,17 @@ describe('monmaps of a hostile monitor', () => {
     expect(formatMonMap(map)).to.match(/mon\.a\\x0a\\x1b\[2J\n/)
   })
 
-  it('where a monitor names itself otherwise than its map are refused', () => {
+  it("a monmap is rejected if a monitor's name differs from its key", () => {
     const bytes = encoded({ mons: new Map([['a', mon('b')]]) })
-    expect(read(bytes)).to.throw(CodecError, 'The monitor "a" names itself "b"')
+    expect(read(bytes)).to.throw(CodecError, 'The monitor "a" has the inner name "b"')
   })
 
-  it('with a monitor without an address are read', () => {
+  it('a monmap with a monitor without addresses decodes', () => {
     const map = decode(monMapCodec, encoded({}, [{ ...mon('a'), publicAddrs: [] }]))
     expect(map.mons.get('a')?.publicAddrs).to.deep.equal([])
   })
 
-  it('with broken addresses are refused', () => {
+  it('a monmap with malformed addresses is rejected', () => {
     const first = At.addrCount + 4
     const broken = [
       patched(At.addrCount, u32(0xffffffff)),
@@ -155,7 +155,7 @@ describe('monmaps of a hostile monitor', () => {
     expect(read(encoded({}, [many]))).to.throw(CodecError, '65 addresses')
   })
 
-  it('with ranks that are not those of its monitors are refused', () => {
+  it('a monmap whose ranks do not match its monitors is rejected', () => {
     const mons = [mon('a'), mon('b')]
     expect(read(encoded({ ranks: ['a', 'x'] }, mons))).to.throw(CodecError, '"x"')
     expect(read(encoded({ ranks: ['a', 'a'] }, mons))).to.throw(CodecError, 'two ranks')
@@ -164,16 +164,16 @@ describe('monmaps of a hostile monitor', () => {
     expect(read(patched(RANKS, u32(0xffffffff)))).to.throw(TruncatedError)
   })
 
-  it('with ciphers without end are refused, with an unknown one kept', () => {
+  it('a monmap with an excessive cipher count is rejected, and an unknown cipher is preserved', () => {
     const original = readVector('v10-20.2.4-ciphers')
     const countAt = original.length - CIPHERS_FROM_END
     expect(read(patched(countAt, u32(0xffffffff), original))).to.throw(TruncatedError)
     expect(decode(monMapCodec, patched(countAt + 4, u32(99), original)).authAllowedCiphers).to.deep.equal([99, 2])
   })
 
-  it('of 255 monitors with 64 addresses each are read in time and memory', () => {
+  it('a monmap of 255 monitors with 64 addresses each decodes within the time and memory limits', () => {
     const addrs = Array.from({ length: 64 }, (_, i) => ({ ...mon('a').publicAddrs[0]!, port: i + 1 }))
     const mons = Array.from({ length: 255 }, (_, i) => ({ ...mon(`m${i}`), publicAddrs: addrs }))
-    expect(expectCheap(monMapCodec, encoded({}, mons))?.mons.size).to.equal(255)
+    expect(expectBoundedDecode(monMapCodec, encoded({}, mons))?.mons.size).to.equal(255)
   })
 })

@@ -12,7 +12,7 @@ import {
 } from '@cephwire/maps'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
-import { itWithstands } from './support/hostile.js'
+import { itHandlesCorruption } from './support/hostile.js'
 import { monmapV9, readText, readVector, releases } from './support/vectors.js'
 import type { MonInfo } from '@cephwire/maps'
 
@@ -22,14 +22,14 @@ const fsid = '00112233-4455-6677-8899-aabbccddeeff'
 describe('createMonMap()', () => {
   const map = createMonMap({ fsid, epoch: 3, mons: [mon('b'), mon('a')] })
 
-  it('ranks the monitors as given', () => {
+  it('createMonMap() assigns ranks in the order of the given monitors', () => {
     expect(map.ranks).to.deep.equal(['b', 'a'])
     expect(monsByRank(map).map(({ name }) => name)).to.deep.equal(['b', 'a'])
   })
 
-  it('makes a map of struct_v 9, or 10 with ciphers', () => {
+  it('a monmap from createMonMap() encodes as struct_v 9, or 10 if it has ciphers', () => {
     expect(encode(monMapCodec, map)[0]).to.equal(9)
-    const made = createMonMap({
+    const constructed = createMonMap({
       fsid,
       mons: [mon('a')],
       authEpoch: 1,
@@ -39,13 +39,13 @@ describe('createMonMap()', () => {
     })
     const { encoding, ...read } = decode(
       monMapCodec,
-      encode(monMapCodec, { ...made, mons: map.mons, ranks: map.ranks })
+      encode(monMapCodec, { ...constructed, mons: map.mons, ranks: map.ranks })
     )
     expect(encoding?.structV).to.equal(10)
     expect(read).to.include({ authEpoch: 1, authServiceCipher: 2, authPreferredCipher: 2 })
   })
 
-  it('writes names sorted, as std::set does', () => {
+  it('monMapCodec encodes monitors, disallowed leaders and removed ranks in sorted order', () => {
     const leaders = new Set(['b', 'a'])
     const read = decode(
       monMapCodec,
@@ -58,11 +58,11 @@ describe('createMonMap()', () => {
 })
 
 const since = { v1: 0n, v2: CephFeature.MONNAMES, v5: CephFeature.MONNAMES | CephFeature.MONENC }
-/** Features of peers before Nautilus that the vectors were sent to. */
+/** Features of the pre-Nautilus peers for which the test vectors were captured. */
 const peers = Object.entries(since).map(([name, features]) => [name, features | CephFeature.MSG_ADDR2] as const)
 
 describe('monMapCodec', () => {
-  it('decodes every field of a monmap of Pacific', () => {
+  it('monMapCodec decodes every field of a Pacific monmap', () => {
     const map = decode(monMapCodec, monmapV9)
     expect(map).to.deep.include({
       fsid: '7e1e1e1e-aaaa-bbbb-cccc-0123456789ab',
@@ -93,7 +93,7 @@ describe('monMapCodec', () => {
     })
   })
 
-  it('decodes the ciphers and the times of Tentacle', () => {
+  it('monMapCodec decodes the ciphers and time_added of a Tentacle monmap', () => {
     const map = decode(monMapCodec, readVector('v10-20.2.4-ciphers'))
     expect(map).to.deep.include({
       authEpoch: 0,
@@ -104,7 +104,7 @@ describe('monMapCodec', () => {
     expect(map.mons.get('b')?.timeAdded?.sec).to.be.greaterThan(1_700_000_000)
   })
 
-  it('decodes IPv6 addresses', () => {
+  it('monMapCodec decodes IPv6 monitor addresses', () => {
     for (const name of ['v9-18.2.7-ipv6', 'v10-20.2.4-ipv6']) {
       const { mons } = decode(monMapCodec, readVector(name))
       expect(mons.get('c')?.publicAddrs[0]).to.deep.equal({ type: 'msgr2', nonce: 0, host: '::1', port: 41502 })
@@ -112,24 +112,24 @@ describe('monMapCodec', () => {
   })
 
   for (const name of ['v9-16.2.15', 'v9-18.2.7-ipv6', 'v10-20.2.4-ipv6', 'v10-20.2.4-ciphers']) {
-    it(`${name} encodes to the same bytes`, () => {
+    it(`monmap ${name} round-trips byte for byte`, () => {
       checkRoundTrip(monMapCodec, readVector(name))
     })
 
-    it(`${name} is refused with a CodecError when cut anywhere`, () => {
+    it(`every truncation of monmap ${name} throws CodecError`, () => {
       expect(acceptedTruncations(monMapCodec, readVector(name))).to.deep.equal([])
     })
   }
 
   for (const release of releases) {
     for (const [version, features] of peers) {
-      it(`writes ${version} for an old peer as a monitor of ${release} does`, () => {
+      it(`monMapCodec encodes ${version} for an old peer exactly like a ${release} monitor`, () => {
         const map = decode(monMapCodec, readVector(`peer-v9-${release}`))
         const sent = readVector(`peer-${version}-${release}`)
         expect(toHex(encode(monMapCodec, map, features))).to.equal(toHex(sent))
       })
 
-      it(`reads what a monitor of ${release} writes as ${version}, and writes it again`, () => {
+      it(`a ${version} monmap from a ${release} monitor round-trips`, () => {
         const bytes = readVector(`peer-${version}-${release}`)
         const map = checkRoundTrip(monMapCodec, bytes, features)
         expect(map.ranks).to.deep.equal(version === 'v1' ? ['0', '1', '2'] : ['a', 'b', 'c'])
@@ -139,20 +139,20 @@ describe('monMapCodec', () => {
     }
   }
 
-  it('infers the release of a map before struct_v 7 from its features', () => {
+  it('monMapCodec infers min_mon_release from the features before struct_v 7', () => {
     expect(releases.map(release => decode(monMapCodec, readVector(`peer-v5-${release}`)).minMonRelease)).to.deep.equal([
       16, 18, 20
     ])
   })
 
-  it('writes a map that was read in an old encoding anew for a new peer', () => {
+  it('a monmap decoded from struct_v 2 is re-encoded as struct_v 9 for a modern peer', () => {
     const map = decode(monMapCodec, readVector('peer-v2-16.2.15'))
     const again = decode(monMapCodec, encode(monMapCodec, map))
     expect(again.encoding?.structV).to.equal(9)
     expect(again.ranks).to.deep.equal(map.ranks)
   })
 
-  it('writes as a blank address what has no msgr1 for a peer without names', () => {
+  it('monMapCodec encodes a msgr2-only monitor as a blank address for a peer without MONNAMES', () => {
     const map = decode(monMapCodec, monmapV9)
     const onlyV2 = [...map.mons].map(
       ([name, info]) => [name, { ...info, publicAddrs: info.publicAddrs.slice(0, 1) }] as const
@@ -161,14 +161,14 @@ describe('monMapCodec', () => {
     expect([...again.mons.values()].map(({ publicAddrs }) => publicAddrs[0]?.host)).to.deep.equal(['', '', ''])
   })
 
-  itWithstands(
+  itHandlesCorruption(
     'monmaps',
     monMapCodec,
     [readVector('peer-v1-16.2.15'), monmapV9, readVector('v10-20.2.4-ipv6')],
     map => [monMapToJson(map), formatMonMap(map)]
   )
 
-  it('reads struct_v 3 and 4 of Firefly and Kraken, which have one address a monitor', () => {
+  it('monMapCodec round-trips struct_v 3 (Firefly) and 4 (Kraken), with one address per monitor', () => {
     const fsid = '00112233445566778899aabbccddeeff'
     const addr = `00000000 00000000 0002 1a85 0a000001 ${'00'.repeat(120)}`
     const body = `${fsid} 02000000 01000000 01000000 61 ${addr} 01000000 02000000 03000000 04000000`
@@ -183,14 +183,14 @@ describe('monMapCodec', () => {
 describe('formatMonMap()', () => {
   for (const release of releases) {
     for (const dump of ['located', 'removed']) {
-      it(`is what \`ceph mon dump\` of ${release} prints: ${dump}`, () => {
+      it(`formatMonMap() matches ceph mon dump of ${release} for the "${dump}" test vector`, () => {
         const map = decode(monMapCodec, readVector(`dump-${dump}-${release}`))
         expect(formatMonMap(map)).to.equal(readText(`dump-${dump}-${release}.txt`))
       })
     }
   }
 
-  it('prints what stretch mode adds', () => {
+  it('formatMonMap() prints the stretch mode lines', () => {
     const map = { ...decode(monMapCodec, monmapV9), stretchModeEnabled: true, tiebreakerMon: 'c' }
     expect(formatMonMap(map).split('\n').slice(5, 9)).to.deep.equal([
       'election_strategy: 1',
@@ -200,7 +200,7 @@ describe('formatMonMap()', () => {
     ])
   })
 
-  it('prints the ciphers of Tentacle as monmaptool does', () => {
+  it("formatMonMap() prints Tentacle's cipher lines like monmaptool", () => {
     const text = formatMonMap(decode(monMapCodec, readVector('v10-20.2.4-ciphers')))
     expect(text.split('\n').slice(6)).to.deep.equal([
       '0: [v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0] mon.a',
@@ -217,7 +217,7 @@ describe('formatMonMap()', () => {
 describe('monMapToJson()', () => {
   for (const release of releases) {
     for (const dump of ['located', 'removed']) {
-      it(`is what \`ceph mon dump -f json\` of ${release} prints but for the quorum: ${dump}`, () => {
+      it(`monMapToJson() matches ceph mon dump -f json of ${release}, except quorum, for the "${dump}" test vector`, () => {
         const map = decode(monMapCodec, readVector(`dump-${dump}-${release}`))
         const printed = readText(`dump-${dump}-${release}.json`).trim()
         expect(JSON.stringify(monMapToJson(map))).to.equal(printed.replace(/,"quorum":\[[\d,]*\]/, ''))
@@ -225,7 +225,7 @@ describe('monMapToJson()', () => {
     }
   }
 
-  it('prints a monitor without an address as Ceph does', () => {
+  it('monMapToJson() prints a monitor without an address like Ceph', () => {
     const map = decode(monMapCodec, monmapV9)
     const mons = new Map([...map.mons].map(([name, info]) => [name, { ...info, publicAddrs: [] }]))
     expect(monMapToJson({ ...map, mons }).mons[0]).to.include({ addr: '(unrecognized address family 0)/0' })

@@ -13,18 +13,18 @@ import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/testi
 import { serviceCodec, serviceDaemonCodec, serviceMapCodec, serviceMapToJson } from '@cephwire/maps'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
-import { LARGE, expectCheap, itWithstands } from './support/hostile.js'
+import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from './support/hostile.js'
 import { readText, readVector, releases } from './support/vectors.js'
 import type { ServiceMap } from '@cephwire/maps'
 
 const names = releases.map(release => `servicemap-${release}`)
-/** A daemon of struct_v 2 without an address, metadata or tasks. */
+/** Writes the body of a struct_v 2 service daemon without an address, metadata or tasks. */
 const emptyDaemonBody = (w: Writer): void => void w.u64(0n).u8(1).u16(0x0101).u32(12).zeros(12).zeros(20)
 
 const beforeAddr2 = CEPH_FEATURES_ALL & ~CephFeature.MSG_ADDR2
 
 describe('serviceMapCodec', () => {
-  it('decodes services and their daemons', () => {
+  it('serviceMapCodec decodes services and their daemons', () => {
     const map = decode(serviceMapCodec, readVector('servicemap-16.2.15'))
     expect([...map.services.keys()]).to.deep.equal(['iscsi', 'rgw'])
     const rgw = map.services.get('rgw')!
@@ -40,7 +40,7 @@ describe('serviceMapCodec', () => {
   })
 
   for (const name of names) {
-    it(`${name} encodes to the same bytes, and prints as ceph service dump does`, () => {
+    it(`ServiceMap ${name} round-trips and matches ceph service dump`, () => {
       const json = serviceMapToJson(checkRoundTrip(serviceMapCodec, readVector(name)))
       const printed: unknown = parseJson(readText(`${name}.json`))
       expect(json).to.deep.equal(printed)
@@ -48,14 +48,14 @@ describe('serviceMapCodec', () => {
     })
   }
 
-  it('writes old addresses for a peer without MSG_ADDR2, and reads them', () => {
+  it('serviceMapCodec round-trips legacy addresses for a peer without MSG_ADDR2', () => {
     const map = decode(serviceMapCodec, readVector('servicemap-18.2.7'))
     const old = encode(serviceMapCodec, map, beforeAddr2)
     const again = checkRoundTrip(serviceMapCodec, old, beforeAddr2)
     expect(serviceMapToJson(again)).to.deep.equal(serviceMapToJson(map))
   })
 
-  it('reads daemons before struct_v 2, which have no tasks', () => {
+  it('serviceDaemonCodec decodes struct_v 1, which has no task status', () => {
     const addr = fromHex(`00000000 07000000 0002 0000 0a000001 ${'00'.repeat(120)}`)
     const v1 = new Writer().versioned(1, 1, w => w.u64(5n).bytes(addr).u32(3).u32(1).u32(2).u32(0)).finish()
     const daemon = checkRoundTrip(serviceDaemonCodec, v1, 0n)
@@ -63,7 +63,7 @@ describe('serviceMapCodec', () => {
     expect(daemon.addr).to.deep.equal({ type: 'legacy', nonce: 7, host: '10.0.0.1', port: 0 })
   })
 
-  it('prints tasks, a summary, and a daemon without an address', () => {
+  it('serviceMapToJson() prints task status, the summary, and a daemon without an address', () => {
     const daemon = {
       gid: 7n,
       addr: { type: 'none', nonce: 0, host: '', port: 0 } as const,
@@ -85,7 +85,7 @@ describe('serviceMapCodec', () => {
     )
   })
 
-  it('keeps what newer releases append to each of the three structs', () => {
+  it('serviceMapCodec round-trips trailing bytes from a newer release in the map, a service and a daemon', () => {
     const daemon = (w: Writer): void => {
       entityAddrCodec.encode(w.u64(0n), BLANK_ADDR, CEPH_FEATURES_ALL)
       w.zeros(20).bytes(fromHex('aabb'))
@@ -104,7 +104,7 @@ describe('serviceMapCodec', () => {
     expect(checkRoundTrip(serviceCodec, encode(serviceCodec, y!))).to.deep.equal(y)
   })
 
-  it('keeps names that mean something elsewhere', () => {
+  it('a service named __proto__ is preserved without prototype pollution', () => {
     const map = decode(serviceMapCodec, readVector('servicemap-16.2.15'))
     const services = new Map([['__proto__', { daemons: new Map(map.services.get('rgw')!.daemons), summary: '' }]])
     const json = serviceMapToJson(decode(serviceMapCodec, encode(serviceMapCodec, { ...map, services })))
@@ -112,21 +112,21 @@ describe('serviceMapCodec', () => {
     expect(({} as { daemons?: unknown }).daemons).to.equal(undefined)
   })
 
-  it('refuses text that is not UTF-8, and a name twice', () => {
+  it('serviceMapCodec rejects invalid UTF-8 and a duplicate daemon name', () => {
     const text = toHex(readVector('servicemap-16.2.15'))
     const broken = text.replace(toHex(Buffer.from('é')), 'ff2e')
     expect(() => decode(serviceMapCodec, fromHex(broken))).to.throw(CodecError, 'UTF-8')
     const twice = text.replaceAll('0300000074776f', '030000006f6e65')
-    expect(() => decode(serviceMapCodec, fromHex(twice))).to.throw(CodecError, 'twice')
+    expect(() => decode(serviceMapCodec, fromHex(twice))).to.throw(CodecError, 'Duplicate key')
   })
 
-  itWithstands('servicemaps', serviceMapCodec, names.map(readVector), serviceMapToJson)
+  itHandlesCorruption('servicemaps', serviceMapCodec, names.map(readVector), serviceMapToJson)
 })
 
 const letters = (i: number): string => i.toString(36).padStart(4, '0')
 
 function mapOf(services: (w: Writer) => void): Uint8Array {
-  return new Writer(LARGE).versioned(1, 1, w => services(w.u32(1).zeros(8))).finish()
+  return new Writer(LARGE_INPUT_BYTES).versioned(1, 1, w => services(w.u32(1).zeros(8))).finish()
 }
 
 function many(w: Writer, count: number, each: (w: Writer, i: number) => void): Writer {
@@ -144,7 +144,7 @@ const huge: Readonly<Record<string, Uint8Array>> = {
       }).u32(0)
     w.u32(1).u32(0).versioned(1, 1, daemons)
   }),
-  'entries of metadata': mapOf(w => {
+  'metadata entries': mapOf(w => {
     const daemon = (w: Writer): void =>
       void many(
         w.u64(0n).u8(1).u16(0x0101).u32(12).zeros(12).zeros(12),
@@ -157,11 +157,11 @@ const huge: Readonly<Record<string, Uint8Array>> = {
   })
 }
 
-describe('servicemaps of a hostile monitor', () => {
-  for (const [what, bytes] of Object.entries(huge)) {
-    it(`with as many ${what} as fit into 256 KiB are read in time and memory`, () => {
-      expect(bytes.length).to.be.within(0.8 * LARGE, LARGE)
-      expect(expectCheap(serviceMapCodec, bytes)?.epoch).to.equal(1)
+describe('oversized servicemaps', () => {
+  for (const [label, bytes] of Object.entries(huge)) {
+    it(`a 256 KiB ServiceMap full of ${label} decodes within the time and memory limits`, () => {
+      expect(bytes.length).to.be.within(0.8 * LARGE_INPUT_BYTES, LARGE_INPUT_BYTES)
+      expect(expectBoundedDecode(serviceMapCodec, bytes)?.epoch).to.equal(1)
     })
   }
 })

@@ -1,9 +1,9 @@
 /*
   Buckets of a CRUSH map: one slot           src/crush/CrushWrapper.cc, encode() and decode_crush_bucket()
-    u32 alg              0: no bucket, and nothing follows
+    u32 alg              0: empty slot, no further fields
     s32 id               −1 − slot
     u16 type             not 0
-    u8  alg              again
+    u8  alg              repeated
     u8  hash
     u32 weight
     u32 size
@@ -18,18 +18,18 @@
 import { CodecError, LimitError, TruncatedError } from '@cephwire/codec'
 import type { Decode, Reader, Writer } from '@cephwire/codec'
 
-/** Refuses a count for which too few bytes are left. */
+/** Throws a TruncatedError if `count` elements of `itemBytes` each exceed the remaining input. */
 export function checkFits(r: Reader, count: number, itemBytes: number): void {
   if (count * itemBytes <= r.remaining) return
   throw new TruncatedError(
     `${count} elements of at least ${itemBytes} bytes are declared, have ${r.remaining}`,
-    r.place()
+    r.errorContext()
   )
 }
 
 const NO_WORDS: readonly number[] = []
 
-/** `count` integers of four bytes. */
+/** Reads `count` 32-bit integers. */
 export function readWords(r: Reader, count: number, read: Decode<number>): readonly number[] {
   checkFits(r, count, 4)
   if (count === 0) return NO_WORDS
@@ -41,7 +41,7 @@ export function readWords(r: Reader, count: number, read: Decode<number>): reado
 export const readU32: Decode<number> = r => r.u32()
 export const readS32: Decode<number> = r => r.s32()
 
-/** `count` pairs of u32, as two lists. */
+/** Reads `count` interleaved pairs of u32 into two arrays. */
 function readPairs(r: Reader, count: number): readonly [number[], number[]] {
   checkFits(r, count, 8)
   const [left, right]: [number[], number[]] = [[], []]
@@ -52,54 +52,61 @@ function readPairs(r: Reader, count: number): readonly [number[], number[]] {
   return [left, right]
 }
 
-/** More than any cluster has. Ceph counts devices up to the highest id, so one high id costs a lot of memory. */
+/**
+ * Maximum number of devices in a CRUSH map. Ceph counts devices up to the highest id, so a single large id costs a lot
+ * of memory.
+ */
 const MAX_DEVICES = 262_144
 
-/** @throws LimitError */
+/**
+ * Validates device ids.
+ *
+ * @throws LimitError if an id is too large.
+ */
 export function checkDevices(r: Reader, items: Iterable<number>): void {
   for (const item of items) {
     if (item >= MAX_DEVICES) {
-      throw new LimitError(`The device ${item} is over the limit of ${MAX_DEVICES} devices`, r.place())
+      throw new LimitError(`The device ${item} is over the limit of ${MAX_DEVICES} devices`, r.errorContext())
     }
   }
 }
 
-/** How a bucket chooses among its items: src/crush/crush.h, crush_algorithm */
+/** CRUSH bucket algorithms: `crush_algorithm` in src/crush/crush.h. */
 export const CrushBucketAlg = { Uniform: 1, List: 2, Tree: 3, Straw: 4, Straw2: 5 } as const
 export type CrushBucketAlg = (typeof CrushBucketAlg)[keyof typeof CrushBucketAlg]
 
 const algNames: readonly string[] = ['unknown', 'uniform', 'list', 'tree', 'straw', 'straw2']
 
-/** `straw2` for 5; `unknown` for a number without a name. */
+/** Returns the name of a bucket algorithm, such as `straw2` for 5, or `unknown`. */
 export function crushBucketAlgName(alg: number): string {
   return algNames[alg] ?? 'unknown'
 }
 
-/** What buckets of every kind have. Weights are 16.16 fixed point: 65536 stands for 1. */
+/** Fields common to all CRUSH bucket algorithms. Weights are 16.16 fixed point: 65536 is 1.0. */
 interface CrushBucketBase {
-  /** Negative: −1 for the first slot of the map, −2 for the second. */
+  /** Bucket id, always negative: −1 for the first slot of the map, −2 for the second. */
   readonly id: number
-  /** What kind of place it is, a key of `typeMap`; never 0, which is for devices. */
+  /** Bucket type, such as host or rack: a key of `typeMap`. Never 0, which is reserved for devices. */
   readonly type: number
-  /** CRUSH_HASH_*: 0 is rjenkins1, and there is no other. */
+  /** Hash function (CRUSH_HASH_*). The only defined value is 0, rjenkins1. */
   readonly hash: number
   readonly weight: number
-  /** Ids of devices, and of buckets where they are negative. */
+  /** Ids of the bucket's children: non-negative for devices, negative for buckets. */
   readonly items: readonly number[]
 }
 
-/** Weights of the items, in the form that the algorithm needs. */
+/** Item weights of a CRUSH bucket, in the representation of the bucket's algorithm. */
 export type CrushBucketWeights =
   | { readonly alg: typeof CrushBucketAlg.Uniform; readonly itemWeight: number }
   | {
       readonly alg: typeof CrushBucketAlg.List
       readonly itemWeights: readonly number[]
-      /** The sum of an item's weight and those before it. */
+      /** Cumulative weights: the sum of each item's weight and the weights of all preceding items. */
       readonly sumWeights: readonly number[]
     }
   | {
       readonly alg: typeof CrushBucketAlg.Tree
-      /** By node: item i is node 2i + 1. At most 255. */
+      /** Weights of the tree's nodes, at most 255. Item i is node 2i + 1. */
       readonly nodeWeights: readonly number[]
     }
   | {
@@ -109,10 +116,10 @@ export type CrushBucketWeights =
     }
   | { readonly alg: typeof CrushBucketAlg.Straw2; readonly itemWeights: readonly number[] }
 
-/** A node of the hierarchy: a host, a rack, a root. */
+/** A node of the CRUSH hierarchy, such as a host, a rack or a root. */
 export type CrushBucket = CrushBucketBase & CrushBucketWeights
 
-/** The weight of each item, in the order of the items; 0 for an item that a tree has no node for. */
+/** Returns the weight of each item of a bucket, in item order. An item without a node in a tree bucket has weight 0. */
 export function crushItemWeights(bucket: CrushBucket): readonly number[] {
   switch (bucket.alg) {
     case CrushBucketAlg.Uniform:
@@ -155,9 +162,9 @@ function decodeBucket(r: Reader, slot: number, alg: number): CrushBucket {
   const id = r.field('id', readS32)
   if (id !== -1 - slot) r.fail(`The bucket ${id} is in the slot of ${-1 - slot}`)
   const type = r.field('type', r => r.u16())
-  if (type === 0) r.fail('A bucket of type 0, which is for devices')
-  const again = r.field('alg', r => r.u8())
-  if (again !== alg) r.fail(`A bucket of algorithm ${alg} that is then said to be of ${again}`)
+  if (type === 0) r.fail('Bucket type 0 is reserved for devices')
+  const repeatedAlg = r.field('alg', r => r.u8())
+  if (repeatedAlg !== alg) r.fail(`Conflicting bucket algorithms ${alg} and ${repeatedAlg}`)
   const hash = r.field('hash', r => r.u8())
   const weight = r.field('weight', readU32)
   const size = r.field('size', readU32)
@@ -165,17 +172,17 @@ function decodeBucket(r: Reader, slot: number, alg: number): CrushBucket {
   return { id, type, hash, weight, items, ...r.field('weights', r => decodeWeights(r, alg, size)) }
 }
 
-/** The bucket in a slot; undefined where there is none. */
+/** Decodes one bucket slot of a CRUSH map. Returns undefined for an empty slot. */
 export function decodeSlot(r: Reader, slot: number): CrushBucket | undefined {
   const alg = r.u32()
   return alg === 0 ? undefined : r.field(`[${-1 - slot}]`, r => decodeBucket(r, slot, alg))
 }
 
-/** Items and weights share one count on the wire. */
+/** Checks that a bucket has one weight per item, since items and weights share one count on the wire. */
 function sameLength(bucket: CrushBucket, values: readonly number[]): readonly number[] {
   const { id, items } = bucket
   if (values.length === items.length) return values
-  throw new CodecError(`The bucket ${id} has ${items.length} items, and for these ${values.length} weights`)
+  throw new CodecError(`The bucket ${id} has ${items.length} items but ${values.length} weights`)
 }
 
 function encodePairs(w: Writer, left: readonly number[], right: readonly number[]): void {

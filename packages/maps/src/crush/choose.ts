@@ -1,20 +1,20 @@
 /*
-  Choosing several items below a bucket      src/crush/mapper.c, crush_choose_firstn() and crush_choose_indep()
+  CRUSH choose and chooseleaf steps           src/crush/mapper.c, crush_choose_firstn() and crush_choose_indep()
 */
 import { CrushBucketAlg } from './buckets.js'
-import { bucketOf, chooseItem, choosePermuted, isOut, spend, typeOf } from './place.js'
+import { bucketOf, chooseItem, choosePermuted, isOut, spend, typeOf } from './bucket-choose.js'
 import type { CrushBucket } from './buckets.js'
-import type { Placement } from './place.js'
+import type { Placement } from './bucket-choose.js'
 
-/** A step, with the settings that apply to it. */
+/** Parameters and effective tunables of a `firstn` choose step. */
 interface FirstnStep {
   readonly count: number
-  /** Of the items to choose. */
+  /** Type of the items to choose. */
   readonly type: number
-  /** Whether to choose a device below each item. */
+  /** Whether to descend to a device under each chosen item (chooseleaf). */
   readonly toLeaf: boolean
   readonly tries: number
-  /** For the device below an item. */
+  /** Maximum number of tries for the recursive descent to a device. */
   readonly leafTries: number
   readonly localTries: number
   readonly localFallbackTries: number
@@ -22,13 +22,13 @@ interface FirstnStep {
   readonly stable: boolean
 }
 
-/** The chosen items, and the devices below them if the step wants those. */
+/** Output of a `firstn` step: the chosen items and, for chooseleaf, the device under each item. */
 interface Chosen {
   readonly items: number[]
   readonly leaves: number[] | undefined
 }
 
-/** Adds a device below an item to the others. @returns whether there is one */
+/** Chooses a device under `item` and appends it to `leaves`. Returns whether a device was found. */
 function addLeaf(placement: Placement, item: number, step: FirstnStep, leaves: number[], r: number): boolean {
   if (item >= 0) {
     leaves.push(item)
@@ -42,14 +42,14 @@ function addLeaf(placement: Placement, item: number, step: FirstnStep, leaves: n
   return leaves.length > before
 }
 
-function isTaken(placement: Placement, item: number, step: FirstnStep, { leaves }: Chosen, r: number): boolean {
+function isAccepted(placement: Placement, item: number, step: FirstnStep, { leaves }: Chosen, r: number): boolean {
   if (leaves !== undefined && !addLeaf(placement, item, step, leaves, r)) return false
   if (step.type !== 0 || !isOut(placement, item)) return true
   leaves?.pop()
   return false
 }
 
-/** Chooses one more item. @returns false when all tries are used up */
+/** Chooses one more item for a `firstn` step. Returns false if the retries are exhausted. */
 function addOne(placement: Placement, root: CrushBucket, step: FirstnStep, chosen: Chosen, base: number): boolean {
   let [bucket, failures, local] = [root, 0, 0]
   for (;;) {
@@ -68,15 +68,15 @@ function addOne(placement: Placement, root: CrushBucket, step: FirstnStep, chose
         continue
       }
       collides = chosen.items.includes(item)
-      if (!collides && isTaken(placement, item, step, chosen, r)) {
+      if (!collides && isAccepted(placement, item, step, chosen, r)) {
         chosen.items.push(item)
         return true
       }
     }
     failures++
     local++
-    const again = step.localFallbackTries > 0 && local <= size + step.localFallbackTries
-    if ((collides && local <= step.localTries) || again) continue
+    const retriesLocally = step.localFallbackTries > 0 && local <= size + step.localFallbackTries
+    if ((collides && local <= step.localTries) || retriesLocally) continue
     if (failures >= step.tries) return false
     bucket = root
     local = 0
@@ -88,63 +88,69 @@ function fillFirstn(
   root: CrushBucket,
   step: FirstnStep,
   chosen: Chosen,
-  room: number,
+  capacity: number,
   parentR: number
 ): void {
-  const until = chosen.items.length + room
+  const until = chosen.items.length + capacity
   for (let rep = step.stable ? 0 : chosen.items.length; rep < step.count && chosen.items.length < until; rep++) {
     addOne(placement, root, step, chosen, rep + parentR)
   }
 }
 
-/** Distinct items below a bucket, at most `room`. There are fewer when the tries are used up. */
-export function chooseFirstn(placement: Placement, root: CrushBucket, step: FirstnStep, room: number): number[] {
+/**
+ * Chooses up to `capacity` distinct items under a bucket, or fewer if the retries are exhausted. Implements
+ * `crush_choose_firstn()`.
+ */
+export function chooseFirstn(placement: Placement, root: CrushBucket, step: FirstnStep, capacity: number): number[] {
   const chosen = { items: [], leaves: step.toLeaf ? [] : undefined }
-  fillFirstn(placement, root, step, chosen, room, 0)
+  fillFirstn(placement, root, step, chosen, capacity, 0)
   return chosen.leaves ?? chosen.items
 }
 
-/** Marks a place without an item. */
+/** Placeholder for a position in a CRUSH result for which no OSD could be chosen. */
 export const CRUSH_ITEM_NONE = 0x7fffffff
-/** Marks a place for which no item is chosen yet. */
-const UNDEFINED = 0x7ffffffe
+/** Placeholder for a result position that has not been filled yet (CRUSH_ITEM_UNDEF). */
+const CRUSH_ITEM_UNDEF = 0x7ffffffe
 
-/** What a step asks for. */
+/** Parameters of an `indep` choose step. */
 interface IndepStep {
-  /** How many items to choose; there may be room for fewer. */
+  /** Number of items to choose. The result may have capacity for fewer. */
   readonly count: number
-  /** Of the items to choose. */
+  /** Type of the items to choose. */
   readonly type: number
   readonly toLeaf: boolean
   readonly tries: number
-  /** For the device below an item. */
+  /** Maximum number of tries for the recursive descent to a device. */
   readonly leafTries: number
 }
 
-/** Places from `start` to `end`, each with its item, and the device below it if the step wants one. */
-interface Places {
+/**
+ * Output of an `indep` step for positions `start` to `end`: the chosen items and, for chooseleaf, the device under each
+ * item.
+ */
+interface Positions {
   readonly items: number[]
   readonly leaves: number[] | undefined
   readonly start: number
   readonly end: number
 }
 
-function set({ items, leaves }: Places, place: number, item: number): void {
-  items[place] = item
-  if (leaves !== undefined) leaves[place] = item
+function set({ items, leaves }: Positions, position: number, item: number): void {
+  items[position] = item
+  if (leaves !== undefined) leaves[position] = item
 }
 
-/** Puts the device below an item into its place. @returns whether there is one */
+/** Chooses a device under `item` and stores it at `position`. Returns whether a device was found. */
 function setLeaf(
   placement: Placement,
   item: number,
   step: IndepStep,
   leaves: number[],
-  place: number,
+  position: number,
   r: number
 ): boolean {
   if (item >= 0) {
-    leaves[place] = item
+    leaves[position] = item
     return true
   }
   const leafStep = { ...step, type: 0, toLeaf: false, tries: step.leafTries }
@@ -152,24 +158,24 @@ function setLeaf(
     placement,
     bucketOf(placement, item),
     leafStep,
-    { items: leaves, leaves: undefined, start: place, end: place + 1 },
+    { items: leaves, leaves: undefined, start: position, end: position + 1 },
     r
   )
-  return leaves[place] !== CRUSH_ITEM_NONE
+  return leaves[position] !== CRUSH_ITEM_NONE
 }
 
-function has({ items, start, end }: Places, item: number): boolean {
+function has({ items, start, end }: Positions, item: number): boolean {
   for (let i = start; i < end; i++) if (items[i] === item) return true
   return false
 }
 
-/** Tries once to find an item for a place. */
-function tryPlace(
+/** Makes one attempt to choose an item for a result position. */
+function tryPosition(
   placement: Placement,
   root: CrushBucket,
   step: IndepStep,
-  places: Places,
-  place: number,
+  positions: Positions,
+  position: number,
   base: number,
   failures: number
 ): void {
@@ -180,39 +186,49 @@ function tryPlace(
     if (size === 0) return
     const skips = bucket.alg === CrushBucketAlg.Uniform && size % step.count === 0 ? step.count + 1 : step.count
     const r = (base + Math.imul(skips, failures)) | 0
-    const item = chooseItem(placement, bucket, r, places.start)
+    const item = chooseItem(placement, bucket, r, positions.start)
     if (typeOf(placement, item) === step.type) {
-      if (has(places, item)) return
-      if (places.leaves !== undefined && !setLeaf(placement, item, step, places.leaves, place, r)) return
+      if (has(positions, item)) return
+      if (positions.leaves !== undefined && !setLeaf(placement, item, step, positions.leaves, position, r)) return
       if (step.type === 0 && isOut(placement, item)) return
-      places.items[place] = item
+      positions.items[position] = item
       return
     }
     if (item >= 0) {
-      set(places, place, CRUSH_ITEM_NONE)
+      set(positions, position, CRUSH_ITEM_NONE)
       return
     }
     bucket = bucketOf(placement, item)
   }
 }
 
-function fillIndep(placement: Placement, root: CrushBucket, step: IndepStep, places: Places, parentR: number): void {
-  const { items, leaves, start, end } = places
-  for (let place = start; place < end; place++) set(places, place, UNDEFINED)
-  for (let failures = 0; failures < step.tries && has(places, UNDEFINED); failures++) {
-    for (let place = start; place < end; place++) {
-      if (items[place] === UNDEFINED) tryPlace(placement, root, step, places, place, place + parentR, failures)
+function fillIndep(
+  placement: Placement,
+  root: CrushBucket,
+  step: IndepStep,
+  positions: Positions,
+  parentR: number
+): void {
+  const { items, leaves, start, end } = positions
+  for (let position = start; position < end; position++) set(positions, position, CRUSH_ITEM_UNDEF)
+  for (let failures = 0; failures < step.tries && has(positions, CRUSH_ITEM_UNDEF); failures++) {
+    for (let position = start; position < end; position++) {
+      if (items[position] === CRUSH_ITEM_UNDEF)
+        tryPosition(placement, root, step, positions, position, position + parentR, failures)
     }
   }
-  for (let place = start; place < end; place++) {
-    if (items[place] === UNDEFINED) items[place] = CRUSH_ITEM_NONE
-    if (leaves?.[place] === UNDEFINED) leaves[place] = CRUSH_ITEM_NONE
+  for (let position = start; position < end; position++) {
+    if (items[position] === CRUSH_ITEM_UNDEF) items[position] = CRUSH_ITEM_NONE
+    if (leaves?.[position] === CRUSH_ITEM_UNDEF) leaves[position] = CRUSH_ITEM_NONE
   }
 }
 
-/** Distinct items below a bucket. An item keeps its place when others fail; CRUSH_ITEM_NONE marks an empty place. */
-export function chooseIndep(placement: Placement, root: CrushBucket, step: IndepStep, room: number): number[] {
-  const places = { items: [], leaves: step.toLeaf ? [] : undefined, start: 0, end: Math.min(step.count, room) }
-  fillIndep(placement, root, step, places, 0)
-  return places.leaves ?? places.items
+/**
+ * Chooses distinct items under a bucket. Each item keeps its position when others fail; unfilled positions hold
+ * CRUSH_ITEM_NONE. Implements `crush_choose_indep()`.
+ */
+export function chooseIndep(placement: Placement, root: CrushBucket, step: IndepStep, capacity: number): number[] {
+  const positions = { items: [], leaves: step.toLeaf ? [] : undefined, start: 0, end: Math.min(step.count, capacity) }
+  fillIndep(placement, root, step, positions, 0)
+  return positions.leaves ?? positions.items
 }

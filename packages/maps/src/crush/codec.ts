@@ -6,16 +6,16 @@
     s32 max_devices
     … buckets                                  see buckets.ts
     … rules
-        u32 yes              0: no rule, and nothing follows
+        u32 yes              0: empty slot, no further fields
         u32 len
         u8  ruleset, type, min_size, max_size
         … u32 op, s32 arg1, s32 arg2           len of them
     map<s32, string> type_map, name_map, rule_name_map
-    then, as far as the map goes
+    optional groups, until the input ends
       tunables, six groups
       class_map, class_name, class_bucket      since Luminous
       choose_args                              since Luminous
-        map<s64, …>                              by pool; −1 for all of them
+        map<s64, …>                              by pool id; −1 is the default
           u32 count
             u32 bucket_index                       −1 − id of the bucket
             u32 positions
@@ -23,7 +23,7 @@
             u32 ids_size, … s32 ids
       u32 msr_descents, u32 msr_collision_tries  since Squid
 
-  There is neither a version nor a length: the map is all of its bufferlist.
+  A CRUSH map has neither a version nor a length: it fills its whole bufferlist.
 */
 import { CephFeature, CodecError, haveFeature, sortedByNumber, withJson } from '@cephwire/codec'
 import { map, readTail, record, s32, string, u32, u8 } from '@cephwire/codec/struct'
@@ -63,7 +63,7 @@ function decodeRule(r: Reader): CrushRule {
   return { ruleset, type, minSize, maxSize, steps }
 }
 
-/** The rule in a slot; undefined where there is none. */
+/** Decodes one rule slot of a CRUSH map. Returns undefined for an empty slot. */
 function decodeRuleSlot(r: Reader, id: number): CrushRule | undefined {
   return r.u32() === 0 ? undefined : r.field(`[${id}]`, decodeRule)
 }
@@ -77,10 +77,10 @@ function encodeRuleSlot(w: Writer, rule: CrushRule | undefined): void {
   for (const { op, arg1, arg2 } of rule.steps) w.u32(op).s32(arg1).s32(arg2)
 }
 
-/** A key and the shortest string */
+/** Minimum encoded size in bytes of a name map entry: the key and a one-character string. */
 const MIN_NAME_BYTES = 9
 
-/** Names by id, and whether the ids took 64 bits. */
+/** A decoded CRUSH name map, and whether its keys were encoded as 64 bits. */
 interface DecodedNames {
   readonly names: ReadonlyMap<number, string>
   readonly wide: boolean
@@ -97,7 +97,7 @@ function decodeNames(r: Reader): DecodedNames {
     if (name === '') wideKeys++
     names.set(key, name === '' ? r.string() : name)
   }
-  if (wideKeys !== 0 && wideKeys !== count) r.fail('Names with keys of 32 and of 64 bits')
+  if (wideKeys !== 0 && wideKeys !== count) r.fail('A name map mixes 32-bit and 64-bit keys')
   return { names, wide: wideKeys !== 0 }
 }
 
@@ -112,18 +112,22 @@ function encodeNames(w: Writer, names: ReadonlyMap<number, string>, wide: boolea
   )
 }
 
-/** bucket_index, positions, ids_size */
+/** Minimum encoded size in bytes of a bucket's choose_args: bucket_index, positions and ids_size. */
 const MIN_ARG_BYTES = 12
-/** key, count */
+/** Minimum encoded size in bytes of a pool's choose_args: key and count. */
 const MIN_MAP_BYTES = 12
 
-/** Some maps have a weight-set that did not grow with its bucket. Ceph fills it up when it prints it. */
-const MAX_MISSING = 16
+/**
+ * Tolerance for missing weights in a weight-set that did not grow with its bucket. Ceph pads such a weight-set when
+ * dumping it.
+ */
+const MAX_MISSING_WEIGHTS = 16
 
 function decodeWeights(r: Reader, bucket: CrushBucket | undefined): readonly number[] {
   const weights = readWords(r, r.u32(), readU32)
   const items = bucket?.items.length ?? 0
-  if (items > 2 * weights.length + MAX_MISSING) r.fail(`${weights.length} weights for a bucket of ${items} items`)
+  if (items > 2 * weights.length + MAX_MISSING_WEIGHTS)
+    r.fail(`${weights.length} weights for a bucket of ${items} items`)
   return weights
 }
 
@@ -133,7 +137,7 @@ function decodeArg(r: Reader, bucket: CrushBucket | undefined): CrushChooseArg {
   const weightSet: (readonly number[])[] = []
   for (let i = 0; i < positions; i++) weightSet.push(decodeWeights(r, bucket))
   const size = r.u32()
-  // Here Ceph's own decoder fails an assertion or reads past its buckets.
+  // On this input, Ceph's own decoder fails an assertion or reads past its bucket array.
   if (size > 0 && size !== bucket?.items.length) {
     r.fail(`${size} ids for a bucket of ${bucket?.items.length ?? 'no'} items`)
   }
@@ -182,9 +186,9 @@ function encodeChooseArgs(w: Writer, chooseArgs: ReadonlyMap<bigint, CrushChoose
 }
 
 /**
- * The buckets for a peer that knows nothing of choose_args: with the weights of those as their own.
+ * Returns the buckets for a peer without choose_args support, with the compat weight-set applied as the item weights.
  *
- * @throws CodecError where that would not be the same: has_incompat_choose_args()
+ * @throws CodecError if the choose_args cannot be expressed that way (`has_incompat_choose_args()` in Ceph).
  */
 function compatBuckets({ buckets, chooseArgs }: CrushMap): CrushMap['buckets'] {
   if (chooseArgs.size === 0) return buckets
@@ -200,7 +204,7 @@ function compatBuckets({ buckets, chooseArgs }: CrushMap): CrushMap['buckets'] {
   })
 }
 
-/** An optional part of the map, after the names. */
+/** Codec for one optional group of fields at the end of a CRUSH map. */
 interface Group {
   readonly decode: (r: Reader, map: CrushMap) => CrushMap
   readonly encode: (w: Writer, map: CrushMap) => void
@@ -219,7 +223,7 @@ function tunables<F extends Fields>(fields: F): Group {
 const ids = map(s32, s32)
 const classes = record({ classMap: ids, className: map(s32, string), classBucket: map(s32, ids) })
 
-/** In the order of the wire: a map ends behind any of them. */
+/** Optional field groups of a CRUSH map, in wire order. An encoded map may end after any group. */
 const optionalGroups: readonly Group[] = [
   tunables({ chooseLocalTries: u32, chooseLocalFallbackTries: u32, chooseTotalTries: u32 }),
   tunables({ chooseleafDescendOnce: u32 }),
@@ -235,10 +239,10 @@ const optionalGroups: readonly Group[] = [
   tunables({ msrDescents: u32, msrCollisionTries: u32 })
 ]
 
-/** How many groups the releases know. */
+/** Number of optional CRUSH field groups that each Ceph generation supports. */
 const GroupCount = { BeforeTunables5: 5, BeforeLuminous: 6, BeforeMsr: 8, Msr: 9 } as const
 
-/** CRUSH_MAGIC */
+/** Magic number at the start of an encoded CRUSH map (CRUSH_MAGIC). */
 const MAGIC = 0x00010000
 const SLOT_BYTES = 4
 
@@ -273,7 +277,7 @@ const decodeCrushMap: Decode<CrushMap> = r => {
   const buckets = r.field('buckets', r => readSlots(r, maxBuckets, decodeSlot))
   const rules = r.field('rules', r => readSlots(r, maxRules, decodeRuleSlot))
   const types = r.field('type_map', decodeNames)
-  for (const type of types.names.keys()) if (type < 0) r.fail(`A name for the type ${type}`)
+  for (const type of types.names.keys()) if (type < 0) r.fail(`Negative bucket type ${type} in type_map`)
   const items = r.field('name_map', decodeNames)
   checkDevices(r, items.names.keys())
   const ruleNames = r.field('rule_name_map', decodeNames)
@@ -299,7 +303,10 @@ const decodeCrushMap: Decode<CrushMap> = r => {
   return { ...map, encoding: { groups, wide, tail: readTail(r) } }
 }
 
-/** Masks, and how many optional groups a peer gets that lacks the first of them. */
+/**
+ * Pairs of a feature mask and the number of optional groups to encode for a peer without it. The first missing feature
+ * applies.
+ */
 const groupLimits: readonly (readonly [Features, number])[] = [
   [CephFeature.CRUSH_TUNABLES5, GroupCount.BeforeTunables5],
   [CephFeature.SERVER_LUMINOUS, GroupCount.BeforeLuminous],
@@ -327,11 +334,12 @@ const encodeCrushMap: Encode<CrushMap> = (w, map, features) => {
 }
 
 /**
- * A CRUSH map, as `ceph osd getcrushmap` and `crushtool` write it and an osdmap contains it, of every release.
+ * Codec for the CRUSH map of any release, as written by `ceph osd getcrushmap` or `crushtool`, or embedded in an
+ * osdmap.
  *
- * `encode` writes what a monitor would write for a peer with these features: without choose_args and classes for one
- * before Luminous, and without the tunables of MSR rules for one that does not know them. A decoded map comes out byte for
- * byte, what newer releases appended included.
+ * `encode` matches a monitor's output for the given peer features: it omits choose_args and device classes for peers
+ * before Luminous, and the MSR tunables for peers without CRUSH_MSR. A decoded map re-encodes byte for byte, including
+ * fields that newer releases appended.
  */
 export const crushMapCodec: Codec<CrushMap> = withJson(crushMapToJson, {
   encode: encodeCrushMap,

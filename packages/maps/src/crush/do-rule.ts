@@ -1,23 +1,26 @@
 /*
-  Running a rule                             src/crush/mapper.c, crush_do_rule()
+  CRUSH rule evaluation                       src/crush/mapper.c, crush_do_rule()
 */
 import { chooseFirstn, chooseIndep } from './choose.js'
 import { countDevices, CrushRuleOp, DEFAULT_CHOOSE_ARGS, isMsrRule } from './map.js'
 import { doMsrRule } from './msr.js'
-import { bucketOf, spend } from './place.js'
+import { bucketOf, spend } from './bucket-choose.js'
 import type { CrushMap, CrushRuleStep, CrushTunables } from './map.js'
-import type { CrushBudget, Placement } from './place.js'
+import type { CrushBudget, Placement } from './bucket-choose.js'
 
 export interface CrushRuleOptions {
-  /** The pool whose choose_args apply. Default, and for a pool without choose_args: those for all pools. */
+  /**
+   * Id of the pool whose choose_args apply. If omitted, or if the pool has no choose_args, the default choose_args
+   * apply.
+   */
   readonly pool?: bigint
-  /** How many draws are allowed; counted down. Default: 10 million. */
+  /** Work limit, decremented for each draw. Default: 10 million draws. */
   readonly budget?: CrushBudget
 }
 
-const BUDGET = 10_000_000
+const DEFAULT_BUDGET_DRAWS = 10_000_000
 
-/** Settings that a step can change for the steps after it. */
+/** Effective tunables during rule evaluation, which `set_*` steps override for later steps. */
 interface Settings {
   tries: number
   leafTries: number
@@ -27,7 +30,7 @@ interface Settings {
   stable: number
 }
 
-/** The setting that a step changes, and its lowest value. */
+/** Tunable that each `set_*` opcode overrides, and the minimum value that takes effect. */
 const setters: ReadonlyMap<number, readonly [keyof Settings, number]> = new Map([
   [CrushRuleOp.SetChooseTries, ['tries', 1]],
   [CrushRuleOp.SetChooseleafTries, ['leafTries', 1]],
@@ -49,7 +52,7 @@ function defaults(tunables: CrushTunables): Settings {
   }
 }
 
-/** Ceph accepts every id up to that of the highest device. */
+/** Returns whether an item is valid for a `take` step. Ceph accepts any device id up to the highest one in the map. */
 const canTake = (map: CrushMap, item: number): boolean =>
   item < 0 ? map.buckets[-1 - item] !== undefined : item < countDevices(map)
 
@@ -57,7 +60,7 @@ const isFirstn = (op: number): boolean => op === CrushRuleOp.ChooseFirstn || op 
 const isIndep = (op: number): boolean => op === CrushRuleOp.ChooseIndep || op === CrushRuleOp.ChooseleafIndep
 const isToLeaf = (op: number): boolean => op === CrushRuleOp.ChooseleafFirstn || op === CrushRuleOp.ChooseleafIndep
 
-/** Chooses below each item that the step before has chosen. */
+/** Runs a choose or chooseleaf step on each bucket that the previous step selected. */
 function choose(
   placement: Placement,
   from: readonly number[],
@@ -75,23 +78,25 @@ function choose(
   if (count <= 0) return chosen
   for (const item of from) {
     if (item >= 0) continue
-    const [root, room] = [bucketOf(placement, item), resultMax - chosen.length]
-    const below = isFirstn(op) ? chooseFirstn(placement, root, firstn, room) : chooseIndep(placement, root, indep, room)
+    const [root, capacity] = [bucketOf(placement, item), resultMax - chosen.length]
+    const below = isFirstn(op)
+      ? chooseFirstn(placement, root, firstn, capacity)
+      : chooseIndep(placement, root, indep, capacity)
     for (const item of below) chosen.push(item)
   }
   return chosen
 }
 
 /**
- * Where a rule places an input: devices, or CRUSH_ITEM_NONE where a place stays empty. src/crush/mapper.c,
- * crush_do_rule(), with the same result for every input.
+ * Maps an input to a list of devices by a CRUSH rule. Implements `crush_do_rule()` (src/crush/mapper.c), with identical
+ * results.
  *
- * @param x hash of what is placed
- * @param resultMax how many places there are at most
- * @param weights by device, 0 (out) to 0x10000 (in); a device past the end is out
- * @returns nothing for a rule that does not exist
- * @throws CrushPlacementError when a bucket is missing, for an MSR rule also when it is empty or has devices where the rule
- * wants buckets, and when the budget is used up
+ * @param x Input hash, such as a PG's placement seed.
+ * @param resultMax Maximum number of devices to return.
+ * @param weights Reweight of each device, from 0 (out) to 0x10000 (in). Devices past the end are out.
+ * @returns Device ids, with CRUSH_ITEM_NONE for unfilled positions. Empty if the rule does not exist.
+ * @throws CrushPlacementError if a bucket is missing or the budget is exhausted. For an MSR rule, also if a bucket is
+ *   empty or contains devices where the rule expects buckets.
  */
 export function crushDoRule(
   map: CrushMap,
@@ -99,7 +104,7 @@ export function crushDoRule(
   x: number,
   resultMax: number,
   weights: ArrayLike<number>,
-  { pool = DEFAULT_CHOOSE_ARGS, budget = { left: BUDGET } }: CrushRuleOptions = {}
+  { pool = DEFAULT_CHOOSE_ARGS, budget = { remaining: DEFAULT_BUDGET_DRAWS } }: CrushRuleOptions = {}
 ): number[] {
   const rule = map.rules[ruleId]
   if (rule === undefined) return []
@@ -112,8 +117,8 @@ export function crushDoRule(
   for (const step of rule.steps) {
     spend(placement, 1)
     const { op, arg1 } = step
-    const [setting, lowest] = setters.get(op) ?? []
-    if (setting !== undefined && arg1 >= lowest!) settings[setting] = arg1
+    const [setting, minValue] = setters.get(op) ?? []
+    if (setting !== undefined && arg1 >= minValue!) settings[setting] = arg1
     if (op === CrushRuleOp.Take && canTake(map, arg1)) chosen = [arg1]
     if ((isFirstn(op) || isIndep(op)) && chosen.length > 0)
       chosen = choose(placement, chosen, step, settings, resultMax)

@@ -1,7 +1,7 @@
 /*
   CRUSH_HASH_RJENKINS1                       src/crush/hash.c
 
-  Bob Jenkins' mix of three words, over the arguments and two constants, each mix into the hash:
+  Bob Jenkins' three-word mix, applied to pairs of the arguments and two constants, with the running hash as the third word:
     2 words  (a b) (x a) (b y)
     3 words  (a b) (c x) (y a) (b x) (y c)
     4 words  (a b) (c d) (a x) (y b) (c x) (y d)
@@ -12,7 +12,7 @@ const Y = 1232
 
 const RJENKINS1 = 0
 
-/** The words: arguments, then x and y. Hashing is too frequent to make an array each time. */
+/** Scratch array for the hash arguments and the constants x and y. Hashing is too hot to allocate on each call. */
 const words = new Int32Array(6)
 const [A, B, C, D, XX, YY] = [0, 1, 2, 3, 4, 5] as const
 
@@ -41,7 +41,7 @@ function load(a: number, b: number, c: number, d: number): void {
   words[YY] = Y
 }
 
-/** Hash of two words, a u32; 0 for an unknown type of hash. */
+/** Hashes two 32-bit integers to a u32, like `crush_hash32_2()`. Returns 0 for an unknown hash type. */
 export function crushHash2(type: number, a: number, b: number): number {
   if (type !== RJENKINS1) return 0
   load(a, b, 0, 0)
@@ -50,7 +50,7 @@ export function crushHash2(type: number, a: number, b: number): number {
   return mix(B, YY, hash) >>> 0
 }
 
-/** Hash of three words. */
+/** Hashes three 32-bit integers to a u32, like `crush_hash32_3()`. */
 export function crushHash3(type: number, a: number, b: number, c: number): number {
   if (type !== RJENKINS1) return 0
   load(a, b, c, 0)
@@ -61,7 +61,7 @@ export function crushHash3(type: number, a: number, b: number, c: number): numbe
   return mix(YY, C, hash) >>> 0
 }
 
-/** Hash of four words. */
+/** Hashes four 32-bit integers to a u32, like `crush_hash32_4()`. */
 export function crushHash4(type: number, a: number, b: number, c: number, d: number): number {
   if (type !== RJENKINS1) return 0
   load(a, b, c, d)
@@ -76,18 +76,18 @@ export function crushHash4(type: number, a: number, b: number, c: number, d: num
 /*
   crush_ln()                                 src/crush/mapper.c, src/crush/crush_ln_table.h
 
-  log2 in fixed point: the input is shifted left until it is 2^15 or more and split in two factors, 1 + k/128 and
-  1 + j/2^15, whose logarithms are added. Those of the first factor are exact. Those of the second are not: most have one
-  and the same error, the others follow no formula. Placement depends on every bit.
+  Fixed-point log2. The input is shifted left until it is at least 2^15, and split into two factors, 1 + k/128 and
+  1 + j/2^15, whose logarithms are added. Ceph's table for the first factor is exact. Its table for the second is not: most
+  entries share a constant error, and the rest follow no formula. Placement depends on every bit.
 */
 const K = 128
 const J = 256
 const ONE = 2 ** 48
 
-/** What is added to the logarithm of all j but 0 and 1. */
+/** Constant error in Ceph's low log2 table, added to every entry except 0 and 1. */
 const OFFSET = 0x147700000
 
-/** Values that do not follow the formula, by j. */
+/** Entries of Ceph's low log2 table that do not follow the formula, keyed by index. */
 const irregular: ReadonlyMap<number, number> = new Map([
   [56, 0xa2b07f3458],
   [127, 0x16df6ca19bd],
@@ -133,20 +133,20 @@ const irregular: ReadonlyMap<number, number> = new Map([
   [255, 0x2dced24f814]
 ])
 
-/** 2^48·log2(1 + k/128); the last one is too small by 2^32. */
+/** High log2 table: 2^48·log2(1 + k/128). As in Ceph, the last entry is too small by 2^32. */
 const highs = Array.from({ length: K + 1 }, (_, k) =>
   k === K ? 0xffff00000000 : Math.floor(ONE * Math.log2(1 + k / K))
 )
 
-/** 2^48·log2(1 + j/2^15), with Ceph's errors. */
+/** Low log2 table: 2^48·log2(1 + j/2^15), including the errors in Ceph's table. */
 const lows = Array.from({ length: J }, (_, j) => {
   return irregular.get(j) ?? Math.floor(ONE * Math.log2(1 + j / 2 ** 15)) + (j < 2 ? 0 : OFFSET)
 })
 
-/** 2^48/(1 + k/128), rounded up: 55 bits once multiplied, hence bigint. */
+/** Reciprocal table: 2^48/(1 + k/128), rounded up. Products need 55 bits, hence bigint. */
 const reciprocals = Array.from({ length: K + 1 }, (_, k) => ((1n << 55n) + BigInt(K + k - 1)) / BigInt(K + k))
 
-/** For an input of at least 2^15. */
+/** Returns the fractional part of the fixed-point log2 of a normalized input (at least 2^15). */
 function lnOfNormal(x: number): number {
   const k = (x >> 8) - K
   const j = Number(((BigInt(x) * reciprocals[k]!) >> 48n) & 0xffn)
@@ -158,10 +158,12 @@ function lnOf(input: number): number {
   return (15 - shift) * 2 ** 44 + lnOfNormal((input + 1) << shift)
 }
 
-/** Filled as it is used: all of it would take longer than a program needs for its first object. */
+/**
+ * Cache of `crushLn()` results, filled lazily. Precomputing it would take longer than a program's first object read.
+ */
 const table = new Float64Array(0x10000)
 
-/** About 2^44·log2(input + 1), bit for bit as Ceph has it, for an input of 16 bits. */
+/** Returns approximately 2^44·log2(input + 1) for a 16-bit input. Bit-exact with Ceph's `crush_ln()`. */
 export function crushLn(input: number): number {
   return (table[input] ||= lnOf(input))
 }

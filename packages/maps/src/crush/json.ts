@@ -6,7 +6,7 @@ import { countDevices, CrushRuleOp, DEFAULT_MSR_TUNABLE, hasMsrTunables, isMsrRu
 import type { CrushBucket } from './buckets.js'
 import type { CrushChooseArg, CrushChooseArgMap, CrushMap, CrushRule, CrushRuleStep, CrushTunables } from './map.js'
 
-/** Ceph prints some fields of type u32 as an int. */
+/** Converts a u32 to a signed 32-bit integer, since Ceph prints some u32 fields as int. */
 function asInt(value: number): number {
   return value | 0
 }
@@ -22,7 +22,7 @@ interface CrushTypeJson {
   readonly name: string
 }
 
-/** A bucket; weights are 16.16 fixed point. */
+/** JSON form of a CRUSH bucket. Weights are 16.16 fixed point. */
 interface CrushBucketJson {
   readonly id: number
   readonly name?: string
@@ -34,7 +34,7 @@ interface CrushBucketJson {
   readonly items: readonly { readonly id: number; readonly weight: number; readonly pos: number }[]
 }
 
-/** A step of a rule. Ceph prints the numbers of steps that it has no name for. */
+/** JSON form of a CRUSH rule step. Ceph prints steps that it has no name for as a numeric opcode and arguments. */
 type CrushStepJson =
   | { readonly op: string }
   | { readonly op: string; readonly item: number; readonly item_name: string }
@@ -44,7 +44,7 @@ type CrushStepJson =
 interface CrushRuleJson {
   readonly rule_id: number
   readonly rule_name?: string
-  /** Before Quincy, as the two sizes. */
+  /** Ruleset number. Printed only before Quincy, like `min_size` and `max_size`. */
   readonly ruleset?: number
   readonly type: number
   readonly min_size?: number
@@ -52,7 +52,7 @@ interface CrushRuleJson {
   readonly steps: readonly CrushStepJson[]
 }
 
-/** The tunables; what is true is 1. */
+/** JSON form of the CRUSH tunables. Booleans are printed as 0 or 1. */
 interface CrushTunablesJson {
   readonly choose_local_tries: number
   readonly choose_local_fallback_tries: number
@@ -60,7 +60,7 @@ interface CrushTunablesJson {
   readonly chooseleaf_descend_once: number
   readonly chooseleaf_vary_r: number
   readonly chooseleaf_stable: number
-  /** Since Squid, as the one below. */
+  /** Maximum number of descents for MSR rules. Printed since Squid, like `msr_collision_tries`. */
   readonly msr_descents?: number
   readonly msr_collision_tries?: number
   readonly straw_calc_version: number
@@ -77,14 +77,14 @@ interface CrushTunablesJson {
   readonly has_v4_buckets: number
   readonly require_feature_tunables5: number
   readonly has_v5_rules: number
-  /** Since Squid. */
+  /** 1 if the map contains an MSR rule, otherwise 0. Printed since Squid. */
   readonly has_msr_rules?: number
 }
 
-/** The choose_args of one bucket. */
+/** JSON form of one bucket's choose_args. */
 interface CrushChooseArgJson {
   readonly bucket_id: number
-  /** Weights in units of 1, other than those of buckets. */
+  /** Weights per position as floats, unlike bucket weights, which are printed in 16.16 fixed point. */
   readonly weight_set?: readonly (readonly number[])[]
   readonly ids?: readonly number[]
 }
@@ -96,7 +96,7 @@ export interface CrushMapJson {
   readonly buckets: readonly CrushBucketJson[]
   readonly rules: readonly CrushRuleJson[]
   readonly tunables: CrushTunablesJson
-  /** By pool; `-1` for those without choose_args of their own. */
+  /** Weight-set and id overrides, keyed by pool id. Key `-1` applies to pools without their own entry. */
   readonly choose_args: Readonly<Record<string, readonly CrushChooseArgJson[]>>
 }
 
@@ -148,12 +148,12 @@ function ruleJson(rule: CrushRule, id: number, map: CrushMap, release: number): 
   }
 }
 
-/** The rules as `ceph osd crush dump -f json` of a release prints them. */
+/** Converts the CRUSH rules to JSON as `ceph osd crush dump -f json` of the given release prints them. */
 function rulesToJson(map: CrushMap, release: number): CrushRuleJson[] {
   return map.rules.flatMap((rule, id) => (rule === undefined ? [] : [ruleJson(rule, id, map, release)]))
 }
 
-/** The tunables that define a profile. */
+/** The tunables that define a CRUSH profile, such as `jewel`. */
 type Profile = Omit<CrushTunables, 'strawCalcVersion' | 'msrDescents' | 'msrCollisionTries'>
 
 const argonaut: Profile = {
@@ -193,8 +193,8 @@ const v2Ops: readonly number[] = [
   CrushRuleOp.SetChooseleafTries
 ]
 
-/** What older clients may not understand. */
-interface Needs {
+/** CRUSH features that a map uses, and that older clients may not support. */
+interface RequiredFeatures {
   readonly tunables: boolean
   readonly tunables2: boolean
   readonly tunables3: boolean
@@ -205,7 +205,7 @@ interface Needs {
   readonly v5Rules: boolean
 }
 
-function needsOf({ rules, buckets, tunables }: CrushMap): Needs {
+function requiredFeaturesOf({ rules, buckets, tunables }: CrushMap): RequiredFeatures {
   const hasStep = (...ops: readonly number[]): boolean =>
     rules.some(rule => rule?.steps.some(({ op }) => ops.includes(op)))
   return {
@@ -223,18 +223,22 @@ function needsOf({ rules, buckets, tunables }: CrushMap): Needs {
   }
 }
 
-/** The oldest release whose clients understand the map, before Squid's additions. */
-function requiredRelease(needs: Needs): string {
-  if (needs.v5Rules || needs.tunables5) return 'jewel'
-  if (needs.v4Buckets) return 'hammer'
-  if (needs.tunables3) return 'firefly'
-  return needs.tunables2 || needs.tunables ? 'bobtail' : 'argonaut'
+/** Returns the oldest release whose clients support the given CRUSH features, ignoring MSR (Squid). */
+function requiredRelease(required: RequiredFeatures): string {
+  if (required.v5Rules || required.tunables5) return 'jewel'
+  if (required.v4Buckets) return 'hammer'
+  if (required.tunables3) return 'firefly'
+  return required.tunables2 || required.tunables ? 'bobtail' : 'argonaut'
 }
 
-/** The tunables as `ceph osd crush dump -f json` prints them. @param squid whether as Squid and later do */
+/**
+ * Converts the tunables to JSON as `ceph osd crush dump -f json` prints them.
+ *
+ * @param squid Whether to use the format of Squid and later.
+ */
 function tunablesToJson(map: CrushMap, squid: boolean): CrushTunablesJson {
   const { tunables } = map
-  const needs = needsOf(map)
+  const required = requiredFeaturesOf(map)
   const { msrDescents = DEFAULT_MSR_TUNABLE, msrCollisionTries = DEFAULT_MSR_TUNABLE } = tunables
   const msrTunables = squid && hasMsrTunables(tunables)
   const msrRules = map.rules.some(rule => rule !== undefined && isMsrRule(rule))
@@ -252,30 +256,30 @@ function tunablesToJson(map: CrushMap, squid: boolean): CrushTunablesJson {
     profile,
     optimal_tunables: Number(profile === 'jewel'),
     legacy_tunables: Number(profile === 'argonaut'),
-    minimum_required_version: squid && (msrRules || msrTunables) ? 'squid' : requiredRelease(needs),
-    require_feature_tunables: Number(needs.tunables),
-    require_feature_tunables2: Number(needs.tunables2),
-    has_v2_rules: Number(needs.v2Rules),
-    require_feature_tunables3: Number(needs.tunables3),
-    has_v3_rules: Number(needs.v3Rules),
-    has_v4_buckets: Number(needs.v4Buckets),
-    require_feature_tunables5: Number(needs.tunables5),
-    has_v5_rules: Number(needs.v5Rules),
+    minimum_required_version: squid && (msrRules || msrTunables) ? 'squid' : requiredRelease(required),
+    require_feature_tunables: Number(required.tunables),
+    require_feature_tunables2: Number(required.tunables2),
+    has_v2_rules: Number(required.v2Rules),
+    require_feature_tunables3: Number(required.tunables3),
+    has_v3_rules: Number(required.v3Rules),
+    has_v4_buckets: Number(required.v4Buckets),
+    require_feature_tunables5: Number(required.tunables5),
+    has_v5_rules: Number(required.v5Rules),
     ...(squid ? { has_msr_rules: Number(msrRules) } : {})
   }
 }
 
-/** A 16.16 fixed point weight as a C float. */
+/** Converts a 16.16 fixed-point weight to a single-precision float, as Ceph does. */
 const asFloat = (weight: number): number => Math.fround(weight) / 0x10000
 
-/** Exactly one weight for each item; some maps have too many or too few: update_choose_args() */
-function fitted(weights: readonly number[], size: number): number[] {
+/** Pads or truncates a weight-set to one weight per bucket item, like Ceph's `update_choose_args()`. */
+function resizeWeights(weights: readonly number[], size: number): number[] {
   return Array.from({ length: size }, (_, i) => weights[i] ?? 0)
 }
 
 function argJson({ weightSet, ids }: CrushChooseArg, bucket: CrushBucket, positions: number): CrushChooseArgJson {
   const size = bucket.items.length
-  const weights = weightSet.length === positions ? weightSet.map(each => fitted(each, size)) : weightSet
+  const weights = weightSet.length === positions ? weightSet.map(each => resizeWeights(each, size)) : weightSet
   return {
     bucket_id: bucket.id,
     ...(weights.length > 0 ? { weight_set: weights.map(each => each.map(asFloat)) } : {}),
@@ -293,7 +297,7 @@ function argsJson(args: CrushChooseArgMap, buckets: CrushMap['buckets']): CrushC
   })
 }
 
-/** The choose_args as `ceph osd crush dump -f json` prints them. */
+/** Converts the choose_args to JSON as `ceph osd crush dump -f json` prints them. */
 function chooseArgsToJson({ chooseArgs, buckets }: CrushMap): CrushMapJson['choose_args'] {
   const pools = [...chooseArgs].sort(([a], [b]) => (a < b ? -1 : 1))
   return Object.fromEntries(pools.map(([pool, args]) => [String(pool), argsJson(args, buckets)]))
@@ -315,7 +319,7 @@ function devicesJson(map: CrushMap): CrushDeviceJson[] {
   })
 }
 
-/** By id; the type of devices has a name even if the map has none for it. */
+/** Converts the bucket types to JSON, sorted by id. Type 0 is named `device` if the map does not name it. */
 function typesJson({ typeMap }: CrushMap): CrushTypeJson[] {
   const named = typeMap.size > 0 && !typeMap.has(0) ? [[0, 'device'] as const, ...typeMap] : [...typeMap]
   return named.sort(([a], [b]) => a - b).map(([id, name]) => ({ type_id: id, name }))
@@ -336,7 +340,10 @@ function bucketJson(bucket: CrushBucket, { nameMap, typeMap }: CrushMap): CrushB
   }
 }
 
-/** Pacific wrote the sizes of pools that a rule is for, Quincy 1 and 100 for all, Squid tunables of its own. */
+/**
+ * Infers the release that wrote a CRUSH map: Pacific wrote per-rule size bounds, Quincy writes 1 and 100, and Squid
+ * adds the MSR tunables.
+ */
 function releaseOf({ tunables, rules }: CrushMap): number {
   if (tunables.msrDescents !== undefined) return Release.Squid
   const bounded = rules.some(rule => rule !== undefined && (rule.minSize !== 1 || rule.maxSize !== 100))
@@ -344,10 +351,10 @@ function releaseOf({ tunables, rules }: CrushMap): number {
 }
 
 /**
- * The map as `ceph osd crush dump -f json` and `crushtool --dump` print it, names and order included:
- * src/crush/CrushWrapper.cc, dump().
+ * Converts a CRUSH map to JSON as `ceph osd crush dump -f json` and `crushtool --dump` print it, with the same keys and
+ * order. Implements `CrushWrapper::dump()`.
  *
- * @param release number of the release to print it as, 16 for Pacific; by default the one that the map looks like
+ * @param release Number of the release whose format to use, such as 16 for Pacific. Default: inferred from the map.
  */
 export function crushMapToJson(map: CrushMap, release: number = releaseOf(map)): CrushMapJson {
   return {

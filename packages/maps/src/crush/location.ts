@@ -1,29 +1,32 @@
 import type { CrushMap } from './map.js'
 
-/** Where something is, by the name of the type: `['datacenter', 'east'], ['host', 'a']`. A type may have several names. */
+/**
+ * A CRUSH location as pairs of bucket type and name: `['datacenter', 'east'], ['host', 'a']`. A type may occur more
+ * than once.
+ */
 export type CrushLocation = readonly (readonly [type: string, name: string])[]
 
 /**
- * How far an item is from a place: the type of the smallest bucket that both are in, 0 for the item itself. Undefined if
- * there is no such bucket: CrushWrapper::get_common_ancestor_distance()
+ * Returns the distance between an item and a CRUSH location: the type id of their lowest common ancestor, 0 for the
+ * item itself, or undefined if they have none. Implements `CrushWrapper::get_common_ancestor_distance()`.
  */
-export function crushDistance(map: CrushMap, item: number, place: CrushLocation): number | undefined {
-  const near: number[] = []
+export function crushDistance(map: CrushMap, item: number, location: CrushLocation): number | undefined {
+  const distances: number[] = []
   for (let id: number | undefined = item; id !== undefined; id = parentOf(map, id)) {
     const type = id >= 0 ? 0 : map.buckets[-1 - id]!.type
     const [typeName, name] = [map.typeMap.get(type), map.nameMap.get(id)]
-    if (place.some(at => at[0] === typeName && at[1] === name)) near.push(type)
+    if (location.some(at => at[0] === typeName && at[1] === name)) distances.push(type)
   }
-  return near.length === 0 ? undefined : Math.min(...near)
+  return distances.length === 0 ? undefined : Math.min(...distances)
 }
 
 const parents = new WeakMap<CrushMap, ReadonlyMap<number, number>>()
 
-/** The first bucket that has an item, but for the shadows that device classes have. */
+/** Returns the id of the first bucket that contains an item, ignoring the shadow buckets of device classes. */
 function parentOf(map: CrushMap, item: number): number | undefined {
-  const known = parents.get(map) ?? findParents(map)
-  parents.set(map, known)
-  return known.get(item)
+  const cached = parents.get(map) ?? findParents(map)
+  parents.set(map, cached)
+  return cached.get(item)
 }
 
 function findParents({ buckets, nameMap }: CrushMap): ReadonlyMap<number, number> {

@@ -1,9 +1,9 @@
 /*
-  What a CRUSH map says                      src/crush/crush.h, src/crush/CrushWrapper.h
+  Types of a CRUSH map                       src/crush/crush.h, src/crush/CrushWrapper.h
 */
 import type { CrushBucket } from './buckets.js'
 
-/** What a step does: src/crush/crush.h, crush_opcodes */
+/** Opcodes of CRUSH rule steps: `crush_opcodes` in src/crush/crush.h. */
 export const CrushRuleOp = {
   Noop: 0,
   Take: 1,
@@ -24,37 +24,40 @@ export const CrushRuleOp = {
 } as const
 export type CrushRuleOp = (typeof CrushRuleOp)[keyof typeof CrushRuleOp]
 
-/** For which pools a rule is: src/crush/crush.h, crush_rule_type, and before Squid the pool's own type. */
+/** Types of CRUSH rules: `crush_rule_type` in src/crush/crush.h. Before Squid, a rule's type was the pool type. */
 export const CrushRuleType = { Replicated: 1, Erasure: 3, MsrFirstn: 4, MsrIndep: 5 } as const
 export type CrushRuleType = (typeof CrushRuleType)[keyof typeof CrushRuleType]
 
 export interface CrushRuleStep {
-  /** A {@link CrushRuleOp}; other numbers are kept as they come. */
+  /** Opcode: a {@link CrushRuleOp}. Unknown numbers are preserved. */
   readonly op: number
-  /** The item to take, how many to choose, the value to set. */
+  /** First operand: the item to take, the number of items to choose, or the value to set. */
   readonly arg1: number
-  /** The type of the buckets to choose. */
+  /** Second operand: the bucket type to choose. */
   readonly arg2: number
 }
 
-/** How the places for an object are chosen. */
+/** A CRUSH rule: the sequence of steps that selects the OSDs for a PG. */
 export interface CrushRule {
-  /** Today the rule's own id. */
+  /** Legacy ruleset number. In current releases it equals the rule id. */
   readonly ruleset: number
-  /** A {@link CrushRuleType}; other numbers are kept as they come. */
+  /** Rule type: a {@link CrushRuleType}. Unknown numbers are preserved. */
   readonly type: number
-  /** Sizes of pools that the rule was for; 1 and 100 since Quincy, which has no such bounds. */
+  /**
+   * Minimum pool size that the rule applies to. Quincy dropped the bounds, and writes 1 and 100 for `minSize` and
+   * `maxSize`.
+   */
   readonly minSize: number
   readonly maxSize: number
   readonly steps: readonly CrushRuleStep[]
 }
 
-/** Whether all steps of a rule are tried again together, which came with Squid: see msr.ts */
+/** Returns whether a rule is a multi-step retry (MSR) rule, introduced in Squid. See msr.ts. */
 export function isMsrRule({ type }: CrushRule): boolean {
   return type === CrushRuleType.MsrFirstn || type === CrushRuleType.MsrIndep
 }
 
-/** Settings for how CRUSH chooses. */
+/** Tunables of the CRUSH algorithm. */
 export interface CrushTunables {
   readonly chooseLocalTries: number
   readonly chooseLocalFallbackTries: number
@@ -62,15 +65,18 @@ export interface CrushTunables {
   readonly chooseleafDescendOnce: number
   readonly chooseleafVaryR: number
   readonly strawCalcVersion: number
-  /** Bit `1 << alg` for each CrushBucketAlg that new buckets may have. */
+  /** Bitmask of the algorithms allowed for new buckets: bit `1 << alg` for each CrushBucketAlg. */
   readonly allowedBucketAlgs: number
   readonly chooseleafStable: number
-  /** Undefined, as the one below, in maps for peers before Squid. */
+  /**
+   * Maximum number of descents for MSR rules. Undefined, like `msrCollisionTries`, in maps encoded for peers before
+   * Squid.
+   */
   readonly msrDescents?: number | undefined
   readonly msrCollisionTries?: number | undefined
 }
 
-/** set_tunables_legacy(): what a map without tunables means. */
+/** Tunables of a CRUSH map that encodes none, as set by Ceph's `set_tunables_legacy()`. */
 export const LEGACY_TUNABLES: CrushTunables = {
   chooseLocalTries: 2,
   chooseLocalFallbackTries: 5,
@@ -82,74 +88,74 @@ export const LEGACY_TUNABLES: CrushTunables = {
   chooseleafStable: 0
 }
 
-/** Squid's value for both MSR tunables when a map has none. */
+/** Default value of both MSR tunables in Squid. */
 export const DEFAULT_MSR_TUNABLE = 100
 
-/** Whether a map has settings for MSR rules that older clients do not know. */
+/** Returns whether a map has non-default MSR tunables, which clients before Squid do not support. */
 export function hasMsrTunables({ msrDescents, msrCollisionTries }: CrushTunables): boolean {
   return [msrDescents, msrCollisionTries].some(value => (value ?? DEFAULT_MSR_TUNABLE) !== DEFAULT_MSR_TUNABLE)
 }
 
 /** Device classes, and the shadow hierarchies that contain only the devices of one class. */
 interface CrushClasses {
-  /** Class by device, and by shadow bucket. */
+  /** Device class id of each device and shadow bucket. */
   readonly classMap: ReadonlyMap<number, number>
-  /** Name by class: `hdd`. */
+  /** Name of each device class, such as `hdd`, keyed by class id. */
   readonly className: ReadonlyMap<number, string>
-  /** For a bucket, by class, the shadow bucket with the devices of that class: `default~hdd` for `default`. */
+  /** Shadow bucket ids, keyed by bucket id and then class id: `default~hdd` holds the HDDs under `default`. */
   readonly classBucket: ReadonlyMap<number, ReadonlyMap<number, number>>
 }
 
-/** Other weights and ids for the items of one straw2 bucket. */
+/** Weight and id overrides for the items of one straw2 bucket (`crush_choose_arg`). */
 export interface CrushChooseArg {
-  /** Weights of the items, by place; the last entry also counts for all later places. */
+  /** Item weights for each result position. The last entry also applies to all later positions. */
   readonly weightSet: readonly (readonly number[])[]
-  /** Ids to hash instead of the items' own; empty for none. */
+  /** Ids to hash instead of the items' own ids. Empty if not overridden. */
   readonly ids: readonly number[]
 }
 
-/** By id of the bucket. */
+/** One set of CRUSH choose_args, keyed by bucket id. */
 export type CrushChooseArgMap = ReadonlyMap<number, CrushChooseArg>
 
-/** The key for pools that have no choose_args of their own: DEFAULT_CHOOSE_ARGS */
+/** Key of the choose_args that apply to pools without their own entry. */
 export const DEFAULT_CHOOSE_ARGS = -1n
 
-/** How a decoded map was written, kept so that it is written again byte for byte. */
+/** Original encoding of a decoded CRUSH map, kept so that the map re-encodes byte for byte. */
 interface CrushEncoding {
-  /** How many of the optional groups behind the names there were. */
+  /** Number of optional field groups that followed the name maps. */
   readonly groups: number
-  /** Names whose ids took 64 bits, as old releases wrote them. */
+  /** Name maps whose keys were encoded as 64 bits, as old releases did. */
   readonly wide: readonly CrushNames[]
-  /** What a newer encoder appended and this package does not know. */
+  /** Unknown trailing bytes that a newer encoder appended. */
   readonly tail: Uint8Array
 }
 
-/** The maps of names. */
+/** Property names of a CRUSH map's three name maps. */
 export type CrushNames = 'typeMap' | 'nameMap' | 'ruleNameMap'
 
-/** Where data is placed: the hierarchy of devices and the rules to choose among them. */
+/** A CRUSH map: the hierarchy of devices, and the rules that place data on them. */
 export interface CrushMap extends CrushClasses {
-  /** By slot: the bucket with id −1 − i is `buckets[i]`; undefined for none. */
+  /** Bucket slots: the bucket with id −1 − i is `buckets[i]`. Empty slots are undefined. */
   readonly buckets: readonly (CrushBucket | undefined)[]
-  /** By id; undefined for none. */
+  /** Rules, indexed by rule id. Empty slots are undefined. */
   readonly rules: readonly (CrushRule | undefined)[]
-  /** As it was written. Ceph ignores it and counts up to the highest device in a bucket or with a name. */
+  /** Device count as encoded. Ceph ignores it and recomputes the count from the highest device id in the map. */
   readonly maxDevices: number
-  /** Names of types: 0 → `osd`, 1 → `host`. */
+  /** Bucket type names by type id: 0 → `osd`, 1 → `host`. */
   readonly typeMap: ReadonlyMap<number, string>
-  /** Names of devices and buckets. */
+  /** Names of devices and buckets, keyed by id. */
   readonly nameMap: ReadonlyMap<number, string>
   readonly ruleNameMap: ReadonlyMap<number, string>
   readonly tunables: CrushTunables
-  /** By pool; −1 for those without choose_args of their own. */
+  /** Weight-set and id overrides, keyed by pool id. Key −1 applies to pools without their own entry. */
   readonly chooseArgs: ReadonlyMap<bigint, CrushChooseArgMap>
-  /** How it was written; leave it out of maps that are made here. */
+  /** Original encoding of a decoded map. Omit it when constructing a map. */
   readonly encoding?: CrushEncoding | undefined
 }
 
 const deviceCounts = new WeakMap<CrushMap, number>()
 
-/** One more than the highest id that is in a bucket or has a name: finalize() */
+/** Returns the highest device id that is in a bucket or has a name, plus one, like Ceph's `finalize()`. */
 export function countDevices(map: CrushMap): number {
   let count = deviceCounts.get(map)
   if (count !== undefined) return count

@@ -1,54 +1,58 @@
 /*
-  Running an MSR rule                        src/crush/mapper.c, crush_msr_do_rule()
-    set_msr_descents, set_msr_collision_tries          for this rule
-    take, choosemsr …, emit                            a block; more may follow
+  Multi-step retry (MSR) rules               src/crush/mapper.c, crush_msr_do_rule()
+    set_msr_descents, set_msr_collision_tries          optional overrides for this rule
+    take, choosemsr …, emit                            one block; more may follow
 
-  By "choosemsr 4 host, choosemsr 2 osd", the places of a block are cut into four strides of two, one for each host. Places that
-  stay empty, since an OSD is out, are tried again from the top. So they may get another host.
+  "choosemsr 4 host, choosemsr 2 osd" divides a block's result positions into four strides of two, one per host. A position
+  that stays empty because an OSD is out is retried from the root, so it may move to another host.
 */
 import { CrushPlacementError } from '../errors.js'
 import { CRUSH_ITEM_NONE } from './choose.js'
 import { CrushRuleOp, CrushRuleType, DEFAULT_MSR_TUNABLE } from './map.js'
-import { bucketOf, chooseItem, isOut, itemsToDraw, spend } from './place.js'
+import { bucketOf, chooseItem, isOut, itemsToDraw, spend } from './bucket-choose.js'
 import type { CrushBucket } from './buckets.js'
 import type { CrushRule, CrushRuleStep } from './map.js'
-import type { Placement } from './place.js'
+import type { Placement } from './bucket-choose.js'
 
-/** Ceph's hierarchies have no more levels: src/crush/crush.h, CRUSH_MAX_DEPTH */
+/** Maximum depth of a CRUSH hierarchy: CRUSH_MAX_DEPTH in src/crush/crush.h. */
 const MAX_LEVELS = 10
 
-/** A choosemsr step. */
+/** State of one `choosemsr` step during rule evaluation. */
 interface MsrStep {
-  /** Of the items to choose. */
+  /** Type of the items to choose. */
   readonly type: number
-  /** How many places each item gets. */
+  /** Stride length: the number of result positions per chosen item. */
   readonly length: number
-  /** The items of each stride, somewhere in its places. No two strides have the same. */
+  /** Items chosen so far, each stored at a position within its stride. No two strides share an item. */
   readonly used: number[]
 }
 
-/** A block while it is placed. */
+/** State of one take … emit block of an MSR rule during evaluation. */
 interface Block {
   readonly placement: Placement
-  /** How many places the whole rule has. */
+  /** Number of result positions of the whole rule. */
   readonly size: number
   readonly steps: readonly MsrStep[]
   readonly collisionTries: number
-  readonly emit: (place: number, device: number) => void
-  /** How often all steps were tried before. */
+  readonly emit: (position: number, device: number) => void
+  /** Number of completed descents through the block's steps. */
   pass: number
 }
 
-/** Places that belong together, `end` not included. */
+/** Range of result positions that share one chosen item. `end` is exclusive. */
 interface Stride {
   readonly index: number
   readonly start: number
   readonly end: number
 }
 
-const isIn = ({ start, end }: Stride, place: number): boolean => place >= start && place < end
+const isIn = ({ start, end }: Stride, position: number): boolean => position >= start && position < end
 
-/** Draws from a bucket, and from the buckets that it draws. @throws CrushPlacementError where Ceph would crash */
+/**
+ * Descends from a bucket until it draws an item of the given type.
+ *
+ * @throws CrushPlacementError on input that would crash Ceph.
+ */
 function descend({ placement }: Block, root: CrushBucket, type: number, r: number, position: number): number {
   let bucket = root
   for (;;) {
@@ -56,7 +60,9 @@ function descend({ placement }: Block, root: CrushBucket, type: number, r: numbe
     const item = chooseItem(placement, bucket, r, position)
     if (item >= 0) {
       if (type === 0) return item
-      throw new CrushPlacementError(`The bucket ${bucket.id} has a device where the rule wants buckets of type ${type}`)
+      throw new CrushPlacementError(
+        `The bucket ${bucket.id} contains a device where the rule expects buckets of type ${type}`
+      )
     }
     bucket = bucketOf(placement, item)
     if (bucket.type === type) return item
@@ -64,52 +70,57 @@ function descend({ placement }: Block, root: CrushBucket, type: number, r: numbe
 }
 
 /**
- * Whether other strides have all that a bucket can give. That saves thousands of draws where there are fewer hosts than a
- * rule wants.
+ * Returns whether other strides already use every item that a bucket can yield. This shortcut saves thousands of draws
+ * if there are fewer hosts than the rule requires.
  *
- * @param levels how far to look below the bucket
+ * @param levels Maximum depth to search below the bucket.
  */
-function isUsedUp(
+function isExhausted(
   placement: Placement,
   bucket: CrushBucket,
   type: number,
   position: number,
-  isOfOther: (item: number) => boolean,
+  isUsedElsewhere: (item: number) => boolean,
   levels = MAX_LEVELS
 ): boolean {
   spend(placement, 1)
   const items = levels === 0 ? [] : itemsToDraw(placement, bucket, position)
-  const isGone = (item: number): boolean => {
+  const isUnavailable = (item: number): boolean => {
     const below = placement.map.buckets[-1 - item]
     const isAbove = below !== undefined && below.type !== type
-    return isOfOther(item) || (isAbove && isUsedUp(placement, below, type, position, isOfOther, levels - 1))
+    return (
+      isUsedElsewhere(item) || (isAbove && isExhausted(placement, below, type, position, isUsedElsewhere, levels - 1))
+    )
   }
-  return items.length > 0 && items.every(isGone)
+  return items.length > 0 && items.every(isUnavailable)
 }
 
-/** An item that no other stride of the same range has; undefined when there is none or all tries are used up. */
+/**
+ * Chooses an item that no other stride in the range uses. Returns undefined if there is none, or the retries are
+ * exhausted.
+ */
 function chooseFor(block: Block, root: CrushBucket, step: MsrStep, stride: Stride, range: Stride): number | undefined {
   const { placement, size, pass, collisionTries } = block
-  const isOfOther = (item: number): boolean => {
+  const isUsedElsewhere = (item: number): boolean => {
     const owner = step.used.indexOf(item, range.start)
     return isIn(range, owner) && !isIn(stride, owner)
   }
   const r = (pass * size + stride.index) << 16
   for (let tries = 0; tries < collisionTries; tries++) {
     const item = descend(block, root, step.type, (r + tries) | 0, stride.index)
-    if (!isOfOther(item)) return item
-    if (tries === 0 && isUsedUp(placement, root, step.type, stride.index, isOfOther)) return undefined
+    if (!isUsedElsewhere(item)) return item
+    if (tries === 0 && isExhausted(placement, root, step.type, stride.index, isUsedElsewhere)) return undefined
   }
   return undefined
 }
 
-/** Tries once to fill the empty places of a range. @returns how many it has filled */
+/** Makes one attempt to fill the empty positions of a range, and returns the number of positions filled. */
 function fill(block: Block, root: CrushBucket, level: number, range: Stride): number {
   const { placement, steps } = block
   const { [level]: step, length: levels } = steps
   const { type, length, used } = step!
   const devices = steps[levels - 1]!.used
-  const inVain: number[] = []
+  const fruitless: number[] = []
   let filled = 0
   for (let [index, start] = [0, range.start]; start < range.end; index++, start += length) {
     const stride = { index, start, end: Math.min(start + length, range.end) }
@@ -121,25 +132,28 @@ function fill(block: Block, root: CrushBucket, level: number, range: Stride): nu
     const below = type === 0 ? 1 : fill(block, bucketOf(placement, item), level + 1, stride)
     filled += below
     if (isIn(stride, used.indexOf(item, start))) continue
-    const place = used.indexOf(CRUSH_ITEM_NONE, start)
-    used[place] = item
-    if (below === 0) inVain.push(place)
+    const position = used.indexOf(CRUSH_ITEM_NONE, start)
+    used[position] = item
+    if (below === 0) fruitless.push(position)
   }
-  // Only now: until the next pass, the other strides do without them.
-  for (const place of inVain) used[place] = CRUSH_ITEM_NONE
+  // Release items that yielded no device only now, so that the other strides cannot choose them in this pass.
+  for (const position of fruitless) used[position] = CRUSH_ITEM_NONE
   return filled
 }
 
-/** The steps of a block, and how many places they ask for; no steps if they cannot choose devices. */
-function stepsOf(choose: readonly CrushRuleStep[], size: number): { steps: MsrStep[]; wanted: number } {
-  let wanted = 1
-  const fromBelow = choose.toReversed().map(({ arg1, arg2: type }) => {
-    const step = { type, length: wanted, used: new Array<number>(size).fill(CRUSH_ITEM_NONE) }
-    wanted *= arg1 === 0 ? size : arg1 >>> 0
+/**
+ * Returns the steps of an MSR block and the number of positions that they request. The steps are empty if they cannot
+ * yield devices.
+ */
+function stepsOf(choose: readonly CrushRuleStep[], size: number): { steps: MsrStep[]; requested: number } {
+  let requested = 1
+  const bottomUp = choose.toReversed().map(({ arg1, arg2: type }) => {
+    const step = { type, length: requested, used: new Array<number>(size).fill(CRUSH_ITEM_NONE) }
+    requested *= arg1 === 0 ? size : arg1 >>> 0
     return step
   })
-  const choosesDevices = fromBelow.every(({ type }, i) => (type === 0) === (i === 0))
-  return { steps: choosesDevices && choose.length <= MAX_LEVELS ? fromBelow.reverse() : [], wanted }
+  const choosesDevices = bottomUp.every(({ type }, i) => (type === 0) === (i === 0))
+  return { steps: choosesDevices && choose.length <= MAX_LEVELS ? bottomUp.reverse() : [], requested }
 }
 
 interface Choice {
@@ -147,7 +161,7 @@ interface Choice {
   readonly choose: CrushRuleStep[]
 }
 
-/** What the rule chooses, block by block; undefined for steps of another form. */
+/** Splits the steps of an MSR rule into take … emit blocks. Returns undefined if the rule is malformed. */
 function choicesOf(steps: readonly CrushRuleStep[]): Choice[] | undefined {
   const choices: Choice[] = []
   let open: Choice | undefined
@@ -162,7 +176,7 @@ function choicesOf(steps: readonly CrushRuleStep[]): Choice[] | undefined {
   return open === undefined ? choices : undefined
 }
 
-/** Like {@link crushDoRule}, for a rule of an MSR type. */
+/** Implements {@link crushDoRule} for MSR rules. */
 export function doMsrRule(placement: Placement, { type, steps }: CrushRule, size: number): number[] {
   const { tunables } = placement.map
   let { msrDescents: descents = DEFAULT_MSR_TUNABLE, msrCollisionTries: collisionTries = DEFAULT_MSR_TUNABLE } =
@@ -178,13 +192,13 @@ export function doMsrRule(placement: Placement, { type, steps }: CrushRule, size
   if (choices?.every(({ take, choose }) => take < 0 || choose.length === 0) !== true) return []
   const isFirstn = type === CrushRuleType.MsrFirstn
   const result = isFirstn ? [] : new Array<number>(size).fill(CRUSH_ITEM_NONE)
-  const emit = (place: number, device: number): void => void (result[isFirstn ? result.length : place] = device)
+  const emit = (position: number, device: number): void => void (result[isFirstn ? result.length : position] = device)
   let start = 0
   for (const { take, choose } of choices) {
     if (choose.length === 0) throw new CrushPlacementError(`The rule takes ${take} and chooses nothing below it`)
     const root = bucketOf(placement, take)
-    const { steps, wanted } = stepsOf(choose, size)
-    const end = Math.min(start + wanted, size)
+    const { steps, requested } = stepsOf(choose, size)
+    const end = Math.min(start + requested, size)
     const block = { placement, size, steps, collisionTries, emit, pass: 0 }
     let empty = steps.length === 0 ? 0 : end - start
     for (; empty > 0 && block.pass < descents; block.pass++) empty -= fill(block, root, 0, { index: 0, start, end })

@@ -1,16 +1,16 @@
 import { like, map, printed, record, string, u64 } from '@cephwire/codec/struct'
 import type { Json, Value } from '@cephwire/codec/struct'
 
-/** Features that data on disk was written with: by bit, from 1 to 63. */
+/** Codec for one feature set of a CompatSet: the on-disk features in use, as bits 1 to 63. */
 const featureSetCodec = like(
   record({
-    /** The bits of `names`, as on the wire: old releases set wrong ones. */
+    /** Bitmask of the features in `names`, exactly as encoded. Old releases set incorrect bits. */
     mask: u64,
-    /** By the number of the bit. */
+    /** Feature names, keyed by bit number. */
     names: map(u64, string)
   }),
   {
-    /** Names by `feature_` and the number of the bit. */
+    /** Converts a feature set to JSON, keyed by `feature_<bit>`. */
     json: ({ names }): Readonly<Record<string, string>> => {
       const byBit = Object.entries(map(u64, string).json(names))
       return Object.fromEntries(byBit.map(([bit, name]) => [`feature_${bit}`, name]))
@@ -20,14 +20,16 @@ const featureSetCodec = like(
 type FeatureSet = Value<typeof featureSetCodec>
 export type FeatureSetJson = Json<typeof featureSetCodec>
 
-/** What a program has to know before it touches data: src/include/CompatSet.h */
+/**
+ * Codec for `CompatSet` (src/include/CompatSet.h): the on-disk features that a daemon must support to access the data.
+ */
 export const compatSetCodec = printed(
   record({
-    /** May be unknown to whoever reads or writes. */
+    /** Features that neither readers nor writers need to support. */
     compat: featureSetCodec,
-    /** May be unknown to whoever reads. */
+    /** Features that writers must support, but readers need not. */
     roCompat: featureSetCodec,
-    /** Has to be known. */
+    /** Features that both readers and writers must support. */
     incompat: featureSetCodec
   })
 )
@@ -35,7 +37,7 @@ export interface CompatSet extends Value<typeof compatSetCodec> {}
 export interface CompatSetJson extends Json<typeof compatSetCodec> {}
 export const { json: compatSetToJson } = compatSetCodec
 
-/** A feature set of these names by bit. */
+/** Creates a feature set from feature names keyed by bit number. */
 function featureSet(names: Readonly<Record<number, string>> = {}): FeatureSet {
   const pairs = Object.entries(names).map(([bit, name]) => [BigInt(bit), name] as const)
   return { mask: pairs.reduce((mask, [bit]) => mask | (1n << bit), 0n), names: new Map(pairs) }
@@ -44,10 +46,10 @@ function featureSet(names: Readonly<Record<number, string>> = {}): FeatureSet {
 const INLINE = 7n
 const inline = { 7: 'mds uses inline data' }
 
-/** Of maps from before they had a version for it: src/mds/MDSMap.cc, get_compat_set_base */
+/** Default CompatSet for MDSMaps that predate the field: `get_compat_set_base()` in src/mds/MDSMap.cc. */
 export const BASE_COMPAT: CompatSet = { ...compatSetCodec.zero, incompat: featureSet({ 1: 'base v0.20' }) }
 
-/** Of daemons that do not say: get_compat_set_v16_2_4 */
+/** Default CompatSet for MDS daemons that do not report one: `get_compat_set_v16_2_4()`. */
 export const PACIFIC_COMPAT: CompatSet = {
   ...compatSetCodec.zero,
   incompat: featureSet({
@@ -64,12 +66,12 @@ export const PACIFIC_COMPAT: CompatSet = {
   })
 }
 
-/** Whether it names no feature at all. */
+/** Returns whether a CompatSet contains no features. */
 export function isEmptyCompat({ compat, roCompat, incompat }: CompatSet): boolean {
   return [compat, roCompat, incompat].every(({ names }) => names.size === 0)
 }
 
-/** Monitors take this feature for granted: every daemon since Nautilus knows it. */
+/** Adds the inline data feature to a CompatSet. Monitors assume it, since every MDS since Nautilus supports it. */
 export function withInline(set: CompatSet): CompatSet {
   if (set.incompat.names.has(INLINE)) return set
   const { mask, names } = set.incompat

@@ -19,22 +19,22 @@ import { compatSetCodec } from './compat-set.js'
 import { mdsInfoCodec } from './mds-info.js'
 import { mdsMapCodec } from './mdsmap.js'
 import type { Utime } from '@cephwire/codec'
-import type { Json, MostElements, Value, WireType } from '@cephwire/codec/struct'
+import type { Json, CountLimit, Value, WireType } from '@cephwire/codec/struct'
 import type { MDSMapJson } from './mdsmap.js'
 
 const clusterInfoCodec = struct(
   { v: 1, compat: 1 },
   {
-    /** Such as `client.mirror_remote`. */
+    /** Entity name on the remote cluster, such as `client.mirror_remote`. */
     clientName: string,
-    /** What the operators call the other cluster. */
+    /** Operator-assigned name of the remote cluster. */
     clusterName: string,
     fsName: string
   }
 )
 
 const peerCodec = struct({ v: 1, compat: 1 }, { uuid: string, remote: clusterInfoCodec })
-/** A file system of another cluster. */
+/** A CephFS mirroring peer: a file system in a remote cluster. */
 type MirrorPeer = Value<typeof peerCodec>
 
 const byUuid = (peers: readonly MirrorPeer[]): MirrorPeer[] => [...peers].sort((a, b) => compareUtf8(a.uuid, b.uuid))
@@ -45,14 +45,14 @@ const sortedPeers: typeof peers = {
   encode: (w, value, features) => peers.encode(w, byUuid(value), features)
 }
 
-/** Whether and where the snapshots of a file system are copied: src/mds/FSMap.cc, MirrorInfo */
+/** Codec for `MirrorInfo` (src/mds/FSMap.cc): the snapshot mirroring state and peers of a file system. */
 export const mirrorInfoCodec = printed(
   like(
     struct(
       { v: 1, compat: 1 },
       {
         mirrored: bool,
-        /** By uuid. */
+        /** Mirroring peers, sorted by UUID. */
         peers: sortedPeers
       }
     ),
@@ -71,20 +71,20 @@ export interface MirrorInfoJson extends Json<typeof mirrorInfoCodec> {}
 const filesystem = struct(
   { v: 2, compat: 1, vFor: (_features, { mirrorInfo }) => ({ structV: mirrorInfo === undefined ? 1 : 2 }) },
   {
-    /** Its number in this cluster, from 1. */
+    /** File system id within the cluster, starting at 1. */
     fscid: s32,
     mdsMap: nested(mdsMapCodec),
-    /** undefined before struct_v 2 (Pacific). */
+    /** Snapshot mirroring state. Undefined before struct_v 2 (Pacific). */
     mirrorInfo: onlySince(2, mirrorInfoCodec)
   }
 )
-/** One file system of a fsmap: src/mds/FSMap.cc, Filesystem */
+/** One file system of an FSMap: `Filesystem` in src/mds/FSMap.cc. */
 export interface Filesystem extends Value<typeof filesystem> {}
 /** A file system in the output of `ceph fs dump -f json`. */
 export interface FilesystemJson {
   readonly mdsmap: MDSMapJson
   readonly id: number
-  /** Of a file system whose snapshots are mirrored. */
+  /** Snapshot mirroring peers. Present only if mirroring is enabled. */
   readonly mirror_info?: MirrorInfoJson
 }
 
@@ -97,33 +97,33 @@ export const filesystemCodec: WireType<Filesystem, FilesystemJson> = printed(
   })
 )
 
-/** A vector in the order of the numbers that its elements have; each number comes once. */
-function byNumber<T, J>(
+/** Declares a Map that is encoded as a vector of its values, sorted by id. Duplicate ids are rejected. */
+function byId<T, J>(
   item: WireType<T, J>,
-  numberOf: (item: T) => number,
-  twice: (number: number) => string,
-  limit?: MostElements
+  idOf: (item: T) => number,
+  duplicateMessage: (id: number) => string,
+  limit?: CountLimit
 ): WireType<ReadonlyMap<number, T>, readonly J[]> {
   const items = list(item, limit)
-  const inOrder = (byNumber: ReadonlyMap<number, T>): readonly T[] => [...sortedByNumber(byNumber).values()]
+  const sorted = (byId: ReadonlyMap<number, T>): readonly T[] => [...sortedByNumber(byId).values()]
   return {
     decode(r) {
-      const byNumber = new Map<number, T>()
+      const byId = new Map<number, T>()
       for (const item of items.decode(r)) {
-        const number = numberOf(item)
-        if (byNumber.has(number)) r.fail(twice(number))
-        byNumber.set(number, item)
+        const id = idOf(item)
+        if (byId.has(id)) r.fail(duplicateMessage(id))
+        byId.set(id, item)
       }
-      return byNumber
+      return byId
     },
-    encode: (w, byNumber, features) => items.encode(w, inOrder(byNumber), features),
-    json: byNumber => items.json(inOrder(byNumber)),
+    encode: (w, byId, features) => items.encode(w, sorted(byId), features),
+    json: byId => items.json(sorted(byId)),
     min: items.min,
     zero: new Map()
   }
 }
 
-/** Ceph prints a colon in front of the fraction here. */
+/** Formats an FSMap's `btime` as Ceph does, with a colon before the fractional seconds. */
 const btimeJson = (time: Utime): string => formatUtime(time).replace(/\.(?=\d{6}\+0000$)/, ':')
 
 const fsMap = struct(
@@ -136,42 +136,42 @@ const fsMap = struct(
   },
   {
     epoch: u32,
-    /** The number of the next file system. */
+    /** Id that the next new file system will get. */
     nextFilesystemId: u64,
-    /** The file system of clients that do not name one; -1 for none. */
+    /** Id of the default file system, for clients that do not name one; -1 if there is none. */
     legacyClientFscid: s32,
-    /** What the data of a new file system is written with. */
+    /** CompatSet for newly created file systems. */
     defaultCompat: compatSetCodec,
-    /** Whether there may be more than one. */
+    /** Whether multiple file systems are allowed. */
     enableMultiple: bool,
-    /** By number. */
-    filesystems: byNumber(
+    /** File systems, keyed by id. */
+    filesystems: byId(
       filesystemCodec,
       ({ fscid }) => fscid,
-      fscid => `Two file systems with the number ${fscid}`,
-      { most: 1024, what: 'file systems' }
+      fscid => `Two file systems with the id ${fscid}`,
+      { max: 1024, noun: 'file systems' }
     ),
-    /** The number of the file system that a daemon serves, by global_id; -1 for one that stands by. */
+    /** Id of the file system that each MDS serves, keyed by global_id; -1 for a standby. */
     mdsRoles: map(u64, s32),
-    /** Daemons that stand by, by global_id. */
+    /** Standby MDS daemons, keyed by global_id. */
     standbyDaemons: map(u64, mdsInfoCodec),
-    /** The epoch in which each came, by global_id. */
+    /** Epoch in which each standby MDS joined, keyed by global_id. */
     standbyEpochs: map(u64, u32),
-    /** false before struct_v 7 (Kraken). */
+    /** Whether multiple file systems were ever allowed. False before struct_v 7 (Kraken). */
     everEnabledMultiple: since(7, bool),
-    /** When this epoch was made; undefined before struct_v 8 (Squid). */
+    /** Creation time of this epoch. Undefined before struct_v 8 (Squid). */
     btime: onlySince(8, like(utimeCodec, { json: btimeJson }))
   }
 )
 
-/** Every file system of a cluster, and the MDS daemons that serve them or stand by: src/mds/FSMap.cc */
+/** All CephFS file systems of a cluster, with their active and standby MDS daemons (src/mds/FSMap.cc). */
 export interface FSMap extends Value<typeof fsMap> {}
 
 /**
- * FSMap as monitors have written it since Jewel.
+ * Codec for the FSMap, in all encodings since Jewel.
  *
- * `encode` writes what a monitor would write for a peer with these features. A decoded map comes out byte for byte,
- * what newer releases appended included, for features of the kind that it was written for.
+ * `encode` matches a monitor's output for the given peer features. With compatible features, a decoded map re-encodes
+ * byte for byte, including fields that newer releases appended.
  */
 export const fsMapCodec = printed(
   like(fsMap, {
@@ -195,20 +195,20 @@ export type FSMapJson = Json<typeof fsMapCodec>
 
 const fsInfoCodec = struct({ v: 1, compat: 1 }, { cid: s32, name: string })
 
-/** The file systems of a cluster, as clients get to see them: src/mds/FSMapUser.cc */
+/** Codec for `FSMapUser` (src/mds/FSMapUser.cc): the ids and names of a cluster's file systems, as sent to clients. */
 export const fsMapUserCodec = printed(
   struct(
     { v: 1, compat: 1 },
     {
       epoch: u32,
-      /** The file system of clients that do not name one; -1 for none. */
+      /** Id of the default file system, for clients that do not name one; -1 if there is none. */
       legacyClientFscid: s32,
-      /** By number. */
+      /** File systems, keyed by id. */
       filesystems: like(
-        byNumber(
+        byId(
           fsInfoCodec,
           ({ cid }) => cid,
-          () => 'Two file systems with one number'
+          () => 'Two file systems with the same id'
         ),
         { json: infos => map(s32, fsInfoCodec).json(infos) }
       )
@@ -220,8 +220,9 @@ export type FSMapUser = Value<typeof fsMapUserCodec>
 export const { json: mirrorInfoToJson } = mirrorInfoCodec
 export const { json: filesystemToJson } = filesystemCodec
 /**
- * The map as `ceph fs dump -f json` prints it, names and order included: src/mds/FSMap.cc, dump().
+ * Converts an FSMap to JSON as `ceph fs dump -f json` prints it, with the same keys and order. Implements
+ * `FSMap::dump()`.
  *
- * A map with the fields of Reef or Squid is printed as those do, others as Pacific does.
+ * A map with the fields of Reef or Squid uses that release's format; any other map uses Pacific's.
  */
 export const { json: fsMapToJson } = fsMapCodec

@@ -19,7 +19,7 @@ import type { EntityAddrvec } from '@cephwire/codec'
 import type { Irregular, Value, WireType } from '@cephwire/codec/struct'
 import type { CompatSet } from './compat-set.js'
 
-/** What an MDS daemon does: src/include/ceph_fs.h, CEPH_MDS_STATE_* */
+/** States of an MDS daemon: CEPH_MDS_STATE_* in src/include/ceph_fs.h. */
 export const MdsState = {
   DNE: 0,
   STOPPED: -1,
@@ -41,7 +41,7 @@ export const MdsState = {
 } as const
 export type MdsState = (typeof MdsState)[keyof typeof MdsState]
 
-/** Where the name that Ceph prints is not `up:` and the constant in lower case: ceph_mds_state_name */
+/** MDS state names that `ceph_mds_state_name()` does not print as `up:` plus the lowercase constant. */
 const printedStates: Readonly<Partial<Record<string, string>>> = {
   DNE: 'down:dne',
   STOPPED: 'down:stopped',
@@ -55,12 +55,12 @@ const names: ReadonlyMap<number, string> = new Map(
   Object.entries(MdsState).map(([name, state]) => [state, printedStates[name] ?? `up:${name.toLowerCase()}`])
 )
 
-/** `up:active` for 13; `???` for a state without a name, as Ceph has it. */
+/** Returns the name of an MDS state, such as `up:active` for 13. Like Ceph, returns `???` for an unknown state. */
 export function mdsStateName(state: number): string {
   return names.get(state) ?? '???'
 }
 
-/** Before struct_v 4, Ceph writes addresses for peers that know no other form either. */
+/** Field override for mds_info_t before struct_v 4, whose address is always encoded in legacy form. */
 const oldestAddrs: Irregular = structV => {
   const { decode, encode } = singleAddr()
   return structV < 4 ? { addrs: { decode, encode: (w, addrs) => encode(w, addrs as EntityAddrvec, 0n) } } : undefined
@@ -80,43 +80,43 @@ const mdsInfo = struct(
     irregular: oldestAddrs
   },
   {
-    /** A daemon that starts again has another one. */
+    /** The daemon's global_id, which changes on each restart. */
     globalId: u64,
-    /** The part after `mds.`. */
+    /** Daemon name, without the `mds.` prefix. */
     name: string,
-    /** The part of the file system that it serves; -1 for none. */
+    /** MDS rank that the daemon holds; -1 if it holds none. */
     rank: s32,
-    /** How often the rank was taken. */
+    /** Incarnation number of the rank. */
     inc: s32,
-    /** A MdsState; other numbers are kept as they come. */
+    /** Daemon state: an {@link MdsState}. Unknown numbers are preserved. */
     state: like(s32, { json: mdsStateName }),
-    /** Counts what the daemon asked for. */
+    /** Sequence number of the daemon's state change requests. */
     stateSeq: like(u64, { json: dumpInt }),
     addrs: before(8, singleAddr(), entityAddrvecCodec),
-    /** Since when it is silent; 0 for a daemon that is well. */
+    /** Time since which the daemon has been laggy; zero if it is responsive. */
     laggySince: like(utimeCodec, {
       json: ({ sec, nsec }) => (sec === 0 && nsec === 0 ? undefined : formatUtime({ sec, nsec }))
     }),
-    /** The rank it stands by for, before Nautilus; -1 for any. */
+    /** Rank that the daemon is a standby for; -1 for any. Used before Nautilus. */
     standbyForRank: s32,
-    /** The daemon it stands by for, before Nautilus. */
+    /** Name of the MDS that the daemon is a standby for. Used before Nautilus. */
     standbyForName: string,
-    /** Ranks that it may move directories to. */
+    /** Ranks that the daemon may export directory subtrees to. */
     exportTargets: since(2, set(s32)),
-    /** Features of a connection; 0 before struct_v 5. */
+    /** Feature bits of the daemon's connection; 0 before struct_v 5. */
     mdsFeatures: since(5, u64),
-    /** The file system it would rather serve; -1 for any. */
+    /** Id of the file system that the daemon prefers to serve; -1 for any. */
     joinFscid: since(6, s32, -1),
-    /** Whether it follows a journal while it stands by, before Nautilus. */
+    /** Whether the daemon replays the journal while on standby. Used before Nautilus. */
     standbyReplay: since(7, bool),
-    /** 1: frozen, which keeps it from being replaced. 0 before struct_v 9. */
+    /** Daemon flags: 1 is frozen, which prevents the daemon from being replaced. 0 before struct_v 9. */
     flags: since(9, u64),
-    /** undefined before struct_v 10 (Pacific 16.2.5). */
+    /** On-disk features that the daemon supports. Undefined before struct_v 10 (Pacific 16.2.5). */
     compat: onlySince(10, like(compatSetCodec, { zero: PACIFIC_COMPAT }))
   }
 )
 
-/** One MDS daemon: src/mds/MDSMap.cc, mds_info_t */
+/** State of one MDS daemon: `mds_info_t` in src/mds/MDSMap.cc. */
 export interface MdsInfo extends Value<typeof mdsInfo> {}
 
 function dump(info: MdsInfo, compat: CompatSet) {
@@ -135,7 +135,7 @@ function dump(info: MdsInfo, compat: CompatSet) {
 }
 export interface MdsInfoJson extends ReturnType<typeof dump> {}
 
-/** MDSMap::mds_info_t::dump */
+/** Converts an MDS daemon's state to JSON. Implements `MDSMap::mds_info_t::dump()`. */
 export function mdsInfoToJson(info: MdsInfo, compat: CompatSet = info.compat ?? PACIFIC_COMPAT): MdsInfoJson {
   return dumped(dump(info, compat))
 }

@@ -1,14 +1,14 @@
 /*
   MDSMap                                     src/mds/MDSMap.cc
 
-  The fields up to cas_pool, which clients in the kernel read, depend on struct_v. A u16 `ev` comes after them, and the
-  fields after that depend on `ev`. Which versions a peer gets:
+  The fields up to cas_pool, which the kernel client reads, depend on struct_v. They are followed by a u16 `ev` (extended
+  version), on which the remaining fields depend. Versions by peer features:
 
     without PGID64       struct_v 2, which ends after cas_pool
     without MDSENC       struct_v 3, ev 5
     others               struct_v 5, with ev 16 in Pacific, 18 in Reef, 19 since Squid
 */
-import { CephFeature, dumpInt, haveFeature, ownBytes, sortedByNumber, utimeCodec } from '@cephwire/codec'
+import { CephFeature, dumpInt, haveFeature, copyBytes, sortedByNumber, utimeCodec } from '@cephwire/codec'
 import {
   before,
   blob,
@@ -40,7 +40,7 @@ import type { Bytes, StructEncoding, WireType } from '@cephwire/codec/struct'
 import type { CompatSet, FeatureSetJson } from './compat-set.js'
 import type { MdsInfo, MdsInfoJson } from './mds-info.js'
 
-/** What a file system allows: src/include/ceph_fs.h, CEPH_MDSMAP_* */
+/** Flags of a CephFS file system: CEPH_MDSMAP_* in src/include/ceph_fs.h. */
 export const MDSMapFlag = {
   NOT_JOINABLE: 1 << 0,
   ALLOW_SNAPS: 1 << 1,
@@ -52,7 +52,7 @@ export const MDSMapFlag = {
 } as const
 export type MDSMapFlag = (typeof MDSMapFlag)[keyof typeof MDSMapFlag]
 
-/** What clients of a file system may have to know, by bit: src/mds/cephfs_features.cc */
+/** Names of the CephFS client features, indexed by bit (src/mds/cephfs_features.cc). */
 const clientFeatures: readonly string[] = [
   ...Array.from({ length: 5 }, () => 'reserved'),
   'jewel',
@@ -77,37 +77,38 @@ const clientFeatures: readonly string[] = [
 ]
 
 /**
- * Names by number of the features whose bits are set, the lowest first; a bit without a name is left out.
+ * Returns the names of the CephFS client features in a bitset, keyed by bit number in ascending order. Unknown bits are
+ * omitted.
  *
- * @param bits a feature_bitset_t: bit 0 is the lowest of the first byte
+ * @param bits A `feature_bitset_t`: bit 0 is the least significant bit of the first byte.
  */
 export function cephFsFeatureNames(bits: Uint8Array): ReadonlyMap<number, string> {
   return new Map([...clientFeatures.entries()].filter(([bit]) => (((bits[bit >> 3] ?? 0) >> (bit & 7)) & 1) === 1))
 }
 
-/** Numbers of pools had 32 bits once. Ceph cuts them to that size for old peers. */
+/** Wire type of a legacy 32-bit pool id. Ceph truncates pool ids for old peers. */
 const oldPool = convert(u32, BigInt, pool => Number(BigInt.asUintN(32, pool)))
 
-const front = new Table({
+const baseTable = new Table({
   epoch: u32,
-  /** A mask of {@link MDSMapFlag}. */
+  /** Bitmask of {@link MDSMapFlag}. */
   flags: u32,
-  /** Epoch of this map in which a daemon failed last. */
+  /** MDSMap epoch of the most recent daemon failure. */
   lastFailure: u32,
-  /** The rank that has the root directory. */
+  /** Rank that holds the root directory. */
   root: s32,
-  /** Seconds after which a silent client is stale. */
+  /** Seconds of inactivity after which a client session becomes stale. */
   sessionTimeout: u32,
-  /** Seconds after which a silent client is thrown out. */
+  /** Seconds of inactivity after which a client is evicted. */
   sessionAutoclose: u32,
-  /** Bytes. */
+  /** Maximum file size in bytes. */
   maxFileSize: like(u64, { json: dumpInt }),
-  /** How many ranks there are to be. */
+  /** Target number of active ranks. */
   maxMds: s32,
-  /** By global_id. */
+  /** MDS daemons of the file system, keyed by global_id. */
   mdsInfo: like(map(u64, mdsInfoCodec), { json: () => undefined }),
   dataPools: before(3, list(oldPool), list(s64)),
-  /** Meant for deduplication; -1, or 0 in old maps. */
+  /** Pool id intended for deduplication; -1, or 0 in old maps. */
   casPool: before(
     3,
     convert(s32, BigInt, pool => Number(BigInt.asIntN(32, pool))),
@@ -115,7 +116,9 @@ const front = new Table({
   )
 })
 
-/** Once there was only whether snapshots are allowed. */
+/**
+ * Wire type of the allowed-features flags. Before `ev` 10, the field was a boolean for whether snapshots are allowed.
+ */
 const allowedFlags = before(
   10,
   convert(
@@ -127,58 +130,58 @@ const allowedFlags = before(
 )
 const ranks = set(s32)
 
-/** Stands for `ev` in maps that end before it. */
+/** Placeholder `ev` for an MDSMap that ends before the extended version field. */
 const NO_EV = -1
 
-/** By `ev`. */
-const back = new Table({
+/** Wire table of the MDSMap's extended fields, versioned by `ev`. */
+const extendedTable = new Table({
   compat: since(3, compatSetCodec, BASE_COMPAT),
   metadataPool: since(0, before(5, oldPool, s64)),
   created: since(0, utimeCodec),
   modified: since(0, utimeCodec),
-  /** The rank that keeps the tables, such as that of the snapshots. */
+  /** Rank that serves the shared tables, such as the snapshot table. */
   tableserver: since(0, s32),
-  /** Ranks that exist. */
+  /** Ranks that are in the MDS cluster. */
   in: since(0, ranks),
-  /** How often each rank was taken; since Luminous the epoch, for peers that still look. */
+  /** Incarnation of each rank. Since Luminous it holds the epoch, for compatibility with older peers. */
   inc: since(0, map(s32, s32)),
-  /** The daemon that holds a rank, by rank. */
+  /** global_id of the daemon that holds each rank, keyed by rank. */
   up: since(
     0,
     like(map(s32, u64), {
       json: up => Object.fromEntries(Array.from(sortedByNumber(up), ([rank, gid]) => [`mds_${rank}`, dumpInt(gid)]))
     })
   ),
-  /** Ranks whose daemon is lost. */
+  /** Ranks whose daemon has failed. */
   failed: since(0, ranks),
-  /** Ranks that were given up in order. */
+  /** Ranks that were stopped cleanly. */
   stopped: since(0, ranks),
-  /** Epoch of the osdmap that shuts out the daemon that failed last. */
+  /** Epoch of the osdmap that blocklists the most recently failed daemon. */
   lastFailureOsdEpoch: since(4, u32),
-  /** {@link MDSMapFlag}s that were ever set. */
+  /** Bitmask of the {@link MDSMapFlag} values that were ever set. */
   everAllowedFeatures: since(6, allowedFlags),
-  /** {@link MDSMapFlag}s that an operator set. */
+  /** Bitmask of the {@link MDSMapFlag} values that an operator set explicitly. */
   explicitlyAllowedFeatures: since(6, allowedFlags),
   inlineDataEnabled: since(7, bool),
   enabled: since(8, bool),
   /** Name of the file system. */
   fsName: since(8, string, 'cephfs'),
-  /** Ranks whose metadata is broken. */
+  /** Ranks whose metadata is damaged. */
   damaged: since(9, ranks),
-  /** Version of the balancer's program; '' for the built-in one. */
+  /** Version of the custom balancer script; '' for the built-in balancer. */
   balancer: since(11, string),
-  /** How many daemons are to stand by; -1: not decided. */
+  /** Desired number of standby daemons; -1 if unset. */
   standbyCountWanted: since(12, like(s32, { json: count => Math.max(0, count) }), -1),
   oldMaxMds: since(13, s32),
-  /** The release that clients have to be of, up to Nautilus; 0 since then. */
+  /** Minimum required client release, used up to Nautilus; 0 since then. */
   minCompatClient: since(14, u8),
-  /** A feature_bitset_t: what clients have to know, see cephFsFeatureNames. */
+  /** Features that clients must support, as a `feature_bitset_t`. See {@link cephFsFeatureNames}. */
   requiredClientFeatures: since(
     16,
     like(
       convert(
         blob,
-        (bits): Bytes => ownBytes(bits),
+        (bits): Bytes => copyBytes(bits),
         bits => bits
       ),
       {
@@ -187,53 +190,56 @@ const back = new Table({
       }
     )
   ),
-  /** Ranks that take part in balancing, in hexadecimal; undefined before Reef. */
+  /** Hexadecimal bitmask of the ranks that take part in balancing. Undefined before Reef. */
   balRankMask: onlySince(17, string),
-  /** Bytes; undefined before Reef. */
+  /** Maximum xattr size in bytes. Undefined before Reef. */
   maxXattrSize: onlySince(18, like(u64, { json: dumpInt })),
-  /** The daemon that leads the database of quiesced subvolumes; undefined, like the one below, before Squid. */
+  /** global_id of the quiesce database leader. Undefined before Squid, like `qdbClusterMembers`. */
   qdbClusterLeader: onlySince(19, u64),
   qdbClusterMembers: onlySince(19, hashSet(u64))
 })
 
-/** How a MDSMap was written. */
+/** Original encoding of a decoded MDSMap. */
 interface MDSMapEncoding extends StructEncoding {
-  /** The version of the fields after those that clients in the kernel read; undefined where there are none. */
+  /**
+   * Extended version, which governs the fields that the kernel client does not read. Undefined if the map ends before
+   * them.
+   */
   readonly ev: number | undefined
 }
 
-/** One file system: its pools, its settings, and the MDS daemons that serve it. */
-export interface MDSMap extends ReturnType<typeof front.decode>, ReturnType<typeof back.decode> {
-  /** How it was written; leave it out of values that are made here. */
+/** Map of one CephFS file system: its pools, settings and MDS daemons. */
+export interface MDSMap extends ReturnType<typeof baseTable.decode>, ReturnType<typeof extendedTable.decode> {
+  /** Original encoding of a decoded map. Omit it when constructing a map. */
   readonly encoding?: MDSMapEncoding | undefined
 }
 
 const STRUCT_V = 5
-/** The first struct_v with a length. */
+/** First MDSMap struct_v whose header includes a length. */
 const LEN_V = 4
 const NO_TAIL = new Uint8Array(0)
 
-/** The newest ev whose fields the value has. */
+/** Returns the highest extended version (`ev`) whose fields are present in an MDSMap. */
 function fullEv(map: MDSMap): number {
   if (map.qdbClusterLeader !== undefined) return 19
   if (map.maxXattrSize !== undefined) return 18
   return map.balRankMask === undefined ? 16 : 17
 }
 
-/** Versions for a peer: those that the map came in, where they are of this kind. */
+/** Selects the MDSMap versions to encode for a peer. Keeps the original versions if they suit the peer's features. */
 function encodingFor(map: MDSMap, features: Features): MDSMapEncoding {
   const { encoding } = map
   if (haveFeature(features, CephFeature.MDSENC)) {
-    const isOfNow = encoding !== undefined && encoding.structV >= LEN_V
-    return isOfNow ? encoding : { structV: STRUCT_V, ev: fullEv(map), tail: NO_TAIL }
+    const isCurrent = encoding !== undefined && encoding.structV >= LEN_V
+    return isCurrent ? encoding : { structV: STRUCT_V, ev: fullEv(map), tail: NO_TAIL }
   }
   const [structV, ev] = haveFeature(features, CephFeature.PGID64) ? [3, 5] : [2, undefined]
   return encoding?.structV === structV ? encoding : { structV, ev, tail: NO_TAIL }
 }
 
-/** What a monitor takes a daemon to know: it asks the map about those that say nothing. */
-function infoCompat({ compat = PACIFIC_COMPAT }: MdsInfo, ofMap: CompatSet): CompatSet {
-  return withInline(isEmptyCompat(compat) ? ofMap : compat)
+/** Returns the CompatSet that a monitor assumes for an MDS: the daemon's own, or the map's if the daemon's is empty. */
+function infoCompat({ compat = PACIFIC_COMPAT }: MdsInfo, mapCompat: CompatSet): CompatSet {
+  return withInline(isEmptyCompat(compat) ? mapCompat : compat)
 }
 
 function flagsState(flags: number) {
@@ -249,9 +255,9 @@ function flagsState(flags: number) {
   }
 }
 
-/** A map with the fields of Reef or Squid is printed as those do, others as Pacific does. */
+/** Converts an MDSMap to JSON, in the format of Reef or Squid if the map has their fields, otherwise in Pacific's. */
 function dump(map: MDSMap) {
-  const json = { ...front.json(map), ...back.json(map) }
+  const json = { ...baseTable.json(map), ...extendedTable.json(map) }
   const isReef = map.maxXattrSize !== undefined
   const compat = withInline(map.compat)
   const infos = Array.from(sortedByNumber(map.mdsInfo), ([gid, info]): [string, MdsInfoJson] => [
@@ -277,20 +283,21 @@ function dump(map: MDSMap) {
 export interface MDSMapJson extends ReturnType<typeof dump> {}
 
 /**
- * MDSMap in all its encodings, from Argonaut to Tentacle.
+ * Codec for the MDSMap, in all encodings from Argonaut to Tentacle.
  *
- * `encode` writes what a monitor would write for a peer with these features. A decoded map comes out byte for byte,
- * what newer releases appended included, for features of the kind that it was written for. For peers without PGID64
- * the map ends after its pools. The fields after them are then 0 or empty, and such a map can only be read from a buffer
- * that ends there too.
+ * `encode` matches a monitor's output for the given peer features. With compatible features, a decoded map re-encodes
+ * byte for byte, including fields that newer releases appended.
+ *
+ * For peers without PGID64, the encoding ends after the pools. Such a map must be the last item in its buffer, and its
+ * remaining fields decode as 0 or empty.
  */
 export const mdsMapCodec: WireType<MDSMap, MDSMapJson> = printed({
   encode(w, map, features) {
     const { structV, ev, tail } = encodingFor(map, features)
     const encodeFields = (): void => {
-      front.encode(w, map, features, structV)
+      baseTable.encode(w, map, features, structV)
       if (ev === undefined) return
-      back.encode(w.u16(ev), map, features, ev)
+      extendedTable.encode(w.u16(ev), map, features, ev)
       w.bytes(tail)
     }
     if (structV >= LEN_V) {
@@ -302,18 +309,18 @@ export const mdsMapCodec: WireType<MDSMap, MDSMapJson> = printed({
   },
   decode: r =>
     r.versionedLegacy(STRUCT_V, { compatV: LEN_V, lenV: LEN_V, wide: true }, (r, structV): MDSMap => {
-      const first = front.decode(r, structV)
-      const isWhole = structV < 3 && r.remaining === 0
-      const ev = isWhole ? undefined : structV < 2 ? 1 : r.field('ev', r => r.u16())
-      const rest = back.decode(r, ev ?? NO_EV)
+      const first = baseTable.decode(r, structV)
+      const endsEarly = structV < 3 && r.remaining === 0
+      const ev = endsEarly ? undefined : structV < 2 ? 1 : r.field('ev', r => r.u16())
+      const rest = extendedTable.decode(r, ev ?? NO_EV)
       const enabled = ev === undefined || ev < 8 ? first.epoch > 1 : rest.enabled
       const tail = structV < LEN_V ? NO_TAIL : readTail(r)
       return { ...first, ...rest, enabled, encoding: { structV, ev, tail } }
     }),
   json: dump,
-  min: 2 + front.min,
-  zero: { ...front.zero(), ...back.zero() }
+  min: 2 + baseTable.min,
+  zero: { ...baseTable.zero(), ...extendedTable.zero() }
 })
 
-/** The map of one file system as `ceph fs dump -f json` prints it, names and order included. */
+/** Converts an MDSMap to JSON as `ceph fs dump -f json` prints it, with the same keys and order. */
 export const { json: mdsMapToJson } = mdsMapCodec

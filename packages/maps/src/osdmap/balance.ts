@@ -1,5 +1,5 @@
 /*
-  How evenly the primaries of a pool are spread      src/osd/OSDMap.cc, set_rbi() and calc_rbs_size_optimal()
+  Read balance score of a pool      src/osd/OSDMap.cc, set_rbi() and calc_rbs_size_optimal()
 */
 import { CephError, formatPgId } from '@cephwire/codec'
 import { crushItemWeights } from '../crush/buckets.js'
@@ -7,73 +7,78 @@ import { CRUSH_ITEM_NONE } from '../crush/choose.js'
 import { CrushRuleOp } from '../crush/map.js'
 import { CrushPlacementError } from '../errors.js'
 import { OSD_IN } from './flags.js'
-import { affinityOf, osdMapPgToOsds, placedOsds } from './placement.js'
+import { affinityOf, osdMapPgToOsds, placementState } from './placement.js'
 import { poolOptNames } from './pool/pool-parts.js'
 import { PoolType } from './pool/pool.js'
 import type { PgId } from '@cephwire/codec'
 import type { CrushMap } from '../crush/map.js'
-import type { CrushBudget } from '../crush/place.js'
+import type { CrushBudget } from '../crush/bucket-choose.js'
 import type { OSDMap } from './osdmap.js'
 import type { PgOsds } from './placement.js'
 import type { PgPool } from './pool/pool.js'
 
-/** How many placement groups of a pool each OSD has. */
+/** Per-OSD counts of a pool's PGs and primaries. */
 interface PoolPrimaries {
-  /** By OSD, primary or not. */
-  readonly groups: ReadonlyMap<number, number>
-  /** By primary of the up set, and by primary of the acting set. */
+  /** Number of PGs on each OSD, as primary or replica. */
+  readonly pgCounts: ReadonlyMap<number, number>
+  /** Number of PGs for which each OSD is the up primary. `acting` counts acting primaries. */
   readonly stable: ReadonlyMap<number, number>
   readonly acting: ReadonlyMap<number, number>
-  /** The first group that has only OSDs with primary affinity 0. */
-  readonly reluctant: number | undefined
+  /** Seed of the first PG whose acting OSDs all have primary affinity 0. */
+  readonly zeroAffinitySeed: number | undefined
 }
 
 function count(counts: Map<number, number>, osd: number): void {
   if (osd !== CRUSH_ITEM_NONE) counts.set(osd, (counts.get(osd) ?? 0) + 1)
 }
 
-/** Far more draws than a good map needs for one group, so that a bad map fails soon. */
-const MOST_DRAWS = 1_000_000
-/** A group takes as much time as so many draws, even if nothing is drawn for it. */
-const DRAWS_OF_A_GROUP = 50
+/** Maximum number of CRUSH draws per PG. A valid map needs far fewer, so a malformed map fails early. */
+const MAX_DRAWS_PER_PG = 1_000_000
+/** Fixed cost of placing one PG, in CRUSH draws, charged even if nothing is drawn. */
+const BASE_DRAWS_PER_PG = 50
 
-function place(map: OSDMap, pg: PgId, budget: CrushBudget): PgOsds {
-  budget.left -= DRAWS_OF_A_GROUP
-  if (budget.left < 0) throw new CrushPlacementError('It takes too long')
-  const most = Math.min(MOST_DRAWS, budget.left)
-  const own = { left: most }
+function placePg(map: OSDMap, pg: PgId, budget: CrushBudget): PgOsds {
+  budget.remaining -= BASE_DRAWS_PER_PG
+  if (budget.remaining < 0) throw new CrushPlacementError('CRUSH placement exceeded its work budget')
+  const max = Math.min(MAX_DRAWS_PER_PG, budget.remaining)
+  const pgBudget = { remaining: max }
   try {
-    return osdMapPgToOsds(map, pg, { budget: own })
+    return osdMapPgToOsds(map, pg, { budget: pgBudget })
   } finally {
-    budget.left -= most - own.left
+    budget.remaining -= max - pgBudget.remaining
   }
 }
 
-/** @throws CrushPlacementError when the budget is used up, or CRUSH cannot place the pool */
+/**
+ * Places every PG of a pool, and counts the PGs and primaries per OSD.
+ *
+ * @throws CrushPlacementError if the budget is exhausted, or CRUSH cannot place the pool.
+ */
 function poolPrimaries(map: OSDMap, pool: bigint, pgNum: number, budget: CrushBudget): PoolPrimaries {
-  const osds = placedOsds(map)
-  const [groups, stable, acting] = [new Map<number, number>(), new Map<number, number>(), new Map<number, number>()]
-  let reluctant: number | undefined
+  const osds = placementState(map)
+  const [pgCounts, stable, acting] = [new Map<number, number>(), new Map<number, number>(), new Map<number, number>()]
+  let zeroAffinitySeed: number | undefined
   for (let seed = 0; seed < pgNum; seed++) {
-    const placed = place(map, { pool, seed }, budget)
-    if (reluctant === undefined && placed.acting.every(osd => affinityOf(osds, osd) === 0)) reluctant = seed
+    const placed = placePg(map, { pool, seed }, budget)
+    if (zeroAffinitySeed === undefined && placed.acting.every(osd => affinityOf(osds, osd) === 0))
+      zeroAffinitySeed = seed
     if (placed.up.length === 0) continue
-    for (const osd of new Set(placed.up)) count(groups, osd)
+    for (const osd of new Set(placed.up)) count(pgCounts, osd)
     count(stable, placed.upPrimary)
     count(acting, placed.actingPrimary)
   }
-  return { groups, stable, acting, reluctant }
+  return { pgCounts, stable, acting, zeroAffinitySeed }
 }
 
 const f32 = Math.fround
 
-/** Weights of devices in 16.16 fixed point, and their sum. */
+/** CRUSH weights of devices in 16.16 fixed point, and their sum. */
 interface DeviceWeights {
   readonly weights: ReadonlyMap<number, number>
   readonly sum: number
 }
 
-/** Weights of the devices below an item. Ceph sums floats level by level, so the order matters. */
+/** Returns the weights of all devices under a bucket. Ceph sums floats breadth-first, so the order affects rounding. */
 function weightsBelow({ buckets }: CrushMap, root: number, budget: CrushBudget): DeviceWeights {
   const weights = new Map<number, number>()
   let sum = 0
@@ -81,8 +86,8 @@ function weightsBelow({ buckets }: CrushMap, root: number, budget: CrushBudget):
   for (const id of queue) {
     const bucket = buckets[-1 - id]
     if (bucket === undefined) throw new CrushPlacementError(`There is no bucket ${id}`)
-    budget.left -= 1 + bucket.items.length
-    if (budget.left < 0) throw new CrushPlacementError('It takes too long')
+    budget.remaining -= 1 + bucket.items.length
+    if (budget.remaining < 0) throw new CrushPlacementError('CRUSH placement exceeded its work budget')
     const below = crushItemWeights(bucket)
     for (const [i, item] of bucket.items.entries()) {
       const weight = f32(below[i] ?? 0)
@@ -97,8 +102,8 @@ function weightsBelow({ buckets }: CrushMap, root: number, budget: CrushBudget):
 }
 
 /**
- * The share that each device has of what a rule places, in the order of the devices, in floats as Ceph sums them:
- * src/crush/CrushWrapper.cc, get_rule_weight_osd_map()
+ * Returns each device's share of the data that a rule places, sorted by device id, with Ceph's float rounding.
+ * Implements `CrushWrapper::get_rule_weight_osd_map()`.
  */
 function ruleWeights(map: CrushMap, ruleId: number, budget: CrushBudget): ReadonlyMap<number, number> {
   const shares = new Map<number, number>()
@@ -110,59 +115,59 @@ function ruleWeights(map: CrushMap, ruleId: number, budget: CrushBudget): Readon
   return new Map([...shares].sort(([a], [b]) => a - b))
 }
 
-/** Rounds to hundredths, in floats as Ceph does. */
+/** Rounds to two decimal places in single precision, as Ceph does. */
 const toHundredths = (value: number): number => f32(Math.floor(f32(value * 100) + 0.5) / 100)
 
-/** What is printed for a pool without a score. */
+/** Returns the `read_balance` JSON of a pool whose score cannot be computed. */
 const noScore = (error: string): ReadBalanceJson => ({ error_message: error, score_acting: 0, score_stable: 0 })
 
-/** Sums over the OSDs of a pool. */
+/** Aggregates over a pool's OSDs, from which the read balance score is computed. */
 interface Sums {
   weight: number
   weightedAffinity: number
   affinity: number
-  /** OSDs whose primary affinity is not 0. */
-  willing: number
+  /** Number of OSDs with nonzero primary affinity. */
+  eligibleOsds: number
   maxStable: number
   maxActing: number
-  /** The highest number of primaries divided by primary affinity. */
+  /** Maximum over all OSDs of the acting primary count divided by the primary affinity. */
   maxForAffinity: number
-  /** Whether an OSD with primary affinity 0 is primary. */
-  unwilling: boolean
+  /** Whether any OSD with primary affinity 0 is an acting primary. */
+  hasIneligiblePrimary: boolean
 }
 
 function sumsOf(map: OSDMap, pool: PgPool, { stable, acting }: PoolPrimaries, budget: CrushBudget): Sums {
-  const osds = placedOsds(map)
+  const osds = placementState(map)
   const sums: Sums = {
     weight: 0,
     weightedAffinity: 0,
     affinity: 0,
-    willing: 0,
+    eligibleOsds: 0,
     maxStable: 0,
     maxActing: 0,
     maxForAffinity: 0,
-    unwilling: false
+    hasIneligiblePrimary: false
   }
   for (const [osd, weight] of ruleWeights(osds.crush, pool.crushRule, budget)) {
     const affinity = affinityOf(osds, osd) / OSD_IN
-    const led = acting.get(osd) ?? 0
+    const primaryCount = acting.get(osd) ?? 0
     sums.weight = f32(sums.weight + weight)
     sums.weightedAffinity = f32(sums.weightedAffinity + f32(weight * affinity))
     sums.affinity = f32(sums.affinity + affinity)
     sums.maxStable = Math.max(sums.maxStable, stable.get(osd) ?? 0)
-    sums.maxActing = Math.max(sums.maxActing, led)
+    sums.maxActing = Math.max(sums.maxActing, primaryCount)
     if (affinity !== 0) {
-      sums.willing++
-      sums.maxForAffinity = Math.max(sums.maxForAffinity, f32(led / affinity))
-    } else if (led > 0) sums.unwilling = true
+      sums.eligibleOsds++
+      sums.maxForAffinity = Math.max(sums.maxForAffinity, f32(primaryCount / affinity))
+    } else if (primaryCount > 0) sums.hasIneligiblePrimary = true
   }
   return sums
 }
 
-/** `0.33`. Only 1/8 is halfway between two hundredths, and C rounds it to the even one. */
+/** Formats 1/size with two decimals, like printf. Only 1/8 is a tie, which C rounds to even. */
 const shareText = (size: number): string => (size === 8 ? '0.12' : (1 / size).toFixed(2))
 
-/** How evenly primaries are spread; 1 is best: set_rbi() */
+/** Computes the "fair distribution" read balance score of a pool, where 1 is optimal. Implements `set_rbi()`. */
 function fairBalance(
   map: OSDMap,
   id: bigint,
@@ -170,7 +175,7 @@ function fairBalance(
   primaries: PoolPrimaries,
   budget: CrushBudget
 ): ReadBalanceJson | undefined {
-  const count = primaries.groups.size
+  const count = primaries.pgCounts.size
   if (count === 0) return undefined
   const sums = sumsOf(map, pool, primaries, budget)
   if (sums.affinity === 0) return noScore(`pool ${id} has primary_affinity set to zero on all OSDs`)
@@ -179,23 +184,23 @@ function fairBalance(
     const lowest = shareText(pool.size)
     return noScore(`pool ${id} average primary affinity is lower than ${lowest}, read balance score is not reliable`)
   }
-  const average = toHundredths(f32(sums.affinity / sums.willing))
+  const average = toHundredths(f32(sums.affinity / sums.eligibleOsds))
   if (average === 0) {
     return noScore(`pool ${id} all OSDs have zero primary affinity, can't calculate a reliable read balance score`)
   }
-  if (primaries.reluctant !== undefined) {
-    const pg = formatPgId({ pool: id, seed: primaries.reluctant })
+  if (primaries.zeroAffinitySeed !== undefined) {
+    const pg = formatPgId({ pool: id, seed: primaries.zeroAffinitySeed })
     return noScore(
       `pool ${id} has some PGs where all OSDs are with primary_affinity 0 (at least pg ${pg}), ` +
         'read balance score may not be reliable'
     )
   }
   const perOsd = f32(pool.pgNum / count)
-  const optimal = toHundredths(f32(count / sums.willing))
+  const optimal = toHundredths(f32(count / sums.eligibleOsds))
   const stable = toHundredths(f32(sums.maxStable / perOsd))
   const forAffinity = f32(sums.maxForAffinity * f32(sums.affinity / count))
-  const acting = toHundredths(sums.unwilling ? forAffinity : f32(sums.maxActing / perOsd))
-  const unwilling =
+  const acting = toHundredths(sums.hasIneligiblePrimary ? forAffinity : f32(sums.maxActing / perOsd))
+  const warning =
     `pool ${id} has acting primaries on OSD(s) with primary affinity 0, ` + 'read balance score is not accurate'
   return {
     score_acting: toHundredths(f32(acting / optimal)),
@@ -206,46 +211,52 @@ function fairBalance(
     primary_affinity_weighted: sums.weightedAffinity,
     average_primary_affinity: average,
     average_primary_affinity_weighted: toHundredths(share),
-    ...(sums.unwilling ? { error_message: unwilling } : {})
+    ...(sums.hasIneligiblePrimary ? { error_message: warning } : {})
   }
 }
 
-/** The busiest OSD. Primaries serve all reads. @param readRatio percentage of reads */
+/**
+ * Returns the OSD with the highest load, given that primaries serve all reads.
+ *
+ * @param readRatio Reads as a percentage of all operations.
+ */
 function mostLoaded(
-  groups: ReadonlyMap<number, number>,
+  pgCounts: ReadonlyMap<number, number>,
   primaries: ReadonlyMap<number, number>,
   readRatio: number
 ): OsdLoadJson {
-  let most = { osd: -1, pgs: 0, primaries: 0, load: 0 }
-  for (const [osd, pgs] of [...groups].sort(([a], [b]) => a - b)) {
-    const led = primaries.get(osd) ?? 0
-    const load = led * 100 + (pgs - led) * (100 - readRatio)
-    if (load > most.load) most = { osd, pgs, primaries: led, load }
+  let max = { osd: -1, pgs: 0, primaries: 0, load: 0 }
+  for (const [osd, pgs] of [...pgCounts].sort(([a], [b]) => a - b)) {
+    const primaryCount = primaries.get(osd) ?? 0
+    const load = primaryCount * 100 + (pgs - primaryCount) * (100 - readRatio)
+    if (load > max.load) max = { osd, pgs, primaries: primaryCount, load }
   }
-  return most
+  return max
 }
 
-/** How evenly the load is spread; 1 is best: calc_rbs_size_optimal() */
+/**
+ * Computes the "OSD size aware" read balance score of a pool, where 1 is optimal. Implements `calc_rbs_size_optimal()`.
+ */
 function loadBalance(
   map: OSDMap,
   id: bigint,
   pool: PgPool,
-  { groups, stable, acting }: PoolPrimaries,
+  { pgCounts, stable, acting }: PoolPrimaries,
   readRatio: number
 ): ReadBalanceJson {
-  const osds = placedOsds(map)
+  const osds = placementState(map)
   const cannot = "Can't calculate size-optimal read balancer score"
-  // Ceph assumes that the pool's OSDs have the lowest numbers.
-  const lowest = Array.from({ length: groups.size }, (_, osd) => osd)
-  const legs = lowest.reduce((sum, osd) => sum + (groups.get(osd) ?? 0), 0)
+  // Ceph assumes that the pool's OSDs have the lowest ids.
+  const lowest = Array.from({ length: pgCounts.size }, (_, osd) => osd)
+  const legs = lowest.reduce((sum, osd) => sum + (pgCounts.get(osd) ?? 0), 0)
   const expected = pool.pgNum * pool.size
   if (legs !== expected) return noScore(`ERROR: pool ${id} has ${legs} PG OSD legs, expected ${expected} - ${cannot}`)
   if (readRatio <= 0 || readRatio > 100) {
     return noScore(`ERROR: pool ${id} has invalid read_ratio ${readRatio} - ${cannot}`)
   }
   const total = (100 + (pool.size - 1) * (100 - readRatio)) * pool.pgNum
-  const average = f32(Math.floor(total / groups.size))
-  const [byStable, byActing] = [mostLoaded(groups, stable, readRatio), mostLoaded(groups, acting, readRatio)]
+  const average = f32(Math.floor(total / pgCounts.size))
+  const [byStable, byActing] = [mostLoaded(pgCounts, stable, readRatio), mostLoaded(pgCounts, acting, readRatio)]
   const warning =
     `Warning: pool ${id} has primary_affinity set to non-default value on some OSDs, ` +
     'this is ignored by the size-optimal read balancer'
@@ -261,7 +272,7 @@ function loadBalance(
   }
 }
 
-/** The load of an OSD from one pool. */
+/** Load that one pool puts on an OSD, as printed in `read_balance`. */
 interface OsdLoadJson {
   readonly osd: number
   readonly pgs: number
@@ -269,10 +280,10 @@ interface OsdLoadJson {
   readonly load: number
 }
 
-/** How evenly the primaries of a pool are spread, as Reef and later print it. */
+/** A pool's `read_balance` as Reef and later print it: scores for how evenly the primaries are distributed. */
 export type ReadBalanceJson = Readonly<Record<string, number | string | OsdLoadJson>>
 
-/** The limit of monitors: mon_max_pool_pg_num */
+/** Maximum pg_num for which a read balance is computed: the monitors' limit, `mon_max_pool_pg_num`. */
 const MAX_PG_NUM = 65_536
 const SQUID = 19
 const READ_RATIO = [...poolOptNames].find(([, name]) => name === 'read_ratio')?.[0] ?? -1
@@ -292,7 +303,10 @@ function balanceOf(
   return { score_type: 'Fair distribution', ...fair }
 }
 
-/** The balance of a replicated pool; undefined when it has no OSDs, or CRUSH cannot place it within the budget. */
+/**
+ * Computes the read balance of a replicated pool. Returns undefined if the pool has no OSDs, or CRUSH cannot place it
+ * within the budget.
+ */
 export function readBalanceOf(
   map: OSDMap,
   id: bigint,

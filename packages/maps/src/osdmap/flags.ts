@@ -1,6 +1,6 @@
 import { bitNames } from '../bit-names.js'
 
-/** Flags of an OSDMap: src/include/rados.h, CEPH_OSDMAP_* */
+/** Cluster-wide osdmap flags: CEPH_OSDMAP_* in src/include/rados.h. */
 export const OSDMapFlag = {
   NEARFULL: 1 << 0,
   FULL: 1 << 1,
@@ -29,7 +29,7 @@ export const OSDMapFlag = {
 } as const
 export type OSDMapFlag = (typeof OSDMapFlag)[keyof typeof OSDMapFlag]
 
-/** State of an OSD, and flags of a CRUSH node or a device class: src/include/rados.h, CEPH_OSD_* */
+/** State bits of an OSD, also used as flags of CRUSH nodes and device classes: CEPH_OSD_* in src/include/rados.h. */
 export const OsdState = {
   EXISTS: 1 << 0,
   UP: 1 << 1,
@@ -47,10 +47,10 @@ export const OsdState = {
 } as const
 export type OsdState = (typeof OsdState)[keyof typeof OsdState]
 
-/** Weight of an OSD that is in, and the default primary affinity. */
+/** Weight of an OSD that is fully in (1.0 in 16.16 fixed point). Also the default primary affinity. */
 export const OSD_IN = 0x10000
 
-/** Names that Ceph prints, where they are not the constant in lower case. */
+/** Osdmap flag names that Ceph does not print as the lowercase constant. */
 const printed: Readonly<Partial<Record<string, string>>> = {
   NODEEP_SCRUB: 'nodeep-scrub',
   REQUIRE_JEWEL: 'require_jewel_osds',
@@ -58,26 +58,45 @@ const printed: Readonly<Partial<Record<string, string>>> = {
   REQUIRE_LUMINOUS: 'require_luminous_osds'
 }
 
-/** In the order in which Ceph prints them; nearfull and full are not printed. */
-const order = [
-  ...['PAUSERD', 'PAUSEWR', 'PAUSEREC', 'NOUP', 'NODOWN', 'NOOUT', 'NOIN', 'NOBACKFILL', 'NOREBALANCE', 'NORECOVER'],
-  ...['NOSCRUB', 'NODEEP_SCRUB', 'NOTIERAGENT', 'NOSNAPTRIM', 'SORTBITWISE', 'REQUIRE_JEWEL', 'REQUIRE_KRAKEN'],
-  ...['REQUIRE_LUMINOUS', 'RECOVERY_DELETES', 'PURGED_SNAPDIRS', 'PGLOG_HARDLIMIT', 'NOAUTOSCALE']
-] as readonly (keyof typeof OSDMapFlag)[]
+/** Osdmap flags in the order that Ceph prints them. NEARFULL and FULL are not printed. */
+const order: readonly (keyof typeof OSDMapFlag)[] = [
+  'PAUSERD',
+  'PAUSEWR',
+  'PAUSEREC',
+  'NOUP',
+  'NODOWN',
+  'NOOUT',
+  'NOIN',
+  'NOBACKFILL',
+  'NOREBALANCE',
+  'NORECOVER',
+  'NOSCRUB',
+  'NODEEP_SCRUB',
+  'NOTIERAGENT',
+  'NOSNAPTRIM',
+  'SORTBITWISE',
+  'REQUIRE_JEWEL',
+  'REQUIRE_KRAKEN',
+  'REQUIRE_LUMINOUS',
+  'RECOVERY_DELETES',
+  'PURGED_SNAPDIRS',
+  'PGLOG_HARDLIMIT',
+  'NOAUTOSCALE'
+]
 
-/** Names of the flags of a map, as `ceph osd dump` prints them. */
+/** Returns the names of the osdmap flags in a mask, as `ceph osd dump` prints them. */
 export function osdMapFlagNames(flags: number): string[] {
   const set = order.filter(name => (flags & OSDMapFlag[name]) !== 0)
   return set.map(name => printed[name] ?? name.toLowerCase())
 }
 
-/** Names of the bits of an OSD's state, the lowest first: `exists`, `up`. */
+/** Returns the names of an OSD's state bits, lowest bit first, such as `exists` and `up`. */
 export function osdStateNames(state: number): string[] {
   const set = Object.entries(OsdState).filter(([, bit]) => (state & bit) !== 0)
   return set.map(([name]) => name.toLowerCase())
 }
 
-/** Before Luminous, these flags said which release the OSDs have. */
+/** Osdmap flags that encoded the required OSD release before Luminous. */
 export const LEGACY_REQUIRE_FLAGS = OSDMapFlag.REQUIRE_JEWEL | OSDMapFlag.REQUIRE_KRAKEN | OSDMapFlag.REQUIRE_LUMINOUS
 
 const JEWEL = 10
@@ -85,27 +104,30 @@ const KRAKEN = 11
 export const LUMINOUS = 12
 const NAUTILUS = 14
 
-/** The release that the flags of a map before Luminous require; 0 for none. */
+/** Returns the OSD release that the flags of a pre-Luminous osdmap require, or 0 if they require none. */
 export function releaseOfFlags(flags: number): number {
   if ((flags & OSDMapFlag.REQUIRE_LUMINOUS) !== 0) return LUMINOUS
   if ((flags & OSDMapFlag.REQUIRE_KRAKEN) !== 0) return KRAKEN
   return (flags & OSDMapFlag.REQUIRE_JEWEL) === 0 ? 0 : JEWEL
 }
 
-/** The flags of a map that requires this release: flags that it implies are set, flags that it replaces are not. */
+/**
+ * Adjusts osdmap flags for a required OSD release: sets the flags that the release implies, and clears the flags that
+ * it obsoletes.
+ */
 export function flagsOfRelease(flags: number, release: number): number {
   const luminous = release >= LUMINOUS ? (flags & ~LEGACY_REQUIRE_FLAGS) | OSDMapFlag.RECOVERY_DELETES : flags
   return (release >= NAUTILUS ? luminous | OSDMapFlag.PGLOG_HARDLIMIT : luminous) >>> 0
 }
 
-/** The flags as a peer before Luminous knows them. */
+/** Converts osdmap flags to their pre-Luminous form, which encodes the required OSD release as flags. */
 export function legacyFlags(flags: number, release: number): number {
   if (release >= LUMINOUS) return (flags | OSDMapFlag.REQUIRE_LUMINOUS | OSDMapFlag.RECOVERY_DELETES) >>> 0
   if (release === KRAKEN) return (flags | OSDMapFlag.REQUIRE_KRAKEN) >>> 0
   return release === JEWEL ? (flags | OSDMapFlag.REQUIRE_JEWEL) >>> 0 : flags
 }
 
-/** Flags of a pool: pg_pool_t::FLAG_* */
+/** Pool flags: `pg_pool_t::FLAG_*`. */
 export const PoolFlag = {
   HASHPSPOOL: 1n << 0n,
   FULL: 1n << 1n,
@@ -140,7 +162,7 @@ const flagNames: ReadonlyMap<bigint, string> = new Map(
   ])
 )
 
-/** Names of the flags that are set, the lowest first, as Ceph prints them: `???` for one without a name. */
+/** Returns the names of the pool flags in a mask, lowest bit first. Like Ceph, lists unnamed bits as `???`. */
 export function poolFlagNames(flags: bigint): string[] {
   return bitNames(flags, flagNames, '???')
 }

@@ -1,12 +1,12 @@
 /*
-  Which placement group an object belongs to  src/osd/OSDMap.cc, object_locator_to_pg()
+  Mapping of objects to PGs                  src/osd/OSDMap.cc, object_locator_to_pg()
 
-  The hash is of the locator key, or of the name without one; behind the namespace and 0x1f, if there is a namespace.
+  The hash input is the locator key, or the object name if there is no key. A non-empty namespace and 0x1f are prepended.
 
-  ceph_str_hash_rjenkins                     src/common/ceph_hash.cc: Bob Jenkins' lookup2 with the seed 0
-    a, b, c      three words: two times the golden ratio, and 0
-    each 12 bytes are added to them as words, little-endian, and mixed in
-    the last are added, too: c has the length in its lowest byte, so that its bytes begin one higher
+  ceph_str_hash_rjenkins                     src/common/ceph_hash.cc: Bob Jenkins' lookup2 with seed 0
+    a, b, c      three words, initially the golden ratio, the golden ratio, and 0
+    each block of 12 bytes is added to them as little-endian words, then mixed
+    the remainder is added likewise, except that c's lowest byte takes the length, so c's input is shifted by one byte
 */
 import { encodeByteString } from '@cephwire/codec'
 import { stableMod } from './placement.js'
@@ -16,10 +16,10 @@ import type { OSDMap } from './osdmap.js'
 const GOLDEN_RATIO = 0x9e3779b9
 const SEPARATOR = '\x1f'
 
-/** How an object's hash is made, by `pg_pool_t::object_hash`. Ceph has made no pool with another since 2010. */
+/** Value of `pg_pool_t::object_hash` for rjenkins. Ceph has created no pool with another hash since 2010. */
 const RJENKINS = 2
 
-/** The hash of a text, a u32. */
+/** Hashes an object name to a u32. Implements `ceph_str_hash_rjenkins()`. */
 function hashObjectName(name: string): number {
   const bytes = encodeByteString(name)
   let [a, b, c] = [GOLDEN_RATIO | 0, GOLDEN_RATIO | 0, 0]
@@ -34,7 +34,10 @@ function hashObjectName(name: string): number {
     b = (b - c - a) ^ (a << 10)
     c = (c - a - b) ^ (b >>> 15)
   }
-  /** Four bytes, or as many as are left. A DataView of a short name would cost more than its hash. */
+  /**
+   * Reads up to four bytes as a little-endian word. For a short name, creating a DataView would cost more than the
+   * hash.
+   */
   const wordAt = (from: number): number => {
     let word = 0
     for (let i = Math.min(4, bytes.length - from) - 1; i >= 0; i--) word = (word << 8) | bytes[from + i]!
@@ -54,7 +57,7 @@ function hashObjectName(name: string): number {
   return c >>> 0
 }
 
-/** Where an object is looked for. */
+/** Pool, name, locator key and namespace of an object, which together determine its PG. */
 export interface ObjectLocation {
   readonly pool: bigint
   readonly name: string
@@ -63,17 +66,17 @@ export interface ObjectLocation {
   readonly namespace?: string
 }
 
-/** The placement group of an object. */
+/** The PG of an object, and the object's hash. */
 export interface ObjectPg {
-  /** The whole hash: an OSD needs it after the pool was split. */
+  /** Full 32-bit hash of the object, which the OSD needs to find the object after a PG split. */
   readonly hash: number
   readonly pg: PgId
 }
 
 /**
- * Finds the placement group of an object, as `ceph osd map` does. `osdMapPgToOsds()` says where that is.
+ * Maps an object to its PG, like `ceph osd map`. Use `osdMapPgToOsds()` to map the PG to OSDs.
  *
- * @returns undefined for a pool that does not exist, or that hashes names in another way
+ * @returns The hash and PG, or undefined if the pool does not exist or does not use the rjenkins hash.
  */
 export function osdMapObjectToPg(
   map: OSDMap,

@@ -1,33 +1,36 @@
 /*
-  What an OSDMap knows of one OSD            src/osd/OSDMap.cc, src/osd/OSDMap.h
+  Per-OSD records of an OSDMap               src/osd/OSDMap.cc, src/osd/OSDMap.h
 */
 import { CephFeature, haveFeature, utimeCodec } from '@cephwire/codec'
 import { convert, like, printed, since, struct, u32, u64 } from '@cephwire/codec/struct'
 import type { Value, WireType } from '@cephwire/codec/struct'
 
-/** One element for each OSD, by its number. Arrays are such vectors, too. */
+/** A read-only vector indexed by OSD id. A plain array also satisfies this interface. */
 export interface OsdVector<T> extends Iterable<T> {
   readonly length: number
-  /** The element of `osd.N`; undefined past the end. */
+  /** Returns the element for an OSD id, or undefined if the id is out of range. */
   at(osd: number): T | undefined
 }
 
-/** Epochs in the life of an OSD; 0 where there is none. */
+/** Epochs of an OSD's state transitions (`osd_info_t`). An epoch is 0 if the transition never happened. */
 export interface OsdInfo {
-  /** Last interval that ended with a clean shutdown. */
+  /** First epoch of the last interval that ended with a clean shutdown. */
   readonly lastCleanBegin: number
   readonly lastCleanEnd: number
-  /** When it came up the last time. */
+  /** Epoch in which the OSD was last marked up. */
   readonly upFrom: number
-  /** Until when it is known to have been up. */
+  /** Latest epoch through which the OSD is known to have been up. */
   readonly upThru: number
-  /** When it went down the last time. */
+  /** Epoch in which the OSD was last marked down. */
   readonly downAt: number
-  /** When it was declared lost the last time. */
+  /** Epoch in which the OSD was last marked lost. */
   readonly lostAt: number
 }
 
-/** osd_info_t: u8 version 1, then the epochs. Written by hand: a large map has tens of thousands of them. */
+/**
+ * Codec for `osd_info_t`: u8 version 1, then the epochs. Hand-written for speed, since a large osdmap holds tens of
+ * thousands.
+ */
 export const osdInfoCodec: WireType<OsdInfo, OsdInfo> = {
   encode(w, info) {
     w.u8(1).u32(info.lastCleanBegin).u32(info.lastCleanEnd)
@@ -44,7 +47,7 @@ export const osdInfoCodec: WireType<OsdInfo, OsdInfo> = {
   zero: Object.freeze({ lastCleanBegin: 0, lastCleanEnd: 0, upFrom: 0, upThru: 0, downAt: 0, lostAt: 0 })
 }
 
-/** Shares of 2³². */
+/** Wire type of a probability, encoded as a u32 fraction of 2³². */
 const probability = like(
   convert(
     u32,
@@ -54,7 +57,7 @@ const probability = like(
   { json: share => share }
 )
 
-/** osd_xinfo_t. A peer before Octopus gets struct_v 3. */
+/** Codec for `osd_xinfo_t`. Encodes struct_v 3 for peers before Octopus. */
 export const osdXinfoCodec = printed(
   struct(
     {
@@ -63,18 +66,18 @@ export const osdXinfoCodec = printed(
       vFor: features => (haveFeature(features, CephFeature.SERVER_OCTOPUS) ? { structV: 4 } : { structV: 3, newest: 3 })
     },
     {
-      /** When it went down the last time. */
+      /** Time at which the OSD was last marked down. */
       downStamp: utimeCodec,
-      /** 0 to 1: how likely it is that it was only slow when it was reported down. */
+      /** Probability, from 0 to 1, that the OSD was only laggy when it was reported down. */
       laggyProbability: probability,
-      /** Seconds that it takes to recover when it is slow, on average. */
+      /** Average time in seconds that the OSD takes to recover from being laggy. */
       laggyInterval: u32,
-      /** The features that it advertised when it came up; 0: unknown. */
+      /** Feature bits that the OSD advertised at boot; 0 if unknown. */
       features: since(2, u64),
-      /** Its weight before it was marked out automatically, of 0x10000; 0 for none. */
+      /** Weight before the OSD was automatically marked out, from 0 to 0x10000; 0 if not applicable. */
       oldWeight: since(3, u32),
       lastPurgedSnapsScrub: since(4, utimeCodec),
-      /** Epoch in which it was known to be dead; 0 for none. */
+      /** Epoch in which the OSD was confirmed dead; 0 if never. */
       deadEpoch: since(4, u32)
     }
   )

@@ -1,5 +1,5 @@
 /*
-  The text of an OSDMap                      src/osd/OSDMap.cc, print(), and src/osd/osd_types.cc, pg_pool_t
+  Text format of an OSDMap                    src/osd/OSDMap.cc, print(), and src/osd/osd_types.cc, pg_pool_t
 */
 import { formatEntityAddrvec, NIL_UUID } from '@cephwire/codec'
 import { osdMapToJson } from './osdmap-json.js'
@@ -8,16 +8,16 @@ import type { JsonInteger } from '@cephwire/codec'
 import type { OsdJson, OSDMapJson, OSDMapJsonOptions } from './osdmap-json.js'
 import type { OSDMap } from './osdmap.js'
 
-/** A pool of the map's JSON. */
+/** An element of `pools` in an osdmap's JSON. */
 type PoolJson = OSDMapJson['pools'][number]
 
-/** C++ streams print six digits of a number with a fraction. */
+/** Formats a value like a C++ stream, which prints floats with six significant digits. */
 const valueText = (value: string | JsonInteger): string =>
   typeof value === 'number' && !Number.isInteger(value) ? String(Number(value.toPrecision(6))) : String(value)
 
-/** ` name value`, or nothing for the value that Ceph does not print. */
-const unless = (nothing: string | JsonInteger, name: string, value: string | JsonInteger): string =>
-  value === nothing ? '' : ` ${name} ${valueText(value)}`
+/** Formats a field as ` name value`, or as an empty string if the value equals the default that Ceph omits. */
+const optionalField = (omitted: string | JsonInteger, name: string, value: string | JsonInteger): string =>
+  value === omitted ? '' : ` ${name} ${valueText(value)}`
 
 function hitSetText(pool: PoolJson): string {
   const { type, false_positive_probability: fpp = 0, target_size: size = 0, seed = 0 } = pool.hit_set_params
@@ -33,9 +33,9 @@ const typeNames = new Map([
 ])
 
 /**
- * A pool in one line, as `ceph osd pool ls detail` and `ceph osd dump` print it.
+ * Formats a pool as one line, as `ceph osd pool ls detail` and `ceph osd dump` print it.
  *
- * @param pool from the JSON of the map, with its number and name
+ * @param pool An element of `osdMapToJson(map).pools`, which includes the pool's id and name.
  */
 export function formatPgPool(pool: PoolJson): string {
   const type = typeNames.get(pool.type) ?? '???'
@@ -46,36 +46,36 @@ export function formatPgPool(pool: PoolJson): string {
     type === 'erasure' ? ` profile ${pool.erasure_code_profile}` : '',
     ` size ${pool.size} min_size ${pool.min_size} crush_rule ${pool.crush_rule} object_hash rjenkins`,
     ` pg_num ${pool.pg_num} pgp_num ${pool.pg_placement_num}`,
-    unless(pool.pg_num, 'pg_num_target', pool.pg_num_target),
-    unless(pool.pg_placement_num, 'pgp_num_target', pool.pg_placement_num_target),
-    unless(pool.pg_num, 'pg_num_pending', pool.pg_num_pending),
-    unless('???', 'autoscale_mode', pool.pg_autoscale_mode),
+    optionalField(pool.pg_num, 'pg_num_target', pool.pg_num_target),
+    optionalField(pool.pg_placement_num, 'pgp_num_target', pool.pg_placement_num_target),
+    optionalField(pool.pg_num, 'pg_num_pending', pool.pg_num_pending),
+    optionalField('???', 'autoscale_mode', pool.pg_autoscale_mode),
     ` last_change ${pool.last_change}`,
-    unless('0/0/0', 'lfor', [...resent, pool.last_force_op_resend_preluminous].join('/')),
-    unless(0, 'owner', pool.auid),
-    unless('', 'flags', pool.flags_names),
-    unless(0, 'max_bytes', pool.quota_max_bytes),
-    unless(0, 'max_objects', pool.quota_max_objects),
-    unless('', 'tiers', pool.tiers.join(',')),
-    unless(-1, 'tier_of', pool.tier_of),
-    unless(-1, 'read_tier', pool.read_tier),
-    unless(-1, 'write_tier', pool.write_tier),
-    unless('none', 'cache_mode', pool.cache_mode),
-    unless(0, 'target_bytes', pool.target_max_bytes),
-    unless(0, 'target_objects', pool.target_max_objects),
+    optionalField('0/0/0', 'lfor', [...resent, pool.last_force_op_resend_preluminous].join('/')),
+    optionalField(0, 'owner', pool.auid),
+    optionalField('', 'flags', pool.flags_names),
+    optionalField(0, 'max_bytes', pool.quota_max_bytes),
+    optionalField(0, 'max_objects', pool.quota_max_objects),
+    optionalField('', 'tiers', pool.tiers.join(',')),
+    optionalField(-1, 'tier_of', pool.tier_of),
+    optionalField(-1, 'read_tier', pool.read_tier),
+    optionalField(-1, 'write_tier', pool.write_tier),
+    optionalField('none', 'cache_mode', pool.cache_mode),
+    optionalField(0, 'target_bytes', pool.target_max_bytes),
+    optionalField(0, 'target_objects', pool.target_max_objects),
     hitSetText(pool),
-    unless(0, 'min_read_recency_for_promote', pool.min_read_recency_for_promote),
-    unless(0, 'min_write_recency_for_promote', pool.min_write_recency_for_promote),
+    optionalField(0, 'min_read_recency_for_promote', pool.min_read_recency_for_promote),
+    optionalField(0, 'min_write_recency_for_promote', pool.min_write_recency_for_promote),
     ` stripe_width ${pool.stripe_width}`,
-    unless(0, 'expected_num_objects', pool.expected_num_objects),
+    optionalField(0, 'expected_num_objects', pool.expected_num_objects),
     pool.fast_read ? ' fast_read 1' : '',
     ...Object.entries(pool.options).map(([name, value]) => ` ${name} ${valueText(value)}`),
-    unless('', 'application', Object.keys(pool.application_metadata).join(',')),
+    optionalField('', 'application', Object.keys(pool.application_metadata).join(',')),
     typeof score === 'number' ? ` read_balance_score ${score.toFixed(2)}` : ''
   ].join('')
 }
 
-/** Ceph puts the snapshots of a pool on lines of their own. */
+/** Formats a pool and its snapshots, which Ceph prints on separate lines. */
 function poolLines(pool: PoolJson, map: OSDMap): string[] {
   const snaps = pool.pool_snaps.map(({ snapid, name, stamp }) => `\tsnap ${snapid} '${name}' ${stamp}`)
   const queue = map.removedSnapsQueue.get(BigInt(pool.pool))
@@ -93,29 +93,39 @@ function osdLine(osd: OsdJson, map: OSDMap): string {
   })
   return [
     `osd.${osd.osd} ${osd.up === 1 ? 'up  ' : 'down'} ${osd.in === 1 ? 'in ' : 'out'} weight ${valueText(osd.weight)}`,
-    unless(1, 'primary_affinity', osd.primary_affinity),
+    optionalField(1, 'primary_affinity', osd.primary_affinity),
     ` up_from ${osd.up_from} up_thru ${osd.up_thru} down_at ${osd.down_at}`,
     ` last_clean_interval [${osd.last_clean_begin},${osd.last_clean_end})`,
-    unless(0, 'lost_at', osd.lost_at),
+    optionalField(0, 'lost_at', osd.lost_at),
     ` ${addrs.join(' ')} ${osd.state.join(',')}`,
     osd.uuid === NIL_UUID ? '' : ` ${osd.uuid}`
   ].join('')
 }
 
+/** Fields at the start of an osdmap's text form, in the order that Ceph prints them. */
+const HEAD_FIELDS = [
+  'epoch',
+  'fsid',
+  'created',
+  'modified',
+  'flags',
+  'crush_version',
+  'full_ratio',
+  'backfillfull_ratio',
+  'nearfull_ratio',
+  'require_min_compat_client',
+  'min_compat_client',
+  'require_osd_release'
+] as const
+
 function headLines(json: OSDMapJson): string[] {
   const stretch = Object.entries(json.stretch_mode).slice(1)
-  return [
-    ...(['epoch', 'fsid', 'created', 'modified', 'flags', 'crush_version'] as const),
-    ...(['full_ratio', 'backfillfull_ratio', 'nearfull_ratio'] as const),
-    ...(['require_min_compat_client', 'min_compat_client', 'require_osd_release'] as const)
-  ]
-    .map(name => `${name} ${valueText(json[name])}`)
-    .concat(
-      `stretch_mode_enabled ${json.stretch_mode['stretch_mode_enabled']}`,
-      json.stretch_mode['stretch_mode_enabled'] === true ? stretch.map(([name, value]) => `${name} ${value}`) : [],
-      json.cluster_snapshot === '' ? [] : `cluster_snapshot ${json.cluster_snapshot}`,
-      json.allow_crimson === true ? 'allow_crimson=true' : []
-    )
+  return HEAD_FIELDS.map(name => `${name} ${valueText(json[name])}`).concat(
+    `stretch_mode_enabled ${json.stretch_mode['stretch_mode_enabled']}`,
+    json.stretch_mode['stretch_mode_enabled'] === true ? stretch.map(([name, value]) => `${name} ${value}`) : [],
+    json.cluster_snapshot === '' ? [] : `cluster_snapshot ${json.cluster_snapshot}`,
+    json.allow_crimson === true ? 'allow_crimson=true' : []
+  )
 }
 
 function pgLines(map: OSDMap): string[] {
@@ -129,18 +139,22 @@ function pgLines(map: OSDMap): string[] {
 }
 
 /**
- * The map as `osdmaptool --print` prints it. `ceph osd dump` prints the same without the empty lines.
+ * Formats an osdmap as `osdmaptool --print` does. `ceph osd dump` prints the same text without the empty lines.
  *
- * @throws CodecError when a pool, an address or the like that is decoded for it cannot be read
+ * @throws CodecError if a lazily decoded part, such as a pool or an address, is malformed.
  */
 export function formatOsdMap(map: OSDMap, options?: OSDMapJsonOptions): string {
   const json = osdMapToJson(map, options)
-  const expiry = (what: string, list: OSDMapJson['blocklist']): string[] =>
-    Object.entries(list).map(([addr, until]) => `${what} ${addr} expires ${until}`)
+  const expiry = (label: string, list: OSDMapJson['blocklist']): string[] =>
+    Object.entries(list).map(([addr, until]) => `${label} ${addr} expires ${until}`)
   const lines = [
-    ...[...headLines(json), ''],
-    ...[...json.pools.flatMap(pool => poolLines(pool, map)), ''],
-    ...[`max_osd ${json.max_osd}`, ...json.osds.map(osd => osdLine(osd, map)), ''],
+    ...headLines(json),
+    '',
+    ...json.pools.flatMap(pool => poolLines(pool, map)),
+    '',
+    `max_osd ${json.max_osd}`,
+    ...json.osds.map(osd => osdLine(osd, map)),
+    '',
     ...pgLines(map),
     ...expiry('blocklist', json.blocklist),
     ...expiry('range blocklist', json.range_blocklist)

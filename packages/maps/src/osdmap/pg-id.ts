@@ -1,13 +1,13 @@
 /*
-  Placement groups as keys of a Map          src/osd/osd_types.h
+  PG ids as string keys of a Map             src/osd/osd_types.h
 */
 import { formatPgId, parsePgId, pgIdCodec } from '@cephwire/codec'
 import type { WireType } from '@cephwire/codec/struct'
 
-/** Stands for no OSD; old releases had placement groups that preferred one. */
+/** Value of a pg_t's `preferred` field that means no OSD. Old releases had PGs with a preferred OSD. */
 const PREFERRED = -1
 
-/** A pg_t as its text, which can be the key of a Map. */
+/** Wire type of a pg_t that decodes to its string form, such as `2.1f`, for use as a Map key. */
 export const pgText: WireType<string, string> = {
   encode(w, text, features) {
     pgIdCodec.encode(w, parsePgId(text), features)
@@ -19,7 +19,7 @@ export const pgText: WireType<string, string> = {
   compare: comparePgText
 }
 
-/** The same of an old_pg_t, before PGID64: u16 preferred, u16 seed, u32 pool. */
+/** Wire type of an old_pg_t (before PGID64) in string form: u16 preferred, u16 seed, u32 pool. */
 export const oldPgText: WireType<string, string> = {
   ...pgText,
   encode(w, text) {
@@ -28,17 +28,17 @@ export const oldPgText: WireType<string, string> = {
   },
   decode(r) {
     const preferred = r.s16()
-    if (preferred !== PREFERRED) r.fail(`A pg that prefers osd.${preferred}, expected none`)
+    if (preferred !== PREFERRED) r.fail(`pg_t with preferred OSD ${preferred}, expected none`)
     const seed = r.u16()
     return formatPgId({ pool: BigInt(r.u32()), seed })
   },
   min: 8
 }
 
-/** Order of numbers in text, which have no zeros in front. */
+/** Compares two digit strings without leading zeros numerically. */
 const byNumber = (a: string, b: string): number => a.length - b.length || (a < b ? -1 : a > b ? 1 : 0)
 
-/** Order of pg_t: by pool, then by seed. */
+/** Compares two formatted PG ids in pg_t order: by pool, then by seed. */
 export function comparePgText(a: string, b: string): number {
   const [x, y] = [a.indexOf('.'), b.indexOf('.')]
   return byNumber(a.slice(0, x), b.slice(0, y)) || byNumber(a.slice(x), b.slice(y))

@@ -1,5 +1,5 @@
 /*
-  Where placement groups are                 src/osd/OSDMap.cc, src/osd/osd_types.cc
+  Mapping of PGs to OSDs                     src/osd/OSDMap.cc, src/osd/osd_types.cc
 */
 import { decode, formatPgId } from '@cephwire/codec'
 import { CRUSH_ITEM_NONE } from '../crush/choose.js'
@@ -12,58 +12,65 @@ import { PoolType } from './pool/pool.js'
 import type { PgId } from '@cephwire/codec'
 import type { CrushLocation } from '../crush/location.js'
 import type { CrushMap } from '../crush/map.js'
-import type { CrushBudget } from '../crush/place.js'
+import type { CrushBudget } from '../crush/bucket-choose.js'
 import type { OSDMap } from './osdmap.js'
 import type { PgPool } from './pool/pool.js'
 
-/** What placement often needs from an osdmap, decoded once. */
-interface PlacedOsds {
+/** The parts of an osdmap that PG placement needs, decoded once per map. */
+interface PlacementState {
   readonly crush: CrushMap
-  /** By OSD. */
+  /** Reweight of each OSD, indexed by OSD id. */
   readonly weights: readonly number[]
   readonly affinities: readonly number[]
   readonly states: readonly number[]
-  /** Placement groups that were looked up, by the text of their ids: each takes 50 µs. */
+  /** Cache of computed PG mappings, keyed by formatted PG id. Computing a mapping takes about 50 µs. */
   readonly placed: Map<string, PgOsds>
 }
 
-/** Placement groups that are remembered of one map. */
-const MAX_PLACED = 16_384
+/** Maximum number of PG mappings to cache per osdmap. */
+const MAX_CACHED_PGS = 16_384
 
-const known = new WeakMap<OSDMap, PlacedOsds>()
+const stateCache = new WeakMap<OSDMap, PlacementState>()
 
-/** @throws CodecError when the CRUSH map cannot be read */
-export function placedOsds(map: OSDMap): PlacedOsds {
-  const before = known.get(map)
-  if (before !== undefined) return before
-  const made = {
+/**
+ * Returns the cached placement state of an osdmap, decoding the CRUSH map on first use.
+ *
+ * @throws CodecError if the CRUSH map is malformed.
+ */
+export function placementState(map: OSDMap): PlacementState {
+  const cached = stateCache.get(map)
+  if (cached !== undefined) return cached
+  const state = {
     crush: decode(crushMapCodec, map.crush),
     weights: [...map.osdWeight],
     affinities: [...map.osdPrimaryAffinity],
     states: [...map.osdState],
     placed: new Map()
   }
-  known.set(map, made)
-  return made
+  stateCache.set(map, state)
+  return state
 }
 
-/** How far an OSD is from a place: the type of the smallest bucket that both are in, undefined if there is none. */
-export const osdMapDistance = (map: OSDMap, osd: number, place: CrushLocation): number | undefined =>
-  crushDistance(placedOsds(map).crush, osd, place)
+/**
+ * Returns the CRUSH distance between an OSD and a location: the type id of their lowest common ancestor, or undefined
+ * if they have none.
+ */
+export const osdMapDistance = (map: OSDMap, osd: number, location: CrushLocation): number | undefined =>
+  crushDistance(placementState(map).crush, osd, location)
 
-/** Whether there is such an OSD. */
-const exists = ({ states }: PlacedOsds, osd: number): boolean => ((states[osd] ?? 0) & OsdState.EXISTS) !== 0
+/** Returns whether an OSD exists in the osdmap. */
+const exists = ({ states }: PlacementState, osd: number): boolean => ((states[osd] ?? 0) & OsdState.EXISTS) !== 0
 
 const UP_STATE = OsdState.EXISTS | OsdState.UP
 
-const isUp = ({ states }: PlacedOsds, osd: number): boolean => ((states[osd] ?? 0) & UP_STATE) === UP_STATE
+const isUp = ({ states }: PlacementState, osd: number): boolean => ((states[osd] ?? 0) & UP_STATE) === UP_STATE
 
-/** Primary affinity, 0 to 0x10000. */
-export const affinityOf = ({ affinities }: PlacedOsds, osd: number): number => affinities[osd] ?? OSD_IN
+/** Returns an OSD's primary affinity, from 0 to 0x10000. */
+export const affinityOf = ({ affinities }: PlacementState, osd: number): number => affinities[osd] ?? OSD_IN
 
 const RJENKINS1 = 0
 
-/** Maps a hash to one of `count` parts. Few hashes move when `count` grows: ceph_stable_mod() */
+/** Maps a hash to one of `count` bins, such that few hashes move when `count` grows. Implements `ceph_stable_mod()`. */
 export function stableMod(hash: number, count: number): number {
   const bits = count <= 1 ? 0 : 32 - Math.clz32(count - 1)
   const mask = 2 ** bits - 1
@@ -71,28 +78,29 @@ export function stableMod(hash: number, count: number): number {
   return part < count ? part : (part & (mask >>> 1)) >>> 0
 }
 
-/** The seed of the placement group that an object's hash belongs to. */
+/** Maps an object hash to the seed of the object's PG. */
 const pgSeedOf = ({ pgNum }: PgPool, seed: number): number => stableMod(seed, pgNum)
 
-/** CRUSH's input for a placement group: pg_pool_t::raw_pg_to_pps() */
+/** Returns a PG's placement seed, the input to CRUSH. Implements `pg_pool_t::raw_pg_to_pps()`. */
 function placementSeed(pool: PgPool, id: bigint, seed: number): number {
   const part = stableMod(seed, pool.pgpNum)
   const number = Number(BigInt.asUintN(32, id))
   return (pool.flags & PoolFlag.HASHPSPOOL) === 0n ? (part + number) >>> 0 : crushHash2(RJENKINS1, part, number)
 }
 
-/** Whether an OSD exists and is out. */
-const isMarkedOut = ({ weights }: PlacedOsds, osd: number): boolean => weights[osd] === 0
+/** Returns whether an OSD id is in range and has weight 0 (out). */
+const isMarkedOut = ({ weights }: PlacementState, osd: number): boolean => weights[osd] === 0
 
 /**
- * Where a placement group is kept by those who know better than CRUSH: src/osd/OSDMap.cc, _apply_upmap()
+ * Applies pg_upmap, pg_upmap_items and pg_upmap_primary overrides to a PG's raw CRUSH result. Implements
+ * `OSDMap::_apply_upmap()`.
  *
- * @param pg text of its id
+ * @param pg Formatted PG id.
  */
-function applyUpmap(map: OSDMap, osds: PlacedOsds, pg: string, raw: readonly number[]): readonly number[] {
-  const whole = map.pgUpmap.get(pg)
-  if (whole?.some(osd => isMarkedOut(osds, osd))) return raw
-  const placed = [...(whole ?? raw)]
+function applyUpmap(map: OSDMap, osds: PlacementState, pg: string, raw: readonly number[]): readonly number[] {
+  const upmap = map.pgUpmap.get(pg)
+  if (upmap?.some(osd => isMarkedOut(osds, osd))) return raw
+  const placed = [...(upmap ?? raw)]
   for (const { from, to } of map.pgUpmapItems.get(pg) ?? []) {
     const at = placed.indexOf(from)
     if (at >= 0 && !placed.includes(to) && !isMarkedOut(osds, to)) placed[at] = to
@@ -103,91 +111,109 @@ function applyUpmap(map: OSDMap, osds: PlacedOsds, pg: string, raw: readonly num
   return placed
 }
 
-/** Whether an OSD's primary affinity keeps it from being primary of a placement group. */
-function declines(osds: PlacedOsds, seed: number, osd: number): boolean {
+/** Returns whether an OSD's primary affinity rejects it as the primary of a PG. */
+function isRejectedAsPrimary(osds: PlacementState, seed: number, osd: number): boolean {
   const affinity = affinityOf(osds, osd)
   return affinity < OSD_IN && crushHash2(RJENKINS1, seed, osd) >>> 16 >= affinity
 }
 
-/** The OSDs of a placement group and the one that leads it; -1 for none. */
-interface LedOsds {
+/** The OSDs of a PG and its primary, which is -1 if there is none. */
+interface OsdsWithPrimary {
   readonly osds: readonly number[]
   readonly primary: number
 }
 
-/** The primary is the first OSD that does not decline, or else the first one: _apply_primary_affinity() */
-function leadOsds(osds: PlacedOsds, seed: number, up: readonly number[], shifts: boolean): LedOsds {
-  const isThere = (osd: number): boolean => osd !== CRUSH_ITEM_NONE
-  const primary = up.find(osd => isThere(osd) && !declines(osds, seed, osd)) ?? up.find(isThere)
+/**
+ * Selects the first OSD that its primary affinity does not reject as the primary, or else the first OSD. Implements
+ * `_apply_primary_affinity()`.
+ */
+function applyPrimaryAffinity(
+  osds: PlacementState,
+  seed: number,
+  up: readonly number[],
+  canShift: boolean
+): OsdsWithPrimary {
+  const isPresent = (osd: number): boolean => osd !== CRUSH_ITEM_NONE
+  const primary = up.find(osd => isPresent(osd) && !isRejectedAsPrimary(osds, seed, osd)) ?? up.find(isPresent)
   if (primary === undefined) return { osds: up, primary: -1 }
   const at = up.indexOf(primary)
-  return { osds: shifts ? [primary, ...up.slice(0, at), ...up.slice(at + 1)] : up, primary }
+  return { osds: canShift ? [primary, ...up.slice(0, at), ...up.slice(at + 1)] : up, primary }
 }
 
-/** The OSDs of a placement group. In an erasure-coded pool, CRUSH_ITEM_NONE marks a missing shard. */
+/** The raw, up and acting sets of a PG. In an erasure-coded pool, CRUSH_ITEM_NONE marks a missing shard. */
 export interface PgOsds {
-  /** What CRUSH chose, without OSDs that do not exist. */
+  /** Raw set: the CRUSH result, without OSDs that do not exist. */
   readonly raw: readonly number[]
-  /** The same with upmaps applied and without OSDs that are down. */
+  /** Up set: the raw set with upmaps applied, without OSDs that are down. */
   readonly up: readonly number[]
-  /** -1 for none. */
+  /** Primary of the up set; -1 if there is none. */
   readonly upPrimary: number
-  /** The OSDs that serve it now; they differ from `up` while data moves. */
+  /**
+   * Acting set: the OSDs that currently serve the PG. Differs from `up` while a pg_temp is in effect, as during
+   * backfill.
+   */
   readonly acting: readonly number[]
   readonly actingPrimary: number
 }
 
 export interface PgToOsdsOptions {
-  /** How many draws CRUSH may make; counted down. Default: 10 million. */
+  /** Work limit for CRUSH, decremented for each draw. Default: 10 million draws. */
   readonly budget?: CrushBudget
 }
 
-const NOWHERE: PgOsds = Object.freeze({ raw: [], up: [], upPrimary: -1, acting: [], actingPrimary: -1 })
+const UNMAPPED: PgOsds = Object.freeze({ raw: [], up: [], upPrimary: -1, acting: [], actingPrimary: -1 })
 
-/** Removes OSDs, or leaves their place empty. */
-function keep(osds: readonly number[], shifts: boolean, isKept: (osd: number) => boolean): readonly number[] {
-  return shifts ? osds.filter(isKept) : osds.map(osd => (isKept(osd) ? osd : CRUSH_ITEM_NONE))
+/**
+ * Filters an OSD list. Replicated pools shift the remaining OSDs left; erasure-coded pools leave CRUSH_ITEM_NONE in the
+ * gaps.
+ */
+function filterOsds(osds: readonly number[], canShift: boolean, isKept: (osd: number) => boolean): readonly number[] {
+  return canShift ? osds.filter(isKept) : osds.map(osd => (isKept(osd) ? osd : CRUSH_ITEM_NONE))
 }
 
-/** With EC_OPTIMIZATIONS, pg_temp lists the shards that may be primary first. */
-function inOrderOfShards({ flags, size, nonprimaryShards }: PgPool, temp: readonly number[]): readonly number[] {
+/** Converts a pg_temp to shard order. With EC_OPTIMIZATIONS, pg_temp lists the primary-capable shards first. */
+function toShardOrder({ flags, size, nonprimaryShards }: PgPool, temp: readonly number[]): readonly number[] {
   if ((flags & PoolFlag.EC_OPTIMIZATIONS) === 0n || temp.length !== size) return temp
   let [primary, nonprimary] = [0, size - nonprimaryShards.size]
   return temp.map((_, shard) => temp[nonprimaryShards.has(shard) ? nonprimary++ : primary++] ?? CRUSH_ITEM_NONE)
 }
 
 /**
- * Where a placement group is: src/osd/OSDMap.cc, pg_to_up_acting_osds().
+ * Maps a PG to its raw, up and acting sets. Implements `OSDMap::pg_to_up_acting_osds()`.
  *
- * @returns empty lists for a pool that does not exist
- * @throws CodecError when the CRUSH map or the pool cannot be read
- * @throws CrushPlacementError when CRUSH cannot place it
+ * @returns The sets and their primaries. The sets are empty if the pool does not exist.
+ * @throws CodecError if the CRUSH map or the pool is malformed.
+ * @throws CrushPlacementError if CRUSH cannot place the PG.
  */
 export function osdMapPgToOsds(map: OSDMap, pg: PgId, options: PgToOsdsOptions = {}): PgOsds {
   const pool = map.pools.get(pg.pool)
-  if (pool === undefined) return NOWHERE
-  const { placed } = placedOsds(map)
+  if (pool === undefined) return UNMAPPED
+  const { placed } = placementState(map)
   const id = formatPgId({ pool: pg.pool, seed: pgSeedOf(pool, pg.seed) })
-  const before = placed.get(id)
-  if (before !== undefined) return before
-  const found = place(map, pool, pg, id, options)
-  if (placed.size < MAX_PLACED) placed.set(id, found)
+  const cached = placed.get(id)
+  if (cached !== undefined) return cached
+  const found = computeMapping(map, pool, pg, id, options)
+  if (placed.size < MAX_CACHED_PGS) placed.set(id, found)
   return found
 }
 
-/** @param id text of the placement group's id */
-function place(map: OSDMap, pool: PgPool, pg: PgId, id: string, options: PgToOsdsOptions): PgOsds {
-  const osds = placedOsds(map)
-  const shifts = pool.type !== PoolType.Erasure
+/**
+ * Computes the mapping of a PG, bypassing the cache.
+ *
+ * @param id Formatted PG id.
+ */
+function computeMapping(map: OSDMap, pool: PgPool, pg: PgId, id: string, options: PgToOsdsOptions): PgOsds {
+  const osds = placementState(map)
+  const canShift = pool.type !== PoolType.Erasure
   const seed = placementSeed(pool, pg.pool, pg.seed)
   const placed = crushDoRule(osds.crush, pool.crushRule, seed, pool.size, osds.weights, { ...options, pool: pg.pool })
-  const raw = keep(placed, shifts, osd => exists(osds, osd))
-  const upOsds = keep(applyUpmap(map, osds, id, raw), shifts, osd => isUp(osds, osd))
-  const { osds: up, primary: upPrimary } = leadOsds(osds, seed, upOsds, shifts)
+  const raw = filterOsds(placed, canShift, osd => exists(osds, osd))
+  const upOsds = filterOsds(applyUpmap(map, osds, id, raw), canShift, osd => isUp(osds, osd))
+  const { osds: up, primary: upPrimary } = applyPrimaryAffinity(osds, seed, upOsds, canShift)
 
-  const temp = keep(map.pgTemp.get(id) ?? [], shifts, osd => isUp(osds, osd))
+  const temp = filterOsds(map.pgTemp.get(id) ?? [], canShift, osd => isUp(osds, osd))
   const primaryTemp = map.primaryTemp.get(id)
   if (temp.length === 0) return { raw, up, upPrimary, acting: up, actingPrimary: primaryTemp ?? upPrimary }
   const actingPrimary = primaryTemp ?? temp.find(osd => osd !== CRUSH_ITEM_NONE) ?? -1
-  return { raw, up, upPrimary, acting: inOrderOfShards(pool, temp), actingPrimary }
+  return { raw, up, upPrimary, acting: toShardOrder(pool, temp), actingPrimary }
 }

@@ -24,10 +24,10 @@ import type { PgId } from '@cephwire/codec'
 const pgCount = record({ acting: s32, upNotActing: s32, primary: s32 })
 
 const snapInterval = record({ start: u64, length: u64 })
-/** Snapshots from `start` on, `length` of them. */
+/** An interval of `length` snapshot ids, beginning at `start`. */
 type SnapInterval = Value<typeof snapInterval>
 
-const poolStatDelta = record({ sum: poolStatCodec, /** A duration. */ stamp: utimeCodec })
+const poolStatDelta = record({ sum: poolStatCodec, /** Time span that the delta covers. */ stamp: utimeCodec })
 
 const pgId: WireType<PgId, string> = {
   decode: pgIdCodec.decode,
@@ -37,7 +37,7 @@ const pgId: WireType<PgId, string> = {
   zero: { pool: 0n, seed: 0 }
 }
 
-/** Counts are signed, but Ceph prints them as unsigned. */
+/** Wire type of a count that is encoded as signed but printed by Ceph as unsigned. */
 const count = like(s64, { json: dumpUnsigned })
 
 const digest = struct(
@@ -53,41 +53,42 @@ const digest = struct(
     numPgActive: count,
     numPgUnknown: count,
     numOsd: count,
-    /** By the number of the pool. */
+    /** Statistics of each pool, keyed by pool id. */
     pgPoolSum: hashMap(s32, poolStatCodec),
-    /** Over all pools. */
+    /** Statistics summed over all pools. */
     pgSum: poolStatCodec,
-    /** Over all OSDs. */
+    /** Statistics summed over all OSDs. */
     osdSum: osdStatCodec,
-    /** How many PGs, by a mask of PgState. */
+    /** Number of PGs in each state, keyed by PgState bitmask. */
     numPgByState: hashMap(u64, s32),
     numPgByOsd: hashMap(s32, pgCount),
     numPgByPool: map(s64, s64),
-    /** The last report of each OSD, by its number; 0 for none. */
+    /** Sequence number of each OSD's last stats report, indexed by OSD id; 0 if there is none. */
     osdLastSeq: list(u64),
-    /** Recent changes, by the number of the pool. */
+    /** Recent change in each pool's statistics, keyed by pool id. */
     perPoolSumDelta: hashMap(s64, poolStatDelta),
-    /** When each pool changed last. */
+    /** Time of the last change in each pool's statistics, keyed by pool id. */
     perPoolSumDeltasStamps: hashMap(s64, utimeCodec),
-    /** Recent changes of all pools. */
+    /** Recent change in the statistics, summed over all pools. */
     pgSumDelta: poolStatCodec,
-    /** The time that `pgSumDelta` covers: a duration. */
+    /** Time span that `pgSumDelta` covers. */
     stampDelta: utimeCodec,
-    /** Bytes that could still be written, by the number of the CRUSH rule. */
+    /** Available space in bytes, keyed by CRUSH rule id. */
     availSpaceByRule: map(s32, s64),
-    /** By the number of the pool. */
+    /** Intervals of purged snapshot ids, keyed by pool id. */
     purgedSnaps: map(s64, list(snapInterval)),
-    /** By device class. */
-    osdSumByClass: map(string, osdStatCodec, { most: 255, what: 'device classes' }),
-    /** PGs that do not serve, by the number of the pool; undefined before struct_v 5 (Tentacle). */
+    /** OSD statistics summed per device class, keyed by class name. */
+    osdSumByClass: map(string, osdStatCodec, { max: 255, noun: 'device classes' }),
+    /** Unavailable PGs, keyed by pool id. Undefined before struct_v 5 (Tentacle). */
     poolPgUnavailableMap: onlySince(5, map(u64, list(pgId)))
   }
 )
 
 /**
- * What a manager tells the monitors of the PGs: `ceph status`, `ceph df` and `ceph report` are made of it.
+ * Summary of the PG statistics that the manager sends to the monitors, and the source of `ceph status`, `ceph df` and
+ * `ceph report`.
  *
- * Ceph keeps some of the maps in hash tables. Their order is that of the wire.
+ * Ceph stores some of the maps in hash tables. Their entries keep the wire order.
  */
 export interface PGMapDigest extends Value<typeof digest> {}
 
@@ -98,7 +99,10 @@ function poolStatsJson({ pgPoolSum, numPgByPool }: PGMapDigest) {
   })
 }
 
-/** Snapshots of one pool that are gone, in hexadecimal: the last interval, as JSON.parse reads what Ceph prints. */
+/**
+ * JSON form of a pool's purged snapshots, in hexadecimal. Ceph repeats the key `interval`, so only the last interval
+ * survives `JSON.parse()`.
+ */
 interface PurgedSnapsJson {
   readonly interval?: { readonly start: string; readonly length: string }
 }
@@ -138,15 +142,15 @@ function dump(value: PGMapDigest) {
 export interface PGMapDigestJson extends ReturnType<typeof dump> {}
 
 /**
- * PGMapDigest as managers have sent it since Nautilus: src/mon/PGMap.cc. A decoded digest comes out byte for byte, what
- * newer releases appended included.
+ * Codec for `PGMapDigest` (src/mon/PGMap.cc), in all encodings since Nautilus. A decoded digest re-encodes byte for
+ * byte, including fields that newer releases appended.
  */
 export const pgMapDigestCodec: WireType<PGMapDigest, PGMapDigestJson> = printed(like(digest, { json: dump }))
 
 /**
- * The digest as `ceph report` prints it, names and order included.
+ * Converts a PGMapDigest to JSON as `ceph report` prints it, with the same keys and order.
  *
- * What Ceph keeps in hash tables (`pool_stats`, `num_pg_by_state`, `num_pg_by_osd`) it prints in an order of its own;
- * here that is the order of the wire.
+ * Ceph prints the entries of its hash tables (`pool_stats`, `num_pg_by_state`, `num_pg_by_osd`) in an unspecified
+ * order; this function uses the wire order.
  */
 export const { json: pgMapDigestToJson } = pgMapDigestCodec

@@ -4,7 +4,7 @@ import {
   convert,
   like,
   list,
-  madeOf,
+  derivedFrom,
   map,
   pick,
   printed,
@@ -23,10 +23,10 @@ import type { JsonInteger } from '@cephwire/codec'
 import type { Value, WireType } from '@cephwire/codec/struct'
 import type { StoreStatfs } from './pool-stat.js'
 
-/** Of the last one, five and fifteen minutes; in microseconds. */
+/** Heartbeat ping times over the last 1, 5 and 15 minutes, in microseconds. */
 type PingTriple = readonly [number, number, number]
 
-/** Milliseconds. */
+/** JSON form of the 1, 5 and 15 minute ping times, in milliseconds. */
 type PingTripleJson = Readonly<Record<'1min' | '5min' | '15min', number>>
 
 const pingTriple: WireType<PingTriple, PingTripleJson> = {
@@ -38,27 +38,27 @@ const pingTriple: WireType<PingTriple, PingTripleJson> = {
 }
 
 const pingTimes = record({
-  /** Averages. */
+  /** Average ping times over the last 1, 5 and 15 minutes. */
   pingtime: pingTriple,
   min: pingTriple,
   max: pingTriple,
   last: like(u32, { json: micros => micros / 1000 })
 })
-/** Heartbeats over one network, in microseconds. */
+/** Heartbeat ping times on one network, in microseconds. */
 type PingTimes = Value<typeof pingTimes>
 
 const pingInterfaces = record({
-  /** Seconds since 1970. */
+  /** Time of the last update, in seconds since the Unix epoch. */
   lastUpdate: u32,
-  /** Over the network of the cluster. */
+  /** Ping times on the cluster network. */
   back: pingTimes,
-  /** Over the public network; all 0 where there is only one. */
+  /** Ping times on the public network. All 0 if there is only one network. */
   front: pingTimes
 })
-/** Heartbeats of one OSD with another one: src/osd/osd_types.h, osd_stat_t::Interfaces */
+/** Heartbeat ping times from one OSD to a peer OSD: `osd_stat_t::Interfaces` in src/osd/osd_types.h. */
 type PingInterfaces = Value<typeof pingInterfaces>
 
-/** Heartbeats over one network, in milliseconds. */
+/** Converts the ping times on one network to JSON, in milliseconds. */
 function pingTimesJson(name: 'back' | 'front', times: PingTimes) {
   const { pingtime, ...rest } = pingTimes.json(times)
   return { interface: name, average: pingtime, ...rest }
@@ -67,11 +67,11 @@ type PingTimesJson = Readonly<ReturnType<typeof pingTimesJson>>
 
 const pow2Hist = struct(
   { v: 1, compat: 1 },
-  { /** `h[n]` counts the values below 2ⁿ that are not counted before. */ h: list(s32) }
+  { /** Histogram bins: `h[n]` counts the values below 2ⁿ that are in no lower bin. */ h: list(s32) }
 )
 
 const NS_PER_MS = 1_000_000n
-/** In struct_v 1 these are milliseconds. */
+/** Wire type of a latency in nanoseconds. struct_v 1 encodes it in milliseconds. */
 const latency = before(
   2,
   convert(
@@ -87,10 +87,15 @@ const perfStat = struct(
     compat: structV => Math.min(structV, 2),
     vFor: features => ({ structV: haveFeature(features, CephFeature.OS_PERF_STAT_NS) ? 2 : 1 })
   },
-  { /** Nanoseconds. */ osCommitLatencyNs: latency, /** Nanoseconds. */ osApplyLatencyNs: latency }
+  {
+    /** Commit latency of the object store in nanoseconds. */
+    osCommitLatencyNs: latency,
+    /** Apply latency of the object store in nanoseconds. */
+    osApplyLatencyNs: latency
+  }
 )
 
-/** The fields from which Ceph makes `statfs` for what OSDs said before Nautilus, in KiB. */
+/** Legacy usage fields in KiB, from which Ceph derives `statfs` for OSDs before Nautilus. */
 type LegacyKb = Readonly<Record<'kb' | 'kbUsed' | 'kbAvail' | 'kbUsedData' | 'kbUsedOmap' | 'kbUsedMeta', bigint>>
 
 function legacyStatfs({ kb, kbUsed, kbAvail, kbUsedData, kbUsedOmap, kbUsedMeta }: LegacyKb): StoreStatfs {
@@ -110,42 +115,42 @@ function legacyStatfs({ kb, kbUsed, kbAvail, kbUsedData, kbUsedOmap, kbUsedMeta 
 const osdStat = struct(
   { v: 14, compat: 2, oldest: 2 },
   {
-    /** KiB, like all `kb` and unlike `statfs`: for decoders from before Nautilus. */
+    /** Total capacity in KiB. The `kb…` fields exist for decoders before Nautilus; `statfs` has the values in bytes. */
     kb: s64,
     kbUsed: s64,
     kbAvail: s64,
     snapTrimQueueLen: s32,
     numSnapTrimming: s32,
-    /** OSDs that it exchanges heartbeats with. */
+    /** Ids of the OSD's heartbeat peers. */
     hbPeers: list(s32),
-    /** Empty since Argonaut. */
+    /** Obsolete heartbeat list, empty since Argonaut. */
     numHbOut: list(s32),
     opQueueAgeHist: since(3, pow2Hist),
     osPerfStat: since(4, perfStat),
-    /** Epoch of the osdmap with which it came up; 0 of a sum. */
+    /** Osdmap epoch in which the OSD came up; 0 in a sum over OSDs. */
     upFrom: since(6, u32),
-    /** Counts its reports, with `upFrom` in the upper half; 0 of a sum. */
+    /** Sequence number of the OSD's report, with `upFrom` in the upper 32 bits; 0 in a sum over OSDs. */
     seq: since(6, u64),
     numPgs: since(7, u32),
     kbUsedData: since(8, s64, sameAs('kbUsed')),
     kbUsedOmap: since(8, s64),
     kbUsedMeta: since(8, s64),
-    statfs: since(9, storeStatfsCodec, madeOf(legacyStatfs)),
-    /** Texts by their codes, by OSD. */
+    statfs: since(9, storeStatfsCodec, derivedFrom(legacyStatfs)),
+    /** Object store alert messages, keyed by OSD id and then by alert code. */
     osAlerts: since(10, map(s32, map(string, string))),
     numShardsRepaired: since(11, like(u64, { json: value => s64.json(value) })),
-    /** How many OSDs this adds up; 0 before struct_v 12. */
+    /** Number of OSDs included in these statistics; 0 before struct_v 12. */
     numOsds: since(12, u32),
-    /** How many of them count each pool by itself. */
+    /** Number of included OSDs that report usage per pool. */
     numPerPoolOsds: since(12, u32),
-    /** How many of them count the omaps of each pool by itself. */
+    /** Number of included OSDs that report omap usage per pool. */
     numPerPoolOmapOsds: since(13, u32),
-    /** By OSD; empty of a sum. */
+    /** Heartbeat ping times, keyed by peer OSD id. Empty in a sum over OSDs. */
     hbPingtime: since(14, map(s32, pingInterfaces))
   }
 )
 
-/** ctime_r in UTC: `Sun Nov 22 12:10:33 2026`. */
+/** Formats a Unix time like ctime_r() in UTC: `Sun Nov 22 12:10:33 2026`. */
 function ctime(seconds: number): string {
   const [weekday = '', day = '', month = '', year = '', time = ''] = new Date(seconds * 1000).toUTCString().split(/,? /)
   return `${weekday} ${month} ${day.replace(/^0/, ' ')} ${time} ${year}`
@@ -169,7 +174,7 @@ function usageJson({ total, available, allocated, omapAllocated, internalMetadat
   }
 }
 
-/** What one OSD says about itself, or the sum over several: src/osd/osd_types.cc, osd_stat_t */
+/** Statistics of one OSD, or their sum over several OSDs: `osd_stat_t` in src/osd/osd_types.cc. */
 export interface OsdStat extends Value<typeof osdStat> {}
 
 function dump(stat: OsdStat) {
@@ -180,7 +185,7 @@ function dump(stat: OsdStat) {
     ...pick(json, 'up_from', 'seq', 'num_pgs', 'num_osds', 'num_per_pool_osds', 'num_per_pool_omap_osds'),
     ...usageJson(stat.statfs),
     ...pick(json, 'statfs', 'hb_peers', 'snap_trim_queue_len', 'num_snap_trimming', 'num_shards_repaired'),
-    // The bound is an int of 32 bits.
+    // Ceph computes the bound as a 32-bit int.
     op_queue_age_hist: { histogram: h, upper_bound: 1 << h.length },
     perf_stat: {
       commit_latency_ms: Number(osCommitLatencyNs) / 1e6,
@@ -201,5 +206,5 @@ function dump(stat: OsdStat) {
 export interface OsdStatJson extends ReturnType<typeof dump> {}
 
 export const osdStatCodec: WireType<OsdStat, OsdStatJson> = printed(like(osdStat, { json: dump }))
-/** As Ceph prints it, with times in UTC: osd_stat_t::dump */
+/** Converts OSD statistics to JSON, with times in UTC. Implements `osd_stat_t::dump()`. */
 export const { json: osdStatToJson } = osdStatCodec

@@ -1,4 +1,4 @@
-/** What a PG is and does: src/osd/osd_types.h, PG_STATE_* */
+/** PG state bits: PG_STATE_* in src/osd/osd_types.h. */
 export const PgState = {
   CREATING: 1n << 0n,
   ACTIVE: 1n << 1n,
@@ -36,7 +36,7 @@ export const PgState = {
 } as const
 export type PgState = (typeof PgState)[keyof typeof PgState]
 
-/** In the order in which Ceph prints them. */
+/** Names of the PG state bits, in the order that Ceph prints them. */
 const names: readonly (readonly [PgState, string])[] = [
   [PgState.STALE, 'stale'],
   [PgState.CREATING, 'creating'],
@@ -74,11 +74,11 @@ const names: readonly (readonly [PgState, string])[] = [
 ]
 
 /**
- * `active+clean`: pg_state_string; `unknown` for a PG that nobody has reported.
+ * Formats a PG state, such as `active+clean`, or `unknown` if no bit is set. Implements `pg_state_string()`.
  *
- * @param state a mask of {@link PgState}
+ * @param state Bitmask of {@link PgState}.
  */
 export function pgStateName(state: bigint): string {
-  const words = names.flatMap(([bit, name]) => ((state & bit) === 0n ? [] : [name]))
-  return words.length === 0 ? 'unknown' : words.join('+')
+  const parts = names.flatMap(([bit, name]) => ((state & bit) === 0n ? [] : [name]))
+  return parts.length === 0 ? 'unknown' : parts.join('+')
 }

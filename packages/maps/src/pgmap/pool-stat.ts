@@ -5,35 +5,35 @@ import type { Json, Value, WireType } from '@cephwire/codec/struct'
 const objectStatSum = struct(
   { v: 20, compat: structV => (structV < 16 ? 3 : 14), oldest: 3 },
   {
-    /** Bytes of data in objects. */
+    /** Total size of the object data in bytes. */
     numBytes: s64,
     numObjects: s64,
     numObjectClones: s64,
-    /** Objects times replicas or shards. */
+    /** Number of objects multiplied by the number of replicas or shards. */
     numObjectCopies: s64,
     numObjectsMissingOnPrimary: s64,
-    /** Copies that are missing somewhere. */
+    /** Number of object replicas or shards that are missing. */
     numObjectsDegraded: s64,
-    /** Objects whose newest version no OSD has that is up. */
+    /** Number of objects whose latest version is not on any up OSD. */
     numObjectsUnfound: s64,
-    /** Operations since the counters began. */
+    /** Cumulative number of read operations. */
     numRd: s64,
     numRdKb: s64,
     numWr: s64,
     numWrKb: s64,
-    /** Shallow and deep ones together. */
+    /** Sum of the shallow and deep scrub errors. */
     numScrubErrors: since(4, s64),
     numObjectsRecovered: since(5, s64),
     numBytesRecovered: since(5, s64),
     numKeysRecovered: since(5, s64),
     numShallowScrubErrors: since(6, s64),
     numDeepScrubErrors: since(6, s64),
-    /** Before struct_v 7 that is every object. */
+    /** Number of dirty objects. Before struct_v 7, every object counts as dirty. */
     numObjectsDirty: since(7, s64, sameAs('numObjects')),
     numWhiteouts: since(8, s64),
     numObjectsOmap: since(9, s64),
     numObjectsHitSetArchive: since(9, s64),
-    /** Copies that are whole but not where they belong. */
+    /** Number of object replicas or shards that are intact but on the wrong OSD. */
     numObjectsMisplaced: since(10, s64),
     numBytesHitSetArchive: since(11, s64),
     numFlush: since(12, s64),
@@ -41,14 +41,14 @@ const objectStatSum = struct(
     numEvict: since(12, s64),
     numEvictKb: since(12, s64),
     numPromote: since(12, s64),
-    /** 1 while a cache flushes fast, else 0, summed up over PGs; the three below are alike. */
+    /** Number of cache tier PGs in high-speed flush mode. The other flush and evict mode counters also count PGs. */
     numFlushModeHigh: since(13, s32),
     numFlushModeLow: since(13, s32),
     numEvictModeSome: since(13, s32),
     numEvictModeFull: since(13, s32),
     numObjectsPinned: since(14, s64),
     numObjectsMissing: since(15, s64),
-    /** At most so many snapsets are as before Luminous. Before struct_v 16 that is every clone. */
+    /** Upper bound on the number of pre-Luminous snapsets. Before struct_v 16, it equals the number of clones. */
     numLegacySnapsets: since(16, s64, sameAs('numObjectClones')),
     numLargeOmapObjects: since(17, s64),
     numObjectsManifest: since(18, s64),
@@ -58,10 +58,7 @@ const objectStatSum = struct(
   }
 )
 
-/**
- * Counters of objects, of the operations on them, and of what is wrong with them: src/osd/osd_types.cc,
- * object_stat_sum_t
- */
+/** Counters of objects, operations and errors: `object_stat_sum_t` in src/osd/osd_types.cc. */
 interface ObjectStatSum extends Value<typeof objectStatSum> {}
 
 function dumpSum(sum: ObjectStatSum) {
@@ -88,12 +85,12 @@ export interface ObjectStatSumJson extends ReturnType<typeof dumpSum> {}
 const sum: WireType<ObjectStatSum, ObjectStatSumJson> = like(objectStatSum, { json: dumpSum })
 export const objectStatSumCodec = printed(sum)
 
-/** Counters of objects, together and by category: object_stat_collection_t */
+/** Wire type of `object_stat_collection_t`: object counters, in total and by category. */
 const collection = struct(
   { v: 2, compat: 2, compatV: 2, lenV: 2, vFor: () => ({ structV: 2, oldest: 2 }) },
   {
     sum,
-    /** By the category of radosgw, before Hammer; empty since then. */
+    /** Object counters by radosgw category. Empty since Hammer. */
     catSum: map(string, sum)
   }
 )
@@ -105,21 +102,21 @@ const storeStatfs = struct(
   {
     total: unsigned,
     available: unsigned,
-    /** Kept by the store for itself. */
+    /** Bytes that the object store reserves for internal use. */
     internallyReserved: unsigned,
-    /** Taken on the device. */
+    /** Bytes allocated on the device for user data. */
     allocated: s64,
-    /** What users wrote. */
+    /** Bytes of user data stored. */
     dataStored: s64,
     dataCompressed: s64,
     dataCompressedAllocated: s64,
-    /** The size of the compressed data before compression. */
+    /** Original size in bytes of the data that was compressed. */
     dataCompressedOriginal: s64,
     omapAllocated: s64,
     internalMetadata: s64
   }
 )
-/** What object stores hold, in bytes: store_statfs_t. Of a pool, `total` and `available` are 0. */
+/** Object store usage in bytes (`store_statfs_t`). For a pool, `total` and `available` are 0. */
 export interface StoreStatfs extends Value<typeof storeStatfs> {}
 export interface StoreStatfsJson extends Json<typeof storeStatfs> {}
 export const storeStatfsCodec: WireType<StoreStatfs, StoreStatfsJson> = printed(storeStatfs)
@@ -137,31 +134,31 @@ const poolStat = struct(
   },
   {
     stats: collection,
-    /** Entries of the PGs' logs. */
+    /** Number of entries in the pool's PG logs. */
     logSize: s64,
     ondiskLogSize: s64,
-    /** Replicas or shards that are up; 0 before struct_v 6 (Hammer). */
+    /** Number of replicas or shards in the up sets; 0 before struct_v 6 (Hammer). */
     up: since(6, s32),
-    /** Replicas or shards that are acting; 0 before struct_v 6. */
+    /** Number of replicas or shards in the acting sets; 0 before struct_v 6. */
     acting: since(6, s32),
-    /** What the object stores of the OSDs hold of the pool. */
+    /** The pool's usage of the OSDs' object stores. */
     storeStats: since(7, storeStatfs),
-    /** How many OSDs `storeStats` adds up; 0 before struct_v 7 (Nautilus). */
+    /** Number of OSDs included in `storeStats`; 0 before struct_v 7 (Nautilus). */
     numStoreStats: since(7, s32)
   }
 )
 
-/** What a pool holds, summed up over its PGs and over the OSDs that have some of it: pool_stat_t */
+/** Statistics of a pool (`pool_stat_t`), summed over its PGs and OSDs. */
 export interface PoolStat extends Value<typeof poolStat> {}
 
 function dumpPool(pool: PoolStat) {
   const { stats, store_stats, ...rest } = poolStat.json(pool)
   return { stat_sum: stats.sum, store_stats, ...rest }
 }
-/** As in `ceph pg dump pools` and `ceph report`. */
+/** JSON form of a pool's statistics, as in `ceph pg dump pools` and `ceph report`. */
 export interface PoolStatJson extends ReturnType<typeof dumpPool> {}
 
-/** MGetPoolStatsReply has one of these for each pool, by name. */
+/** Codec for `pool_stat_t`. An MGetPoolStatsReply carries one for each pool. */
 export const poolStatCodec: WireType<PoolStat, PoolStatJson> = printed(like(poolStat, { json: dumpPool }))
 
 export const { json: objectStatSumToJson } = objectStatSumCodec

@@ -10,7 +10,7 @@ import {
 } from '@cephwire/maps'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
-import { itWithstands } from '../support/hostile.js'
+import { itHandlesCorruption } from '../support/hostile.js'
 import { readVector, releases } from '../support/vectors.js'
 import type { Codec } from '@cephwire/codec'
 import type { CrushMap } from '@cephwire/maps'
@@ -24,18 +24,18 @@ const names = [
   'crush-before-luminous-16.2.15'
 ]
 
-/** As an osdmap has it: in a bufferlist. */
+/** Codec for a CRUSH map wrapped in a bufferlist, as it appears in an osdmap. */
 const nested: Codec<CrushMap> = {
   encode: (w, map, features) => void w.nested(w => crushMapCodec.encode(w, map, features)),
   decode: r => r.nested(crushMapCodec.decode)
 }
 
 const beforeTunables5 = CEPH_FEATURES_ALL & ~CephFeature.CRUSH_TUNABLES5
-/** Without the one bit of SERVER_LUMINOUS that is not of its incarnation. */
+/** Features of a pre-Luminous peer: all but the SERVER_LUMINOUS bit. The incarnation bit stays set. */
 const beforeLuminous = CEPH_FEATURES_ALL & ~(1n << 21n)
 
 describe('crushMapCodec', () => {
-  it('decodes buckets of every algorithm', () => {
+  it('crushMapCodec decodes buckets of every algorithm', () => {
     const { buckets } = decode(crushMapCodec, algs)
     expect(buckets).to.have.lengthOf(32)
     expect(buckets.slice(1, 5)).to.deep.equal([
@@ -76,7 +76,7 @@ describe('crushMapCodec', () => {
     expect(crushItemWeights(buckets[3]!)).to.deep.equal([0x10000, 0x28000, 0x34000])
   })
 
-  it('decodes rules, classes, tunables and choose_args', () => {
+  it('crushMapCodec decodes rules, device classes, tunables and choose_args', () => {
     const map = decode(crushMapCodec, msr)
     expect(map.rules[4]).to.deep.equal({
       ruleset: 4,
@@ -121,11 +121,11 @@ describe('crushMapCodec', () => {
   })
 
   for (const name of names) {
-    it(`${name} encodes to the same bytes`, () => {
+    it(`CRUSH map ${name} round-trips byte for byte`, () => {
       checkRoundTrip(crushMapCodec, readVector(name))
     })
 
-    it(`${name} may be cut between its optional groups and nowhere else`, () => {
+    it(`CRUSH map ${name} decodes when truncated only at the boundaries of optional field groups`, () => {
       const bytes = readVector(name)
       const { groups } = decode(crushMapCodec, bytes).encoding!
       const cuts = acceptedTruncations(crushMapCodec, bytes)
@@ -137,7 +137,7 @@ describe('crushMapCodec', () => {
     })
   }
 
-  it('gives the tunables of the legacy profile to a map without any', () => {
+  it('a CRUSH map without tunables decodes with the legacy tunables', () => {
     const bare = acceptedTruncations(crushMapCodec, algs)[0]
     expect(decode(crushMapCodec, algs.subarray(0, bare)).tunables).to.deep.equal({
       chooseLocalTries: 2,
@@ -151,12 +151,12 @@ describe('crushMapCodec', () => {
     })
   })
 
-  it('keeps what a newer release appends', () => {
+  it('crushMapCodec round-trips trailing bytes from a newer release', () => {
     const newer = new Uint8Array([...msr, 1, 2, 3])
     expect(checkRoundTrip(crushMapCodec, newer).encoding?.tail).to.deep.equal(new Uint8Array([1, 2, 3]))
   })
 
-  it('reads names whose ids took 64 bits, and writes them again', () => {
+  it('crushMapCodec round-trips name maps with 64-bit keys, and rejects mixed key widths', () => {
     const counts = '00000100 00000000 00000000 00000000'
     const types = '02000000 00000000 00000000 03000000 6f7364 01000000 00000000 04000000 686f7374'
     const map = checkRoundTrip(crushMapCodec, fromHex(`${counts} ${types} 00000000 00000000`))
@@ -168,19 +168,19 @@ describe('crushMapCodec', () => {
     const mixed = '02000000 00000000 00000000 03000000 6f7364 01000000 04000000 686f7374'
     expect(() => decode(crushMapCodec, fromHex(`${counts} ${mixed} 00000000 00000000`))).to.throw(
       CodecError,
-      '32 and of 64 bits'
+      'mixes 32-bit and 64-bit keys'
     )
   })
 
-  it('writes the newest groups that a map made here has values for', () => {
-    const made: CrushMap = { ...decode(crushMapCodec, msr), encoding: undefined }
-    expect(toHex(encode(crushMapCodec, made))).to.equal(toHex(msr))
-    const tunables = { ...made.tunables, msrDescents: undefined, msrCollisionTries: undefined }
-    expect(decode(crushMapCodec, encode(crushMapCodec, { ...made, tunables })).encoding?.groups).to.equal(8)
+  it('a constructed CRUSH map encodes the MSR tunables only if they are set', () => {
+    const constructed: CrushMap = { ...decode(crushMapCodec, msr), encoding: undefined }
+    expect(toHex(encode(crushMapCodec, constructed))).to.equal(toHex(msr))
+    const tunables = { ...constructed.tunables, msrDescents: undefined, msrCollisionTries: undefined }
+    expect(decode(crushMapCodec, encode(crushMapCodec, { ...constructed, tunables })).encoding?.groups).to.equal(8)
   })
 
   for (const release of releases) {
-    it(`writes for an old peer what a monitor of ${release} does: no classes, the compat weight-set as weights`, () => {
+    it(`crushMapCodec encodes for a pre-Luminous peer like a ${release} monitor: no classes, compat weight-set applied`, () => {
       const map = decode(crushMapCodec, readVector(`crush-cluster-${release}`))
       const old = readVector(`crush-before-luminous-${release}`)
       expect(toHex(encode(crushMapCodec, map, beforeLuminous))).to.equal(toHex(old))
@@ -191,7 +191,7 @@ describe('crushMapCodec', () => {
     })
   }
 
-  it('writes ids in the order that Ceph does, whatever order they have', () => {
+  it('crushMapCodec encodes its maps sorted by id, regardless of insertion order', () => {
     const backwards = <K, T>(map: ReadonlyMap<K, T>): ReadonlyMap<K, T> => new Map([...map].reverse())
     const map = decode(crushMapCodec, msr)
     const changed: CrushMap = {
@@ -207,18 +207,18 @@ describe('crushMapCodec', () => {
     expect(toHex(encode(crushMapCodec, changed))).to.equal(toHex(msr))
   })
 
-  it('leaves out chooseleaf_stable for a peer without CRUSH_TUNABLES5', () => {
+  it('crushMapCodec omits chooseleaf_stable for a peer without CRUSH_TUNABLES5', () => {
     const map = decode(crushMapCodec, readVector('crush-before-luminous-18.2.7'))
     const older = decode(crushMapCodec, encode(crushMapCodec, map, beforeLuminous & beforeTunables5))
     expect(older.encoding?.groups).to.equal(5)
     expect(older.tunables).to.deep.equal({ ...map.tunables, chooseleafStable: 0 })
   })
 
-  it('refuses to write choose_args that an old peer cannot be given as weights', () => {
+  it('encoding a CRUSH map with per-pool choose_args for a pre-Luminous peer throws', () => {
     expect(() => encode(crushMapCodec, decode(crushMapCodec, algs), beforeLuminous)).to.throw(CodecError, 'Luminous')
   })
 
-  it('refuses to write a bucket with more or fewer weights than items, and an empty name', () => {
+  it('encoding a CRUSH map throws for mismatched item and weight counts, and for an empty name', () => {
     const map = decode(crushMapCodec, algs)
     const buckets = map.buckets.map(bucket => (bucket?.id === -9 ? { ...bucket, items: [0] } : bucket))
     expect(() => encode(crushMapCodec, { ...map, buckets })).to.throw(CodecError, 'The bucket -9 has 1 items')
@@ -226,7 +226,7 @@ describe('crushMapCodec', () => {
     expect(() => encode(crushMapCodec, { ...map, typeMap })).to.throw(CodecError, 'empty name')
   })
 
-  itWithstands(
+  itHandlesCorruption(
     'CRUSH maps in a bufferlist',
     nested,
     names.map(name => encode(nested, decode(crushMapCodec, readVector(name)))),

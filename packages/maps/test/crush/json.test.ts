@@ -8,7 +8,7 @@ const numbers = { '16.2.15': 16, '18.2.7': 18, '20.2.4': 20 } as const
 
 const parse = (name: string): unknown => JSON.parse(readText(name))
 
-/** Order included, as far as JSON.parse keeps it. */
+/** Asserts that two JSON values are deeply equal and have the same key order. */
 function expectSame(json: unknown, printed: unknown): void {
   expect(json).to.deep.equal(printed)
   expect(JSON.stringify(json)).to.equal(JSON.stringify(printed))
@@ -29,21 +29,21 @@ const withArgs = (id: number, arg: CrushChooseArg): CrushMap => ({
 
 describe('crushMapToJson()', () => {
   for (const release of releases) {
-    it(`gives what ceph osd crush dump of ${release} prints, whose release the map shows`, () => {
+    it(`crushMapToJson() infers the release and matches ceph osd crush dump of ${release}`, () => {
       const map = decode(crushMapCodec, readVector(`crush-cluster-${release}`))
       expectSame(crushMapToJson(map), parse(`crush-cluster-${release}.json`))
     })
 
-    it(`gives what crushtool --dump of ${release} prints for a map of another release`, () => {
+    it(`crushMapToJson() with an explicit release matches crushtool --dump of ${release}`, () => {
       expectSame(crushMapToJson(algs, numbers[release]), parse(`crush-algs-${release}.json`))
     })
   }
 
-  it('gives what crushtool --dump of 20.2.4 prints for rules of multi-step retry', () => {
+  it('crushMapToJson() matches crushtool --dump of 20.2.4 for MSR rules', () => {
     expectSame(crushMapToJson(decode(crushMapCodec, readVector('crush-msr-20.2.4'))), parse('crush-msr-20.2.4.json'))
   })
 
-  it('names the profile that the tunables are of', () => {
+  it('crushMapToJson() reports the tunables profile, from argonaut to jewel', () => {
     const legacy = {
       chooseLocalTries: 2,
       chooseLocalFallbackTries: 5,
@@ -67,7 +67,7 @@ describe('crushMapToJson()', () => {
     expect(profileOf({ msrDescents: 99 }, 19)).to.deep.equal(['unknown', 0, 0])
   })
 
-  it('names the oldest release that a map needs', () => {
+  it('crushMapToJson() derives minimum_required_version from tunables and bucket algorithms', () => {
     const legacy = decode(crushMapCodec, readVector('crush-algs-16.2.15')).tunables
     const bare: CrushMap = {
       ...algs,
@@ -87,7 +87,7 @@ describe('crushMapToJson()', () => {
     expect(needs({ ...argonaut, chooseleafStable: 1 })).to.equal('jewel')
   })
 
-  it('names what has no name as Ceph does: devices by number, the type 0 device, buckets not at all', () => {
+  it('crushMapToJson() handles unnamed devices, types, buckets and rules like Ceph', () => {
     const json = crushMapToJson({
       ...cluster,
       nameMap: new Map(),
@@ -107,12 +107,12 @@ describe('crushMapToJson()', () => {
     expect(json.rules[0]).to.not.have.property('rule_name')
   })
 
-  it('lists devices up to the highest with a name, even where no bucket has it', () => {
+  it('crushMapToJson() lists devices up to the highest named id, even if no bucket contains it', () => {
     const json = crushMapToJson({ ...cluster, nameMap: new Map([[4, 'osd.4']]) })
     expect(json.devices.map(({ name }) => name)).to.deep.equal(['device0', 'device1', 'device2', 'device3', 'osd.4'])
   })
 
-  it('fits weight-sets to their bucket, and leaves out those of no straw2 bucket, as Ceph does when it decodes', () => {
+  it('crushMapToJson() resizes weight-sets to their bucket, and omits those of non-straw2 buckets', () => {
     const args = (map: CrushMap): unknown => crushMapToJson(map).choose_args['-1']
     const others = (crushMapToJson(cluster).choose_args['-1'] ?? []).filter(({ bucket_id }) => bucket_id !== -3)
     const short = args(withArgs(-3, { weightSet: [[65536]], ids: [] }))
@@ -132,7 +132,7 @@ describe('crushMapToJson()', () => {
 })
 
 describe('crushBucketAlgName()', () => {
-  it('names algorithms as crushtool does, others unknown', () => {
+  it(`crushBucketAlgName() returns crushtool's names, and "unknown" for other numbers`, () => {
     expect([0, 1, 2, 3, 4, 5, 6].map(crushBucketAlgName)).to.deep.equal([
       'unknown',
       'uniform',

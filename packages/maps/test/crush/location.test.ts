@@ -6,7 +6,7 @@ import type { CrushMap } from '../../src/crush/map.js'
 const bucket = (id: number, type: number, items: readonly number[]): CrushBucket => ({ id, type, items }) as CrushBucket
 
 describe('crushDistance()', () => {
-  // Two sites with a host each; the shadow of a device class has the OSDs, too.
+  // Two datacenters with one host each. A device class's shadow bucket also contains the OSDs.
   const map = {
     buckets: [
       bucket(-1, 10, [-2, -3]),
@@ -34,24 +34,24 @@ describe('crushDistance()', () => {
     ])
   } as unknown as CrushMap
 
-  it('is the type of the smallest bucket that has both', () => {
-    const place = [
+  it('crushDistance() returns the type of the lowest common ancestor bucket', () => {
+    const location = [
       ['host', 'a'],
       ['datacenter', 'east'],
       ['root', 'default']
     ] as const
-    expect([0, 1, 2].map(osd => crushDistance(map, osd, place))).to.deep.equal([1, 1, 10])
-    expect(crushDistance(map, 0, [['osd', 'osd.0'], ...place])).to.equal(0)
+    expect([0, 1, 2].map(osd => crushDistance(map, osd, location))).to.deep.equal([1, 1, 10])
+    expect(crushDistance(map, 0, [['osd', 'osd.0'], ...location])).to.equal(0)
   })
 
-  it('takes several names of one type, and knows none without a common bucket', () => {
+  it('crushDistance() accepts several names per type, and returns undefined without a common ancestor', () => {
     const both = [
       ['datacenter', 'east'],
       ['datacenter', 'west']
     ] as const
     expect([0, 2].map(osd => crushDistance(map, osd, both))).to.deep.equal([8, 8])
     expect(crushDistance(map, 2, [['host', 'a']])).to.equal(undefined)
-    // A host of another name.
+    // The name matches a host, but the type does not.
     expect(crushDistance(map, 2, [['datacenter', 'b']])).to.equal(undefined)
   })
 })

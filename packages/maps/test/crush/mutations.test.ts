@@ -2,11 +2,11 @@ import { CodecError, decode, encode, LimitError, TruncatedError, Writer } from '
 import { fromHex } from '@cephwire/codec/testing'
 import { CrushBucketAlg, crushMapCodec, crushMapToJson } from '@cephwire/maps'
 import { expect } from 'chai'
-import { LARGE, expectCheap } from '../support/hostile.js'
+import { LARGE_INPUT_BYTES, expectBoundedDecode } from '../support/hostile.js'
 import { readVector } from '../support/vectors.js'
 import type { CrushBucket, CrushMap } from '@cephwire/maps'
 
-/** Offsets in the map of a cluster: the counts, then the bucket −1. */
+/** Byte offsets in the CRUSH test vector: the header counts, then the fields of bucket −1. */
 const At = { magic: 0, maxBuckets: 4, maxRules: 8, slotAlg: 16, id: 20, type: 24, alg: 26, size: 32, item: 36 } as const
 
 const original = readVector('crush-cluster-16.2.15')
@@ -23,11 +23,11 @@ function patched(at: number, bytes: readonly number[]): Uint8Array {
 const read = (bytes: Uint8Array) => (): CrushMap => decode(crushMapCodec, bytes)
 const encoded = (changes: Partial<CrushMap>): Uint8Array => encode(crushMapCodec, { ...map, ...changes })
 
-/** Writes the same thing over and over, up to nearly 256 KiB, behind a count of them. */
+/** Returns a prefix followed by a count and as many repeated elements as fit into 256 KiB. */
 function stuffed(before: (w: Writer) => void, bytesEach: number, each: (w: Writer, i: number) => void): Uint8Array {
-  const w = new Writer(LARGE)
+  const w = new Writer(LARGE_INPUT_BYTES)
   before(w)
-  const count = Math.floor((LARGE - w.length - 64) / bytesEach)
+  const count = Math.floor((LARGE_INPUT_BYTES - w.length - 64) / bytesEach)
   w.u32(count)
   for (let i = 0; i < count; i++) each(w, i)
   return w.finish()
@@ -35,12 +35,12 @@ function stuffed(before: (w: Writer) => void, bytesEach: number, each: (w: Write
 
 const TUNABLES_BYTES = 23
 
-/** A map of nothing up to its tunables. */
+/** Writes an empty CRUSH map up to and including its tunables. */
 const bare = (w: Writer): Writer => w.u32(0x10000).zeros(12 + 12 + TUNABLES_BYTES)
 
-/** A map of so many buckets, without classes, and what stands behind those. */
+/** Encodes a CRUSH map with `count` bucket slots, no device classes, and the given choose_args. */
 function withBuckets(count: number, slot: (w: Writer, i: number) => void, chooseArgs: (w: Writer) => void): Uint8Array {
-  const w = new Writer(LARGE).u32(0x10000).u32(count).zeros(8)
+  const w = new Writer(LARGE_INPUT_BYTES).u32(0x10000).u32(count).zeros(8)
   for (let i = 0; i < count; i++) slot(w, i)
   chooseArgs(w.zeros(12 + TUNABLES_BYTES + 12))
   return w.finish()
@@ -71,18 +71,18 @@ const huge: Readonly<Record<string, Uint8Array>> = {
   'empty slots': withBuckets(65_000, noBucket, none),
   'buckets without items': withBuckets(13_000, emptyBucket, none),
   items: withBuckets(1, manyItems, none),
-  'names of types': stuffed(
+  'type names': stuffed(
     w => void w.u32(0x10000).zeros(12),
     9,
     (w, i) => void w.s32(i).string('a')
   ),
-  'classes of devices': stuffed(bare, 8, (w, i) => void w.s32(i).u32(0)),
+  'device class entries': stuffed(bare, 8, (w, i) => void w.s32(i).u32(0)),
   'shadow trees': stuffed(
     w => void bare(w).zeros(8),
     16,
     (w, i) => void w.s32(i).u32(1).s32(i).s32(i)
   ),
-  'shadow trees of no class': stuffed(
+  'empty shadow trees': stuffed(
     w => void bare(w).zeros(8),
     8,
     (w, i) => void w.s32(i).u32(0)
@@ -100,14 +100,14 @@ const huge: Readonly<Record<string, Uint8Array>> = {
   })
 }
 
-describe('CRUSH maps of a hostile monitor', () => {
-  it('with another magic are refused', () => {
+describe('malformed CRUSH maps', () => {
+  it('a CRUSH map with a wrong magic number is rejected', () => {
     for (const magic of [0, 1, 0x10001, 0xffffffff]) {
       expect(read(patched(At.magic, u32(magic))), String(magic)).to.throw(CodecError, 'Not a CRUSH map')
     }
   })
 
-  it('with more buckets or rules than bytes are refused before anything is made for them', () => {
+  it('a CRUSH map whose bucket or rule count exceeds the input is rejected before allocating', () => {
     for (const count of [0x7fffffff, 0x100000]) {
       expect(read(patched(At.maxBuckets, u32(count)))).to.throw(TruncatedError)
       expect(read(patched(At.maxRules, u32(count)))).to.throw(TruncatedError)
@@ -118,10 +118,10 @@ describe('CRUSH maps of a hostile monitor', () => {
     }
   })
 
-  it('with an unknown algorithm, or one that then is another, are refused', () => {
+  it('a CRUSH bucket with an unknown or inconsistent algorithm is rejected', () => {
     for (const alg of [1, 2, 3, 4, 6, 255]) {
-      expect(read(patched(At.slotAlg, u32(alg))), String(alg)).to.throw(CodecError, `algorithm ${alg} that is then`)
-      expect(read(patched(At.alg, [alg])), String(alg)).to.throw(CodecError, 'algorithm 5 that is then')
+      expect(read(patched(At.slotAlg, u32(alg))), String(alg)).to.throw(CodecError, `algorithms ${alg} and 5`)
+      expect(read(patched(At.alg, [alg])), String(alg)).to.throw(CodecError, `algorithms 5 and ${alg}`)
     }
     const six = patched(At.slotAlg, u32(6))
     six[At.alg] = 6
@@ -129,23 +129,23 @@ describe('CRUSH maps of a hostile monitor', () => {
     expect(read(patched(At.slotAlg, u32(0x105)))).to.throw(CodecError)
   })
 
-  it('with a bucket in the slot of another are refused', () => {
+  it('a CRUSH bucket whose id does not match its slot is rejected', () => {
     for (const id of [-2, 0, 5, 0x7fffffff, -0x80000000]) {
       expect(read(patched(At.id, u32(id))), String(id)).to.throw(CodecError, 'in the slot of -1')
     }
   })
 
-  it('with a bucket of the type of devices are refused', () => {
+  it('a CRUSH bucket of type 0 is rejected', () => {
     expect(read(patched(At.type, [0, 0]))).to.throw(CodecError, 'type 0')
   })
 
-  it('with more items than bytes are refused', () => {
+  it('a CRUSH bucket whose item count exceeds the input is rejected', () => {
     for (const size of [0xffffffff, 0x40000000, 0x40000001, 0x10000]) {
       expect(read(patched(At.size, u32(size))), String(size)).to.throw(TruncatedError)
     }
   })
 
-  it('with a device far beyond any are over the limit, in a bucket or in the names', () => {
+  it('a CRUSH map with an excessive device id in a bucket or name map throws LimitError', () => {
     for (const device of [0x7fffffff, 0x7ffffffe, 262_144]) {
       expect(read(patched(At.item, u32(device))), String(device)).to.throw(LimitError, `The device ${device}`)
       expect(read(encoded({ nameMap: new Map([[device, 'x']]) }))).to.throw(LimitError, `The device ${device}`)
@@ -153,23 +153,23 @@ describe('CRUSH maps of a hostile monitor', () => {
     expect(crushMapToJson(read(patched(At.item, u32(262_143)))()).devices).to.have.lengthOf(262_144)
   })
 
-  it('with a number of devices that is not theirs are read', () => {
+  it('a CRUSH map with a wrong max_devices still decodes', () => {
     expect(read(encoded({ maxDevices: 0x7fffffff }))().maxDevices).to.equal(0x7fffffff)
   })
 
-  it('with a bucket that contains itself, or one that there is not, are read', () => {
+  it('a CRUSH bucket that contains itself or a missing bucket still decodes', () => {
     for (const item of [-1, -0x80000000]) {
       expect(crushMapToJson(read(patched(At.item, u32(item)))()).buckets[0]?.items[0]?.id).to.equal(item)
     }
   })
 
-  it('with names for a negative type, or two names for one item, are refused', () => {
-    expect(read(encoded({ typeMap: new Map([[-1, 'x']]) }))).to.throw(CodecError, 'the type -1')
+  it('a CRUSH map with a negative type id or a duplicate name map key is rejected', () => {
+    expect(read(encoded({ typeMap: new Map([[-1, 'x']]) }))).to.throw(CodecError, 'Negative bucket type -1')
     const twice = fromHex('00000100 00000000 00000000 00000000 02000000 01000000 01000000 61 01000000 01000000 62')
     expect(read(twice)).to.throw(CodecError, 'Two names for 1')
   })
 
-  it('with names that mean something elsewhere keep them as they are', () => {
+  it('CRUSH item names such as __proto__ are preserved without prototype pollution', () => {
     const names = ['__proto__', 'constructor', '\u0000', 'x'.repeat(100_000)]
     const nameMap = new Map(names.map((name, i) => [i, name]))
     const json = crushMapToJson(read(encoded({ nameMap }))())
@@ -177,7 +177,7 @@ describe('CRUSH maps of a hostile monitor', () => {
     expect(({} as { name?: unknown }).name).to.equal(undefined)
   })
 
-  it('with choose_args for a bucket twice, for none, or for other items are refused', () => {
+  it('choose_args for a missing bucket, or with the wrong number of ids, are rejected', () => {
     const args = (id: number, ids: number[]): Uint8Array =>
       encoded({ chooseArgs: new Map([[-1n, new Map([[id, { weightSet: [], ids }]])]]) })
     expect(read(args(-100, []))).to.throw(CodecError, 'choose_args for bucket -100')
@@ -190,7 +190,7 @@ describe('CRUSH maps of a hostile monitor', () => {
     ).to.deep.equal([1, 2, 3])
   })
 
-  it('with a weight-set that lacks most of the weights are refused: printed, it would be as large as the bucket', () => {
+  it('a CRUSH weight-set that lacks most weights is rejected, since dumping would pad it to the bucket size', () => {
     const bucket = { id: -3, type: 1, hash: 0, weight: 0, items: Array.from({ length: 20 }, (_, i) => i) }
     const uniform: CrushBucket = { ...bucket, alg: CrushBucketAlg.Uniform, itemWeight: 1 }
     const buckets = map.buckets.map(each => (each?.id === -3 ? uniform : each))
@@ -200,7 +200,7 @@ describe('CRUSH maps of a hostile monitor', () => {
     expect(read(withWeights(1, 2))().chooseArgs.get(-1n)?.get(-3)?.weightSet).to.deep.equal([[1, 2]])
   })
 
-  it('with more places or weights in choose_args than bytes are refused', () => {
+  it('choose_args whose position or weight count exceeds the input are rejected', () => {
     const one = encoded({ chooseArgs: new Map([[-1n, new Map([[-3, { weightSet: [[1, 2, 3]], ids: [] }]])]]) })
     const positionsAt = one.length - 24
     for (const at of [positionsAt, positionsAt + 4]) {
@@ -212,10 +212,10 @@ describe('CRUSH maps of a hostile monitor', () => {
     }
   })
 
-  for (const [what, bytes] of Object.entries(huge)) {
-    it(`with as many ${what} as fit into 256 KiB are answered in time and memory`, () => {
-      expect(bytes.length).to.be.within(0.9 * LARGE, LARGE)
-      expectCheap(crushMapCodec, bytes)
+  for (const [label, bytes] of Object.entries(huge)) {
+    it(`a 256 KiB CRUSH map full of ${label} stays within the decoding time and memory limits`, () => {
+      expect(bytes.length).to.be.within(0.9 * LARGE_INPUT_BYTES, LARGE_INPUT_BYTES)
+      expectBoundedDecode(crushMapCodec, bytes)
     })
   }
 })

@@ -13,16 +13,18 @@ import type { CrushMap } from '@cephwire/maps'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const INPUTS = 1024
-/** How many maps are made at random; CEPHWIRE_CRUSH_MAPS asks for more. */
+/** Number of random CRUSH maps to test. Override it with CEPHWIRE_CRUSH_MAPS. */
 const maps = Number(process.env['CEPHWIRE_CRUSH_MAPS'] ?? 6)
 
-/** Ceph crashes when an MSR rule comes to a bucket without items. The root is the last bucket. */
+/**
+ * Returns a random CRUSH map with MSR rules and no empty buckets, which would crash Ceph. The root is the last bucket.
+ */
 function withMsrRules(seed: number): CrushMap {
   const map = randomMap(seed, 1)
   return { ...map, rules: msrRulesOf(-map.buckets.length) }
 }
 
-/** Where crushtool places each input, as it prints it. */
+/** Runs `crushtool --test` and returns the printed mapping of each input. */
 async function placedBy(cluster: Cluster, args: readonly string[]): Promise<string[]> {
   const map = `${innerDir(cluster)}/placed`
   const inputs = ['--min-x', '0', '--max-x', String(INPUTS - 1)]
@@ -33,7 +35,7 @@ async function placedBy(cluster: Cluster, args: readonly string[]): Promise<stri
 
 for (const release of releasesUnderTest()) {
   const programs = ['ceph-mon'] as const
-  describeWithCeph(`placement by CRUSH of ${release}`, { release, programs }, () => {
+  describeWithCeph(`CRUSH placement against crushtool (${release})`, { release, programs }, () => {
     let cluster: Cluster
 
     before(async () => {
@@ -42,7 +44,7 @@ for (const release of releasesUnderTest()) {
     after(() => cluster.stop())
 
     const given: readonly (readonly [string, CrushMap])[] = [
-      ...Array.from({ length: maps }, (_, i) => [`the map of seed ${i + 1}`, randomMap(i + 1)] as const),
+      ...Array.from({ length: maps }, (_, i) => [`random map ${i + 1}`, randomMap(i + 1)] as const),
       ...['crush-algs-16.2.15', 'crush-cluster-18.2.7'].map(
         name => [name, decode(crushMapCodec, readVector(name))] as const
       )
@@ -50,18 +52,18 @@ for (const release of releasesUnderTest()) {
     const msr = release === 'tentacle' ? Array.from({ length: maps }, (_, i) => withMsrRules(i + 1)) : []
     for (const [name, map] of [
       ...given,
-      ...msr.map((map, i) => [`the map of seed ${i + 1} with MSR rules`, map] as const)
+      ...msr.map((map, i) => [`random map ${i + 1} with MSR rules`, map] as const)
     ]) {
-      it(`is the same by every rule of ${name}`, async () => {
+      it(`crushDoRule() matches a real crushtool for every rule of ${name}`, async () => {
         writeFileSync(join(cluster.dir, 'placed'), encode(crushMapCodec, map))
         const weights = weightsOf(map, { 0: 0x8000, 1: 0, 4: 0x4000 })
         const given = ['--weight', '0', '0.5', '--weight', '1', '0', '--weight', '4', '0.25']
         for (const [rule, { minSize, maxSize } = { minSize: 1, maxSize: 0 }] of map.rules.entries()) {
-          // Releases before Quincy try a rule for the sizes that it is for.
-          for (const places of [2, 5].filter(size => minSize <= size && size <= maxSize)) {
-            const args = ['--rule', String(rule), '--num-rep', String(places), ...given]
+          // Releases before Quincy test a rule only for sizes between its min_size and max_size.
+          for (const size of [2, 5].filter(size => minSize <= size && size <= maxSize)) {
+            const args = ['--rule', String(rule), '--num-rep', String(size), ...given]
             const placed = Array.from({ length: INPUTS }, (_, x) =>
-              JSON.stringify(crushDoRule(map, rule, x, places, weights, { pool: 0n }))
+              JSON.stringify(crushDoRule(map, rule, x, size, weights, { pool: 0n }))
             )
             expect(placed, `rule ${rule}`).to.deep.equal(await placedBy(cluster, args))
           }

@@ -13,7 +13,7 @@ import type {
 const ONE = 0x10000
 const algs = Object.values(CrushBucketAlg)
 
-/** Weights of the nodes of a tree bucket: each the sum of those below it. */
+/** Computes the node weights of a tree bucket: each node's weight is the sum of its children's. */
 function nodeWeightsOf(weights: readonly number[]): number[] {
   const nodes = new Array<number>(2 ** (1 + Math.ceil(Math.log2(weights.length || 1)))).fill(0)
   for (const [i, weight] of weights.entries()) {
@@ -43,13 +43,13 @@ function weightsFor(random: Random, alg: CrushBucketAlg, weights: readonly numbe
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
 
-/** Now and then 0. */
+/** Returns a random CRUSH weight, which is 0 in one of 12 cases. */
 const someWeight = (random: Random): number => (random.below(12) === 0 ? 0 : 1 + random.below(4 * ONE))
 
 const step = (op: number, arg1 = 0, arg2 = 0): CrushRuleStep => ({ op, arg1, arg2 })
 const { Take, Emit, ChooseFirstn, ChooseleafFirstn, ChooseIndep, ChooseleafIndep } = CrushRuleOp
 
-/** Rules of all kinds of steps, for a map with the given root. */
+/** Returns CRUSH rules that cover every non-MSR step, starting at the given root. */
 function rulesOf(root: number): CrushRule[] {
   const [take, emit] = [step(Take, root), step(Emit)]
   const all = [
@@ -65,7 +65,7 @@ function rulesOf(root: number): CrushRule[] {
       step(CrushRuleOp.SetChooseTries, 100),
       step(CrushRuleOp.SetChooseleafTries, 5),
       take,
-      ...[step(ChooseleafIndep, 0, 3)],
+      step(ChooseleafIndep, 0, 3),
       emit
     ],
     [
@@ -79,13 +79,13 @@ function rulesOf(root: number): CrushRule[] {
     ],
     [step(Take, 1), emit, step(Take, 9999), emit, take, step(ChooseFirstn, 2, 3), step(ChooseIndep, 0, 0), emit]
   ]
-  // Releases before Quincy place erasure coded pools by rules of their type alone.
+  // Releases before Quincy place erasure-coded pools only with rules of type erasure.
   const typeOf = ([, { op } = emit]: readonly CrushRuleStep[]): number =>
     op === ChooseIndep || op === ChooseleafIndep ? CrushRuleType.Erasure : CrushRuleType.Replicated
   return all.map((steps, i) => ({ ruleset: i, type: typeOf(steps), minSize: 1, maxSize: 100, steps }))
 }
 
-/** Rules that try all of their steps again together, for a map with the given root. */
+/** Returns a set of multi-step retry (MSR) rules that start at the given root. */
 export function msrRulesOf(root: number): CrushRule[] {
   const [take, emit, choose] = [step(Take, root), step(Emit), CrushRuleOp.ChooseMsr]
   const all = [
@@ -100,11 +100,11 @@ export function msrRulesOf(root: number): CrushRule[] {
 }
 
 /**
- * Racks with hosts with devices; how many of each, of what kind and weight is left to chance, as are the tunables.
+ * Generates a CRUSH map of racks, hosts and devices with random sizes, algorithms, weights and tunables.
  *
- * @param fewest how many devices a host has at least
+ * @param minDevices Minimum number of devices per host.
  */
-export function randomMap(seed: number, fewest = 0): CrushMap {
+export function randomMap(seed: number, minDevices = 0): CrushMap {
   const random = createRandom(seed)
   const buckets: CrushBucket[] = []
   const chooseArgs = new Map<number, CrushChooseArg>()
@@ -122,8 +122,8 @@ export function randomMap(seed: number, fewest = 0): CrushMap {
     }
     return bucket
   }
-  const level = (type: number, most: number, make: () => CrushBucket): CrushBucket => {
-    const below = Array.from({ length: 1 + random.below(most) }, make)
+  const level = (type: number, maxChildren: number, make: () => CrushBucket): CrushBucket => {
+    const below = Array.from({ length: 1 + random.below(maxChildren) }, make)
     return add(
       type,
       below.map(({ id }) => id),
@@ -131,7 +131,7 @@ export function randomMap(seed: number, fewest = 0): CrushMap {
     )
   }
   const host = (): CrushBucket => {
-    const items = Array.from({ length: fewest + random.below(7) }, () => devices++)
+    const items = Array.from({ length: minDevices + random.below(7) }, () => devices++)
     return add(
       1,
       items,
@@ -172,7 +172,7 @@ export function randomMap(seed: number, fewest = 0): CrushMap {
   }
 }
 
-/** As crushtool has them: devices of the map are in, unless it is said otherwise. */
+/** Returns device reweights like crushtool: every device in the map is fully in, unless overridden. */
 export function weightsOf(map: CrushMap, given: Readonly<Record<number, number>> = {}): number[] {
   const devices = new Set(map.buckets.flatMap(bucket => bucket?.items.filter(item => item >= 0) ?? []))
   const length = Math.max(-1, ...devices) + 1

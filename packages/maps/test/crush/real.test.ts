@@ -16,31 +16,31 @@ const runFile = promisify(execFile)
 
 const numbers = { pacific: 16, reef: 18, tentacle: 20 } as const
 
-/** A file of the cluster, as this process and as Ceph's programs name it. */
-const fileOf = (cluster: Cluster, name: string): { here: string; there: string } => ({
-  here: join(cluster.dir, name),
-  there: `${innerDir(cluster)}/${name}`
+/** Returns the path of a cluster file on the host and inside Ceph's chroot. */
+const fileOf = (cluster: Cluster, name: string): { hostPath: string; chrootPath: string } => ({
+  hostPath: join(cluster.dir, name),
+  chrootPath: `${innerDir(cluster)}/${name}`
 })
 
-/** Makes it the cluster's map, and gives back what the monitor then hands out. */
+/** Sets the cluster's CRUSH map, and returns the map that the monitor then serves. */
 async function throughMonitor(cluster: Cluster, bytes: Uint8Array): Promise<Uint8Array> {
   const [to, from] = [fileOf(cluster, 'set'), fileOf(cluster, 'got')]
-  writeFileSync(to.here, bytes)
-  await ceph(cluster, 'osd', 'setcrushmap', '-i', to.there)
-  await ceph(cluster, 'osd', 'getcrushmap', '-o', from.there)
-  return new Uint8Array(readFileSync(from.here))
+  writeFileSync(to.hostPath, bytes)
+  await ceph(cluster, 'osd', 'setcrushmap', '-i', to.chrootPath)
+  await ceph(cluster, 'osd', 'getcrushmap', '-o', from.chrootPath)
+  return new Uint8Array(readFileSync(from.hostPath))
 }
 
-/** What crushtool makes of the bytes. */
+/** Returns the output of `crushtool --dump` for an encoded CRUSH map. */
 async function dumped(cluster: Cluster, bytes: Uint8Array): Promise<unknown> {
   const file = fileOf(cluster, 'made')
-  writeFileSync(file.here, bytes)
-  const { stdout } = await runFile(...commandOf(cluster, 'crushtool', '-i', file.there, '--dump'))
+  writeFileSync(file.hostPath, bytes)
+  const { stdout } = await runFile(...commandOf(cluster, 'crushtool', '-i', file.chrootPath, '--dump'))
   return JSON.parse(stdout)
 }
 
-/** A map that no Ceph has written, with a bucket of each kind. */
-function madeHere(): CrushMap {
+/** Returns a hand-built CRUSH map with one bucket of each algorithm. */
+function handBuiltMap(): CrushMap {
   const base = { hash: 0, weight: 0x20000, items: [0, 3] }
   const weights = { itemWeights: [0x10000, 0x10000] }
   return {
@@ -109,17 +109,17 @@ function madeHere(): CrushMap {
 
 for (const release of releasesUnderTest()) {
   const programs = ['ceph-mon', 'ceph'] as const
-  describeWithCeph(`the CRUSH map of a cluster (${release})`, { release, programs }, () => {
+  describeWithCeph(`CRUSH map of a real cluster (${release})`, { release, programs }, () => {
     let cluster: Cluster
 
     before(async () => {
-      // The monitor tries a map for no longer than a lease lasts, and a busy machine takes its time.
+      // The monitor limits its test of a new CRUSH map to one lease, which a busy machine can exceed.
       cluster = await startCluster({ release, monitors: 1, settings: { mon_lease: '50' } })
     })
     after(() => cluster.stop())
 
     for (const name of ['crush-algs-16.2.15', 'crush-cluster-16.2.15', 'crush-cluster-18.2.7']) {
-      it(`is read and written again once it is ${name}, and printed as ceph osd crush dump does`, async () => {
+      it(`CRUSH map ${name}, fetched back from a real monitor, round-trips and matches ceph osd crush dump`, async () => {
         const map = checkRoundTrip(crushMapCodec, await throughMonitor(cluster, readVector(name)))
         const printed = await cephJson(cluster, 'osd', 'crush', 'dump')
         expect(crushMapToJson(map, numbers[release])).to.deep.equal(printed)
@@ -127,8 +127,8 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('may be one that was made here: crushtool reads it as it is meant, in every group of its encoding', async () => {
-      const map = madeHere()
+    it('crushtool decodes a hand-built CRUSH map with any number of optional field groups', async () => {
+      const map = handBuiltMap()
       expect(await dumped(cluster, encode(crushMapCodec, map))).to.deep.equal(crushMapToJson(map, numbers[release]))
       const tail = new Uint8Array(0)
       for (let groups = 0; groups <= 8; groups++) {
@@ -140,8 +140,8 @@ for (const release of releasesUnderTest()) {
       expect(await dumped(cluster, wide)).to.deep.equal(crushMapToJson(map, numbers[release]))
     })
 
-    it('has the profile and the demands on clients that crushtool finds in its tunables', async () => {
-      const map = madeHere()
+    it('crushMapToJson() reports the same tunables profile and client requirements as a real crushtool', async () => {
+      const map = handBuiltMap()
       const bare = { ...map, rules: [], buckets: [], nameMap: new Map(), chooseArgs: new Map() }
       const legacy = { chooseLocalTries: 2, chooseLocalFallbackTries: 5, chooseTotalTries: 19, allowedBucketAlgs: 22 }
       const argonaut = { ...legacy, chooseleafDescendOnce: 0, chooseleafVaryR: 0, chooseleafStable: 0 }

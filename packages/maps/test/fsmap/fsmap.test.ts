@@ -11,7 +11,7 @@ import { checkRoundTrip, parseJson, toHex } from '@cephwire/codec/testing'
 import { filesystemCodec, fsMapCodec, fsMapToJson, mirrorInfoCodec } from '@cephwire/maps'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
-import { LARGE, expectCheap, itWithstands } from '../support/hostile.js'
+import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
 import { readText, readVector, releases } from '../support/vectors.js'
 import { peers } from './peers.js'
 import type { FSMap, MdsInfo } from '@cephwire/maps'
@@ -22,13 +22,13 @@ const tentacle = decode(fsMapCodec, vectors[2]!)
 
 describe('fsMapCodec', () => {
   for (const [i, release] of releases.entries()) {
-    it(`reads what a monitor of ${release} sends, writes it again, and prints it as ceph fs dump does`, () => {
+    it(`an FSMap from a ${release} monitor round-trips and matches ceph fs dump`, () => {
       const map = checkRoundTrip(fsMapCodec, vectors[i]!)
       expect(stringifyJson(fsMapToJson(map))).to.equal(stringifyJson(parseJson(readText(`fsmap-${release}.json`))))
     })
   }
 
-  it('decodes the file systems, their mirrors, and who stands by', () => {
+  it('fsMapCodec decodes file systems, mirror peers and standby daemons', () => {
     expect(pacific).to.deep.include({
       legacyClientFscid: 1,
       nextFilesystemId: 3n,
@@ -51,18 +51,18 @@ describe('fsMapCodec', () => {
     expect([...pacific.mdsRoles.values()].sort((a, b) => a - b)).to.deep.equal([-1, 1, 1, 2, 2])
   })
 
-  it('decodes the time of a map of Tentacle', () => {
+  it('fsMapCodec decodes the btime of a Tentacle FSMap', () => {
     expect(tentacle.encoding?.structV).to.equal(8)
     expect(tentacle.btime?.sec).to.be.greaterThan(1_700_000_000)
   })
 
-  it('writes a value that is made as the release does that has its fields', () => {
-    const { btime, ...made } = { ...tentacle, encoding: undefined }
-    expect(encode(fsMapCodec, made)[0]).to.equal(7)
-    expect(toHex(encode(fsMapCodec, { ...made, btime }))).to.equal(toHex(vectors[2]!))
+  it('a constructed FSMap encodes as struct_v 8 with btime, and as 7 without', () => {
+    const { btime, ...constructed } = { ...tentacle, encoding: undefined }
+    expect(encode(fsMapCodec, constructed)[0]).to.equal(7)
+    expect(toHex(encode(fsMapCodec, { ...constructed, btime }))).to.equal(toHex(vectors[2]!))
   })
 
-  it('writes file systems and daemons in the order of their numbers', () => {
+  it('fsMapCodec encodes file systems and daemons sorted by id', () => {
     const reversed = <K, V>(map: ReadonlyMap<K, V>): Map<K, V> => new Map([...map].reverse())
     const shuffled = {
       ...pacific,
@@ -74,7 +74,7 @@ describe('fsMapCodec', () => {
     expect(toHex(encode(fsMapCodec, shuffled))).to.equal(toHex(vectors[0]!))
   })
 
-  it('keeps what a newer release appended, at every level', () => {
+  it('fsMapCodec round-trips trailing bytes from a newer release in every nested struct', () => {
     const tail = Uint8Array.of(0xab, 0xcd)
     const mirrorInfo = { mirrored: false, peers: [], encoding: { structV: 3, tail } }
     const fs = { ...pacific.filesystems.get(1)!, mirrorInfo, encoding: { structV: 4, tail } }
@@ -90,24 +90,24 @@ describe('fsMapCodec', () => {
     expect(again.filesystems.get(1)).to.deep.include({ encoding: { structV: 4, tail }, mirrorInfo })
   })
 
-  it('refuses maps that older decoders may not read, and those from before Jewel', () => {
+  it('fsMapCodec rejects a struct_compat that is too new, and encodings before Jewel', () => {
     const newer = vectors[0]!.slice()
     newer.set([9, 9])
     expect(() => decode(fsMapCodec, newer)).to.throw(IncompatibleVersionError)
     newer.set([5, 4])
-    expect(() => decode(fsMapCodec, newer)).to.throw(CodecError, 'before Jewel')
+    expect(() => decode(fsMapCodec, newer)).to.throw(CodecError, '(Jewel)')
   })
 
-  it('refuses two file systems with one number', () => {
+  it('fsMapCodec rejects duplicate file system ids', () => {
     const twins = new Map([
       [1, pacific.filesystems.get(1)!],
       [2, { ...pacific.filesystems.get(2)!, fscid: 1 }]
     ])
     const bytes = encode(fsMapCodec, { ...pacific, filesystems: twins })
-    expect(() => decode(fsMapCodec, bytes)).to.throw(CodecError, 'Two file systems with the number 1')
+    expect(() => decode(fsMapCodec, bytes)).to.throw(CodecError, 'Two file systems with the id 1')
   })
 
-  it('refuses more than 1024 file systems before it reads one', () => {
+  it('fsMapCodec throws LimitError for more than 1024 file systems', () => {
     const first = pacific.filesystems.get(1)!
     const many = (count: number): Uint8Array =>
       encode(fsMapCodec, {
@@ -118,7 +118,7 @@ describe('fsMapCodec', () => {
     expect(() => decode(fsMapCodec, many(1025))).to.throw(LimitError, '1025 file systems')
   })
 
-  it('keeps names that mean something elsewhere as they are', () => {
+  it('file system names such as __proto__ and control characters are preserved in an FSMap', () => {
     const { mdsMap, ...fs } = pacific.filesystems.get(1)!
     const named = (fsName: string): FSMap => ({
       ...pacific,
@@ -130,15 +130,15 @@ describe('fsMapCodec', () => {
     }
   })
 
-  itWithstands('FSMap', fsMapCodec, vectors, fsMapToJson)
+  itHandlesCorruption('FSMap', fsMapCodec, vectors, fsMapToJson)
 
-  it('reads 256 KiB of daemons in time and memory', () => {
+  it('a 256 KiB FSMap full of standby daemons decodes within the time and memory limits', () => {
     const [first] = pacific.standbyDaemons.values()
-    const made: MdsInfo = { ...first!, compat: undefined, addrs: [], encoding: undefined }
-    const daemons = Array.from({ length: 2600 }, (_, i) => [BigInt(i), made] as const)
+    const constructed: MdsInfo = { ...first!, compat: undefined, addrs: [], encoding: undefined }
+    const daemons = Array.from({ length: 2600 }, (_, i) => [BigInt(i), constructed] as const)
     const bytes = encode(fsMapCodec, { ...pacific, standbyDaemons: new Map(daemons) })
-    expect(bytes.length).to.be.within(0.9 * LARGE, 1.1 * LARGE)
-    expect(expectCheap(fsMapCodec, bytes)).to.not.equal(undefined)
+    expect(bytes.length).to.be.within(0.9 * LARGE_INPUT_BYTES, 1.1 * LARGE_INPUT_BYTES)
+    expect(expectBoundedDecode(fsMapCodec, bytes)).to.not.equal(undefined)
   })
 })
 

@@ -11,7 +11,7 @@ import {
 } from '@cephwire/maps'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
-import { expectCheap, itWithstands } from '../support/hostile.js'
+import { expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
 import { readVector, releases } from '../support/vectors.js'
 import { beforeMsgAddr2, peers } from './peers.js'
 
@@ -19,7 +19,7 @@ const whole = (release: string) => decode(mdsMapCodec, readVector(`mdsmap-${rele
 const pacific = whole('16.2.15')
 
 describe('mdsMapCodec', () => {
-  it('decodes every field of a map of Pacific', () => {
+  it('mdsMapCodec decodes every field of a Pacific MDSMap', () => {
     const { compat, mdsInfo, inc, up, created, modified, epoch, ...rest } = pacific
     expect(rest).to.deep.equal({
       flags: MDSMapFlag.ALLOW_SNAPS | MDSMapFlag.ALLOW_MULTIMDS_SNAPS,
@@ -56,7 +56,7 @@ describe('mdsMapCodec', () => {
     expect(compat.incompat.names.get(1n)).to.equal('base v0.20')
   })
 
-  it('decodes a daemon', () => {
+  it('mdsMapCodec decodes the name, rank, state and addresses of an MDS daemon', () => {
     const info = pacific.mdsInfo.get(pacific.up.get(0)!)!
     expect(info).to.deep.include({ name: 'b', rank: 0, state: MdsState.ACTIVE, joinFscid: -1, flags: 0n })
     expect(info.addrs.map(({ type, host }) => [type, host])).to.deep.equal([
@@ -65,29 +65,29 @@ describe('mdsMapCodec', () => {
     ])
   })
 
-  it('decodes what Reef and Tentacle added', () => {
+  it('mdsMapCodec decodes the fields that Reef and Tentacle added', () => {
     expect(whole('18.2.7')).to.include({ balRankMask: '-1', maxXattrSize: 65536n })
     const { qdbClusterLeader, qdbClusterMembers } = whole('20.2.4')
     expect(qdbClusterMembers?.has(qdbClusterLeader!)).to.equal(true)
   })
 
   for (const release of releases) {
-    it(`writes a map of ${release} again`, () => {
+    it(`an MDSMap from ${release} round-trips byte for byte`, () => {
       checkRoundTrip(mdsMapCodec, readVector(`mdsmap-${release}`))
     })
 
     for (const [name, features] of Object.entries(peers)) {
-      it(`reads what a monitor of ${release} sends to a peer ${name}, and writes the same for it`, () => {
+      it(`mdsMapCodec decodes and reproduces the MDSMap that a ${release} monitor sends to a peer ${name}`, () => {
         const sent = readVector(`mdsmap-${name}-${release}`)
         const { qdbClusterMembers } = checkRoundTrip(mdsMapCodec, sent, features)
-        // Ceph writes this set in the order of a hash table, which differs from one encoding to the next.
+        // Ceph encodes this set in hash table order, which varies between encodings.
         const map = { ...whole(release), ...(qdbClusterMembers === undefined ? {} : { qdbClusterMembers }) }
         expect(toHex(encode(mdsMapCodec, map, features))).to.equal(toHex(sent))
       })
     }
   }
 
-  it('writes a map that was read in an old encoding anew for a new peer', () => {
+  it('an MDSMap decoded from a legacy encoding is re-encoded in the current version for a modern peer', () => {
     const old = decode(mdsMapCodec, readVector('mdsmap-without-pgid64-18.2.7'))
     const again = decode(mdsMapCodec, encode(mdsMapCodec, old))
     expect(again).to.deep.include({
@@ -97,7 +97,7 @@ describe('mdsMapCodec', () => {
     expect(Array.from(again.mdsInfo.values(), ({ encoding }) => encoding?.structV)).to.deep.equal([9, 9])
   })
 
-  it('reads whether snapshots were allowed as a flag, and writes it again', () => {
+  it('mdsMapCodec round-trips the legacy boolean for allowed snapshots as the ALLOW_SNAPS flag', () => {
     const { encoding, ...map } = pacific
     const old = { ...map, everAllowedFeatures: MDSMapFlag.ALLOW_SNAPS, encoding: { ...encoding!, ev: 9 } }
     const again = checkRoundTrip(mdsMapCodec, encode(mdsMapCodec, old))
@@ -108,32 +108,32 @@ describe('mdsMapCodec', () => {
     })
   })
 
-  it('keeps what a newer release appended', () => {
+  it('mdsMapCodec round-trips trailing bytes from a newer release', () => {
     const map = whole('20.2.4')
     const newer = { ...map, encoding: { structV: 6, ev: 21, tail: fromHex('abcdef') } }
     expect(checkRoundTrip(mdsMapCodec, encode(mdsMapCodec, newer)).encoding).to.deep.equal(newer.encoding)
   })
 
-  itWithstands(
+  itHandlesCorruption(
     'MDSMap',
     mdsMapCodec,
     releases.map(release => readVector(`mdsmap-${release}`)),
     mdsMapToJson
   )
-  itWithstands('MDSMap for old peers', mdsMapCodec, [
+  itHandlesCorruption('MDSMap for old peers', mdsMapCodec, [
     readVector('mdsmap-before-nautilus-20.2.4'),
     readVector('mdsmap-without-mdsenc-16.2.15')
   ])
 
-  it('reads 256 KiB of ranks in time and memory', () => {
+  it('a 256 KiB MDSMap full of ranks decodes within the time and memory limits', () => {
     const up = new Map(Array.from({ length: 20_000 }, (_, rank) => [rank, BigInt(rank)] as const))
     const bytes = encode(mdsMapCodec, { ...pacific, up })
-    expect(expectCheap(mdsMapCodec, bytes)).to.not.equal(undefined)
+    expect(expectBoundedDecode(mdsMapCodec, bytes)).to.not.equal(undefined)
   })
 })
 
 describe('mdsMapToJson()', () => {
-  it('takes for granted what Ceph takes for granted of daemons that say nothing', () => {
+  it("mdsMapToJson() fills in Ceph's default CompatSet for daemons that report none", () => {
     const [gid, info] = [...pacific.mdsInfo][0]!
     const none = { mask: 0n, names: new Map<bigint, string>() }
     const empty = { compat: none, roCompat: none, incompat: none }
@@ -147,16 +147,16 @@ describe('mdsMapToJson()', () => {
     )
   })
 
-  it('prints since when a daemon is silent', () => {
+  it('mdsMapToJson() prints laggy_since for a laggy daemon, and ??? for an unknown state', () => {
     const [gid, info] = [...pacific.mdsInfo][0]!
-    const silent = { ...info, laggySince: { sec: 1_700_000_000, nsec: 5000 }, state: 99 }
-    const json = mdsMapToJson({ ...pacific, mdsInfo: new Map([[gid, silent]]) })
+    const laggy = { ...info, laggySince: { sec: 1_700_000_000, nsec: 5000 }, state: 99 }
+    const json = mdsMapToJson({ ...pacific, mdsInfo: new Map([[gid, laggy]]) })
     expect(json.info[`gid_${gid}`]).to.deep.include({ laggy_since: '2023-11-14T22:13:20.000005+0000', state: '???' })
   })
 })
 
 describe('mdsStateName()', () => {
-  it('names states as Ceph does', () => {
+  it("mdsStateName() returns Ceph's names for MDS states", () => {
     expect([MdsState.ACTIVE, MdsState.STANDBY_REPLAY, -11].map(mdsStateName)).to.deep.equal([
       'up:active',
       'up:standby-replay',
@@ -166,7 +166,7 @@ describe('mdsStateName()', () => {
 })
 
 describe('cephFsFeatureNames()', () => {
-  it('names the bits that are set', () => {
+  it('cephFsFeatureNames() returns the names of the set CephFS feature bits', () => {
     expect([...cephFsFeatureNames(fromHex('21010000ff'))]).to.deep.equal([
       [0, 'reserved'],
       [5, 'jewel'],

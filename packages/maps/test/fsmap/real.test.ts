@@ -25,7 +25,7 @@ async function makeFileSystems(cluster: Cluster): Promise<void> {
   await ceph(cluster, 'fs', 'mirror', 'peer_add', 'two', PEER, 'client.mirror_remote@remote', 'backup')
 }
 
-/** Starts an MDS daemon, which gets a rank or stands by. */
+/** Starts an MDS daemon, which takes a rank or becomes a standby. */
 async function startMds(cluster: Cluster, name: string): Promise<ChildProcess> {
   mkdirSync(join(cluster.dir, `mds.${name}`))
   const keyring = `${innerDir(cluster)}/mds.${name}/keyring`
@@ -35,7 +35,7 @@ async function startMds(cluster: Cluster, name: string): Promise<ChildProcess> {
   return spawn(...commandOf(cluster, 'ceph-mds', ...options), { stdio: 'ignore' })
 }
 
-async function end(daemon: ChildProcess): Promise<void> {
+async function killDaemon(daemon: ChildProcess): Promise<void> {
   if (daemon.exitCode !== null || daemon.signalCode !== null) return
   const exit = once(daemon, 'exit')
   daemon.kill('SIGKILL')
@@ -46,17 +46,17 @@ const dump = async (cluster: Cluster, ...epoch: string[]): Promise<FSMapJson> =>
   cephJson<FSMapJson>(cluster, 'fs', 'dump', ...epoch)
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`fsmaps of a cluster (${release})`, { release, programs: ['ceph-mon', 'ceph-mds'] }, () => {
-    it('are read from the store of its monitor, written again, and printed as ceph fs dump does', async () => {
+  describeWithCeph(`fsmaps of a real cluster (${release})`, { release, programs: ['ceph-mon', 'ceph-mds'] }, () => {
+    it("FSMaps from a real monitor's store round-trip and match ceph fs dump", async () => {
       const daemons: ChildProcess[] = []
-      // With each tick the monitor gives a rank to a daemon that stands by.
+      // The monitor assigns ranks to standby daemons on each tick.
       const cluster = await startCluster({ release, monitors: 1, settings: { mon_tick_interval: '1' } })
       try {
         await makeFileSystems(cluster)
         for (const name of ['x', 'y', 'z']) daemons.push(await startMds(cluster, name))
         await waitUntil(async () => {
           const { filesystems, standbys } = await dump(cluster)
-          // Each daemon stands by first, so the number of those alone does not say that the others have a rank.
+          // Every daemon starts as a standby, so the standby count alone does not prove that the ranks are filled.
           return standbys.length === 1 && filesystems.every(({ mdsmap }) => Object.keys(mdsmap.info).length === 1)
         })
         const { epoch } = await dump(cluster)
@@ -74,7 +74,7 @@ for (const release of releasesUnderTest()) {
         expect(filesystems[1]?.mirror_info?.peers).to.have.all.keys(PEER)
         expect(standbys[0]?.state).to.equal('up:standby')
       } finally {
-        await Promise.all(daemons.map(end))
+        await Promise.all(daemons.map(killDaemon))
         await cluster.stop()
       }
     })

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import { randomPlacement } from './random-placement.js'
 import type { OSDMap, PgPool, ReadBalanceJson } from '@cephwire/maps'
 
-/** A map where all OSDs are up and in, with one pool. */
+/** Returns an osdmap with one pool, in which all OSDs are up and in. */
 function withPool(given: Partial<PgPool>, affinity: (osd: number) => number = () => OSD_IN): OSDMap {
   const map = randomPlacement(5, 20)
   const each = (value: (osd: number) => number): number[] => Array.from({ length: map.maxOsd }, (_, osd) => value(osd))
@@ -29,7 +29,7 @@ const balanceOf = (map: OSDMap, release = 20): ReadBalanceJson | undefined =>
 const noScore = (error: string): ReadBalanceJson => ({ error_message: error, score_acting: 0, score_stable: 0 })
 
 describe('read_balance in osdMapToJson()', () => {
-  it('has no score for a pool whose OSDs would not be primary', () => {
+  it('read_balance has no score when the primary affinity of all OSDs is zero or too low', () => {
     const zero = 'pool 1 has primary_affinity set to zero on all OSDs'
     expect(balanceOf(withPool({}, () => 0))).to.deep.equal(noScore(zero))
     const low = (share: string): string =>
@@ -38,7 +38,7 @@ describe('read_balance in osdMapToJson()', () => {
     expect(balanceOf(withPool({ size: 8 }, () => OSD_IN / 16))).to.deep.equal(noScore(low('0.12')))
   })
 
-  it('has none where all OSDs of a placement group would not be primary', () => {
+  it('read_balance has no score when all OSDs of some PG have primary affinity 0', () => {
     const { error_message, ...scores } = balanceOf(withPool({}, osd => (osd % 2 === 0 ? 0 : OSD_IN)))!
     expect(scores).to.deep.equal({ score_acting: 0, score_stable: 0 })
     expect(error_message).to.match(
@@ -46,7 +46,7 @@ describe('read_balance in osdMapToJson()', () => {
     )
   })
 
-  it('says of which kind the score is since Squid', () => {
+  it('read_balance is absent before Reef, and includes score_type since Squid', () => {
     const map = withPool({})
     const { score_type, ...others } = balanceOf(map)!
     expect(score_type).to.equal('Fair distribution')
@@ -54,7 +54,7 @@ describe('read_balance in osdMapToJson()', () => {
     expect(balanceOf(map, 16)).to.equal(undefined)
   })
 
-  it('goes by the load of OSDs for a pool with a read ratio', () => {
+  it('read_balance uses the size-optimal score for a pool with read_ratio, but not in Reef', () => {
     const map = withPool({ opts: { values: new Map([[24, { type: 'int', value: 30n }]]) } })
     expect(balanceOf(map)).to.deep.equal({
       error_message:
@@ -65,7 +65,7 @@ describe('read_balance in osdMapToJson()', () => {
     expect(balanceOf(map, 18)).to.deep.equal(balanceOf(withPool({}), 18))
   })
 
-  it('is left out where CRUSH cannot place the pool, or there are too many placement groups', () => {
+  it('read_balance is omitted when CRUSH cannot place the pool or pg_num is too large', () => {
     const map = withPool({})
     const crush = decode(crushMapCodec, map.crush)
     const rules = crush.rules.map(rule => rule && { ...rule, type: 4 })

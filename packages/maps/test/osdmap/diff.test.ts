@@ -10,38 +10,39 @@ import { expect } from 'chai'
 import { chainAt, readChain } from './support.js'
 import type { OSDMap, PgUpmapItem } from '@cephwire/maps'
 
-const made = (given: Partial<OSDMap>): OSDMap =>
+const osdMapOf = (given: Partial<OSDMap>): OSDMap =>
   createOsdMap({ fsid: '00112233-4455-6677-8899-aabbccddeeff', ...given })
 
-const words = (a: Partial<OSDMap>, b: Partial<OSDMap>): readonly string[] => diffOsdMaps(made(a), made(b)).words
+const diffLines = (a: Partial<OSDMap>, b: Partial<OSDMap>): readonly string[] =>
+  diffOsdMaps(osdMapOf(a), osdMapOf(b)).lines
 
-const wordsOf = (release: string, epoch: number): readonly string[] => {
+const diffLinesAt = (release: string, epoch: number): readonly string[] => {
   const { map } = chainAt(release, epoch - 1)
-  return diffOsdMaps(map, applyIncremental(map, decodeOsdMapIncremental(readChain(release).incs[epoch - 2]!))).words
+  return diffOsdMaps(map, applyIncremental(map, decodeOsdMapIncremental(readChain(release).incs[epoch - 2]!))).lines
 }
 
 const { EXISTS, UP, DESTROYED } = OsdState
 
 describe('diffOsdMaps()', () => {
-  it('finds nothing between a map and itself', () => {
+  it('diffOsdMaps() reports no changes between an osdmap and itself', () => {
     const { map } = chainAt('18.2.7', 40)
-    expect(diffOsdMaps(map, map)).to.deep.equal({ from: 40, to: 40, changes: [], words: [] })
+    expect(diffOsdMaps(map, map)).to.deep.equal({ from: 40, to: 40, changes: [], lines: [] })
   })
 
-  it('says what increments of a real cluster do', () => {
-    expect(wordsOf('18.2.7', 6)).to.deep.equal(['osd.1 up', 'crush map changed'])
-    expect(wordsOf('18.2.7', 9)).to.deep.equal(['pool 1 rep created'])
-    expect(wordsOf('18.2.7', 24)).to.deep.equal(['flag noout set'])
-    expect(wordsOf('18.2.7', 29)).to.deep.equal(['pg 1.1 upmap items [0→1]'])
-    expect(wordsOf('18.2.7', 31)).to.deep.equal(['osd.1 weight 1 → 0.75'])
-    expect(wordsOf('18.2.7', 47)).to.deep.equal(['pool 2 ec renamed to ec2'])
-    expect(wordsOf('18.2.7', 27)[0]).to.match(/^10\.0\.0\.2:0\/0 blocklisted until 20/)
+  it('diffOsdMaps() describes the changes made by incrementals from a real cluster', () => {
+    expect(diffLinesAt('18.2.7', 6)).to.deep.equal(['osd.1 up', 'crush map changed'])
+    expect(diffLinesAt('18.2.7', 9)).to.deep.equal(['pool 1 rep created'])
+    expect(diffLinesAt('18.2.7', 24)).to.deep.equal(['flag noout set'])
+    expect(diffLinesAt('18.2.7', 29)).to.deep.equal(['pg 1.1 upmap items [0→1]'])
+    expect(diffLinesAt('18.2.7', 31)).to.deep.equal(['osd.1 weight 1 → 0.75'])
+    expect(diffLinesAt('18.2.7', 47)).to.deep.equal(['pool 2 ec renamed to ec2'])
+    expect(diffLinesAt('18.2.7', 27)[0]).to.match(/^10\.0\.0\.2:0\/0 blocklisted until 20/)
   })
 
-  it('follows OSDs', () => {
+  it('diffOsdMaps() reports changes of OSD state, weight and primary affinity', () => {
     const before = { osdState: [EXISTS | UP, EXISTS, 0, EXISTS | UP], osdWeight: [0x10000, 0, 0, 0] }
     const after = { osdState: [EXISTS, EXISTS | UP | DESTROYED, EXISTS, 0], osdWeight: [0, 0x10000, 0, 0x8000] }
-    expect(words(before, { ...after, osdPrimaryAffinity: [0x8000, 0x10000, 0x10000, 0x10000] })).to.deep.equal([
+    expect(diffLines(before, { ...after, osdPrimaryAffinity: [0x8000, 0x10000, 0x10000, 0x10000] })).to.deep.equal([
       'osd.0 down',
       'osd.0 out',
       'osd.0 primary affinity 1 → 0.5',
@@ -56,7 +57,7 @@ describe('diffOsdMaps()', () => {
     ])
   })
 
-  it('follows pools, field by field, as Ceph names them', () => {
+  it("diffOsdMaps() reports created, removed and changed pools, with Ceph's field names", () => {
     const names = new Map([
       [1n, 'a'],
       [2n, 'b']
@@ -72,7 +73,7 @@ describe('diffOsdMaps()', () => {
         [3n, 'c']
       ])
     }
-    const { changes } = diffOsdMaps(made(before), made(after))
+    const { changes } = diffOsdMaps(osdMapOf(before), osdMapOf(after))
     expect(changes).to.deep.equal([
       { kind: 'pool_removed', pool: 2n, name: 'b' },
       {
@@ -86,14 +87,14 @@ describe('diffOsdMaps()', () => {
       },
       { kind: 'pool_created', pool: 3n, name: 'c' }
     ])
-    expect(words(before, after)[1]).to.equal('pool 1 a: size 3 → 2, erasure_code_profile  → p')
+    expect(diffLines(before, after)[1]).to.equal('pool 1 a: size 3 → 2, erasure_code_profile  → p')
   })
 
-  it('follows flags of OSDs, hosts and device classes, and of a full cluster', () => {
+  it('diffOsdMaps() reports flags of OSDs, CRUSH nodes and device classes, and the cluster full flags', () => {
     const { FULL, NOOUT } = OsdState
     const before = { osdState: [EXISTS | UP, EXISTS | UP | FULL], flags: 2, crushNodeFlags: new Map([[-2, NOOUT]]) }
     const after = { osdState: [EXISTS | UP | NOOUT, EXISTS | UP], flags: 1, deviceClassFlags: new Map([[1, NOOUT]]) }
-    expect(words(before, after)).to.deep.equal([
+    expect(diffLines(before, after)).to.deep.equal([
       'flag noout set for osd.0',
       'flag full unset for osd.1',
       'flag full unset',
@@ -101,32 +102,32 @@ describe('diffOsdMaps()', () => {
       'flag noout unset for -2',
       'flag noout set for 1'
     ])
-    expect(wordsOf('18.2.7', 25)).to.deep.equal(['flag noup set for osd.0'])
+    expect(diffLinesAt('18.2.7', 25)).to.deep.equal(['flag noup set for osd.0'])
   })
 
-  it('follows stretch mode and erasure code profiles', () => {
+  it('diffOsdMaps() reports changes of stretch mode and erasure code profiles', () => {
     const before = { stretchModeEnabled: true, erasureCodeProfiles: new Map([['old', new Map([['k', '2']])]]) }
     const settings = new Map(Object.entries({ k: '4', m: '2' }))
     const after = { ...before, degradedStretchMode: 1, erasureCodeProfiles: new Map([['new', settings]]) }
-    expect(words(before, after)).to.deep.equal([
+    expect(diffLines(before, after)).to.deep.equal([
       'degraded_stretch_mode 0 → 1',
       'erasure code profile old removed',
       'erasure code profile new: k=4 m=2'
     ])
   })
 
-  it('reads entries in a row: to look for each of thousands takes long', () => {
+  it('diffOsdMaps() iterates over upmap entries instead of looking up each one', () => {
     const entries = (to: number): ReadonlyMap<string, readonly PgUpmapItem[]> => {
       const map = new Map(Array.from({ length: 100 }, (_, seed) => [`1.${seed.toString(16)}`, [{ from: 1, to }]]))
-      const look = (): never => expect.fail('an entry is looked for')
+      const look = (): never => expect.fail('Unexpected lookup of an entry')
       return Object.assign(map, { get: look, has: look })
     }
-    const [a, b, c] = [2, 2, 3].map(to => ({ ...made({}), pgUpmapItems: entries(to) }))
+    const [a, b, c] = [2, 2, 3].map(to => ({ ...osdMapOf({}), pgUpmapItems: entries(to) }))
     expect(diffOsdMaps(a!, b!).changes).to.deep.equal([])
     expect(diffOsdMaps(a!, c!).changes).to.have.length(100)
   })
 
-  it('follows flags, settings, placement groups and CRUSH', () => {
+  it('diffOsdMaps() reports changes of flags, settings, upmaps, the blocklist and CRUSH', () => {
     const addr = { type: 'any', nonce: 1, host: '10.0.0.1', port: 0 } as const
     const before = {
       flags: 1 << 7,
@@ -144,7 +145,7 @@ describe('diffOsdMaps()', () => {
       pgUpmapPrimaries: new Map([['1.4', 1]]),
       crush: Uint8Array.of(1)
     }
-    expect(words(before, after)).to.deep.equal([
+    expect(diffLines(before, after)).to.deep.equal([
       'flag noout unset',
       'flag pauserd set',
       'full_ratio 0.95 → 0.9',
@@ -157,6 +158,6 @@ describe('diffOsdMaps()', () => {
       '10.0.0.1:0/1 no longer blocklisted',
       'crush map changed'
     ])
-    expect(words({ pgUpmapItems: after.pgUpmapItems }, {})).to.deep.equal(['pg 1.3 upmap items removed'])
+    expect(diffLines({ pgUpmapItems: after.pgUpmapItems }, {})).to.deep.equal(['pg 1.3 upmap items removed'])
   })
 })

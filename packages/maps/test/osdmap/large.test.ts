@@ -10,7 +10,7 @@ import {
   pgPoolCodec
 } from '@cephwire/maps'
 import { expect } from 'chai'
-import { LARGE, expectCheap } from '../support/hostile.js'
+import { LARGE_INPUT_BYTES, expectBoundedDecode } from '../support/hostile.js'
 import { dumpBytes } from './support.js'
 import type { Codec, EntityAddr } from '@cephwire/codec'
 import type { OSDMap, OSDMapIncremental, PgPool } from '@cephwire/maps'
@@ -26,9 +26,9 @@ const addrOf = (i: number): EntityAddr => ({
   port: 0
 })
 
-/** As many entries as fit into 256 KiB. */
+/** Returns a Map with as many entries as fit into 256 KiB when encoded. */
 const entries = <K, V>(bytesEach: number, entry: (i: number) => readonly [K, V]): Map<K, V> =>
-  new Map(Array.from({ length: Math.floor((LARGE - 3000) / bytesEach) }, (_, i) => entry(i)))
+  new Map(Array.from({ length: Math.floor((LARGE_INPUT_BYTES - 3000) / bytesEach) }, (_, i) => entry(i)))
 const pgs = <V>(bytesEach: number, value: V): Map<string, V> => entries(bytesEach, i => [`1.${i.toString(16)}`, value])
 const osds = <V>(bytesEach: number, value: V): Map<number, V> => entries(bytesEach, i => [i, value])
 
@@ -44,19 +44,19 @@ const pools: Readonly<Record<string, () => Uint8Array>> = {
       snaps: entries(34, i => [BigInt(i), { snapid: BigInt(i), stamp: NO_TIME, name: '', encoding: undefined }])
     }),
   properties: () => pool({ properties: entries(14, i => [`a${i}`, '']) }),
-  keys: () => pool({ applicationMetadata: new Map([['rbd', entries(14, i => [`a${i}`, ''])]]) })
+  'application keys': () => pool({ applicationMetadata: new Map([['rbd', entries(14, i => [`a${i}`, ''])]]) })
 }
 
 const maps: Readonly<Record<string, () => Uint8Array>> = {
-  'placement groups': () => full({ pgTemp: pgs(21, []) }),
-  'clients that are shut out': () => full({ blocklist: entries(43, i => [addrOf(i), { sec: i, nsec: 0 }]) }),
+  'pg_temp entries': () => full({ pgTemp: pgs(21, []) }),
+  'blocklist entries': () => full({ blocklist: entries(43, i => [addrOf(i), { sec: i, nsec: 0 }]) }),
   pools: () => full({ pools: entries(330, i => [BigInt(i), createPgPool({})]) }),
   'pool names': () => full({ poolNames: entries(12, i => [BigInt(i), '']) }),
   'removed snapshots': () => full({ newRemovedSnaps: entries(12, i => [BigInt(i), []]) }),
   upmaps: () => full({ pgUpmap: pgs(21, []) }),
-  'items of upmaps': () => full({ pgUpmapItems: pgs(21, []) }),
+  'upmap items': () => full({ pgUpmapItems: pgs(21, []) }),
   'OSDs without addresses': () => {
-    const count = Math.floor(LARGE / 120)
+    const count = Math.floor(LARGE_INPUT_BYTES / 120)
     const fill = <T>(value: T): T[] => new Array<T>(count).fill(value)
     const [osdInfo, osdXinfo] = [fill(map.osdInfo.at(0)!), fill(map.osdXinfo.at(0)!)]
     const addrs = { clientAddrs: fill([]), clusterAddrs: fill([]), hbBackAddrs: fill([]), hbFrontAddrs: fill([]) }
@@ -67,34 +67,34 @@ const maps: Readonly<Record<string, () => Uint8Array>> = {
 const incs: Readonly<Record<string, () => Uint8Array>> = {
   pools: () => inc({ newPools: entries(330, i => [BigInt(i), createPgPool({})]) }),
   'pool names': () => inc({ newPoolNames: entries(12, i => [BigInt(i), '']) }),
-  'OSDs that are up': () => inc({ newUpClient: osds(9, []) }),
+  'up OSDs': () => inc({ newUpClient: osds(9, []) }),
   states: () => inc({ newState: osds(8, 1) }),
   weights: () => inc({ newWeight: osds(8, 1) }),
   UUIDs: () => inc({ newUuid: osds(20, fsid) }),
-  'placement groups': () => inc({ newPgTemp: pgs(21, []) }),
+  'pg_temp entries': () => inc({ newPgTemp: pgs(21, []) }),
   upmaps: () => inc({ newPgUpmap: pgs(21, []) }),
-  'items of upmaps': () => inc({ newPgUpmapItems: pgs(21, []) }),
-  'clients that are shut out': () => inc({ newBlocklist: entries(43, i => [addrOf(i), NO_TIME]) }),
+  'upmap items': () => inc({ newPgUpmapItems: pgs(21, []) }),
+  'blocklist entries': () => inc({ newBlocklist: entries(43, i => [addrOf(i), NO_TIME]) }),
   'removed snapshots': () => inc({ newRemovedSnaps: entries(12, i => [BigInt(i), []]) })
 }
 
-function itReads<T>(codec: Codec<T>, each: Readonly<Record<string, () => Uint8Array>>): void {
-  for (const [what, make] of Object.entries(each)) {
-    it(`full of ${what} are read in time and memory`, () => {
+function itReads<T>(subject: string, codec: Codec<T>, each: Readonly<Record<string, () => Uint8Array>>): void {
+  for (const [label, make] of Object.entries(each)) {
+    it(`a 256 KiB ${subject} full of ${label} decodes within the time and memory limits`, () => {
       const bytes = make()
-      expect(bytes.length).to.be.within(0.6 * LARGE, 1.1 * LARGE)
-      expect(expectCheap(codec, bytes)).to.not.equal(undefined)
+      expect(bytes.length).to.be.within(0.6 * LARGE_INPUT_BYTES, 1.1 * LARGE_INPUT_BYTES)
+      expect(expectBoundedDecode(codec, bytes)).to.not.equal(undefined)
     })
   }
 }
 
 describe('pools of 256 KiB', () => {
-  itReads(pgPoolCodec, pools)
+  itReads('pool', pgPoolCodec, pools)
 
-  it('with more applications than a monitor allows by far are over the limit', () => {
+  it('a pool with more than 1024 applications throws LimitError', () => {
     const applications = (count: number): Uint8Array =>
       pool({ applicationMetadata: new Map(Array.from({ length: count }, (_, i) => [`a${i}`, new Map()])) })
-    expect(expectCheap(pgPoolCodec, applications(1024))?.applicationMetadata.size).to.equal(1024)
+    expect(expectBoundedDecode(pgPoolCodec, applications(1024))?.applicationMetadata.size).to.equal(1024)
     expect(() => decode(pgPoolCodec, applications(1025))).to.throw(
       LimitError,
       '1025 applications are over the limit of 1024'
@@ -103,18 +103,22 @@ describe('pools of 256 KiB', () => {
 })
 
 describe('osdmaps of 256 KiB', () => {
-  itReads({ ...osdMapCodec, decode: r => decodeOsdMap(r.rest(), { verifyCrc: false }) }, maps)
+  itReads('osdmap', { ...osdMapCodec, decode: r => decodeOsdMap(r.rest(), { verifyCrc: false }) }, maps)
 
-  it('with more erasure code profiles than any cluster has are over the limit', () => {
+  it('an osdmap with too many erasure code profiles throws LimitError', () => {
     const erasureCodeProfiles = entries(14, i => [`p${i}`, new Map<string, string>()])
     expect(() => decodeOsdMap(full({ erasureCodeProfiles }))).to.throw(LimitError, 'erasure code profiles')
   })
 })
 
-describe('increments of 256 KiB', () => {
-  itReads({ ...osdMapIncrementalCodec, decode: r => decodeOsdMapIncremental(r.rest(), { verifyCrc: false }) }, incs)
+describe('incrementals of 256 KiB', () => {
+  itReads(
+    'incremental',
+    { ...osdMapIncrementalCodec, decode: r => decodeOsdMapIncremental(r.rest(), { verifyCrc: false }) },
+    incs
+  )
 
-  it('with more erasure code profiles than any cluster has are over the limit', () => {
+  it('an incremental with too many erasure code profiles throws LimitError', () => {
     const newErasureCodeProfiles = entries(14, i => [`p${i}`, new Map<string, string>()])
     expect(() => decodeOsdMapIncremental(inc({ newErasureCodeProfiles }))).to.throw(LimitError, 'erasure code profiles')
   })

@@ -14,12 +14,12 @@ import {
   osdXinfoCodec
 } from '@cephwire/maps'
 import { expect } from 'chai'
-import { itWithstands } from '../support/hostile.js'
+import { itHandlesCorruption } from '../support/hostile.js'
 import { chainAt, dumpBytes, readChain } from './support.js'
 import type { Codec } from '@cephwire/codec'
 import type { OSDMap, OSDMapIncremental } from '@cephwire/maps'
 
-/** As a hostile monitor would write them: with a checksum that is right. */
+/** Osdmap codec that skips the CRC check, since a malicious monitor would send a valid CRC. */
 const mapCodec: Codec<OSDMap> = { ...osdMapCodec, decode: r => decodeOsdMap(r.rest(), { verifyCrc: false }) }
 const incCodec: Codec<OSDMapIncremental> = {
   ...osdMapIncrementalCodec,
@@ -30,19 +30,19 @@ const map = decodeOsdMap(dumpBytes('18.2.7'))
 const small = chainAt('18.2.7', 9).map
 const { incs } = readChain('20.2.4')
 
-describe('osdmaps with an error in them', () => {
-  itWithstands('an osdmap', mapCodec, [encode(osdMapCodec, small), encode(osdMapCodec, small, 0n)], osdMapToJson)
-  itWithstands('a larger osdmap', mapCodec, [dumpBytes('16.2.15')], other => diffOsdMaps(map, other))
-  itWithstands('an increment', incCodec, [
+describe('corrupted osdmaps', () => {
+  itHandlesCorruption('an osdmap', mapCodec, [encode(osdMapCodec, small), encode(osdMapCodec, small, 0n)], osdMapToJson)
+  itHandlesCorruption('a larger osdmap', mapCodec, [dumpBytes('16.2.15')], other => diffOsdMaps(map, other))
+  itHandlesCorruption('an incremental', incCodec, [
     incs[4]!,
     incs[35]!,
     encode(osdMapIncrementalCodec, chainAt('18.2.7', 5).inc, 0n)
   ])
-  itWithstands('an osd_info_t', osdInfoCodec, [encode(osdInfoCodec, map.osdInfo.at(0)!)])
-  itWithstands('an osd_xinfo_t', osdXinfoCodec, [encode(osdXinfoCodec, map.osdXinfo.at(0)!)])
-  itWithstands('a pg_t', pgIdCodec, [encode(pgIdCodec, { pool: 1n, seed: 2 })])
+  itHandlesCorruption('an osd_info_t', osdInfoCodec, [encode(osdInfoCodec, map.osdInfo.at(0)!)])
+  itHandlesCorruption('an osd_xinfo_t', osdXinfoCodec, [encode(osdXinfoCodec, map.osdXinfo.at(0)!)])
+  itHandlesCorruption('a pg_t', pgIdCodec, [encode(pgIdCodec, { pool: 1n, seed: 2 })])
 
-  it('throws nothing but CodecError and MapError where an increment with an error is applied', () => {
+  it('applying a corrupted incremental throws only CodecError or MapError', () => {
     const random = createRandom(0x0500)
     const { map, inc } = chainAt('18.2.7', 36)
     const original = encode(osdMapIncrementalCodec, inc)
@@ -62,7 +62,7 @@ describe('osdmaps with an error in them', () => {
   })
 })
 
-/** Where the counts are in the first map of a cluster of Pacific. */
+/** Byte offsets of the container counts in the first osdmap of a Pacific cluster. */
 const counts = {
   pools: 48,
   pool_name: 52,
@@ -77,8 +77,8 @@ const counts = {
 const MAX_OSD_AT = 64
 const CRC_BYTES = 4
 
-/** A map with a number in another place and the checksum that goes with it. */
-function sealed(at: number, value: number): Uint8Array {
+/** Returns the Pacific osdmap with a u32 overwritten at offset `at`, and the CRC recomputed. */
+function patchedWithCrc(at: number, value: number): Uint8Array {
   const bytes = readChain('16.2.15').base.slice()
   const view = new DataView(bytes.buffer)
   view.setUint32(at, value, true)
@@ -87,33 +87,33 @@ function sealed(at: number, value: number): Uint8Array {
   return bytes
 }
 
-describe('osdmaps of a hostile monitor, with a checksum that is right', () => {
-  it('are those of Pacific as far as nothing is changed', () => {
-    expect(sealed(MAX_OSD_AT, 0)).to.deep.equal(readChain('16.2.15').base)
+describe('malformed osdmaps with a valid CRC', () => {
+  it('the patching helper reproduces the original osdmap when nothing is changed', () => {
+    expect(patchedWithCrc(MAX_OSD_AT, 0)).to.deep.equal(readChain('16.2.15').base)
   })
 
-  for (const [what, at] of Object.entries(counts)) {
+  for (const [label, at] of Object.entries(counts)) {
     for (const count of [0xffffffff, 0x7fffffff]) {
-      it(`that declare ${count} of ${what} are refused before anything is made for them`, () => {
-        expect(() => decodeOsdMap(sealed(at, count)))
+      it(`an osdmap that declares a count of ${count} for ${label} is rejected before allocating`, () => {
+        expect(() => decodeOsdMap(patchedWithCrc(at, count)))
           .to.throw(TruncatedError)
-          .with.nested.property('path[1]', what)
+          .with.nested.property('path[1]', label)
       })
     }
   }
 
   for (const maxOsd of [1, 0x7fffffff, 0xffffffff]) {
-    it(`that declare ${maxOsd | 0} OSDs and have none are refused`, () => {
-      expect(() => decodeOsdMap(sealed(MAX_OSD_AT, maxOsd))).to.throw(CodecError, `for ${maxOsd | 0} OSDs`)
+    it(`an osdmap with max_osd ${maxOsd | 0} and empty per-OSD vectors is rejected`, () => {
+      expect(() => decodeOsdMap(patchedWithCrc(MAX_OSD_AT, maxOsd))).to.throw(CodecError, `for ${maxOsd | 0} OSDs`)
     })
   }
 
-  it('are read where their CRUSH map is broken: its bytes are as they came', () => {
-    const map = decodeOsdMap(sealed(counts.crush + 4, 0))
+  it('an osdmap with a corrupt CRUSH map still decodes and converts to JSON', () => {
+    const map = decodeOsdMap(patchedWithCrc(counts.crush + 4, 0))
     expect(osdMapToJson(map).min_compat_client).to.equal('argonaut')
   })
 
-  it('send increments whose counts overflow 32 bits, which are refused', () => {
+  it('an incremental whose count times element size overflows 32 bits is rejected', () => {
     const inc = createOsdMapIncremental({ fsid: map.fsid, epoch: 1, newState: new Map([[0x0a0b0c0d, 1]]) })
     const bytes = encode(osdMapIncrementalCodec, inc)
     const at = Buffer.from(bytes).indexOf(Buffer.from('010000000d0c0b0a', 'hex'))

@@ -9,7 +9,7 @@ describe('osdMapObjectToPg()', () => {
     pools: new Map([[1n, createPgPool({ pgNum: 24, objectHash: 2 })]])
   })
 
-  it('finds the placement group of each object as ceph osd map does', () => {
+  it('osdMapObjectToPg() returns the same hash and PG as ceph osd map', () => {
     const lines = readText('objects-16.2.15.txt').trim().split('\n').slice(1)
     expect(lines).to.have.lengthOf(38)
     for (const line of lines) {
@@ -19,13 +19,13 @@ describe('osdMapObjectToPg()', () => {
     }
   })
 
-  it('takes the locator key in place of the name', () => {
+  it('osdMapObjectToPg() hashes the locator key instead of the object name', () => {
     const by = (name: string, key?: string): unknown =>
       osdMapObjectToPg(map, { pool: 1n, name, ...(key !== undefined && { key }) })
     expect(by('other', 'abc')).to.deep.equal(by('abc')).and.not.deep.equal(by('other'))
   })
 
-  it('knows nothing of a pool that does not exist', () => {
+  it('osdMapObjectToPg() returns undefined for a pool that does not exist', () => {
     expect(osdMapObjectToPg(map, { pool: 2n, name: 'a' })).to.equal(undefined)
   })
 })

@@ -43,8 +43,8 @@ const xinfo = {
 }
 const info = { lastCleanBegin: 1, lastCleanEnd: 2, upFrom: 3, upThru: 4, downAt: 5, lostAt: 6 }
 
-/** A map that every release has an encoding for. */
-const made: OSDMap = createOsdMap({
+/** A constructed osdmap that can be encoded for every release. */
+const constructed: OSDMap = createOsdMap({
   fsid: FSID,
   epoch: 9,
   created: { sec: 1_600_000_000, nsec: 0 },
@@ -75,19 +75,19 @@ const made: OSDMap = createOsdMap({
 const at = (text: string, offset: number, hex: string): string =>
   text.slice(0, 2 * offset) + hex + text.slice(2 * offset + hex.length)
 
-/** Decodes with bytes changed, the checksum aside. */
+/** Returns a function that decodes the Reef osdmap with patched bytes, without checking the CRC. */
 const reading = (offset: number, hex: string) => (): OSDMap =>
   decodeOsdMap(fromHex(at(toHex(dumpBytes('18.2.7')), offset, hex)), { verifyCrc: false })
 
 describe('osdMapCodec', () => {
   for (const release of releases) {
-    it(`decodes a map of ${release} and encodes it to the same bytes`, () => {
+    it(`an osdmap from ${release} round-trips byte for byte`, () => {
       const map = checkRoundTrip(osdMapCodec, dumpBytes(release))
       expect([map.maxOsd, map.osdState.length, map.clientAddrs.length]).to.deep.equal([5, 5, 5])
       expect(map.poolNames.get(map.pools.keys().next().value!)).to.be.a('string')
     })
 
-    it(`encodes a map of ${release} to the same bytes once more from its values alone`, () => {
+    it(`an osdmap from ${release} re-encodes identically after its lazy containers are copied to plain ones`, () => {
       const bytes = dumpBytes(release)
       const map = decodeOsdMap(bytes)
       const values = {
@@ -107,20 +107,20 @@ describe('osdMapCodec', () => {
       expect(toHex(encode(osdMapCodec, values))).to.equal(toHex(bytes))
     })
 
-    it(`finds a bit that flipped in a map of ${release}`, () => {
+    it(`a flipped bit in an osdmap from ${release} throws MapCrcError`, () => {
       const bytes = readChain(release).base.slice()
       bytes[40]! ^= 1
       expect(() => decode(osdMapCodec, bytes))
         .to.throw(MapCrcError)
-        .that.includes({ what: 'OSDMap' })
+        .that.includes({ structName: 'OSDMap' })
       expect(decodeOsdMap(bytes, { verifyCrc: false }).crc).to.equal(decodeOsdMap(readChain(release).base).crc)
     })
 
-    it(`refuses a map of ${release} cut anywhere`, () => {
+    it(`every truncation of an osdmap from ${release} is rejected`, () => {
       expect(acceptedTruncations(osdMapCodec, readChain(release).base)).to.deep.equal([])
     })
 
-    it(`writes a map of ${release} for peers of all ages, and reads it`, () => {
+    it(`an osdmap from ${release} round-trips in each legacy peer encoding`, () => {
       const map = decodeOsdMap(dumpBytes(release))
       for (const old of ['PGID64', 'OSDMAP_ENC', 'SERVER_LUMINOUS', 'SERVER_NAUTILUS', 'MSG_ADDR2'] as const) {
         const features = CEPH_FEATURES_ALL & ~(CephFeature[old] & ~CephFeature.MON_STATEFUL_SUB & ~(1n << 28n))
@@ -136,25 +136,25 @@ describe('osdMapCodec', () => {
     })
   }
 
-  it('keeps every field of a map that is made here', () => {
-    const map = decode(osdMapCodec, encode(osdMapCodec, made))
-    expect(osdMapToJson(map)).to.deep.equal(osdMapToJson(made))
+  it('osdMapCodec round-trips every field of a constructed osdmap', () => {
+    const map = decode(osdMapCodec, encode(osdMapCodec, constructed))
+    expect(osdMapToJson(map)).to.deep.equal(osdMapToJson(constructed))
     expect([...map.osdXinfo].map(({ laggyProbability }) => laggyProbability)).to.deep.equal([0.25, 0.25])
-    expect(map.crush).to.deep.equal(made.crush)
+    expect(map.crush).to.deep.equal(constructed.crush)
   })
 
-  it('has blank OSDs where a map that is made here says only how many', () => {
+  it('createOsdMap() fills the per-OSD vectors with defaults for max_osd OSDs', () => {
     const map = decode(osdMapCodec, encode(osdMapCodec, createOsdMap({ fsid: FSID, maxOsd: 2 })))
     expect([[...map.osdState], [...map.clientAddrs], map.osdInfo.at(1)?.upFrom]).to.deep.equal([[0, 0], [[], []], 0])
     expect(createOsdMap({ fsid: FSID, osdState: [1, 1, 1] })).to.deep.include({ maxOsd: 3, osdWeight: [0, 0, 0] })
   })
 
-  it('reads maps before sections, and writes them again', () => {
+  it('osdMapCodec round-trips the classic encodings, versions 5 and 6', () => {
     for (const [features, structV] of [
       [CephFeature.PGID64, 6],
       [0n, 5]
     ] as const) {
-      const bytes = encode(osdMapCodec, made, features)
+      const bytes = encode(osdMapCodec, constructed, features)
       expect(bytes[0]).to.equal(structV)
       const map = checkRoundTrip(osdMapCodec, bytes)
       expect(map.poolNames.get(1n)).to.equal('rbd')
@@ -163,17 +163,17 @@ describe('osdMapCodec', () => {
     }
   })
 
-  it('finds an address of the blocklist by what it says', () => {
-    const map = decode(osdMapCodec, encode(osdMapCodec, made))
+  it('the blocklist of a decoded osdmap looks up addresses by value', () => {
+    const map = decode(osdMapCodec, encode(osdMapCodec, constructed))
     expect(map.blocklist.get({ type: 'any', nonce: 5, host: '10.0.0.9', port: 0 })).to.deep.equal({ sec: 9, nsec: 0 })
     expect(map.blocklist.has({ type: 'any', nonce: 6, host: '10.0.0.9', port: 0 })).to.equal(false)
   })
 
-  it('reads a blocklist in the order of machines that have the highest byte first', () => {
+  it('osdMapCodec round-trips a blocklist in the sort order of a big-endian monitor', () => {
     const addrs = [1, 256].map(nonce => ({ type: 'any', nonce, host: '10.0.0.1', port: 0 }) as const)
     const until = { sec: 2e9, nsec: 0 }
     const bytes = Buffer.from(
-      encode(osdMapCodec, { ...made, blocklist: new Map(addrs.map(addr => [addr, until] as const)) })
+      encode(osdMapCodec, { ...constructed, blocklist: new Map(addrs.map(addr => [addr, until] as const)) })
     )
     const [one, two] = addrs.map(addr => Buffer.from(encode(entityAddrCodec, addr))) as [Buffer, Buffer]
     const [atOne, atTwo] = [bytes.indexOf(one), bytes.indexOf(two)]
@@ -185,16 +185,16 @@ describe('osdMapCodec', () => {
     expect(toHex(encode(osdMapCodec, map)).slice(0, -8)).to.equal(toHex(bytes).slice(0, -8))
   })
 
-  it('says what the flags of the time said of the release', () => {
-    const old = { ...made, flags: OSDMapFlag.REQUIRE_JEWEL }
+  it('osdMapCodec derives require_osd_release from legacy flags, and implied flags from the release', () => {
+    const old = { ...constructed, flags: OSDMapFlag.REQUIRE_JEWEL }
     const map = decode(osdMapCodec, encode(osdMapCodec, old, CephFeature.PGID64 | CephFeature.OSDMAP_ENC))
     expect(map.requireOsdRelease).to.equal(10)
-    const luminous = { ...made, requireOsdRelease: 14 }
+    const luminous = { ...constructed, requireOsdRelease: 14 }
     const again = decode(osdMapCodec, encode(osdMapCodec, luminous))
     expect(osdMapFlagNames(again.flags)).to.deep.equal(['sortbitwise', 'recovery_deletes', 'pglog_hardlimit'])
   })
 
-  it('keeps what a newer release appended to each section and to the map', () => {
+  it('osdMapCodec round-trips trailing bytes from a newer release in each section', () => {
     const text = toHex(dumpBytes('20.2.4'))
     const bytes = fromHex(text)
     const view = new DataView(bytes.buffer)
@@ -219,8 +219,8 @@ describe('osdMapCodec', () => {
     expect(toHex(again)).to.equal(toHex(newer))
   })
 
-  it('decodes a pool when it is asked for, and says then what is wrong with it', () => {
-    const bytes = encode(osdMapCodec, made)
+  it('a malformed pool throws CodecError on access, not when the osdmap is decoded', () => {
+    const bytes = encode(osdMapCodec, constructed)
     const poolAt = toHex(bytes).indexOf('0100000000000000' + '21') / 2 + 8
     bytes[poolAt + 6 + 4 + 4 * 4 + 4 + 8 + 4] = 0xff
     const map = decodeOsdMap(bytes, { verifyCrc: false })
@@ -229,13 +229,13 @@ describe('osdMapCodec', () => {
   })
 })
 
-describe('osdmaps of a hostile monitor', () => {
-  it('that say older decoders may not read them are refused as such', () => {
+describe('malformed osdmaps', () => {
+  it('an osdmap with a struct_compat that is too new throws IncompatibleVersionError', () => {
     expect(reading(1, '09')).to.throw(IncompatibleVersionError)
     expect(reading(7, '0b')).to.throw(IncompatibleVersionError)
   })
 
-  it('with lengths and counts beyond their bytes are refused before anything is made for them', () => {
+  it('an osdmap whose lengths or counts exceed the input is rejected before allocating', () => {
     for (const hex of ['ffffffff', 'ffffff7f', '00000080']) {
       expect(reading(2, hex), 'length').to.throw(TruncatedError)
       expect(reading(8, hex), 'length of the section').to.throw(TruncatedError)
@@ -243,30 +243,30 @@ describe('osdmaps of a hostile monitor', () => {
     }
   })
 
-  it('with other numbers of OSDs than their vectors have are refused', () => {
+  it('an osdmap whose max_osd differs from its vector lengths is rejected', () => {
     for (const maxOsd of [-1, 1, 3, 0x7fffffff]) {
-      const bytes = encode(osdMapCodec, { ...made, maxOsd })
+      const bytes = encode(osdMapCodec, { ...constructed, maxOsd })
       expect(() => decode(osdMapCodec, bytes), String(maxOsd)).to.throw(CodecError, `for ${maxOsd} OSDs`)
     }
   })
 
-  it('with a placement group twice are refused when somebody reads them all', () => {
-    const two = { ...made, pgTemp: new Map([...made.pgTemp, ['1.4', [0]] as const]) }
+  it('a duplicate PG in pg_temp throws when the entries are iterated', () => {
+    const two = { ...constructed, pgTemp: new Map([...constructed.pgTemp, ['1.4', [0]] as const]) }
     const text = toHex(encode(osdMapCodec, two))
     const broken = text.replace('01000000000000000400000', '01000000000000000300000')
     const { pgTemp } = decodeOsdMap(fromHex(broken), { verifyCrc: false })
-    expect(() => [...pgTemp]).to.throw(CodecError, 'twice')
+    expect(() => [...pgTemp]).to.throw(CodecError, 'Duplicate key')
   })
 
-  it('with lists of more OSDs than a placement group has are read', () => {
+  it('an osdmap with a pg_temp of 33 OSDs decodes', () => {
     const osds = Array.from({ length: 33 }, (_, i) => i)
-    const map = decode(osdMapCodec, encode(osdMapCodec, { ...made, pgTemp: new Map([['1.0', osds]]) }))
+    const map = decode(osdMapCodec, encode(osdMapCodec, { ...constructed, pgTemp: new Map([['1.0', osds]]) }))
     expect(map.pgTemp.get('1.0')).to.have.lengthOf(33)
   })
 
-  it('with names that mean something elsewhere keep them as they are', () => {
+  it('an erasure code profile named __proto__ is preserved without prototype pollution', () => {
     const profile = new Map([['__proto__', 'x']])
-    const map = { ...made, erasureCodeProfiles: new Map([['__proto__', profile]]) }
+    const map = { ...constructed, erasureCodeProfiles: new Map([['__proto__', profile]]) }
     const json = osdMapToJson(decode(osdMapCodec, encode(osdMapCodec, map)))
     expect(Object.keys(json.erasure_code_profiles)).to.deep.equal(['__proto__'])
     expect(({} as { x?: unknown }).x).to.equal(undefined)
@@ -274,24 +274,24 @@ describe('osdmaps of a hostile monitor', () => {
 })
 
 describe('osdInfoCodec and osdXinfoCodec', () => {
-  it('keep every field', () => {
+  it('osdInfoCodec and osdXinfoCodec round-trip every field', () => {
     expect(decode(osdInfoCodec, encode(osdInfoCodec, info))).to.deep.equal(info)
     expect(decode(osdXinfoCodec, encode(osdXinfoCodec, xinfo))).to.deep.include(xinfo)
   })
 
-  it('write an old osd_xinfo_t for a peer before Octopus', () => {
+  it('osdXinfoCodec encodes struct_v 3 for a pre-Octopus peer, and clamps a laggy probability of 1', () => {
     expect(encode(osdXinfoCodec, xinfo, 0n)[0]).to.equal(3)
     const bytes = encode(osdXinfoCodec, { ...xinfo, laggyProbability: 1 })
     expect(decode(osdXinfoCodec, bytes).laggyProbability).to.be.closeTo(1, 1e-9)
   })
 
-  it('refuse an osd_info_t of another version', () => {
+  it('osdInfoCodec rejects an unknown version', () => {
     expect(() => decode(osdInfoCodec, fromHex(`02${'00'.repeat(24)}`))).to.throw(CodecError, 'version 2')
   })
 })
 
 describe('osdStateNames()', () => {
-  it('names the bits of a state', () => {
+  it('osdStateNames() returns the names of the set OSD state bits', () => {
     expect(osdStateNames(OsdState.EXISTS | OsdState.UP | OsdState.STOP)).to.deep.equal(['exists', 'up', 'stop'])
   })
 })

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { dumpBytes, readText, releases } from './support.js'
 import type { OSDMap, OSDMapJson } from '@cephwire/maps'
 
-/** What `ceph osd dump -f json` printed. */
+/** Returns the recorded output of `ceph osd dump -f json` for a release. */
 const printed = (release: string): OSDMapJson => parseJson(readText(`dump-${release}.json`)) as OSDMapJson
 
 const plain = (json: unknown): unknown => parseJson(stringifyJson(json))
@@ -15,7 +15,7 @@ const made = (given: Partial<OSDMap>): OSDMap =>
 
 describe('osdMapToJson()', () => {
   for (const release of releases) {
-    it(`gives what ceph osd dump of ${release} prints, names and order included`, () => {
+    it(`osdMapToJson() matches ceph osd dump of ${release}, including key order`, () => {
       const json = osdMapToJson(decodeOsdMap(dumpBytes(release)))
       expect(plain(json)).to.deep.equal(printed(release))
       const keys = (value: OSDMapJson): string[] => [...Object.keys(value), ...Object.keys(value.pools[0]!)]
@@ -23,19 +23,19 @@ describe('osdMapToJson()', () => {
     })
   }
 
-  it('prints a map as another release would', () => {
+  it("osdMapToJson() with release 18 adds Reef's keys to a Pacific osdmap", () => {
     const map = decodeOsdMap(dumpBytes('16.2.15'))
     const added = Object.keys(osdMapToJson(map, { release: 18 })).filter(key => !(key in osdMapToJson(map)))
     expect(added).to.deep.equal(['allow_crimson', 'pg_upmap_primaries'])
   })
 
-  it('puts in the read balance that it is given', () => {
+  it('osdMapToJson() uses the readBalance callback for each pool', () => {
     const map = decodeOsdMap(dumpBytes('18.2.7'))
     const { pools } = osdMapToJson(map, { readBalance: id => (id === 1n ? { score_acting: 1 } : undefined) })
     expect(pools.map(pool => pool.read_balance)).to.deep.equal([{ score_acting: 1 }, undefined, undefined])
   })
 
-  it('prints upmaps, blocklists, snapshots and flags that no dump here has', () => {
+  it('osdMapToJson() prints upmaps, range blocklists, removed snapshots and CRUSH node flags', () => {
     const snaps = new Map([[1n, [{ start: 1n, length: 2n }]]])
     const map = made({
       pgUpmap: new Map([['1.a', [2, 3]]]),
@@ -73,7 +73,7 @@ describe('osdMapToJson()', () => {
     ['luminous', { pgUpmapItems: new Map([['1.0', []]]) }]
   ]
   for (const [release, given] of demands) {
-    it(`asks clients for ${release} where a map has ${Object.keys(given).join(', ') || 'nothing'} of later releases`, () => {
+    it(`min_compat_client is ${release} for an osdmap with ${Object.keys(given).join(', ') || 'default fields'}`, () => {
       expect(osdMapToJson(made(given)).min_compat_client).to.equal(release)
     })
   }

@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { dumpBytes, readText, releases } from './support.js'
 import type { OSDMap } from '@cephwire/maps'
 
-/** Ceph lists blocked clients in the order of its hash table. */
+/** Splits osdmap text into lines and sorts the blocklist entries, which Ceph prints in hash table order. */
 const sortedBlocklist = (text: string): string[] => {
   const lines = text.split('\n')
   const isBlocked = (line: string): boolean => line.startsWith('blocklist ')
@@ -12,23 +12,33 @@ const sortedBlocklist = (text: string): string[] => {
 
 describe('formatOsdMap()', () => {
   for (const release of releases) {
-    it(`gives what osdmaptool --print of ${release} prints`, () => {
+    it(`formatOsdMap() matches osdmaptool --print of ${release}`, () => {
       const text = formatOsdMap(decodeOsdMap(dumpBytes(release)))
       expect(sortedBlocklist(text)).to.deep.equal(sortedBlocklist(readText(`dump-${release}.txt`)))
     })
   }
 
-  // The expected lines are those of osdmaptool 16.2.15 for the same values.
+  // The expected lines come from osdmaptool 16.2.15 for the same values.
   const time = { sec: 1_700_000_000, nsec: 0 }
   const linesOf = (given: Partial<OSDMap>): string[] =>
     formatOsdMap(createOsdMap({ fsid: '00112233-4455-6677-8899-aabbccddeeff', requireOsdRelease: 16, ...given })).split(
       '\n'
     )
 
-  it('prints what a pool rarely has', () => {
+  it('formatOsdMap() prints uncommon pool fields such as owner, hit_set and fast_read', () => {
     const pool = createPgPool({
-      ...{ type: 1, size: 3, minSize: 2, pgNum: 8, pgNumPending: 7, auid: 5n, fastRead: true, expectedNumObjects: 7n },
-      ...{ hitSetParams: { type: 'explicit_hash' }, hitSetCount: 3, hitSetPeriod: 5, minReadRecencyForPromote: 1 }
+      type: 1,
+      size: 3,
+      minSize: 2,
+      pgNum: 8,
+      pgNumPending: 7,
+      auid: 5n,
+      fastRead: true,
+      expectedNumObjects: 7n,
+      hitSetParams: { type: 'explicit_hash' },
+      hitSetCount: 3,
+      hitSetPeriod: 5,
+      minReadRecencyForPromote: 1
     })
     const removedSnapsQueue = new Map([[1n, [{ start: 1n, length: 20n }]]])
     const lines = linesOf({ pools: new Map([[1n, pool]]), poolNames: new Map([[1n, 'p']]), removedSnapsQueue })
@@ -38,10 +48,14 @@ describe('formatOsdMap()', () => {
     expect(lines).to.include('\tremoved_snaps_queue [1~14]')
   })
 
-  it('prints a stretched cluster, its snapshot, and where placement groups are', () => {
+  it('formatOsdMap() prints stretch mode, cluster_snapshot, upmaps and pg_temp', () => {
     const lines = linesOf({
-      ...{ stretchModeEnabled: true, stretchBucketCount: 2, degradedStretchMode: 3, recoveringStretchMode: 4 },
-      ...{ stretchModeBucket: 8, clusterSnapshot: 'snap' },
+      stretchModeEnabled: true,
+      stretchBucketCount: 2,
+      degradedStretchMode: 3,
+      recoveringStretchMode: 4,
+      stretchModeBucket: 8,
+      clusterSnapshot: 'snap',
       osdState: [1],
       osdInfo: [{ lastCleanBegin: 1, lastCleanEnd: 2, upFrom: 3, upThru: 4, downAt: 5, lostAt: 6 }],
       pgUpmap: new Map([['1.a', [2, 3]]]),
@@ -50,10 +64,16 @@ describe('formatOsdMap()', () => {
       rangeBlocklist: new Map([[{ type: 'cidr', nonce: 24, host: '10.1.0.0', port: 0 }, time]])
     })
     expect(lines).to.include.members([
-      ...['stretch_mode_enabled true', 'stretch_bucket_count 2', 'degraded_stretch_mode 3'],
-      ...['recovering_stretch_mode 4', 'stretch_mode_bucket 8', 'cluster_snapshot snap'],
+      'stretch_mode_enabled true',
+      'stretch_bucket_count 2',
+      'degraded_stretch_mode 3',
+      'recovering_stretch_mode 4',
+      'stretch_mode_bucket 8',
+      'cluster_snapshot snap',
       'osd.0 down out weight 0 up_from 3 up_thru 4 down_at 5 last_clean_interval [1,2) lost_at 6   exists',
-      ...['pg_upmap 1.a [2,3]', 'pg_upmap_items 1.1 [0,1]', 'pg_temp 1.2 [0,1]'],
+      'pg_upmap 1.a [2,3]',
+      'pg_upmap_items 1.1 [0,1]',
+      'pg_temp 1.2 [0,1]',
       'range blocklist cidr:10.1.0.0:0/24 expires 2023-11-14T22:13:20.000000+0000'
     ])
   })

@@ -4,7 +4,7 @@ import { decodeOsdMap, decodeOsdMapIncremental, osdMapCodec, osdMapIncrementalCo
 import { expect } from 'chai'
 import { readPeers, releases } from './support.js'
 
-const peers = ['with all features', 'without Nautilus', 'without Luminous', 'like Hammer']
+const peers = ['current', 'pre-Nautilus', 'pre-Luminous', 'Hammer']
 
 describe('osdmaps for peers of other releases', () => {
   for (const release of releases) {
@@ -16,16 +16,16 @@ describe('osdmaps for peers of other releases', () => {
     for (const [i, peer] of peers.entries()) {
       const { features, map: mapSent, incs: incsSent } = sent[i]!
 
-      it(`a monitor of ${release} sends to a peer ${peer} are written from what it sends to others`, () => {
+      it(`osdMapCodec encodes for a ${peer} peer exactly like a ${release} monitor`, () => {
         expect(toHex(encode(osdMapCodec, map, features))).to.equal(toHex(mapSent))
       })
 
-      it(`a monitor of ${release} sends to a peer ${peer} are read and written again, increments too`, () => {
+      it(`the osdmap and incrementals that a ${release} monitor sends to a ${peer} peer round-trip`, () => {
         expect(checkRoundTrip(osdMapCodec, mapSent).epoch).to.equal(map.epoch)
         for (const bytes of incsSent) checkRoundTrip(osdMapIncrementalCodec, bytes)
       })
 
-      it(`have increments that a monitor of ${release} sends to a peer ${peer}, but for their full_crc`, () => {
+      it(`osdMapIncrementalCodec encodes for a ${peer} peer like a ${release} monitor, except for full_crc`, () => {
         const written = incs.map((inc, n) => {
           const { fullCrc } = decodeOsdMapIncremental(incsSent[n]!)
           return toHex(encode(osdMapIncrementalCodec, { ...inc, fullCrc }, features))

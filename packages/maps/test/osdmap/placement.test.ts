@@ -7,7 +7,7 @@ import type { OSDMap } from '@cephwire/maps'
 
 const NONE = CRUSH_ITEM_NONE
 
-/** What `osdmaptool --test-map-pgs-dump-all` printed of a map. */
+/** Formats a PG's mapping like `osdmaptool --test-map-pgs-dump-all`. */
 function printed(map: OSDMap, id: string): string {
   const { raw, up, upPrimary, acting, actingPrimary } = osdMapPgToOsds(map, parsePgId(id))
   const list = (osds: readonly number[]): string => `[${osds.join(',')}]`
@@ -18,7 +18,7 @@ function printed(map: OSDMap, id: string): string {
 describe('osdMapPgToOsds()', () => {
   const lines = readText('pgs-20.2.4.txt').trim().split('\n').slice(1)
   for (const seed of new Set(lines.map(line => line.split(' ')[0]!))) {
-    it(`places every group of the map of seed ${seed} as osdmaptool does, exceptions included`, () => {
+    it(`osdMapPgToOsds() matches osdmaptool for every PG of random osdmap ${seed}, including upmaps and pg_temp`, () => {
       const map = randomPlacement(Number(seed), 20)
       const expected = lines.filter(line => line.startsWith(`${seed} `)).map(line => line.slice(seed.length + 1))
       const ids = expected.map(line => line.split(' ')[0]!)
@@ -27,17 +27,17 @@ describe('osdMapPgToOsds()', () => {
     })
   }
 
-  it('places a seed past pg_num as the group that it is in', () => {
+  it('osdMapPgToOsds() folds a seed beyond pg_num onto its PG', () => {
     const map = randomPlacement(1, 20)
     expect(osdMapPgToOsds(map, { pool: 1n, seed: 32 + 5 })).to.deep.equal(osdMapPgToOsds(map, { pool: 1n, seed: 5 }))
   })
 
-  it('has no place for a group of a pool that does not exist', () => {
+  it('osdMapPgToOsds() returns empty sets for a pool that does not exist', () => {
     const nowhere = { raw: [], up: [], upPrimary: -1, acting: [], actingPrimary: -1 }
     expect(osdMapPgToOsds(randomPlacement(1, 20), { pool: 99n, seed: 0 })).to.deep.equal(nowhere)
   })
 
-  it('puts the shards of a temporary group in their order where those that may be primary come first', () => {
+  it('osdMapPgToOsds() converts pg_temp to shard order for a pool with EC_OPTIMIZATIONS', () => {
     const flags = PoolFlag.HASHPSPOOL | PoolFlag.EC_OPTIMIZATIONS
     const pool = createPgPool({ type: PoolType.Erasure, size: 4, crushRule: 1, pgNum: 1, flags })
     const map: OSDMap = {

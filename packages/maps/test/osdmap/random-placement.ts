@@ -16,7 +16,7 @@ const pools: ReadonlyMap<bigint, PgPool> = new Map(
   ].map((pool, i) => [BigInt(i + 1), createPgPool({ minSize: 1, objectHash: 2, ...pool })] as const)
 )
 
-/** For some placement groups, what is made up for one. */
+/** Returns a Map from a random quarter of the PGs to generated values. */
 function forSome<T>(random: Random, make: () => T): ReadonlyMap<string, T> {
   const ids = [...pools].flatMap(([id, { pgNum }]) =>
     Array.from({ length: pgNum }, (_, i) => `${id}.${i.toString(16)}`)
@@ -24,7 +24,9 @@ function forSome<T>(random: Random, make: () => T): ReadonlyMap<string, T> {
   return new Map(ids.filter(() => random.below(4) === 0).map(id => [id, make()]))
 }
 
-/** Pools on a CRUSH map that is made at random, with OSDs that are out, down or gone, and exceptions of every kind. */
+/**
+ * Generates an osdmap with a random CRUSH map, some out, down and missing OSDs, and random upmaps and temp mappings.
+ */
 export function randomPlacement(seed: number, requireOsdRelease: number): OSDMap {
   const random = createRandom(seed)
   const crush = randomMap(seed)

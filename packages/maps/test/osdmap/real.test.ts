@@ -19,12 +19,12 @@ import { nextMap } from './support.js'
 import type { OSDMapJson } from '@cephwire/maps'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** How many commands change the map one after the other; CEPHWIRE_INCREMENTS asks for more. */
+/** Number of consecutive osdmap changes to test. Override it with CEPHWIRE_INCREMENTS. */
 const changes = Number(process.env['CEPHWIRE_INCREMENTS'] ?? 60)
-const MILLIS_A_CHANGE = 500
+const MS_PER_CHANGE = 500
 
-/** Every kind of thing that a map has. */
-const once = [
+/** Commands that populate every kind of field in the osdmap. */
+const setupCommands = [
   'osd pool create rep 8 8 replicated',
   'osd pool create ec 4 4 erasure',
   'osd pool set-quota rep max_bytes 1000000000',
@@ -47,12 +47,14 @@ const once = [
   'osd pool create gone 1 1',
   'osd pool rm gone gone --yes-i-really-really-mean-it',
   'osd pool rename ec other',
-  // Afterwards the CRUSH map has a device less.
-  ...['osd create', 'osd crush add osd.3 1 root=default', 'osd purge osd.3 --yes-i-really-mean-it'],
+  // Purging the OSD leaves the CRUSH map with one device fewer.
+  'osd create',
+  'osd crush add osd.3 1 root=default',
+  'osd purge osd.3 --yes-i-really-mean-it',
   'osd setmaxosd 5'
 ]
 
-/** The n-th change in a row of many. */
+/** Returns the n-th command of a long sequence of osdmap changes. */
 function change(n: number): string {
   const share = `0.${(n % 9) + 1}`
   return [
@@ -67,11 +69,11 @@ function change(n: number): string {
   ][n % 8]!
 }
 
-/** Gives commands to one `ceph`, one a line. Resolves to what `osd dump` has printed each time. */
-async function giveAll(cluster: Cluster, commands: readonly string[]): Promise<OSDMapJson[]> {
+/** Runs commands in one `ceph` process, one per line. Resolves with the output of each `osd dump`. */
+async function runCommands(cluster: Cluster, commands: readonly string[]): Promise<OSDMapJson[]> {
   const input = Buffer.from(`${commands.join('\n')}\n`)
   const { code, stdout, stderr } = await cluster.ceph(['--format', 'json'], { input, timeout: 600_000 })
-  if (code !== 0) throw new Error(`ceph ended with ${code}: ${stderr}`)
+  if (code !== 0) throw new Error(`ceph exited with ${code}: ${stderr}`)
   const dumps = stdout
     .toString()
     .split('\n')
@@ -79,18 +81,19 @@ async function giveAll(cluster: Cluster, commands: readonly string[]): Promise<O
   return dumps.map(line => parseJson(line) as OSDMapJson)
 }
 
-/** What a monitor's store has of osdmaps by key: `full_7`, and `7` for the increment to it. The monitor must not run. */
+/** Reads the osdmaps from a stopped monitor's store, keyed as `full_7` for full maps and `7` for incrementals. */
 async function storedMaps(cluster: Cluster): Promise<ReadonlyMap<string, Uint8Array>> {
   const store = `${innerDir(cluster)}/mon.a/store.db`
   const [program, args] = commandOf(cluster, 'ceph-kvstore-tool', 'rocksdb', store, 'dump', 'osdmap')
   const { stdout } = await promisify(execFile)(program, args, { maxBuffer: 2 ** 30 })
   const maps = new Map<string, Uint8Array>()
-  for (const entry of stdout.split(/^osdmap\t/m).slice(1)) maps.set(entry.split('\n', 1)[0]!.trim(), ofDump(entry))
+  for (const entry of stdout.split(/^osdmap\t/m).slice(1))
+    maps.set(entry.split('\n', 1)[0]!.trim(), parseHexdump(entry))
   return maps
 }
 
-/** The bytes of a `hexdump -C`, where `*` stands for lines like the one before. */
-function ofDump(text: string): Uint8Array {
+/** Parses the output of `hexdump -C`, in which `*` repeats the previous line. */
+function parseHexdump(text: string): Uint8Array {
   let [hex, last] = ['', '']
   for (const line of text.split('\n')) {
     const [, offset = '', row = ''] = /^([0-9a-f]{8})((?: {1,2}[0-9a-f]{2})*)/.exec(line) ?? []
@@ -102,7 +105,7 @@ function ofDump(text: string): Uint8Array {
   return fromHex(hex)
 }
 
-/** Where osdmaptool places every group of a map: RAW, UP and ACTING by id. */
+/** Runs osdmaptool and returns the raw, up and acting sets of every PG, keyed by PG id. */
 async function placedPgs(cluster: Cluster, map: Uint8Array): Promise<Record<string, unknown>> {
   writeFileSync(join(cluster.dir, 'osdmap'), map)
   const command = commandOf(cluster, 'osdmaptool', `${innerDir(cluster)}/osdmap`, '--test-map-pgs-dump-all')
@@ -117,7 +120,7 @@ async function placedPgs(cluster: Cluster, map: Uint8Array): Promise<Record<stri
   return placed
 }
 
-/** Expects that Ceph prints the map, names and order included, and places its groups, as this package does. */
+/** Asserts that this package's JSON, including key order, and its PG mappings match Ceph's for an osdmap. */
 async function expectPrinted(cluster: Cluster, printed: OSDMapJson, bytes: Uint8Array): Promise<void> {
   const map = checkRoundTrip(osdMapCodec, bytes)
   const json = stringifyJson(osdMapToJson(map))
@@ -131,7 +134,7 @@ async function expectPrinted(cluster: Cluster, printed: OSDMapJson, bytes: Uint8
   expect(Object.fromEntries(ids.map(id => [id, osdMapPgToOsds(map, parsePgId(id))]))).to.deep.equal(placed)
 }
 
-/** Changes to where placement groups are, and to who leads them. A map is compared after each row. */
+/** Batches of commands that change PG mappings and primaries. The osdmap is compared after each batch. */
 const placements = [
   ['osd reweight 2 0.4', 'osd primary-affinity 0 0', 'osd pool create one 1 1 replicated'],
   ['osd primary-affinity 1 0', 'osd primary-affinity 0 1'],
@@ -143,10 +146,10 @@ const placements = [
   ['osd down 2', 'osd out 2']
 ]
 
-/** Those of Tentacle, which can go by the load of OSDs. */
+/** Batches of commands that enable the size-optimal read balance score, for Tentacle only. */
 const loads = [['osd pool set rep read_ratio 70'], ['osd in 2', 'osd pool set one read_ratio 100']]
 
-/** Maps come faster, and none is trimmed. */
+/** Monitor settings that commit osdmaps quickly and never trim them. */
 const settings = {
   paxos_propose_interval: '0.01',
   paxos_min_wait: '0.005',
@@ -157,13 +160,13 @@ const settings = {
 for (const release of releasesUnderTest()) {
   const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
   describeWithCeph(`osdmaps of ${release}`, { release, programs }, () => {
-    it(`are printed as ceph osd dump does, and made of their increments, after ${changes} changes`, async function () {
-      this.timeout(300_000 + 10 * changes * MILLIS_A_CHANGE)
+    it(`osdmaps of a real cluster match ceph osd dump, and can be rebuilt from incrementals after ${changes} changes`, async function () {
+      this.timeout(300_000 + 10 * changes * MS_PER_CHANGE)
       const cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
       try {
-        const rows = [once, ...placements, ...(release === 'tentacle' ? loads : [])]
+        const rows = [setupCommands, ...placements, ...(release === 'tentacle' ? loads : [])]
         const many = Array.from({ length: changes }, (_, n) => change(n))
-        const dumps = await giveAll(cluster, [...rows.flatMap(row => [...row, 'osd dump']), ...many])
+        const dumps = await runCommands(cluster, [...rows.flatMap(row => [...row, 'osd dump']), ...many])
         expect(dumps).to.have.length(rows.length)
         await cluster.monitors[0]!.kill('SIGTERM')
         const stored = await storedMaps(cluster)
@@ -189,7 +192,7 @@ for (const release of releasesUnderTest()) {
         }
         const last = stored.get(`full_${made.epoch}`)!
         expect(made.epoch).to.be.greaterThan(dumps.at(-1)!.epoch + changes / 2)
-        expect(diffOsdMaps(made, decodeOsdMap(last)).words).to.deep.equal([])
+        expect(diffOsdMaps(made, decodeOsdMap(last)).lines).to.deep.equal([])
       } finally {
         await cluster.stop()
       }

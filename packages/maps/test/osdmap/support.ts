@@ -6,33 +6,36 @@ import { expect } from 'chai'
 import type { Features } from '@cephwire/codec'
 import type { OSDMap, OSDMapIncremental } from '@cephwire/maps'
 
-/** The releases whose monitors wrote the vectors. */
+/** Ceph releases from which the test vectors were captured. */
 export const releases = ['16.2.15', '18.2.7', '20.2.4'] as const
 
 export function readText(name: string): string {
   return readFileSync(new URL(`vectors/${name}`, import.meta.url), 'utf8')
 }
 
-/** The osdmap behind dump-RELEASE.json. */
+/** Returns the encoded osdmap that corresponds to dump-RELEASE.json. */
 export const dumpBytes = (release: string): Uint8Array => fromHex(readText(`dump-${release}.hex`))
 
 export interface Chain {
-  /** Of epoch 1. */
+  /** Encoded full osdmap of epoch 1. */
   readonly base: Uint8Array
-  /** To epochs 2, 3, … */
+  /** Encoded incrementals for epochs 2, 3 and so on. */
   readonly incs: readonly Uint8Array[]
 }
 
-/** A cluster's first osdmap and the increments behind it: OSDs come up, pools are made, flags set. */
+/**
+ * Reads a cluster's first osdmap and the incrementals that follow, in which OSDs boot, pools are created and flags are
+ * set.
+ */
 export function readChain(release: string): Chain {
   const [base, ...incs] = readText(`chain-${release}.hex`).trim().split('\n').map(fromHex)
   return { base: base!, incs }
 }
 
-/** Applies an increment, and expects that the map is the monitor's own, byte for byte. */
+/** Applies an incremental, and asserts that the CRC of the result equals the monitor's full_crc. */
 export function nextMap(map: OSDMap, inc: OSDMapIncremental): OSDMap {
   const next = applyIncremental(map, inc)
-  // Features of Reef's increments do not say that its maps have a newer section for clients.
+  // Reef's incrementals omit SERVER_REEF from encode_features, although its full maps use the newer client section.
   const isOfReef = inc.encoding?.clientV === 9
   const features = inc.encodeFeatures | (isOfReef ? CephFeature.SERVER_REEF : 0n)
   const { crc } = decodeOsdMap(encode(osdMapCodec, next, features))
@@ -40,7 +43,7 @@ export function nextMap(map: OSDMap, inc: OSDMapIncremental): OSDMap {
   return next
 }
 
-/** The map of an epoch of a chain, and the increment to the next. */
+/** Returns the recorded osdmap of an epoch, and the incremental to the next epoch. */
 export function chainAt(release: string, epoch: number): { readonly map: OSDMap; readonly inc: OSDMapIncremental } {
   const { base, incs } = readChain(release)
   const decoded = incs.map(bytes => decodeOsdMapIncremental(bytes))
@@ -51,7 +54,7 @@ export function chainAt(release: string, epoch: number): { readonly map: OSDMap;
 const HEADER_BYTES = 6
 const CRC_BYTES = 4
 
-/** The same map or increment with the checksum that its bytes have. */
+/** Returns a copy of an encoded osdmap or incremental with its CRC recomputed. */
 export function withCrc(given: Uint8Array): Uint8Array {
   const bytes = Uint8Array.from(given)
   const view = new DataView(bytes.buffer)
@@ -62,15 +65,15 @@ export function withCrc(given: Uint8Array): Uint8Array {
   return bytes
 }
 
-/** What a monitor sent to a peer. */
+/** An osdmap and incrementals as a monitor encoded them for one peer. */
 export interface Sent {
-  /** Of the peer. */
+  /** Feature bits of the peer. */
   readonly features: Features
   readonly map: Uint8Array
   readonly incs: readonly Uint8Array[]
 }
 
-/** The same map and increments as sent to four peers: with all features, without Nautilus, without Luminous, Hammer. */
+/** Reads the same osdmap and incrementals as encoded for four peers: current, pre-Nautilus, pre-Luminous and Hammer. */
 export function readPeers(release: string): Sent[] {
   const lines = readText(`peers-${release}.hex`).trim().split('\n')
   return lines.map(line => {

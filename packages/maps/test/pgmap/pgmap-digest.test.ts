@@ -3,14 +3,14 @@ import { checkRoundTrip, fromHex, parseJson, toHex } from '@cephwire/codec/testi
 import { PgState, osdStatCodec, osdStatToJson, pgMapDigestCodec, pgMapDigestToJson, pgStateName } from '@cephwire/maps'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
-import { LARGE, expectCheap, itWithstands } from '../support/hostile.js'
+import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
 import { readText, readVector, releases } from '../support/vectors.js'
 import type { OsdStat, PGMapDigestJson } from '@cephwire/maps'
 
 const vectors = releases.map(release => readVector(`pgmap-digest-${release}`))
 const tentacle = decode(pgMapDigestCodec, vectors[2]!)
 
-/** Without the order of what Ceph keeps in hash tables. */
+/** Sorts the lists of a digest's JSON that Ceph prints in hash table order. */
 function sorted(json: PGMapDigestJson): PGMapDigestJson {
   const byText = <T>(items: readonly T[]): T[] =>
     [...items].sort((a, b) => (stringifyJson(a) < stringifyJson(b) ? -1 : 1))
@@ -24,14 +24,14 @@ function sorted(json: PGMapDigestJson): PGMapDigestJson {
 
 describe('pgMapDigestCodec', () => {
   for (const [i, release] of releases.entries()) {
-    it(`reads what a manager of ${release} reports, writes it again, and prints it as ceph report does`, () => {
+    it(`a PGMapDigest from a ${release} manager round-trips and matches ceph report`, () => {
       const json = pgMapDigestToJson(checkRoundTrip(pgMapDigestCodec, vectors[i]!))
       const printed = parseJson(readText(`pgmap-digest-${release}.json`)) as PGMapDigestJson
       expect(stringifyJson(sorted(json))).to.equal(stringifyJson(sorted(printed)))
     })
   }
 
-  it('decodes counts, sums and changes', () => {
+  it('pgMapDigestCodec decodes PG counts, PG states and OSD sums', () => {
     expect(tentacle).to.deep.include({ numOsd: 1n, numPg: tentacle.numPgActive, numPgUnknown: 0n })
     expect([...tentacle.numPgByState]).to.deep.equal([[PgState.ACTIVE | PgState.CLEAN, Number(tentacle.numPg)]])
     expect([...tentacle.osdSumByClass.keys()]).to.deep.equal(['hdd'])
@@ -40,13 +40,13 @@ describe('pgMapDigestCodec', () => {
     expect(tentacle.encoding).to.deep.equal({ structV: 5, tail: new Uint8Array(0) })
   })
 
-  it('writes a value that is made as the release does that has its fields', () => {
-    const { poolPgUnavailableMap, ...made } = { ...tentacle, encoding: undefined }
-    expect(encode(pgMapDigestCodec, made)[0]).to.equal(4)
-    expect(toHex(encode(pgMapDigestCodec, { ...made, poolPgUnavailableMap }))).to.equal(toHex(vectors[2]!))
+  it('a constructed PGMapDigest encodes as struct_v 5 with poolPgUnavailableMap, and as 4 without', () => {
+    const { poolPgUnavailableMap, ...constructed } = { ...tentacle, encoding: undefined }
+    expect(encode(pgMapDigestCodec, constructed)[0]).to.equal(4)
+    expect(toHex(encode(pgMapDigestCodec, { ...constructed, poolPgUnavailableMap }))).to.equal(toHex(vectors[2]!))
   })
 
-  it('prints PGs that do not serve, and the last snapshots that are gone', () => {
+  it('pgMapDigestToJson() prints unavailable PGs and the last purged snapshot interval', () => {
     const digest = {
       ...tentacle,
       poolPgUnavailableMap: new Map([[2n, [{ pool: 2n, seed: 31 }]]]),
@@ -57,19 +57,19 @@ describe('pgMapDigestCodec', () => {
     expect(json.purged_snaps).to.deep.equal([{ pool: 2, purged_snaps: { interval: { start: '1f', length: '10' } } }])
   })
 
-  it('keeps what a newer release appended', () => {
+  it('pgMapDigestCodec round-trips trailing bytes from a newer release', () => {
     const newer = { ...tentacle, encoding: { structV: 7, tail: fromHex('abcdef') } }
     const again = checkRoundTrip(pgMapDigestCodec, encode(pgMapDigestCodec, newer))
     expect(again.encoding).to.deep.equal(newer.encoding)
   })
 
-  it('refuses the digest of before Nautilus', () => {
+  it('pgMapDigestCodec rejects encodings before Nautilus', () => {
     const old = vectors[0]!.slice()
     old[0] = 3
-    expect(() => decode(pgMapDigestCodec, old)).to.throw(CodecError, 'before Nautilus')
+    expect(() => decode(pgMapDigestCodec, old)).to.throw(CodecError, '(Nautilus)')
   })
 
-  it('refuses a device class twice, and more than 255 of them before it reads one', () => {
+  it('pgMapDigestCodec rejects a duplicate device class, and more than 255 classes', () => {
     const of = (names: readonly string[]): Uint8Array =>
       encode(pgMapDigestCodec, { ...tentacle, osdSumByClass: new Map(names.map(name => [name, tentacle.osdSum])) })
     const names = Array.from({ length: 256 }, (_, i) => `class${i}`)
@@ -79,13 +79,13 @@ describe('pgMapDigestCodec', () => {
     expect(() => decode(pgMapDigestCodec, twice)).to.throw(CodecError, 'Two device classes named "hdd"')
   })
 
-  itWithstands('PGMapDigest', pgMapDigestCodec, vectors, pgMapDigestToJson)
+  itHandlesCorruption('PGMapDigest', pgMapDigestCodec, vectors, pgMapDigestToJson)
 
-  it('reads 256 KiB of pools in time and memory', () => {
+  it('a 256 KiB PGMapDigest full of pools decodes within the time and memory limits', () => {
     const pools = Array.from({ length: 600 }, (_, pool) => [pool, tentacle.pgSum] as const)
     const bytes = encode(pgMapDigestCodec, { ...tentacle, pgPoolSum: new Map(pools) })
-    expect(bytes.length).to.be.within(0.9 * LARGE, 1.1 * LARGE)
-    expect(expectCheap(pgMapDigestCodec, bytes)).to.not.equal(undefined)
+    expect(bytes.length).to.be.within(0.9 * LARGE_INPUT_BYTES, 1.1 * LARGE_INPUT_BYTES)
+    expect(expectBoundedDecode(pgMapDigestCodec, bytes)).to.not.equal(undefined)
   })
 })
 
@@ -103,7 +103,7 @@ describe('osdStatCodec', () => {
     ])
   }
 
-  it('prints latencies, alerts and heartbeats as Ceph does', () => {
+  it('osdStatToJson() prints latencies, alerts and heartbeat ping times like Ceph', () => {
     const json = osdStatToJson(stat)
     expect(json.perf_stat).to.deep.equal({
       commit_latency_ms: 2.5,
@@ -131,7 +131,7 @@ describe('osdStatCodec', () => {
     })
   })
 
-  it('writes latencies in milliseconds for a peer without OS_PERF_STAT_NS', () => {
+  it('osdStatCodec encodes latencies in milliseconds for a peer without OS_PERF_STAT_NS', () => {
     const read = (features: bigint): bigint =>
       decode(osdStatCodec, encode(osdStatCodec, stat, features)).osPerfStat.osCommitLatencyNs
     expect([CEPH_FEATURES_ALL, CEPH_FEATURES_ALL | CephFeature.OS_PERF_STAT_NS].map(read)).to.deep.equal([
@@ -140,7 +140,7 @@ describe('osdStatCodec', () => {
     ])
   })
 
-  it('reads what OSDs said before Nautilus, and makes bytes of it', () => {
+  it('osdStatCodec derives statfs in bytes from the KiB fields of a pre-Nautilus OSD', () => {
     const kib = (...values: number[]): string =>
       values.map(n => `${n.toString(16).padStart(2, '0')}00000000000000`).join('')
     const v2 = fromHex(`02 02 28000000 ${kib(9, 4, 3)} 01000000 02000000 00000000 00000000`)
@@ -150,16 +150,16 @@ describe('osdStatCodec', () => {
     expect(old.statfs).to.include({ total: 9216n, available: 3072n, internallyReserved: 2048n, allocated: 4096n })
   })
 
-  it('keeps what a newer release appended', () => {
+  it('osdStatCodec round-trips trailing bytes from a newer release', () => {
     const newer = { ...stat, encoding: { structV: 15, tail: fromHex('ab') } }
     expect(checkRoundTrip(osdStatCodec, encode(osdStatCodec, newer)).encoding).to.deep.equal(newer.encoding)
   })
 
-  itWithstands('osd_stat_t', osdStatCodec, [encode(osdStatCodec, stat)], osdStatToJson)
+  itHandlesCorruption('osd_stat_t', osdStatCodec, [encode(osdStatCodec, stat)], osdStatToJson)
 })
 
 describe('pgStateName()', () => {
-  it('names the bits in the order of Ceph', () => {
+  it("pgStateName() joins the PG state names in Ceph's order", () => {
     expect(
       [PgState.CLEAN | PgState.ACTIVE | PgState.STALE, 0n, PgState.WAIT, 1n << 60n].map(pgStateName)
     ).to.deep.equal(['stale+active+clean', 'unknown', 'wait', 'unknown'])

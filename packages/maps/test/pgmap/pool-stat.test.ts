@@ -9,30 +9,30 @@ import {
 } from '@cephwire/maps'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
-import { LARGE, expectCheap, itWithstands } from '../support/hostile.js'
+import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'
 import { readText, readVector, releases } from '../support/vectors.js'
 
 const withoutOsdenc = CEPH_FEATURES_ALL & ~CephFeature.OSDENC
 
-/** object_stat_sum_t of struct_v 3 (Bobtail): all counters 0 but the first. */
+/** An object_stat_sum_t of struct_v 3 (Bobtail) in hex, with every counter 0 except the first. */
 const SUM_V3 = `03 03 58000000 0100000000000000 ${'00'.repeat(80)}`
 
 describe('poolStatCodec', () => {
   for (const release of releases) {
-    it(`reads what a monitor of ${release} sends, writes it again, and prints it as ceph report does`, () => {
+    it(`pool statistics from a ${release} monitor round-trip and match ceph report`, () => {
       const pool = checkRoundTrip(poolStatCodec, readVector(`pool-stat-${release}`))
       expect(poolStatToJson(pool)).to.deep.equal(parseJson(readText(`pool-stat-${release}.json`)))
     })
   }
 
-  it('decodes counters as they are named', () => {
+  it('poolStatCodec decodes the counters into the right fields', () => {
     const pool = decode(poolStatCodec, readVector('pool-stat-16.2.15'))
     expect(pool).to.deep.include({ up: 32, acting: 32, numStoreStats: 0 })
     expect(pool.stats.sum).to.include({ numBytes: 2306n, numObjects: 22n, numFlushModeHigh: 0 })
     expect(pool.encoding).to.deep.equal({ structV: 7, tail: new Uint8Array(0) })
   })
 
-  it('writes struct_v 4 without a length for a peer without OSDENC, and reads it', () => {
+  it('poolStatCodec round-trips struct_v 4, which has no length, for a peer without OSDENC', () => {
     const pool = decode(poolStatCodec, readVector('pool-stat-16.2.15'))
     const old = encode(poolStatCodec, pool, withoutOsdenc)
     expect([old[0], old.length]).to.deep.equal([4, 1 + 320 + 16])
@@ -41,7 +41,7 @@ describe('poolStatCodec', () => {
     expect(encode(poolStatCodec, again)[0]).to.equal(7)
   })
 
-  it('reads struct_v 5 of Bobtail, with counters by category', () => {
+  it("poolStatCodec round-trips Bobtail's struct_v 5, with per-category counters", () => {
     const stats = `02 02 c8000000 ${SUM_V3} 01000000 04000000 6d61696e ${SUM_V3}`
     const v5 = fromHex(`05 05 de000000 ${stats} 0200000000000000 0300000000000000`)
     const pool = checkRoundTrip(poolStatCodec, v5)
@@ -49,26 +49,26 @@ describe('poolStatCodec', () => {
     expect(pool.stats.catSum.get('main')).to.deep.include({ numBytes: 1n, numObjectsDirty: 0n })
   })
 
-  it('keeps what a newer release appended', () => {
+  it('poolStatCodec round-trips trailing bytes from a newer release', () => {
     const original = readVector('pool-stat-20.2.4')
     const newer = new Uint8Array([...original, 0xab, 0xcd])
     newer.set([9, 5, (original.length - 4) & 0xff, (original.length - 4) >> 8])
     expect(checkRoundTrip(poolStatCodec, newer).encoding).to.deep.equal({ structV: 9, tail: fromHex('abcd') })
   })
 
-  it('refuses what is older than Argonaut', () => {
-    expect(() => decode(poolStatCodec, fromHex(`03 ${'00'.repeat(100)}`))).to.throw(CodecError, 'before Argonaut')
+  it('poolStatCodec rejects encodings before Argonaut', () => {
+    expect(() => decode(poolStatCodec, fromHex(`03 ${'00'.repeat(100)}`))).to.throw(CodecError, '(Argonaut)')
   })
 
-  itWithstands(
+  itHandlesCorruption(
     'pool_stat_t',
     poolStatCodec,
     releases.map(release => readVector(`pool-stat-${release}`)),
     poolStatToJson
   )
 
-  it('reads 256 KiB of categories in time and memory', () => {
-    const count = Math.floor(LARGE / 102)
+  it('an object_stat_collection_t with 256 KiB of categories decodes within the time and memory limits', () => {
+    const count = Math.floor(LARGE_INPUT_BYTES / 102)
     const names = Array.from({ length: count }, (_, i) => i.toString(36).padStart(4, '0'))
     const sum = fromHex(SUM_V3)
     const bytes = new Uint8Array(6 + sum.length + 4 + count * (8 + sum.length))
@@ -84,20 +84,20 @@ describe('poolStatCodec', () => {
       bytes.set(sum, at + 8)
     }
     expect(decode(objectStatCollectionCodec, bytes).catSum.size).to.equal(count)
-    expect(expectCheap(objectStatCollectionCodec, bytes)).to.not.equal(undefined)
+    expect(expectBoundedDecode(objectStatCollectionCodec, bytes)).to.not.equal(undefined)
   })
 })
 
 describe('objectStatSumCodec', () => {
-  it('says of an old count what it bounds', () => {
+  it('objectStatSumCodec defaults the dirty and legacy snapset counts to the object and clone counts in struct_v 6', () => {
     const v6 = `06 03 88000000 ${['05', '04', '03'].map(n => `${n}00000000000000`).join('')} ${'00'.repeat(112)}`
     expect(checkRoundTrip(objectStatSumCodec, fromHex(v6))).to.include({ numObjectsDirty: 4n, numLegacySnapsets: 3n })
   })
 
-  it('writes struct_v 20 for a value that is made', () => {
-    const { encoding, ...made } = decode(objectStatSumCodec, fromHex(SUM_V3))
+  it('objectStatSumCodec encodes a constructed value as struct_v 20', () => {
+    const { encoding, ...constructed } = decode(objectStatSumCodec, fromHex(SUM_V3))
     expect(encoding?.structV).to.equal(3)
-    expect(toHex(encode(objectStatSumCodec, made).subarray(0, 14))).to.equal('140e300100000100000000000000')
+    expect(toHex(encode(objectStatSumCodec, constructed).subarray(0, 14))).to.equal('140e300100000100000000000000')
   })
 })
 

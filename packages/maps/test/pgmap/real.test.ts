@@ -20,7 +20,7 @@ interface Health {
   readonly mutes: readonly HealthMuteJson[]
 }
 
-/** Lists that Ceph prints in the order of a hash table are compared without their order. */
+/** Returns the given keys of a digest's JSON, sorting the lists that Ceph prints in hash table order. */
 function pick(json: PGMapDigestJson, keys: readonly string[]): Record<string, unknown> {
   const unordered = ['pool_stats', 'num_pg_by_state', 'num_pg_by_osd']
   const sort = (items: unknown): unknown => (items as unknown[]).map(item => stringifyJson(item)).sort()
@@ -28,7 +28,7 @@ function pick(json: PGMapDigestJson, keys: readonly string[]): Record<string, un
   return Object.fromEntries(pairs.map(([key, value]) => [key, unordered.includes(key) ? sort(value) : value]))
 }
 
-/** The digest at the beginning of a report. */
+/** Returns the encoded PGMapDigest at the start of a stored manager report. */
 function digestOf(report: Uint8Array): Uint8Array {
   const headerBytes = 6
   return report.subarray(0, headerBytes + new DataView(report.buffer, report.byteOffset).getUint32(2, true))
@@ -36,8 +36,8 @@ function digestOf(report: Uint8Array): Uint8Array {
 
 for (const release of releasesUnderTest()) {
   const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
-  describeWithCeph(`what a manager reports and what is not well (${release})`, { release, programs }, () => {
-    it('is read from the store of a monitor, written again, and printed as Ceph does', async () => {
+  describeWithCeph(`PG statistics and health of a real cluster (${release})`, { release, programs }, () => {
+    it("the PGMapDigest, health checks and mutes from a real monitor's store round-trip and match Ceph's output", async () => {
       const settings = { mgr_stats_period: '1' }
       const cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
       try {

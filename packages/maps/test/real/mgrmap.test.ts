@@ -12,7 +12,7 @@ import type { ChildProcess } from 'node:child_process'
 import type { MgrMapJson, ServiceMap, ServiceMapJson } from '@cephwire/maps'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** A second manager, which stands by. */
+/** Starts a second manager, which becomes a standby. */
 async function startStandby(cluster: Cluster): Promise<ChildProcess> {
   mkdirSync(join(cluster.dir, 'mgr.y'))
   const keyring = `${innerDir(cluster)}/mgr.y/keyring`
@@ -22,7 +22,7 @@ async function startStandby(cluster: Cluster): Promise<ChildProcess> {
   return spawn(...commandOf(cluster, 'ceph-mgr', ...options), { stdio: 'ignore' })
 }
 
-/** Registers what ceph service dump shows, with librados, and stays. */
+/** Python script that registers three service daemons through librados and keeps them connected. */
 const PROGRAM = `
 import rados, sys, time
 clients = []
@@ -34,14 +34,14 @@ for service, daemon, about in (('rgw', 'one', {'zone_id': 'z'}), ('rgw', 'two', 
 time.sleep(600)
 `
 
-async function end(daemon: ChildProcess): Promise<void> {
+async function killDaemon(daemon: ChildProcess): Promise<void> {
   if (daemon.exitCode !== null || daemon.signalCode !== null) return
   const exit = once(daemon, 'exit')
   daemon.kill('SIGKILL')
   await exit
 }
 
-/** The servicemap of a report, which has a digest of the PGs first. */
+/** Decodes the servicemap from a stored manager report, where it follows the PGMapDigest. */
 function serviceMapOf(report: Uint8Array): ServiceMap {
   const r = new Reader(report)
   r.versioned(255, () => undefined)
@@ -54,8 +54,8 @@ function serviceMapOf(report: Uint8Array): ServiceMap {
 for (const release of releasesUnderTest()) {
   const programs = ['ceph-mon', 'ceph-mgr'] as const
   describeWithCeph(`mgrmaps and servicemaps of a cluster (${release})`, { release, programs }, () => {
-    it('are read from the store of its monitor, written again, and printed as Ceph does', async () => {
-      // With every module that there is.
+    it("mgrmaps and servicemaps from a real monitor's store round-trip and match Ceph's output", async () => {
+      // Disable no modules.
       const settings = { mgr_stats_period: '1', mgr_disabled_modules: '' }
       const cluster = await startCluster({ release, monitors: 1, mgr: true, settings })
       const others: ChildProcess[] = []
@@ -68,7 +68,7 @@ for (const release of releasesUnderTest()) {
         const { epoch } = await dump()
         const dumps = new Map<number, MgrMapJson>()
         for (let e = epoch; e > epoch - 3; e--) dumps.set(e, await dump(String(e)))
-        // Each has a summary beside its daemons. The last is the last that registers.
+        // `daemons` also contains the `summary` key. The iscsi daemon registers last.
         const registered = ({ services }: ServiceMapJson): boolean =>
           Object.keys(services['rgw']?.daemons ?? {}).length === 3 &&
           Object.keys(services['iscsi']?.daemons ?? {}).length === 2
@@ -85,7 +85,7 @@ for (const release of releasesUnderTest()) {
         expect(maps).to.deep.include(printed)
         expect(maps.map(map => stringifyJson(map))).to.include(stringifyJson(printed))
       } finally {
-        for (const other of others) await end(other)
+        for (const other of others) await killDaemon(other)
         await cluster.stop()
       }
     })

@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import { CEPH_FEATURES_ALL, decode, encode } from '@cephwire/codec'
 import { toHex } from '@cephwire/codec/testing'
 import { expect } from 'chai'
-import { itWithstands } from './hostile.js'
+import { itHandlesCorruption } from './hostile.js'
 import type { Codec, Features } from '@cephwire/codec'
 
-/** A codec in a table of several. */
+/** Erases a codec's value type, so that different codecs fit in one table. */
 export const erase = <T>(codec: Codec<T>): Codec<unknown> => codec as unknown as Codec<unknown>
 
 function objects(root: string, release: string, type: string): string[] {
@@ -16,17 +16,19 @@ function objects(root: string, release: string, type: string): string[] {
 
 const read = (file: string): Uint8Array => new Uint8Array(readFileSync(file))
 
-/** Of all objects the largest and the smallest, which is cut anywhere where time is short. */
+/**
+ * Returns the largest and the smallest corpus object. In quick mode, only the smallest is truncated at every length.
+ */
 function extremes(files: readonly string[]): readonly Uint8Array[] {
   const bySize = files.map(read).sort((a, b) => b.length - a.length)
   return [bySize[0]!, bySize.at(-1)!]
 }
 
 /**
- * Asserts that every object of ceph-object-corpus of these types encodes to the bytes that it was decoded from, and that
- * errors in them are answered well.
+ * Defines tests that every ceph-object-corpus object of the given types round-trips, and that corrupted copies throw
+ * only CodecError.
  *
- * @param peers what an object's encoder may have known of its peer: ceph-dencoder writes for its own release
+ * @param peers Feature sets with which an object may have been encoded. ceph-dencoder encodes for its own release.
  */
 export function describeCorpus(
   types: Readonly<Record<string, Codec<unknown>>>,
@@ -35,8 +37,8 @@ export function describeCorpus(
   const corpus = process.env['CEPH_OBJECT_CORPUS']
   describe(`ceph-object-corpus: ${Object.keys(types).join(', ')}`, () => {
     if (corpus === undefined) {
-      it('is skipped: set CEPH_OBJECT_CORPUS to a folder with RELEASE/TYPE/HASH', function () {
-        console.log('      CEPH_OBJECT_CORPUS is not set: nothing was compared with what Ceph itself encoded')
+      it(`corpus tests of ${Object.keys(types).join(', ')} are skipped unless CEPH_OBJECT_CORPUS is set`, function () {
+        console.log('      CEPH_OBJECT_CORPUS is not set: skipping the comparison with Ceph-encoded objects')
         this.skip()
       })
       return
@@ -46,7 +48,7 @@ export function describeCorpus(
       const found = releases.map(({ name: release }) => ({ release, files: objects(corpus, release, type) }))
       for (const { release, files } of found) {
         if (files.length === 0) continue
-        it(`${type} of ${release}: ${files.length} objects decode and encode to the same bytes`, () => {
+        it(`${type} from the ${release} corpus round-trips byte for byte (${files.length} objects)`, () => {
           for (const file of files) {
             const bytes = read(file)
             const value = decode(codec, bytes)
@@ -58,8 +60,10 @@ export function describeCorpus(
         })
       }
       const all = found.flatMap(({ files }) => files)
-      if (all.length > 0)
-        itWithstands(`${type} of ceph-object-corpus`, codec, extremes(all), undefined, type === 'CrushWrapper')
+      if (all.length === 0) continue
+      itHandlesCorruption(`${type} from ceph-object-corpus`, codec, extremes(all), undefined, {
+        hasOptionalTail: type === 'CrushWrapper'
+      })
     }
   })
 }

@@ -6,23 +6,23 @@ import { expect } from 'chai'
 import type { Codec } from '@cephwire/codec'
 import type { Random } from '@cephwire/codec/testing'
 
-/** How often each type is tried with bytes changed at random, unless CEPHWIRE_MUTATIONS says another number. */
-const QUICK = 150
-const mutations = Number(process.env['CEPHWIRE_MUTATIONS'] ?? QUICK)
+/** Default number of random mutations per type. Override it with CEPHWIRE_MUTATIONS. */
+const DEFAULT_MUTATIONS = 150
+const mutations = Number(process.env['CEPHWIRE_MUTATIONS'] ?? DEFAULT_MUTATIONS)
 
-const TIMEOUT_MILLIS = 600_000
+const TIMEOUT_MS = 600_000
 
-/** Bytes of the large inputs that tests make. What takes too long for its size shows here as in a mebibyte. */
-export const LARGE = 256 * 1024
-/** What one input of that size may cost on a machine that does nothing else. */
-const MAX_MILLIS = 25
-/** So many times as long when other programs use the same processor, its caches and its memory. */
-const BUSY = 2
-const MAX_BYTES = 16 << 20
-/** The first ones are slow, until the code is compiled. */
-const TRIES = 50
+/** Size in bytes of the large test inputs. Superlinear decoding shows at this size as clearly as at 1 MiB. */
+export const LARGE_INPUT_BYTES = 256 * 1024
+/** Maximum time in milliseconds to decode one large input on an idle machine. */
+const MAX_DECODE_MS = 25
+/** Factor by which the time limit is relaxed, since other processes compete for the CPU, caches and memory. */
+const BUSY_FACTOR = 2
+const MAX_HEAP_BYTES = 16 << 20
+/** Maximum number of timing attempts. The first runs are slow until the JIT has compiled the code. */
+const MAX_TIMING_RUNS = 50
 
-const tempting = [0, 1, 0x7fffffff, 0x80000000, 0xffffffff]
+const boundaryValues = [0, 1, 0x7fffffff, 0x80000000, 0xffffffff]
 
 function mutate(random: Random, original: Uint8Array): Uint8Array {
   const kind = random.below(4)
@@ -30,7 +30,7 @@ function mutate(random: Random, original: Uint8Array): Uint8Array {
   const bytes = original.slice()
   const view = new DataView(bytes.buffer)
   if (kind === 1 && bytes.length >= 4) {
-    view.setUint32(random.below(bytes.length - 3), tempting[random.below(tempting.length)]!, true)
+    view.setUint32(random.below(bytes.length - 3), boundaryValues[random.below(boundaryValues.length)]!, true)
     return bytes
   }
   for (let i = 0; i < 1 << random.below(4); i++) bytes[random.below(bytes.length)] = random.below(256)
@@ -38,22 +38,23 @@ function mutate(random: Random, original: Uint8Array): Uint8Array {
 }
 
 /**
- * Asserts that cut, changed and random bytes are a value or a CodecError, in both directions, and that none of them takes
- * more than its time or 16 MiB to decode.
+ * Defines tests that truncated, mutated and random input either decodes and re-encodes or throws a CodecError, within
+ * the time limit and 16 MiB of memory.
  *
- * @param originals bytes to start from, those with the most fields last
- * @param use what else is done with a value, such as printing it
- * @param olderWhenCut whether fields at the end may be absent, as an older release leaves them out
+ * @param originals Valid encodings to mutate. List the encoding with the most fields last.
+ * @param use Additional operation on each decoded value, such as conversion to JSON.
+ * @param options Set `hasOptionalTail` if a truncated encoding can be valid, because older releases omit trailing
+ *   fields.
  */
-export function itWithstands<T>(
-  what: string,
+export function itHandlesCorruption<T>(
+  label: string,
   codec: Codec<T>,
   originals: readonly Uint8Array[],
   use: (value: T) => unknown = () => undefined,
-  olderWhenCut = false
+  { hasOptionalTail = false }: { readonly hasOptionalTail?: boolean } = {}
 ): void {
   const attempt = (bytes: Uint8Array, features: bigint): void => {
-    const value = expectCheap(codec, bytes)
+    const value = expectBoundedDecode(codec, bytes)
     if (value === undefined) return
     try {
       use(value)
@@ -63,19 +64,19 @@ export function itWithstands<T>(
     }
   }
 
-  it(`reads ${what} whole and refuses it cut anywhere`, function () {
-    this.timeout(TIMEOUT_MILLIS)
-    // The last one, which has the most fields, stands for all where time is short.
-    const cut = mutations > QUICK ? originals : originals.slice(-1)
+  it(`the decoder accepts ${label} intact and rejects every truncation`, function () {
+    this.timeout(TIMEOUT_MS)
+    // In quick mode, truncate only the last encoding, which has the most fields.
+    const cut = mutations > DEFAULT_MUTATIONS ? originals : originals.slice(-1)
     for (const bytes of originals) decode(codec, bytes)
     for (const bytes of cut) {
       const accepted = acceptedTruncations(codec, bytes)
-      if (!olderWhenCut) expect(accepted).to.deep.equal([])
+      if (!hasOptionalTail) expect(accepted).to.deep.equal([])
     }
   })
 
-  it(`throws nothing but CodecError for ${what} with an error in it, nor for random bytes`, function () {
-    this.timeout(TIMEOUT_MILLIS)
+  it(`fuzzing the decoder with mutations of ${label} and random bytes throws only CodecError`, function () {
+    this.timeout(TIMEOUT_MS)
     const random = createRandom(0x5eed)
     for (let round = 0; round < mutations; round++) {
       const original = originals[round % originals.length]!
@@ -86,18 +87,18 @@ export function itWithstands<T>(
 }
 
 /**
- * Decodes, and asserts that a small input has its answer within the time and the memory that it may cost.
+ * Decodes an input, and asserts that decoding stays within the time and memory limits.
  *
- * @returns the value; undefined when the answer is a CodecError
+ * @returns The value, or undefined if decoding throws a CodecError.
  */
-export function expectCheap<T>(codec: Codec<T>, bytes: Uint8Array): T | undefined {
+export function expectBoundedDecode<T>(codec: Codec<T>, bytes: Uint8Array): T | undefined {
   const held = heldBytes()
-  const taken = ownTime()
+  const elapsed = ownTime()
   const value = valueOf(codec, bytes)
-  const millis = taken()
-  expect(heldBytes() - held, 'bytes of memory').to.be.at.most(MAX_BYTES)
-  // The garbage of earlier inputs may have taken the time.
-  if (millis > MAX_MILLIS) expectQuick(codec, bytes)
+  const millis = elapsed()
+  expect(heldBytes() - held, 'bytes of memory').to.be.at.most(MAX_HEAP_BYTES)
+  // Garbage collection of earlier inputs may have inflated the time, so measure again.
+  if (millis > MAX_DECODE_MS) expectQuick(codec, bytes)
   return value
 }
 
@@ -115,16 +116,19 @@ function heldBytes(): number {
   return heap + external
 }
 
-/** The fewest of several times counts, or the first that is short enough: other threads collect garbage in it. */
+/**
+ * Asserts that the fastest of several decoding runs is within the time limit. Single runs include garbage collection on
+ * other threads.
+ */
 function expectQuick<T>(codec: Codec<T>, bytes: Uint8Array): void {
-  let most = BUSY * MAX_MILLIS
-  let least = Infinity
-  for (let i = 0; i < TRIES && least > most; i++) {
-    // To measure the machine takes longer than most inputs.
-    if (i === 2) most *= slowness()
-    const taken = ownTime()
+  let limitMs = BUSY_FACTOR * MAX_DECODE_MS
+  let fastestMs = Infinity
+  for (let i = 0; i < MAX_TIMING_RUNS && fastestMs > limitMs; i++) {
+    // Calibrate only after two slow runs, since calibration takes longer than most inputs.
+    if (i === 2) limitMs *= slowness()
+    const elapsed = ownTime()
     valueOf(codec, bytes)
-    least = Math.min(least, taken())
+    fastestMs = Math.min(fastestMs, elapsed())
   }
-  expect(least, 'milliseconds').to.be.at.most(most)
+  expect(fastestMs, 'milliseconds').to.be.at.most(limitMs)
 }

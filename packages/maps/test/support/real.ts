@@ -8,35 +8,35 @@ import type { Cluster } from '@cephwire/tools/ceph'
 
 const runFile = promisify(execFile)
 
-/** The root of a release's chroot, '' without one: a cluster's directory lies in its /tmp. */
+/** Returns the root of a release's chroot, or '' if it has none. The cluster directory is under the chroot's /tmp. */
 function rootOf({ release, dir }: Cluster): string {
   return release === 'pacific' ? '' : dir.slice(0, dir.lastIndexOf('/tmp/'))
 }
 
-/** The cluster's directory as its programs see it. */
+/** Returns the cluster directory as seen by Ceph's programs inside the chroot. */
 export function innerDir(cluster: Cluster): string {
   return cluster.dir.slice(rootOf(cluster).length)
 }
 
-/** The command line of a program of the cluster's release. */
+/** Returns the command and arguments that run a Ceph program of the cluster's release. */
 export function commandOf(cluster: Cluster, program: string, ...args: string[]): [string, string[]] {
   const root = rootOf(cluster)
   return root === '' ? [program, args] : ['chroot', [root, program, ...args]]
 }
 
-/** What `ceph` prints, as JSON with all digits; an error when the command fails. */
+/** Runs a `ceph` command and parses its JSON output with exact integers. Rejects if the command fails. */
 export async function cephJson<T = unknown>(cluster: Cluster, ...args: string[]): Promise<T> {
   return parseJson(await ceph(cluster, ...args, '--format', 'json')) as T
 }
 
-/** What `ceph` prints; an error when the command fails. */
+/** Runs a `ceph` command and resolves with its stdout. Rejects if the command fails. */
 export async function ceph(cluster: Cluster, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await cluster.ceph(args)
-  if (code !== 0) throw new Error(`ceph ${args.join(' ')} ended with ${code}: ${stderr}`)
+  if (code !== 0) throw new Error(`ceph ${args.join(' ')} exited with ${code}: ${stderr}`)
   return stdout.toString()
 }
 
-/** A value in the store of mon.a, which must not run. */
+/** Reads a value from the store of mon.a, which must be stopped. */
 export async function stored(cluster: Cluster, prefix: string, key: string): Promise<Uint8Array> {
   const store = `${innerDir(cluster)}/mon.a/store.db`
   const get = ['rocksdb', store, 'get', prefix, key, 'out', `${innerDir(cluster)}/stored`]
@@ -44,7 +44,10 @@ export async function stored(cluster: Cluster, prefix: string, key: string): Pro
   return new Uint8Array(readFileSync(join(cluster.dir, 'stored')))
 }
 
-/** What a manager has reported last, the newest first: a new report may have come since one was printed. */
+/**
+ * Reads the last five manager reports from the monitor's store, newest first. A new report may have arrived after a
+ * dump.
+ */
 export async function lastReports(cluster: Cluster): Promise<Uint8Array[]> {
   const last = new Reader(await stored(cluster, 'mgrstat', 'last_committed')).u64()
   const reports: Uint8Array[] = []
@@ -54,7 +57,7 @@ export async function lastReports(cluster: Cluster): Promise<Uint8Array[]> {
   return reports
 }
 
-/** Polls until it is so; a test's timeout is its end. */
-export async function waitUntil(isSo: () => Promise<boolean>): Promise<void> {
-  while (!(await isSo())) await new Promise(resolve => setTimeout(resolve, 100))
+/** Polls until the condition is true. The test's timeout bounds the wait. */
+export async function waitUntil(condition: () => Promise<boolean>): Promise<void> {
+  while (!(await condition())) await new Promise(resolve => setTimeout(resolve, 100))
 }

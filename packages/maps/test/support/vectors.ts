@@ -9,8 +9,8 @@ export function readVector(name: string): Uint8Array {
   return fromHex(readText(`${name}.hex`))
 }
 
-/** The releases whose monitors wrote the vectors. */
+/** Ceph releases from which the test vectors were captured. */
 export const releases = ['16.2.15', '18.2.7', '20.2.4'] as const
 
-/** The monmap that the mutations start from. */
+/** Valid Pacific monmap on which the mutation tests are based. */
 export const monmapV9 = readVector('v9-16.2.15')

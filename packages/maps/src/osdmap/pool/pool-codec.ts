@@ -1,5 +1,5 @@
 /*
-  pg_pool_t: its versions, and its JSON      src/osd/osd_types.cc
+  Codec and JSON of pg_pool_t                src/osd/osd_types.cc
 */
 import { CephFeature, dumped, haveFeature, printable } from '@cephwire/codec'
 import { readTail } from '@cephwire/codec/struct'
@@ -10,15 +10,15 @@ import type { Json, WireType } from '@cephwire/codec/struct'
 import type { poolSnapInfo } from './pool-parts.js'
 import type { PgPool, PoolFieldsJson } from './pool.js'
 
-/** The newest struct_v that is known here. */
+/** Newest supported struct_v of pg_pool_t. */
 const PG_POOL_V = 33
 const TENTACLE_V = 32
-/** What a peer before Tentacle gets, and one more of a pool that is stretched over sites. */
+/** struct_v of pg_pool_t for peers before Tentacle. A stretch pool uses the next version. */
 const FLAT_V = 29
 const header = { compatV: 5, lenV: 5 }
 const NO_TAIL = new Uint8Array(0)
 
-/** Masks, and the struct_v for a peer that lacks the first of them. */
+/** Pairs of a feature mask and the pg_pool_t struct_v for a peer without it. The first missing feature applies. */
 const ancient: readonly (readonly [Features, number])[] = [
   [CephFeature.PGPOOL3, 2],
   [CephFeature.OSDENC, 4],
@@ -31,7 +31,7 @@ const beforeTentacle: typeof ancient = [
   [CephFeature.SERVER_NAUTILUS, 27]
 ]
 
-/** The struct_v of a pool that is not stretched, for a peer. */
+/** Returns the struct_v in which to encode a non-stretch pool for a peer. */
 function pgPoolVersion(features: Features): number {
   const isTentacle = haveFeature(features, CephFeature.SERVER_TENTACLE)
   const versions = isTentacle ? ancient : [...ancient, ...beforeTentacle]
@@ -43,14 +43,16 @@ function pgPoolVersion(features: Features): number {
 
 const isStretched = ({ peeringCrush }: PgPool): boolean => peeringCrush !== undefined && peeringCrush.bucketCount !== 0
 
-/** A pool without its length in front, which it has since struct_v 5. */
+/** Decodes the fields of a pg_pool_t that follow its struct header. */
 function decodeBody(r: Reader, structV: number): PgPool {
   const pool: PgPool = pgPoolTable.decode(r, structV)
   Object.assign(pool.encoding!, { structV, tail: structV < header.lenV ? NO_TAIL : readTail(r) })
   return pool
 }
 
-/** Goes past a pool, and reads it only where it does not say its length. @returns its struct_v */
+/**
+ * Skips an encoded pool and returns its struct_v. The fields are decoded only before struct_v 5, which has no length.
+ */
 export function skipPgPool(r: Reader): number {
   return r.versionedLegacy(PG_POOL_V, header, (r, structV) => {
     if (structV < header.lenV) decodeBody(r, structV)
@@ -62,10 +64,10 @@ export function skipPgPool(r: Reader): number {
 const printablePool = printable<PgPool>(pool => pgPoolToJson(pool))
 
 /**
- * pg_pool_t in all its encodings.
+ * Codec for `pg_pool_t`, in all encodings.
  *
- * `encode` writes what a monitor would write for a peer with these features; a decoded pool keeps its struct_v and what
- * a newer release appended, and comes out byte for byte.
+ * `encode` matches a monitor's output for the given peer features. A decoded pool keeps its struct_v and any fields
+ * that a newer release appended, and re-encodes byte for byte.
  */
 export const pgPoolCodec: WireType<PgPool, PgPoolJson> = {
   decode: r => printablePool(r.versionedLegacy(PG_POOL_V, header, decodeBody)),
@@ -73,16 +75,16 @@ export const pgPoolCodec: WireType<PgPool, PgPoolJson> = {
     const { encoding } = given
     const version = pgPoolVersion(features)
     const newest = version === FLAT_V && isStretched(given) ? FLAT_V + 1 : version
-    const asBefore = encoding !== undefined && (encoding.structV <= newest || newest === PG_POOL_V)
-    const structV = asBefore ? encoding.structV : newest
-    const pool = asBefore ? given : { ...given, encoding: undefined }
+    const keepsEncoding = encoding !== undefined && (encoding.structV <= newest || newest === PG_POOL_V)
+    const structV = keepsEncoding ? encoding.structV : newest
+    const pool = keepsEncoding ? given : { ...given, encoding: undefined }
     if (structV < header.lenV) {
       pgPoolTable.encode(w.u8(structV), pool, features, structV)
       return
     }
     w.versioned(structV, header.compatV, w => {
       pgPoolTable.encode(w, pool, features, structV)
-      if (asBefore) w.bytes(encoding.tail)
+      if (keepsEncoding) w.bytes(encoding.tail)
     })
   },
   json: pool => pgPoolToJson(pool),
@@ -90,14 +92,17 @@ export const pgPoolCodec: WireType<PgPool, PgPoolJson> = {
   zero: pgPoolTable.zero()
 }
 
-/** As a monitor holds this pool, whichever way it came: for the checksum of the whole map. */
-export function pgPoolAnew(pool: PgPool): PgPool {
+/** Drops a pool's original encoding, so that the pool encodes as on a monitor and the osdmap's CRC matches. */
+export function canonicalPgPool(pool: PgPool): PgPool {
   const { encoding } = pool
   if (encoding !== undefined && encoding.structV > PG_POOL_V) return pool
   return { ...pool, peeringCrush: isStretched(pool) ? pool.peeringCrush : undefined, encoding: undefined }
 }
 
-/** A pool with the given fields; pg_num and pgp_num stand for their targets where those are not given. */
+/**
+ * Creates a pool. Omitted `pgNumTarget`, `pgNumPending` and `pgpNum` default to `pgNum`, and `pgpNumTarget` to
+ * `pgpNum`.
+ */
 export function createPgPool(given: Partial<Omit<PgPool, 'encoding'>> = {}): PgPool {
   const pgNum = given.pgNum ?? 0
   const pgpNum = given.pgpNum ?? pgNum
@@ -105,7 +110,7 @@ export function createPgPool(given: Partial<Omit<PgPool, 'encoding'>> = {}): PgP
   return printablePool({ ...pgPoolCodec.zero, ...targets, ...given })
 }
 
-/** What Ceph prints of a pool that is no field, or not under the name of its field. */
+/** Properties of a pool's JSON that are computed, or named differently from the wire field. */
 interface Derived {
   readonly flags_names: string
   readonly peering_crush_bucket_count: number
@@ -125,14 +130,14 @@ type Unprinted =
   | ('peering_crush' | 'pgp_num' | 'pgp_num_target' | 'snaps' | 'properties' | 'opts' | 'nonprimary_shards')
   | ('shard_mapping' | 'ec_data_shard_count' | 'ec_coding_shard_count')
 
-/** A pool in the output of `ceph osd dump -f json`, with its number and name in front. */
+/** A pool in the output of `ceph osd dump -f json`, without the pool's id and name. */
 export type PgPoolJson = Omit<PoolFieldsJson, Unprinted> &
   Derived & {
-    /** Since Tentacle, like `is_stretch_pool`. */
+    /** Shards that can never be primary. Printed since Tentacle, like `is_stretch_pool`. */
     readonly nonprimary_shards?: string
   }
 
-/** The order in which Ceph prints them. */
+/** Keys of a pool's JSON, in the order that Ceph prints them. */
 const printed = (
   'create_time flags flags_names type size min_size crush_rule peering_crush_bucket_count ' +
   'peering_crush_bucket_target peering_crush_bucket_barrier peering_crush_bucket_mandatory_member is_stretch_pool ' +
@@ -151,7 +156,7 @@ const printedBefore = printed.filter(name => name !== 'is_stretch_pool' && name 
 const TENTACLE = 20
 const NO_MEMBER = 0x7fffffff
 
-/** What an object in the n-th hit set counts, in millionths. */
+/** Computes a pool's `grade_table`: the weight of a hit in each hit set, in millionths. */
 function gradeTable({ hitSetCount, hitSetGradeDecayRate }: PgPool): number[] {
   let grade = 1_000_000
   return Array.from({ length: hitSetCount }, () => {
@@ -161,9 +166,10 @@ function gradeTable({ hitSetCount, hitSetGradeDecayRate }: PgPool): number[] {
 }
 
 /**
- * A pool as `ceph osd dump -f json` prints it, but for its number, its name and its read balance.
+ * Converts a pool to JSON as `ceph osd dump -f json` prints it, without the pool's id, name and read balance.
  *
- * @param release number of the release that prints: 16, 18, 20; unless given, the one that wrote the pool
+ * @param release Number of the release whose format to use, such as 16, 18 or 20. Default: inferred from the pool's
+ *   struct_v.
  */
 export function pgPoolToJson(
   pool: PgPool,

@@ -20,10 +20,10 @@ import {
 import type { JsonInteger, Reader, Writer } from '@cephwire/codec'
 import type { Value, WireType } from '@cephwire/codec/struct'
 
-/** A version of a placement group's log: eversion_t */
+/** Wire type of `eversion_t`, a version in a PG log. */
 const eversion = like(record({ version: u64, epoch: u32 }), { json: ({ epoch, version }) => `${epoch}'${version}` })
 
-/** The last merge of two placement groups of a pool: pg_merge_meta_t */
+/** Wire type of `pg_merge_meta_t`, which records a pool's most recent PG merge. */
 export const pgMergeMeta = struct(
   { v: 1, compat: 1 },
   {
@@ -36,13 +36,13 @@ export const pgMergeMeta = struct(
   }
 )
 
-/** How a bloom filter is made: BloomHitSet::Params */
+/** Wire type of a bloom filter hit set's parameters: `BloomHitSet::Params`. */
 const bloomParams = struct(
   { v: 1, compat: 1 },
   {
-    /** How likely an object is found that was not inserted, in millionths. */
+    /** False positive probability in millionths. */
     fppMicro: u32,
-    /** How many objects are expected. */
+    /** Expected number of objects in the bloom filter. */
     targetSize: u64,
     seed: u64
   }
@@ -67,7 +67,7 @@ export interface HitSetParamsJson {
   readonly seed?: JsonInteger
 }
 
-/** How a cache pool remembers which objects were used: HitSet::Params */
+/** Wire type of `HitSet::Params`, which configures how a cache tier tracks object accesses. */
 export const hitSetParams = like(
   struct(
     {
@@ -85,7 +85,7 @@ export const hitSetParams = like(
     },
     {
       type: hitSetType,
-      /** For type `bloom`. */
+      /** Bloom filter parameters. Present only if `type` is `bloom`. */
       bloom: { ...bloomParams, min: 0, zero: undefined } as unknown as WireType<BloomParams | undefined>
     }
   ),
@@ -98,19 +98,39 @@ export const hitSetParams = like(
   }
 )
 
-/** Names of options by number: src/osd/osd_types.h, pool_opts_t::key_t */
+/** Names of the pool options, keyed by `pool_opts_t::key_t` (src/osd/osd_types.h). */
 export const poolOptNames: ReadonlyMap<number, string> = new Map(
   [
-    ...['scrub_min_interval', 'scrub_max_interval', 'deep_scrub_interval', 'recovery_priority', 'recovery_op_priority'],
-    ...['scrub_priority', 'compression_mode', 'compression_algorithm', 'compression_required_ratio'],
-    ...['compression_max_blob_size', 'compression_min_blob_size', 'csum_type', 'csum_max_block', 'csum_min_block'],
-    ...['fingerprint_algorithm', 'pg_num_min', 'target_size_bytes', 'target_size_ratio', 'pg_autoscale_bias'],
-    ...['read_lease_interval', 'dedup_tier', 'dedup_chunk_algorithm', 'dedup_cdc_chunk_size', 'pg_num_max'],
-    ...['read_ratio', 'pct_update_delay']
+    'scrub_min_interval',
+    'scrub_max_interval',
+    'deep_scrub_interval',
+    'recovery_priority',
+    'recovery_op_priority',
+    'scrub_priority',
+    'compression_mode',
+    'compression_algorithm',
+    'compression_required_ratio',
+    'compression_max_blob_size',
+    'compression_min_blob_size',
+    'csum_type',
+    'csum_max_block',
+    'csum_min_block',
+    'fingerprint_algorithm',
+    'pg_num_min',
+    'target_size_bytes',
+    'target_size_ratio',
+    'pg_autoscale_bias',
+    'read_lease_interval',
+    'dedup_tier',
+    'dedup_chunk_algorithm',
+    'dedup_cdc_chunk_size',
+    'pg_num_max',
+    'read_ratio',
+    'pct_update_delay'
   ].map((name, key) => [key, name])
 )
 
-/** The value of an option, behind an s32 that says its type. */
+/** Value of a pool option. On the wire, an s32 type tag precedes the value. */
 export type PoolOptValue =
   | { readonly type: 'string'; readonly value: string }
   | { readonly type: 'int'; readonly value: bigint }
@@ -118,7 +138,11 @@ export type PoolOptValue =
 
 const optTypes = ['string', 'int', 'double'] as const
 
-/** @param int how integers are written */
+/**
+ * Declares the wire type of a pool option's value.
+ *
+ * @param int Wire type of integer values.
+ */
 const optValue = (int: WireType<bigint>): WireType<PoolOptValue, string | JsonInteger> => {
   const types = { string, int, double: f64 }
   return {
@@ -137,7 +161,7 @@ const optValue = (int: WireType<bigint>): WireType<PoolOptValue, string | JsonIn
 
 const s32Bigint = convert(s32, BigInt, value => Number(BigInt.asIntN(32, value)))
 
-/** Options that are set for a pool: pool_opts_t. A peer before Nautilus gets struct_v 1. */
+/** Wire type of a pool's options (`pool_opts_t`). Encodes struct_v 1 for peers before Nautilus. */
 export const poolOpts = like(
   struct(
     {
@@ -147,7 +171,7 @@ export const poolOpts = like(
         haveFeature(features, CephFeature.SERVER_NAUTILUS) ? { structV: 2 } : { structV: 1, newest: 1 }
     },
     {
-      /** By number: see poolOptNames. */
+      /** Option values, keyed by option number. See {@link poolOptNames}. */
       values: before(2, map(s32, optValue(s32Bigint)), map(s32, optValue(s64)))
     }
   ),
@@ -166,7 +190,7 @@ export const poolOpts = like(
 const WORD_BITS = 64
 const MAX_VARINT_BYTES = 10
 
-/** Seven bits a byte, the lowest first; the highest bit says that another byte follows. */
+/** Reads a little-endian varint: seven bits per byte, with the high bit as the continuation flag. */
 function readVarint(r: Reader): bigint {
   let value = 0n
   for (let i = 0; i < MAX_VARINT_BYTES; i++) {
@@ -185,7 +209,10 @@ function writeVarint(w: Writer, value: bigint): void {
 
 const SHARDS = Array.from({ length: 2 * WORD_BITS }, (_, shard) => shard)
 
-/** Numbers of shards of an erasure-coded object, as 128 bits in two varints: shard_id_set, src/common/bitset_set.h */
+/**
+ * Wire type of `shard_id_set` (src/common/bitset_set.h): a set of erasure code shard ids, encoded as 128 bits in two
+ * varints.
+ */
 export const shardSet: WireType<ReadonlySet<number>, string> = {
   decode(r) {
     const bits = readVarint(r) | (readVarint(r) << BigInt(WORD_BITS))
@@ -201,7 +228,10 @@ export const shardSet: WireType<ReadonlySet<number>, string> = {
   zero: new Set()
 }
 
-/** A snapshot of a whole pool: pool_snap_info_t. A peer without PGPOOL3 gets struct_v 1, which has no length. */
+/**
+ * Wire type of a pool snapshot (`pool_snap_info_t`). Encodes struct_v 1, which has no length, for peers without
+ * PGPOOL3.
+ */
 export const poolSnapInfo = struct(
   {
     v: 2,
@@ -212,27 +242,27 @@ export const poolSnapInfo = struct(
   },
   {
     snapid: u64,
-    /** When it was made. */
+    /** Creation time of the snapshot. */
     stamp: utimeCodec,
     name: string
   }
 )
 
-/** Snapshots `start` to `start + length - 1`. */
+/** Wire type of a range of snapshot ids, from `start` to `start + length - 1`. */
 export const snapRange = record({ start: u64, length: u64 })
 type SnapRange = Value<typeof snapRange>
 
-/** interval_set<snapid_t>. In JSON as Ceph prints it for pools: `[1~3,7~1]`, both numbers in hexadecimal. */
+/** Wire type of `interval_set<snapid_t>`. Its JSON form is Ceph's `[1~3,7~1]`, with hexadecimal numbers. */
 export const snapSet = like(list(snapRange), {
   json: set => `[${set.map(({ start, length }) => `${start.toString(16)}~${length.toString(16)}`).join(',')}]`
 })
-/** A set of snapshots: intervals in their order, with gaps between them. */
+/** A set of snapshot ids, as sorted, non-adjacent intervals. */
 export type SnapSet = Value<typeof snapSet>
 
 const endOf = ({ start, length }: SnapRange): bigint => start + length
 
-/** All snapshots of both. */
-export function uniteSnaps(a: SnapSet, b: SnapSet): SnapSet {
+/** Returns the union of two snapshot id sets. */
+export function unionSnaps(a: SnapSet, b: SnapSet): SnapSet {
   const sorted = [...a, ...b].sort((x, y) => (x.start < y.start ? -1 : x.start > y.start ? 1 : 0))
   const united: SnapRange[] = []
   for (const interval of sorted) {
@@ -245,7 +275,7 @@ export function uniteSnaps(a: SnapSet, b: SnapSet): SnapSet {
   return united
 }
 
-/** The snapshots of `a` that are not in `b`. */
+/** Returns the snapshot ids of `a` that are not in `b`. */
 export function subtractSnaps(a: SnapSet, b: SnapSet): SnapSet {
   const left: SnapRange[] = []
   let next = 0

@@ -6,7 +6,7 @@ import {
   bool,
   like,
   list,
-  madeOf,
+  derivedFrom,
   map,
   onlySince,
   optional,
@@ -28,47 +28,48 @@ import { hitSetParams, pgMergeMeta, poolOpts, poolSnapInfo, shardSet, snapRange,
 import type { Features, Reader, Writer } from '@cephwire/codec'
 import type { FieldsJson, FieldsValue, Irregular, Step, StructEncoding, Value } from '@cephwire/codec/struct'
 
-/** How a pool keeps its objects. */
+/** Pool types: replicated or erasure-coded. */
 export const PoolType = { Replicated: 1, Erasure: 3 } as const
 export type PoolType = (typeof PoolType)[keyof typeof PoolType]
 
-/** How a pool was written, with the fields that no release since has used. */
+/** Original encoding of a decoded pool, including its obsolete fields. */
 interface PgPoolEncoding extends StructEncoding {
-  /** lpg_num and lpgp_num: placement groups that prefer an OSD. */
+  /** The obsolete lpg_num and lpgp_num, which counted localized PGs. */
   readonly localized: readonly [number, number]
   readonly crashReplayInterval: number
-  /** The flags as they came, where decoding has added one. */
+  /** The pool flags as encoded, before decoding added the snapshot mode. */
   readonly flags: bigint
-  /** pg_num_dec_last_epoch_started and pg_num_dec_last_epoch_clean, of 14.1. */
+  /** The obsolete pg_num_dec_last_epoch_started and pg_num_dec_last_epoch_clean, used only by Ceph 14.1. */
   readonly mergeEpochs: readonly [number, number]
 }
 
-/** Which buckets a placement group of a stretched pool needs to go active. */
+/** Wire type of the CRUSH constraints that a PG of a stretch pool must satisfy to go active. */
 const peeringCrush = record({
-  /** In how many buckets. */
+  /** Minimum number of distinct buckets that the acting set must span. */
   bucketCount: u32,
-  /** How many replicas a bucket counts for. */
+  /** Target number of buckets over which the replicas are spread. */
   bucketTarget: u32,
-  /** Type of the buckets. */
+  /** CRUSH type of the buckets that are counted, such as datacenter. */
   bucketBarrier: u32,
-  /** A bucket that must be among them; 0x7fffffff for none. */
+  /** Id of a bucket that the acting set must include; 0x7fffffff if there is none. */
   mandatoryMember: s32
 })
 
-/** More hit sets than any pool keeps; as many grades are printed. */
+/** Maximum hit_set_count of a decoded pool. The pool's JSON contains one grade per hit set. */
 const MAX_HIT_SETS = 65_536
 const hitSetCount = like(u32, {
   check(count, r) {
-    if (count > MAX_HIT_SETS) throw new LimitError(`${count} hit sets are over the limit of ${MAX_HIT_SETS}`, r.place())
+    if (count > MAX_HIT_SETS)
+      throw new LimitError(`${count} hit sets are over the limit of ${MAX_HIT_SETS}`, r.errorContext())
   }
 })
 
-/** Monitors allow four. */
-const APPLICATIONS = { most: 1024, what: 'applications' }
+/** Limit on the number of applications per pool. Monitors allow four. */
+const APPLICATION_LIMIT = { max: 1024, noun: 'applications' }
 
 const strings = map(string, string)
 const epoch = like(u32, { json: String })
-/** The number of a pool; -1 for none. */
+/** Wire type of a pool id for which -1 means no pool. */
 const poolOrNone = like(s64, { zero: -1n })
 const cacheModes = ['none', 'writeback', 'forward', 'readonly', 'readforward', 'readproxy', 'proxy']
 const autoscaleModes = ['off', 'warn', 'on']
@@ -76,59 +77,59 @@ const AUTOSCALE_WARN = 1
 const AUTOSCALE_UNKNOWN = 0xff
 
 const fields = {
-  /** A {@link PoolType}; other numbers are kept as they come. */
+  /** Pool type: a {@link PoolType}. Unknown numbers are preserved. */
   type: u8,
-  /** Replicas, or shards. */
+  /** Number of replicas or erasure code shards. */
   size: u8,
   crushRule: u8,
-  /** 2: rjenkins. */
+  /** Hash function for object names: 2 is rjenkins. */
   objectHash: u8,
   pgNum: u32,
   pgpNum: u32,
-  /** Epoch of the last change, snapshots aside. */
+  /** Epoch of the pool's last change, excluding snapshot changes. */
   lastChange: epoch,
   snapSeq: u64,
   snapEpoch: u32,
-  /** Snapshots of the pool, by number. */
+  /** Pool snapshots, keyed by snapshot id. */
   snaps: map(u64, poolSnapInfo),
-  /** Snapshots of its clients that are gone; empty since Octopus. */
+  /** Removed self-managed snapshots. Empty since Octopus. */
   removedSnaps: snapSet,
   auid: u64,
-  /** A mask of {@link PoolFlag}. */
+  /** Bitmask of {@link PoolFlag}. */
   flags: since(4, u64),
-  /** With fewer replicas, a placement group takes no I/O. */
+  /** Minimum number of replicas or shards that a PG needs to serve I/O. */
   minSize: since(
     7,
     u8,
-    madeOf(({ size }: { size: number }) => size - Math.floor(size / 2))
+    derivedFrom(({ size }: { size: number }) => size - Math.floor(size / 2))
   ),
-  /** 0: no limit. */
+  /** Quota in bytes; 0 if unlimited. */
   quotaMaxBytes: since(8, u64),
   quotaMaxObjects: since(8, u64),
-  /** Pools that are tiers of this one. */
+  /** Ids of the pools that are cache tiers of this pool. */
   tiers: since(9, set(u64)),
-  /** The pool that this is a tier of. */
+  /** Id of the base pool if this pool is a cache tier, otherwise -1. */
   tierOf: since(9, poolOrNone),
-  /** 0 none, 1 writeback, 2 forward, 3 readonly, 4 readforward, 5 readproxy, 6 proxy. */
+  /** Cache tier mode: 0 none, 1 writeback, 2 forward, 3 readonly, 4 readforward, 5 readproxy, 6 proxy. */
   cacheMode: since(9, like(u8, { json: mode => cacheModes[mode] ?? 'unknown' })),
   readTier: since(9, poolOrNone),
   writeTier: since(9, poolOrNone),
-  /** Obsolete. */
+  /** Obsolete key-value properties of the pool. */
   properties: since(10, strings),
   hitSetParams: since(11, hitSetParams),
-  /** Seconds. */
+  /** Time span that each hit set covers, in seconds. */
   hitSetPeriod: since(11, u32),
   hitSetCount: since(11, hitSetCount),
-  /** Bytes. */
+  /** Erasure code stripe width in bytes. */
   stripeWidth: since(12, u32),
   targetMaxBytes: since(13, u64),
   targetMaxObjects: since(13, u64),
-  /** Millionths, like the other ratios. */
+  /** Dirty ratio at which a cache tier starts to flush, in millionths, like the other `…Micro` ratios. */
   cacheTargetDirtyRatioMicro: since(13, u32),
   cacheTargetFullRatioMicro: since(13, u32),
-  /** Seconds. */
+  /** Minimum age in seconds before a cache tier flushes an object. */
   cacheMinFlushAge: since(13, u32),
-  /** Seconds. */
+  /** Minimum age in seconds before a cache tier evicts an object. */
   cacheMinEvictAge: since(13, u32),
   erasureCodeProfile: since(14, string),
   lastForceOpResendPreluminous: since(15, epoch),
@@ -138,58 +139,58 @@ const fields = {
   minWriteRecencyForPromote: since(20, u32, 1),
   useGmtHitset: since(21, like(bool, { zero: true }), false),
   fastRead: since(22, bool),
-  /** Percent. */
+  /** Temperature decay between successive hit sets, in percent. */
   hitSetGradeDecayRate: since(23, u32),
   hitSetSearchLastN: since(23, u32, 1),
   opts: since(24, poolOpts),
   lastForceOpResendPrenautilus: since(25, epoch, sameAs('lastForceOpResendPreluminous')),
-  /** Key and value by application: `rbd`, `rgw`, `cephfs`. */
-  applicationMetadata: since(26, map(string, strings, APPLICATIONS)),
+  /** Key-value metadata, keyed by application name: `rbd`, `rgw`, `cephfs`. */
+  applicationMetadata: since(26, map(string, strings, APPLICATION_LIMIT)),
   createTime: since(27, utimeCodec),
   pgNumTarget: since(28, u32, sameAs('pgNum')),
   pgpNumTarget: since(28, u32, sameAs('pgpNum')),
   pgNumPending: since(28, u32, sameAs('pgNum')),
   lastForceOpResend: since(28, epoch, sameAs('lastForceOpResendPrenautilus')),
-  /** 0 off, 1 warn, 2 on, 255 unknown. */
+  /** PG autoscaler mode: 0 off, 1 warn, 2 on, 255 unknown. */
   pgAutoscaleMode: since(
     28,
     like(u8, { json: mode => autoscaleModes[mode] ?? '???', zero: AUTOSCALE_UNKNOWN }),
     AUTOSCALE_WARN
   ),
   lastPgMergeMeta: since(29, pgMergeMeta),
-  /** Only a stretched pool has it. */
+  /** CRUSH constraints for peering. Present only in stretch pools. */
   peeringCrush: onlySince(31, optional(peeringCrush)),
-  /** Shards that are never primary. */
+  /** Erasure code shards that can never be primary. */
   nonprimaryShards: since(32, shardSet),
-  /** Of an erasure-coded pool: where the chunks of its plugin are. */
+  /** Mapping from the erasure code plugin's chunks to shards. Only for erasure-coded pools. */
   shardMapping: onlySince(33, list(s8)),
-  /** `k` and `m` of its profile. */
+  /** Number of data shards: `k` of the erasure code profile. `ecCodingShardCount` is `m`. */
   ecDataShardCount: onlySince(33, optional(u8)),
   ecCodingShardCount: onlySince(33, optional(u8))
 }
 
-/** A pool of an OSDMap. */
+/** A pool of an osdmap (`pg_pool_t`). */
 export type PgPool = FieldsValue<typeof fields> & {
-  /** How it was written; leave it out of values that are made here. */
+  /** Original encoding of a decoded pool. Omit it when constructing a pool. */
   readonly encoding?: PgPoolEncoding | undefined
 }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 
-/** A pool while it is read. */
-type Started = Mutable<Omit<PgPool, 'encoding'>> & { encoding: Mutable<PgPoolEncoding> }
+/** A partially decoded pool. */
+type PartialPool = Mutable<Omit<PgPool, 'encoding'>> & { encoding: Mutable<PgPoolEncoding> }
 
 const step = <T>(
-  decode: (r: Reader, pool: Started) => T,
+  decode: (r: Reader, pool: PartialPool) => T,
   encode: (w: Writer, pool: PgPool, features: Features) => void
 ): Step => ({
-  decode: (r, value) => decode(r, value as unknown as Started),
+  decode: (r, value) => decode(r, value as unknown as PartialPool),
   encode(w, _field, features, value) {
     encode(w, value as unknown as PgPool, features)
   }
 })
 
-/** Behind it are lpg_num and lpgp_num. */
+/** Codec step for pgp_num and the obsolete lpg_num and lpgp_num that follow it. */
 const pgpNum = step(
   (r, pool) => {
     const pgpNum = r.u32()
@@ -212,13 +213,13 @@ const pgpNum = step(
 
 const SNAP_MODE = PoolFlag.SELFMANAGED_SNAPS | PoolFlag.POOL_SNAPS
 
-/** Before Mimic the flags did not say how a pool keeps snapshots. */
-function withSnapMode(flags: bigint, { snapSeq, removedSnaps }: Started): bigint {
+/** Adds the snapshot mode flag, which pools before Mimic did not encode, inferring it from the pool's snapshots. */
+function withSnapMode(flags: bigint, { snapSeq, removedSnaps }: PartialPool): bigint {
   if (snapSeq === 0n || (flags & SNAP_MODE) !== 0n) return flags
   return flags | (removedSnaps.length > 0 ? PoolFlag.SELFMANAGED_SNAPS : PoolFlag.POOL_SNAPS)
 }
 
-/** Behind them is crash_replay_interval. */
+/** Returns the codec step for the pool flags and the obsolete crash_replay_interval that follows them. */
 const flagsOf = (structV: number): Step =>
   step(
     (r, pool) => {
@@ -228,15 +229,15 @@ const flagsOf = (structV: number): Step =>
     },
     (w, { flags, encoding }) => {
       if (structV < 4) return
-      // A flag that decoding added is left out again, as long as nothing else changed.
-      const asBefore = encoding?.structV === structV && (encoding.flags | SNAP_MODE) === (flags | SNAP_MODE)
+      // Omit the snapshot mode flag that decoding added, unless other flags have changed.
+      const keepsEncoding = encoding?.structV === structV && (encoding.flags | SNAP_MODE) === (flags | SNAP_MODE)
       const newer = structV >= 33 ? 0n : PoolFlag.SPLIT_READS
       const hidden = structV >= 27 ? newer : newer | SNAP_MODE | PoolFlag.CREATING
-      w.u64(asBefore ? encoding.flags : flags & ~hidden).u32(encoding?.crashReplayInterval ?? 0)
+      w.u64(keepsEncoding ? encoding.flags : flags & ~hidden).u32(encoding?.crashReplayInterval ?? 0)
     }
   )
 
-/** Behind it are two epochs that only 14.1 used. */
+/** Codec step for pg_num_pending and the two epochs that follow it, which only Ceph 14.1 used. */
 const pgNumPending = step(
   (r, pool) => {
     const pending = r.u32()
@@ -249,7 +250,10 @@ const pgNumPending = step(
   }
 )
 
-/** Before struct_v 3 both counts are in front: those of the snapshots and of the removed ones, then auid. */
+/**
+ * Codec steps for pool snapshots before struct_v 3, where both counts and auid precede the snapshots and removed
+ * intervals.
+ */
 const oldSnaps: Readonly<Record<string, Step>> = {
   snaps: step(
     (r, pool) => {
@@ -275,7 +279,7 @@ const oldSnaps: Readonly<Record<string, Step>> = {
   )
 }
 
-/** In struct_v 30 every pool says which buckets it needs. */
+/** Codec step for the stretch peering constraints in struct_v 30, where they are not optional. */
 const everyPeeringCrush = step(
   r => peeringCrush.decode(r),
   (w, pool, features) => {
@@ -303,6 +307,6 @@ function mergeOf({ mergeEpochs: [lastEpochStarted, lastEpochClean] }: PgPoolEnco
   return { ...pgMergeMeta.zero, lastEpochStarted, lastEpochClean }
 }
 
-/** The fields of a pool, without what is in front of them and behind them. */
+/** Wire table of pg_pool_t's fields, without the struct header and trailing bytes. */
 export const pgPoolTable = new Table(fields, irregular)
 export type PoolFieldsJson = FieldsJson<typeof fields>

@@ -34,7 +34,7 @@ const blankXinfo = {
   deadEpoch: 0
 }
 
-/** So many OSDs that are up and in. */
+/** Returns an osdmap with `count` OSDs that are up and in. */
 function mapOf(count: number, given: Partial<OSDMap> = {}): OSDMap {
   const each = <T>(value: T): T[] => Array.from({ length: count }, () => value)
   const addrs = each([addr])
@@ -63,7 +63,7 @@ const applied = (map: OSDMap, given: Partial<OSDMapIncremental>): OSDMap => appl
 
 describe('applyIncremental()', () => {
   for (const release of releases) {
-    it(`makes of each map of ${release} the next, as its monitor has it, byte for byte`, () => {
+    it(`applyIncremental() reproduces the CRC of each osdmap epoch from a ${release} monitor`, () => {
       const { base, incs } = readChain(release)
       const made = incs.reduce((map, bytes) => nextMap(map, decodeOsdMapIncremental(bytes)), decodeOsdMap(base))
       expect(made.epoch).to.equal(incs.length + 1)
@@ -71,14 +71,14 @@ describe('applyIncremental()', () => {
     })
   }
 
-  it('leaves the map that it starts from as it is', () => {
+  it('applyIncremental() does not modify its input map', () => {
     const { map, inc } = chainAt('18.2.7', 30)
     const before = toHex(encode(osdMapCodec, map))
     expect(applyIncremental(map, inc).epoch).to.equal(31)
     expect(toHex(encode(osdMapCodec, map))).to.equal(before)
   })
 
-  it('refuses an increment that is not of the next epoch, or is of another cluster', () => {
+  it('applyIncremental() rejects an incremental with the wrong epoch or fsid', () => {
     const map = mapOf(1)
     for (const epoch of [0, 1, 3]) {
       expect(() => applied(map, { epoch }))
@@ -91,18 +91,18 @@ describe('applyIncremental()', () => {
       .that.includes({ expected: FSID, actual: fsid })
   })
 
-  it('takes a whole map instead', () => {
+  it('applyIncremental() returns the full map embedded in an incremental', () => {
     const fullmap = encode(osdMapCodec, mapOf(3, { epoch: 2 }))
     expect(applied(mapOf(1), { fullmap }).maxOsd).to.equal(3)
   })
 
-  it('refuses an OSD that the map has no place for', () => {
+  it('applyIncremental() rejects an OSD id that is out of range', () => {
     for (const osd of [-1, 2, 0x7fffffff]) {
       expect(() => applied(mapOf(2), { newWeight: new Map([[osd, 0]]) })).to.throw(CodecError, `osd.${osd}`)
     }
   })
 
-  it('turns bits of a state over; 0 stands for up', () => {
+  it('applyIncremental() toggles OSD state bits, and treats 0 as UP', () => {
     const map = applied(mapOf(3), {
       newState: new Map([
         [0, 0],
@@ -118,7 +118,7 @@ describe('applyIncremental()', () => {
     expect(map.osdXinfo.at(0)?.downStamp).to.deep.equal(time)
   })
 
-  it('forgets an OSD that is no more', () => {
+  it('applyIncremental() resets the state, addresses and UUID of a removed OSD', () => {
     const map = applied(mapOf(2), { newState: new Map([[1, OsdState.EXISTS]]) })
     expect([map.osdState.at(1), map.clientAddrs.at(1), map.osdUuid.at(1)]).to.deep.equal([
       0,
@@ -128,7 +128,7 @@ describe('applyIncremental()', () => {
     expect([...map.osdPrimaryAffinity]).to.deep.equal([OSD_IN, OSD_IN])
   })
 
-  it('marks in: no longer out by itself, no longer new', () => {
+  it('applyIncremental() clears AUTOOUT and NEW when an OSD is marked in', () => {
     const state = OsdState.EXISTS | OsdState.AUTOOUT | OsdState.NEW
     const base = mapOf(1, { osdState: [state], osdXinfo: [{ ...blankXinfo, oldWeight: 5 }] })
     const map = applied(base, { newWeight: new Map([[0, 0x8000]]) })
@@ -136,7 +136,7 @@ describe('applyIncremental()', () => {
     expect(applied(base, { newWeight: new Map([[0, 0]]) }).osdState.at(0)).to.equal(state)
   })
 
-  it('brings an OSD up with its addresses', () => {
+  it('applyIncremental() marks an OSD up and sets its addresses and epochs', () => {
     const state = OsdState.EXISTS | OsdState.STOP
     const at = (port: number): EntityAddr[] => [{ ...addr, port }]
     const map = applied(mapOf(1, { osdState: [state] }), {
@@ -161,7 +161,7 @@ describe('applyIncremental()', () => {
     })
   })
 
-  it('makes room for more OSDs, and less', () => {
+  it('applyIncremental() grows and shrinks the per-OSD vectors with max_osd', () => {
     const large = applied(mapOf(70), { newMaxOsd: 200, newWeight: new Map([[199, 7]]) })
     expect([large.maxOsd, large.osdState.length, large.clientAddrs.length]).to.deep.equal([200, 200, 200])
     expect([large.clientAddrs.at(69), large.clientAddrs.at(70), large.osdWeight.at(199)]).to.deep.equal([[addr], [], 7])
@@ -170,18 +170,18 @@ describe('applyIncremental()', () => {
     expect(decodeOsdMap(encode(osdMapCodec, small)).maxOsd).to.equal(3)
   })
 
-  it('refuses room for more OSDs than any cluster has', () => {
+  it('applyIncremental() throws LimitError for a max_osd above 250,000', () => {
     for (const newMaxOsd of [250_001, 0x7fffffff]) {
       expect(() => applied(mapOf(1), { newMaxOsd })).to.throw(LimitError, `${newMaxOsd} OSDs`)
     }
   })
 
-  it('sets the first primary affinity for all', () => {
+  it('applyIncremental() fills in default primary affinities when the first one is set', () => {
     const map = applied(mapOf(2), { newPrimaryAffinity: new Map([[1, 5]]) })
     expect([...map.osdPrimaryAffinity]).to.deep.equal([OSD_IN, 5])
   })
 
-  it('dates a pool that changed, renames and removes pools', () => {
+  it('applyIncremental() updates last_change of a changed pool, and renames and removes pools', () => {
     const base = mapOf(1, {
       pools: new Map([1n, 2n, 3n].map(id => [id, createPgPool({ pgNum: 1 })])),
       poolNames: new Map([
@@ -207,7 +207,7 @@ describe('applyIncremental()', () => {
     expect(map.poolMax).to.equal(3)
   })
 
-  it('queues snapshots that are removed until they are purged', () => {
+  it('applyIncremental() queues removed snapshots until they are purged', () => {
     const removed = applied(mapOf(1), { newRemovedSnaps: new Map([[1n, [{ start: 4n, length: 2n }]]]) })
     const more = applyIncremental(
       removed,
@@ -230,7 +230,7 @@ describe('applyIncremental()', () => {
     expect(none.removedSnapsQueue.size).to.equal(0)
   })
 
-  it('changes the release, and the flags with it', () => {
+  it('applyIncremental() updates require_osd_release together with the flags that it implies', () => {
     const old = mapOf(1, { requireOsdRelease: 10, flags: OSDMapFlag.REQUIRE_JEWEL | OSDMapFlag.NOOUT })
     const map = applied(old, { newRequireOsdRelease: 14, newRequireMinCompatClient: 12 })
     expect([map.requireOsdRelease, map.requireMinCompatClient]).to.deep.equal([14, 12])
@@ -238,14 +238,14 @@ describe('applyIncremental()', () => {
     expect(applied(old, { newFlags: OSDMapFlag.REQUIRE_KRAKEN }).requireOsdRelease).to.equal(11)
   })
 
-  it('counts CRUSH maps, and drops a snapshot of the cluster that is not named again', () => {
+  it('applyIncremental() increments crush_version, and clears cluster_snapshot unless it is set again', () => {
     const base = mapOf(1, { crushVersion: 5, clusterSnapshot: 'x', clusterSnapshotEpoch: 1 })
     const map = applied(base, { crush: Uint8Array.of(9) })
     expect([map.crush, map.crushVersion, map.clusterSnapshot]).to.deep.equal([Uint8Array.of(9), 6, ''])
     expect(applied(base, { clusterSnapshot: 'y' })).to.include({ clusterSnapshot: 'y', clusterSnapshotEpoch: 2 })
   })
 
-  it('sets flags of nodes and classes, the stretch mode, ratios and blocklists', () => {
+  it('applyIncremental() applies CRUSH node and class flags, stretch mode, ratios and blocklists', () => {
     const range: EntityAddr = { type: 'cidr', nonce: 24, host: '10.1.0.0', port: 0 }
     const base = mapOf(1, { crushNodeFlags: new Map([[-1, 4]]), blocklist: new Map([[addr, time]]) })
     const map = applied(base, {
@@ -269,7 +269,7 @@ describe('applyIncremental()', () => {
     expect([again.encoding?.osdV, again.rangeBlocklist.get(range)]).to.deep.equal([12, time])
   })
 
-  it('gives a map that is written for each peer as a monitor does, whatever its increments were written for', () => {
+  it("an osdmap from applyIncremental() is encoded for the peer's features, not the incremental's", () => {
     const tentacle = CEPH_FEATURES_ALL & ~(1n << 52n)
     const reef = tentacle & ~(1n << 50n)
     const map = applied(mapOf(1, { pools: new Map([[1n, createPgPool()]]) }), { encodeFeatures: reef })
@@ -286,7 +286,7 @@ describe('applyIncremental()', () => {
     ])
   })
 
-  it('does to maps by placement group what it would do to a Map, however many there are', () => {
+  it('the lazy pg_temp matches a plain Map after many random incrementals', () => {
     const random = createRandom(0x05d)
     const model = new Map<string, number[]>()
     let map = decodeOsdMap(encode(osdMapCodec, mapOf(1)))
@@ -311,7 +311,7 @@ describe('applyIncremental()', () => {
     expect(new Map(again.pgTemp)).to.deep.equal(model)
   })
 
-  it('does to vectors what it would do to an array, however long they are', () => {
+  it('lazy per-OSD vectors match plain arrays after many random incrementals', () => {
     const random = createRandom(0x05e)
     const [weights, uuids] = [new Array<number>(1500).fill(OSD_IN), new Array<string>(1500).fill(FSID)]
     let map = decodeOsdMap(encode(osdMapCodec, mapOf(1500)))

@@ -18,7 +18,7 @@ const range: EntityAddr = { type: 'cidr', nonce: 24, host: '10.1.0.0', port: 0 }
 const time = { sec: 1_700_000_000, nsec: 1 }
 const addrs = new Map([[3, [legacy]]])
 
-/** One with something in every field. */
+/** An incremental with every field populated. */
 const full: OSDMapIncremental = createOsdMapIncremental({
   fsid: '00112233-4455-6677-8899-aabbccddeeff',
   epoch: 7,
@@ -82,21 +82,21 @@ const full: OSDMapIncremental = createOsdMapIncremental({
   fullCrc: 123
 })
 
-/** Fields of a decoded increment as those of one that is made, pools by their size alone. */
+/** Normalizes an incremental for comparison: drops the encoding metadata, and reduces each pool to its pg_num. */
 function values(inc: OSDMapIncremental): unknown {
   const newPools = new Map([...inc.newPools].map(([id, { pgNum }]) => [id, pgNum]))
   return { ...inc, newPools, encoding: undefined, incCrc: undefined }
 }
 
 describe('osdMapIncrementalCodec', () => {
-  it('keeps every field of an increment that is made here', () => {
+  it('osdMapIncrementalCodec round-trips every field of a constructed incremental', () => {
     const inc = decode(osdMapIncrementalCodec, encode(osdMapIncrementalCodec, full))
     expect(values(inc)).to.deep.equal(values(full))
     expect(inc.encoding).to.deep.include({ structV: 8, clientV: 9, osdV: 12 })
   })
 
   for (const release of releases) {
-    it(`decodes the increments of ${release} and encodes them to the same bytes, also from their values alone`, () => {
+    it(`incrementals from ${release} round-trip byte for byte, with and without their original encoding`, () => {
       for (const bytes of readChain(release).incs) {
         const inc = checkRoundTrip(osdMapIncrementalCodec, bytes)
         const { encodeFeatures, ...made } = { ...inc, encoding: undefined }
@@ -105,7 +105,7 @@ describe('osdMapIncrementalCodec', () => {
       }
     })
 
-    it(`refuses increments of ${release} with a bit that flipped, or cut anywhere`, () => {
+    it(`incrementals from ${release} are rejected when truncated or when a bit is flipped`, () => {
       const { incs } = readChain(release)
       for (const bytes of incs.slice(0, 3)) {
         const broken = bytes.slice()
@@ -130,9 +130,9 @@ describe('osdMapIncrementalCodec', () => {
   const shared = CephFeature.MON_STATEFUL_SUB | CephFeature.SERVER_MIMIC
 
   for (const [feature, structV, clientV, osdV] of peers) {
-    it(`writes what a monitor writes for a peer without ${feature}, and reads it`, () => {
+    it(`osdMapIncrementalCodec round-trips the encoding for a peer without ${feature}`, () => {
       const own = feature === 'SERVER_MIMIC' ? 1n << 28n : CephFeature[feature] & ~shared
-      // Whoever knew no sections knew no addresses of several kinds.
+      // Peers that predate the sectioned encoding also predate MSG_ADDR2.
       const addrs = structV < 7 ? CephFeature.MSG_ADDR2 : 0n
       const bytes = encode(osdMapIncrementalCodec, full, CEPH_FEATURES_ALL & ~own & ~addrs)
       const { epoch, newPools, newUpClient, newPgTemp, encoding } = checkRoundTrip(osdMapIncrementalCodec, bytes)
@@ -142,7 +142,7 @@ describe('osdMapIncrementalCodec', () => {
     })
   }
 
-  it('writes an increment that was read for a peer that is older than its encoding', () => {
+  it('a decoded incremental is re-encoded in an older version for a pre-Nautilus peer', () => {
     const inc = decodeOsdMapIncremental(readChain('18.2.7').incs[7]!)
     const old = CEPH_FEATURES_ALL & ~(CephFeature.SERVER_NAUTILUS & ~shared)
     const again = decode(osdMapIncrementalCodec, encode(osdMapIncrementalCodec, inc, old))
@@ -150,7 +150,7 @@ describe('osdMapIncrementalCodec', () => {
     expect(again.encodeFeatures).to.equal(old & inc.encodeFeatures)
   })
 
-  it('keeps what a newer release appended', () => {
+  it('osdMapIncrementalCodec preserves trailing bytes from a newer release', () => {
     const text = toHex(readChain('20.2.4').incs[1]!)
     const newer = fromHex(`${text}dddd`)
     new DataView(newer.buffer).setUint32(2, newer.length - 6, true)
@@ -160,7 +160,7 @@ describe('osdMapIncrementalCodec', () => {
     expect(checkRoundTrip(osdMapIncrementalCodec, encode(osdMapIncrementalCodec, inc)).epoch).to.equal(inc.epoch)
   })
 
-  it('refuses increments of unknown versions', () => {
+  it('osdMapIncrementalCodec rejects an unsupported version', () => {
     expect(() => decode(osdMapIncrementalCodec, fromHex('0200'))).to.throw(CodecError, 'version 2')
   })
 })

@@ -11,11 +11,11 @@ import {
   PoolType
 } from '@cephwire/maps'
 import { expect } from 'chai'
-import { itWithstands } from '../../support/hostile.js'
+import { itHandlesCorruption } from '../../support/hostile.js'
 import { dumpBytes } from '../support.js'
 import type { PgPool } from '@cephwire/maps'
 
-/** One with something in every field. */
+/** A pool with every field populated. */
 const full: PgPool = createPgPool({
   createTime: { sec: 1_700_000_000, nsec: 5000 },
   flags: PoolFlag.HASHPSPOOL | PoolFlag.POOL_SNAPS,
@@ -89,11 +89,11 @@ const full: PgPool = createPgPool({
   ecCodingShardCount: 1
 })
 
-/** A release's own bit is enough for its pools. */
+/** Features of a Tentacle peer. Clearing the SERVER_UMBRELLA bit suffices to select Tentacle's pool encoding. */
 const tentacle = CEPH_FEATURES_ALL & ~(1n << 52n)
 const reef = tentacle & ~(1n << 50n)
 
-/** Masks that a peer lacks, and the struct_v that it gets for a stretched pool. */
+/** Pairs of a feature that a peer lacks and the pg_pool_t struct_v that the peer receives. */
 const versions = [
   ['PGPOOL3', 2],
   ['OSDENC', 4],
@@ -107,7 +107,7 @@ const since = (...names: (keyof typeof CephFeature)[]): bigint =>
     CephFeature.PGPOOL3 | CephFeature.OSDENC | CephFeature.OSD_POOLRESEND | CephFeature.NEW_OSDOP_ENCODING
   )
 
-/** Without what encoding keeps. */
+/** Converts a pool to plain data for comparison, without its encoding metadata. */
 const plain = (pool: PgPool): unknown =>
   JSON.parse(
     JSON.stringify({ ...pool }, (key, value: unknown) => {
@@ -118,12 +118,12 @@ const plain = (pool: PgPool): unknown =>
   )
 
 describe('pgPoolCodec', () => {
-  it('keeps every field of a pool that is made here', () => {
+  it('pgPoolCodec round-trips every field of a constructed pool', () => {
     expect(plain(decode(pgPoolCodec, encode(pgPoolCodec, full)))).to.deep.equal(plain(full))
   })
 
   for (const [feature, structV] of versions) {
-    it(`writes struct_v ${structV} for a peer without ${feature}, and reads it`, () => {
+    it(`pgPoolCodec round-trips struct_v ${structV} for a peer without ${feature}`, () => {
       const bytes = encode(pgPoolCodec, full, reef & ~CephFeature[feature])
       expect(bytes[0]).to.equal(structV)
       const { size, pgNum, snapSeq, snaps } = checkRoundTrip(pgPoolCodec, bytes)
@@ -131,7 +131,7 @@ describe('pgPoolCodec', () => {
     })
   }
 
-  it('writes for each release since Jewel what its monitors do', () => {
+  it('pgPoolCodec selects the same struct_v as a monitor for each release since Jewel', () => {
     const peers = [
       since(),
       since('SERVER_LUMINOUS'),
@@ -147,10 +147,15 @@ describe('pgPoolCodec', () => {
     expect(encode(pgPoolCodec, flat, peers[3])[0]).to.equal(29)
   })
 
-  it('reads and writes the pools of Umbrella, which have more about their shards, and hides a flag from others', () => {
-    // The encoding of Tentacle, with struct_v 33, its length, and three fields behind.
+  it("pgPoolCodec round-trips Umbrella's shard fields, and hides SPLIT_READS from older peers", () => {
+    // Tentacle's encoding, patched to struct_v 33 with three appended fields.
     const before = encode(pgPoolCodec, { ...full, flags: full.flags | PoolFlag.EC_OPTIMIZATIONS }, tentacle)
-    const bytes = Uint8Array.from([...before, ...[3, 0, 0, 0, 0, 2, 255], ...[1, 2], ...[1, 1]])
+    const [shardMapping, dataShardCount, codingShardCount] = [
+      [3, 0, 0, 0, 0, 2, 255],
+      [1, 2],
+      [1, 1]
+    ] as const
+    const bytes = Uint8Array.from([...before, ...shardMapping, ...dataShardCount, ...codingShardCount])
     bytes[0] = 33
     new DataView(bytes.buffer).setUint32(2, bytes.length - 6, true)
     const pool = checkRoundTrip(pgPoolCodec, bytes)
@@ -164,7 +169,7 @@ describe('pgPoolCodec', () => {
     ])
   })
 
-  it('says how snapshots are kept where the flags of an old pool do not', () => {
+  it('pgPoolCodec infers the snapshot mode flag of a pre-Mimic pool', () => {
     const old = { ...full, flags: PoolFlag.HASHPSPOOL }
     const read = (pool: PgPool): string[] =>
       poolFlagNames(decode(pgPoolCodec, encode(pgPoolCodec, pool, since())).flags)
@@ -173,7 +178,7 @@ describe('pgPoolCodec', () => {
     expect(read({ ...old, snapSeq: 0n })).to.deep.equal(['hashpspool'])
   })
 
-  it('keeps what a newer release appended, in the pool and in what it holds', () => {
+  it('pgPoolCodec round-trips trailing bytes from a newer release, and downgrades for a Luminous peer', () => {
     const bytes = encode(pgPoolCodec, full)
     const newer = new Uint8Array([...bytes, 1, 2, 3])
     newer[0] = 40
@@ -183,7 +188,7 @@ describe('pgPoolCodec', () => {
     expect(encode(pgPoolCodec, pool, since('SERVER_LUMINOUS'))[0]).to.equal(26)
   })
 
-  it('refuses more hit sets than any pool has, and options and hit sets of unknown types', () => {
+  it('pgPoolCodec rejects an excessive hit set count and an option of unknown type', () => {
     const many = encode(pgPoolCodec, { ...full, hitSetCount: 65_537 })
     expect(() => decode(pgPoolCodec, many)).to.throw(LimitError, '65537 hit sets')
     const text = toHex(
@@ -193,18 +198,18 @@ describe('pgPoolCodec', () => {
     expect(() => decode(pgPoolCodec, Buffer.from(broken, 'hex'))).to.throw(CodecError, 'unknown type')
   })
 
-  itWithstands('a pool', pgPoolCodec, [encode(pgPoolCodec, full), encode(pgPoolCodec, full, 0n)], pgPoolToJson)
+  itHandlesCorruption('a pool', pgPoolCodec, [encode(pgPoolCodec, full), encode(pgPoolCodec, full, 0n)], pgPoolToJson)
 })
 
 describe('createPgPool()', () => {
-  it('takes the targets from the numbers', () => {
+  it('createPgPool() defaults pgp_num and the targets to pg_num', () => {
     const { pgNum, pgpNum, pgNumTarget, pgpNumTarget, pgNumPending, tierOf } = createPgPool({ pgNum: 8 })
     expect([pgNum, pgpNum, pgNumTarget, pgpNumTarget, pgNumPending, tierOf]).to.deep.equal([8, 8, 8, 8, 8, -1n])
   })
 })
 
 describe('poolFlagNames()', () => {
-  it('has the names that Ceph prints, those of later releases included', () => {
+  it("poolFlagNames() returns Ceph's names for the newest pool flags, and ??? for unknown bits", () => {
     const flags = [19n, 20n, 21n, 22n, 40n].reduce((all, bit) => all | (1n << bit), 0n)
     const names = ['ec_optimizations', 'split_reads', 'supports_omap', 'crimson_allow_pg_merge', '???']
     expect(poolFlagNames(flags)).to.deep.equal(names)
@@ -212,19 +217,19 @@ describe('poolFlagNames()', () => {
 })
 
 describe('pgPoolToJson()', () => {
-  it('prints what the release in question prints', () => {
+  it('pgPoolToJson() adds is_stretch_pool and nonprimary_shards for Tentacle', () => {
     const newer = ['is_stretch_pool', 'nonprimary_shards']
     const keys = (release: number): string[] => Object.keys(pgPoolToJson(full, release))
     expect(keys(20).filter(key => !keys(18).includes(key))).to.deep.equal(newer)
     expect(pgPoolToJson(full, 20)).to.deep.include({ is_stretch_pool: true, nonprimary_shards: '{1,2,100}' })
   })
 
-  it('knows the release from the encoding', () => {
+  it("pgPoolToJson() infers the release from the pool's struct_v", () => {
     const pool = decodeOsdMap(dumpBytes('20.2.4')).pools.get(1n)!
     expect(pgPoolToJson(pool)).to.have.property('nonprimary_shards', '{}')
   })
 
-  it('prints hit sets, grades, merges, options and snapshots', () => {
+  it('pgPoolToJson() prints hit sets, the grade table, merge metadata, options and snapshots', () => {
     expect(pgPoolToJson(full, 18)).to.deep.include({
       hit_set_params: { type: 'bloom', false_positive_probability: 0.05, target_size: 10, seed: -1 },
       grade_table: [800_000, 640_000, 512_000],
@@ -243,7 +248,7 @@ describe('pgPoolToJson()', () => {
     })
   })
 
-  it('has a name for each option', () => {
+  it('poolOptNames has the names of all 26 pool options', () => {
     expect([poolOptNames.size, poolOptNames.get(0), poolOptNames.get(23)]).to.deep.equal([
       26,
       'scrub_min_interval',

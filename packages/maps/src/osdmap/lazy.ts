@@ -1,34 +1,39 @@
 /*
-  Vectors and Maps of an OSDMap that are decoded when somebody asks for what is in them
+  Lazily decoded vectors and Maps of an OSDMap.
 
-  A map of 10,000 OSDs has 5 MB. A client looks at a few OSDs and placement groups, and follows increments that change a few.
+  An osdmap of 10,000 OSDs is 5 MB. A client looks up only a few OSDs and PGs, and applies incrementals that change few entries.
 */
 import { decode, forStringify, Reader, toJson } from '@cephwire/codec'
 import { comparePgText, pgText } from './pg-id.js'
 import type { WireType } from '@cephwire/codec/struct'
 import type { OsdVector } from './osd.js'
 
-/** Bytes from here on. Nothing is read. */
+/** Returns a view of a Reader's remaining bytes without advancing the Reader. */
 export function peek(r: Reader): Uint8Array {
   const { buffer, byteOffset } = r.bytes(0)
   return new Uint8Array(buffer, byteOffset, r.remaining)
 }
 
-/** A list or map that was passed over. */
-interface Passed<T> {
+/** The undecoded bytes of a list or map, with the offset of each element. */
+interface EncodedContainer<T> {
   readonly type: WireType<T>
   readonly bytes: Uint8Array
-  /** Of each element and of the end. */
+  /** Byte offset of each element, followed by the end offset. */
   readonly offsets: Uint32Array
 }
 
 /**
- * Goes past a list or map.
+ * Skips over a list or map without decoding it, and records the offset of each element.
  *
- * @param min the fewest bytes of an element
- * @param skip goes past one element
+ * @param min Minimum encoded size of one element in bytes.
+ * @param skip Skips one element.
  */
-export function pass<T>(r: Reader, type: WireType<T>, min: number, skip: (r: Reader) => unknown): Passed<T> {
+export function skipContainer<T>(
+  r: Reader,
+  type: WireType<T>,
+  min: number,
+  skip: (r: Reader) => unknown
+): EncodedContainer<T> {
   const [bytes, start] = [peek(r), r.offset]
   const offsets = new Uint32Array(r.count(min) + 1)
   for (let i = 0; i < offsets.length; i++) {
@@ -38,74 +43,81 @@ export function pass<T>(r: Reader, type: WireType<T>, min: number, skip: (r: Rea
   return { type, bytes: bytes.subarray(0, r.offset - start), offsets }
 }
 
-/** With more changes than this, a vector or a Map is decoded and copied: that takes less time then. */
-const MANY_CHANGES = 1000
+/**
+ * Maximum number of changes to overlay on a lazy vector or Map. Beyond that, decoding and copying the container is
+ * faster.
+ */
+const MAX_OVERLAY_CHANGES = 1000
 
-/** One element for each OSD. */
-export class LaterVector<T> implements OsdVector<T> {
+/** A per-OSD vector that decodes each element on access, with an overlay of changed elements. */
+export class LazyVector<T> implements OsdVector<T> {
   readonly length: number
-  readonly passed: Passed<readonly T[]>
+  readonly encoded: EncodedContainer<readonly T[]>
   readonly changes: ReadonlyMap<number, T>
   readonly #item: WireType<T>
 
-  constructor(passed: Passed<readonly T[]>, item: WireType<T>, changes: ReadonlyMap<number, T> = new Map()) {
-    this.length = passed.offsets.length - 1
-    this.passed = passed
+  constructor(encoded: EncodedContainer<readonly T[]>, item: WireType<T>, changes: ReadonlyMap<number, T> = new Map()) {
+    this.length = encoded.offsets.length - 1
+    this.encoded = encoded
     this.#item = item
     this.changes = changes
   }
 
   at(osd: number): T | undefined {
-    const { bytes, offsets } = this.passed
+    const { bytes, offsets } = this.encoded
     const [from, to] = [offsets[osd], offsets[osd + 1]]
     if (this.changes.has(osd) || from === undefined || to === undefined) return this.changes.get(osd)
     return decode(this.#item, bytes.subarray(from, to))
   }
 
   [Symbol.iterator](): Iterator<T> {
-    const all = decode(this.passed.type, this.passed.bytes) as T[]
+    const all = decode(this.encoded.type, this.encoded.bytes) as T[]
     for (const [osd, value] of this.changes) all[osd] = value
     return all.values()
   }
 
-  /** A copy with other elements, all of them below the length. */
+  /** Returns a copy of the vector with some elements replaced. Each index must be less than the length. */
   with(changes: ReadonlyMap<number, T>): OsdVector<T> {
-    return new LaterVector(this.passed, this.#item, new Map([...this.changes, ...changes]))
+    return new LazyVector(this.encoded, this.#item, new Map([...this.changes, ...changes]))
   }
 
-  /** A list, for JSON.stringify. */
+  /** Converts the vector to an array for `JSON.stringify()`. */
   toJSON(key?: string): unknown {
     return forStringify(toJson([...this]), key)
   }
 }
 
-/** A copy with another length and other elements. @param fill stands where there was nothing */
-export function changedVector<T>(
+/**
+ * Returns a copy of a per-OSD vector, resized to `length` and with `changes` applied.
+ *
+ * @param fill Value of the elements added by resizing.
+ */
+export function updateVector<T>(
   vector: OsdVector<T>,
   length: number,
   fill: T,
   changes: ReadonlyMap<number, T> = new Map()
 ): OsdVector<T> {
-  const isFew = vector instanceof LaterVector && vector.changes.size < MANY_CHANGES
-  if (isFew && vector.length === length) return (vector as LaterVector<T>).with(changes)
+  const canOverlay = vector instanceof LazyVector && vector.changes.size < MAX_OVERLAY_CHANGES
+  if (canOverlay && vector.length === length) return (vector as LazyVector<T>).with(changes)
   const copy: T[] = Array.isArray(vector) ? (vector as readonly T[]).slice(0, length) : [...vector].slice(0, length)
   while (copy.length < length) copy.push(fill)
   for (const [osd, value] of changes) copy[osd] = value
   return copy
 }
 
-/** Entries to set; undefined: the entry goes. */
+/** Changes to apply to a Map. An undefined value removes the entry. */
 export type Changes<K, V> = ReadonlyMap<K, V | undefined>
 
-/** A copy with changes, in the order of std::map. */
-export function changedMap<K, V>(
+/** Returns a copy of a Map with changes applied, sorted like a std::map. */
+export function updateMap<K, V>(
   map: ReadonlyMap<K, V>,
   compare: (a: K, b: K) => number,
   changes: Changes<K, V>
 ): ReadonlyMap<K, V> {
-  const later: unknown = map
-  if (later instanceof LaterPgMap && later.changes.size < MANY_CHANGES) {
-    return later.with(changes as Changes<never, V>) as ReadonlyMap<unknown, V> as ReadonlyMap<K, V>
+  const lazy: unknown = map
+  if (lazy instanceof LazyPgMap && lazy.changes.size < MAX_OVERLAY_CHANGES) {
+    return lazy.with(changes as Changes<never, V>) as ReadonlyMap<unknown, V> as ReadonlyMap<K, V>
   }
   const copy = new Map(map)
   for (const [key, value] of changes) {
@@ -116,19 +128,19 @@ export function changedMap<K, V>(
   return hasNew ? new Map([...copy].sort(([a], [b]) => compare(a, b))) : copy
 }
 
-/** Decoded as a whole: pools, and clients that are shut out. */
-export class LaterMap<K, V> implements ReadonlyMap<K, V> {
+/** A read-only Map that is decoded in full on first access. Used for the pools and the blocklist. */
+export class LazyMap<K, V> implements ReadonlyMap<K, V> {
   readonly size: number
-  readonly passed: Passed<ReadonlyMap<K, V>>
+  readonly encoded: EncodedContainer<ReadonlyMap<K, V>>
   #all: ReadonlyMap<K, V> | undefined
 
-  constructor(passed: Passed<ReadonlyMap<K, V>>, size: number = passed.offsets.length - 1) {
+  constructor(encoded: EncodedContainer<ReadonlyMap<K, V>>, size: number = encoded.offsets.length - 1) {
     this.size = size
-    this.passed = passed
+    this.encoded = encoded
   }
 
   protected read(): ReadonlyMap<K, V> {
-    return decode(this.passed.type, this.passed.bytes)
+    return decode(this.encoded.type, this.encoded.bytes)
   }
 
   #map(): ReadonlyMap<K, V> {
@@ -163,30 +175,33 @@ export class LaterMap<K, V> implements ReadonlyMap<K, V> {
     this.#map().forEach(callback)
   }
 
-  /** JSON.stringify prints a Map as an empty object. */
+  /** Converts the entries to JSON. By default, `JSON.stringify()` would not print them. */
   toJSON(key?: string): unknown {
     return forStringify(toJson(this), key)
   }
 }
 
-/** The same by placement group. It finds one without decoding the others: a large cluster has tens of thousands. */
-export class LaterPgMap<V> extends LaterMap<string, V> {
+/**
+ * A lazy Map keyed by PG id. Lookups use binary search without decoding the other entries, of which a large cluster has
+ * tens of thousands.
+ */
+export class LazyPgMap<V> extends LazyMap<string, V> {
   readonly changes: Changes<string, V>
   readonly #value: WireType<V>
 
   constructor(
-    passed: Passed<ReadonlyMap<string, V>>,
+    encoded: EncodedContainer<ReadonlyMap<string, V>>,
     value: WireType<V>,
     changes: Changes<string, V> = new Map(),
     size?: number
   ) {
-    super(passed, size)
+    super(encoded, size)
     this.#value = value
     this.changes = changes
   }
 
   protected override read(): ReadonlyMap<string, V> {
-    return changedMap(super.read(), comparePgText, this.changes)
+    return updateMap(super.read(), comparePgText, this.changes)
   }
 
   override get(pg: string): V | undefined {
@@ -194,7 +209,7 @@ export class LaterPgMap<V> extends LaterMap<string, V> {
   }
 
   #find(pg: string): V | undefined {
-    const { bytes, offsets } = this.passed
+    const { bytes, offsets } = this.encoded
     let [low, high] = [0, offsets.length - 1]
     while (low < high) {
       const middle = (low + high) >> 1
@@ -212,7 +227,7 @@ export class LaterPgMap<V> extends LaterMap<string, V> {
   }
 
   with(changes: Changes<string, V>): ReadonlyMap<string, V> {
-    const more = [...changes].reduce((n, [pg, value]) => n + Number(value !== undefined) - Number(this.has(pg)), 0)
-    return new LaterPgMap(this.passed, this.#value, new Map([...this.changes, ...changes]), this.size + more)
+    const sizeDelta = [...changes].reduce((n, [pg, value]) => n + Number(value !== undefined) - Number(this.has(pg)), 0)
+    return new LazyPgMap(this.encoded, this.#value, new Map([...this.changes, ...changes]), this.size + sizeDelta)
   }
 }

@@ -1,5 +1,5 @@
 /*
-  How a bucket draws one of its items        src/crush/mapper.c
+  Item selection by bucket algorithm         src/crush/mapper.c
 */
 import { CrushPlacementError } from '../errors.js'
 import { CrushBucketAlg } from './buckets.js'
@@ -7,84 +7,98 @@ import { crushHash2, crushHash3, crushHash4, crushLn } from './hash.js'
 import type { CrushBucket } from './buckets.js'
 import type { CrushChooseArgMap, CrushMap } from './map.js'
 
-/** How many draws are left. Without this limit, a bad map could keep CRUSH busy forever. */
+/** Work limit for CRUSH, as the number of remaining draws. Without a limit, a malformed map could loop forever. */
 export interface CrushBudget {
-  left: number
+  remaining: number
 }
 
-/** Items of a bucket in pseudo-random order. Only the first `done` are in their final place. */
+/** A lazily computed pseudorandom permutation of a bucket's items. */
 interface Shuffle {
   readonly items: number[]
-  /** How many items are in their final place. */
+  /** Number of leading items that are already in their final position. */
   done: number
 }
 
-/** Everything that is constant while a rule places one input. */
+/** Context for evaluating one CRUSH rule on one input. */
 export interface Placement {
   readonly map: CrushMap
   readonly x: number
-  /** By device: 0 (out) to 0x10000 (in). */
+  /** Reweight of each device, from 0 (out) to 0x10000 (in). */
   readonly weights: ArrayLike<number>
   readonly chooseArgs: CrushChooseArgMap | undefined
   readonly budget: CrushBudget
-  /** By id of the bucket. */
+  /** Permutations computed so far, keyed by bucket id. */
   readonly shuffles: Map<number, Shuffle>
 }
 
-/** @throws CrushPlacementError when the budget is used up */
+/**
+ * Deducts draws from the CRUSH work budget.
+ *
+ * @throws CrushPlacementError if the budget is exhausted.
+ */
 export function spend({ budget }: Placement, draws: number): void {
-  budget.left -= draws
-  if (budget.left < 0) throw new CrushPlacementError('It takes too long')
+  budget.remaining -= draws
+  if (budget.remaining < 0) throw new CrushPlacementError('CRUSH placement exceeded its work budget')
 }
 
-/** @throws CrushPlacementError when there is none */
+/**
+ * Returns the CRUSH bucket with the given id.
+ *
+ * @throws CrushPlacementError if the bucket does not exist.
+ */
 export function bucketOf({ map }: Placement, id: number): CrushBucket {
   const bucket = map.buckets[-1 - id]
   if (bucket === undefined) throw new CrushPlacementError(`There is no bucket ${id}`)
   return bucket
 }
 
-/** @throws CrushPlacementError when it is a bucket that does not exist */
+/**
+ * Returns the CRUSH type of an item: 0 for a device.
+ *
+ * @throws CrushPlacementError if the item is a bucket that does not exist.
+ */
 export function typeOf(placement: Placement, item: number): number {
   return item < 0 ? bucketOf(placement, item).type : 0
 }
 
-const IN = 0x10000
+const WEIGHT_IN = 0x10000
 const RJENKINS1 = 0
 
-/** Whether a device refuses this input. Its weight says how often: never at 0x10000, always at 0. */
+/**
+ * Returns whether a device's reweight rejects this input: never at 0x10000, always at 0. Implements CRUSH's `is_out()`.
+ */
 export function isOut({ weights, x }: Placement, device: number): boolean {
   const weight = weights[device] ?? 0
-  if (weight >= IN) return false
+  if (weight >= WEIGHT_IN) return false
   return weight === 0 || (crushHash2(RJENKINS1, x, device) & 0xffff) >= weight
 }
 
 type OfAlg<A extends CrushBucketAlg> = Extract<CrushBucket, { readonly alg: A }>
 
-/** crush_ln() of the highest input. */
+/** Value of `crush_ln()` for the largest input. */
 const LN_OF_ONE = 2 ** 48
 
 function shuffleOf({ shuffles }: Placement, { id, items }: CrushBucket): Shuffle {
-  const known = shuffles.get(id)
-  if (known !== undefined) return known
+  const cached = shuffles.get(id)
+  if (cached !== undefined) return cached
   const shuffle = { items: [...items], done: 0 }
   shuffles.set(id, shuffle)
   return shuffle
 }
 
-/** Takes an item from a shuffle of the bucket, which is made only as far as needed. */
+/** Chooses an item from a pseudorandom permutation of the bucket, which is computed only as far as needed. */
 export function choosePermuted(placement: Placement, bucket: CrushBucket, r: number): number {
   const shuffle = shuffleOf(placement, bucket)
   const { items } = shuffle
-  const place = (r >>> 0) % items.length
-  for (; shuffle.done <= place; shuffle.done++) {
+  const position = (r >>> 0) % items.length
+  for (; shuffle.done <= position; shuffle.done++) {
     const to = shuffle.done
     const from = to + (crushHash3(bucket.hash, placement.x, bucket.id, to) % (items.length - to))
     const moved = items[from]!
     items[from] = items[to]!
     items[to] = moved
   }
-  return items[place]!
+  return items[position]!
 }
 
 function chooseList({ x }: Placement, bucket: OfAlg<2>, r: number): number {
@@ -96,7 +110,10 @@ function chooseList({ x }: Placement, bucket: OfAlg<2>, r: number): number {
   return items[0]!
 }
 
-/** Odd nodes are leaves. The children of another node are half of its lowest bit to the left and to the right. */
+/**
+ * Chooses an item from a tree bucket. Odd nodes are leaves; an inner node's children are at ± half of its lowest set
+ * bit.
+ */
 function chooseTree({ x }: Placement, bucket: OfAlg<3>, r: number): number {
   const { id, hash, items, nodeWeights } = bucket
   let node = nodeWeights.length >> 1
@@ -111,10 +128,10 @@ function chooseTree({ x }: Placement, bucket: OfAlg<3>, r: number): number {
 }
 
 function highest(items: readonly number[], draw: (i: number) => number): number {
-  let [best, most] = [0, draw(0)]
+  let [best, maxDraw] = [0, draw(0)]
   for (let i = 1; i < items.length; i++) {
     const drawn = draw(i)
-    if (drawn > most) [best, most] = [i, drawn]
+    if (drawn > maxDraw) [best, maxDraw] = [i, drawn]
   }
   return items[best]!
 }
@@ -123,18 +140,18 @@ function chooseStraw({ x }: Placement, { hash, items, straws }: OfAlg<4>, r: num
   return highest(items, i => (crushHash3(hash, x, items[i]!, r) & 0xffff) * straws[i]!)
 }
 
-/** @param position the place to fill, which can have its own weights */
+/** Returns the effective item weights of a straw2 bucket. choose_args can override them for each result `position`. */
 function straw2Weights({ chooseArgs }: Placement, bucket: OfAlg<5>, position: number): readonly number[] {
   const sets = chooseArgs?.get(bucket.id)?.weightSet ?? []
   return sets[Math.min(position, sets.length - 1)] ?? bucket.itemWeights
 }
 
-/** All items of a bucket that {@link chooseItem} can draw, and maybe others. */
+/** Returns a superset of the items that {@link chooseItem} can draw from a bucket. */
 export function itemsToDraw(placement: Placement, bucket: CrushBucket, position: number): readonly number[] {
   if (bucket.alg !== CrushBucketAlg.Straw2) return bucket.items
   const weights = straw2Weights(placement, bucket, position)
-  const weighty = bucket.items.filter((_, i) => (weights[i] ?? 0) !== 0)
-  return weighty.length === 0 ? bucket.items : weighty
+  const weighted = bucket.items.filter((_, i) => (weights[i] ?? 0) !== 0)
+  return weighted.length === 0 ? bucket.items : weighted
 }
 
 function chooseStraw2(placement: Placement, bucket: OfAlg<5>, r: number, position: number): number {
@@ -151,7 +168,7 @@ function chooseStraw2(placement: Placement, bucket: OfAlg<5>, r: number, positio
   })
 }
 
-/** Draws an item from a bucket that is not empty. */
+/** Draws one item from a non-empty bucket with the bucket's algorithm. */
 export function chooseItem(placement: Placement, bucket: CrushBucket, r: number, position: number): number {
   spend(placement, bucket.items.length)
   switch (bucket.alg) {
