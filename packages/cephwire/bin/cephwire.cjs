@@ -6,13 +6,15 @@ const { join } = require('node:path')
 const { pathToFileURL } = require('node:url')
 
 const bundle = join(__dirname, '../bundle')
-/** Named after a hash of its content, because V8 matches cached code to a source by length only. */
+/**
+ * Directory of the bundle. It is named after a content hash, because V8 matches cached code to source by length only.
+ */
 const directory = join(bundle, readFileSync(join(bundle, 'version'), 'latin1'))
-/** `../package.json` resolves to the package's manifest from here, as it does from the source. */
+/** Value of `import.meta.url` in the bundle, chosen so that `../package.json` resolves as it does from the source. */
 const importMetaUrl = pathToFileURL(__filename).href
 const CHECKSUM_BYTES = 4
 
-/** Modules of the chunks that have run, by id. */
+/** Module cache of the chunks that have been evaluated, keyed by id. */
 const modules = new Map()
 const loadFile = createFileLoader()
 
@@ -64,7 +66,10 @@ function openCacheDirectory() {
   }
 }
 
-/** Compile cache for Node before 22.8. V8 crashes on damaged code, so each cache file ends with a checksum. */
+/**
+ * Creates a file loader with a compile cache, for Node before 22.8. V8 crashes on corrupt code, so cache files are
+ * checksummed.
+ */
 function createCachingLoader(cacheDirectory, crc32) {
   const { Script } = require('node:vm')
   const files = new Map()
@@ -111,7 +116,7 @@ function createCachingLoader(cacheDirectory, crc32) {
 
   // V8 compiles lazily: after a successful command, the scripts hold the functions that such a command needs.
   process.on('exit', exitCode => {
-    // A file's first chunk is the reason for the file. Its other chunks are shared with other commands.
+    // A file counts as used if its first chunk has run. Its other chunks are shared with other commands.
     const used = [...files.values()].filter(({ file, chunks }) => modules.has(`./${file}#${Object.keys(chunks)[0]}`))
     if (exitCode === 0 && used.some(({ isCached }) => !isCached)) used.forEach(writeCache)
   })

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { bundleProgram, writeProgram } from '@cephwire/tools/bundle'
 import { expect } from 'chai'
-import { ended } from './support/installed.js'
+import { runToExit } from './support/installed.js'
 
 // These tests cover Node's compile cache or the program's own, depending on the version of Node that runs them.
-describe('The compile cache of cephwire', () => {
+describe('the compile cache of cephwire', () => {
   let root: string
   let cache: string
 
@@ -26,7 +26,7 @@ describe('The compile cache of cephwire', () => {
   /** Runs the program with umask 0. */
   async function expectToRun(env: NodeJS.ProcessEnv = {}): Promise<void> {
     const command = ['/bin/sh', '-c', 'umask 0; exec "$@"', 'sh', process.execPath, 'bin/cephwire.cjs', '--version']
-    const { code, stdout, stderr } = await ended(command, root, { TMPDIR: join(root, 'tmp'), ...env })
+    const { code, stdout, stderr } = await runToExit(command, root, { TMPDIR: join(root, 'tmp'), ...env })
     expect({ code, stderr }).to.deep.equal({ code: 0, stderr: '' })
     expect(stdout).to.match(/^cephwire version /)
   }
@@ -37,7 +37,7 @@ describe('The compile cache of cephwire', () => {
       .map(name => join(directory, name))
       .filter(path => fs.statSync(path).isFile())
 
-  it('is accessible only to the owner of the program, even with umask 0, and is reused', async () => {
+  it('the compile cache is accessible only to the owner, even with umask 0, and is reused', async () => {
     const before = filesIn(root)
     await expectToRun()
     const created = filesIn(root).filter(path => !before.includes(path))
@@ -50,12 +50,12 @@ describe('The compile cache of cephwire', () => {
   })
 
   for (const [damage, apply] of Object.entries<(bytes: Buffer) => Buffer>({
-    'has a hole': bytes => bytes.fill(0, 1024, bytes.length - 1024),
+    'is partly zeroed': bytes => bytes.fill(0, 1024, bytes.length - 1024),
     'is truncated': bytes => bytes.subarray(0, bytes.length >> 1),
     'is all zeros': bytes => bytes.fill(0),
     'is empty': bytes => bytes.subarray(0, 0)
   })) {
-    it(`is replaced when a cache file ${damage}`, async () => {
+    it(`a compile cache file that ${damage} is replaced`, async () => {
       await expectToRun()
       const [path = ''] = filesIn(cache)
       const damaged = apply(fs.readFileSync(path))
@@ -65,7 +65,7 @@ describe('The compile cache of cephwire', () => {
     })
   }
 
-  it('does not fail the command or leave temporary files when a cache file cannot be replaced', async () => {
+  it('an unwritable compile cache file neither fails the command nor leaves temporary files', async () => {
     await expectToRun()
     const [path = ''] = filesIn(cache)
     fs.rmSync(path)
@@ -74,29 +74,29 @@ describe('The compile cache of cephwire', () => {
     expect(filesIn(cache).filter(name => /\.\d+$/.test(name))).to.deep.equal([])
   })
 
-  it('is not used when other users have access to its directory', async () => {
+  it('the compile cache is not used if other users can access its directory', async () => {
     fs.mkdirSync(cache)
     fs.chmodSync(cache, 0o777)
     await expectToRun()
     expect(fs.readdirSync(cache)).to.deep.equal([])
   })
 
-  it('is not used when its directory is a symbolic link', async () => {
+  it('the compile cache is not used if its directory is a symbolic link', async () => {
     const target = fs.mkdtempSync(join(root, 'target-'))
     fs.symlinkSync(target, cache)
     await expectToRun()
     expect(fs.readdirSync(target)).to.deep.equal([])
   })
 
-  it('is not used by a user who does not own the program', async () => {
-    // Changing an owner needs root, so the program is told another uid instead.
+  it('the compile cache is not used by a user who does not own the installation', async () => {
+    // Changing the owner requires root, so process.geteuid() is stubbed instead.
     const preload = join(root, 'other-user.cjs')
     fs.writeFileSync(preload, 'const uid = process.geteuid(); process.geteuid = () => uid + 1')
     await expectToRun({ NODE_OPTIONS: `--require ${preload}` })
     expect(fs.existsSync(cache)).to.equal(false)
   })
 
-  it('is not used with NODE_DISABLE_COMPILE_CACHE', async () => {
+  it('NODE_DISABLE_COMPILE_CACHE disables the compile cache', async () => {
     await expectToRun({ NODE_DISABLE_COMPILE_CACHE: '1' })
     expect(fs.existsSync(cache)).to.equal(false)
   })

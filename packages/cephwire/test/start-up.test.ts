@@ -4,10 +4,10 @@ import type { Program } from '@cephwire/tools/bundle'
 
 const src = 'packages/cli/src'
 
-/** What is imported on the way of `cephwire fsid`. */
+/** Modules that `cephwire fsid` imports dynamically. */
 const fsid = [`${src}/client.ts`, `${src}/commands/mon-command.ts`]
 
-/** Of what others use as well, but such a command does not. */
+/** Patterns of the modules that must not be loaded for a simple monitor command. */
 const lazy = [
   /\/proxy\.ts$|^node_modules\/socks\//,
   /^packages\/test-monitor\//,
@@ -19,7 +19,7 @@ const lazy = [
   /^node_modules\/(?!buffer-layout\/)/
 ]
 
-describe('The start of cephwire', () => {
+describe('the start-up of cephwire', () => {
   let program: Program
 
   before(async () => {
@@ -28,7 +28,7 @@ describe('The start of cephwire', () => {
 
   const weight = (modules: ReadonlyMap<string, number>): number => [...modules.values()].reduce((sum, n) => sum + n, 0)
 
-  it('loads for fsid what a session needs, and the code of no other command, of no map but the monmap', () => {
+  it('"cephwire fsid" loads the session code, but no other command and no map decoder except the monmap', () => {
     const modules = program.modulesOf(fsid)
     expect([...modules.keys()]).to.include.members([
       `${src}/main.ts`,
@@ -38,25 +38,25 @@ describe('The start of cephwire', () => {
       'packages/maps/src/monmap.ts'
     ])
     expect([...modules.keys()].filter(path => lazy.some(pattern => pattern.test(path)))).to.deep.equal([])
-    // What it may grow to before somebody has to think of it: time goes with it.
+    // Size budget: start-up time grows with the amount of code that is loaded.
     expect(modules.size).to.be.lessThan(300)
     expect(weight(modules)).to.be.lessThan(550_000)
   })
 
-  it('loads for --version no session', () => {
+  it('"cephwire --version" loads no client code', () => {
     const modules = program.modulesOf([])
     expect([...modules.keys()].filter(path => /^packages\/(?!cli\/|codec\/)/.test(path))).to.deep.equal([])
     expect(weight(modules)).to.be.lessThan(150_000)
   })
 
-  it('has one file for all of fsid behind the first, as each file takes time', () => {
+  it('the code for "cephwire fsid" is bundled into main.cjs and a single session.cjs', () => {
     const version = program.files.get('version')!
     const files = [...program.files].filter(([, text]) => fsid.some(path => text.includes(`//! ${path}\n`)))
     expect(files.map(([name]) => name)).to.deep.equal([`${version}/session.cjs`])
     expect(program.files.get(`${version}/main.cjs`)).to.include(`//! ${src}/main.ts\n`)
   })
 
-  it('keeps the licence of each package of others that is in it', () => {
+  it('the bundle includes the licence of every third-party package in it', () => {
     const licenses = program.files.get('LICENSES.txt')!
     const titles = licenses.split('\n').filter(line => /^\S+ \d+\.\d+\.\d+ \(.+\)$/.test(line))
     const names = titles.map(title => title.split(' ')[0])

@@ -1,7 +1,8 @@
+import { nearName } from '@cephwire/internal'
 import { connect, parseCephArgs } from '@cephwire/mon-client'
-import { ExitCode, ProxyError, failureOf } from './errors.js'
-import { tell, write } from './io.js'
-import { whileWaiting } from './terminal/progress.js'
+import { ExitCode, ProxyError, UsageError, failureOf } from './errors.js'
+import { printStderr, write } from './io.js'
+import { withSpinner } from './terminal/progress.js'
 import type { Dial } from '@cephwire/messenger'
 import type { ConfigOverride, Environment, MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { Flags } from './argparse/flags.js'
@@ -9,38 +10,53 @@ import type { Stage } from './errors.js'
 import type { Io } from './io.js'
 import type { Proxy } from './proxy.js'
 
-/** A parsed command line. */
+/** A parsed command line: flags, configuration overrides and the command itself. */
 export interface CommandLine {
   readonly flags: Flags
-  /** Options of the configuration, in the order given. */
+  /** Ceph configuration options set on the command line, in the order given. */
   readonly overrides: readonly ConfigOverride[]
-  /** The words of the command. */
-  readonly words: readonly string[]
+  /** The command and its arguments, such as `['osd', 'pool', 'ls']`. */
+  readonly args: readonly string[]
 }
 
 /**
- * Separates the configuration options from the words of the command.
- *
- * @throws ConfigError for an option without its value
+ * Separates Ceph configuration options from the command and its arguments.
+ * @throws ConfigError for an option without a value
+ * @throws UsageError for a misspelled `--proxy`
  */
 export async function commandLine(flags: Flags): Promise<CommandLine> {
-  // Options after `injectargs` are for a daemon.
+  // Options after `injectargs` are meant for a daemon.
   const at = flags.rest.indexOf('injectargs')
   const end = at < 0 ? flags.rest.length : at
   const { overrides, rest } = await parseCephArgs([...flags.connection, ...flags.rest.slice(0, end)])
-  const words = [...withoutDashes(rest), ...withoutDashes(flags.rest.slice(end))]
-  return { flags, overrides, words: flags.status ? ['status', ...words] : words }
-}
-
-/** The first `--` ends the flags and is not a word of the command. */
-function withoutDashes(words: readonly string[]): readonly string[] {
-  const dashes = words.indexOf('--')
-  return dashes < 0 ? words : words.toSpliced(dashes, 1)
+  rejectMisspelledProxy([...rest, ...flags.rest.slice(end)])
+  const args = [...withoutDashes(rest), ...withoutDashes(flags.rest.slice(end))]
+  return { flags, overrides, args: flags.status ? ['status', ...args] : args }
 }
 
 /**
- * Returns the options of connect() for a command line. CEPH_ARGS is part of that line already, in the place where the
- * corresponding program of Ceph puts it, so the client does not read the variable again.
+ * Rejects a near miss of `--proxy`. Unknown flags are otherwise validated against the cluster's command descriptions, which
+ * would take a direct connection that bypasses the intended proxy.
+ */
+function rejectMisspelledProxy(args: readonly string[]): void {
+  for (const arg of args) {
+    if (arg === '--') return
+    const [, flag, name = ''] = /^([-–—]+([\w-]+))(?:=|$)/.exec(arg) ?? []
+    if (/^(?:pro?|proxy[-_]?url)$/i.test(name) || nearName(name, ['proxy']) !== undefined) {
+      throw new UsageError(`unknown flag ${flag!}; did you mean --proxy?`)
+    }
+  }
+}
+
+/** Removes the first `--`, which ends the flags and is not a command argument. */
+function withoutDashes(args: readonly string[]): readonly string[] {
+  const dashes = args.indexOf('--')
+  return dashes < 0 ? args : args.toSpliced(dashes, 1)
+}
+
+/**
+ * Returns the connect() options for a command line. CEPH_ARGS is already merged into the command line, with the
+ * precedence that the corresponding Ceph program gives it, so the client does not read the variable again.
  */
 export function connectionOptions(
   { flags, overrides }: Pick<CommandLine, 'flags' | 'overrides'>,
@@ -49,7 +65,7 @@ export function connectionOptions(
   const values: Record<string, string> = {}
   for (const { option, value } of overrides) {
     if (option === 'id') values['name'] = `${values['name']?.split('.')[0] ?? 'client'}.${value}`
-    // The last value counts, but none replaces a request for encryption.
+    // The last value wins, but a request for secure mode is never overridden.
     else if (!(/^ms_.*mode$/.test(option) && values[option] === 'secure')) values[option] = value
   }
   const { conf, cluster, name, ...config } = values
@@ -66,8 +82,7 @@ export function connectionOptions(
 }
 
 /**
- * Returns the proxy of --proxy or ALL_PROXY, if any. Loads the SOCKS client only in that case.
- *
+ * Returns the proxy selected by `--proxy` or ALL_PROXY, if any. The SOCKS client is loaded only in that case.
  * @throws UsageError or ProxyError for a malformed URL
  */
 export async function proxyOf(
@@ -80,10 +95,9 @@ export async function proxyOf(
 }
 
 /**
- * Connects to the cluster of a command line, through its proxy if it has one. An unusable proxy fails the call at once. An
- * established client keeps redialling instead, so that it survives a restart of the proxy.
- *
- * @throws ProxyError; the errors of connect()
+ * Connects to the cluster selected by a command line, through a proxy if one is set. An unusable proxy fails the call
+ * immediately. An established client keeps redialling instead, so that it survives a proxy restart.
+ * @throws ProxyError, or any error of connect()
  */
 export async function connectCluster(
   line: CommandLine,
@@ -94,7 +108,7 @@ export async function connectCluster(
   const proxy = await proxyOf(
     line.flags,
     io.env,
-    message => void tell(io, `Warning: ${message}`).catch(() => undefined)
+    message => void printStderr(io, `Warning: ${message}`).catch(() => undefined)
   )
   if (proxy === undefined) return connect(options)
   const unusable = new AbortController()
@@ -112,56 +126,59 @@ export async function connectCluster(
   return client
 }
 
+interface WithClientOptions {
+  /** Whether the client stays open after ^C, for a command that needs it to clean up. Default: false. */
+  readonly keepOpenOnInterrupt?: boolean
+}
+
 /**
- * Connects, and closes the client when `use` has ended. Errors are reported on stderr.
+ * Connects to the cluster, calls `use` with the client, and destroys the client afterwards. Errors are reported on stderr.
  *
- * @param use returns the exit code
- * @param outlives whether ^C leaves the client open, for work that cleans up by itself
- * @returns the exit code
+ * @returns the exit code that `use` returns, or the exit code for the error
  */
 export async function withClient(
   line: CommandLine,
   io: Io,
   use: (client: MonClient) => Promise<number>,
-  outlives = false
+  { keepOpenOnInterrupt = false }: WithClientOptions = {}
 ): Promise<number> {
-  await warnOfKey(line, io)
+  await warnAboutKey(line, io)
   let client: MonClient
-  const end = new AbortController()
-  const interrupt = (): void => end.abort(io.signal.reason)
-  const letGo = (): void => io.signal.removeEventListener('abort', interrupt)
+  const lifetime = new AbortController()
+  const interrupt = (): void => lifetime.abort(io.signal.reason)
+  const unsubscribe = (): void => io.signal.removeEventListener('abort', interrupt)
   if (io.signal.aborted) interrupt()
   io.signal.addEventListener('abort', interrupt, { once: true })
   try {
-    const connecting = connectCluster(line, io, { signal: end.signal })
-    client = await whileWaiting('connecting to the cluster', io, connecting)
-    if (outlives) letGo()
+    const connecting = connectCluster(line, io, { signal: lifetime.signal })
+    client = await withSpinner('connecting to the cluster', io, connecting)
+    if (keepOpenOnInterrupt) unsubscribe()
   } catch (error) {
-    letGo()
-    return fail(io, error, 'connect')
+    unsubscribe()
+    return reportFailure(io, error, 'connect')
   }
   try {
     return await use(client)
   } catch (error) {
-    return await fail(io, error, 'command')
+    return await reportFailure(io, error, 'command')
   } finally {
-    letGo()
+    unsubscribe()
     await client.destroy()
   }
 }
 
-/** Warns on stderr if the command line contains a key. */
-export async function warnOfKey({ overrides }: CommandLine, io: Io): Promise<void> {
+/** Prints a warning on stderr if the command line contains a cephx key. */
+export async function warnAboutKey({ overrides }: CommandLine, io: Io): Promise<void> {
   if (!overrides.some(({ option }) => option === 'key')) return
-  await tell(io, 'Warning: a key on the command line or in CEPH_ARGS can be seen by others on this host')
+  await printStderr(io, 'Warning: a key on the command line or in CEPH_ARGS is visible to other users of this host')
 }
 
-async function fail(io: Io, error: unknown, stage: Stage): Promise<number> {
+async function reportFailure(io: Io, error: unknown, stage: Stage): Promise<number> {
   if (io.signal.aborted) {
     await write(io.stderr, stage === 'connect' ? 'Cluster connection aborted\n' : 'Interrupted\n')
     return stage === 'connect' ? ExitCode.Failed : ExitCode.Interrupted
   }
   const { exitCode, line, needsDoctor } = failureOf(error, stage)
-  await write(io.stderr, `${line}${needsDoctor ? ' (cephwire doctor finds out why)' : ''}\n`)
+  await write(io.stderr, `${line}${needsDoctor ? ' (run cephwire doctor to diagnose)' : ''}\n`)
   return exitCode
 }

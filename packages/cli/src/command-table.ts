@@ -3,22 +3,24 @@ import type { CommandFlag } from './help/global-flags.js'
 import type { FlagHelp, Row } from './help/page.js'
 import type { OwnCommandName, ToolName } from './own-commands.js'
 
-/** Grammar and help of a command of this program. Parsing, help and completion all read it. */
+/** Grammar and help text of a built-in command, shared by the parser, the help pages and shell completion. */
 export interface OwnCommand {
-  /** One line in the general help. */
+  /** One-line summary for the general help page. */
   readonly summary: string
   /** Synopsis lines, without the command's name. */
   readonly usage: readonly string[]
-  /** Paragraphs. */
+  /** Paragraphs of the command's help page. */
   readonly description: readonly string[]
   readonly arguments?: readonly Row[]
-  /** Flags that only this command has, by their long names. `--format` is also `-f`. */
+  /** Flags specific to this command, keyed by long name. `--format` also has the short form `-f`. */
   readonly flags: Readonly<Record<string, FlagHelp>>
-  /** Flags of `ceph` that the command accepts besides the connection flags. Absent if it reads no configuration. */
+  /**
+   * The `ceph` flags that the command accepts besides the connection flags. Absent if it reads no Ceph configuration.
+   */
   readonly globalFlags?: readonly CommandFlag[]
   /** Allowed values of the global `--format`. Default: all. */
   readonly formats?: readonly Format[]
-  /** Command lines, without the program's name. */
+  /** Example command lines, without the program name. */
   readonly examples: readonly string[]
 }
 
@@ -26,7 +28,7 @@ const plainOrJson = ['plain', 'json'] as const
 const outputFlags = ['outFile', 'setUser', 'setGroup'] as const
 const daemonArgument: Row = ['DAEMON', 'Path of the admin socket, or a name such as osd.0 to look the path up']
 
-/** Commands of this program in the order of the help. `rados` and `rbd` have tables of their own. */
+/** Built-in commands, in the order of the help page. `rados` and `rbd` have their own tables. */
 export const commandTable = {
   top: {
     summary: 'Show a live, full-screen view of the cluster',
@@ -116,7 +118,7 @@ export const commandTable = {
   ping: {
     summary: 'Print the state of a monitor',
     usage: ['[FLAGS] mon.ID'],
-    description: ['Prints the state of one monitor as JSON, or of all for mon.*. Exits with 1 if one does not answer.'],
+    description: ['Prints the state of one monitor as JSON, or of all for mon.*. Exits with 1 if one does not reply.'],
     flags: {},
     globalFlags: ['format'],
     formats: ['plain', 'json', 'json-pretty'],
@@ -205,10 +207,10 @@ export const commandTable = {
 
 export const toolSummaries: Readonly<Record<ToolName, string>> = {
   rados: "Read and write objects, like Ceph's rados",
-  rbd: "Inspect, export and create block images, like Ceph's rbd"
+  rbd: 'Inspect, export, create, snapshot and clone block images'
 }
 
-/** Returns the table entry of a command, or undefined for `rados`, `rbd` and commands of the cluster. */
+/** Returns the table entry of a built-in command, or undefined for `rados`, `rbd` and cluster commands. */
 export function ownCommand(name = ''): OwnCommand | undefined {
   return Object.hasOwn(commandTable, name) ? commandTable[name as keyof typeof commandTable] : undefined
 }

@@ -1,12 +1,12 @@
-import { CephError, errnoNumber, errnoText, isError } from '@cephwire/codec'
+import { CephError, Errno, errnoNumber, errnoText, isError } from '@cephwire/codec'
 import { escapeLine } from './terminal/escape.js'
 
-/** `ERR_CEPH_CLI_USAGE`: the command line is wrong. */
+/** `ERR_CEPH_CLI_USAGE`: the command line is invalid. */
 export class UsageError extends CephError {
   override readonly code = 'ERR_CEPH_CLI_USAGE'
 }
 
-/** `ERR_CEPH_CLI_FILE`: a file on the command line cannot be used. */
+/** `ERR_CEPH_CLI_FILE`: a file named on the command line cannot be read, written or parsed. */
 export class FileError extends CephError {
   override readonly code = 'ERR_CEPH_CLI_FILE'
 }
@@ -25,11 +25,11 @@ export class OutputError extends CephError {
   constructor(cause: NodeJS.ErrnoException) {
     const errno = errnoNumber(cause.code ?? '')
     super(`Can't write the output: ${errno === undefined ? cause.message : errnoText(errno)}`, { cause })
-    this.errno = errno ?? errnoNumber('EIO')!
+    this.errno = errno ?? Errno.EIO
   }
 }
 
-/** Options of the API that are flags here. Libraries speak of `the option msMode`. */
+/** CLI flags by the name of the corresponding connect() option, for rewriting messages such as `the option msMode`. */
 const flags: Readonly<Record<string, string>> = {
   connectTimeout: '--connect-timeout',
   key: '--key',
@@ -40,7 +40,7 @@ const flags: Readonly<Record<string, string>> = {
 }
 const OPTION = new RegExp(`\\b[Tt]he option (${Object.keys(flags).join('|')})\\b`, 'g')
 
-/** What an error says, with flags for the options that it speaks of. */
+/** Returns the message of an error, with API option names replaced by the corresponding CLI flags. */
 export function messageOf(error: unknown): string {
   const message = isError(error) ? withoutErrnoText(error) : String(error)
   return message.replace(OPTION, (_, name: string) => flags[name]!)
@@ -54,8 +54,9 @@ export function withoutErrnoText(error: Error): string {
 }
 
 /**
- * Returns the key of an error in the tables of this file: a word for the classes whose code is an errno's name, otherwise the
- * code; '' for an error of another library. The classes are recognized by their fields, since importing them would load the client.
+ * Classifies an error for the exit code tables. Returns `auth`, `command` or `target` for the classes whose code is an
+ * errno name, the code for any other CephError, and '' for foreign errors. Classes are recognized by their fields,
+ * because importing them would load the client.
  */
 export function kindOf(error: unknown): string {
   if (isInvalidOption(error)) return 'ERR_CEPH_CONFIG'
@@ -65,123 +66,127 @@ export function kindOf(error: unknown): string {
   return 'errno' in error && 'target' in error ? 'target' : error.code
 }
 
-/** Returns whether the client has refused an argument or option. For a user of the command line that is a ConfigError. */
-export function isInvalidOption(error: unknown): error is Error & ConfigMistake {
+/**
+ * Returns whether an error is the client's TypeError or RangeError for a bad option. The CLI treats it as a
+ * ConfigError.
+ */
+export function isInvalidOption(error: unknown): error is Error & ConfigErrorFields {
   return isError(error) && ['TypeError', 'RangeError'].includes(error.name) && 'option' in error
 }
 
-/** Exit codes are those of `ceph`, which are mostly errno numbers. */
+/** Process exit codes. They match those of `ceph`, which are mostly errno values. */
 export const ExitCode = {
   Ok: 0,
-  /** No session: no configuration, no keyring, or no monitor answers. */
+  /** Exit code when no session can be established: no configuration, no keyring, or no reachable monitor. */
   Failed: 1,
-  /** Wrong flags. */
+  /** Exit code for invalid flags. */
   Usage: 2,
-  /** ^C: EINTR */
+  /** Exit code after ^C (EINTR). */
   Interrupted: 4,
-  /** The cluster refuses the credentials: EACCES */
+  /** Exit code when the cluster rejects the credentials (EACCES). */
   PermissionDenied: 13,
-  /** The cluster has no such command: EINVAL */
+  /** Exit code for an unknown command or invalid arguments (EINVAL). */
   InvalidCommand: 22,
-  /** No answer to a command: ETIMEDOUT */
+  /** Exit code when a command times out (ETIMEDOUT). */
   TimedOut: 110
 } as const
 
-/** The fields of a ConfigError. The class itself would load the client. */
-export interface ConfigMistake {
+/** The fields of a ConfigError, declared here because importing the class would load the client. */
+export interface ConfigErrorFields {
   readonly message: string
   readonly file?: string | undefined
   readonly option?: string | undefined
 }
 
-/** The message of a ConfigError as a user of the command line needs it: with flags, and no file twice. */
-export function configMessage(error: ConfigMistake): string {
-  const place = error.file ?? error.option
+/** Formats a ConfigError for the CLI: options are named by their flags, and a file name is not repeated. */
+export function configMessage(error: ConfigErrorFields): string {
+  const source = error.file ?? error.option
   const text = messageOf(error)
     .replace(/ \((?:given by )?options\)/, '')
     .replace(/^connect\(\): option /, 'Option ')
-  if (place === undefined || !text.endsWith(` (${place})`)) return text
-  const rest = text.slice(0, -` (${place})`.length)
-  if (rest.split(/[\s"(),:]+/).includes(place)) return rest
-  return Object.hasOwn(flags, place) ? `${rest} (${flags[place]!})` : text
+  if (source === undefined || !text.endsWith(` (${source})`)) return text
+  const rest = text.slice(0, -` (${source})`.length)
+  if (rest.split(/[\s"(),:]+/).includes(source)) return rest
+  return Object.hasOwn(flags, source) ? `${rest} (${flags[source]!})` : text
 }
 
-/** What the program was doing when it failed. */
+/** Phase in which an error occurred: while connecting, or while running the command. */
 export type Stage = 'connect' | 'command'
 
 interface Rule {
   readonly exitCode: number
-  /** Stands in front of the error's message. */
-  readonly say: string
+  /** Text printed before the error message, such as `Error EACCES`. */
+  readonly prefix: string
 }
 
 const INITIALIZING = 'Error initializing cluster client'
 const CONNECTING = 'Error connecting to the cluster'
 const PERMISSION_DENIED = 'Permission denied'
-const denied: Rule = { exitCode: ExitCode.PermissionDenied, say: 'Error EACCES' }
+const denied: Rule = { exitCode: ExitCode.PermissionDenied, prefix: 'Error EACCES' }
 
-/** By kindOf(). */
+/** Exit code and message prefix for each error kind that kindOf() returns. */
 const rules: Readonly<Record<string, Rule>> = {
-  ERR_CEPH_CLI_USAGE: { exitCode: ExitCode.Usage, say: 'cephwire: error' },
-  ERR_CEPH_ARGUMENT: { exitCode: ExitCode.Usage, say: 'cephwire: error' },
-  ERR_CEPH_CLI_FILE: { exitCode: ExitCode.Failed, say: 'Error' },
-  ERR_CEPH_CLI_PROXY: { exitCode: ExitCode.Failed, say: 'Error' },
-  ERR_CEPH_CLI_OUTPUT: { exitCode: ExitCode.Failed, say: 'Error' },
-  ERR_CEPH_COMMAND_DESCRIPTIONS: { exitCode: ExitCode.Failed, say: 'Error' },
-  ERR_CEPH_CONFIG: { exitCode: ExitCode.Failed, say: INITIALIZING },
-  target: { exitCode: ExitCode.Failed, say: INITIALIZING },
-  ERR_CEPH_AUTH: { exitCode: ExitCode.Failed, say: INITIALIZING },
-  ERR_CEPH_AUTH_KEYRING: { exitCode: ExitCode.Failed, say: INITIALIZING },
-  ERR_CEPH_DNS: { exitCode: ExitCode.Failed, say: CONNECTING },
-  ERR_CEPH_MON_HUNT: { exitCode: ExitCode.Failed, say: CONNECTING },
-  ERR_CEPH_MON_SESSION: { exitCode: ExitCode.Failed, say: CONNECTING },
-  ERR_CEPH_FSID_MISMATCH: { exitCode: ExitCode.Failed, say: CONNECTING },
+  ERR_CEPH_CLI_USAGE: { exitCode: ExitCode.Usage, prefix: 'cephwire: error' },
+  ERR_CEPH_ARGUMENT: { exitCode: ExitCode.Usage, prefix: 'cephwire: error' },
+  ERR_CEPH_CLI_FILE: { exitCode: ExitCode.Failed, prefix: 'Error' },
+  ERR_CEPH_CLI_PROXY: { exitCode: ExitCode.Failed, prefix: 'Error' },
+  ERR_CEPH_CLI_OUTPUT: { exitCode: ExitCode.Failed, prefix: 'Error' },
+  ERR_CEPH_COMMAND_DESCRIPTIONS: { exitCode: ExitCode.Failed, prefix: 'Error' },
+  ERR_CEPH_CONFIG: { exitCode: ExitCode.Failed, prefix: INITIALIZING },
+  target: { exitCode: ExitCode.Failed, prefix: INITIALIZING },
+  ERR_CEPH_AUTH: { exitCode: ExitCode.Failed, prefix: INITIALIZING },
+  ERR_CEPH_AUTH_KEYRING: { exitCode: ExitCode.Failed, prefix: INITIALIZING },
+  ERR_CEPH_DNS: { exitCode: ExitCode.Failed, prefix: CONNECTING },
+  ERR_CEPH_MON_HUNT: { exitCode: ExitCode.Failed, prefix: CONNECTING },
+  ERR_CEPH_MON_SESSION: { exitCode: ExitCode.Failed, prefix: CONNECTING },
+  ERR_CEPH_FSID_MISMATCH: { exitCode: ExitCode.Failed, prefix: CONNECTING },
   auth: denied
 }
 
-/** These count instead once there was a session. */
+/** Exit codes and message prefixes that take precedence once a session has been established. */
 const commandRules: Readonly<Record<string, Rule>> = {
-  ERR_CEPH_CONFIG: { exitCode: ExitCode.InvalidCommand, say: 'Error EINVAL' },
-  target: { exitCode: ExitCode.InvalidCommand, say: 'Error EINVAL' },
-  ERR_CEPH_MON_TIMEOUT: { exitCode: ExitCode.TimedOut, say: 'Error ETIMEDOUT' }
+  ERR_CEPH_CONFIG: { exitCode: ExitCode.InvalidCommand, prefix: 'Error EINVAL' },
+  target: { exitCode: ExitCode.InvalidCommand, prefix: 'Error EINVAL' },
+  ERR_CEPH_MON_TIMEOUT: { exitCode: ExitCode.TimedOut, prefix: 'Error ETIMEDOUT' }
 }
 
 interface Failure {
   readonly exitCode: number
-  /** For stderr. */
+  /** Error line to print on stderr. */
   readonly line: string
-  /** Whether `cephwire doctor` can find out more: a monitor did not answer, or refused the credentials. */
+  /** Whether to suggest `cephwire doctor`: a monitor was unreachable or rejected the credentials. */
   readonly needsDoctor: boolean
 }
 
+/** Maps an error to the exit code and the line to print on stderr. */
 export function failureOf(error: unknown, stage: Stage): Failure {
   const rule = ruleOf(error, stage)
-  const { exitCode, say } = rule
+  const { exitCode, prefix } = rule
   const kind = kindOf(error)
-  const message = kind === 'ERR_CEPH_CONFIG' ? configMessage(error as ConfigMistake) : messageOf(error)
+  const message = kind === 'ERR_CEPH_CONFIG' ? configMessage(error as ConfigErrorFields) : messageOf(error)
   if (kind === 'command') {
     return { exitCode: -(error as { errno: number }).errno, line: escapeLine(`Error ${message}`), needsDoctor: false }
   }
-  // Scripts look for the text of strerror(), which an error about a keyring without the entity's key does not have.
+  // Scripts match the strerror() text, which the error for a keyring without the entity's key lacks.
   const reason = rule === denied && !message.includes(PERMISSION_DENIED) ? `${PERMISSION_DENIED}: ${message}` : message
   return {
     exitCode,
-    line: escapeLine(`${say}: ${reason}`),
-    needsDoctor: rule === denied || say === CONNECTING || exitCode === ExitCode.TimedOut
+    line: escapeLine(`${prefix}: ${reason}`),
+    needsDoctor: rule === denied || prefix === CONNECTING || exitCode === ExitCode.TimedOut
   }
 }
 
 function ruleOf(error: unknown, stage: Stage): Rule {
-  if (hasRefusal(error) || hasNoKey(error)) return denied
-  const unknown = { exitCode: ExitCode.Failed, say: stage === 'connect' ? CONNECTING : 'Error' }
+  if (hasAuthRejection(error) || hasNoKey(error)) return denied
+  const unknown = { exitCode: ExitCode.Failed, prefix: stage === 'connect' ? CONNECTING : 'Error' }
   const kind = kindOf(error)
-  if (kind === '') return { ...unknown, say: 'Error' }
+  if (kind === '') return { ...unknown, prefix: 'Error' }
   const table = stage === 'command' && Object.hasOwn(commandRules, kind) ? commandRules : rules
   return (Object.hasOwn(table, kind) ? table[kind] : undefined) ?? unknown
 }
 
-/** Whether a monitor has refused the credentials. As for `ceph`, that matters more than others that did not answer. */
-function hasRefusal(error: unknown): boolean {
+/** Returns whether any monitor rejected the credentials. As with `ceph`, that outranks unreachable monitors. */
+function hasAuthRejection(error: unknown): boolean {
   const attempts: unknown = (error as { readonly attempts?: unknown } | null)?.attempts
   if (!Array.isArray(attempts)) return false
   return attempts.some(attempt => {
@@ -190,7 +195,7 @@ function hasRefusal(error: unknown): boolean {
   })
 }
 
-/** Whether the keyring has no key for this entity. `ceph` treats that like a wrong key. */
+/** Returns whether an error reports a keyring without a key for the entity. `ceph` treats that as a wrong key. */
 function hasNoKey(error: unknown): boolean {
   return CephError.isCephError(error) && (error as { readonly missingEntity?: unknown }).missingEntity !== undefined
 }

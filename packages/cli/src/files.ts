@@ -10,9 +10,8 @@ import type { Flags } from './argparse/flags.js'
 import type { Io } from './io.js'
 
 /**
- * The bytes of a file, or of stdin for `-`. As for `ceph`, an empty name means no input.
- *
- * @throws FileError when it cannot be read; the signal's reason when that stopped it
+ * Reads a whole file, or stdin for `-`. As with `ceph`, an empty path yields no bytes.
+ * @throws FileError if the file cannot be read, or the signal's reason if the read is aborted
  */
 export async function readInput(path: string, io: Pick<Io, 'stdin' | 'signal'>): Promise<Uint8Array> {
   if (path === '') return new Uint8Array(0)
@@ -24,48 +23,46 @@ export async function readInput(path: string, io: Pick<Io, 'stdin' | 'signal'>):
   }
 }
 
-/** The input for a command: the file of -i, if there is one. */
+/** Reads the `-i` input file of a command. Returns undefined if the flag is absent. */
 export async function inputOf({ inFile }: Flags, io: Io): Promise<Uint8Array | undefined> {
   return inFile === undefined ? undefined : readInput(inFile, io)
 }
 
-/** Where the output of a command goes. */
+/** Destination of command output: stdout or the `-o` file. */
 export interface Sink {
   /**
-   * Takes the output of one command, which may be empty.
-   *
-   * @param named the daemon's name, when several are asked. It goes in front of the output, on stdout only.
+   * Writes the output of one command, which may be empty.
+   * @param prefix the daemon's name when several daemons are addressed. It precedes the output, on stdout only.
    */
-  put(output: Uint8Array, named?: string): Promise<void>
+  put(output: Uint8Array, prefix?: string): Promise<void>
   close(): Promise<void>
 }
 
 /**
- * Opens the file of -o, or stdout. Files and pipes get the bytes that the cluster sent, terminals get them escaped.
- *
- * @throws FileError when the file cannot be written
+ * Opens the `-o` file, or stdout. Files and pipes receive the raw bytes; output to a terminal is escaped.
+ * @throws FileError if the file cannot be opened for writing
  */
 export async function openSink(flags: Flags, io: Io): Promise<Sink> {
   const { outFile = '', format } = flags
   if (outFile !== '' && outFile !== '-') return fileSink(outFile, flags)
-  // `ceph` does this for old programs that skip the first line.
+  // `ceph` prints an empty line before JSON, for old programs that skip the first line.
   const head = outFile === '' && isJson(format) ? '\n' : ''
   return {
-    async put(output, named = '') {
+    async put(output, prefix = '') {
       if (head !== '') await write(io.stdout, head)
-      const bytes = named === '' ? output : withoutEnd(output)
+      const bytes = prefix === '' ? output : trimEnd(output)
       if (bytes.length === 0) return
-      const shown = io.stdout.isTTY === true ? forTerminal(io.stdout, bytes, isJson(format)) : bytes
-      if (named === '') return write(io.stdout, shown)
-      const parts = [forTerminal(io.stdout, named), shown, '\n']
+      const shown = io.stdout.isTTY === true ? forTerminal(io.stdout, bytes, { json: isJson(format) }) : bytes
+      if (prefix === '') return write(io.stdout, shown)
+      const parts = [forTerminal(io.stdout, prefix), shown, '\n']
       await write(io.stdout, Buffer.concat(parts.map(part => Buffer.from(part))))
     },
     close: () => Promise.resolve()
   }
 }
 
-/** Without white space at the end. */
-function withoutEnd(bytes: Uint8Array): Uint8Array {
+/** Returns the bytes without trailing ASCII whitespace. */
+function trimEnd(bytes: Uint8Array): Uint8Array {
   const last = bytes.findLastIndex(byte => byte !== 0x20 && (byte < 0x09 || byte > 0x0d))
   return bytes.subarray(0, last + 1)
 }
@@ -78,11 +75,11 @@ async function fileSink(path: string, { setUser, setGroup, rest }: Flags): Promi
   } catch (cause) {
     throw new FileError(`Can't open output file ${path}: ${fileMessage(cause)}`, { cause })
   }
-  if (setUser !== undefined || setGroup !== undefined) await giveTo(file, path, setUser, setGroup)
+  if (setUser !== undefined || setGroup !== undefined) await changeOwner(file, path, setUser, setGroup)
   return { put: output => file.writeFile(output), close: () => file.close() }
 }
 
-/** The message of an error about a file, without the system call and path that Node adds. */
+/** Returns the message of a file system error without the syscall and path that Node appends. */
 export function fileMessage(error: unknown): string {
   if (!isError(error)) return String(error)
   const { message, syscall } = error as NodeJS.ErrnoException
@@ -91,11 +88,10 @@ export function fileMessage(error: unknown): string {
 }
 
 /**
- * Changes the owner of a file to a user and a group of this host. Closes the file when that fails.
- *
+ * Changes the owner and group of an open file, given their local names. Closes the file on failure.
  * @throws FileError
  */
-export async function giveTo(
+export async function changeOwner(
   file: FileHandle,
   path: string,
   user: string | undefined,
@@ -109,12 +105,12 @@ export async function giveTo(
   } catch (cause) {
     await file.close()
     if (cause instanceof FileError) throw cause
-    const whom = [user, group].filter(name => name !== undefined).join(':')
-    throw new FileError(`Can't give ${path} to ${whom}: ${fileMessage(cause)}`, { cause })
+    const owner = [user, group].filter(name => name !== undefined).join(':')
+    throw new FileError(`Can't change the owner of ${path} to ${owner}: ${fileMessage(cause)}`, { cause })
   }
 }
 
-/** The number of a user or group: the third field of its line. */
+/** Looks up a uid in /etc/passwd or a gid in /etc/group, where it is the third field. */
 async function idOf(kind: string, table: string, name: string): Promise<number> {
   const lines = (await fs.readFile(table, 'utf8')).split('\n')
   const id = lines.map(line => line.split(':')).find(fields => fields[0] === name)?.[2]

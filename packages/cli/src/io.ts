@@ -1,33 +1,33 @@
-import { errnoNumber } from '@cephwire/codec'
+import { Errno } from '@cephwire/codec'
 import { OutputError } from './errors.js'
 import { redactSecrets } from './redact.js'
 import { escapeText } from './terminal/escape.js'
 
-/** What a command needs of stdin. */
+/** The subset of `process.stdin` that commands use. */
 export interface Input extends AsyncIterable<Uint8Array> {
   readonly isTTY?: boolean
 }
 
-/** What a command needs of stdout and stderr. */
+/** The subset of `process.stdout` and `process.stderr` that commands use. */
 export interface Output {
   readonly isTTY?: boolean
-  /** The size of a terminal. */
+  /** Terminal width in columns. Undefined if the stream is not a TTY. */
   readonly columns?: number | undefined
   readonly rows?: number
   write(bytes: string | Uint8Array, written: (error?: Error | null) => void): unknown
 }
 
-/** The process, as a command sees it. */
+/** Standard streams, environment and abort signal of a command. Tests substitute their own. */
 export interface Io {
   readonly stdin: Input
   readonly stdout: Output
   readonly stderr: Output
   readonly env: Readonly<Record<string, string | undefined>>
-  /** Aborted by ^C. */
+  /** Signal that is aborted on SIGINT (^C) or SIGTERM. */
   readonly signal: AbortSignal
 }
 
-/** The same process with one more signal. Its streams are still opened only when they are used. */
+/** Returns an Io that is also aborted by `signal`. Its streams are still opened lazily. */
 export function withSignal(io: Io, signal: AbortSignal): Io {
   return {
     get stdin() {
@@ -44,7 +44,7 @@ export function withSignal(io: Io, signal: AbortSignal): Io {
   }
 }
 
-/** Returns an Io that hides secrets on stderr. Messages quote arguments, and an argument may be a misplaced secret. */
+/** Returns an Io that redacts secrets on stderr. Error messages quote arguments, which may be misplaced secrets. */
 export function withRedactedStderr(io: Io): Io {
   const stderr: Output = {
     get isTTY() {
@@ -89,35 +89,38 @@ export function writeData(output: Output, bytes: string | Uint8Array): Promise<v
  * @throws OutputError if the write fails, except with EPIPE
  */
 export async function write(output: Output, bytes: string | Uint8Array): Promise<void> {
-  await writeIfRead(output, bytes)
+  await writeUnlessClosed(output, bytes)
 }
 
-/** Like write(), but returns false if the pipe is closed. */
-export async function writeIfRead(output: Output, bytes: string | Uint8Array): Promise<boolean> {
+/** Writes like write(), and returns false if the reader has closed the pipe (EPIPE). */
+export async function writeUnlessClosed(output: Output, bytes: string | Uint8Array): Promise<boolean> {
   try {
     await writeData(output, bytes)
     return true
   } catch (error) {
-    if (error instanceof OutputError && error.errno === errnoNumber('EPIPE')) return false
+    if (error instanceof OutputError && error.errno === Errno.EPIPE) return false
     throw error
   }
 }
 
-/** Writes a message to stderr. Text in it that comes from the cluster cannot control the terminal. */
-export function tell({ stderr }: Pick<Io, 'stderr'>, message: string): Promise<void> {
+/** Prints a line on stderr, escaping control characters so that text from the cluster cannot control the terminal. */
+export function printStderr({ stderr }: Pick<Io, 'stderr'>, message: string): Promise<void> {
   return write(stderr, `${escapeText(message)}\n`)
 }
 
-/** Most bytes that readAll() takes. */
-const MOST = 64 * 1024 * 1024
+/** Maximum number of bytes that readAll() accepts. */
+const MAX_INPUT_BYTES = 64 * 1024 * 1024
 
-/** @throws RangeError for more than 64 MiB */
+/**
+ * Reads a stream to its end and returns the bytes.
+ * @throws RangeError if the input exceeds 64 MiB
+ */
 export async function readAll(input: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const chunks: Uint8Array[] = []
   let length = 0
   for await (const chunk of input) {
     length += chunk.length
-    if (length > MOST) throw new RangeError('it is longer than 64 MiB')
+    if (length > MAX_INPUT_BYTES) throw new RangeError('the input is larger than 64 MiB')
     chunks.push(chunk)
   }
   return Buffer.concat(chunks)

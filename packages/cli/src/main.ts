@@ -4,36 +4,43 @@ import { run } from './run.js'
 import type { Readable } from 'node:stream'
 import type { Io } from './io.js'
 
-/** A second signal within this time is the same one: npx passes on signals that the terminal has sent to both. Milliseconds. */
-const SAME = 250
+/**
+ * Window in milliseconds in which a second signal is a duplicate: npx forwards signals that the terminal already sent.
+ */
+const DUPLICATE_SIGNAL_MS = 250
 
 const stop = new AbortController()
 let stoppedAt = 0
 let stdin: Readable | undefined
 
-/** The first signal ends the command in order, and the next one the process. */
-function end(exitCode: number): void {
+/** Handles SIGINT and SIGTERM. The first signal aborts the command gracefully, and the second exits the process. */
+function onSignal(exitCode: number): void {
   if (!stop.signal.aborted) {
     stoppedAt = performance.now()
     stop.abort()
     stdin?.destroy()
-  } else if (performance.now() - stoppedAt > SAME) process.exit(exitCode)
+  } else if (performance.now() - stoppedAt > DUPLICATE_SIGNAL_MS) process.exit(exitCode)
 }
 
-// The exit codes that a shell uses for signals.
-process.on('SIGINT', () => end(128 + 2))
-process.on('SIGTERM', () => end(128 + 15))
+// By shell convention, the exit code is 128 plus the signal number.
+process.on('SIGINT', () => onSignal(128 + 2))
+process.on('SIGTERM', () => onSignal(128 + 15))
 
 // Write errors reach the command through the callback of write(). Without a listener they would also crash the process.
 const withoutErrors = (stream: Writable): Writable => stream.on('error', () => undefined)
 
-/** For a block device or a directory, Node's own stream is empty. */
+/**
+ * Opens stdin. `process.stdin` is empty for a block device or a directory, so these are read through the descriptor.
+ */
 function openStdin(): Readable {
   const kind = fstatSync(0)
   return kind.isBlockDevice() || kind.isDirectory() ? createReadStream('', { fd: 0, autoClose: false }) : process.stdin
 }
 
-/** Node's own stream drops all that goes to a block device, and does not notice when a file takes only a part of a write. */
+/**
+ * Opens stdout. `process.stdout` discards output to a block device and ignores short writes to a file, so both get a
+ * synchronous writer.
+ */
 function openStdout(): Writable {
   const kind = fstatSync(1)
   if (!kind.isBlockDevice() && !kind.isFile()) return process.stdout
@@ -49,7 +56,7 @@ function openStdout(): Writable {
   })
 }
 
-/** It opens streams when they are first used, since that takes time and most commands need only one. */
+/** The Io of the real process. Streams are opened lazily, because opening is slow and most commands need only one. */
 class ProcessIo implements Io {
   readonly env = process.env
   readonly signal = stop.signal
@@ -57,7 +64,7 @@ class ProcessIo implements Io {
   #stderr: Writable | undefined
 
   get stdin(): Readable {
-    // The reader gets the error too. Without this listener, a terminal that has gone would crash the process.
+    // The reader receives the error too. Without this listener, a terminal hangup would crash the process.
     return (stdin ??= openStdin().on('error', () => undefined))
   }
 

@@ -1,36 +1,30 @@
-import type { Flags } from './argparse/flags.js'
-import type { AnyTool } from './argparse/tool-line.js'
-import type { CommandLine } from './client.js'
-import type { Io } from './io.js'
-
 /*
-  Commands of this program, by their first word. Each is loaded when it is used. All of them return the exit code.
-  command-table.ts has their flags and help.
+  Names of the built-in commands: the commands that cephwire implements itself instead of sending them to the cluster.
+  command-table.ts has their flags and help, and command-loaders.ts their code.
 */
 
-type Loaders<T> = Readonly<Record<string, () => Promise<T>>>
+/** Counterparts of Ceph's `rados` and `rbd`. Their flags differ from those of `ceph`, and may precede the name. */
+export type ToolName = 'rados' | 'rbd'
 
-/** A command with flags of its own. It stands in front of all flags. */
-type LocalCommand = (args: readonly string[], io: Io) => Promise<number>
+/** Commands that parse their own command line instead of using the flags of `ceph`. */
+const localCommandNames = ['completion', 'decode', 'osdmap', 'rados', 'rbd', 'test-monitor'] as const
+/** Commands that use the flags of `ceph` and connect to the cluster. */
+const clusterCommandNames = ['doctor', 'mcp', 'ping', 'serve', 'tell', 'top', 'watch'] as const
+/** Commands that use the admin socket of a local daemon. */
+const socketCommandNames = ['daemon', 'daemonperf'] as const
 
-export const localCommands = {
-  completion: async () => (await import('./completion/scripts.js')).completionScript,
-  decode: async () => (await import('./decode/decode.js')).decodeCommand,
-  osdmap: async () => (await import('./commands/osdmap-diff.js')).osdMapDiffCommand,
-  rados: async () => (await import('./rados/rados.js')).radosCommand,
-  rbd: async () => (await import('./rbd/rbd.js')).rbdCommand,
-  'test-monitor': async () => (await import('./commands/test-monitor.js')).testMonitorCommand
-} as const satisfies Loaders<LocalCommand>
+export type LocalCommandName = (typeof localCommandNames)[number]
+export type ClusterCommandName = (typeof clusterCommandNames)[number]
+export type SocketCommandName = (typeof socketCommandNames)[number]
+export type OwnCommandName = LocalCommandName | ClusterCommandName | SocketCommandName
 
-/** Local commands that can also stand behind their flags, which are not those of `ceph`. */
-export const tools = {
-  rados: async () => (await import('./rados/arguments.js')).radosTool,
-  rbd: async () => (await import('./rbd/arguments.js')).rbdTool
-} as const satisfies Loaders<AnyTool>
+export const ownCommandNames: readonly string[] = [...localCommandNames, ...clusterCommandNames, ...socketCommandNames]
 
-export type ToolName = keyof typeof tools
+export function isLocalCommand(name: string): name is LocalCommandName {
+  return (localCommandNames as readonly string[]).includes(name)
+}
 
-/** Prefixes of the manager's commands that start with the name of a tool. */
+/** Prefixes of the manager commands that start with `rbd`. These go to the cluster, not to the `rbd` tool. */
 export const managerCommands: readonly string[] = [
   'rbd perf image stats',
   'rbd perf image counters',
@@ -39,36 +33,11 @@ export const managerCommands: readonly string[] = [
   'rbd trash purge schedule'
 ]
 
-export function isManagerCommand(words: readonly string[]): boolean {
-  return managerCommands.some(prefix => startsWithWords(words, prefix))
+export function isManagerCommand(args: readonly string[]): boolean {
+  return managerCommands.some(prefix => startsWithWords(args, prefix))
 }
 
-/** Whether the first words are those of a command's name, such as `snap ls`. */
-export function startsWithWords(words: readonly string[], name: string): boolean {
-  return name.split(' ').every((word, i) => words[i] === word)
+/** Returns whether the arguments start with a command name such as `snap ls`. */
+export function startsWithWords(args: readonly string[], name: string): boolean {
+  return name.split(' ').every((arg, i) => args[i] === arg)
 }
-
-/** A command that connects to the cluster. */
-export type ClusterCommand = (line: CommandLine, io: Io) => Promise<number>
-
-export const clusterCommands = {
-  doctor: async () => (await import('./doctor/doctor.js')).doctorCommand,
-  mcp: async () => (await import('./mcp/mcp.js')).mcpCommand,
-  ping: async () => (await import('./commands/ping.js')).pingCommand,
-  serve: async () => (await import('./commands/serve.js')).serveCommand,
-  tell: async () => (await import('./commands/tell.js')).tellCommand,
-  top: async () => (await import('./top/top.js')).topCommand,
-  watch: async () => (await import('./watch/watch.js')).watchCommand
-} as const satisfies Loaders<ClusterCommand>
-
-/** A command for a daemon on this host. */
-type SocketCommand = (flags: Flags, io: Io) => Promise<number>
-
-export const socketCommands = {
-  daemon: async () => (await import('./commands/daemon.js')).daemonCommand,
-  daemonperf: async () => (await import('./commands/daemonperf.js')).daemonPerf
-} as const satisfies Loaders<SocketCommand>
-
-export type OwnCommandName = keyof typeof localCommands | keyof typeof clusterCommands | keyof typeof socketCommands
-
-export const ownCommandNames: readonly string[] = [localCommands, clusterCommands, socketCommands].flatMap(Object.keys)

@@ -12,18 +12,20 @@ import type { Dial } from '@cephwire/messenger'
 import type { Environment } from '@cephwire/mon-client'
 import type { SocksProxy } from 'socks'
 
-/** The proxy of a command line. */
+/** The SOCKS5 proxy selected by `--proxy` or ALL_PROXY. */
 export interface Proxy {
   /** Address and origin of the setting, without credentials: `socks5://127.0.0.1:1080 (ALL_PROXY)`. */
   readonly name: string
   /** Returns whether connections to an address go through the proxy. */
   readonly isUsedFor: (addr: EntityAddr) => boolean
-  /** Rejects with ProxyError if the proxy itself is at fault. Never falls back to a direct connection. */
+  /**
+   * Dial function that rejects with ProxyError if the proxy is at fault. It never falls back to a direct connection.
+   */
   readonly dial: Dial
 }
 
 const DEFAULT_SOCKS_PORT = 1080
-/** RFC 1929 has one byte for the length of the user name and of the password. */
+/** Maximum length of a SOCKS5 user name or password. RFC 1929 stores each length in one byte. */
 const MAX_CREDENTIAL_BYTES = 255
 
 /**
@@ -149,12 +151,15 @@ async function tunnel(server: SocksServer, name: string, addr: EntityAddr, signa
   }
 }
 
-/** Tells a fault of the proxy from an unreachable daemon. The error of `socks` holds the password, so it is not the cause. */
-function tunnelError(message: string, hasAnswered: boolean, name: string, addr: EntityAddr): Error {
+/**
+ * Returns ProxyError if the proxy is at fault, or a connect error if the daemon is unreachable. The error from `socks`
+ * contains the password, so it is not attached as the cause.
+ */
+function tunnelError(message: string, hasReplied: boolean, name: string, addr: EntityAddr): Error {
   const unusable = (reason: string): Error => new ProxyError(`Cannot use the proxy ${name}: ${reason}`)
   if (/authentication/i.test(message)) return unusable('authentication failed; check USER:PASSWORD in the URL')
   if (/socks version/.test(message)) return unusable('it is not a SOCKS5 server')
-  if (!hasAnswered) return unusable(`${message}; check that it is running`)
+  if (!hasReplied) return unusable(`${message}; check that it is running`)
   // For a reply code that `socks` does not know, the name is "undefined".
   const reply = /rejected connection - (\w+)/.exec(message)?.[1]?.replace('undefined', 'unknown reply code') ?? message
   const code = REPLY_CODES[reply]

@@ -1,11 +1,18 @@
 import { redactKeys } from '@cephwire/codec'
 
-/** Hides cephx keys and the credentials in SOCKS URLs. */
+/** Userinfo of a URL with a password, up to the last `@` on the line: the password may contain spaces, `/` or `@`. */
+const URL_CREDENTIALS = /(?<=:\/\/)[^\s:/]{0,256}:[^\n]{0,1024}@/g
+/** Userinfo of a SOCKS URL, even if it is malformed or has no password. */
+const SOCKS_USERINFO = /(?<=socks\w{0,2}:\/\/)\S{1,1024}@/gi
+
+/** Redacts cephx keys and the credentials in URLs. */
 export function redactSecrets(text: string): string {
-  return redactKeys(text).replace(/(socks\w{0,2}:\/\/)\S{1,1024}@/gi, '$1***@')
+  const redacted = redactKeys(text)
+  if (!redacted.includes('://')) return redacted
+  return redacted.replace(URL_CREDENTIALS, '***@').replace(SOCKS_USERINFO, '***@')
 }
 
-/** Returns a copy of plain data (arrays, maps and object literals) in whose strings all secrets are hidden. */
+/** Returns a deep copy of plain data (arrays, maps and object literals) with the secrets in all strings redacted. */
 export function redactStrings<T>(data: T): T {
   if (typeof data === 'string') return redactSecrets(data) as T
   if (typeof data !== 'object' || data === null) return data

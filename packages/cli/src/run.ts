@@ -1,17 +1,18 @@
 import { parseFlags, withCephArgs } from './argparse/flags.js'
+import { clusterCommands, localCommands, socketCommands, tools } from './command-loaders.js'
 import { ExitCode, UsageError, failureOf } from './errors.js'
 import { withRedactedStderr, write } from './io.js'
-import { clusterCommands, isManagerCommand, localCommands, socketCommands, tools } from './own-commands.js'
+import { isLocalCommand, isManagerCommand } from './own-commands.js'
 import { version } from './version.js'
 import type { Flags } from './argparse/flags.js'
 import type { CommandLine } from './client.js'
+import type { ClusterCommand } from './command-loaders.js'
 import type { Io } from './io.js'
-import type { ClusterCommand } from './own-commands.js'
+import type { LocalCommandName } from './own-commands.js'
 
 /**
- * Runs one command line. Errors are reported on stderr, not thrown.
- *
- * @param argv without the program's name
+ * Runs one `cephwire` command line. Errors are reported on stderr, not thrown.
+ * @param argv the arguments, without the program name
  * @returns the exit code
  */
 export function run(argv: readonly string[], processIo: Io): Promise<number> {
@@ -19,7 +20,10 @@ export function run(argv: readonly string[], processIo: Io): Promise<number> {
   return reportingErrors(argv[0], io, () => dispatch(argv[0] === 'help' ? ['--help', ...argv.slice(1)] : argv, io))
 }
 
-/** @param name the command whose synopsis precedes a usage error */
+/**
+ * Runs a command, and converts an error into a message on stderr and an exit code.
+ * @param name the command whose synopsis precedes a usage error
+ */
 async function reportingErrors(name: string | undefined, io: Io, command: () => Promise<number>): Promise<number> {
   try {
     return await command()
@@ -35,17 +39,46 @@ async function reportingErrors(name: string | undefined, io: Io, command: () => 
   }
 }
 
-/** Loads only what the command line needs. The code for a session takes the longest. */
+/** Routes a command line to its handler. Handlers are loaded lazily, because loading the client dominates start-up. */
 async function dispatch(argv: readonly string[], io: Io): Promise<number> {
   if (argv[0] === '--completion') {
-    return (await import('./completion/completion.js')).answerCompletion(argv.slice(1), io)
+    return (await import('./completion/completion.js')).runCompletion(argv.slice(1), io)
   }
-  const local = argv.includes('rbd') && (await isForManager(argv)) ? undefined : await localCommandOf(argv)
-  if (local !== undefined) {
-    const { name, args } = local
-    if (Object.hasOwn(tools, name) || !asksForHelp(args)) return (await named(localCommands, name)!())(args, io)
+  const local = await findLocalCommand(argv)
+  return local === undefined ? runWithCephFlags(argv, io) : runLocalCommand(local, io)
+}
+
+/** A command that parses its own command line, such as `rados` or `decode`, with its arguments. */
+interface LocalInvocation {
+  readonly name: LocalCommandName
+  readonly argv: readonly string[]
+}
+
+/** Finds a local command on a command line. `rados` and `rbd` may follow their flags: `-c ceph.conf rados ls`. */
+async function findLocalCommand(argv: readonly string[]): Promise<LocalInvocation | undefined> {
+  if (argv.includes('rbd') && (await isForManager(argv))) return undefined
+  const [first = '', ...rest] = argv
+  if (isLocalCommand(first)) return { name: first, argv: rest }
+  if (!first.startsWith('-')) return undefined
+  for (const name of (['rados', 'rbd'] as const).filter(name => argv.includes(name))) {
+    const { extractToolArgv } = await import('./argparse/tool-line.js')
+    const toolArgv = await extractToolArgv(await tools[name](), argv)
+    if (toolArgv !== undefined) return { name, argv: toolArgv }
+  }
+  return undefined
+}
+
+async function runLocalCommand({ name, argv }: LocalInvocation, io: Io): Promise<number> {
+  // `rados` and `rbd` handle --help themselves, because they have a page for each subcommand.
+  if (!Object.hasOwn(tools, name) && hasHelpFlag(argv)) {
     return (await import('./commands/help.js')).printHelp(parseFlags([name]), io)
   }
+  const command = await localCommands[name]()
+  return command(argv, io)
+}
+
+/** Runs a command line that uses the flags of `ceph`: a cluster command, or a built-in command such as `top`. */
+async function runWithCephFlags(argv: readonly string[], io: Io): Promise<number> {
   const flags = parseFlags(withCephArgs(argv, io.env['CEPH_ARGS']))
   if (flags.version) {
     await write(io.stdout, `cephwire version ${version()}\n`)
@@ -55,16 +88,16 @@ async function dispatch(argv: readonly string[], io: Io): Promise<number> {
   const runOwn = (name: string, command: () => Promise<number>): Promise<number> =>
     runOwnCommand(name, { argv, flags }, io, command)
   if (flags.adminSocket !== undefined) return runOwn('daemon', async () => (await socketCommands.daemon())(flags, io))
-  const daemon = named(socketCommands, flags.rest[0])
+  const daemon = lookUp(socketCommands, flags.rest[0])
   if (daemon !== undefined) return runOwn(flags.rest[0]!, async () => (await daemon())(flags, io))
   const line = await (await import('./client.js')).commandLine(flags)
   if (flags.completion) return (await import('./completion/completion.js')).completion(line, io)
-  const own = named(clusterCommands, line.words[0])
-  if (own !== undefined) return runOwn(line.words[0]!, async () => (await own())(line, io))
+  const own = lookUp(clusterCommands, line.args[0])
+  if (own !== undefined) return runOwn(line.args[0]!, async () => (await own())(line, io))
   return (await cephCommandOf(line))(line, io)
 }
 
-/** Runs a command of this program that shares its flags with `ceph`, unless it would ignore one of them. */
+/** Runs a built-in command that uses the flags of `ceph`, after rejecting any flag that it would ignore. */
 function runOwnCommand(
   name: string,
   { argv, flags }: { readonly argv: readonly string[]; readonly flags: Flags },
@@ -78,46 +111,35 @@ function runOwnCommand(
   })
 }
 
-/** Whether a command line with the word `rbd` is a command of the manager. */
+/** Returns whether a command line that contains `rbd` is a manager command, such as `rbd task list`. */
 async function isForManager(argv: readonly string[]): Promise<boolean> {
   const { commandLine } = await import('./client.js')
   try {
-    return isManagerCommand((await commandLine(parseFlags(argv))).words)
+    return isManagerCommand((await commandLine(parseFlags(argv))).args)
   } catch {
-    // The flags are not valid for `ceph`. The command that the words select reports that, or accepts them.
+    // The flags are invalid for `ceph`. The selected command either reports that or accepts them.
     return isManagerCommand(argv)
   }
 }
 
-/** Returns the local command and its arguments. `rados` and `rbd` may follow their flags: `-c ceph.conf rados ls`. */
-async function localCommandOf(
-  argv: readonly string[]
-): Promise<{ readonly name: string; readonly args: readonly string[] } | undefined> {
-  const [first = '', ...rest] = argv
-  if (Object.hasOwn(localCommands, first)) return { name: first, args: rest }
-  if (!first.startsWith('-')) return undefined
-  for (const [name, load] of Object.entries(tools).filter(([name]) => argv.includes(name))) {
-    const { argumentsAround } = await import('./argparse/tool-line.js')
-    const args = await argumentsAround(await load(), argv)
-    if (args !== undefined) return { name, args }
-  }
-  return undefined
+/** Returns whether `-h` or `--help` occurs before any `--`. */
+function hasHelpFlag(argv: readonly string[]): boolean {
+  const dashes = argv.indexOf('--')
+  return argv.slice(0, dashes < 0 ? argv.length : dashes).some(arg => arg === '-h' || arg === '--help')
 }
 
-/** Whether the arguments of a local command ask for help. */
-function asksForHelp(args: readonly string[]): boolean {
-  const dashes = args.indexOf('--')
-  return args.slice(0, dashes < 0 ? args.length : dashes).some(arg => arg === '-h' || arg === '--help')
-}
-
-/** Returns the handler of a command line that `ceph` runs, too. @throws UsageError */
-async function cephCommandOf({ flags, words }: CommandLine): Promise<ClusterCommand> {
-  const [first] = words
+/**
+ * Loads the handler for a command line that is also valid for `ceph`.
+ *
+ * @throws UsageError for a local command that follows flags of `ceph`
+ */
+async function cephCommandOf({ flags, args }: CommandLine): Promise<ClusterCommand> {
+  const [first] = args
   if (flags.watch !== undefined) return (await import('./watch/log.js')).watchLog
   if (first === undefined) return (await import('./commands/interactive.js')).interactive
-  if (first === 'pg' && /^\d+\.[\da-f]+$/i.test(words[1] ?? '')) return clusterCommands.tell()
+  if (first === 'pg' && /^\d+\.[\da-f]+$/i.test(args[1] ?? '')) return clusterCommands.tell()
   if (first === 'help') return (_line, io) => printHelpOf(flags, io)
-  if (Object.hasOwn(localCommands, first) && !isManagerCommand(words)) {
+  if (isLocalCommand(first) && !isManagerCommand(args)) {
     throw new UsageError(`${first} does not take the flags of ceph; "cephwire ${first} --help" lists its own`)
   }
   return (await import('./commands/mon-command.js')).monCommand
@@ -129,6 +151,6 @@ async function printHelpOf(flags: Flags, io: Io): Promise<number> {
   return (await import('./commands/help.js')).printHelp({ ...flags, rest }, io)
 }
 
-function named<T>(table: Readonly<Record<string, T>>, word: string | undefined): T | undefined {
-  return word !== undefined && Object.hasOwn(table, word) ? table[word] : undefined
+function lookUp<T>(table: Readonly<Record<string, T>>, arg: string | undefined): T | undefined {
+  return arg !== undefined && Object.hasOwn(table, arg) ? table[arg] : undefined
 }

@@ -2,18 +2,21 @@ import { constants, promises as fs } from 'node:fs'
 import { dirname } from 'node:path'
 import type { FileHandle } from 'node:fs/promises'
 
-/** Matches `auth get`, `fs authorize`, `config-key dump`, `… peer_bootstrap create` and the like, also as JSON. */
+/**
+ * Pattern of commands that may print a secret, such as `auth get`, `fs authorize` and `config-key dump`, also as JSON.
+ */
 const SECRET_COMMAND = /auth|key|secret|passw|token|bootstrap/
-/** Links to the descriptors of this process, which no other user can plant. */
+/**
+ * Pattern of paths such as /dev/stdout: symlinks to this process's own descriptors, which no other user can replace.
+ */
 const OWN_DESCRIPTOR = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/self)\/fd\/\d+)$/
 
 /** Returns whether the output of a command may contain a key. */
-export const mayPrintSecret = (words: readonly string[]): boolean => words.some(word => SECRET_COMMAND.test(word))
+export const mayPrintSecret = (args: readonly string[]): boolean => args.some(arg => SECRET_COMMAND.test(arg))
 
 /**
- * Opens and truncates a file that is to hold a key. An existing file keeps its owner and mode, as with `ceph`.
- *
- * @param mode permissions of a new file
+ * Opens and truncates an output file that may receive a key. An existing file keeps its owner and mode, as with `ceph`.
+ * @param mode permissions of a newly created file
  * @throws Error for a symbolic link, a hard link, or another user's file in a world-writable directory such as /tmp
  */
 export async function openSecretFile(path: string, mode: number): Promise<FileHandle> {

@@ -6,20 +6,20 @@ import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
 import type { AddressInfo, Server, Socket } from 'node:net'
 
-/** A well-formed key of no cluster. */
+/** A well-formed cephx key that belongs to no cluster. */
 const KEY = 'AQBnu2VoAAAAABAAMDEyMzQ1Njc4OWFiY2RlZg=='
 const KEYRING = `[client.admin]\n\tkey = ${KEY}\n`
 
-/** What strangers say to whoever connects. */
-const strangers: Readonly<Record<string, (socket: Socket) => void>> = {
-  'says nothing': () => undefined,
+/** Behaviours of TCP peers that are not monitors, keyed by description. */
+const peers: Readonly<Record<string, (socket: Socket) => void>> = {
+  'stays silent': () => undefined,
   'sends garbage': socket => socket.write(Buffer.alloc(600, 0xaa)),
   'speaks HTTP': socket => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'),
   'speaks msgr1': socket => socket.write('ceph v027'),
   'speaks msgr2': socket => socket.write(Buffer.from('ceph v2\n\x10\0\x01\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0', 'latin1')),
-  'requires features of tomorrow': socket =>
+  'requires unknown features': socket =>
     socket.write(Buffer.from('ceph v2\n\x10\0\xff\0\0\0\0\0\0\0\xff\0\0\0\0\0\0\0', 'latin1')),
-  'hangs up': socket => socket.destroy()
+  'closes the connection': socket => socket.destroy()
 }
 
 function listen(greet: (socket: Socket) => void, sockets: Set<Socket>): Promise<Server> {
@@ -31,27 +31,27 @@ function listen(greet: (socket: Socket) => void, sockets: Set<Socket>): Promise<
   return new Promise(resolve => server.listen(0, '127.0.0.1', () => resolve(server)))
 }
 
-/** One line that says what is wrong and who knows more, no stack, no secret. */
+/** Asserts that stderr is one error line that suggests `cephwire doctor`, without a stack trace or the key. */
 function expectOneLine(text: string): void {
-  expect(text).to.match(/^Error [^\n]+ \(cephwire doctor finds out why\)\n$/)
+  expect(text).to.match(/^Error [^\n]+ \(run cephwire doctor to diagnose\)\n$/)
   expect(text).to.not.match(/\bat .*\.(?:ts|js):\d+/)
   expect(text).to.not.include(KEY)
 }
 
-describe('a peer that is no monitor', () => {
+describe('a peer that is not a monitor', () => {
   const file = temporaryDirectory()
   const sockets = new Set<Socket>()
   const servers: Server[] = []
-  // What is loaded on first use would count against the first peer.
+  // Loads the lazy modules first, so that loading does not count against the first test's time limit.
   before(() => run(['ping', 'osd.0'], fakeIo()))
   after(() => {
     for (const socket of sockets) socket.destroy()
     for (const server of servers) server.close()
   })
 
-  for (const [what, greet] of Object.entries(strangers)) {
+  for (const [behaviour, greet] of Object.entries(peers)) {
     for (const version of ['v1', 'v2']) {
-      it(`${what} where ${version} is asked: exit code 1 and one line, in time`, async () => {
+      it(`cephwire exits with 1 and one error line within the timeout if the ${version} peer ${behaviour}`, async () => {
         const server = await listen(greet, sockets)
         servers.push(server)
         const { port } = server.address() as AddressInfo
@@ -69,12 +69,12 @@ describe('a peer that is no monitor', () => {
   }
 })
 
-describe('a command line that cannot work', () => {
+describe('an invalid command line', () => {
   const file = temporaryDirectory()
   const good = (): string => file('good.keyring', KEYRING)
   const conf = (): string => file('good.conf', '[global]\nmon_host = v2:127.0.0.1:1\n')
 
-  const cases: readonly [title: string, args: () => readonly string[], exitCode: number, says: RegExp][] = [
+  const cases: readonly [title: string, args: () => readonly string[], exitCode: number, expected: RegExp][] = [
     ['a missing keyring', () => ['-c', conf(), '-k', file('absent')], 1, /No keyring for client.admin.*absent/],
     [
       'a malformed keyring',
@@ -88,30 +88,30 @@ describe('a command line that cannot work', () => {
       13,
       /EACCES.*client\.x.*client\.admin/
     ],
-    ['a name that is none', () => ['-c', conf(), '-k', good(), '-n', 'admin'], 1, /admin/],
-    ['a ceph.conf that is absent', () => ['-c', file('absent.conf'), '-k', good()], 1, /absent\.conf/],
-    ['a ceph.conf that is none', () => ['-c', file('bad.conf', '[global'), '-k', good()], 1, /bad\.conf:1/],
-    ['an input file that is absent', () => ['-c', conf(), '-i', file('absent.bin')], 1, /absent\.bin/],
-    ['an address that is none', () => ['-c', conf(), '-k', good(), '-m', '[v2:1.2.3.4:3300'], 1, /mon_host/]
+    ['an invalid entity name', () => ['-c', conf(), '-k', good(), '-n', 'admin'], 1, /admin/],
+    ['a missing ceph.conf', () => ['-c', file('absent.conf'), '-k', good()], 1, /absent\.conf/],
+    ['a malformed ceph.conf', () => ['-c', file('bad.conf', '[global'), '-k', good()], 1, /bad\.conf:1/],
+    ['a missing input file', () => ['-c', conf(), '-i', file('absent.bin')], 1, /absent\.bin/],
+    ['a malformed monitor address', () => ['-c', conf(), '-k', good(), '-m', '[v2:1.2.3.4:3300'], 1, /mon_host/]
   ]
-  for (const [title, args, exitCode, says] of cases) {
-    it(`tells ${title} in one line, exit code ${exitCode}`, async () => {
+  for (const [title, args, exitCode, expected] of cases) {
+    it(`cephwire reports ${title} in one line and exits with ${exitCode}`, async () => {
       const io = fakeIo()
       expect(await run([...args(), '--connect-timeout', '1', 'fsid'], io)).to.equal(exitCode)
       expect(io.stderr.text())
-        .to.match(says)
+        .to.match(expected)
         .and.match(/^Error[^\n]+\n$/)
       expect(io.stderr.text()).to.not.include(KEY)
     })
   }
 
-  it('takes words from CEPH_ARGS, behind its own', async () => {
+  it('--id in CEPH_ARGS overrides --id on the command line, as with ceph', async () => {
     const io = fakeIo({ env: { CEPH_ARGS: `-f json --id x` } })
     expect(await run(['-c', conf(), '-k', good(), '--id', 'admin', 'fsid'], io)).to.equal(13)
     expect(io.stderr.text()).to.include('client.x')
   })
 
-  it('warns of a key that others can see', async () => {
+  it('cephwire warns about --key on the command line without printing the key', async () => {
     const io = fakeIo()
     expect(await run(['-c', conf(), '--key', KEY, '--connect-timeout', '1', 'fsid'], io)).to.equal(1)
     expect(io.stderr.text())
@@ -123,7 +123,7 @@ describe('a command line that cannot work', () => {
     ['-f', 'bad', 'fsid'],
     ['--ms-mode', 'fast', 'fsid']
   ]) {
-    it(`refuses "${args.join(' ')}" as a usage error, exit code 2`, async () => {
+    it(`"cephwire ${args.join(' ')}" is a usage error with exit code 2`, async () => {
       const io = fakeIo()
       expect(await run(args, io)).to.equal(2)
       expect(io.stderr.text()).to.match(/^usage: /)
@@ -138,7 +138,7 @@ describe('a command line that cannot work', () => {
     [['ping', 'osd.0'], 1, '"ping" expects a monitor to ping; try "ping mon.<id>"\n'],
     [['daemon', 'mon.a'], 22, 'daemon requires at least 3 arguments\n']
   ] as const) {
-    it(`says of "${words.join(' ')}" what ceph says`, async () => {
+    it(`"cephwire ${words.join(' ')}" fails with the same message and exit code as ceph`, async () => {
       const io = fakeIo()
       expect(await run(words, io)).to.equal(exitCode)
       expect(io.stderr.text()).to.equal(text)
@@ -147,7 +147,7 @@ describe('a command line that cannot work', () => {
 })
 
 describe('cephwire without a cluster', () => {
-  it('prints its version and its help', async () => {
+  it('--version and -h work without a cluster', async () => {
     const version = fakeIo()
     expect(await run(['--version'], version)).to.equal(0)
     expect(version.stdout.text()).to.match(/^cephwire version \d+\.\d+\.\d+\n$/)

@@ -10,7 +10,7 @@ import type { TestCluster } from '@cephwire/test-monitor'
 
 const programs = programsOf(readFileSync(new URL('../../../docs/bastion.md', import.meta.url), 'utf8'))
 
-/** An SSH server that accepts any client. Prints its settings for the recipe, then each forwarded port. */
+/** Source of an SSH server that accepts any client. It prints its settings for the recipe, then each forwarded port. */
 const SSH_SERVER = `
 import { generateKeyPairSync } from 'node:crypto'
 import { createConnection } from 'node:net'
@@ -48,7 +48,9 @@ describe('the programs of docs/bastion.md', function () {
     expect(stdout).to.match(/^HEALTH_\w+\n$/)
   }
 
-  /** Runs a server while `use` runs, and returns its output. `use` gets the server's first line. */
+  /**
+   * Runs a server program for the duration of `use`, which receives its first output line. Returns the server's stdout.
+   */
   async function withServer(
     program: string,
     env: Record<string, string>,
@@ -67,17 +69,17 @@ describe('the programs of docs/bastion.md', function () {
     return (await ended).stdout
   }
 
-  it('are all run by this test', () => {
+  it('every program in docs/bastion.md has a test', () => {
     expect(programs).to.have.length(4)
   })
 
-  it('connect through SOCKS5', async () => {
+  it('the SOCKS5 example in docs/bastion.md connects through the proxy', async () => {
     const proxy = await startSocksServer()
     await expectHealth(socks!, { SOCKS_PORT: String(proxy.port) }).finally(() => proxy.close())
     expect(proxy.requests).to.not.deep.equal([])
   })
 
-  it('connect through ssh2', async () => {
+  it('the ssh2 example in docs/bastion.md connects through an SSH tunnel', async () => {
     const output = await withServer(SSH_SERVER, {}, async line => {
       const { port, key, hostKey } = JSON.parse(line) as Record<'port' | 'key' | 'hostKey', string>
       const identity = { SSH_USER: 'me', SSH_KEY_FILE: file('key', key), SSH_HOST_KEY: hostKey }
@@ -86,7 +88,7 @@ describe('the programs of docs/bastion.md', function () {
     expect(output).to.include('forwarded')
   })
 
-  it('connect through the WebSocket relay', async () => {
+  it('the WebSocket example in docs/bastion.md connects through the relay', async () => {
     await withServer(relay!, { CEPH_HOSTS: '127.0.0.1', PORT: '0' }, url =>
       expectHealth(webSocket!, { RELAY_URL: url })
     )

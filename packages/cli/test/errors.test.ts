@@ -5,14 +5,14 @@ import { expect } from 'chai'
 import { configMessage, failureOf, messageOf } from '../src/errors.js'
 
 describe('messageOf()', () => {
-  it('has flags where a library speaks of options', () => {
+  it('messageOf() replaces API option names with CLI flags', () => {
     const error = new Error('Give the option monHost, or secure for the option msMode. The option keyring takes a path')
     expect(messageOf(error)).to.equal('Give --mon-host, or secure for --ms-mode. --keyring takes a path')
   })
 })
 
 describe('failureOf()', () => {
-  it('is a refusal for an empty keyring, as for ceph', () => {
+  it('failureOf() maps an empty keyring to exit code 13, as ceph does', () => {
     const empty = thrown(() => Keyring.parse('').require({ type: EntityType.Client, id: 'admin' }))
     expect(failureOf(empty, 'connect')).to.include({ exitCode: 13 })
   })
@@ -27,16 +27,16 @@ function thrown(run: () => unknown): unknown {
 }
 
 describe('configMessage()', () => {
-  it('does not name a file or an option twice', () => {
+  it('configMessage() does not repeat a file or option name', () => {
     const missing = new ConfigError('No such configuration file: x.conf (given by options)', { file: 'x.conf' })
     expect(configMessage(missing)).to.equal('No such configuration file: x.conf')
     const fsid = new ConfigError('Expected a UUID as fsid (x.conf:2 [global])', { option: 'fsid' })
     expect(configMessage(fsid)).to.equal('Expected a UUID as fsid (x.conf:2 [global])')
   })
 
-  it('leaves a place that is said once', () => {
-    const place = { file: 'x.conf', line: 3, column: 1 }
-    expect(configMessage(new ConfigError('Not a section', place))).to.equal('Not a section (x.conf:3, column 1)')
+  it('configMessage() keeps a location that appears only once in the message', () => {
+    const location = { file: 'x.conf', line: 3, column: 1 }
+    expect(configMessage(new ConfigError('Not a section', location))).to.equal('Not a section (x.conf:3, column 1)')
     expect(configMessage(new ConfigError('"[" without its "]"', { option: 'mon_host', column: 1 }))).to.equal(
       '"[" without its "]" (mon_host, column 1)'
     )
@@ -45,13 +45,13 @@ describe('configMessage()', () => {
     )
   })
 
-  it('has the flag for the name that an option has in the API', () => {
+  it('configMessage() replaces the option name msMode with --ms-mode', () => {
     expect(configMessage(new ConfigError('Secure mode needs cephx', { option: 'msMode' }))).to.equal(
       'Secure mode needs cephx (--ms-mode)'
     )
   })
 
-  it('does not say that options were given as options', () => {
+  it('configMessage() drops the source "(options)" from the message', () => {
     expect(configMessage(new ConfigError('Expected a number as x (options)', { option: 'x' }))).to.equal(
       'Expected a number as x'
     )

@@ -2,7 +2,7 @@ import * as cli from '@cephwire/cli'
 import { expect } from 'chai'
 
 describe('@cephwire/cli', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/cli exports only run()', () => {
     expect(Object.keys(cli).sort()).to.deep.equal(['run'])
   })
 })

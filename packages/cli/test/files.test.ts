@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { expect } from 'chai'
 import { parseFlags } from '../src/argparse/flags.js'
-import { readInput, openSink, giveTo } from '../src/files.js'
+import { readInput, openSink, changeOwner } from '../src/files.js'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
 import type { Input } from '../src/io.js'
@@ -20,15 +20,15 @@ const failureOf = (stdin: Input, signal?: AbortSignal): Promise<unknown> =>
   readInput('-', { ...fakeIo(signal === undefined ? {} : { signal }), stdin }).catch((error: unknown) => error)
 
 describe('input from stdin', () => {
-  it('is refused when it does not end', async () => {
+  it('readInput() rejects stdin that exceeds 64 MiB', async () => {
     const error = await failureOf(endless())
     expect(error).to.include({
       code: 'ERR_CEPH_CLI_FILE',
-      message: "Can't open input file -: it is longer than 64 MiB"
+      message: "Can't open input file -: the input is larger than 64 MiB"
     })
   })
 
-  it('that fails is a file that cannot be read, unless a signal has ended it', async () => {
+  it('readInput() reports a stdin error as FileError, or as the abort reason after ^C', async () => {
     expect(await failureOf(cutOff())).to.have.property('code', 'ERR_CEPH_CLI_FILE')
     expect(await failureOf(cutOff(), AbortSignal.abort('stop'))).to.equal('stop')
   })
@@ -43,25 +43,25 @@ async function shown(args: readonly string[], isTTY: boolean, output: string, na
 }
 
 describe('output', () => {
-  it('cannot steer a terminal, nor can the name in front of it', async () => {
+  it('command output and its daemon name prefix are escaped on a terminal', async () => {
     expect(await shown([], true, 'a\u001bb', 'osd.\u001b: ')).to.equal('osd.\\u{1b}: a\\u{1b}b\n')
   })
 
-  it('that is JSON stays JSON on a terminal', async () => {
+  it('JSON output stays valid JSON when it is escaped for a terminal', async () => {
     expect(await shown(['-f', 'json'], true, '{"a":"\u009b"}')).to.equal('\n{"a":"\\u009b"}')
   })
 
-  it('for a program is what the cluster has sent', async () => {
+  it('command output to a pipe is not escaped', async () => {
     expect(await shown(['-f', 'json'], false, '{"a":"\u009b"}')).to.equal('\n{"a":"\u009b"}')
   })
 })
 
-describe('giveTo()', () => {
+describe('changeOwner()', () => {
   const file = temporaryDirectory()
 
-  it('gives a file to a user of this host', async () => {
+  it('changeOwner() sets the owner of a file to a local user', async () => {
     const handle = await open(file('out', ''), 'w')
-    await giveTo(handle, 'out', userInfo().username, undefined)
+    await changeOwner(handle, 'out', userInfo().username, undefined)
     expect((await handle.stat()).uid).to.equal(userInfo().uid)
     await handle.close()
   })
@@ -70,9 +70,9 @@ describe('giveTo()', () => {
     ['user', 'no-such-user', undefined],
     ['group', undefined, 'no-such-group']
   ] as const) {
-    it(`knows no ${what} that there is not, and closes the file`, async () => {
+    it(`changeOwner() rejects an unknown ${what} and closes the file`, async () => {
       const handle = await open(file('out', ''), 'w')
-      const error = await giveTo(handle, 'out', user, group).catch((error: unknown) => error)
+      const error = await changeOwner(handle, 'out', user, group).catch((error: unknown) => error)
       expect(error).to.include({ code: 'ERR_CEPH_CLI_FILE' })
       expect((error as Error).message).to.equal(
         `There is no ${what} no-such-${what} in /etc/${what === 'user' ? 'passwd' : 'group'}`

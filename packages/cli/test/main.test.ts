@@ -11,7 +11,7 @@ import type { TestCluster } from '@cephwire/test-monitor'
 
 const main = new URL('../src/main.ts', import.meta.url).pathname
 
-describe('The streams of the process', () => {
+describe('standard streams of the process', () => {
   const file = temporaryDirectory()
   const content = randomBytes(3_000_000)
   let cluster: TestCluster
@@ -25,7 +25,7 @@ describe('The streams of the process', () => {
   })
   after(() => cluster.destroy())
 
-  /** Runs a line of the shell, in which "$@" is `cephwire rados`. */
+  /** Runs a shell command in which "$@" expands to `cephwire rados`. */
   function shell(line: string): Promise<{ code: unknown; stderr: string }> {
     const node = [process.execPath, '--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript']
     return new Promise(resolve => {
@@ -35,19 +35,19 @@ describe('The streams of the process', () => {
     })
   }
 
-  it('add to a file that the shell has opened', async () => {
+  it('rados get appends to a file that the shell opened with >>', async () => {
     const path = file('out', Buffer.from('before'))
     expect(await shell(`"$@" -b 1M get object - >>${path}`)).to.deep.equal({ code: 0, stderr: '' })
     expect(readFileSync(path).equals(Buffer.concat([Buffer.from('before'), content]))).to.equal(true)
   })
 
-  it('fail the command when a file takes only a part of the last write', async () => {
+  it('rados get exits with 1 if its last write to a redirected file is short', async () => {
     const { code, stderr } = await shell(`ulimit -f 2000; "$@" get object - >${file('cut')}`)
     expect(stderr).to.include('File too large')
     expect(code).to.equal(1)
   })
 
-  it('do not take a directory for an empty input, which would empty the object', async () => {
+  it('rados put fails if stdin is a directory, instead of emptying the object', async () => {
     const { code, stderr } = await shell(`"$@" put object - <${dirname(file('in'))}`)
     expect(stderr).to.include('Is a directory')
     expect(code).to.equal(1)

@@ -9,7 +9,7 @@ import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { flagNames, spellings, takesValue } from '../src/argparse/flags.js'
 import { commandTable } from '../src/command-table.js'
-import { clusterCommands, localCommands, socketCommands, tools } from '../src/own-commands.js'
+import { clusterCommands, localCommands, socketCommands, tools } from '../src/command-loaders.js'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
 import { Assistant } from './support/mcp.js'
@@ -18,7 +18,7 @@ import type { OptionKind } from '@cephwire/internal'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { AnyTool } from '../src/argparse/tool-line.js'
 
-/** No run of this many characters of a key may appear in any output. */
+/** Minimum length of a key substring that counts as a leak. */
 const LEAK_LENGTH = 12
 
 const source = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
@@ -46,15 +46,15 @@ function eachOption(kinds: Readonly<Record<string, OptionKind>>, text: string): 
 }
 
 for (const keyType of ['aes', 'aes256k'] as const) {
-  describe(`A key of type ${keyType} in the wrong place`, function () {
+  describe(`a misplaced ${keyType} key`, function () {
     this.timeout(120_000).slow(20_000)
     const path = temporaryDirectory()
     const directory = process.cwd()
     let cluster: TestCluster
     let conf: string
-    /** The cluster's key, and one that it refuses. */
+    /** The cluster's admin key, and a key that the cluster rejects. */
     let keys: readonly string[]
-    /** The key alone, in the text of a keyring, and as a part of a name. */
+    /** Test inputs: a bare key, a keyring that contains a key, and an entity name that contains a key. */
     let texts: readonly string[]
     let published = ''
     const record = (message: unknown): void => void (published += inspect(message, { depth: 4, showHidden: true }))
@@ -105,7 +105,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     }
 
-    /** Runs a command line, and interrupts it once it prints or waits: servers and watchers never end by themselves. */
+    /** Runs a command line and asserts that no key leaks. Commands that never exit are interrupted after 100 ms. */
     async function tryLine(args: readonly string[], env: Record<string, string> = {}): Promise<void> {
       const interrupt = new AbortController()
       const isEndless = args.some(arg => /^(top|watch|serve|test-monitor|-W|--watch-channel)$/.test(arg))
@@ -115,14 +115,14 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       expectNoKey({ args, env }, io.stdout.text() + io.stderr.text())
     }
 
-    it('is found by this test where it is printed', async () => {
+    it('the leak detector finds the key that "auth get" prints', async () => {
       const error: unknown = await tryLine(['auth', 'get', 'client.admin']).catch((error: unknown) => error)
       expect(error).to.have.property('name', 'AssertionError')
       expect(channels).to.include('ceph:mon:hunt:attempt')
       expect(variables).to.include.members(['CEPH_ARGS', 'CEPH_CONF', 'CEPH_KEYRING', 'HOME'])
     })
 
-    it('does not leak from any option of connect()', async () => {
+    it('a key passed as any connect() option does not leak', async () => {
       for (const text of texts) {
         for (const options of [...eachOption(monClientOptionKinds, text), { [text]: 1 }])
           await tryConnect(connect, options)
@@ -131,7 +131,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     })
 
-    it('does not leak from any option of Ceph, in config, CEPH_ARGS or ceph.conf', async () => {
+    it('a key set as any Ceph option in config, CEPH_ARGS or ceph.conf does not leak', async () => {
       const names = [...(await loadOptions()).keys()]
       const resolved = (options: object, env = {}): Promise<string> =>
         resolveConfig({ conf, ...options }, env).then(printed, (error: unknown) => inspect(error, { showHidden: true }))
@@ -139,7 +139,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
         expectNoKey(name, await resolved({ config: { [name]: texts[i % texts.length] } }))
         expectNoKey(name, await resolved({}, { CEPH_ARGS: `--${name}=${keys[0]!}` }))
       }
-      // One file has all options, and loses each one that is refused, until it is accepted.
+      // Starts with all options in one file, and removes each rejected option until the file is accepted.
       for (let left = names; ;) {
         const file = path('all.conf', `[global]\n${left.map(name => `${name} = ${keys[0]!}\n`).join('')}`)
         expectNoKey('ceph.conf', await resolved({ conf: file }))
@@ -154,7 +154,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       await tryConnect(connect, { key: keys[0], config: { mon_host: '$key' } })
     })
 
-    it('does not leak from the errors of calls, or from the warnings of a keyring', async () => {
+    it('a key passed as an argument does not leak through errors or keyring warnings', async () => {
       const key = keys[0]!
       const client = await connect({ conf })
       const results = await Promise.allSettled([
@@ -181,7 +181,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
 
     const programs = [['status'], ['doctor'], ['doctor', '-f', 'json'], ['rados', 'lspools'], ['rbd', 'ls']]
 
-    it('does not leak from any environment variable', async () => {
+    it('a key set in any environment variable does not leak', async () => {
       for (const text of texts) {
         for (const variable of variables) {
           await tryConnect(connect, { env: { [variable]: text } })
@@ -192,13 +192,14 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     })
 
-    it('does not leak from any flag of cephwire, on the command line or in CEPH_ARGS', async () => {
+    it('a key passed to any cephwire flag, on the command line or in CEPH_ARGS, does not leak', async () => {
       const flags = [...flagNames.flatMap(name => spellings[name].slice(-1)), ...Object.keys(aliases), '--key']
-      const valued = flagNames.filter(takesValue).map(name => spellings[name].at(-1)!)
+      const valueFlags = flagNames.filter(takesValue).map(name => spellings[name].at(-1)!)
       for (const text of texts) {
         for (const flag of new Set(flags)) {
           await tryLine([`${flag}=${text}`, 'status'])
-          if (!valued.includes(flag as (typeof valued)[number]) && !(flag in aliases) && flag !== '--key') continue
+          if (!valueFlags.includes(flag as (typeof valueFlags)[number]) && !(flag in aliases) && flag !== '--key')
+            continue
           await tryLine([flag, text, 'doctor'])
           await tryLine(['--verbose', 'status'], { CEPH_ARGS: `${flag} ${text}` })
         }
@@ -212,12 +213,12 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     })
 
-    it('does not leak from any flag of rados and rbd', async () => {
+    it('a key passed to any rados or rbd flag does not leak', async () => {
       const lines = { rados: ['-p', 'rbd', 'stat', 'missing'], rbd: ['info', 'missing'] }
       for (const [name, load] of Object.entries(tools)) {
-        const { valued, switches }: AnyTool = await load()
+        const { valueFlags, booleanFlags }: AnyTool = await load()
         const flags = [
-          ...Object.values({ ...valued, ...switches }).map(all => all.at(-1)!),
+          ...Object.values({ ...valueFlags, ...booleanFlags }).map(all => all.at(-1)!),
           ...Object.keys(aliases),
           '--key'
         ]
@@ -227,7 +228,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     })
 
-    it('does not leak from the MCP server: through a flag, an argument, or a line that is truncated', async () => {
+    it('the MCP server does not leak a key from a flag, a tool argument or a truncated line', async () => {
       for (const text of texts) {
         for (const flag of ['--keyring', '--keyfile', '--conf', '--name', '--mon-host', '--key']) {
           const assistant = await Assistant.start(['-c', conf, `${flag}=${text}`])
@@ -235,10 +236,10 @@ for (const keyType of ['aes', 'aes256k'] as const) {
           await assistant.call('ceph', { command: 'osd pool get', arguments: { pool: text, var: 'size' } })
           await assistant.call('ceph_commands', { contains: text })
           await assistant.close()
-          expectNoKey(flag, assistant.said)
+          expectNoKey(flag, assistant.transcript)
         }
       }
-      // The keys begin in every fifth column around the edge of the screen.
+      // Starts the keys at every fifth column near the right edge, so that some are truncated.
       for (let indent = 100; indent < 220; indent += 5) {
         await run(['-c', conf, 'log', `${'.'.repeat(indent)} ${keys[0]!}`], fakeIo())
       }
@@ -250,7 +251,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       await assistant.call('doctor')
       await assistant.call('ceph', { command: 'log last 100' })
       await assistant.close()
-      expectNoKey('the log and the health checks', assistant.said)
+      expectNoKey('the log and the health checks', assistant.transcript)
       expect(text).to.include('(a key, hidden)')
     })
   })

@@ -6,7 +6,9 @@ import { temporaryDirectory } from './support/files.js'
 import { brokenOutput, fakeIo } from './support/io.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-/** Each command line with its exit code for a closed pipe, and its stdin. test/real/rbd.test.ts compares with Ceph's programs. */
+/**
+ * Command lines, each with its exit code on EPIPE and its stdin. test/real/rbd.test.ts compares with Ceph's programs.
+ */
 const commands: readonly (readonly [line: string, exitCode: number, stdin?: string | Buffer])[] = [
   ['-c CONF fsid', 0],
   ['-c CONF mon getmap -o -', 0],
@@ -25,7 +27,7 @@ const commands: readonly (readonly [line: string, exitCode: number, stdin?: stri
   ['rados -c CONF -p data getxattr object name', 1]
 ]
 
-describe('A command whose stdout fails', () => {
+describe('a command whose stdout fails', () => {
   const file = temporaryDirectory()
   let cluster: TestCluster
   let conf: string
@@ -42,13 +44,13 @@ describe('A command whose stdout fails', () => {
   after(() => cluster.destroy())
 
   for (const [line, closedPipeCode, input = ''] of commands) {
-    it(`${line}: exits with ${closedPipeCode} for a closed pipe, and with 1 for a full disk`, async () => {
+    it(`"cephwire ${line}" exits with ${closedPipeCode} if stdout is a closed pipe, and with 1 if the disk is full`, async () => {
       for (const [code, exitCode, message] of [
         ['EPIPE', closedPipeCode, closedPipeCode === 0 ? '' : 'Broken pipe'],
         ['ENOSPC', 1, 'No space left on device']
       ] as const) {
         const stdout = brokenOutput(code)
-        // stdin stays open until the write has failed, as that of a server does.
+        // stdin stays open until the write has failed, as it would for a real MCP server.
         const stdin = (async function* () {
           yield Buffer.from(input)
           if (line.endsWith('mcp')) await stdout.failed

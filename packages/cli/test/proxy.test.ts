@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { dirname } from 'node:path'
 import { run } from '@cephwire/cli'
 import { createTestMonitor } from '@cephwire/test-monitor'
@@ -6,10 +8,11 @@ import { commandLine, connectCluster } from '../src/client.js'
 import { parseFlags } from '../src/argparse/flags.js'
 import { Cluster } from '../src/mcp/cluster.js'
 import { resolveProxy } from '../src/proxy.js'
-import { diagnose, troubleOf } from './support/doctor.js'
+import { diagnose, problemOf } from './support/doctor.js'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
 import { startSocksServer } from './support/socks-server.js'
+import type { AddressInfo } from 'node:net'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { SocksServer } from './support/socks-server.js'
 
@@ -45,7 +48,7 @@ describe('--proxy and ALL_PROXY', () => {
     return { code, stdout: io.stdout.text(), stderr: io.stderr.text() }
   }
 
-  it('carries the connections to monitors and OSDs, wherever the setting is given', async () => {
+  it('monitor and OSD connections use the proxy from --proxy, ALL_PROXY or CEPH_ARGS', async () => {
     const ways = [
       [`--proxy ${proxy.url} rados -p data put x -`, {}],
       [`rados -p data put x - --proxy=${proxy.url.replace('socks5', 'socks5h')}`, { NO_PROXY: '*' }],
@@ -60,7 +63,7 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
-  it('fails every command at once if the proxy is down, although the cluster is reachable', async () => {
+  it('every command fails immediately if the proxy is down, even though the cluster is reachable', async () => {
     const lines = ['status', 'tell osd.0 version', 'ping mon.a', '-w', 'watch health', 'top', 'serve --port 0']
     for (const line of [...lines, 'rados lspools', 'rbd ls data']) {
       for (const ended of [
@@ -73,14 +76,14 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
-  it('carries the connection of mcp', async () => {
+  it('the MCP server connects through the proxy', async () => {
     const io = fakeIo()
     const mcp = new Cluster(await commandLine(parseFlags(['-c', conf, '--proxy', proxy.url, 'mcp'])), io)
     await mcp.connected(io.signal).finally(() => mcp.close())
     expect(proxy.requests).to.not.deep.equal([])
   })
 
-  it('reconnects an established client after a restart of the proxy', async () => {
+  it('an established client reconnects after the proxy restarts', async () => {
     const io = fakeIo()
     const line = await commandLine(parseFlags(['-c', conf, '--proxy', proxy.url]))
     const client = await connectCluster(line, io, { signal: io.signal, hunting: { interval: 200 } })
@@ -95,14 +98,14 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
-  it('connects directly with --proxy none or a matching NO_PROXY', async () => {
+  it('--proxy none or a matching NO_PROXY bypasses ALL_PROXY', async () => {
     const ALL_PROXY = proxy.url
     expect(await cephwire('--proxy none fsid', { ALL_PROXY })).to.include({ code: 0, stderr: '' })
     expect(await cephwire('fsid', { ALL_PROXY, no_proxy: 'localhost' })).to.include({ code: 0, stderr: '' })
     expect(proxy.requests).to.deep.equal([])
   })
 
-  it('matches NO_PROXY by address and CIDR range', () => {
+  it('NO_PROXY matches by address and by CIDR range', () => {
     const env = { ALL_PROXY: DEAD_PROXY, NO_PROXY: '.corp, 10.1.0.0/16,192.168.0.7,[fd00::1],fd01::/64,10.2.0.0/99' }
     const { isUsedFor } = resolveProxy(undefined, env, () => undefined)
     const direct = ['10.1.2.3', '192.168.0.7', 'fd00::1', 'fd01::9']
@@ -110,7 +113,7 @@ describe('--proxy and ALL_PROXY', () => {
     expect(hosts.filter(host => !isUsedFor({ type: 'msgr2', nonce: 0, host, port: 3300 }))).to.deep.equal(direct)
   })
 
-  it('warns once and connects directly if ALL_PROXY is an HTTP proxy', async () => {
+  it('an HTTP proxy in ALL_PROXY causes one warning and a direct connection', async () => {
     const ALL_PROXY = 'http://user:w0rd@127.0.0.1:1'
     const { code, stderr } = await cephwire('rados -p data put x -', { ALL_PROXY })
     expect(code).to.equal(0)
@@ -118,27 +121,91 @@ describe('--proxy and ALL_PROXY', () => {
     expect(await cephwire('fsid', { ALL_PROXY, NO_PROXY: '127.0.0.1' })).to.include({ code: 0, stderr: '' })
   })
 
-  it('keeps the proxy of the command line if CEPH_ARGS has --proxy none', async () => {
+  it('--proxy on the command line overrides --proxy none in CEPH_ARGS', async () => {
     const { stderr } = await cephwire(`--proxy ${DEAD_PROXY} fsid`, { CEPH_ARGS: '--proxy none' })
     expect(stderr).to.include('Cannot use the proxy')
   })
 
-  it('does not exempt IPv4 addresses for an IPv6 range in NO_PROXY', async () => {
+  it('an IPv6 range in NO_PROXY does not exempt IPv4 addresses', async () => {
     const { stderr } = await cephwire('fsid', { ALL_PROXY: DEAD_PROXY, NO_PROXY: '::/0' })
     expect(stderr).to.include('Cannot use the proxy')
   })
 
-  it('rejects credentials that are too long for SOCKS5', async () => {
+  it('--proxy rejects credentials that are too long for SOCKS5', async () => {
     const { port } = await socksServer({ credentials: `me:${PASSWORD}` })
     expect(await cephwire(`--proxy socks5://me:${'x'.repeat(256)}@127.0.0.1:${port} fsid`)).to.include({ code: 2 })
   })
 
-  it('hides the password of a misplaced URL in the report of doctor', async () => {
+  it('doctor redacts the password of a proxy URL that was passed to another flag', async () => {
     const { stdout } = await cephwire('-c socks5://me:w0rd@host doctor')
     expect(stdout).to.include('socks5://***@host').and.to.not.include('w0rd')
   })
 
-  it('refuses --proxy and other flags without effect in a line of stdin', async () => {
+  for (const url of [
+    'socks5://me:hunter2@host:1080',
+    'http://me:hunter2@host:3128',
+    'socks5://me:open sesame@host:1080',
+    'https://me:open s/es@me@proxy.example.com'
+  ]) {
+    it(`the password in ${url} is never printed, whichever argument it is passed as`, async () => {
+      const flags = ['-c', '-k', '-K', '-m', '-n', '--id', '--cluster', '-f', '-i', '--ms-mode', '--fsid', '--proxy']
+      const lines = [
+        ...flags.flatMap(flag => [`${flag} URL fsid`, `${flag} URL doctor`, `rados ${flag} URL lspools`]),
+        'URL',
+        'fsid URL',
+        'top URL',
+        'tell URL version',
+        'rados URL',
+        'rados lspools URL',
+        'rbd URL',
+        'rbd ls URL'
+      ]
+      for (const line of lines) {
+        const io = fakeIo({ env: { CEPH_CONF: conf } })
+        await run(
+          line.split(' ').map(arg => (arg === 'URL' ? url : arg)),
+          io
+        )
+        expect(io.stdout.text() + io.stderr.text(), line).to.not.match(/hunter2|\bopen s|:open|sesame|es@me/)
+      }
+    })
+  }
+
+  it('a misspelled --proxy is rejected before any connection is made', async () => {
+    let connections = 0
+    const server = createServer(socket => {
+      connections++
+      socket.destroy()
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const monitor = `-m v2:127.0.0.1:${(server.address() as AddressInfo).port} --connect-timeout 1`
+    try {
+      for (const flag of ['--pro', '--prox', '--prxy', '--porxy', '--proxyy', '--Proxy', '--proxy-url', '—proxy']) {
+        for (const command of [
+          'status',
+          'osd pool ls',
+          'tell osd.0 version',
+          'osd --help',
+          'rados lspools',
+          'rbd ls'
+        ]) {
+          for (const line of [`${command} ${flag} ${proxy.url}`, `${flag}=${proxy.url} ${command}`]) {
+            expect((await cephwire(`${monitor} ${line}`)).stderr, line).to.include(`${flag}; did you mean --proxy?`)
+          }
+        }
+      }
+      expect(await cephwire(`${monitor} status`, { CEPH_ARGS: `--prox ${proxy.url}` })).to.include({ code: 2 })
+      expect(connections).to.equal(0)
+    } finally {
+      server.close()
+    }
+  })
+
+  it('--prox after -- is an ordinary command argument', async () => {
+    expect((await commandLine(parseFlags(['log', '--', '--prox']))).args).to.deep.equal(['log', '--prox'])
+  })
+
+  it('interactive mode rejects --proxy and other flags that would have no effect', async () => {
     const io = fakeIo({
       env: { CEPH_CONF: conf },
       stdin: Buffer.from(`fsid --proxy ${DEAD_PROXY}\nfsid -n client.x\n`)
@@ -148,7 +215,7 @@ describe('--proxy and ALL_PROXY', () => {
     expect(io.stderr.text()).to.match(/--proxy cannot be used in interactive mode\n.*-n cannot be used/)
   })
 
-  it('rejects a malformed or unsupported proxy', async () => {
+  it('a malformed or non-SOCKS5 proxy URL is rejected', async () => {
     for (const url of ['', '127.0.0.1:1080', 'http://h:1', 'socks4://h:1', 'socks5://', 'socks5://u:1/w0rd@h']) {
       const { code, stderr } = await cephwire(`--proxy=${url} fsid`)
       expect(code, url).to.equal(2)
@@ -160,7 +227,7 @@ describe('--proxy and ALL_PROXY', () => {
     expect([code, stderr.slice(0, 24)]).to.deep.equal([1, 'Error: Invalid ALL_PROXY'])
   })
 
-  it('authenticates with the credentials of the URL, and never prints the password', async () => {
+  it("the proxy URL's credentials are used to authenticate, and the password is never printed", async () => {
     const { port } = await socksServer({ credentials: `me:${PASSWORD}` })
     const url = (user: string): string => `socks5://${user}:${encodeURIComponent(PASSWORD)}@127.0.0.1:${port}`
     expect(await cephwire(`--proxy ${url('me')} fsid`)).to.include({ code: 0, stdout: `${cluster.fsid}\n` })
@@ -174,25 +241,25 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
-  it('makes doctor probe through the proxy and name it', async () => {
+  it('doctor probes the monitors through the proxy and reports its address', async () => {
     const { checks } = await diagnose(['-c', conf, '--proxy', proxy.url])
-    const seen = `Connections go through ${proxy.url} (--proxy)`
-    expect(checks).to.deep.include({ check: 'proxy', result: 'ok', seen })
+    const summary = `Connections go through ${proxy.url} (--proxy)`
+    expect(checks).to.deep.include({ check: 'proxy', result: 'ok', summary })
     expect(checks.find(({ check }) => check === 'caps')?.result).to.equal('ok')
     // Both ports of the monitor, then the session.
     expect(proxy.requests.length).to.be.at.least(3)
   })
 
-  it('makes doctor blame the proxy, not the monitors, if the proxy is down', async () => {
+  it('doctor blames the proxy, not the monitors, if the proxy is down', async () => {
     const found = await diagnose(['-c', conf, '--proxy', DEAD_PROXY])
-    expect([found.exitCode, found.troubles]).to.deep.equal([1, ['proxy: proxy-unusable']])
-    expect(troubleOf(found, 'proxy').advice).to.include('  ssh -N -D 1080 BASTION')
+    expect([found.exitCode, found.problems]).to.deep.equal([1, ['proxy: proxy-unusable']])
+    expect(problemOf(found, 'proxy').advice).to.include('  ssh -N -D 1080 BASTION')
   })
 
-  it('makes doctor report a monitor that the proxy cannot reach', async () => {
+  it('doctor reports a monitor that the proxy cannot reach', async () => {
     for (const { url } of [proxy, await socksServer({ repliesEarly: true })]) {
       const found = await diagnose(['-c', conf, '-m', 'v2:127.0.0.1:1', '--proxy', url])
-      expect(found.troubles).to.deep.equal(['monitor: proxy-unreachable'])
+      expect(found.problems).to.deep.equal(['monitor: proxy-unreachable'])
     }
   })
 })

@@ -19,12 +19,14 @@ function quickStartOf(document: string): string[] {
 
 const STATUS = /HEALTH_OK[^]*mgr: x\(active[^]*3 osds: 3 up[^]*objects: 72 objects, 170 MiB[^]*96 active\+clean/
 
-/** The output of each line that ends by itself. A line of a README that is missing here fails its test. */
+/**
+ * Expected output of each quick-start command that exits on its own. A README command without an entry fails its test.
+ */
 const outputs: Readonly<Record<string, RegExp>> = {
   status: STATUS,
   '-c demo/ceph.conf status': STATUS,
   'top --help': /^usage: cephwire top/im,
-  doctor: /3 of 3 are up[^]*All is well/,
+  doctor: /3 of 3 are up[^]*No problems found/,
   'osd pool create k8s 32': /pool 'k8s' created/,
   'rados df': /^data +18 MiB +14 [^]*^total_objects +72$/m,
   'rados -p data ls': /^greeting$/m,
@@ -33,13 +35,13 @@ const outputs: Readonly<Record<string, RegExp>> = {
   '-c other.conf -k other.keyring mon dump -f json-pretty': /"name": "a"/
 }
 
-/** The output of each line that runs until ^C. */
+/** Expected output of each quick-start command that runs until ^C. */
 const endlessOutputs: Readonly<Record<string, RegExp>> = {
   top: /HEALTH_OK[^]*96 active\+clean/,
   'watch health': /health HEALTH_OK/
 }
 
-/** The output of the first program of each README that uses the demo's pools. */
+/** Expected output of the first program in each README that uses the demo pools. */
 const programOutputs: Readonly<Record<string, RegExp>> = {
   'README.md': /\nosdmap \d+\nrbd 3 32\nvms 3 32\ndata 3 32\n$/,
   'packages/rados/README.md': /^hello world\n11 bytes\n$/,
@@ -47,18 +49,18 @@ const programOutputs: Readonly<Record<string, RegExp>> = {
 }
 
 for (const document of ['README.md', 'packages/cephwire/README.md']) {
-  describe(`The quick start of ${document}, on the cluster that it starts`, () => {
+  describe(`the quick start of ${document}, run against its demo cluster`, () => {
     const path = temporaryDirectory()
     const lines = quickStartOf(document)
     const startLine = lines.find(line => line.startsWith('test-monitor'))!
     const env = { CEPH_CONF: path('demo/ceph.conf') }
     let stopCluster: () => Promise<void>
 
-    /** Splits a line, and moves the files that it names into the temporary directory. */
+    /** Splits a command line into arguments, mapping file names into the temporary directory. */
     const argsOf = (line: string): string[] =>
       line.split(' ').map(word => (/^(demo|other\.)/.test(word) ? path(word) : word))
 
-    /** Runs a line until it has printed a match. */
+    /** Starts a command line and waits until its output matches `ready`. */
     async function start(line: string, ready: RegExp): Promise<{ io: FakeIo; stop: () => Promise<void> }> {
       const interrupt = new AbortController()
       const io = fakeIo({ env, signal: interrupt.signal })
@@ -111,7 +113,7 @@ for (const document of ['README.md', 'packages/cephwire/README.md']) {
     })
 
     for (const line of new Set(lines.filter(line => line !== startLine))) {
-      it(`cephwire ${line} shows the demo cluster`, async () => {
+      it(`the quick-start command "cephwire ${line}" prints the expected output on the demo cluster`, async () => {
         if (line in special) return special[line]!()
         if (line in endlessOutputs) return (await start(line, endlessOutputs[line]!)).stop()
         expect(outputs).to.have.property(line)

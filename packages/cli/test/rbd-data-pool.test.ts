@@ -3,8 +3,8 @@ import { Rbd } from '@cephwire/rbd'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 
-describe('An image whose data pool has been deleted', () => {
-  it('is not reported as missing', async () => {
+describe('an image whose data pool has been deleted', () => {
+  it('opening or refreshing an image whose data pool was deleted rejects with ENODEV, not ENOENT', async () => {
     const cluster = await createTestMonitor({ osds: 1 })
     const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     try {

@@ -24,24 +24,24 @@ describe('-o FILE for a command that prints a key', () => {
   })
 
   const getKey = ['auth', 'get', 'client.admin']
-  async function save(words: readonly string[], path: string): Promise<{ code: number; stderr: string }> {
+  async function save(args: readonly string[], path: string): Promise<{ code: number; stderr: string }> {
     const io = fakeIo()
-    return { code: await run(['-c', conf, ...words, '-o', path], io), stderr: io.stderr.text() }
+    return { code: await run(['-c', conf, ...args, '-o', path], io), stderr: io.stderr.text() }
   }
 
-  it('creates the file with mode 0600, while other output follows the umask', async () => {
-    for (const [name, words, mode] of [
+  it('-o creates the file with mode 0600 for output that may contain a key, and follows the umask otherwise', async () => {
+    for (const [name, args, mode] of [
       ['get', getKey, 0o600],
       ['json', ['{"prefix": "auth ls"}'], 0o600],
       ['dump', ['config-key', 'dump'], 0o600],
       ['fsid', ['fsid'], 0o666]
     ] as const) {
-      expect(await save(words, file(name))).to.include({ code: 0 })
+      expect(await save(args, file(name))).to.include({ code: 0 })
       expect(fs.statSync(file(name)).mode & 0o777, name).to.equal(mode)
     }
   })
 
-  it('truncates an existing file', async () => {
+  it('"auth get -o" truncates an existing file', async () => {
     const path = file('existing', '#'.repeat(10_000))
     expect(await save(getKey, path)).to.include({ code: 0 })
     expect(fs.readFileSync(path, 'utf8')).to.include('key = ').and.not.include('#')
@@ -51,7 +51,7 @@ describe('-o FILE for a command that prints a key', () => {
     ['symbolic link', fs.symlinkSync],
     ['hard link', fs.linkSync]
   ] as const) {
-    it(`refuses a ${kind} and leaves its target unchanged`, async () => {
+    it(`"auth get -o" refuses a ${kind} and leaves its target unchanged`, async () => {
       const target = file(`target of ${kind}`, 'precious')
       link(target, file(kind))
       const { code, stderr } = await save(getKey, file(kind))
@@ -60,7 +60,7 @@ describe('-o FILE for a command that prints a key', () => {
     })
   }
 
-  it('writes to /dev/fd/N and /dev/null', async () => {
+  it('"auth get -o" can write to /dev/fd/N and /dev/null', async () => {
     const descriptor = fs.openSync(file('descriptor'), 'w')
     expect(await save(getKey, `/dev/fd/${descriptor}`)).to.include({ code: 0 })
     fs.closeSync(descriptor)

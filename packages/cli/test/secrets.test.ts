@@ -11,13 +11,13 @@ const main = new URL('../src/main.ts', import.meta.url).pathname
 const recorder = new URL('support/record-secrets.ts', import.meta.url).href
 const WRONG_KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
 
-/** What a program has printed, and the secrets that it has used. */
+/** Output of a CLI process, and the secrets that it passed to node:crypto. */
 interface Run {
   readonly output: Buffer
   readonly secrets: readonly Buffer[]
 }
 
-/** How often secrets show in bytes, in any of their spellings. */
+/** Counts the secrets that appear in the output as raw bytes, hex, base64 or decimal lists. */
 function found({ output, secrets }: Run): number {
   const spellings = secrets.flatMap(secret => [
     secret,
@@ -30,7 +30,7 @@ function found({ output, secrets }: Run): number {
   return spellings.filter(spelling => output.includes(spelling)).length
 }
 
-describe('The secrets of a run', function () {
+describe('secrets used by a cephwire process', function () {
   this.timeout(120_000).slow(30_000)
   const file = temporaryDirectory()
   let cluster: TestCluster
@@ -41,12 +41,12 @@ describe('The secrets of a run', function () {
   afterEach(() => cluster.monitor('a').faults.clear())
   after(() => cluster.destroy())
 
-  async function run(words: readonly string[], key = cluster.adminKey, heap = ''): Promise<Run> {
+  async function run(args: readonly string[], key = cluster.adminKey, heap = ''): Promise<Run> {
     const keyring = file('keyring', Buffer.from(`[client.admin]\n\tkey = ${key}\n`))
     const secrets = file('secrets', new Uint8Array(0))
     const conf = file('ceph.conf', Buffer.from(`[global]\nmon_host = ${cluster.monHost}\nkeyring = ${keyring}\n`))
     const flags = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--import', recorder]
-    const child = spawn(process.execPath, [...flags, main, '--conf', conf, '--connect-timeout', '1', ...words], {
+    const child = spawn(process.execPath, [...flags, main, '--conf', conf, '--connect-timeout', '1', ...args], {
       env: { ...process.env, CANARY_SECRETS: secrets, CANARY_HEAP: heap },
       stdio: ['ignore', 'pipe', 'pipe']
     })
@@ -57,29 +57,29 @@ describe('The secrets of a run', function () {
     return { output: Buffer.concat(output), secrets: used.map(line => Buffer.from(line, 'hex')) }
   }
 
-  it('are found by this test where they are printed', async () => {
+  it('the secret detector finds the key that "auth get" prints', async () => {
     expect(found(await run(['auth', 'get', 'client.admin']))).to.be.greaterThan(0)
   })
 
   const status = ['--verbose', 'status']
-  const cases: readonly (readonly [what: string, words: readonly string[], faults?: Faults, key?: string])[] = [
-    ['of a command that succeeds', status],
-    ['of a command that the cluster refuses', ['--verbose', 'osd', 'out', '7']],
-    ['of a key that is refused', status, {}, WRONG_KEY],
-    ['of a monitor with a wrong signature', status, { corruptFrame: 5 }],
-    ['of a monitor that breaks off', ['doctor'], { dropAfterFrame: 4 }]
+  const cases: readonly (readonly [what: string, args: readonly string[], faults?: Faults, key?: string])[] = [
+    ['of a successful command', status],
+    ['of a command that the cluster rejects', ['--verbose', 'osd', 'out', '7']],
+    ['after an authentication failure', status, {}, WRONG_KEY],
+    ['after a monitor sends a corrupt frame', status, { corruptFrame: 5 }],
+    ['of doctor after a monitor drops the connection', ['doctor'], { dropAfterFrame: 4 }]
   ]
-  for (const [what, words, faults = {}, key] of cases) {
-    it(`are not in the output ${what}`, async () => {
+  for (const [what, args, faults = {}, key] of cases) {
+    it(`no key or session secret appears in the output ${what}`, async () => {
       cluster.monitor('a').faults.set(faults)
-      const ran = await run(words, key)
+      const ran = await run(args, key)
       expect(ran.output.length).to.be.greaterThan(0)
       expect(ran.secrets.length).to.be.greaterThan(0)
       expect(found(ran)).to.equal(0)
     })
   }
 
-  it('are not on the heap as text: the key from the keyring', async () => {
+  it("the keyring's key does not remain on the heap as a string", async () => {
     const heap = file('heap', new Uint8Array(0))
     const { secrets } = await run(['fsid'], cluster.adminKey, heap)
     const snapshot = readFileSync(heap)

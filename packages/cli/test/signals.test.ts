@@ -13,28 +13,28 @@ describe('a signal', () => {
   const file = temporaryDirectory()
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`${signal} ends what waits for stdin, with the exit code of ^C`, async () => {
+    it(`${signal} interrupts a command that is waiting for stdin, with exit code 4`, async () => {
       const args = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
       const child = spawn(process.execPath, [...args, 'decode', 'entity_addr_t', file('addr', addr), '-'])
-      let told = ''
-      child.stderr.on('data', (chunk: Buffer) => (told += chunk.toString()))
-      // The first is printed when stdin is what comes next.
+      let stderr = ''
+      child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
+      // Once the first file has been printed, the command is waiting for stdin.
       await once(child.stdout, 'data')
       child.kill(signal)
       expect(await once(child, 'close')).to.deep.equal([4, null])
-      expect(told).to.equal('Interrupted\n')
+      expect(stderr).to.equal('Interrupted\n')
     })
   }
 
-  it('SIGINT ends a capture that goes on, behind what was said so far', async () => {
+  it('SIGINT stops decoding a live capture after printing the frames received so far', async () => {
     const args = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
     const child = spawn(process.execPath, [...args, 'decode', '--pcap', '-'])
-    let told = ''
-    child.stderr.on('data', (chunk: Buffer) => (told += chunk.toString()))
+    let stderr = ''
+    child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
     child.stdin.write(pcapOf(connection([['client', banner]]).map(init => packet(init))))
     expect(String((await once(child.stdout, 'data'))[0])).to.match(/ BANNER \[26\]\n$/)
     child.kill('SIGINT')
     expect(await once(child, 'close')).to.deep.equal([4, null])
-    expect(told).to.equal('Interrupted\n')
+    expect(stderr).to.equal('Interrupted\n')
   })
 })

@@ -12,7 +12,10 @@ interface Span {
 
 const [recipe] = programsOf(readFileSync(new URL('../../../docs/tracing.md', import.meta.url), 'utf8'))
 
-/** Serves two concurrent HTTP requests that use the cluster, and prints the spans of OpenTelemetry's in-memory exporter. */
+/**
+ * Source of a program that serves two concurrent HTTP requests using the cluster, and prints the recorded OpenTelemetry
+ * spans.
+ */
 const program = `
 import { once } from 'node:events'
 import { createRequire } from 'node:module'
@@ -68,7 +71,7 @@ describe('the OpenTelemetry recipe of docs/tracing.md', function () {
     }
   })
 
-  it('puts the spans of a command and of reads under the span of their own HTTP request', () => {
+  it('OpenTelemetry spans of commands and reads are children of their own HTTP request span', () => {
     for (const oid of ['greeting', 'missing']) {
       const children = childrenOf(httpSpan(`/${oid}`))
       const names = ['ceph:mon:command osd pool ls', 'ceph:rados:op read', 'ceph:rbd:op read']
@@ -78,12 +81,12 @@ describe('the OpenTelemetry recipe of docs/tracing.md', function () {
     }
   })
 
-  it('records the size of a read, and the errno of a failed one', () => {
+  it('an OpenTelemetry span records the size of a read, or the errno of a failed read', () => {
     expect(childrenOf(httpSpan('/greeting'))[1]!.attributes['ceph.bytesReceived']).to.be.above(0)
     expect(childrenOf(httpSpan('/missing'))[1]!.attributes).to.include({ 'error.type': 'ENOENT' })
   })
 
-  it('puts the operations on objects under the read of their image', () => {
+  it('OpenTelemetry spans of object ops are children of the span of their image read', () => {
     const imageRead = childrenOf(httpSpan('/greeting'))[2]!
     expect(imageRead.attributes).to.include({ 'ceph.image': 'rbd/debian', 'ceph.length': 512 })
     expect(childrenOf(imageRead).map(({ attributes }) => attributes['ceph.oid'])).to.satisfy((oids: string[]) =>

@@ -6,14 +6,18 @@ import { bundleProgram, writeProgram } from '@cephwire/tools/bundle'
 
 const own = join(import.meta.dirname, '../..')
 
-export interface Ended {
+export interface ProcessResult {
   readonly code: number | null
   readonly stdout: string
   readonly stderr: string
 }
 
-/** Runs a program to its end, with nothing on its stdin. */
-export async function ended(command: readonly string[], cwd: string, env: NodeJS.ProcessEnv): Promise<Ended> {
+/** Runs a program to completion with an empty stdin, and returns its exit code and output. */
+export async function runToExit(
+  command: readonly string[],
+  cwd: string,
+  env: NodeJS.ProcessEnv
+): Promise<ProcessResult> {
   const child = spawn(command[0]!, command.slice(1), { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] })
   let [stdout, stderr] = ['', '']
   child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()))
@@ -22,7 +26,7 @@ export async function ended(command: readonly string[], cwd: string, env: NodeJS
   return { code, stdout, stderr }
 }
 
-/** An environment in which there is nothing but Node, npm and a shell: no compiler, no Ceph, no configuration. */
+/** Creates an environment with only Node, npm and a shell on the PATH: no compiler, Ceph or configuration. */
 export function bareEnvironment(directory: string): NodeJS.ProcessEnv {
   const bin = join(directory, 'bin')
   mkdirSync(bin)
@@ -37,18 +41,18 @@ export function bareEnvironment(directory: string): NodeJS.ProcessEnv {
 }
 
 function which(name: string): string {
-  const found = process.env['PATH']!.split(delimiter).find(place => existsSync(join(place, name)))
-  if (found === undefined) throw new Error(`There is no ${name}`)
+  const found = process.env['PATH']!.split(delimiter).find(directory => existsSync(join(directory, name)))
+  if (found === undefined) throw new Error(`${name} is not on the PATH`)
   return join(found, name)
 }
 
-/** Packs the program, made now, and installs the tarball in an empty folder, with no registry in reach. */
+/** Builds and packs the program, installs the tarball offline into an empty folder, and returns that folder. */
 export async function install(directory: string, env: NodeJS.ProcessEnv): Promise<string> {
   const [fresh, folder] = [join(directory, 'fresh'), join(directory, 'empty')]
   const left = new Set(['node_modules', 'bundle', 'test', 'out-tsc'])
   cpSync(own, fresh, { recursive: true, filter: path => dirname(path) !== own || !left.has(basename(path)) })
   writeProgram(await bundleProgram(), join(fresh, 'bundle'))
-  await succeeded(['npm', 'pack', '--ignore-scripts', '--pack-destination', directory, fresh], directory, env)
+  await runOrThrow(['npm', 'pack', '--ignore-scripts', '--pack-destination', directory, fresh], directory, env)
   mkdirSync(folder)
   writeFileSync(join(folder, 'package.json'), '{ "private": true }\n')
   const tarball = join(
@@ -56,11 +60,11 @@ export async function install(directory: string, env: NodeJS.ProcessEnv): Promis
     readdirSync(directory).find(name => name.endsWith('.tgz'))!
   )
   const flags = ['--offline', '--ignore-scripts', '--no-audit', '--no-fund', '--no-package-lock']
-  await succeeded(['npm', 'install', ...flags, tarball], folder, env)
+  await runOrThrow(['npm', 'install', ...flags, tarball], folder, env)
   return folder
 }
 
-async function succeeded(command: readonly string[], cwd: string, env: NodeJS.ProcessEnv): Promise<void> {
-  const { code, stderr } = await ended(command, cwd, env)
+async function runOrThrow(command: readonly string[], cwd: string, env: NodeJS.ProcessEnv): Promise<void> {
+  const { code, stderr } = await runToExit(command, cwd, env)
   if (code !== 0) throw new Error(stderr)
 }

@@ -1,8 +1,8 @@
 import { UsageError } from '../errors.js'
 import type { LogLevel } from '@cephwire/mon-client'
 
-/** Flags with a value, by their names in {@link Flags}. */
-const valued = {
+/** Spellings of the flags that take a value, keyed by flag name. */
+const valueFlags = {
   inFile: ['-i', '--in-file'],
   outFile: ['-o', '--out-file'],
   setUser: ['--setuser'],
@@ -21,8 +21,8 @@ const valued = {
   proxy: ['--proxy']
 } as const
 
-/** Flags without a value. */
-const switches = {
+/** Spellings of the boolean flags, keyed by flag name. */
+const booleanFlags = {
   completion: ['--completion'],
   help: ['-h', '--help'],
   status: ['-s', '--status'],
@@ -38,19 +38,19 @@ const switches = {
   block: ['--block']
 } as const
 
-export const spellings = { ...valued, ...switches }
+export const spellings = { ...valueFlags, ...booleanFlags }
 export type FlagName = keyof typeof spellings
 
 export const flagNames = Object.keys(spellings) as readonly FlagName[]
 
-export function takesValue(name: FlagName): name is keyof typeof valued {
-  return Object.hasOwn(valued, name)
+export function takesValue(name: FlagName): name is keyof typeof valueFlags {
+  return Object.hasOwn(valueFlags, name)
 }
 
-/** Levels of the cluster log. Each has a flag. */
+/** Cluster log levels. Each level has a `--watch-LEVEL` flag. */
 export const logLevels = ['debug', 'info', 'sec', 'warn', 'error'] as const satisfies readonly LogLevel[]
 
-/** Values of -f. */
+/** Allowed values of `-f`/`--format`. */
 export const formats = ['json', 'json-pretty', 'xml', 'xml-pretty', 'plain', 'yaml'] as const
 export type Format = (typeof formats)[number]
 
@@ -58,60 +58,59 @@ export function isJson(format: Format | undefined): boolean {
   return format === 'json' || format === 'json-pretty'
 }
 
-/** Values of --ms-mode. */
+/** Allowed values of `--ms-mode`. */
 export const msModes = ['legacy', 'crc', 'secure', 'prefer-crc', 'prefer-secure'] as const
 
-/** What -w, -W and --watch-… ask for. */
+/** Cluster log filter selected by `-w`, `-W` and `--watch-LEVEL`. */
 interface WatchFlags {
   readonly level: LogLevel
-  /** `*` for all. */
+  /** Log channel to follow, or `*` for all channels. */
   readonly channel: string
 }
 
-/** The flags for this program. Others belong to the configuration or to the command. */
+/** Parsed flags of the `ceph` CLI. Configuration options and command arguments are left in `rest`. */
 export interface Flags {
   readonly help: boolean
   readonly version: boolean
   readonly verbose: boolean
   readonly status: boolean
-  /** Whether to print the words that can follow, instead of running the command. */
+  /** Whether to print shell completions instead of running the command. */
   readonly completion: boolean
-  /** Whether to wait until a scrub has finished. */
+  /** Whether to wait until a requested scrub has finished (`--block`). */
   readonly block: boolean
   readonly watch: WatchFlags | undefined
-  /** The socket of a daemon that gets the command. */
+  /** Path of the admin socket to send the command to (`--admin-daemon`). */
   readonly adminSocket: string | undefined
   readonly inFile: string | undefined
   readonly outFile: string | undefined
-  /** Owner of the file of -o. */
+  /** User who will own the `-o` output file. */
   readonly setUser: string | undefined
   readonly setGroup: string | undefined
-  /** A file on the daemon's host where the daemon writes its output. */
+  /** Path on the daemon's host to which the daemon writes its output. */
   readonly daemonOutputFile: string | undefined
   readonly format: Format | undefined
   readonly msMode: (typeof msModes)[number] | undefined
   /** URL of a SOCKS5 proxy, or `none` to ignore ALL_PROXY. May contain a password. */
   readonly proxy: string | undefined
-  /** Seconds. */
+  /** Connect timeout in seconds. */
   readonly connectTimeout: number | undefined
-  /** Seconds between two runs of a polling command. Without a positive number it runs once. */
+  /** Interval of a polling command such as `iostat`, in seconds. With zero or less, the command runs once. */
   readonly period: number
-  /** Flags about the cluster and the client's name, for parseCephArgs(). */
+  /** The `--conf`, `--id`, `--name` and `--cluster` flags, normalized for parseCephArgs(). */
   readonly connection: readonly string[]
-  /** All other words in order, with `--` and everything after it. */
+  /** Remaining arguments in their original order, including `--` and everything after it. */
   readonly rest: readonly string[]
 }
 
-/** Flags for parseCephArgs(). For `ceph`, --name wins over --id wherever it stands, so it comes later. */
-const connecting: readonly FlagName[] = ['conf', 'id', 'name', 'cluster']
+/** Flags passed on to parseCephArgs(). In `ceph`, `--name` overrides `--id` regardless of order, so it comes later. */
+const connectionFlags: readonly FlagName[] = ['conf', 'id', 'name', 'cluster']
 
 /**
- * Takes this program's flags out of a command line. If a flag is given twice, the last one counts.
- *
- * @throws UsageError
+ * Extracts the flags of the `ceph` CLI from a command line. If a flag is repeated, the last value wins.
+ * @throws UsageError for a missing or invalid value, or an ambiguous abbreviation
  */
-export function parseFlags(args: readonly string[]): Flags {
-  const { given, rest } = takeFlags(args)
+export function parseFlags(argv: readonly string[]): Flags {
+  const { given, rest } = splitFlags(argv)
   const last = (name: FlagName): string | undefined => given.findLast(flag => flag.name === name)?.value
   const has = (name: FlagName): boolean => last(name) !== undefined
   return {
@@ -131,20 +130,23 @@ export function parseFlags(args: readonly string[]): Flags {
     format: oneOf('format', formats, last('format')),
     msMode: msModeOf(given),
     proxy: last('proxy'),
-    connectTimeout: number('connectTimeout', 'int', /^\d{1,9}$/, last('connectTimeout')),
-    period: number('period', 'float', /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i, last('period')) ?? 1,
-    connection: connecting.flatMap(name => (has(name) ? [`--${name}=${last(name)!}`] : [])),
+    connectTimeout: parseNumber('connectTimeout', 'int', /^\d{1,9}$/, last('connectTimeout')),
+    period: parseNumber('period', 'float', /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i, last('period')) ?? 1,
+    connection: connectionFlags.flatMap(name => (has(name) ? [`--${name}=${last(name)!}`] : [])),
     rest
   }
 }
 
-/** Returns the names of the flags on a command line. @throws UsageError */
-export function givenFlags(args: readonly string[]): readonly FlagName[] {
-  return takeFlags(args).given.map(({ name }) => name)
+/**
+ * Returns the names of the flags that occur on a command line.
+ * @throws UsageError
+ */
+export function givenFlags(argv: readonly string[]): readonly FlagName[] {
+  return splitFlags(argv).given.map(({ name }) => name)
 }
 
-/** Returns the last --ms-mode. No later mode replaces `secure`, which may come from CEPH_ARGS. */
-function msModeOf(given: readonly Given[]): Flags['msMode'] {
+/** Returns the last `--ms-mode`, except that `secure`, which may come from CEPH_ARGS, is never overridden. */
+function msModeOf(given: readonly FlagValue[]): Flags['msMode'] {
   const modes = given.filter(({ name }) => name === 'msMode').map(({ value }) => oneOf('msMode', msModes, value))
   return modes.includes('secure') ? 'secure' : modes.at(-1)
 }
@@ -155,114 +157,120 @@ function watchFlags(has: (name: FlagName) => boolean, channel: string | undefine
   return { level: level ?? 'info', channel: channel || 'cluster' }
 }
 
-function oneOf<T extends string>(name: FlagName, known: readonly T[], value: string | undefined): T | undefined {
-  const found = known.find(one => one === value)
+function oneOf<T extends string>(name: FlagName, choices: readonly T[], value: string | undefined): T | undefined {
+  const found = choices.find(choice => choice === value)
   if (value === undefined || found !== undefined) return found
-  throw wrong(name, `invalid choice: '${value}' (choose from '${known.join("', '")}')`)
+  throw flagError(name, `invalid choice: '${value}' (choose from '${choices.join("', '")}')`)
 }
 
-function number(name: FlagName, type: string, pattern: RegExp, value: string | undefined): number | undefined {
+function parseNumber(name: FlagName, type: string, pattern: RegExp, value: string | undefined): number | undefined {
   if (value === undefined || pattern.test(value)) return value === undefined ? undefined : Number(value)
-  throw wrong(name, `invalid ${type} value: '${value}'`)
+  throw flagError(name, `invalid ${type} value: '${value}'`)
 }
 
-/** In the words of Python's argparse: `argument -f/--format: …` */
-function wrong(name: FlagName, what: string): UsageError {
-  return new UsageError(`argument ${spellings[name].join('/')}: ${what}`)
+/** Creates a usage error in the format of Python's argparse: `argument -f/--format: …`. */
+function flagError(name: FlagName, message: string): UsageError {
+  return new UsageError(`argument ${spellings[name].join('/')}: ${message}`)
 }
 
 const bySpelling: ReadonlyMap<string, FlagName> = new Map(
   flagNames.flatMap(name => spellings[name].map(spelling => [spelling, name] as const))
 )
 
-/** A word that is a flag. */
-interface Found {
+/** A command-line argument that was recognized as a flag. */
+interface FlagMatch {
   readonly name: FlagName
-  /** Text in the same word: `json` in `-fjson` and `--format=json`. */
+  /** Value attached to the flag: `json` in `-fjson` and in `--format=json`. */
   readonly value: string | undefined
-  /** Whether that text may be more switches: `-sv`. */
+  /** Whether the attached value may be further bundled short flags, as in `-sv`. */
   readonly bundle: boolean
 }
 
-interface Given {
+interface FlagValue {
   readonly name: FlagName
   readonly value: string
 }
 
 /**
- * Reads flags like Python's argparse, which `ceph` uses: they can stand anywhere, with the value in the same word or in
- * the next one. Switches can be bundled and long flags shortened. `--` ends the flags.
+ * Separates flags from other arguments like Python's argparse, which `ceph` uses. Flags may appear anywhere, with the
+ * value attached or in the next argument. Short flags can be bundled and long flags abbreviated. `--` ends the flags.
  */
-function takeFlags(words: readonly string[]): { readonly given: readonly Given[]; readonly rest: readonly string[] } {
-  const given: Given[] = []
-  const dashes = words.indexOf('--')
-  const end = dashes < 0 ? words.length : dashes
+function splitFlags(args: readonly string[]): {
+  readonly given: readonly FlagValue[]
+  readonly rest: readonly string[]
+} {
+  const given: FlagValue[] = []
+  const dashes = args.indexOf('--')
+  const end = dashes < 0 ? args.length : dashes
   const rest: string[] = []
   for (let i = 0; i < end; i++) {
-    let found = findFlag(words[i]!)
-    if (found === undefined) rest.push(words[i]!)
+    let found = findFlag(args[i]!)
+    if (found === undefined) rest.push(args[i]!)
     while (found !== undefined) {
-      const { name, value, bundle }: Found = found
+      const { name, value, bundle }: FlagMatch = found
       found = undefined
       if (!takesValue(name)) {
         given.push({ name, value: '' })
         if (value === undefined) continue
         const next = bundle ? bySpelling.get(`-${value[0]!}`) : undefined
-        if (next === undefined) throw wrong(name, `ignored explicit argument '${value}'`)
+        if (next === undefined) throw flagError(name, `ignored explicit argument '${value}'`)
         found = { name: next, value: value.length > 1 ? value.slice(1) : undefined, bundle }
       } else if (value !== undefined) {
         given.push({ name, value })
       } else {
-        if (i + 1 >= end || looksLikeFlag(words[i + 1]!)) throw wrong(name, 'expected one argument')
-        given.push({ name, value: words[++i]! })
+        if (i + 1 >= end || looksLikeFlag(args[i + 1]!)) throw flagError(name, 'expected one argument')
+        given.push({ name, value: args[++i]! })
       }
     }
   }
-  return { given, rest: [...rest, ...words.slice(end)] }
+  return { given, rest: [...rest, ...args.slice(end)] }
 }
 
-/** Flags that `ceph` does not have. They must be spelled out, so that its abbreviations stay unambiguous. */
-const unabbreviated: readonly FlagName[] = ['msMode', 'proxy']
+/** Flags that `ceph` lacks. They cannot be abbreviated, so that abbreviations valid for `ceph` stay unambiguous. */
+const exactOnlyFlags: readonly FlagName[] = ['msMode', 'proxy']
 
-function findFlag(word: string): Found | undefined {
-  if (!word.startsWith('-') || word === '-') return undefined
-  const exact = bySpelling.get(word)
+function findFlag(arg: string): FlagMatch | undefined {
+  if (!arg.startsWith('-') || arg === '-') return undefined
+  const exact = bySpelling.get(arg)
   if (exact !== undefined) return { name: exact, value: undefined, bundle: false }
-  const equals = word.indexOf('=')
-  const flag = equals < 0 ? word : word.slice(0, equals)
-  const value = equals < 0 ? undefined : word.slice(equals + 1)
+  const equals = arg.indexOf('=')
+  const flag = equals < 0 ? arg : arg.slice(0, equals)
+  const value = equals < 0 ? undefined : arg.slice(equals + 1)
   const named = equals < 0 ? undefined : bySpelling.get(flag)
   if (named !== undefined) return { name: named, value, bundle: false }
-  if (!word.startsWith('--')) {
-    const short = bySpelling.get(word.slice(0, 2))
-    return short && { name: short, value: word.slice(2), bundle: true }
+  if (!arg.startsWith('--')) {
+    const short = bySpelling.get(arg.slice(0, 2))
+    return short && { name: short, value: arg.slice(2), bundle: true }
   }
-  const longer = [...bySpelling].filter(
-    ([spelling, name]) => !unabbreviated.includes(name) && spelling.startsWith(flag)
+  const matches = [...bySpelling].filter(
+    ([spelling, name]) => !exactOnlyFlags.includes(name) && spelling.startsWith(flag)
   )
-  if (longer.length > 1) {
-    throw new UsageError(`ambiguous option: ${word} could match ${longer.map(([spelling]) => spelling).join(', ')}`)
+  if (matches.length > 1) {
+    throw new UsageError(`ambiguous option: ${arg} could match ${matches.map(([spelling]) => spelling).join(', ')}`)
   }
-  const [only] = longer
+  const [only] = matches
   return only && { name: only[1], value, bundle: false }
 }
 
-/** Numbers and text with spaces are values, even if they start with a dash. */
-function looksLikeFlag(word: string): boolean {
-  if (!word.startsWith('-') || word === '-') return false
-  return findFlag(word) !== undefined || !/^-\d+$|^-\d*\.\d+$|\s/.test(word)
+/** Returns whether an argument is a flag. Negative numbers and text with spaces are values, despite a leading dash. */
+function looksLikeFlag(arg: string): boolean {
+  if (!arg.startsWith('-') || arg === '-') return false
+  return findFlag(arg) !== undefined || !/^-\d+$|^-\d*\.\d+$|\s/.test(arg)
 }
 
 /**
- * Adds the words of CEPH_ARGS. As for `ceph` they come last, so they win. They stay before `injectargs` and `--`, after which
- * `--ms-mode secure` or `--id` would be an argument of the command, and have no effect on the connection. `--proxy`
- * is the exception: it is not a flag of `ceph`, and the environment must not take a command off the proxy that it names.
+ * Merges CEPH_ARGS into a command line. As with `ceph`, its arguments come last and therefore win. They are inserted
+ * before `injectargs` and `--`, after which `--ms-mode secure` or `--id` would be a command argument with no effect on
+ * the connection.
+ *
+ * `--proxy` is the exception: `ceph` has no such flag, and the environment must not override a proxy that is named on
+ * the command line.
  */
 export function withCephArgs(argv: readonly string[], cephArgs = ''): readonly string[] {
-  const words = cephArgs.split(/\s+/).filter(word => word !== '')
-  const more = words.filter((word, i) => !word.includes('--admin-socket') && words[i - 1] !== '--admin-socket')
-  const end = argv.findIndex(word => word === 'injectargs' || word === '--')
+  const args = cephArgs.split(/\s+/).filter(arg => arg !== '')
+  const envArgs = args.filter((arg, i) => !arg.includes('--admin-socket') && args[i - 1] !== '--admin-socket')
+  const end = argv.findIndex(arg => arg === 'injectargs' || arg === '--')
   const at = end < 0 ? argv.length : end
-  const proxy = more.length === 0 ? undefined : takeFlags(argv).given.findLast(({ name }) => name === 'proxy')
-  return argv.toSpliced(at, 0, ...more, ...(proxy === undefined ? [] : [`--proxy=${proxy.value}`]))
+  const proxy = envArgs.length === 0 ? undefined : splitFlags(argv).given.findLast(({ name }) => name === 'proxy')
+  return argv.toSpliced(at, 0, ...envArgs, ...(proxy === undefined ? [] : [`--proxy=${proxy.value}`]))
 }

@@ -1,29 +1,28 @@
 import { UsageError } from '../errors.js'
 
-/** Where a server of this program listens; undefined for what is not said. */
+/** Address that a server command binds to. A part that was not specified is undefined. */
 interface ListenAddress {
   readonly host: string | undefined
   readonly port: number | undefined
 }
 
 /**
- * Reads `--listen` with `PORT`, `ADDRESS`, `ADDRESS:PORT` or `[ADDRESS]:PORT`, and `--port PORT`.
- *
- * @throws UsageError
+ * Parses `--listen` (`PORT`, `ADDRESS`, `ADDRESS:PORT` or `[ADDRESS]:PORT`) and `--port PORT`, which takes precedence.
+ * @throws UsageError for a malformed address or a port above 65535
  */
 export function listenAddress(
   command: string,
   { listen = '', port }: { readonly listen?: string; readonly port?: string }
 ): ListenAddress {
   const parts = /^(?:(?<only>\d+)|(?:(?<host>\[[\da-f:.]+\]|[^:[\]]+)(?::(?<port>\d+))?)?)$/i.exec(listen)?.groups
-  const said = parts?.['only'] ?? parts?.['port']
-  if (parts === undefined || Number(said ?? 0) > 65_535) {
+  const listenPort = parts?.['only'] ?? parts?.['port']
+  if (parts === undefined || Number(listenPort ?? 0) > 65_535) {
     throw new UsageError(`${command}: --listen takes PORT, ADDRESS or ADDRESS:PORT, not ${listen}`)
   }
   if (port !== undefined && !(/^\d{1,5}$/.test(port) && Number(port) <= 65_535)) {
     throw new UsageError(`${command}: --port takes a number from 0 to 65535`)
   }
-  const chosen = port ?? said
+  const chosen = port ?? listenPort
   return {
     host: parts['host']?.replace(/^\[|\]$/g, ''),
     port: chosen === undefined ? undefined : Number(chosen)

@@ -15,20 +15,19 @@ type ValueOf<Flag> = Flag extends { readonly value: readonly (infer Choice)[] }
     ? string
     : true
 
-/** The parsed arguments of a command of this program. */
+/** Parsed flags and positional arguments of a built-in command. */
 interface OwnArguments<Command extends keyof Table> {
   readonly values: { readonly [Name in keyof Table[Command]['flags']]?: ValueOf<Table[Command]['flags'][Name]> }
-  readonly words: readonly string[]
+  readonly positionals: readonly string[]
 }
 
 /**
- * Parses the flags that only this command has.
- *
- * @throws UsageError
+ * Parses the flags that the command table defines for a built-in command.
+ * @throws UsageError for an unknown or repeated flag, an invalid choice, or a cephx key given as a value
  */
 export function parseOwnFlags<Command extends keyof Table>(
   command: Command,
-  args: readonly string[]
+  argv: readonly string[]
 ): OwnArguments<Command> {
   const flags: Readonly<Record<string, FlagHelp>> = commandTable[command].flags
   const options = Object.entries(flags).map(([name, { value }]) => {
@@ -37,7 +36,7 @@ export function parseOwnFlags<Command extends keyof Table>(
   })
   try {
     const { values, positionals, tokens } = parseArgs({
-      args: [...args],
+      args: [...argv],
       options: Object.fromEntries(options),
       allowPositionals: true,
       tokens: true
@@ -52,16 +51,15 @@ export function parseOwnFlags<Command extends keyof Table>(
       if (typeof choices !== 'object' || choices.includes(String(value))) continue
       throw new UsageError(`--${name} takes ${alternatives(choices)}`)
     }
-    return { values: values as OwnArguments<Command>['values'], words: positionals }
+    return { values: values as OwnArguments<Command>['values'], positionals }
   } catch (cause) {
     throw new UsageError(`${command}: ${messageOf(cause)}`, { cause })
   }
 }
 
 /**
- * Refuses flags of `ceph` that a command of this program would ignore.
- *
- * @param argv the command line without CEPH_ARGS, whose flags are defaults for the commands that accept them
+ * Rejects `ceph` flags that a built-in command would silently ignore.
+ * @param argv the command line without CEPH_ARGS, whose flags are only defaults for the commands that accept them
  * @param format the effective `--format`
  * @throws UsageError
  */

@@ -3,26 +3,26 @@ import { UsageError } from '../errors.js'
 import { unavailableCommand } from './tool-line.js'
 import type { AnyTool } from './tool-line.js'
 
-/** Grammar and help of a command of `rados` or `rbd`. */
+/** Grammar and help text of a `rados` or `rbd` subcommand. */
 export interface ToolCommand<Flag extends string = string> {
   /** Synopsis of the arguments: `[OPTIONAL]`, `REPEATED...` */
   readonly args: string
-  /** One line without a full stop. */
+  /** One-line summary for the command list, without a full stop. */
   readonly summary: string
-  /** More sentences for the command's page. */
+  /** Additional sentences for the command's help page. */
   readonly details?: string
   /** The flags that the command accepts. Any other flag is an error. */
   readonly flags: readonly Flag[]
-  /** Help of flags whose meaning depends on the command. */
+  /** Help texts that replace the default for flags whose meaning depends on the command. */
   readonly flagHelp?: { readonly [Name in Flag]?: string }
 }
 
-/** The commands of `rados` or `rbd`. */
+/** Table of all subcommands of `rados` or `rbd`. */
 export interface CommandTable<Command extends ToolCommand> {
   readonly tool: AnyTool
-  /** By name, which is one word or two. */
+  /** Commands keyed by name. A name has one or two words, such as `ls` or `snap ls`. */
   readonly commands: Readonly<Record<string, Command>>
-  /** Names of commands by their aliases. */
+  /** Map from alias to canonical command name. */
   readonly aliases: Readonly<Record<string, string>>
   /** Returns the synopsis of a command, starting with the tool's name. */
   synopsis(name: string, command: Command): string
@@ -31,63 +31,62 @@ export interface CommandTable<Command extends ToolCommand> {
 interface Found<Command> {
   readonly name: string
   readonly command: Command
-  /** The words after the command's name. */
-  readonly args: readonly string[]
+  /** Arguments that follow the command name. */
+  readonly operands: readonly string[]
 }
 
-/** Returns the command that the words start with, or undefined. */
+/** Returns the subcommand that the arguments start with, or undefined if there is none. */
 export function lookUpCommand<Command extends ToolCommand>(
   { commands, aliases }: CommandTable<Command>,
-  words: readonly string[]
+  args: readonly string[]
 ): Found<Command> | undefined {
   for (const length of [2, 1]) {
-    const given = words.slice(0, length).join(' ')
+    const given = args.slice(0, length).join(' ')
     const name = Object.hasOwn(aliases, given) ? aliases[given]! : given
-    if (Object.hasOwn(commands, name)) return { name, command: commands[name]!, args: words.slice(length) }
+    if (Object.hasOwn(commands, name)) return { name, command: commands[name]!, operands: args.slice(length) }
   }
   return undefined
 }
 
 /**
- * Returns the command that the words start with.
- *
- * @throws UsageError that tells a command that only Ceph has from a typo
+ * Returns the subcommand that the arguments start with.
+ * @throws UsageError if there is none; the message distinguishes an unimplemented Ceph command from a typo
  */
 export function findCommand<Command extends ToolCommand>(
   table: CommandTable<Command>,
-  words: readonly string[]
+  args: readonly string[]
 ): Found<Command> {
-  const found = lookUpCommand(table, words)
+  const found = lookUpCommand(table, args)
   if (found !== undefined) return found
-  throw new UsageError(unavailableCommand(table.tool, words) ?? unknownCommand(table, words))
+  throw new UsageError(unavailableCommand(table.tool, args) ?? unknownCommand(table, args))
 }
 
-/** Returns the names of the two-word commands that start with a word, such as `snap`. */
-export function subcommandsOf({ commands }: CommandTable<ToolCommand>, word: string): readonly string[] {
-  return Object.keys(commands).filter(name => name.startsWith(`${word} `))
+/** Returns the names of the two-word commands in a group such as `snap`. */
+export function subcommandsOf({ commands }: CommandTable<ToolCommand>, arg: string): readonly string[] {
+  return Object.keys(commands).filter(name => name.startsWith(`${arg} `))
 }
 
-function unknownCommand(table: CommandTable<ToolCommand>, words: readonly string[]): string {
-  const [first = ''] = words
+function unknownCommand(table: CommandTable<ToolCommand>, args: readonly string[]): string {
+  const [first = ''] = args
   const subcommands = subcommandsOf(table, first)
-  if (subcommands.length > 0 && words.length === 1) {
+  if (subcommands.length > 0 && args.length === 1) {
     return `${table.tool.name}: ${first} needs a subcommand: ${subcommands.join(', ')}`
   }
   const names = [...Object.keys(table.commands), ...Object.keys(table.aliases)]
-  const twoWords = words.slice(0, 2).join(' ')
-  const meant = nearName(twoWords, names) ?? (subcommands.length > 0 ? undefined : nearName(first, names))
-  // The first line is that of Ceph's rados.
+  const twoWords = args.slice(0, 2).join(' ')
+  const suggestion = nearName(twoWords, names) ?? (subcommands.length > 0 ? undefined : nearName(first, names))
+  // The first line matches the output of Ceph's rados.
   const message = `unrecognized command ${subcommands.length > 0 ? twoWords : first}; -h or --help for usage`
-  return meant === undefined ? message : `${message}\nDid you mean "${meant}"?`
+  return suggestion === undefined ? message : `${message}\nDid you mean "${suggestion}"?`
 }
 
 /** Returns the name and the long spelling of the first flag that a command does not accept, or undefined. */
 export function refusedFlag(
-  { valued, switches }: AnyTool,
+  { valueFlags, booleanFlags }: AnyTool,
   command: ToolCommand,
   flags: object
 ): { readonly name: string; readonly spelling: string } | undefined {
   const name = Object.keys(flags).find(name => !command.flags.includes(name))
   if (name === undefined) return undefined
-  return { name, spelling: (valued[name] ?? switches[name]!).find(flag => flag.startsWith('--'))! }
+  return { name, spelling: (valueFlags[name] ?? booleanFlags[name]!).find(flag => flag.startsWith('--'))! }
 }

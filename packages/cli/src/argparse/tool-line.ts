@@ -5,65 +5,69 @@ import { msModes, parseFlags } from './flags.js'
 import type { CommandLine } from '../client.js'
 
 /*
-  The command lines of `rados` and `rbd`, whose flags are not those of `ceph`
+  Command-line parsing for `rados` and `rbd`, whose flags differ from those of `ceph`.
 
-  They can stand anywhere, and are never shortened.
+  Flags may appear anywhere and cannot be abbreviated.
 */
 
-/** How flags are written, by their names. */
+/** Short and long spellings of flags, keyed by flag name. */
 type Spellings = Readonly<Record<string, readonly string[]>>
 
-/** What a tool has on its command line. */
-export interface Tool<Valued extends Spellings, Switches extends Spellings> {
+/** Command-line grammar of `rados` or `rbd`. */
+export interface Tool<ValueFlags extends Spellings, BooleanFlags extends Spellings> {
   readonly name: string
-  /** Flags with a value. */
-  readonly valued: Valued
-  readonly switches: Switches
-  /** The values that a flag takes. Others are free text. */
-  readonly choices: { readonly [Name in keyof Valued]?: readonly string[] }
-  /** Commands (or their first words), flags and values of `--format` that Ceph's tool has and this program lacks. */
+  /** Spellings of the flags that take a value. */
+  readonly valueFlags: ValueFlags
+  readonly booleanFlags: BooleanFlags
+  /** Allowed values by flag name. Flags that are not listed accept any text. */
+  readonly choices: { readonly [Name in keyof ValueFlags]?: readonly string[] }
+  /** Commands (or command prefixes), flags and `--format` values of Ceph's tool that cephwire does not implement. */
   readonly unimplemented: Readonly<Record<'commands' | 'flags' | 'formats', readonly string[]>>
-  /** What to say of a flag whose value is missing. */
+  /** Returns the error message for a flag whose value is missing. */
   readonly needsValue: (flag: string) => string
   readonly unknown: (flag: string) => string
-  /** Returns the value of a flag that is given again, or throws UsageError. Default: the last value wins. */
+  /** Returns the value of a repeated flag, or throws UsageError. By default the last value wins. */
   readonly repeated?: (name: string, flag: string, previous: string, next: string) => string
 }
 
 export type AnyTool = Tool<Spellings, Spellings>
 
-export type ToolFlags<Valued, Switches> = { readonly [Name in keyof Valued]?: string } & {
-  readonly [Name in keyof Switches]?: true
+export type ToolFlags<ValueFlags, BooleanFlags> = { readonly [Name in keyof ValueFlags]?: string } & {
+  readonly [Name in keyof BooleanFlags]?: true
 }
 
 export interface ToolLine<Flags> {
   readonly flags: Flags
-  /** How to connect, and the words: the command and what it gets. */
+  /** Connection settings, and the subcommand with its arguments. */
   readonly line: CommandLine
 }
 
-/** Flags that parseCephArgs() of mon-client reads. */
-const connecting = ['-c', '--conf', '-n', '--name', '--id', '-k', '--keyring', '-m', '--mon-host']
+/** Connection flags that are parsed by parseCephArgs() of mon-client. */
+const connectionFlags = ['-c', '--conf', '-n', '--name', '--id', '-k', '--keyring', '-m', '--mon-host']
 /** Connection flags that are not configuration options. parseFlags() reads their values. */
 const CONNECT_TIMEOUT = '--connect-timeout'
 const PROXY = '--proxy'
 
-/** @throws UsageError; ConfigError for an option of the configuration without its value */
-export async function parseToolLine<Valued extends Spellings, Switches extends Spellings>(
-  tool: Tool<Valued, Switches>,
-  args: readonly string[]
-): Promise<ToolLine<ToolFlags<Valued, Switches>>> {
-  const { valued, switches, needsValue, unknown, repeated } = tool
+/**
+ * Parses a `rados` or `rbd` command line into the tool's flags, connection settings and positional arguments.
+ * @throws UsageError for an unknown, unimplemented or incomplete flag
+ * @throws ConfigError for a configuration option without a value
+ */
+export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags extends Spellings>(
+  tool: Tool<ValueFlags, BooleanFlags>,
+  argv: readonly string[]
+): Promise<ToolLine<ToolFlags<ValueFlags, BooleanFlags>>> {
+  const { valueFlags, booleanFlags, needsValue, unknown, repeated } = tool
   const connection = Object.entries({ connectTimeout: [CONNECT_TIMEOUT], proxy: [PROXY] })
   const nameOf = new Map(
-    [...Object.entries(valued), ...Object.entries(switches), ...connection].flatMap(([name, spellings]) =>
+    [...Object.entries(valueFlags), ...Object.entries(booleanFlags), ...connection].flatMap(([name, spellings]) =>
       spellings.map(flag => [flag, name] as const)
     )
   )
-  const dashes = args.indexOf('--')
-  const end = dashes < 0 ? args.length : dashes
+  const dashes = argv.indexOf('--')
+  const end = dashes < 0 ? argv.length : dashes
   const given: Record<string, string | true> = {}
-  const toolSpellings: Spellings = { ...valued, ...switches }
+  const toolSpellings: Spellings = { ...valueFlags, ...booleanFlags }
   const set = (name: string, value: string | true): void => {
     const [previous, flag] = [given[name], toolSpellings[name]?.at(-1)]
     const isRepeated = previous !== undefined && flag !== undefined && repeated !== undefined
@@ -71,81 +75,85 @@ export async function parseToolLine<Valued extends Spellings, Switches extends S
   }
   const others: string[] = []
   for (let i = 0; i < end; i++) {
-    const word = args[i]!
-    const equals = word.indexOf('=')
-    const flag = equals < 0 ? word : word.slice(0, equals)
+    const arg = argv[i]!
+    const equals = arg.indexOf('=')
+    const flag = equals < 0 ? arg : arg.slice(0, equals)
     const spelling = flag.startsWith('--') ? flag.replaceAll('_', '-') : flag
     const name = nameOf.get(spelling)
-    if (name === undefined) others.push(word)
-    else if (Object.hasOwn(switches, name)) {
-      // `--yes-i-really-really-mean-it=false` must not say yes.
+    if (name === undefined) others.push(arg)
+    else if (Object.hasOwn(booleanFlags, name)) {
+      // `--yes-i-really-really-mean-it=false` must not count as a confirmation.
       if (equals >= 0) throw new UsageError(`${flag} takes no value`)
       set(name, true)
-    } else if (equals >= 0) set(name, word.slice(equals + 1))
-    else if (i + 1 < end) set(name, args[++i]!)
-    else throw new UsageError(needsValue(word))
+    } else if (equals >= 0) set(name, arg.slice(equals + 1))
+    else if (i + 1 < end) set(name, argv[++i]!)
+    else throw new UsageError(needsValue(arg))
   }
   const { connectTimeout, proxy, ...flags } = given
   const ownFlags = typeof connectTimeout === 'string' ? [`${CONNECT_TIMEOUT}=${connectTimeout}`] : []
   if (typeof proxy === 'string') ownFlags.push(`${PROXY}=${proxy}`)
   const line = await commandLine({ ...parseFlags(ownFlags), rest: others })
   // A negative number is a value.
-  const wrong = line.words.find(word => /^-[^\d]/.test(word))
-  if (wrong !== undefined) {
-    const words = line.words.filter(word => !word.startsWith('-'))
-    const flag = wrong.split('=', 1)[0]!.replaceAll('_', '-')
-    const message = tool.unimplemented.flags.includes(flag) ? notImplemented(tool, flag) : unknown(wrong)
-    throw new UsageError(unavailableCommand(tool, words) ?? message)
+  const unknownFlag = line.args.find(arg => /^-[^\d]/.test(arg))
+  if (unknownFlag !== undefined) {
+    const args = line.args.filter(arg => !arg.startsWith('-'))
+    const flag = unknownFlag.split('=', 1)[0]!.replaceAll('_', '-')
+    const message = tool.unimplemented.flags.includes(flag) ? notImplemented(tool, flag) : unknown(unknownFlag)
+    throw new UsageError(unavailableCommand(tool, args) ?? message)
   }
   if (tool.unimplemented.formats.includes(String(flags['format']))) {
     throw new UsageError(
-      unavailableCommand(tool, line.words) ?? notImplemented(tool, `--format ${String(flags['format'])}`)
+      unavailableCommand(tool, line.args) ?? notImplemented(tool, `--format ${String(flags['format'])}`)
     )
   }
   return {
-    flags: flags as ToolFlags<Valued, Switches>,
-    line: { ...line, words: [...line.words, ...args.slice(end + 1)] }
+    flags: flags as ToolFlags<ValueFlags, BooleanFlags>,
+    line: { ...line, args: [...line.args, ...argv.slice(end + 1)] }
   }
 }
 
-/** Returns the message for a command or flag that Ceph's tool has and this program lacks. */
+/** Returns the error message for a command or flag of Ceph's tool that cephwire does not implement. */
 export function notImplemented({ name }: Pick<AnyTool, 'name'>, feature: string): string {
   return `${name}: cephwire does not implement "${feature}"; use Ceph's ${name} for it`
 }
 
-/** Returns the message for words that are a command of Ceph, but not of this tool. Returns undefined for other words. */
+/**
+ * Returns the error message for a valid Ceph command that this tool cannot run, or undefined for any other arguments.
+ */
 export function unavailableCommand(
   tool: Pick<AnyTool, 'name' | 'unimplemented'>,
-  words: readonly string[]
+  args: readonly string[]
 ): string | undefined {
-  if (isManagerCommand([tool.name, ...words])) {
+  if (isManagerCommand([tool.name, ...args])) {
     return `${tool.name}: this is a command of the manager, which takes the flags of ceph; see "cephwire help flags"`
   }
-  const command = tool.unimplemented.commands.find(name => startsWithWords(words, name))
+  const command = tool.unimplemented.commands.find(name => startsWithWords(args, name))
   return command === undefined ? undefined : notImplemented(tool, command)
 }
 
-/** The values that can follow each flag; undefined for a switch. Other values are free text. */
+/**
+ * Returns the allowed values of each flag for completion: an empty list for free text, undefined for a boolean flag.
+ */
 export function flagValuesOf({
-  valued,
-  switches,
+  valueFlags,
+  booleanFlags,
   choices
 }: AnyTool): Readonly<Record<string, readonly string[] | undefined>> {
   return Object.fromEntries<readonly string[] | undefined>([
-    ...Object.entries(valued).flatMap(([name, flags]) => flags.map(flag => [flag, choices[name] ?? []] as const)),
+    ...Object.entries(valueFlags).flatMap(([name, flags]) => flags.map(flag => [flag, choices[name] ?? []] as const)),
     ['--ms-mode', msModes],
     [CONNECT_TIMEOUT, []],
     [PROXY, []],
-    ...connecting.map(flag => [flag, []] as const),
-    ...Object.values(switches).flatMap(flags => flags.map(flag => [flag, undefined] as const))
+    ...connectionFlags.map(flag => [flag, []] as const),
+    ...Object.values(booleanFlags).flatMap(flags => flags.map(flag => [flag, undefined] as const))
   ])
 }
 
 /**
- * What a tool gets in a command line where flags stand in front of its name, such as `-c ceph.conf rados ls`; undefined if it is
- * another command.
+ * Returns the arguments for a tool whose name follows some of its flags, as in `-c ceph.conf rados ls`. Returns
+ * undefined if the command line is not for this tool.
  */
-export async function argumentsAround(tool: AnyTool, argv: readonly string[]): Promise<readonly string[] | undefined> {
+export async function extractToolArgv(tool: AnyTool, argv: readonly string[]): Promise<readonly string[] | undefined> {
   // The name can also be the value of a flag: `-p rbd rbd ls`.
   for (let at = argv.indexOf(tool.name); at >= 0; at = argv.indexOf(tool.name, at + 1)) {
     const before = argv.slice(0, at)
@@ -154,12 +162,12 @@ export async function argumentsAround(tool: AnyTool, argv: readonly string[]): P
   return undefined
 }
 
-async function hasOnlyFlags(tool: AnyTool, args: readonly string[]): Promise<boolean> {
+async function hasOnlyFlags(tool: AnyTool, argv: readonly string[]): Promise<boolean> {
   try {
     // The tool itself reports a repeated flag.
-    return (await parseToolLine({ ...tool, repeated: () => '' }, args)).line.words.length === 0
+    return (await parseToolLine({ ...tool, repeated: () => '' }, argv)).line.args.length === 0
   } catch {
-    // A flag of `ceph`, or one without its value.
+    // The arguments contain a `ceph` flag, or a flag without its value.
     return false
   }
 }

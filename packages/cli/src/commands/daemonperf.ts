@@ -1,64 +1,64 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ExitCode, UsageError, messageOf } from '../errors.js'
-import { tell, write, writeData } from '../io.js'
+import { printStderr, write, writeData } from '../io.js'
 import { escapeLine } from '../terminal/escape.js'
 import { terminalSize } from '../terminal/screen.js'
 import { forbidsColour, sgr, wantsColour } from '../terminal/span.js'
 import { boxed } from '../terminal/table.js'
 import { formatShort } from '../terminal/units.js'
-import { askDaemon, socketOf } from './daemon.js'
+import { requestDaemon, socketOf } from './daemon.js'
 import { selectCounters, valueOf } from './perf-counters.js'
 import type { Flags } from '../argparse/flags.js'
 import type { Io } from '../io.js'
 import type { Counter } from './perf-counters.js'
 
-/** Lines of the terminal that the headings need. */
-const HEADINGS = 2
-/** The longest time a timer can wait, in milliseconds. */
-const LONGEST = 2 ** 31 - 1
+/** Number of terminal rows taken by the column headings. */
+const HEADING_ROWS = 2
+/** Maximum delay that setTimeout() supports, in milliseconds. */
+const MAX_TIMEOUT_MS = 2 ** 31 - 1
 
-/** `daemonperf PATH|TYPE.ID …`: prints the counters of a daemon on this host, a line for each interval, until ^C. */
+/** Runs `daemonperf PATH|TYPE.ID …`, which prints a local daemon's perf counters, one line per interval, until ^C. */
 export async function daemonPerf(flags: Flags, io: Io): Promise<number> {
-  const [, who, ...words] = flags.rest
-  let asked: PerfArguments
+  const [, daemonName, ...args] = flags.rest
+  let options: PerfArguments
   try {
-    if (who === undefined) throw new UsageError('daemonperf requires at least 2 arguments')
-    asked = perfArguments(words)
+    if (daemonName === undefined) throw new UsageError('daemonperf requires at least 2 arguments')
+    options = perfArguments(args)
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
-    await tell(io, error.message)
+    await printStderr(io, error.message)
     return ExitCode.InvalidCommand
   }
-  const path = await socketOf(who, flags, io)
+  const path = await socketOf(daemonName, flags, io)
   if (path === undefined) return ExitCode.InvalidCommand
   try {
-    const counters = selectCounters(await ask(path, 'perf schema', io), asked.patterns, asked.priority)
+    const counters = selectCounters(await fetchJson(path, 'perf schema', io), options.patterns, options.priority)
     if (counters.length === 0) throw new Error('no stats selected by filters')
-    if (!asked.list) await show(path, counters, asked, io)
+    if (!options.list) await show(path, counters, options, io)
     else await write(io.stdout, listCounters(counters, io.stdout.isTTY === true ? escapeLine : text => text))
   } catch (error) {
     if (io.signal.aborted) return ExitCode.Ok
-    await tell(io, escapeLine(`daemonperf: ${messageOf(error)}`))
+    await printStderr(io, escapeLine(`daemonperf: ${messageOf(error)}`))
     return ExitCode.Failed
   }
   return ExitCode.Ok
 }
 
-async function ask(path: string, prefix: string, io: Io): Promise<unknown> {
-  const answer = await askDaemon(path, JSON.stringify({ prefix }), io)
-  return JSON.parse(new TextDecoder().decode(answer))
+async function fetchJson(path: string, prefix: string, io: Io): Promise<unknown> {
+  const reply = await requestDaemon(path, JSON.stringify({ prefix }), io)
+  return JSON.parse(new TextDecoder().decode(reply))
 }
 
-async function show(path: string, counters: readonly Counter[], asked: PerfArguments, io: Io): Promise<void> {
-  const { interval, count = Infinity } = asked
+async function show(path: string, counters: readonly Counter[], options: PerfArguments, io: Io): Promise<void> {
+  const { interval, count = Infinity } = options
   // `ceph` writes coloured headings even into a pipe.
   const style = { headings: !forbidsColour(io.env), values: wantsColour(io.stdout, io.env) }
   let columns = 0
   let untilHeadings = 0
   let shown: readonly Counter[] = []
-  let before = await ask(path, 'perf dump', io)
+  let before = await fetchJson(path, 'perf dump', io)
   for (let line = 1; ; line++) {
-    const now = await ask(path, 'perf dump', io)
+    const now = await fetchJson(path, 'perf dump', io)
     const size = terminalSize(io)
     if (size.columns !== columns) {
       const fitting = countersThatFit(counters, size.columns)
@@ -68,39 +68,42 @@ async function show(path: string, counters: readonly Counter[], asked: PerfArgum
     }
     if (untilHeadings <= 0) {
       await write(io.stdout, headings(shown, style))
-      untilHeadings = Math.max(size.rows - HEADINGS, 1)
+      untilHeadings = Math.max(size.rows - HEADING_ROWS, 1)
     }
     untilHeadings--
     const values = shown.map(counter => valueOf(counter, now, before))
     await writeData(io.stdout, valueLine(shown, values, style))
     if (line >= count) return
     before = now
-    await sleep(Math.min(interval * 1000, LONGEST), undefined, { signal: io.signal })
+    await sleep(Math.min(interval * 1000, MAX_TIMEOUT_MS), undefined, { signal: io.signal })
   }
 }
 
 interface PerfArguments {
-  /** Whether to list the counters instead of their values. */
+  /** Whether to list the available counters instead of printing their values. */
   readonly list: boolean
-  /** The lowest priority to show. */
+  /** Minimum priority of the counters to show. */
   readonly priority: number
-  /** Shell patterns for NAME or SECTION.NAME. */
+  /** Glob patterns that select counters by NAME or SECTION.NAME. */
   readonly patterns: readonly string[] | undefined
-  /** Seconds. */
+  /** Sampling interval in seconds. */
   readonly interval: number
-  /** Lines after which to end. */
+  /** Number of lines to print before exiting. Undefined for no limit. */
   readonly count: number | undefined
 }
 
-/** src/common/perf_counters.h. A word can be the start of a name; the first that fits counts. */
+/** Perf counter priorities from src/common/perf_counters.h. A name can be abbreviated; the first match wins. */
 const priorities = { critical: 10, interesting: 8, useful: 5, uninteresting: 2, debugonly: 0 } as const
 
-/** @throws UsageError */
-export function perfArguments(words: readonly string[]): PerfArguments {
-  const numbers = words.findIndex(word => /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(word))
-  const names = numbers < 0 ? words : words.slice(0, numbers)
-  const [interval = '1', count, ...others] = numbers < 0 ? [] : words.slice(numbers)
-  if (others.length > 0) throw new UsageError(`daemonperf: ${others.join(' ')} makes no sense here`)
+/**
+ * Parses the arguments of `daemonperf` that follow the daemon name.
+ * @throws UsageError
+ */
+export function perfArguments(args: readonly string[]): PerfArguments {
+  const numbers = args.findIndex(arg => /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(arg))
+  const names = numbers < 0 ? args : args.slice(0, numbers)
+  const [interval = '1', count, ...others] = numbers < 0 ? [] : args.slice(numbers)
+  if (others.length > 0) throw new UsageError(`daemonperf: unexpected argument: ${others.join(' ')}`)
   let list = false
   let priority: number = priorities.interesting
   let patterns: readonly string[] | undefined
@@ -118,27 +121,27 @@ export function perfArguments(words: readonly string[]): PerfArguments {
   return { list, priority, patterns, interval: Number(interval), count: lines }
 }
 
-/** Which lines are coloured. */
+/** Colour settings for the heading lines and the value lines. */
 interface PerfStyle {
   readonly headings: boolean
   readonly values: boolean
 }
 
-const looks = { black: '1;30', yellow: '1;33', blue: '1;34', above: '0;34', bold: '1' } as const
+const SGR = { black: '1;30', yellow: '1;33', blue: '1;34', above: '0;34', bold: '1' } as const
 const UNDERLINED = '\x1b[4m'
 
 const widthOf = ({ nick }: Counter): number => Math.max(nick.length, 4)
 
-/** The first counters, as many as fit on a line. */
+/** Returns as many leading counters as fit into the terminal width. */
 export function countersThatFit(counters: readonly Counter[], columns: number): readonly Counter[] {
   let width = 0
   const end = counters.findIndex(counter => (width += widthOf(counter) + 1) > columns)
   return end < 0 ? counters : counters.slice(0, end)
 }
 
-/** Two lines: the sections, and below them the names of their counters. */
+/** Formats the two heading lines: section names, then counter nicknames. */
 export function headings(counters: readonly Counter[], style: PerfStyle): string {
-  const paint = (look: string, text: string): string => (style.headings ? sgr(look, text) : text)
+  const paint = (parameters: string, text: string): string => (style.headings ? sgr(parameters, text) : text)
   const sections = bySection(counters)
   const above = sections.map(section => {
     const name = escapeLine(section[0]!.section)
@@ -148,22 +151,22 @@ export function headings(counters: readonly Counter[], style: PerfStyle): string
     return `${'-'.repeat(before)}${name.slice(0, width)}${'-'.repeat(pad - before)} `
   })
   const heading = (counter: Counter): string =>
-    (style.headings ? UNDERLINED : '') + paint(looks.blue, counter.nick.padEnd(widthOf(counter)))
-  const below = sections.map(section => section.map(heading).join(' ') + paint(looks.blue, '|'))
-  return `${paint(looks.above, `${above.join('')}\n`)}${below.join('')}\n`
+    (style.headings ? UNDERLINED : '') + paint(SGR.blue, counter.nick.padEnd(widthOf(counter)))
+  const below = sections.map(section => section.map(heading).join(' ') + paint(SGR.blue, '|'))
+  return `${paint(SGR.above, `${above.join('')}\n`)}${below.join('')}\n`
 }
 
-/** One line of values, in the order of the counters. */
+/** Formats one line of counter values, in the order of the counters. */
 export function valueLine(counters: readonly Counter[], values: readonly number[], style: PerfStyle): string {
   const valueText = (counter: Counter): string => {
     const value = values[counters.indexOf(counter)]!
     const text = formatShort(value, widthOf(counter))
-    const part = (text: string, colour: string): string => sgr(looks.bold, sgr(colour, text))
+    const part = (text: string, colour: string): string => sgr(SGR.bold, sgr(colour, text))
     if (!style.values) return text
-    return part(text.slice(0, -1), value === 0 ? looks.black : looks.yellow) + part(text.slice(-1), looks.yellow)
+    return part(text.slice(0, -1), value === 0 ? SGR.black : SGR.yellow) + part(text.slice(-1), SGR.yellow)
   }
   const sections = bySection(counters).map(section => section.map(valueText).join(' '))
-  return `${sections.join(style.headings ? sgr(looks.blue, '|') : '|')}\n`
+  return `${sections.join(style.headings ? sgr(SGR.blue, '|') : '|')}\n`
 }
 
 function bySection(counters: readonly Counter[]): readonly (readonly Counter[])[] {

@@ -1,50 +1,62 @@
 import { AuthMethodRejectedError } from '@cephwire/auth'
 import { MonCommandError, TargetError } from '@cephwire/mon-client'
 import { withoutErrnoText } from '../errors.js'
-import { tell } from '../io.js'
-import { whileWaiting } from '../terminal/progress.js'
+import { printStderr } from '../io.js'
+import { withSpinner } from '../terminal/progress.js'
+import type { Flags } from '../argparse/flags.js'
 import type { CommandReply, MonClient } from '@cephwire/mon-client'
 import type { Io } from '../io.js'
 
-/** The answer to a command. A refusal is an answer too. */
-export interface CommandAnswer {
+/** A command as typed by the user, with its flags and input. */
+export interface CommandRequest {
+  readonly args: readonly string[]
+  readonly flags: Pick<Flags, 'format' | 'daemonOutputFile' | 'verbose' | 'period'>
+  readonly input: Uint8Array | undefined
+}
+
+/** Result of a command, whether it succeeded or failed with an errno. */
+export interface CommandResult {
   readonly output: Uint8Array
   readonly status: string
-  /** Positive if the command was refused, otherwise 0. */
+  /** Positive errno if the command failed, otherwise 0. */
   readonly errno: number
-  /** `ENOENT`; empty unless the command was refused. */
+  /** Name of the errno, such as `ENOENT`. Empty if the command succeeded. */
   readonly errnoName: string
 }
 
-/** Something that takes commands: the cluster through its monitors, or one daemon. */
+/** Destination for commands: the cluster through its monitors, or a single daemon. */
 export interface Endpoint {
-  /** `osd.0`; `mon.` for the cluster. */
+  /** Name for messages, such as `osd.0`, or `mon.` for the cluster. */
   readonly name: string
   /**
-   * @param json the command
-   * @param ofManager whether the cluster describes it as a command of its manager. Default: the client finds out
+   * Sends a command and returns its result.
+   * @param json the command as JSON text
+   * @param isMgrCommand whether the command descriptions mark it as a manager command. By default the client detects that.
    */
-  send(json: string, input: Uint8Array | undefined, signal: AbortSignal, ofManager?: boolean): Promise<CommandAnswer>
+  send(json: string, input: Uint8Array | undefined, signal: AbortSignal, isMgrCommand?: boolean): Promise<CommandResult>
 }
 
-/** The cluster: any monitor, or the active manager. */
+/** Returns the endpoint for cluster commands, which go to any monitor or to the active manager. */
 export function monitors(client: Pick<MonClient, 'command' | 'mgrCommand'>): Endpoint {
   return {
     name: 'mon.',
-    send: (json, input, signal, ofManager = false) =>
-      answerOf(client[ofManager ? 'mgrCommand' : 'command'](json, { input, signal }))
+    send: (json, input, signal, isMgrCommand = false) =>
+      resultOf(client[isMgrCommand ? 'mgrCommand' : 'command'](json, { input, signal }))
   }
 }
 
-/** @param target a target of client.tell() */
+/**
+ * Returns the endpoint for one daemon or PG.
+ * @param target a target accepted by client.tell()
+ */
 export function daemon(client: MonClient, target: string): Endpoint {
   return {
     name: /^\d/.test(target) ? `pg.${target}` : target === 'mgr' ? 'mgr.None' : target,
     async send(json, input, signal) {
       try {
-        // What a daemon does may take minutes. That it has commands is known at once.
-        const waitForAnswer = json !== DESCRIBE
-        return await answerOf(client.tell(target, json, { input, signal, waitForAnswer }))
+        // A daemon command may run for minutes, whereas the command descriptions are returned immediately.
+        const waitForAnswer = json !== GET_DESCRIPTIONS
+        return await resultOf(client.tell(target, json, { input, signal, waitForAnswer }))
       } catch (error) {
         // A TargetError has the errno that `ceph` reports for a daemon that is not in the maps.
         if (!(error instanceof TargetError || error instanceof AuthMethodRejectedError)) throw error
@@ -59,7 +71,7 @@ export function daemon(client: MonClient, target: string): Endpoint {
   }
 }
 
-async function answerOf(reply: Promise<CommandReply>): Promise<CommandAnswer> {
+async function resultOf(reply: Promise<CommandReply>): Promise<CommandResult> {
   try {
     const { output, status } = await reply
     return { output, status, errno: 0, errnoName: '' }
@@ -70,25 +82,25 @@ async function answerOf(reply: Promise<CommandReply>): Promise<CommandAnswer> {
   }
 }
 
-/** Shows on a terminal that an answer is still awaited. */
+/** Wraps an endpoint so that a spinner is shown on a terminal while a reply is pending. */
 export function withProgress(endpoint: Endpoint, io: Io): Endpoint {
   const { name } = endpoint
   const what = `waiting for ${name === 'mon.' ? 'the cluster' : name}`
-  return { name, send: (...args) => whileWaiting(what, io, endpoint.send(...args)) }
+  return { name, send: (...args) => withSpinner(what, io, endpoint.send(...args)) }
 }
 
-/** Asks for the descriptions of the commands only once. */
-export function withKnownCommands(endpoint: Endpoint): Endpoint {
-  let described: Promise<CommandAnswer> | undefined
+/** Wraps an endpoint so that its command descriptions are fetched once and then cached. */
+export function withCachedDescriptions(endpoint: Endpoint): Endpoint {
+  let described: Promise<CommandResult> | undefined
   return {
     name: endpoint.name,
-    async send(json, input, signal, ofManager) {
-      if (json !== DESCRIBE) return endpoint.send(json, input, signal, ofManager)
+    async send(json, input, signal, isMgrCommand) {
+      if (json !== GET_DESCRIPTIONS) return endpoint.send(json, input, signal, isMgrCommand)
       described ??= endpoint.send(json, input, signal)
       try {
-        const answer = await described
-        if (answer.errno !== 0) described = undefined
-        return answer
+        const result = await described
+        if (result.errno !== 0) described = undefined
+        return result
       } catch (error) {
         described = undefined
         throw error
@@ -98,10 +110,10 @@ export function withKnownCommands(endpoint: Endpoint): Endpoint {
 }
 
 /** The command that returns the descriptions of all commands. */
-export const DESCRIBE = '{"prefix": "get_command_descriptions"}'
+export const GET_DESCRIPTIONS = '{"prefix": "get_command_descriptions"}'
 
-/** Reports the status of an answer on stderr, with the errno if the command was refused. */
-export async function tellStatus(io: Io, { status, errno, errnoName }: CommandAnswer, named = ''): Promise<void> {
-  if (errno > 0) await tell(io, `Error ${errnoName}: ${status}`)
-  else if (status !== '') await tell(io, named + status)
+/** Prints the status string of a command on stderr, with the errno name if the command failed. */
+export async function printStatus(io: Io, { status, errno, errnoName }: CommandResult, prefix = ''): Promise<void> {
+  if (errno > 0) await printStderr(io, `Error ${errnoName}: ${status}`)
+  else if (status !== '') await printStderr(io, prefix + status)
 }

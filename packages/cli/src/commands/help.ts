@@ -5,39 +5,39 @@ import { ExitCode } from '../errors.js'
 import { commandListPage, flagsPage, generalPage, ownPage, shortUsage } from '../help/own-pages.js'
 import { printPage } from '../help/page.js'
 import { reportTypo } from '../help/typos.js'
-import { tell, write } from '../io.js'
-import { isManagerCommand, localCommands } from '../own-commands.js'
+import { printStderr, write } from '../io.js'
+import { isManagerCommand } from '../own-commands.js'
 import { forTerminal } from '../terminal/escape.js'
 import { terminalSize } from '../terminal/screen.js'
-import { DESCRIBE, daemon, monitors, tellStatus, withProgress } from './endpoint.js'
+import { GET_DESCRIPTIONS, daemon, monitors, printStatus, withProgress } from './endpoint.js'
 import { endpointsOf, targetOf } from './target.js'
 import type { Flags } from '../argparse/flags.js'
 import type { CommandLine } from '../client.js'
 import type { Page } from '../help/page.js'
 import type { Io } from '../io.js'
 
-/** Seconds to connect, if no flag sets them. */
-const TIMEOUT = 5
+/** Default timeout for fetching the command list, in seconds. */
+const TIMEOUT_SECONDS = 5
 
 /**
- * Handles `--help`. Prints a page of this program without connecting, or else lists the commands of the cluster that start with
- * the words.
- *
+ * Handles `--help`. Prints a built-in help page without connecting, or else lists the cluster commands that start with
+ * the given arguments.
  * @returns the exit code
  */
 export async function printHelp(flags: Flags, io: Io): Promise<number> {
-  const line = await commandLine({ ...flags, connectTimeout: flags.connectTimeout ?? TIMEOUT })
-  const { words } = line
-  const [first, ...rest] = words
-  const page = pageOf(words)
+  const line = await commandLine({ ...flags, connectTimeout: flags.connectTimeout ?? TIMEOUT_SECONDS })
+  const { args } = line
+  const [first, ...rest] = args
+  const page = pageOf(args)
   if (page !== undefined) {
     await printPage(page, io)
     return ExitCode.Ok
   }
-  if ((first === 'rados' || first === 'rbd') && !isManagerCommand(words)) {
-    return (await localCommands[first]())(['--help', ...rest], io)
+  if (first === 'rados') return (await import('../rados/rados.js')).radosCommand(['--help', ...rest], io)
+  if (first === 'rbd' && !isManagerCommand(args)) {
+    return (await import('../rbd/rbd.js')).rbdCommand(['--help', ...rest], io)
   }
-  return (await reportTypo(first, io)) ?? listCommands(first === 'commands' ? { ...line, words: rest } : line, io)
+  return (await reportTypo(first, io)) ?? listCommands(first === 'commands' ? { ...line, args: rest } : line, io)
 }
 
 function pageOf([first, ...rest]: readonly string[]): Page | undefined {
@@ -48,55 +48,53 @@ function pageOf([first, ...rest]: readonly string[]): Page | undefined {
 }
 
 /**
- * Prints a usage error below the synopsis of its command.
- *
+ * Prints a usage error on stderr, preceded by the synopsis of the command.
  * @param name the first word of the command
  * @returns the exit code
  */
 export async function reportUsageError(name: string | undefined, message: string, io: Io): Promise<number> {
-  // In `rdb -p vms ls` the mistake is the name, although the flag fails first.
+  // In `rdb -p vms ls` the real mistake is the command name, although the flag is rejected first.
   const typo = await reportTypo(name, io)
   if (typo !== undefined) return typo
   await write(io.stderr, `${shortUsage(name)}${message}\n`)
   return ExitCode.Usage
 }
 
-/** Lists the commands of the cluster that start with the words, or those of the daemon after `tell`. */
+/** Lists the cluster commands that start with the arguments, or a daemon's commands after `tell`. */
 async function listCommands(line: CommandLine, io: Io): Promise<number> {
-  const { words, flags } = line
+  const { args, flags } = line
   await printPage(commandListPage, io)
   const list = { shown: false }
-  // The time limit also applies to the reply. An option on the command line comes later, and wins.
+  // The timeout also applies to the reply. An option on the command line comes later and wins.
   const limit = {
     option: 'rados_mon_op_timeout',
-    value: String(flags.connectTimeout ?? TIMEOUT),
+    value: String(flags.connectTimeout ?? TIMEOUT_SECONDS),
     source: 'command line'
   }
   const exitCode = await withClient({ ...line, overrides: [limit, ...line.overrides] }, io, async client => {
-    const toDaemon = words[0] === 'tell' && words.length > 1
+    const toDaemon = args[0] === 'tell' && args.length > 1
     // All daemons of a type have the same commands.
-    const [endpoint = daemon(client, words[1]!)] = toDaemon
-      ? await endpointsOf(client, targetOf(words), io)
+    const [endpoint = daemon(client, args[1]!)] = toDaemon
+      ? await endpointsOf(client, targetOf(args), io)
       : [monitors(client)]
-    const answer = await withProgress(endpoint, io).send(DESCRIBE, undefined, io.signal)
-    list.shown = answer.errno === 0
-    const title = toDaemon ? `Tell ${words[1]!.split('.', 1)[0]!} commands:` : 'Monitor commands:'
-    if (list.shown) await writeCommands(title, answer.output, toDaemon ? words.slice(2) : words, io)
-    else await tellStatus(io, answer)
-    return answer.errno
+    const result = await withProgress(endpoint, io).send(GET_DESCRIPTIONS, undefined, io.signal)
+    list.shown = result.errno === 0
+    const title = toDaemon ? `Tell ${args[1]!.split('.', 1)[0]!} commands:` : 'Monitor commands:'
+    if (list.shown) await writeCommands(title, result.output, toDaemon ? args.slice(2) : args, io)
+    else await printStatus(io, result)
+    return result.errno
   })
   if (list.shown || io.signal.aborted) return exitCode
-  await tell(io, 'Cannot list the commands: the list comes from the cluster')
+  await printStderr(io, 'Cannot list the commands: the list comes from the cluster')
   return exitCode
 }
 
 /**
- * Prints commands below a title, in the form of `ceph -h`.
- *
- * @param described the answer to get_command_descriptions
- * @param words what the commands start with
+ * Prints a titled list of commands in the format of `ceph -h`.
+ * @param described the output of `get_command_descriptions`
+ * @param args the prefix that listed commands must have
  */
-export function writeCommands(title: string, described: Uint8Array, words: readonly string[], io: Io): Promise<void> {
-  const list = commandList(parseDescriptions(described), words, terminalSize(io).columns)
+export function writeCommands(title: string, described: Uint8Array, args: readonly string[], io: Io): Promise<void> {
+  const list = commandList(parseDescriptions(described), args, terminalSize(io).columns)
   return write(io.stdout, forTerminal(io.stdout, `\n ${title} \n ${'='.repeat(title.length)}\n${list}`))
 }

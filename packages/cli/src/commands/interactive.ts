@@ -4,37 +4,37 @@ import { withClient } from '../client.js'
 import { completeLine } from '../completion/completion.js'
 import { ExitCode, OutputError, UsageError, failureOf } from '../errors.js'
 import { inputOf } from '../files.js'
-import { tell, withSignal, write, writeData } from '../io.js'
+import { printStderr, withSignal, write, writeData } from '../io.js'
 import { forTerminal } from '../terminal/escape.js'
 import { TerminalLines, linesOf } from '../terminal/lines.js'
-import { daemon, monitors, tellStatus, withKnownCommands } from './endpoint.js'
-import { runWords } from './run-words.js'
+import { daemon, monitors, printStatus, withCachedDescriptions } from './endpoint.js'
+import { runCommand } from './run-command.js'
 import { tryTarget } from './target.js'
 import type { Flags } from '../argparse/flags.js'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
 const PROMPT = 'ceph> '
-/** Words that leave the prompt. */
-const farewells: ReadonlySet<string> = new Set(['q', 'quit', 'Q', 'exit'])
+/** Commands that exit the interactive prompt. */
+const exitCommands: ReadonlySet<string> = new Set(['q', 'quit', 'Q', 'exit'])
 
-/** Runs a command for each line of stdin, all in one session. A command that fails does not end it. */
+/** Runs one command per line of stdin, all in one monitor session. A failed command does not end the loop. */
 export async function interactive(line: CommandLine, io: Io): Promise<number> {
   const input = await inputOf(line.flags, io)
   return withClient(line, io, async client => {
-    const cluster = withKnownCommands(monitors(client))
+    const cluster = withCachedDescriptions(monitors(client))
     const run = async (text: string, io: Io): Promise<void> => {
       const own = parseLineFlags(shellWords(text))
-      const words = own.status ? ['status', ...own.rest] : own.rest
-      const target = await tryTarget(words, io)
+      const args = own.status ? ['status', ...own.rest] : own.rest
+      const target = await tryTarget(args, io)
       if (target === undefined) return
-      if (words[0] === 'tell') return tell(io, "Can not use 'tell' in interactive mode.")
+      if (args[0] === 'tell') return printStderr(io, "Can not use 'tell' in interactive mode.")
       const format = own.format ?? line.flags.format
-      const endpoint = target.kind === 'told' ? daemon(client, target.target) : cluster
-      const answer = await runWords(endpoint, { words, flags: { ...line.flags, format }, input }, io)
-      await tellStatus(io, answer)
-      if (answer.errno > 0 || answer.output.length === 0) return
-      await writeData(io.stdout, `${forTerminal(io.stdout, answer.output, isJson(format))}\n`)
+      const endpoint = target.kind === 'daemon' ? daemon(client, target.target) : cluster
+      const result = await runCommand(endpoint, { args, flags: { ...line.flags, format }, input }, io)
+      await printStatus(io, result)
+      if (result.errno > 0 || result.output.length === 0) return
+      await writeData(io.stdout, `${forTerminal(io.stdout, result.output, { json: isJson(format) })}\n`)
     }
     const runLine = async (text: string, io: Io): Promise<void> => {
       try {
@@ -45,12 +45,12 @@ export async function interactive(line: CommandLine, io: Io): Promise<number> {
         else await write(io.stderr, `${failureOf(error, 'command').line}\n`)
       }
     }
-    // What is typed is shown on stdout.
+    // readline echoes input on stdout, so both streams must be terminals.
     if (io.stdin.isTTY === true && io.stdout.isTTY === true) {
-      await atTerminal(new TerminalLines(io, PROMPT, line => completeLine(cluster, line, io.signal)), runLine, io)
+      await promptLoop(new TerminalLines(io, PROMPT, line => completeLine(cluster, line, io.signal)), runLine, io)
     } else {
       for await (const text of linesOf(io.stdin)) {
-        if (io.stdin.isTTY === true && farewells.has(text.trim())) break
+        if (io.stdin.isTTY === true && exitCommands.has(text.trim())) break
         if (text.trim() !== '') await runLine(text, io)
         io.signal.throwIfAborted()
       }
@@ -60,20 +60,23 @@ export async function interactive(line: CommandLine, io: Io): Promise<number> {
   })
 }
 
-/** Parses the flags of one line. @throws UsageError for a flag that would have no effect, such as `-n` or `--proxy` */
-function parseLineFlags(words: readonly string[]): Flags {
-  const refused = givenFlags(words).find(flag => flag !== 'format' && flag !== 'status')
-  if (refused === undefined) return parseFlags(words)
+/**
+ * Parses the flags of one line in interactive mode.
+ * @throws UsageError for a flag that would have no effect, such as `-n` or `--proxy`
+ */
+function parseLineFlags(args: readonly string[]): Flags {
+  const refused = givenFlags(args).find(flag => flag !== 'format' && flag !== 'status')
+  if (refused === undefined) return parseFlags(args)
   throw new UsageError(`${spellings[refused].join('/')} cannot be used in interactive mode`)
 }
 
-/** Asks for lines until the user leaves. ^C ends a command that is running, not the prompt. */
-async function atTerminal(lines: TerminalLines, run: (text: string, io: Io) => Promise<void>, io: Io): Promise<void> {
+/** Prompts for commands until the user exits. ^C aborts the running command, not the prompt. */
+async function promptLoop(lines: TerminalLines, run: (text: string, io: Io) => Promise<void>, io: Io): Promise<void> {
   try {
     for (;;) {
       const text = (await lines.next())?.trimEnd()
       if (text === undefined) return await write(io.stdout, '\n')
-      if (farewells.has(text)) return
+      if (exitCommands.has(text)) return
       if (text === '') continue
       const stop = new AbortController()
       lines.interrupted = () => stop.abort()

@@ -1,31 +1,32 @@
 import { fields, number, text } from '@cephwire/observe/json'
 import { escapeLine } from '../terminal/escape.js'
 
-/** A counter of a daemon: src/common/perf_counters.h */
+/** A daemon's performance counter, as defined in src/common/perf_counters.h. */
 export interface Counter {
   readonly section: string
   readonly name: string
-  /** The heading. */
+  /** Short name of the counter, used as its column heading. */
   readonly nick: string
   readonly priority: number
-  /** It counts events, so the difference is shown. */
-  readonly counts: boolean
-  /** It has a number and a sum of durations, so the mean is shown, in milliseconds. */
-  readonly averages: boolean
+  /** Whether the counter is monotonic (PERFCOUNTER_COUNTER), so that the delta per interval is shown. */
+  readonly isMonotonic: boolean
+  /**
+   * Whether the counter is a sum and count of durations (PERFCOUNTER_LONGRUNAVG), shown as the mean in milliseconds.
+   */
+  readonly isAverage: boolean
 }
 
 const LONG_RUNNING_AVG = 4
 const COUNTER = 8
 
 /**
- * Selects counters by name and priority, in the daemon's order.
- *
- * @param schema the answer to `perf schema`
+ * Selects perf counters by name pattern and minimum priority, keeping the daemon's order.
+ * @param schema the output of `perf schema`
  */
 export function selectCounters(
   schema: unknown,
   patterns: readonly string[] | undefined,
-  least: number
+  minPriority: number
 ): readonly Counter[] {
   return Object.entries(fields(schema)).flatMap(([section, counters]) =>
     Object.entries(fields(counters)).flatMap(([name, value]) => {
@@ -36,34 +37,33 @@ export function selectCounters(
         name,
         nick: escapeLine(text(nick)),
         priority: number(priority),
-        counts: (bits & COUNTER) !== 0,
-        averages: (bits & LONG_RUNNING_AVG) !== 0
+        isMonotonic: (bits & COUNTER) !== 0,
+        isAverage: (bits & LONG_RUNNING_AVG) !== 0
       }
       const wanted = patterns?.some(p => globMatches(name, p) || globMatches(`${section}.${name}`, p)) ?? true
-      return wanted && counter.priority >= least ? [counter] : []
+      return wanted && counter.priority >= minPriority ? [counter] : []
     })
   )
 }
 
 /**
- * The value to show.
- *
- * @param now the answer to `perf dump`
- * @param before the previous answer
+ * Computes the value to display for a counter from two consecutive samples.
+ * @param now the current output of `perf dump`
+ * @param before the previous output
  */
-export function valueOf({ section, name, counts, averages }: Counter, now: unknown, before: unknown): number {
-  const [is, was] = [now, before].map(dump => fields(fields(dump)[section])[name])
-  if (counts) return Math.max(number(is) - number(was), 0)
-  if (!averages) return number(is)
-  const since = (field: string): number => number(fields(is)[field]) - number(fields(was)[field])
+export function valueOf({ section, name, isMonotonic, isAverage }: Counter, now: unknown, before: unknown): number {
+  const [current, previous] = [now, before].map(dump => fields(fields(dump)[section])[name])
+  if (isMonotonic) return Math.max(number(current) - number(previous), 0)
+  if (!isAverage) return number(current)
+  const since = (field: string): number => number(fields(current)[field]) - number(fields(previous)[field])
   const entries = since('avgcount')
   return entries === 0 ? 0 : (since('sum') / entries) * 1000
 }
 
-/** Matches a name with a shell pattern: `*`, `?`, `[a-z]`, `[!a]`. */
+/** Returns whether a name matches a glob pattern with `*`, `?`, `[a-z]` and `[!a]`. */
 export function globMatches(name: string, pattern: string): boolean {
   let [n, p] = [0, 0]
-  // Where to continue after the last `*`. Only that one is retried, so the time is bounded by the product of the lengths.
+  // Backtracking point: only the last `*` is retried, so the time is bounded by the product of the lengths.
   let [starName, starPattern] = [-1, -1]
   while (n < name.length) {
     const next = p < pattern.length ? matchOne(name[n]!, pattern, p) : undefined
@@ -84,11 +84,11 @@ export function globMatches(name: string, pattern: string): boolean {
   return p === pattern.length
 }
 
-/** Matches one character. Returns where the pattern continues, or undefined if it does not match. */
+/** Matches one character against a glob. Returns the next index in the pattern, or undefined on a mismatch. */
 function matchOne(char: string, pattern: string, p: number): number | undefined {
   if (pattern[p] === '?') return p + 1
   const not = pattern[p + 1] === '!' ? 1 : 0
-  // A bracket in the first place is one of the characters.
+  // A `]` at the start of a character class is a literal.
   const end = pattern[p] === '[' ? pattern.indexOf(']', p + 2 + not) : -1
   if (end < 0) return pattern[p] === char ? p + 1 : undefined
   let found = false

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { UsageError } from '../errors.js'
 import { write } from '../io.js'
-import { whileWaiting } from '../terminal/progress.js'
+import { withSpinner } from '../terminal/progress.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Io } from '../io.js'
 
-/** Placement groups with the time of their last scrub. */
+/** Last scrub timestamps, keyed by PG id. */
 type Stamps = ReadonlyMap<string, string>
 
 interface PgDump {
@@ -14,11 +14,11 @@ interface PgDump {
 }
 
 /**
- * `--block`: waits until all placement groups that an OSD leads have been scrubbed since this call.
- *
+ * Implements `--block`. Records the scrub timestamps of the PGs whose primary is the given OSD. The returned `wait()`
+ * resolves when all of those PGs have been scrubbed again.
  * @param scrub `scrub` or `deep-scrub`
  * @param who an OSD, or `all`
- * @param pause milliseconds between two looks
+ * @param pollIntervalMs delay between two `pg dump` requests
  * @throws UsageError if `who` is not an OSD
  */
 export async function waitForScrub(
@@ -26,32 +26,32 @@ export async function waitForScrub(
   scrub: string,
   who: string,
   io: Io,
-  pause = 3000
-): Promise<{ over(): Promise<void> }> {
+  pollIntervalMs = 3000
+): Promise<{ wait(): Promise<void> }> {
   const osd = /^(?:osd\.)?(\d+)$/.exec(who)?.[1]
-  if (osd === undefined && !['all', 'any', '*'].includes(who)) throw new UsageError(`--block: ${who} is no OSD`)
+  if (osd === undefined && !['all', 'any', '*'].includes(who)) throw new UsageError(`--block: ${who} is not an OSD`)
   const field = `last_${scrub.replace('-', '_')}_stamp`
   const command = JSON.stringify({ prefix: 'pg dump', dumpcontents: ['pgs'], format: 'json' })
-  const look = async (): Promise<Stamps> => {
+  const fetchStamps = async (): Promise<Stamps> => {
     const { output } = await client.command(command, { signal: io.signal })
     const dump = JSON.parse(new TextDecoder().decode(output)) as PgDump
     const stats = (dump.pg_map ?? dump).pg_stats ?? []
-    const led = stats.filter(pg => osd === undefined || pg['up_primary'] === Number(osd))
-    return new Map(led.map(pg => [String(pg['pgid']), String(pg[field])]))
+    const primaryPgs = stats.filter(pg => osd === undefined || pg['up_primary'] === Number(osd))
+    return new Map(primaryPgs.map(pg => [String(pg['pgid']), String(pg[field])]))
   }
-  const before = await whileWaiting('waiting for the cluster', io, look())
+  const before = await withSpinner('waiting for the cluster', io, fetchStamps())
   const scrubbed = async (): Promise<void> => {
     for (;;) {
-      const now = await look()
-      // A group that no longer exists counts as scrubbed.
+      const now = await fetchStamps()
+      // A PG that no longer exists counts as scrubbed.
       if (![...before].some(([pg, stamp]) => now.get(pg) === stamp)) return
-      await sleep(pause, undefined, { signal: io.signal })
+      await sleep(pollIntervalMs, undefined, { signal: io.signal })
     }
   }
   return {
-    async over() {
+    async wait() {
       await write(io.stdout, `Waiting for ${scrub} to complete...\n`)
-      await whileWaiting(`waiting for ${scrub}`, io, scrubbed())
+      await withSpinner(`waiting for ${scrub}`, io, scrubbed())
       await write(io.stdout, `${scrub} completed\n`)
     }
   }

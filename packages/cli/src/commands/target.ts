@@ -1,50 +1,52 @@
 import { CephError } from '@cephwire/codec'
 import { ArgumentError, cephName } from '@cephwire/commands/words'
-import { tell } from '../io.js'
-import { whileWaiting } from '../terminal/progress.js'
+import { printStderr } from '../io.js'
+import { withSpinner } from '../terminal/progress.js'
 import { daemon, monitors } from './endpoint.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Io } from '../io.js'
 import type { Endpoint } from './endpoint.js'
 
-/** Who gets a command. */
+/** Recipient of a command: the monitors, one daemon, or all daemons of a type. */
 type Target =
   | { readonly kind: 'monitors' }
-  /** One daemon, or the OSD that leads a placement group: a target of client.tell(). */
-  | { readonly kind: 'told'; readonly target: string }
-  /** All daemons of a type: `osd.*` */
-  | { readonly kind: 'each'; readonly target: string }
+  /** One daemon, or the primary OSD of a PG, named as for client.tell(). */
+  | { readonly kind: 'daemon'; readonly target: string }
+  /** All daemons of a type, such as `osd.*`. */
+  | { readonly kind: 'wildcard'; readonly target: string }
 
 /**
- * Finds out who gets a command: `tell osd.0 …`, `tell 1.2f …` and `pg 1.2f …` go to a daemon, others to the monitors.
- *
- * @throws ArgumentError for a target that does not exist
+ * Determines the recipient of a command. `tell osd.0 …`, `tell 1.2f …` and `pg 1.2f …` go to a daemon, and all other
+ * commands to the monitors.
+ * @throws ArgumentError for an invalid target
  */
-export function targetOf([verb, who]: readonly string[]): Target {
-  if (who === undefined || (verb !== 'pg' && verb !== 'tell')) return { kind: 'monitors' }
-  if (/^\d+\.(?:0x)?[\da-f]+$/i.test(who)) return { kind: 'told', target: who }
+export function targetOf([verb, recipient]: readonly string[]): Target {
+  if (recipient === undefined || (verb !== 'pg' && verb !== 'tell')) return { kind: 'monitors' }
+  if (/^\d+\.(?:0x)?[\da-f]+$/i.test(recipient)) return { kind: 'daemon', target: recipient }
   if (verb === 'pg') return { kind: 'monitors' }
-  cephName.parse(who)
-  if (who === '*') throw new ArgumentError('there is nobody of all types: such as osd.*')
-  if (who.startsWith('client.')) throw new ArgumentError('clients take no commands')
-  if (who === 'mon') return { kind: 'monitors' }
-  return { kind: who.endsWith('*') ? 'each' : 'told', target: who }
+  cephName.parse(recipient)
+  if (recipient === '*') throw new ArgumentError('a wildcard needs a daemon type, such as osd.*')
+  if (recipient.startsWith('client.')) throw new ArgumentError('clients do not accept commands')
+  if (recipient === 'mon') return { kind: 'monitors' }
+  return { kind: recipient.endsWith('*') ? 'wildcard' : 'daemon', target: recipient }
 }
 
-/** The same, but reports a wrong target on stderr and returns undefined. */
-export async function tryTarget(words: readonly string[], io: Io): Promise<Target | undefined> {
+/**
+ * Determines the recipient of a command like targetOf(), but prints an error and returns undefined if it is invalid.
+ */
+export async function tryTarget(args: readonly string[], io: Io): Promise<Target | undefined> {
   try {
-    return targetOf(words)
+    return targetOf(args)
   } catch (error) {
     if (!CephError.isCephError(error)) throw error
-    await tell(io, `error handling command target: ${error.message}`)
+    await printStderr(io, `error handling command target: ${error.message}`)
     return undefined
   }
 }
 
 export async function endpointsOf(client: MonClient, target: Target, io: Io): Promise<readonly Endpoint[]> {
   if (target.kind === 'monitors') return [monitors(client)]
-  if (target.kind === 'told') return [daemon(client, target.target)]
+  if (target.kind === 'daemon') return [daemon(client, target.target)]
   const targets = client.listTellTargets(target.target, { signal: io.signal })
-  return (await whileWaiting('waiting for the cluster', io, targets)).map(name => daemon(client, name))
+  return (await withSpinner('waiting for the cluster', io, targets)).map(name => daemon(client, name))
 }

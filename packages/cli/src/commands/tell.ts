@@ -1,66 +1,71 @@
 import { withClient } from '../client.js'
 import { ExitCode, UsageError, kindOf } from '../errors.js'
 import { inputOf, openSink } from '../files.js'
-import { tell } from '../io.js'
-import { DESCRIBE, tellStatus, withProgress } from './endpoint.js'
+import { printStderr } from '../io.js'
+import { GET_DESCRIPTIONS, printStatus, withProgress } from './endpoint.js'
 import { writeCommands } from './help.js'
-import { runWords } from './run-words.js'
+import { runCommand } from './run-command.js'
 import { endpointsOf, tryTarget } from './target.js'
 import type { CommandLine } from '../client.js'
 import type { Sink } from '../files.js'
 import type { Io } from '../io.js'
-import type { CommandAnswer, Endpoint } from './endpoint.js'
-import type { RunWords } from './run-words.js'
+import type { CommandResult, CommandRequest, Endpoint } from './endpoint.js'
 
-/** `tell TARGET words…` and `pg PGID words…`: sends a command to one daemon or to all of a type. */
+/**
+ * Runs `tell TARGET COMMAND…` or `pg PGID COMMAND…`, which send a command to one daemon or to all daemons of a type.
+ */
 export async function tellCommand(line: CommandLine, io: Io): Promise<number> {
   const { flags } = line
-  const target = await tryTarget(line.words, io)
+  const target = await tryTarget(line.args, io)
   if (target === undefined) return ExitCode.Failed
-  const isTell = line.words[0] === 'tell'
-  const words = isTell ? line.words.slice(2) : line.words
-  if (words.length === 0) {
+  const isTell = line.args[0] === 'tell'
+  const args = isTell ? line.args.slice(2) : line.args
+  if (args.length === 0) {
     const advice = 'Try "cephwire tell <name> <command> [options...]" instead.'
-    await tell(io, `"cephwire tell" requires additional arguments. ${advice}`)
+    await printStderr(io, `"cephwire tell" requires additional arguments. ${advice}`)
     return ExitCode.InvalidCommand
   }
   const input = await inputOf(flags, io)
   return withClient(line, io, async client => {
     const endpoints = await endpointsOf(client, target, io)
     const [first] = endpoints
-    if (isTell && words[0] === 'help' && first !== undefined) return tellHelp(first, line.words[1]!, io)
+    if (isTell && args[0] === 'help' && first !== undefined) return tellHelp(first, line.args[1]!, io)
     const sink = await openSink(flags, io)
     try {
-      const isNamed = endpoints.length > 1 && flags.outFile === undefined
-      return await tellEach(endpoints, { words, flags, input }, { sink, isNamed }, io)
+      const prefixesOutput = endpoints.length > 1 && flags.outFile === undefined
+      return await tellEach(endpoints, { args, flags, input }, { sink, prefixesOutput }, io)
     } finally {
       await sink.close()
     }
   })
 }
 
-/** @returns the exit code of the last daemon that failed */
+/** Sends a command to each daemon in turn. Returns the errno of the last daemon that failed, or 0. */
 async function tellEach(
   endpoints: readonly Endpoint[],
-  run: RunWords,
-  { sink, isNamed }: { readonly sink: Sink; readonly isNamed: boolean },
+  request: CommandRequest,
+  { sink, prefixesOutput }: { readonly sink: Sink; readonly prefixesOutput: boolean },
   io: Io
 ): Promise<number> {
   let exitCode: number = ExitCode.Ok
   for (const endpoint of endpoints) {
-    const answer = await (endpoints.length > 1 ? answerInAnyCase(endpoint, run, io) : runWords(endpoint, run, io))
-    const named = isNamed ? `${endpoint.name}: ` : ''
-    await sink.put(answer.output, named)
-    await tellStatus(io, answer, named)
-    if (answer.errno > 0) exitCode = answer.errno
+    const result = await (endpoints.length > 1
+      ? runReportingTimeout(endpoint, request, io)
+      : runCommand(endpoint, request, io))
+    const prefix = prefixesOutput ? `${endpoint.name}: ` : ''
+    await sink.put(result.output, prefix)
+    await printStatus(io, result, prefix)
+    if (result.errno > 0) exitCode = result.errno
   }
   return exitCode
 }
 
-/** A daemon that does not answer is reported, so that the others still get the command. */
-async function answerInAnyCase(endpoint: Endpoint, run: RunWords, io: Io): Promise<CommandAnswer> {
+/**
+ * Runs a command, turning an unreachable daemon into an ETIMEDOUT result so that the remaining daemons are still tried.
+ */
+async function runReportingTimeout(endpoint: Endpoint, request: CommandRequest, io: Io): Promise<CommandResult> {
   try {
-    return await runWords(endpoint, run, io)
+    return await runCommand(endpoint, request, io)
   } catch (error) {
     if (io.signal.aborted || kindOf(error) === '' || error instanceof UsageError) throw error
     const status = `${endpoint.name}: ${(error as Error).message}`
@@ -68,15 +73,15 @@ async function answerInAnyCase(endpoint: Endpoint, run: RunWords, io: Io): Promi
   }
 }
 
-/** `tell TARGET help`: prints the commands of a daemon. */
+/** Runs `tell TARGET help`, which lists the commands of a daemon. */
 async function tellHelp(endpoint: Endpoint, target: string, io: Io): Promise<number> {
-  const answer = await withProgress(endpoint, io).send(DESCRIBE, undefined, io.signal)
-  if (['ENOENT', 'ENXIO'].includes(answer.errnoName)) {
-    const such = 'such as mon.a/osd.1/mds.a/mgr'
-    await tell(io, `target ${target} doesn't exists, please pass correct target to tell command, ${such}`)
+  const result = await withProgress(endpoint, io).send(GET_DESCRIPTIONS, undefined, io.signal)
+  if (['ENOENT', 'ENXIO'].includes(result.errnoName)) {
+    const examples = 'such as mon.a/osd.1/mds.a/mgr'
+    await printStderr(io, `target ${target} doesn't exists, please pass correct target to tell command, ${examples}`)
     return ExitCode.Failed
   }
-  if (answer.errno > 0) await tellStatus(io, answer)
-  else await writeCommands(`Tell ${target.split('.', 1)[0]!} commands`, answer.output, [], io)
-  return answer.errno
+  if (result.errno > 0) await printStatus(io, result)
+  else await writeCommands(`Tell ${target.split('.', 1)[0]!} commands`, result.output, [], io)
+  return result.errno
 }

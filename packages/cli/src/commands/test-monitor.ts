@@ -9,18 +9,18 @@ const MAX_MONITORS = 26
 const MAX_OSDS = 255
 
 /**
- * Runs a cluster in this process until the signal, with sample data unless `--empty` is given. Prints a line of JSON when
- * the cluster is ready.
- *
- * @throws UsageError; TestMonitorError for a port in use or the directory of a real cluster
+ * Runs an in-memory cluster until SIGINT or SIGTERM, with sample data unless `--empty` is given. Prints one line of
+ * JSON when the cluster is ready.
+ * @throws UsageError
+ * @throws TestMonitorError if the port is in use or the directory belongs to a real cluster or a running test monitor
  */
-export async function testMonitorCommand(args: readonly string[], io: Io): Promise<number> {
-  const { values, words } = parseOwnFlags('test-monitor', args)
-  if (words.length > 0) throw new UsageError(`test-monitor: ${words.join(' ')} makes no sense here`)
+export async function testMonitorCommand(argv: readonly string[], io: Io): Promise<number> {
+  const { values, positionals } = parseOwnFlags('test-monitor', argv)
+  if (positionals.length > 0) throw new UsageError(`test-monitor: unexpected argument: ${positionals.join(' ')}`)
   const { host, port } = listenAddress('test-monitor', values)
   const options = {
-    monitors: number('monitors', values.monitors, MAX_MONITORS) ?? 1,
-    osds: number('osds', values.osds, MAX_OSDS) ?? (values.empty === true ? 0 : 3),
+    monitors: parseCount('monitors', values.monitors, MAX_MONITORS) ?? 1,
+    osds: parseCount('osds', values.osds, MAX_OSDS) ?? (values.empty === true ? 0 : 3),
     sampleData: values.empty !== true,
     managers: values.empty === true ? 0 : 1,
     dir: values.dir ?? 'cephwire-test-monitor',
@@ -29,12 +29,12 @@ export async function testMonitorCommand(args: readonly string[], io: Io): Promi
     ...(host === undefined ? {} : { host }),
     ...(port === undefined ? {} : { port })
   }
-  const unheard = new AbortController()
-  const signal = AbortSignal.any([io.signal, unheard.signal])
+  const stdoutClosed = new AbortController()
+  const signal = AbortSignal.any([io.signal, stdoutClosed.signal])
   const lines: Promise<void>[] = []
   const print = (line: string): void => {
     const written = writeData(io.stdout, `${line}\n`)
-    written.catch(() => unheard.abort())
+    written.catch(() => stdoutClosed.abort())
     lines.push(written)
   }
   await runTestMonitor({ ...options, signal, print }).catch((error: unknown) => {
@@ -44,7 +44,7 @@ export async function testMonitorCommand(args: readonly string[], io: Io): Promi
   return ExitCode.Ok
 }
 
-function number(name: string, text: string | undefined, max: number): number | undefined {
+function parseCount(name: string, text: string | undefined, max: number): number | undefined {
   if (text === undefined) return undefined
   const value = /^\d{1,9}$/.test(text) ? Number(text) : 0
   if (value < 1 || value > max) throw new UsageError(`test-monitor: --${name} takes a number from 1 to ${max}`)

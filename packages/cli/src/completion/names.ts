@@ -3,33 +3,33 @@ import { fields, list } from '@cephwire/observe/json'
 import type { ValueKind } from '@cephwire/commands/words'
 import type { Endpoint } from '../commands/endpoint.js'
 
-/** The most names that are offered of one kind. */
+/** Maximum number of names of one kind that completion offers. */
 const MAX_NAMES = 2000
 
-/** The command that lists each kind, and where the names are in its answer. */
-const lists: Readonly<Record<ValueKind, readonly [prefix: string, names: (answer: unknown) => readonly unknown[]]>> = {
+/** For each kind of name, the command that lists the names and a function that extracts them from its JSON output. */
+const lists: Readonly<Record<ValueKind, readonly [prefix: string, names: (reply: unknown) => readonly unknown[]]>> = {
   pool: ['osd pool ls', listed],
   osd: ['osd ls', listed],
-  mon: ['mon dump', answer => named(fields(answer)['mons'], 'name')],
-  fs: ['fs ls', answer => named(answer, 'name')],
+  mon: ['mon dump', reply => named(fields(reply)['mons'], 'name')],
+  fs: ['fs ls', reply => named(reply, 'name')],
   rule: ['osd crush rule ls', listed],
   profile: ['osd erasure-code-profile ls', listed],
   module: [
     'mgr module ls',
-    answer => [
-      ...listed(fields(answer)['enabled_modules']),
-      ...named(fields(answer)['disabled_modules'], 'name'),
-      ...listed(fields(answer)['always_on_modules'])
+    reply => [
+      ...listed(fields(reply)['enabled_modules']),
+      ...named(fields(reply)['disabled_modules'], 'name'),
+      ...listed(fields(reply)['always_on_modules'])
     ]
   ],
   option: ['config ls', listed],
-  entity: ['auth ls', answer => named(fields(answer)['auth_dump'], 'entity')],
+  entity: ['auth ls', reply => named(fields(reply)['auth_dump'], 'entity')],
   'config-key': ['config-key ls', listed]
 }
 
 /**
- * Asks the cluster for names of one kind. A wrong answer counts as no names. Names that start with a dash are left out,
- * since they would be flags on a command line.
+ * Fetches the names of one kind, such as pools, from the cluster. A failed or malformed reply yields an empty list.
+ * Names with a leading dash are omitted, because they would be parsed as flags.
  */
 export async function namesOf(kind: ValueKind, cluster: Endpoint, signal: AbortSignal): Promise<readonly string[]> {
   const [prefix, names] = lists[kind]
@@ -47,9 +47,9 @@ export async function namesOf(kind: ValueKind, cluster: Endpoint, signal: AbortS
 }
 
 function listed(value: unknown): readonly unknown[] {
-  return list(value).filter(one => typeof one === 'string' || typeof one === 'number')
+  return list(value).filter(item => typeof item === 'string' || typeof item === 'number')
 }
 
 function named(value: unknown, name: string): readonly unknown[] {
-  return listed(list(value).map(one => fields(one)[name]))
+  return listed(list(value).map(item => fields(item)[name]))
 }

@@ -14,7 +14,7 @@ const toolTables: Readonly<Record<ToolName, () => Promise<CommandTable<ToolComma
 
 const isTool = (name: string): name is ToolName => Object.hasOwn(toolTables, name)
 
-/** Commands of this program, and the words that can follow `before`, which has no flags and no values of flags. */
+/** Completers for the positional arguments of each built-in command. `before` excludes flags and their values. */
 const own: Readonly<Record<string, (before: readonly string[]) => Promise<readonly string[]> | readonly string[]>> = {
   completion: ([shell]) => (shell === undefined ? ['bash', 'fish', 'zsh'] : []),
   async decode([type]) {
@@ -36,7 +36,7 @@ const own: Readonly<Record<string, (before: readonly string[]) => Promise<readon
   daemonperf: () => []
 }
 
-/** The flags that a command has for itself, with the values that can follow. Switches have undefined. */
+/** Returns the flags specific to a command, each with its allowed values, or with undefined for a boolean flag. */
 async function flagsOf(name: string): Promise<Readonly<Record<string, readonly string[] | undefined>>> {
   if (isTool(name)) return flagValuesOf((await toolTables[name]()).tool)
   return Object.fromEntries(
@@ -47,11 +47,10 @@ async function flagsOf(name: string): Promise<Readonly<Record<string, readonly s
 }
 
 /**
- * The words that can follow a command of this program. Returns undefined for a command of the cluster.
- *
- * @param words the command's name and the words after it, without the one that is being typed
+ * Returns the completion candidates for a built-in command, or undefined for a cluster command.
+ * @param words the command name and its arguments, without the word being completed
  */
-export async function ownWords(words: readonly string[], begun: string): Promise<readonly string[] | undefined> {
+export async function ownWords(words: readonly string[], partial: string): Promise<readonly string[] | undefined> {
   const [name, ...before] = words
   if (name === undefined) return undefined
   if (!Object.hasOwn(own, name)) return undefined
@@ -59,10 +58,10 @@ export async function ownWords(words: readonly string[], begun: string): Promise
   const last = before.at(-1) ?? ''
   const values = Object.hasOwn(flags, last) ? flags[last] : undefined
   if (values !== undefined) return values
-  const joined = begun.slice(0, Math.max(begun.indexOf('='), 0))
+  const joined = partial.slice(0, Math.max(partial.indexOf('='), 0))
   if (Object.hasOwn(flags, joined)) return flags[joined]?.map(value => `${joined}=${value}`) ?? []
   const args = before.filter((word, i) => !word.startsWith('-') && flags[before[i - 1] ?? ''] === undefined)
-  if (!begun.startsWith('-')) return own[name]!(args)
+  if (!partial.startsWith('-')) return own[name]!(args)
   const refused = isTool(name) ? refusedFlags(await toolTables[name](), args) : []
   return Object.keys(flags).filter(flag => !refused.includes(flag))
 }
@@ -71,7 +70,7 @@ export async function ownWords(words: readonly string[], begun: string): Promise
 function refusedFlags(table: CommandTable<ToolCommand>, args: readonly string[]): readonly string[] {
   const accepted = lookUpCommand(table, args)?.command.flags
   if (accepted === undefined) return []
-  return Object.entries({ ...table.tool.valued, ...table.tool.switches })
+  return Object.entries({ ...table.tool.valueFlags, ...table.tool.booleanFlags })
     .filter(([name]) => name !== 'help' && !accepted.includes(name))
     .flatMap(([, flags]) => flags)
 }
@@ -83,53 +82,52 @@ async function commandWords(tool: ToolName, before: readonly string[]): Promise<
   return [...new Set(matching.flatMap(words => words[before.length] ?? []))]
 }
 
-/** The values of -f for a command. */
+/** Returns the `--format` values that a command accepts. */
 export function formatsOf(name = ''): readonly Format[] {
   const command = ownCommand(name)
   if (command === undefined) return formats
   return command.globalFlags?.includes('format') === true ? (command.formats ?? formats) : []
 }
 
-/** Flags in the usage that parseCephArgs() of mon-client reads. All of them take a value. */
+/** Key file flags that are parsed by parseCephArgs() of mon-client. Each takes a path. */
 const keyFiles = ['-k', '--keyring', '-K', '--keyfile']
 const options = [...keyFiles, '--key', '-m', '--mon-host']
 
-/** Flags with a value. Those that are options of the configuration have no name here. */
+/** Map from the spelling of each flag that takes a value to its name, or to undefined for a configuration option. */
 const valuedFlags: ReadonlyMap<string, FlagName | undefined> = new Map<string, FlagName | undefined>([
   ...flagNames.filter(takesValue).flatMap(name => spellings[name].map(flag => [flag, name] as const)),
   ...options.map(flag => [flag, undefined] as const)
 ])
 
-/** Flags without a value. `--completion` is only for shells. */
-export const switches: readonly string[] = flagNames
+/** Boolean flags that completion offers. `--completion` is omitted, because only the shell scripts use it. */
+export const booleanFlags: readonly string[] = flagNames
   .filter(name => !takesValue(name) && name !== 'completion')
   .flatMap(name => spellings[name])
 
-export const flagWords: readonly string[] = [...switches, ...valuedFlags.keys()]
+export const flagWords: readonly string[] = [...booleanFlags, ...valuedFlags.keys()]
 
 const files = ['conf', 'inFile', 'outFile', 'adminSocket', 'daemonOutputFile'] as const
 
-/** Flags that a file follows. */
+/** Flags whose value is a file path. */
 export const fileFlags: readonly string[] = [...files.flatMap(name => spellings[name]), ...keyFiles]
 
 /**
- * The values for the flag that is being typed: `--format json`, `--format=json`. The list is empty for files and free
- * text.
- *
- * @param taken the formats of the command
- * @returns undefined if no value is expected
+ * Returns the candidates for the value of a flag, as in `--format json` or `--format=json`. The list is empty for paths
+ * and free text.
+ * @param allowedFormats the formats that the command accepts
+ * @returns undefined if the cursor is not at a flag value
  */
 export function flagValues(
   before: readonly string[],
-  begun: string,
-  taken: readonly string[] = formats
+  partial: string,
+  allowedFormats: readonly string[] = formats
 ): readonly string[] | undefined {
   const values = (flag: string): readonly string[] => {
     const name = valuedFlags.get(flag)
-    return name === 'format' ? taken : name === 'msMode' ? msModes : []
+    return name === 'format' ? allowedFormats : name === 'msMode' ? msModes : []
   }
-  const equals = begun.indexOf('=')
-  const joined = equals < 0 ? '' : begun.slice(0, equals)
+  const equals = partial.indexOf('=')
+  const joined = equals < 0 ? '' : partial.slice(0, equals)
   if (valuedFlags.has(joined)) return values(joined).map(value => `${joined}=${value}`)
   const last = before.at(-1)
   return last !== undefined && valuedFlags.has(last) ? values(last) : undefined

@@ -4,27 +4,26 @@ import { fileFlags } from './own-words.js'
 import type { Io } from '../io.js'
 
 /**
- * `completion bash|zsh|fish`: prints a script that adds completion to the shell.
- *
- * @throws UsageError
+ * Runs `completion bash|zsh|fish`, which prints the completion script for that shell.
+ * @throws UsageError for any other shell
  */
-export async function completionScript(args: readonly string[], io: Io): Promise<number> {
-  const [shell = '', ...more] = args
+export async function completionScript(argv: readonly string[], io: Io): Promise<number> {
+  const [shell = '', ...more] = argv
   if (!Object.hasOwn(completionScripts, shell) || more.length > 0) {
-    throw new UsageError(`completion: takes one of ${Object.keys(completionScripts).join(', ')}`)
+    throw new UsageError(`completion: expected one of ${Object.keys(completionScripts).join(', ')}`)
   }
   await write(io.stdout, completionScripts[shell as keyof typeof completionScripts])
   return ExitCode.Ok
 }
 
-/** Flags that a file or a directory follows. */
+/** Flags whose value the shell completes as a file or directory path. */
 const flags = [...fileFlags, '--dir']
 
 /*
-  @{ in these texts becomes ${, which a template would replace.
+  In these scripts, @{ stands for ${, which a template literal would interpolate.
 
-  bash splits words at `=` and `:`, and replaces only the part after the last of them. So the script takes the words from
-  the line, and removes from each answer the part that bash keeps. It also runs in bash 3.2 of macOS, which has no
+  bash splits words at `=` and `:`, and replaces only the part after the last separator. The script therefore takes the words
+  from COMP_LINE, and strips from each candidate the part that bash keeps. It also runs in bash 3.2 of macOS, which has no
   mapfile, no compopt and no negative subscripts.
 */
 const bash = String.raw`# bash completion for cephwire: source this, or save it in bash-completion's directory as cephwire
@@ -104,9 +103,9 @@ complete -c cephwire -f -n 'not __cephwire_at_file' -a '(__cephwire_words)'
 complete -c cephwire -F -n __cephwire_reads_files
 `
 
-/** They call `cephwire --completion`. */
-export const completionScripts = { bash: finished(bash), fish: finished(fish), zsh: finished(zsh) } as const
+/** Completion scripts by shell. Each script calls `cephwire --completion`. */
+export const completionScripts = { bash: expandScript(bash), fish: expandScript(fish), zsh: expandScript(zsh) } as const
 
-function finished(script: string): string {
+function expandScript(script: string): string {
   return script.replaceAll('@{', '${').replaceAll(/@FILES(.)@/g, (_, between: string) => flags.join(between))
 }

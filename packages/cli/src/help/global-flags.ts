@@ -3,7 +3,7 @@ import { flagRow } from './page.js'
 import type { FlagName } from '../argparse/flags.js'
 import type { FlagHelp, Row } from './page.js'
 
-/** Flags of `ceph` that apply to a command. A command of this program accepts only those that its table entry lists. */
+/** Help for the `ceph` flags that apply to a command. A built-in command accepts only the flags in its table entry. */
 export const commandFlags = {
   format: { value: formats, help: 'Output format' },
   inFile: { value: 'FILE', help: 'Input of the command; - for stdin' },
@@ -29,7 +29,7 @@ export const commandFlags = {
 export type CommandFlag = keyof typeof commandFlags
 type ConnectionFlag = Exclude<FlagName, CommandFlag | 'help' | 'version' | 'completion'>
 
-/** Flags that every command that connects accepts. */
+/** Help for the connection flags, which are accepted by every command that connects. */
 const connectionFlags: Readonly<Record<ConnectionFlag, FlagHelp>> = {
   conf: { value: 'FILE', help: 'Path of ceph.conf' },
   cluster: { value: 'NAME', help: 'Cluster name, used to find its files. Default: ceph' },
@@ -40,10 +40,10 @@ const connectionFlags: Readonly<Record<ConnectionFlag, FlagHelp>> = {
     help: 'Connect through socks5://HOST:PORT, such as that of "ssh -D"; none connects directly. Default: ALL_PROXY'
   },
   msMode: { value: msModes, help: 'Connection mode' },
-  connectTimeout: { value: 'SECONDS', help: 'Time limit for connecting. Default: 10' }
+  connectTimeout: { value: 'SECONDS', help: 'Connect timeout. Default: 10' }
 }
 
-/** Returns the row of a flag of `ceph`. */
+/** Returns the help row for a `ceph` flag. */
 export const globalFlagRow = (name: FlagName, help: FlagHelp): Row => flagRow(spellings[name], help)
 
 const rowsOf = (flags: Partial<Record<FlagName, FlagHelp>>): readonly Row[] =>
@@ -51,7 +51,7 @@ const rowsOf = (flags: Partial<Record<FlagName, FlagHelp>>): readonly Row[] =>
 
 export const commandFlagRows = rowsOf(commandFlags)
 
-/** Includes the configuration options that parseCephArgs() of mon-client reads. */
+/** Help rows of the connection flags, including `-m` and `-k`, which parseCephArgs() of mon-client parses. */
 export const connectionFlagRows: readonly Row[] = [
   flagRow(['-m', '--mon-host'], { value: 'ADDRESSES', help: 'Monitor addresses, as in mon_host' }),
   flagRow(['-k', '--keyring'], { value: 'FILE', help: 'Path of the keyring' }),
@@ -64,5 +64,5 @@ export const configFlagRows: readonly Row[] = [
   flagRow(['--OPTION'], { value: 'VALUE', help: 'Any option of ceph.conf' })
 ]
 
-/** Last paragraph on the page of a command that connects. */
+/** Closing paragraph on the help page of every command that connects. */
 export const CONNECTION_NOTE = 'Connection flags such as -c, -m, -n and -k also apply: see "cephwire help flags".'

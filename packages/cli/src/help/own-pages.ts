@@ -13,7 +13,7 @@ import type { Page, Row } from './page.js'
 
 const GENERAL_USAGE = '[FLAGS] COMMAND...'
 
-/** The page of `cephwire --help`. */
+/** The help page printed by `cephwire --help`. */
 export const generalPage: Page = {
   usage: [GENERAL_USAGE],
   blocks: [
@@ -38,7 +38,7 @@ export const generalPage: Page = {
   ]
 }
 
-/** The page of `cephwire help flags`. */
+/** The help page printed by `cephwire help flags`. */
 export const flagsPage: Page = {
   usage: [GENERAL_USAGE],
   blocks: [
@@ -73,13 +73,13 @@ export const flagsPage: Page = {
   ]
 }
 
-/** The page that precedes a list of commands of the cluster or of a daemon. */
+/** The usage header printed before a list of cluster or daemon commands. */
 export const commandListPage: Page = {
   usage: [GENERAL_USAGE],
   blocks: ['For the flags, see "cephwire help flags".']
 }
 
-/** Returns the page of a command of this program. */
+/** Builds the help page of a built-in command. */
 export function ownPage(name: string, command: OwnCommand): Page {
   const { description, flags, globalFlags, formats, examples } = command
   const ownRows = Object.entries(flags).map(([flag, help]) => flagRow(spellingsOf(flag), help))

@@ -1,7 +1,7 @@
 import { write } from '../io.js'
 import type { Io } from '../io.js'
 
-/** Help of one flag. */
+/** Help text and value placeholder of one flag. */
 export interface FlagHelp {
   /** Placeholder of the value, such as `FILE`, or the list of allowed values. Absent for a boolean flag. */
   readonly value?: string | readonly string[]
@@ -10,13 +10,16 @@ export interface FlagHelp {
 
 export type Row = readonly [term: string, description: string]
 
-/** A paragraph, a list of terms with descriptions, or lines that are not wrapped. An empty list is omitted. */
+/**
+ * A section of a help page: a paragraph, a list of terms with descriptions, or unwrapped lines. Empty lists are
+ * omitted.
+ */
 export type Block =
   | string
   | { readonly title: string; readonly rows: readonly Row[] }
   | { readonly title: string; readonly lines: readonly string[] }
 
-/** A help page. */
+/** A help page: synopsis lines followed by blocks of text. */
 export interface Page {
   /** Synopsis lines, without the program's name. */
   readonly usage: readonly string[]
@@ -42,7 +45,7 @@ export function formatUsage(usage: readonly string[]): string {
   return usage.map((line, i) => `${i === 0 ? 'usage:' : '      '} cephwire ${line.trimEnd()}\n`).join('')
 }
 
-/** Returns the row of a flag. Long flags line up, whether or not they have a short form. */
+/** Returns the help row for a flag. Long flags are aligned whether or not they have a short form. */
 export function flagRow(spellings: readonly string[], { value, help }: FlagHelp): Row {
   const long = spellings.filter(flag => flag.startsWith('--'))
   const short = spellings.filter(flag => !long.includes(flag))
@@ -72,7 +75,7 @@ function formatRow([term, description]: Row, termColumns: number, columns: numbe
   return sharesLine ? indented : [term, ...indented]
 }
 
-/** Breaks a text at spaces. A command in double quotes stays on one line. */
+/** Word-wraps text to a width. A command in double quotes stays on one line. */
 function wrap(text: string, columns: number): readonly string[] {
   const lines: string[] = []
   for (const word of text.match(/(?:"[^"]*"|\S)+/g) ?? []) {

@@ -4,34 +4,48 @@ import { flagRow } from './page.js'
 import type { CommandTable, ToolCommand } from '../argparse/tool-commands.js'
 import type { Block, FlagHelp, Page, Row } from './page.js'
 
-/** Texts of `rados` or `rbd` that do not belong to one command. */
+/** Help for the flags of a tool. `--help` and `--version` need none. */
+export type ToolFlagHelp<Flags> = Readonly<Record<Exclude<keyof Flags, 'help' | 'version'>, FlagHelp>>
+
+/** Help for the flags that mean the same in `rados` and `rbd`. */
+export const sharedFlagHelp = {
+  namespace: { value: 'NAME', help: 'Namespace within the pool' },
+  format: { help: 'Output format' }
+} as const
+
+const TIMEOUT_NOTE =
+  'An op times out after 30 seconds; --rados-osd-op-timeout SECONDS changes that, and 0 waits forever.'
+
+/** Help texts of `rados` or `rbd` that are not specific to one subcommand. */
 export interface ToolHelp {
   readonly table: CommandTable<ToolCommand>
   /** Blocks of the overview that precede the list of commands. */
   readonly introduction: readonly Block[]
-  /** The commands of the overview, by heading. */
+  /** Subcommands listed in the overview, grouped by heading. */
   readonly groups: Readonly<Record<string, Readonly<Record<string, ToolCommand>>>>
   /** Blocks of the overview that follow the list of commands. */
-  readonly notes: readonly Block[]
-  /** Descriptions of placeholders. A page shows those that occur in its synopsis. */
+  readonly notes?: readonly Block[]
+  /** Sentence about the tool's exit codes, for the overview. */
+  readonly exitCodeNote: string
+  /** Descriptions of placeholders such as `FILE`. A help page shows the placeholders that occur in its synopsis. */
   readonly placeholders: Readonly<Record<string, string>>
   readonly flags: Readonly<Record<string, FlagHelp>>
 }
 
 /**
- * Returns the page for the words of a command line: the overview, the subcommands of a word such as `snap`, or one command.
- *
- * @throws UsageError if the words are no command
+ * Builds the help page for the arguments: the overview, the list for a command group such as `snap`, or one command's
+ * page.
+ * @throws UsageError if the arguments name no command
  */
 export function toolPage(help: ToolHelp, words: readonly string[]): Page {
-  const { table, introduction, groups, notes } = help
+  const { table, introduction, groups, notes = [], exitCodeNote } = help
   const tool = table.tool.name
   const more = `For the arguments and flags of a command, run "cephwire ${tool} COMMAND --help".`
   if (words.length === 0) {
     const lists = Object.entries(groups).map(([title, commands]) => ({ title, rows: summaries(commands) }))
     return {
       usage: [`${tool} [FLAGS] COMMAND...`],
-      blocks: [...introduction, ...lists, ...notes, more, CONNECTION_NOTE]
+      blocks: [...introduction, ...lists, ...notes, `${TIMEOUT_NOTE} ${exitCodeNote}`, more, CONNECTION_NOTE]
     }
   }
   const subcommands = words.length === 1 ? subcommandsOf(table, words[0]!) : []
@@ -48,7 +62,7 @@ const summaries = (commands: Readonly<Record<string, ToolCommand>>): readonly Ro
 
 function commandPage({ table, placeholders, flags }: ToolHelp, name: string, command: ToolCommand): Page {
   const { tool, aliases } = table
-  const spellings = { ...tool.valued, ...tool.switches }
+  const spellings = { ...tool.valueFlags, ...tool.booleanFlags }
   const used: readonly string[] = command.args.match(/[A-Z]+/g) ?? []
   const otherNames = Object.keys(aliases).filter(alias => aliases[alias] === name)
   const overrides: Readonly<Record<string, string | undefined>> = command.flagHelp ?? {}

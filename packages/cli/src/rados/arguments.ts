@@ -1,10 +1,13 @@
 import { parseToolLine } from '../argparse/tool-line.js'
 import type { ToolFlags, ToolLine } from '../argparse/tool-line.js'
 
-/** The command line of `rados`: src/tools/rados/rados.cc, main(). `-p` is a pool there, and `-s` a snapshot. */
+/**
+ * Flag grammar of `rados`, from main() in src/tools/rados/rados.cc. Unlike in `ceph`, `-p` is a pool and `-s` a
+ * snapshot.
+ */
 export const radosTool = {
   name: 'rados',
-  valued: {
+  valueFlags: {
     pool: ['-p', '--pool'],
     namespace: ['-N', '--namespace'],
     objectLocator: ['--object-locator'],
@@ -28,14 +31,14 @@ export const radosTool = {
     prefix: ['--prefix'],
     omapAfter: ['--omap-read-start-after'],
     omapPrefix: ['--omap-read-filter-prefix'],
-    omapMost: ['--omap-read-max-return'],
+    omapMaxReturn: ['--omap-read-max-return'],
     lockTag: ['--lock-tag'],
     lockCookie: ['--lock-cookie'],
     lockDescription: ['--lock-description'],
     lockDuration: ['--lock-duration'],
     lockType: ['--lock-type']
   },
-  switches: {
+  booleanFlags: {
     all: ['--all'],
     default: ['--default'],
     striper: ['--striper'],
@@ -52,8 +55,8 @@ export const radosTool = {
     forceFull: ['--force-full'],
     dryRun: ['--dry-run'],
     noOverwrite: ['--no-overwrite'],
-    insists: ['--yes-i-really-mean-it'],
-    meansIt: ['--yes-i-really-really-mean-it'],
+    yesIReallyMeanIt: ['--yes-i-really-mean-it'],
+    yesIReallyReallyMeanIt: ['--yes-i-really-really-mean-it'],
     help: ['-h', '--help'],
     version: ['-v', '--version']
   },
@@ -94,11 +97,14 @@ export const radosTool = {
     formats: ['table', 'table-kv', 'html', 'html-pretty']
   },
   needsValue: (flag: string) => `rados: ${flag} needs a value`,
-  unknown: (flag: string) => `rados: there is no flag ${flag}`
+  unknown: (flag: string) => `rados: unknown flag ${flag}`
 } as const
 
-export type RadosFlags = ToolFlags<(typeof radosTool)['valued'], (typeof radosTool)['switches']>
+export type RadosFlags = ToolFlags<(typeof radosTool)['valueFlags'], (typeof radosTool)['booleanFlags']>
 export type RadosLine = ToolLine<RadosFlags>
 
-/** @throws UsageError; ConfigError for an option of the configuration without its value */
-export const parseRadosLine = (args: readonly string[]): Promise<RadosLine> => parseToolLine(radosTool, args)
+/**
+ * Parses a `rados` command line.
+ * @throws UsageError, or ConfigError for a configuration option without a value
+ */
+export const parseRadosLine = (argv: readonly string[]): Promise<RadosLine> => parseToolLine(radosTool, argv)

@@ -1,43 +1,55 @@
 import { createReadStream } from 'node:fs'
 import { readAll } from '../io.js'
-import { RadosFailure, tried } from './failure.js'
-import { print, printData } from './job.js'
-import type { PoolJob } from './job.js'
+import { ToolError, withErrorPrefix } from '../tool-error.js'
+import { print, printData } from './context.js'
+import type { PoolContext } from './context.js'
 import type { Io } from '../io.js'
 
-/** What was given as a word, or stdin. */
-export async function valueOf(word: string | undefined, io: Io): Promise<Uint8Array> {
-  return word === undefined ? readAll(io.stdin) : Buffer.from(word)
+/** Returns the bytes of a value argument, or reads stdin if the argument is absent. */
+export async function valueOf(arg: string | undefined, io: Io): Promise<Uint8Array> {
+  return arg === undefined ? readAll(io.stdin) : Buffer.from(arg)
 }
 
-/** The bytes of a file that a flag names. @throws RadosFailure */
+/**
+ * Reads the whole file named by a flag such as `--input-file`.
+ * @throws ToolError
+ */
 export async function contentOf(path: string): Promise<Uint8Array> {
   try {
     return await readAll(createReadStream(path))
   } catch (cause) {
-    throw new RadosFailure(`error reading ${path}: ${(cause as Error).message}`, { cause })
+    throw new ToolError(`error reading ${path}: ${(cause as Error).message}`, { cause })
   }
 }
 
-/** `listxattr OBJECT` */
-export async function listXattrs({ pool, objects, words: [oid = ''], io, op }: PoolJob): Promise<void> {
-  const all = await tried(`error getting xattr set ${pool.name}/${oid}`, objects.getXattrs(oid, op))
+/** Runs `rados listxattr OBJECT`, which prints the names of an object's xattrs. */
+export async function listXattrs({ pool, objects, args: [oid = ''], io, op }: PoolContext): Promise<void> {
+  const all = await withErrorPrefix(`error getting xattr set ${pool.name}/${oid}`, objects.getXattrs(oid, op))
   await print(io, [...all.keys()].map(name => `${name}\n`).join(''))
 }
 
-/** `getxattr OBJECT NAME` */
-export async function getXattr({ pool, objects, words: [oid = '', name = ''], io, op }: PoolJob): Promise<void> {
+/** Runs `rados getxattr OBJECT NAME`, which prints the raw value of an xattr. */
+export async function getXattr({ pool, objects, args: [oid = '', name = ''], io, op }: PoolContext): Promise<void> {
   const value = objects.getXattr(oid, name, op)
-  await printData(io, await tried(`error getting xattr ${pool.name}/${oid}/${name}`, value))
+  await printData(io, await withErrorPrefix(`error getting xattr ${pool.name}/${oid}/${name}`, value))
 }
 
-/** `setxattr OBJECT NAME [VALUE]` */
-export async function setXattr({ pool, objects, words: [oid = '', name = '', given], io, op }: PoolJob): Promise<void> {
+/** Runs `rados setxattr OBJECT NAME [VALUE]`. Without VALUE, the value is read from stdin. */
+export async function setXattr({
+  pool,
+  objects,
+  args: [oid = '', name = '', given],
+  io,
+  op
+}: PoolContext): Promise<void> {
   const value = await valueOf(given, io)
-  await tried<unknown>(`error setting xattr ${pool.name}/${oid}/${name}`, objects.setXattr(oid, name, value, op))
+  await withErrorPrefix<unknown>(
+    `error setting xattr ${pool.name}/${oid}/${name}`,
+    objects.setXattr(oid, name, value, op)
+  )
 }
 
-/** `rmxattr OBJECT NAME` */
-export async function removeXattr({ pool, objects, words: [oid = '', name = ''], op }: PoolJob): Promise<void> {
-  await tried<unknown>(`error removing xattr ${pool.name}/${oid}/${name}`, objects.removeXattr(oid, name, op))
+/** Runs `rados rmxattr OBJECT NAME`, which removes an xattr. */
+export async function removeXattr({ pool, objects, args: [oid = '', name = ''], op }: PoolContext): Promise<void> {
+  await withErrorPrefix<unknown>(`error removing xattr ${pool.name}/${oid}/${name}`, objects.removeXattr(oid, name, op))
 }

@@ -2,13 +2,13 @@ import { utimeFromMillis } from '@cephwire/codec'
 import { formatLocal } from '../terminal/units.js'
 
 const MB = 1024 * 1024
-/** Lines under one heading. */
-const LINES = 20
+/** Number of progress lines after which the column headings are repeated. */
+const LINES_PER_HEADING = 20
 const titles = ['sec', 'Cur ops', 'started', 'finished', 'avg MB/s', 'cur MB/s', 'last lat(s)', 'avg lat(s)']
 const widths = [5, 8, 10, 10, 10, 10, 12, 12]
 
-/** A number with six digits, as C++ prints it: `40.4939`, `0.00201392`, `9.1e-05`. */
-export function short(value: number): string {
+/** Formats a number with six significant digits, like a C++ ostream: `40.4939`, `0.00201392`, `9.1e-05`. */
+export function formatDouble(value: number): string {
   if (value === 0 || !Number.isFinite(value)) return String(value)
   const [digits = '', power = '0'] = value.toExponential(5).split('e')
   const exponent = Number(power)
@@ -16,7 +16,7 @@ export function short(value: number): string {
   return `${Number(digits)}e${exponent < 0 ? '-' : '+'}${String(Math.abs(exponent)).padStart(2, '0')}`
 }
 
-/** Running mean and deviation, without keeping the values. */
+/** Running minimum, maximum, mean and standard deviation, computed without storing the samples. */
 class Statistics {
   count = 0
   mean = 0
@@ -36,24 +36,24 @@ class Statistics {
     return this.count < 2 ? 0 : Math.sqrt(this.#squares / (this.count - 1))
   }
 
-  get least(): number {
+  get minOrZero(): number {
     return this.count === 0 ? 0 : this.min
   }
 }
 
-/** Counts the operations of a benchmark, and prints what `rados bench` prints of them. */
+/** Statistics of a benchmark run, printed in the format of `rados bench`. */
 export class BenchReport {
   started = 0
   finished = 0
   readonly #opSize: number
   readonly #objectSize: number
-  readonly #began = performance.now()
-  /** Seconds. */
+  readonly #startedAt = performance.now()
+  /** Op latencies in seconds. */
   readonly #latency = new Statistics()
-  /** Operations of each second. */
+  /** Number of ops completed in each second. */
   readonly #perSecond = new Statistics()
-  #last = 0
-  #ended = 0
+  #lastLatency = 0
+  #endedAt = 0
   #finishedBefore = 0
   readonly #seconds: Second[] = []
 
@@ -62,41 +62,45 @@ export class BenchReport {
     this.#objectSize = objectSize
   }
 
-  /** An operation begins. @returns to be called at its end */
+  /** Records the start of an op, and returns a function to call when the op completes. */
   begin(): () => void {
-    const began = performance.now()
+    const startedAt = performance.now()
     this.started++
     return () => {
-      this.#ended = performance.now()
-      this.#last = (this.#ended - began) / 1000
-      this.#latency.add(this.#last)
+      this.#endedAt = performance.now()
+      this.#lastLatency = (this.#endedAt - startedAt) / 1000
+      this.#latency.add(this.#lastLatency)
       this.finished++
     }
   }
 
   /**
-   * @param json collects them for `toJson()` instead
-   * @param when gives what stands in front of a line
-   * @returns stops it
+   * Starts printing one progress line per second, and returns a function that stops it. With `json`, the samples are
+   * collected for toJson() instead.
+   *
+   * @param linePrefix returns the text that precedes each line
    */
-  printEachSecond(print: (text: string) => void, json: boolean, when: () => string): () => void {
+  printEachSecond(
+    print: (text: string) => void,
+    { json, linePrefix }: { readonly json: boolean; readonly linePrefix: () => string }
+  ): () => void {
     let second = 0
     const tick = (): void => {
-      const heading = second % LINES === 0 ? this.#heading(second, when) : ''
+      const heading = second % LINES_PER_HEADING === 0 ? this.#heading(second, linePrefix) : ''
       const values = this.#second(second++)
       if (json) this.#seconds.push(values)
-      else print(heading + when() + lineOf(values))
+      else print(heading + linePrefix() + lineOf(values))
     }
     tick()
     const ticking = setInterval(tick, 1000)
     return () => clearInterval(ticking)
   }
 
-  #heading(second: number, when: () => string): string {
-    const { least, max, mean } = this.#latency
+  #heading(second: number, linePrefix: () => string): string {
+    const { minOrZero, max, mean } = this.#latency
     const now = formatLocal(utimeFromMillis(Date.now()))
-    const sofar = `${now} min lat: ${short(least)} max lat: ${short(max)} avg lat: ${short(mean)}\n`
-    return (second === 0 ? '' : sofar) + when() + row(titles)
+    const sofar = `${now} min lat: ${formatDouble(minOrZero)} max lat: ${formatDouble(max)} avg lat: ${formatDouble(mean)}\n`
+    return (second === 0 ? '' : sofar) + linePrefix() + row(titles)
   }
 
   #second(sec: number): Second {
@@ -104,7 +108,7 @@ export class BenchReport {
     const done = finished - this.#finishedBefore
     this.#finishedBefore = finished
     if (sec > 0) this.#perSecond.add(done)
-    const passed = (performance.now() - this.#began) / 1000
+    const passed = (performance.now() - this.#startedAt) / 1000
     return {
       sec,
       cur_ops: started - finished,
@@ -112,63 +116,66 @@ export class BenchReport {
       finished,
       avg_bw: (finished * this.#opSize) / MB / passed,
       cur_bw: (done * this.#opSize) / MB,
-      last_lat: done === 0 ? 0 : this.#last,
+      last_lat: done === 0 ? 0 : this.#lastLatency,
       avg_lat: this.#latency.mean
     }
   }
 
-  summary(what: 'write' | 'read'): string {
-    const width = what === 'write' ? 24 : 22
-    const lines = this.#totals(what).map(
-      ([title, , value, isWhole]) => `${title.padEnd(width)}${isWhole === true ? value : short(value)}\n`
+  summary(mode: 'write' | 'read'): string {
+    const width = mode === 'write' ? 24 : 22
+    const lines = this.#totals(mode).map(
+      ([title, , value, isInteger]) => `${title.padEnd(width)}${isInteger === true ? value : formatDouble(value)}\n`
     )
     return lines.join('')
   }
 
-  /** All that `rados` has in its JSON: numbers are text there. */
-  toJson(what: 'write' | 'read'): object {
+  /** Returns the report in the JSON shape of `rados bench`, in which all numbers are strings. */
+  toJson(mode: 'write' | 'read'): object {
     const seconds = this.#seconds.map(second =>
       Object.fromEntries(
-        Object.entries<number>({ ...second }).map(([key, value], i) => [key, i < WHOLE ? `${value}` : value.toFixed(6)])
+        Object.entries<number>({ ...second }).map(([key, value], i) => [
+          key,
+          i < INTEGER_FIELDS ? `${value}` : value.toFixed(6)
+        ])
       )
     )
-    const totals = this.#totals(what).map(
-      ([, key, value, isWhole]) => [key, isWhole === true ? `${value}` : value.toFixed(6)] as const
+    const totals = this.#totals(mode).map(
+      ([, key, value, isInteger]) => [key, isInteger === true ? `${value}` : value.toFixed(6)] as const
     )
     return { datas: seconds, ...Object.fromEntries<string>(totals) }
   }
 
-  #totals(what: 'write' | 'read'): readonly Total[] {
+  #totals(mode: 'write' | 'read'): readonly Total[] {
     const { finished } = this
-    const seconds = Math.max(this.#ended - this.#began, 1) / 1000
+    const seconds = Math.max(this.#endedAt - this.#startedAt, 1) / 1000
     if (this.#perSecond.count === 0) this.#perSecond.add(finished)
-    const [each, latency] = [this.#perSecond, this.#latency]
+    const [iops, latency] = [this.#perSecond, this.#latency]
     const bandwidth = (count: number): number => (count * this.#opSize) / MB
-    const ofWrites = (...totals: readonly Total[]): readonly Total[] => (what === 'write' ? totals : [])
+    const ofWrites = (...totals: readonly Total[]): readonly Total[] => (mode === 'write' ? totals : [])
     return [
       ['Total time run:', 'total_time_run', seconds],
-      [`Total ${what}s made:`, `total_${what}s_made`, finished, true],
-      [what === 'write' ? 'Write size:' : 'Read size:', `${what}_size`, this.#opSize, true],
+      [`Total ${mode}s made:`, `total_${mode}s_made`, finished, true],
+      [mode === 'write' ? 'Write size:' : 'Read size:', `${mode}_size`, this.#opSize, true],
       ['Object size:', 'object_size', this.#objectSize, true],
       ['Bandwidth (MB/sec):', 'bandwidth', bandwidth(finished / seconds)],
       ...ofWrites(
-        ['Stddev Bandwidth:', 'stddev_bandwidth', bandwidth(each.deviation)],
-        ['Max bandwidth (MB/sec):', 'max_bandwidth', bandwidth(each.max)],
-        ['Min bandwidth (MB/sec):', 'min_bandwidth', bandwidth(each.least)]
+        ['Stddev Bandwidth:', 'stddev_bandwidth', bandwidth(iops.deviation)],
+        ['Max bandwidth (MB/sec):', 'max_bandwidth', bandwidth(iops.max)],
+        ['Min bandwidth (MB/sec):', 'min_bandwidth', bandwidth(iops.minOrZero)]
       ),
       ['Average IOPS:', 'average_iops', Math.trunc(finished / seconds), true],
-      ['Stddev IOPS:', 'stddev_iops', each.deviation],
-      ['Max IOPS:', 'max_iops', each.max, true],
-      ['Min IOPS:', 'min_iops', each.least, true],
+      ['Stddev IOPS:', 'stddev_iops', iops.deviation],
+      ['Max IOPS:', 'max_iops', iops.max, true],
+      ['Min IOPS:', 'min_iops', iops.minOrZero, true],
       ['Average Latency(s):', 'average_latency', latency.mean],
       ...ofWrites(['Stddev Latency(s):', 'stddev_latency', latency.deviation]),
       ['Max latency(s):', 'max_latency', latency.max],
-      ['Min latency(s):', 'min_latency', latency.least]
+      ['Min latency(s):', 'min_latency', latency.minOrZero]
     ]
   }
 }
 
-/** What is said of a second, in the order of the columns. The first four are whole numbers. */
+/** Benchmark statistics for one second, in column order. The first four fields are integers. */
 interface Second {
   readonly sec: number
   readonly cur_ops: number
@@ -179,14 +186,22 @@ interface Second {
   readonly last_lat: number
   readonly avg_lat: number
 }
-const WHOLE = 4
+const INTEGER_FIELDS = 4
 
-/** In text, in JSON, and whether it is a whole number. */
-type Total = readonly [title: string, key: string, value: number, isWhole?: true]
+/** One line of the benchmark summary: its text label, JSON key and value, and whether the value is an integer. */
+type Total = readonly [title: string, key: string, value: number, isInteger?: true]
 
 function lineOf({ sec, cur_ops, started, finished, avg_bw, cur_bw, last_lat, avg_lat }: Second): string {
-  const last = cur_bw === 0 ? ['0', '-'] : [short(cur_bw), short(last_lat)]
-  return row([`${sec}`, `${cur_ops}`, `${started}`, `${finished}`, short(avg_bw), ...last, short(avg_lat)])
+  const last = cur_bw === 0 ? ['0', '-'] : [formatDouble(cur_bw), formatDouble(last_lat)]
+  return row([
+    `${sec}`,
+    `${cur_ops}`,
+    `${started}`,
+    `${finished}`,
+    formatDouble(avg_bw),
+    ...last,
+    formatDouble(avg_lat)
+  ])
 }
 
 const row = (cells: readonly string[]): string =>

@@ -1,8 +1,8 @@
 /*
-  Benchmarks of a pool                       src/common/obj_bencher.cc
+  `rados bench` and `rados cleanup`          src/common/obj_bencher.cc
 
-  Objects, their content and the notes about a run are those of `rados`, so that one program reads and removes what the other
-  has written.
+  Object names, object contents and the run metadata match those of Ceph's `rados`, so either program can read and remove
+  what the other has written.
 */
 import { randomInt } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
@@ -11,108 +11,114 @@ import { decode, encode, utimeFromMillis } from '@cephwire/codec'
 import { record, s32, u64 } from '@cephwire/codec/struct'
 import { AllocHintFlag } from '@cephwire/messages/osd-ops'
 import { isErrno } from '@cephwire/rados'
-import { tell, write } from '../io.js'
+import { printStderr, write } from '../io.js'
 import { formatLocal } from '../terminal/units.js'
-import { BenchReport, short } from './bench-report.js'
-import { RadosFailure, tried } from './failure.js'
+import { BenchReport, formatDouble } from './bench-report.js'
+import { ToolError, withErrorPrefix } from '../tool-error.js'
 import { formatOf, formatted } from './format.js'
-import { isAllNamespaces, numberOf, print, sizeOf } from './job.js'
+import { isAllNamespaces, parseInteger, print, parseSize } from './context.js'
 import { DEFAULT_CONCURRENT_IOS, removeAll } from './pools.js'
 import { blockSize } from './transfer.js'
 import type { Value } from '@cephwire/codec/struct'
 import type { ListedObject, Pool, WriteOp } from '@cephwire/rados'
-import type { PoolJob } from './job.js'
+import type { PoolContext } from './context.js'
 
-/** Notes about a run, in an object of its own. */
-const notesCodec = record({
+/** Codec of the metadata of a benchmark run, which is stored in an object of its own. */
+const metadataCodec = record({
   objectSize: u64,
-  /** Writes that were made. */
+  /** Number of writes that the run completed. */
   ops: s32,
-  /** The process, which is in the names of the objects. */
+  /** Process id of the writer, which is part of the object names. */
   pid: s32,
   opSize: u64
 })
-type Notes = Value<typeof notesCodec>
+type RunMetadata = Value<typeof metadataCodec>
 
-const NOTES = 'benchmark_last_metadata'
+const METADATA_OID = 'benchmark_last_metadata'
 const OMAP_ENTRIES = 1024
 
 const PREFIX = 'benchmark_data'
 const HOST_PREFIX = `${PREFIX}_${hostname().slice(0, 29)}`
 const prefixOf = (pid: number): string => `${HOST_PREFIX}_${pid}`
-const perObject = ({ objectSize, opSize }: Notes): number => Math.max(1, Number(objectSize / opSize))
+const opsPerObject = ({ objectSize, opSize }: RunMetadata): number => Math.max(1, Number(objectSize / opSize))
 
-/** The object of an operation, and where in it. */
-function placeOf(notes: Notes, index: number): { readonly oid: string; readonly offset: number } {
-  const each = perObject(notes)
-  const oid = `${prefixOf(notes.pid)}_object${Math.floor(index / each)}`
-  return { oid, offset: (index % each) * Number(notes.opSize) }
+/** Returns the object name and offset that the benchmark op with this index accesses. */
+function locationOf(metadata: RunMetadata, index: number): { readonly oid: string; readonly offset: number } {
+  const each = opsPerObject(metadata)
+  const oid = `${prefixOf(metadata.pid)}_object${Math.floor(index / each)}`
+  return { oid, offset: (index % each) * Number(metadata.opSize) }
 }
 
-/** What an operation writes: a text with its number, then only `z`. */
-function headOf(index: number, size: number): Uint8Array {
+/** Returns the header of a benchmark block: a text with the op's index. The rest of the block is filled with `z`. */
+function blockHeader(index: number, size: number): Uint8Array {
   return Buffer.from(`${`I'm the ${String(index).padStart(16)}th op!`.slice(0, size - 1)}\0`)
 }
 
-/** `bench SECONDS write|seq|rand` */
-export async function bench(job: PoolJob): Promise<void> {
-  const { words, flags } = job
-  const [time = '', mode = ''] = words
-  const seconds = time === 'max' ? 2 ** 31 - 1 : numberOf('seconds', time)
-  const concurrent = sizeOf('concurrent-ios', flags.concurrentIos, DEFAULT_CONCURRENT_IOS)
-  if (concurrent === 0) throw new RadosFailure('error during benchmark: (22) Invalid argument')
-  const run = { job, concurrent, seconds, notesName: flags.runName ?? NOTES }
+/** Runs `rados bench SECONDS write|seq|rand`, which measures the throughput and latency of a pool. */
+export async function bench(context: PoolContext): Promise<void> {
+  const { args, flags } = context
+  const [time = '', mode = ''] = args
+  const seconds = time === 'max' ? 2 ** 31 - 1 : parseInteger('seconds', time)
+  const concurrent = parseSize('concurrent-ios', flags.concurrentIos, DEFAULT_CONCURRENT_IOS)
+  if (concurrent === 0) throw new ToolError('error during benchmark: (22) Invalid argument')
+  const run = { context, concurrent, seconds, metadataOid: flags.runName ?? METADATA_OID }
   if (mode !== 'write' && mode !== 'seq' && mode !== 'rand') {
-    throw new RadosFailure(`bench: takes write, seq or rand, not ${mode}`)
+    throw new ToolError(`bench: expected write, seq or rand, not ${mode}`)
   }
   if (mode !== 'write' && (flags.blockSize ?? flags.objectSize) !== undefined) {
-    throw new RadosFailure("-b|--block_size option can be used only with 'write' bench test")
+    throw new ToolError("-b|--block_size option can be used only with 'write' bench test")
   }
-  if (mode !== 'write' && flags.toXattr === true) throw new RadosFailure('bench: --xattr is only for write')
+  if (mode !== 'write' && flags.toXattr === true) throw new ToolError('bench: --xattr is only for write')
   if (flags.output !== undefined) {
-    if (formatOf(flags) === undefined) throw new RadosFailure('bench: --output needs --format')
-    // A wrong path shows before any object is written.
+    if (formatOf(flags) === undefined) throw new ToolError('bench: --output needs --format')
+    // Detects an unwritable path before any object is written.
     await save(flags.output, '')
   }
-  await say(job, `hints = ${flags.noHints === true ? 0 : 1}\n`)
+  await printInfo(context, `hints = ${flags.noHints === true ? 0 : 1}\n`)
   if (mode === 'write') return writeBench(run)
-  await readBench(run, await notesFor(run, 'running a read benchmark'), mode)
+  await readBench(run, await requireMetadata(run, 'running a read benchmark'), mode)
 }
 
-/** The notes about the run before this one. @param what needs them */
-async function notesFor({ job, notesName }: Run, what: string): Promise<Notes> {
-  const notes = await readNotes(job.pool, notesName)
-  if (notes !== undefined) return notes
-  await tell(job.io, `Must write data before ${what}!`)
-  throw new RadosFailure('error during benchmark: (2) No such file or directory')
+/**
+ * Reads the metadata of the previous write benchmark.
+ * @param what the activity that needs the metadata, for the error message
+ * @throws ToolError if there is no metadata
+ */
+async function requireMetadata({ context, metadataOid }: Run, what: string): Promise<RunMetadata> {
+  const metadata = await readMetadata(context.pool, metadataOid)
+  if (metadata !== undefined) return metadata
+  await printStderr(context.io, `Must write data before ${what}!`)
+  throw new ToolError('error during benchmark: (2) No such file or directory')
 }
 
 interface Run {
-  readonly job: PoolJob
+  readonly context: PoolContext
   readonly concurrent: number
-  /** 0: until ^C. */
+  /** Duration of the benchmark in seconds, or 0 to run until ^C. */
   readonly seconds: number
-  readonly notesName: string
+  readonly metadataOid: string
 }
 
-/** Does operations, several at a time, until the time is over, ^C, or `most` of them are done. */
+/** Runs ops concurrently until the time is up, the user presses ^C, or `maxOps` ops have started. */
 async function repeat(
-  { job, concurrent, seconds }: Run,
+  { context, concurrent, seconds }: Run,
   report: BenchReport,
-  most: number,
-  one: (index: number) => Promise<unknown>
+  maxOps: number,
+  runOp: (index: number) => Promise<unknown>
 ): Promise<void> {
   const deadline = seconds === 0 ? Infinity : performance.now() + seconds * 1000
-  const isOver = (): boolean => performance.now() >= deadline || job.io.signal.aborted || report.started >= most
+  const isOver = (): boolean => performance.now() >= deadline || context.io.signal.aborted || report.started >= maxOps
   const worker = async (): Promise<void> => {
     while (!isOver()) {
       const end = report.begin()
-      await tried('error during benchmark', one(report.started - 1))
+      await withErrorPrefix('error during benchmark', runOp(report.started - 1))
       end()
     }
   }
-  const collects = formatOf(job.flags) !== undefined
-  const stop = report.printEachSecond(text => void print(job.io, text).catch(() => undefined), collects, timeFor(job))
+  const stop = report.printEachSecond(text => void print(context.io, text).catch(() => undefined), {
+    json: formatOf(context.flags) !== undefined,
+    linePrefix: linePrefixFor(context)
+  })
   try {
     await Promise.all(Array.from({ length: concurrent }, worker))
   } finally {
@@ -121,21 +127,23 @@ async function repeat(
 }
 
 async function writeBench(run: Run): Promise<void> {
-  const { job, concurrent, seconds, notesName } = run
-  const { pool, flags } = job
-  const isAgain = flags.reuseBench === true
-  const notes = isAgain ? await notesFor(run, 'using reuse_bench for a write benchmark') : newNotes(job)
-  const [objectSize, opSize] = [Number(notes.objectSize), Number(notes.opSize)]
-  const objects = sizeOf('max-objects', flags.maxObjects, 0)
+  const { context, concurrent, seconds, metadataOid } = run
+  const { pool, flags } = context
+  const reusesObjects = flags.reuseBench === true
+  const metadata = reusesObjects
+    ? await requireMetadata(run, 'using reuse_bench for a write benchmark')
+    : newMetadata(context)
+  const [objectSize, opSize] = [Number(metadata.objectSize), Number(metadata.opSize)]
+  const objects = parseSize('max-objects', flags.maxObjects, 0)
   const what = `${concurrent} concurrent writes of ${opSize} bytes to objects of size ${objectSize}`
-  await sayWhen(job, `Maintaining ${what} for up to ${seconds} seconds or ${objects} objects\n`)
-  await sayWhen(job, `Object prefix: ${prefixOf(notes.pid)}\n`)
+  await printTimedInfo(context, `Maintaining ${what} for up to ${seconds} seconds or ${objects} objects\n`)
+  await printTimedInfo(context, `Object prefix: ${prefixOf(metadata.pid)}\n`)
   const report = new BenchReport(opSize, objectSize)
-  await repeat(run, report, objects === 0 ? Infinity : objects * perObject(notes), async index => {
-    const { oid, offset } = placeOf(notes, index)
+  await repeat(run, report, objects === 0 ? Infinity : objects * opsPerObject(metadata), async index => {
+    const { oid, offset } = locationOf(metadata, index)
     const data = Buffer.alloc(opSize, 'z')
-    data.set(headOf(index, opSize))
-    await writeTo(job, pool.writeOp(oid), notes, data, offset).run()
+    data.set(blockHeader(index, opSize))
+    await writeTo(context, pool.writeOp(oid), metadata, data, offset).run()
   })
   const settings = {
     concurrent_ios: `${concurrent}`,
@@ -143,32 +151,41 @@ async function writeBench(run: Run): Promise<void> {
     op_size: `${opSize}`,
     seconds_to_run: `${seconds}`,
     max_objects: `${objects}`,
-    object_prefix: prefixOf(notes.pid)
+    object_prefix: prefixOf(metadata.pid)
   }
-  await printSummary(job, report, 'write', settings)
-  const written = { ...notes, ops: report.finished }
-  await tried('error during benchmark', pool.writeFull(notesName, encode(notesCodec, written)))
+  await printSummary(context, report, 'write', settings)
+  const written = { ...metadata, ops: report.finished }
+  await withErrorPrefix('error during benchmark', pool.writeFull(metadataOid, encode(metadataCodec, written)))
   if (flags.noCleanup === true) return
-  await sayWhen(job, 'Cleaning up (deleting benchmark objects)\n')
-  const began = performance.now()
-  await removeRun(job, written, notesName)
-  await sayWhen(job, `Clean up completed and total clean up time :${short((performance.now() - began) / 1000)}\n`)
+  await printTimedInfo(context, 'Cleaning up (deleting benchmark objects)\n')
+  const startedAt = performance.now()
+  await removeRun(context, written, metadataOid)
+  await printTimedInfo(
+    context,
+    `Clean up completed and total clean up time :${formatDouble((performance.now() - startedAt) / 1000)}\n`
+  )
 }
 
-function newNotes(job: PoolJob): Notes {
-  const objectSize = Math.max(1, sizeOf('object-size', job.flags.objectSize, blockSize(job)))
-  const opSize = Math.min(blockSize(job), objectSize)
+function newMetadata(context: PoolContext): RunMetadata {
+  const objectSize = Math.max(1, parseSize('object-size', context.flags.objectSize, blockSize(context)))
+  const opSize = Math.min(blockSize(context), objectSize)
   return { objectSize: BigInt(objectSize), ops: 0, pid: process.pid, opSize: BigInt(opSize) }
 }
 
 const HINTS =
   AllocHintFlag.SequentialWrite | AllocHintFlag.SequentialRead | AllocHintFlag.AppendOnly | AllocHintFlag.Immutable
 
-/** Adds what the flags want to have written: by default the object. */
-function writeTo({ flags }: PoolJob, op: WriteOp, notes: Notes, data: Uint8Array, offset: number): WriteOp {
+/** Adds the write steps that the flags select: object data (the default), omap or xattr. */
+function writeTo(
+  { flags }: PoolContext,
+  op: WriteOp,
+  metadata: RunMetadata,
+  data: Uint8Array,
+  offset: number
+): WriteOp {
   const { toObject, toOmap, toXattr, noHints } = flags
   if (toObject === true || (toOmap ?? toXattr) === undefined) {
-    const sizes = { objectSize: Number(notes.objectSize), writeSize: Number(notes.opSize) }
+    const sizes = { objectSize: Number(metadata.objectSize), writeSize: Number(metadata.opSize) }
     if (noHints !== true) op = op.setAllocHint({ ...sizes, flags: HINTS })
     op = op.write(data, { offset })
   }
@@ -176,18 +193,18 @@ function writeTo({ flags }: PoolJob, op: WriteOp, notes: Notes, data: Uint8Array
   return toXattr === true ? op.setXattr(`bench-xattr-key-${offset}`, data) : op
 }
 
-async function readBench(run: Run, notes: Notes, mode: 'seq' | 'rand'): Promise<void> {
-  const { pool, flags, io } = run.job
-  const opSize = Number(notes.opSize)
-  const report = new BenchReport(opSize, Number(notes.objectSize))
+async function readBench(run: Run, metadata: RunMetadata, mode: 'seq' | 'rand'): Promise<void> {
+  const { pool, flags, io } = run.context
+  const opSize = Number(metadata.opSize)
+  const report = new BenchReport(opSize, Number(metadata.objectSize))
   const rest = Buffer.alloc(opSize, 'z')
   const { omapAfter: after = '', omapPrefix: prefix = '' } = flags
-  const most = sizeOf('omap-read-max-return', flags.omapMost, OMAP_ENTRIES)
-  let wrong = 0
-  await repeat(run, report, mode === 'seq' ? notes.ops : Infinity, async next => {
-    const index = mode === 'seq' ? next : randomInt(notes.ops)
-    const { oid, offset } = placeOf(notes, index)
-    const op = flags.toOmap === true ? pool.readOp(oid).listOmap({ after, prefix, limit: most }) : undefined
+  const limit = parseSize('omap-read-max-return', flags.omapMaxReturn, OMAP_ENTRIES)
+  let mismatches = 0
+  await repeat(run, report, mode === 'seq' ? metadata.ops : Infinity, async next => {
+    const index = mode === 'seq' ? next : randomInt(metadata.ops)
+    const { oid, offset } = locationOf(metadata, index)
+    const op = flags.toOmap === true ? pool.readOp(oid).listOmap({ after, prefix, limit }) : undefined
     if (op !== undefined && flags.toObject !== true) {
       await op.run()
       return
@@ -195,102 +212,105 @@ async function readBench(run: Run, notes: Notes, mode: 'seq' | 'rand'): Promise<
     const range = { offset, length: opSize }
     const data = op === undefined ? await pool.read(oid, range) : (await op.read(range).run()).results[1]
     if (flags.noVerify === true) return
-    const head = headOf(index, opSize)
+    const head = blockHeader(index, opSize)
     const isRight = rest.subarray(head.length).equals(data.subarray(head.length)) && data.length === opSize
     if (isRight && Buffer.from(head).equals(data.subarray(0, head.length))) return
-    wrong++
-    await tell(io, `${oid} is not correct!`)
+    mismatches++
+    await printStderr(io, `${oid} is not correct!`)
   })
-  await printSummary(run.job, report, 'read')
-  if (wrong > 0) throw new RadosFailure('error during benchmark: (5) Input/output error')
+  await printSummary(run.context, report, 'read')
+  if (mismatches > 0) throw new ToolError('error during benchmark: (5) Input/output error')
 }
 
 async function printSummary(
-  job: PoolJob,
+  context: PoolContext,
   report: BenchReport,
   what: 'write' | 'read',
   settings: Readonly<Record<string, string>> = {}
 ): Promise<void> {
-  const { flags, io } = job
+  const { flags, io } = context
   const format = formatOf(flags)
-  if (format === undefined) return print(io, timeFor(job)() + report.summary(what))
+  if (format === undefined) return print(io, linePrefixFor(context)() + report.summary(what))
   const text = `${formatted(format, 'bench', { ...settings, ...report.toJson(what) }).trimEnd()}\n`
   await (flags.output === undefined ? print(io, text) : save(flags.output, text))
 }
 
 function save(path: string, text: string): Promise<void> {
-  return tried(`error writing ${path}`, writeFile(path, text))
+  return withErrorPrefix(`error writing ${path}`, writeFile(path, text))
 }
 
-/** What stands in front of a line: nothing, or the time with `--show-time`. */
-function timeFor({ flags }: PoolJob): () => string {
+/** Returns a function that produces the line prefix: a timestamp with `--show-time`, otherwise ''. */
+function linePrefixFor({ flags }: PoolContext): () => string {
   return () => (flags.showTime === true ? `${formatLocal(utimeFromMillis(Date.now()))} ` : '')
 }
 
-const sayWhen = (job: PoolJob, text: string): Promise<void> => say(job, timeFor(job)() + text)
+const printTimedInfo = (context: PoolContext, text: string): Promise<void> =>
+  printInfo(context, linePrefixFor(context)() + text)
 
-/** Tells people something. Beside JSON or XML it goes to stderr. */
-function say({ flags, io }: PoolJob, text: string): Promise<void> {
+/** Prints an informational message on stdout, or on stderr if stdout carries JSON or XML. */
+function printInfo({ flags, io }: PoolContext, text: string): Promise<void> {
   return formatOf(flags) === undefined ? print(io, text) : write(io.stderr, text)
 }
 
-async function readNotes(pool: Pool, name: string): Promise<Notes | undefined> {
+async function readMetadata(pool: Pool, name: string): Promise<RunMetadata | undefined> {
   try {
     const bytes = await pool.read(name)
-    return bytes.length === 0 ? undefined : decode(notesCodec, bytes)
+    return bytes.length === 0 ? undefined : decode(metadataCodec, bytes)
   } catch (error) {
     if (isErrno(error, 'ENOENT')) return undefined
     throw error
   }
 }
 
-/** Removes what a run has written, then its notes. */
-async function removeRun(job: PoolJob, notes: Notes, notesName: string): Promise<void> {
-  const { pool, flags } = job
+/** Removes the objects of a benchmark run, and then its metadata object. */
+async function removeRun(context: PoolContext, metadata: RunMetadata, metadataOid: string): Promise<void> {
+  const { pool, flags } = context
   const { namespace = '', objectLocator: locator = '' } = flags
-  const count = Math.ceil(notes.ops / perObject(notes))
+  const count = Math.ceil(metadata.ops / opsPerObject(metadata))
   const objects = Array.from({ length: count }, (_, i) => {
-    return { oid: `${prefixOf(notes.pid)}_object${i}`, namespace, locator }
+    return { oid: `${prefixOf(metadata.pid)}_object${i}`, namespace, locator }
   })
-  await removeObjects(job, objects)
-  await tried('error during cleanup', pool.remove(notesName))
+  await removeObjects(context, objects)
+  await withErrorPrefix('error during cleanup', pool.remove(metadataOid))
 }
 
 async function removeObjects(
-  job: PoolJob,
+  context: PoolContext,
   objects: Iterable<ListedObject> | AsyncIterable<ListedObject>
 ): Promise<void> {
-  const removed = await removeAll(job.pool, objects, job.flags)
-  await sayWhen(job, `Removed ${removed} object${removed === 1 ? '' : 's'}\n`)
+  const removed = await removeAll(context.pool, objects, context.flags)
+  await printTimedInfo(context, `Removed ${removed} object${removed === 1 ? '' : 's'}\n`)
 }
 
 /**
- * `cleanup [--run-name NAME] [--prefix PREFIX] [--all]`: removes the last run by its notes. Without notes, it looks for objects
- * with the prefix.
+ * Runs `rados cleanup`, which removes the objects of the last benchmark run as recorded in its metadata. Without
+ * metadata, it scans the pool for objects with the prefix.
  */
-export async function cleanUp(job: PoolJob): Promise<void> {
-  const { pool, flags, io } = job
-  const { runName = NOTES, prefix = HOST_PREFIX } = flags
+export async function cleanUp(context: PoolContext): Promise<void> {
+  const { pool, flags, io } = context
+  const { runName = METADATA_OID, prefix = HOST_PREFIX } = flags
   if (!prefix.startsWith(PREFIX)) {
-    const why = 'error during cleanup: (22) Invalid argument'
-    throw new RadosFailure(`Specified --prefix invalid, it must begin with "${PREFIX}"\n${why}`)
+    const summary = 'error during cleanup: (22) Invalid argument'
+    throw new ToolError(`Specified --prefix invalid, it must begin with "${PREFIX}"\n${summary}`)
   }
-  const [noted, used] = [new Set<string>(), new Set<string>()]
+  const [namespacesWithMetadata, namespacesWithData] = [new Set<string>(), new Set<string>()]
   for await (const { oid, namespace } of pool.list({ allNamespaces: isAllNamespaces(flags), signal: io.signal })) {
-    if (oid === runName) noted.add(namespace)
-    if (oid.startsWith(prefix)) used.add(namespace)
+    if (oid === runName) namespacesWithMetadata.add(namespace)
+    if (oid.startsWith(prefix)) namespacesWithData.add(namespace)
   }
-  for (const namespace of [...used].sort()) {
-    const there = { ...job, pool: pool.with({ namespace }), flags: { ...flags, namespace } }
-    const notes = noted.has(namespace) ? await tried('error during cleanup', readNotes(there.pool, runName)) : undefined
-    if (notes !== undefined) await removeRun(there, notes, runName)
+  for (const namespace of [...namespacesWithData].sort()) {
+    const scoped = { ...context, pool: pool.with({ namespace }), flags: { ...flags, namespace } }
+    const metadata = namespacesWithMetadata.has(namespace)
+      ? await withErrorPrefix('error during cleanup', readMetadata(scoped.pool, runName))
+      : undefined
+    if (metadata !== undefined) await removeRun(scoped, metadata, runName)
     else {
-      await say(job, 'Warning: using slow linear search\n')
-      await removeObjects(there, withPrefix(there, prefix))
+      await printInfo(context, 'Warning: using slow linear search\n')
+      await removeObjects(scoped, withPrefix(scoped, prefix))
     }
   }
 }
 
-async function* withPrefix({ pool, io }: PoolJob, prefix: string): AsyncGenerator<ListedObject, void, undefined> {
+async function* withPrefix({ pool, io }: PoolContext, prefix: string): AsyncGenerator<ListedObject, void, undefined> {
   for await (const object of pool.list({ signal: io.signal })) if (object.oid.startsWith(prefix)) yield object
 }

@@ -16,13 +16,13 @@ import { append, get, put } from './transfer.js'
 import { listWatchers, notify, watch } from './watchers.js'
 import type { CommandTable, ToolCommand } from '../argparse/tool-commands.js'
 import type { RadosFlags } from './arguments.js'
-import type { Job, PoolJob } from './job.js'
+import type { RadosContext, PoolContext } from './context.js'
 
-/** A command of `rados`. It needs `-p POOL` unless its scope is the cluster. */
+/** A `rados` subcommand. It requires `-p POOL` unless its scope is the cluster. */
 export type Command = ToolCommand<keyof RadosFlags> &
   (
-    | { readonly scope: 'cluster'; readonly run: (job: Job) => Promise<void> }
-    | { readonly scope?: undefined; readonly run: (job: PoolJob) => Promise<void> }
+    | { readonly scope: 'cluster'; readonly run: (context: RadosContext) => Promise<void> }
+    | { readonly scope?: undefined; readonly run: (context: PoolContext) => Promise<void> }
   )
 
 type Commands = Readonly<Record<string, Command>>
@@ -31,8 +31,8 @@ const pool = ['pool', 'createPool'] as const
 const object = [...pool, 'namespace', 'objectLocator', 'objectNameFile'] as const
 const read = [...object, 'snap', 'snapid'] as const
 const json = ['format', 'prettyFormat'] as const
-/** Scripts pass `-p` to every command, so commands that work on no single pool accept it, too. */
-const unusedPool = { pool: 'Accepted as by rados: the pool only has to exist' } as const
+/** Help for `-p` on cluster-wide commands, which accept the flag because scripts pass it to every command. */
+const unusedPool = { pool: 'Accepted for compatibility with rados; the pool must exist' } as const
 
 const pools: Commands = {
   lspools: {
@@ -64,7 +64,7 @@ const pools: Commands = {
     details: 'Snapshots and locators are not copied.',
     flagHelp: unusedPool,
     scope: 'cluster',
-    flags: ['pool', 'insists'],
+    flags: ['pool', 'yesIReallyMeanIt'],
     run: copyPool
   },
   purge: {
@@ -73,7 +73,7 @@ const pools: Commands = {
     details: 'This covers all namespaces and cannot be undone.',
     flagHelp: unusedPool,
     scope: 'cluster',
-    flags: ['pool', 'meansIt', 'concurrentIos'],
+    flags: ['pool', 'yesIReallyReallyMeanIt', 'concurrentIos'],
     run: purge
   },
   export: {
@@ -317,7 +317,7 @@ const diagnostics: Commands = {
       'toXattr',
       'omapAfter',
       'omapPrefix',
-      'omapMost',
+      'omapMaxReturn',
       'showTime',
       'format',
       'output'
@@ -332,7 +332,7 @@ const diagnostics: Commands = {
   }
 }
 
-/** The commands by their headings in the help. */
+/** The `rados` subcommands, grouped by their heading in the help. */
 export const groups = {
   Pools: pools,
   Objects: objects,

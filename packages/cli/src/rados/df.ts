@@ -1,18 +1,18 @@
 import { dumpInt } from '@cephwire/codec'
 import { formatBytes } from '../terminal/units.js'
-import { tried } from './failure.js'
+import { withErrorPrefix } from '../tool-error.js'
 import { formatOf, formatted } from './format.js'
-import { print } from './job.js'
+import { print } from './context.js'
 import { poolNames } from './pools.js'
 import type { PoolStats } from '@cephwire/mon-client'
-import type { Job } from './job.js'
+import type { RadosContext } from './context.js'
 
 const KIB = 1024
 const bytes = (count: number): string => formatBytes(count)
 const integer = (value: number | bigint): ReturnType<typeof dumpInt> => dumpInt(BigInt(value))
 const plain = (count: number): string => String(count)
 
-/** The columns behind the name of the pool. */
+/** Columns of the `rados df` table that follow the pool name. */
 const columns: readonly (readonly [title: string, text: (stats: PoolStats) => string])[] = [
   ['USED', ({ numBytes }) => bytes(numBytes)],
   ['OBJECTS', ({ numObjects }) => plain(numObjects)],
@@ -29,14 +29,14 @@ const columns: readonly (readonly [title: string, text: (stats: PoolStats) => st
   ['UNDER COMPR', ({ compressedBytesOrig }) => bytes(compressedBytesOrig)]
 ]
 
-/** `df`: what all pools hold, or the one of `-p`. */
-export async function df({ rados, flags, io, op }: Job): Promise<void> {
+/** Runs `rados df`, which prints the usage of all pools, or of the pool named by `-p`. */
+export async function df({ rados, flags, io, op }: RadosContext): Promise<void> {
   const { mon } = rados
   const ids = new Map(Array.from(await poolNames(rados, io), ([id, name]) => [name, id]))
-  const asked = flags.pool === undefined ? [...ids.keys()] : [flags.pool]
-  const stats = await tried('error fetching pool stats', mon.getPoolStats(asked, op))
+  const names = flags.pool === undefined ? [...ids.keys()] : [flags.pool]
+  const stats = await withErrorPrefix('error fetching pool stats', mon.getPoolStats(names, op))
   const pools = [...stats].sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
-  const total = await tried('error getting total cluster usage', mon.statfs(op))
+  const total = await withErrorPrefix('error getting total cluster usage', mon.statfs(op))
   const format = formatOf(flags)
   if (format === undefined) {
     const rows = pools.map(([name, each]) => [name, ...columns.map(([, text]) => text(each))])
@@ -80,7 +80,7 @@ function poolToJson(name: string, id: bigint, stats: PoolStats): object {
   return { name, ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, integer(value)])) }
 }
 
-/** Names on the left, numbers on the right of their columns. */
+/** Formats a table whose first column is left-aligned and whose other columns are right-aligned. */
 function table(rows: readonly (readonly string[])[]): string {
   const widths = rows[0]!.map((_, i) => Math.max(...rows.map(row => row[i]!.length)))
   const cell = (text: string, i: number): string => (i === 0 ? text.padEnd(widths[0]!) : text.padStart(widths[i]!))

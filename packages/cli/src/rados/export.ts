@@ -2,40 +2,40 @@ import { open } from 'node:fs/promises'
 import { encode } from '@cephwire/codec'
 import { FIRST_HOBJECT, NO_SNAP } from '@cephwire/messages/osd-ops'
 import { isErrno } from '@cephwire/rados'
-import { whileTransferring } from '../terminal/transfer.js'
-import { SectionType, beginning, dataCodec, entriesCodec, objectBeginCodec, omapHdrCodec, section } from './dump.js'
-import { tried } from './failure.js'
-import { printData } from './job.js'
+import { withTransferProgress } from '../terminal/transfer.js'
+import { SectionType, superHeader, dataCodec, entriesCodec, objectBeginCodec, omapHdrCodec, section } from './dump.js'
+import { withErrorPrefix } from '../tool-error.js'
+import { printData } from './context.js'
 import type { ListedObject, Pool } from '@cephwire/rados'
-import type { PoolJob } from './job.js'
+import type { PoolContext } from './context.js'
 
-/** Bytes of one Data section. */
-const PIECE = 4 * 1024 * 1024
-/** Entries of one Omap section. */
-const ENTRIES = 512
-/** Objects that are asked for while another one is written. */
-const AHEAD = 8
-/** The generation and the shard of an object that has none. */
+/** Maximum number of bytes in one Data section. */
+const DATA_SECTION_BYTES = 4 * 1024 * 1024
+/** Maximum number of entries in one Omap section. */
+const OMAP_SECTION_ENTRIES = 512
+/** Number of objects that are prefetched while the current object is written. */
+const PREFETCH_OBJECTS = 8
+/** Generation of an object that has none: `ghobject_t::NO_GEN`. */
 const NO_GEN = 2n ** 64n - 1n
 const NO_SHARD = -1
 
-/** `export [FILE]`: all namespaces, and only what is there now. */
-export async function exportPool(job: PoolJob): Promise<void> {
-  const { pool, io } = job
-  const [path = '-'] = job.words
-  const file = path === '-' ? undefined : await tried(`Error opening '${path}'`, open(path, 'w'))
+/** Runs `rados export [FILE]`, which writes the HEAD objects of all namespaces, without snapshots. */
+export async function exportPool(context: PoolContext): Promise<void> {
+  const { pool, io } = context
+  const [path = '-'] = context.args
+  const file = path === '-' ? undefined : await withErrorPrefix(`Error opening '${path}'`, open(path, 'w'))
   let bytes = 0
   const written = (async () => {
-    for await (const parts of dump(job)) {
+    for await (const parts of dump(context)) {
       const chunk = Buffer.concat(parts)
-      if (file !== undefined) await tried(`error writing ${path}`, file.writeFile(chunk))
+      if (file !== undefined) await withErrorPrefix(`error writing ${path}`, file.writeFile(chunk))
       else await printData(io, chunk)
       bytes += chunk.length
     }
   })()
   try {
     const transfer = { label: `exporting ${pool.name}`, bytes: () => bytes }
-    await whileTransferring(transfer, io, tried('error from export', written))
+    await withTransferProgress(transfer, io, withErrorPrefix('error from export', written))
   } finally {
     await file?.close()
   }
@@ -43,52 +43,62 @@ export async function exportPool(job: PoolJob): Promise<void> {
 
 type Parts = readonly Uint8Array[]
 
-async function* dump({ pool, io, op }: PoolJob): AsyncGenerator<Parts, void, undefined> {
-  yield [beginning(), ...section(SectionType.PoolBegin)]
-  const asked: Promise<Asked | undefined>[] = []
+async function* dump({ pool, io, op }: PoolContext): AsyncGenerator<Parts, void, undefined> {
+  yield [superHeader(), ...section(SectionType.PoolBegin)]
+  const prefetched: Promise<PrefetchedObject | undefined>[] = []
   for await (const object of pool.list({ allNamespaces: true, signal: io.signal })) {
-    asked.push(ask(pool, object, op))
-    if (asked.length > AHEAD) yield* dumpObject(await asked.shift(), op)
+    prefetched.push(prefetch(pool, object, op))
+    if (prefetched.length > PREFETCH_OBJECTS) yield* dumpObject(await prefetched.shift(), op)
   }
-  for (const one of asked) yield* dumpObject(await one, op)
+  for (const pending of prefetched) yield* dumpObject(await pending, op)
   yield section(SectionType.PoolEnd)
 }
 
-interface Asked {
+interface PrefetchedObject {
   readonly object: ListedObject
   readonly pool: Pool
-  readonly what: string
-  /** All of a small object. */
-  readonly first: Awaited<ReturnType<typeof askFirst>>
+  readonly errorPrefix: string
+  /** Results of the first read: data, xattrs, omap header and omap entries. For a small object that is everything. */
+  readonly first: Awaited<ReturnType<typeof readFirst>>
 }
 
-const askFirst = async (pool: Pool, oid: string, op: PoolJob['op']) =>
-  (await pool.readOp(oid).read({ length: PIECE }).getXattrs().getOmapHeader().listOmap({ limit: ENTRIES }).run(op))
-    .results
+const readFirst = async (pool: Pool, oid: string, op: PoolContext['op']) =>
+  (
+    await pool
+      .readOp(oid)
+      .read({ length: DATA_SECTION_BYTES })
+      .getXattrs()
+      .getOmapHeader()
+      .listOmap({ limit: OMAP_SECTION_ENTRIES })
+      .run(op)
+  ).results
 
-/** Gives undefined for an object that was removed meanwhile. */
-function ask(all: Pool, object: ListedObject, op: PoolJob['op']): Promise<Asked | undefined> {
+/** Starts the first read of an object. Resolves to undefined if the object was removed after it was listed. */
+function prefetch(all: Pool, object: ListedObject, op: PoolContext['op']): Promise<PrefetchedObject | undefined> {
   const { oid, namespace, locator } = object
   const pool = all.with({ namespace, locator })
-  const what = `error from export: ${all.name}/${oid}`
-  const answered = (async () => {
+  const errorPrefix = `error from export: ${all.name}/${oid}`
+  const reading = (async () => {
     try {
-      return { object, pool, what, first: await askFirst(pool, oid, op) }
+      return { object, pool, errorPrefix, first: await readFirst(pool, oid, op) }
     } catch (error) {
       if (isErrno(error, 'ENOENT')) return undefined
       throw error
     }
   })()
-  const asked = tried(what, answered)
-  // Whoever waits for it hears of the error.
-  asked.catch(() => undefined)
-  return asked
+  const prefetched = withErrorPrefix(errorPrefix, reading)
+  // Avoids an unhandled rejection: the error is thrown when the prefetch is awaited.
+  prefetched.catch(() => undefined)
+  return prefetched
 }
 
-async function* dumpObject(asked: Asked | undefined, op: PoolJob['op']): AsyncGenerator<Parts, void, undefined> {
-  if (asked === undefined) return
-  const { pool, what, first } = asked
-  const { oid, namespace: nspace, locator } = asked.object
+async function* dumpObject(
+  prefetched: PrefetchedObject | undefined,
+  op: PoolContext['op']
+): AsyncGenerator<Parts, void, undefined> {
+  if (prefetched === undefined) return
+  const { pool, errorPrefix, first } = prefetched
+  const { oid, namespace: nspace, locator } = prefetched.object
   const object = { ...FIRST_HOBJECT, oid, nspace, key: locator === oid ? '' : locator, snap: NO_SNAP }
   let parts = section(
     SectionType.ObjectBegin,
@@ -98,13 +108,13 @@ async function* dumpObject(asked: Asked | undefined, op: PoolJob['op']): AsyncGe
   for (let data = start, at = 0; data.length > 0;) {
     const content = encode(dataCodec, { offset: BigInt(at), len: BigInt(data.length), data })
     parts = [...parts, ...section(SectionType.Data, content)]
-    if (data.length < PIECE) break
+    if (data.length < DATA_SECTION_BYTES) break
     yield parts
     parts = []
     at += data.length
-    data = await tried(what, pool.read(oid, { offset: at, length: PIECE, ...op }))
+    data = await withErrorPrefix(errorPrefix, pool.read(oid, { offset: at, length: DATA_SECTION_BYTES, ...op }))
   }
-  // The names of attributes begin with _ in the stores of OSDs.
+  // OSDs store user xattrs with a leading underscore.
   const attrs = new Map(Array.from(xattrs, ([name, value]) => [`_${name}`, value]))
   parts = [
     ...parts,
@@ -117,7 +127,9 @@ async function* dumpObject(asked: Asked | undefined, op: PoolJob['op']): AsyncGe
     yield parts
     parts = []
     const after = [...page.values.keys()].at(-1)!
-    page = (await tried(what, pool.readOp(oid).listOmap({ after, limit: ENTRIES }).run(op))).results[0]
+    page = (
+      await withErrorPrefix(errorPrefix, pool.readOp(oid).listOmap({ after, limit: OMAP_SECTION_ENTRIES }).run(op))
+    ).results[0]
   }
   yield [...parts, ...section(SectionType.ObjectEnd)]
 }

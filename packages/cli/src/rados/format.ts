@@ -1,22 +1,25 @@
 /*
-  What `--format` prints        src/common/Formatter.cc
+  JSON and XML output for `--format`         src/common/Formatter.cc
 
-  XML has the same fields as JSON. It also needs names where JSON has none: for the whole, and for the items of lists.
+  XML has the same fields as JSON, but also needs names for the root element and for list items.
 */
 import { stringifyJson } from '@cephwire/codec'
 import type { RadosFlags, radosTool } from './arguments.js'
 
 export type Format = Exclude<(typeof radosTool.choices.format)[number], 'plain'>
 
-/** Undefined for plain text. */
+/** Returns the structured output format selected by `--format`, or undefined for plain text. */
 export const formatOf = ({ format }: RadosFlags): Format | undefined =>
   format === 'plain' ? undefined : (format as Format | undefined)
 
-/** The same for commands that have no plain text. */
+/** Returns the output format for a command that has no plain-text output. Default: JSON. */
 export const formatOrJson = (flags: RadosFlags): Format =>
   formatOf(flags) ?? (flags.prettyFormat === true ? 'json-pretty' : 'json')
 
-/** @param name of the outermost element in XML */
+/**
+ * Serializes a value as JSON or XML, like Ceph's Formatter.
+ * @param name name of the XML root element
+ */
 export function formatted(format: Format, name: string, value: object): string {
   switch (format) {
     case 'json':
@@ -30,7 +33,7 @@ export function formatted(format: Format, name: string, value: object): string {
   }
 }
 
-/** The same in pieces, for a list that may not fit into memory. */
+/** Serializes a list as JSON or XML incrementally, for listings that may not fit into memory. */
 export async function* formattedList(
   format: Format,
   name: string,
@@ -52,7 +55,7 @@ export async function* formattedList(
   yield `${isEmpty ? '[' : newline}]${newline}`
 }
 
-/** Lists whose items are not named like the list without its `s`. */
+/** XML item names for the lists whose item name is not the list name without its final `s`. */
 const itemNames: Readonly<Record<string, string>> = {
   cumulative_shard_hashes: 'hash',
   extra_clones: 'snap',
@@ -65,7 +68,10 @@ const itemNames: Readonly<Record<string, string>> = {
 
 const itemOf = (list: string): string => itemNames[list] ?? list.slice(0, -1)
 
-/** @param indent undefined: all in one line */
+/**
+ * Serializes a value as an XML element.
+ * @param indent current indentation, or undefined to write a single line
+ */
 function element(key: string, value: unknown, indent?: string): string {
   if (value === undefined) return ''
   const name = key.replaceAll(' ', '_')
@@ -82,7 +88,7 @@ function element(key: string, value: unknown, indent?: string): string {
 
 const entities: Readonly<Record<string, string>> = { '<': 'lt', '>': 'gt', '&': 'amp', "'": 'apos', '"': 'quot' }
 
-/** Escapes markup, and the control characters of ASCII except for tab and newline. */
+/** Escapes XML markup characters, and ASCII control characters other than tab and newline. */
 const escaped = (text: string): string =>
   text.replace(
     /[<>&'"]|[^\t\n -~\u0080-\uffff]/g,

@@ -1,12 +1,12 @@
+import { sharedFlagHelp } from '../help/tool-pages.js'
 import { groups, radosTable } from './commands.js'
-import type { FlagHelp } from '../help/page.js'
-import type { ToolHelp } from '../help/tool-pages.js'
+import type { ToolFlagHelp, ToolHelp } from '../help/tool-pages.js'
 import type { RadosFlags } from './arguments.js'
 
-const flags: Readonly<Record<Exclude<keyof RadosFlags, 'help' | 'version'>, FlagHelp>> = {
+const flags: ToolFlagHelp<RadosFlags> = {
+  ...sharedFlagHelp,
   pool: { value: 'POOL', help: 'Name of the pool' },
   createPool: { help: 'Create the pool first' },
-  namespace: { value: 'NAME', help: 'Namespace within the pool' },
   all: { help: 'Cover all namespaces' },
   default: { help: 'Cover only the default namespace, even with --all' },
   pgid: { value: 'PGID', help: 'List only this PG; -p is then optional' },
@@ -23,13 +23,12 @@ const flags: Readonly<Record<Exclude<keyof RadosFlags, 'help' | 'version'>, Flag
   targetPool: { value: 'POOL', help: 'Pool of the copy. Default: the same pool' },
   targetNamespace: { value: 'NAME', help: 'Namespace of the copy. Default: the default namespace' },
   targetLocator: { value: 'KEY', help: 'Locator key of the copy' },
-  format: { help: 'Output format' },
   prettyFormat: { help: 'Indent the JSON that is printed without --format' },
   output: { value: 'FILE', help: 'Write the output to a file' },
   dryRun: { help: 'Only print what would be imported' },
   noOverwrite: { help: 'Keep objects that already exist' },
-  insists: { help: 'Copy even if the pool has self-managed snapshots' },
-  meansIt: { help: 'Confirm the removal' },
+  yesIReallyMeanIt: { help: 'Copy even if the pool has self-managed snapshots' },
+  yesIReallyReallyMeanIt: { help: 'Confirm the removal' },
   lockType: { value: ['exclusive', 'shared'], help: 'Lock type, by default exclusive' },
   lockDuration: { value: 'SECONDS', help: 'Time until the lock expires. Default: never' },
   lockCookie: { value: 'COOKIE', help: 'Cookie that identifies the holder' },
@@ -49,7 +48,7 @@ const flags: Readonly<Record<Exclude<keyof RadosFlags, 'help' | 'version'>, Flag
   toXattr: { help: 'Write extended attributes' },
   omapAfter: { value: 'KEY', help: 'Read omap entries after this key' },
   omapPrefix: { value: 'PREFIX', help: 'Read omap entries with this prefix' },
-  omapMost: { value: 'N', help: 'Maximum number of omap entries per read' },
+  omapMaxReturn: { value: 'N', help: 'Maximum number of omap entries per read' },
   showTime: { help: 'Start each line with the time' }
 }
 
@@ -57,10 +56,7 @@ export const radosHelp: ToolHelp = {
   table: radosTable,
   introduction: ["Reads and writes objects, like Ceph's rados. Most commands need -p POOL."],
   groups,
-  notes: [
-    'An op times out after 30 seconds; --rados-osd-op-timeout SECONDS changes that, and 0 waits forever. The exit code ' +
-      'is 1 for every error.'
-  ],
+  exitCodeNote: 'The exit code is 1 for every error.',
   placeholders: {
     FILE: 'Path of a file; - for stdin or stdout',
     SIZE: 'Number of bytes',

@@ -1,8 +1,8 @@
 const PER_LINE = 16
 
 /**
- * Bytes as Ceph dumps them: offset, numbers and text. Of lines of zeros, the first is printed, then a `*`.
- *                                            src/common/buffer.cc, hexdump()
+ * Formats bytes like `buffer::list::hexdump()` in src/common/buffer.cc: offset, hex and ASCII. A run of all-zero lines
+ * is printed as its first line followed by `*`.
  */
 export function hexdump(bytes: Uint8Array): string {
   const lines: string[] = []

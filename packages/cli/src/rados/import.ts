@@ -2,9 +2,9 @@ import { open } from 'node:fs/promises'
 import { CodecError, decode, encodeByteString, formatPgId } from '@cephwire/codec'
 import { NO_SNAP, reverseBits, SNAP_DIR } from '@cephwire/messages/osd-ops'
 import { ignoreErrno } from '@cephwire/rados'
-import { BytesIn } from '../bytes-in.js'
+import { ByteReader } from '../byte-reader.js'
 import { FileError } from '../errors.js'
-import { tell } from '../io.js'
+import { printStderr } from '../io.js'
 import {
   SectionType,
   dataCodec,
@@ -14,31 +14,31 @@ import {
   pgBeginCodec,
   sectionsOf
 } from './dump.js'
-import { RadosFailure, tried } from './failure.js'
-import { print } from './job.js'
+import { ToolError, withErrorPrefix } from '../tool-error.js'
+import { print } from './context.js'
 import type { HObject } from '@cephwire/messages/osd-ops'
 import type { Pool } from '@cephwire/rados'
 import type { Section } from './dump.js'
-import type { PoolJob } from './job.js'
+import type { PoolContext } from './context.js'
 
-/** Bytes that are written at once. */
-const PIECE = 4 * 1024 * 1024
-/** osd_hit_set_namespace: what OSDs have noted for a cache. */
-const HIT_SETS = '.ceph-internal'
+/** Number of buffered bytes at which a write op is sent. */
+const FLUSH_BYTES = 4 * 1024 * 1024
+/** Default of `osd_hit_set_namespace`, where OSDs store the hit sets of a cache tier. */
+const HIT_SET_NAMESPACE = '.ceph-internal'
 const NO_SHARD = 0xff
 
-/** `import [--dry-run] [--no-overwrite] FILE`: of `rados export`, or of a placement group from `ceph-objectstore-tool`. */
-export async function importPool(job: PoolJob): Promise<void> {
-  const { words, io } = job
-  const [path = ''] = words
-  const file = path === '-' ? undefined : await tried(`Error opening '${path}'`, open(path))
-  const input = file?.createReadStream({ highWaterMark: PIECE / 4, signal: io.signal }) ?? io.stdin
-  const bytes = new BytesIn(input, 'a section')
+/** Runs `rados import FILE`, which reads the output of `rados export` or a PG exported by `ceph-objectstore-tool`. */
+export async function importPool(context: PoolContext): Promise<void> {
+  const { args, io } = context
+  const [path = ''] = args
+  const file = path === '-' ? undefined : await withErrorPrefix(`Error opening '${path}'`, open(path))
+  const input = file?.createReadStream({ highWaterMark: FLUSH_BYTES / 4, signal: io.signal }) ?? io.stdin
+  const bytes = new ByteReader(input, 'a section')
   try {
-    await importSections(job, sectionsOf(bytes))
+    await importSections(context, sectionsOf(bytes))
   } catch (cause) {
     if (!(cause instanceof FileError || cause instanceof CodecError)) throw cause
-    throw new RadosFailure(`error from import: ${path === '-' ? 'stdin' : path}: ${cause.message}`, { cause })
+    throw new ToolError(`error from import: ${path === '-' ? 'stdin' : path}: ${cause.message}`, { cause })
   } finally {
     await bytes.close()
     await file?.close()
@@ -47,93 +47,99 @@ export async function importPool(job: PoolJob): Promise<void> {
 
 type Sections = AsyncGenerator<Section, void, undefined>
 
-/** There is always one: the input must not end before the section that is the last. */
+/** Returns the next section. The generator never finishes: it throws if the input ends before the closing section. */
 const next = async (sections: Sections): Promise<Section> => (await sections.next()).value as Section
 
-async function importSections(job: PoolJob, sections: Sections): Promise<void> {
+async function importSections(context: PoolContext, sections: Sections): Promise<void> {
   const { type, content } = await next(sections)
-  if (type === SectionType.PgBegin) await print(job.io, `Importing from pgid ${pgOf(content)}\n`)
-  else if (type === SectionType.PoolBegin) await print(job.io, 'Importing pool\n')
-  else throw new FileError(`it begins with a section of type ${type}`)
+  if (type === SectionType.PgBegin) await print(context.io, `Importing from pgid ${pgOf(content)}\n`)
+  else if (type === SectionType.PoolBegin) await print(context.io, 'Importing pool\n')
+  else throw new FileError(`unexpected first section of type ${type}`)
   for (;;) {
     const { type, content } = await next(sections)
     if (type === SectionType.PoolEnd || type === SectionType.PgEnd) return
-    if (type === SectionType.ObjectBegin) await importObject(job, decode(objectBeginCodec, content).object, sections)
-    else if (type < SectionType.PgMetadata) throw new FileError(`a section of type ${type} is outside of objects`)
+    if (type === SectionType.ObjectBegin)
+      await importObject(context, decode(objectBeginCodec, content).object, sections)
+    else if (type < SectionType.PgMetadata) throw new FileError(`unexpected section of type ${type} outside an object`)
   }
 }
 
 function pgOf(content: Uint8Array): string {
   const { pgid, more } = decode(pgBeginCodec, content)
   if (more.at(-1) === NO_SHARD) return formatPgId(pgid)
-  throw new RadosFailure('Importing Erasure Coded shard is not supported')
+  throw new ToolError('Importing Erasure Coded shard is not supported')
 }
 
-async function importObject(job: PoolJob, object: HObject, sections: Sections): Promise<void> {
+async function importObject(context: PoolContext, object: HObject, sections: Sections): Promise<void> {
   const { oid, nspace: namespace, key: locator } = object
-  const pool = job.pool.with({ namespace, locator })
+  const pool = context.pool.with({ namespace, locator })
   const what = `error from import: ${pool.name}/${oid}`
-  const begun = await tried(what, begin(job, pool, object))
-  await print(job.io, `${begun.says} #${nameOf(object)}#\n`)
-  const writer = begun.writes ? new ObjectWriter(job, pool, oid) : undefined
+  const decision = await withErrorPrefix(what, prepareObject(context, pool, object))
+  await print(context.io, `${decision.message} #${nameOf(object)}#\n`)
+  const writer = decision.shouldWrite ? new ObjectWriter(context, pool, oid) : undefined
   for (;;) {
     const section = await next(sections)
     if (section.type === SectionType.ObjectEnd) break
     if (!(section.type > SectionType.ObjectEnd && section.type !== SectionType.PgMetadata)) {
-      throw new FileError(`a section of type ${section.type} is in an object`)
+      throw new FileError(`unexpected section of type ${section.type} inside an object`)
     }
-    if (writer !== undefined) await tried(what, writer.take(section))
+    if (writer !== undefined) await withErrorPrefix(what, writer.add(section))
   }
-  if (writer !== undefined) await tried(what, writer.end())
+  if (writer !== undefined) await withErrorPrefix(what, writer.end())
 }
 
-interface Begun {
-  readonly says: string
-  readonly writes: boolean
+interface ImportDecision {
+  readonly message: string
+  readonly shouldWrite: boolean
 }
 
-/** Makes an empty object, if it is to be imported. */
-async function begin({ flags, op }: PoolJob, pool: Pool, { oid, nspace, snap }: HObject): Promise<Begun> {
-  if (nspace === HIT_SETS) return { says: 'Skipping internal object', writes: false }
-  if (snap !== NO_SNAP) return { says: 'Skipping non-head for', writes: false }
-  const keeps = flags.noOverwrite === true
+/** Decides whether to import an object, and if so creates it empty, replacing an existing object. */
+async function prepareObject(
+  { flags, op }: PoolContext,
+  pool: Pool,
+  { oid, nspace, snap }: HObject
+): Promise<ImportDecision> {
+  if (nspace === HIT_SET_NAMESPACE) return { message: 'Skipping internal object', shouldWrite: false }
+  if (snap !== NO_SNAP) return { message: 'Skipping non-head for', shouldWrite: false }
+  const keepsExisting = flags.noOverwrite === true
   if (flags.dryRun === true) {
     const exists = (await ignoreErrno('ENOENT', pool.stat(oid, op))) !== undefined
-    return { says: !exists ? 'Write' : keeps ? 'Skipping existing' : '***Overwrite***', writes: false }
+    return { message: !exists ? 'Write' : keepsExisting ? 'Skipping existing' : '***Overwrite***', shouldWrite: false }
   }
   const create = async (): Promise<boolean> =>
     (await ignoreErrno('EEXIST', pool.writeOp(oid).create({ exclusive: true }).run(op))) !== undefined
-  if (await create()) return { says: 'Write', writes: true }
-  if (keeps) return { says: 'Skipping existing', writes: false }
+  if (await create()) return { message: 'Write', shouldWrite: true }
+  if (keepsExisting) return { message: 'Skipping existing', shouldWrite: false }
   await ignoreErrno('ENOENT', pool.remove(oid, op))
-  // Somebody else may be faster.
-  const isMade = await create()
-  return { says: isMade ? '***Overwrite***' : 'Skipping in-use object', writes: isMade }
+  // Another client may create the object first.
+  const isCreated = await create()
+  return { message: isCreated ? '***Overwrite***' : 'Skipping in-use object', shouldWrite: isCreated }
 }
 
-/** Writes the sections of an object, several in one operation if they are small. */
+/** Writer for the sections of one imported object. Small sections are batched into one op. */
 class ObjectWriter {
-  readonly #job: PoolJob
+  readonly #job: PoolContext
   readonly #pool: Pool
   readonly #oid: string
   #op
-  #waiting = 0
-  /** Where the next bytes belong, and those in front of them that do not fill a stripe yet. */
-  #at = 0
-  #left = Buffer.alloc(0)
+  #pendingBytes = 0
+  /** Offset of the next write. */
+  #offset = 0
+  /** Buffered data at that offset that does not yet fill a stripe. */
+  #remainder = Buffer.alloc(0)
 
-  constructor(job: PoolJob, pool: Pool, oid: string) {
-    this.#job = job
+  constructor(context: PoolContext, pool: Pool, oid: string) {
+    this.#job = context
     this.#pool = pool
     this.#oid = oid
     this.#op = pool.writeOp(oid)
   }
 
-  async take({ type, content }: Section): Promise<void> {
+  async add({ type, content }: Section): Promise<void> {
     if (type === SectionType.Data) return this.#data(content)
     if (type === SectionType.Attrs) {
       for (const [name, value] of decode(entriesCodec, content).entries) {
-        // The others are notes of OSDs.
+        // Attributes without the underscore prefix are internal to the OSD.
         if (/^_./s.test(name)) this.#op = this.#op.setXattr(name.slice(1), value)
       }
     } else if (type === SectionType.OmapHdr) {
@@ -148,38 +154,38 @@ class ObjectWriter {
   async #data(content: Uint8Array): Promise<void> {
     const { offset, data } = decode(dataCodec, content)
     const { alignment } = this.#pool
-    if (Number(offset) !== this.#at + this.#left.length) {
-      if (alignment > 1) throw new FileError(`${this.#oid} has a hole, which this pool does not take`)
-      this.#at = Number(offset)
+    if (Number(offset) !== this.#offset + this.#remainder.length) {
+      if (alignment > 1) throw new FileError(`${this.#oid} has a hole, which this pool does not support`)
+      this.#offset = Number(offset)
     }
-    const all = this.#left.length === 0 ? data : Buffer.concat([this.#left, data])
+    const all = this.#remainder.length === 0 ? data : Buffer.concat([this.#remainder, data])
     const whole = all.length - (all.length % alignment)
     this.#write(all.subarray(0, whole))
-    this.#left = Buffer.from(all.subarray(whole))
-    if (this.#waiting >= PIECE) await this.#flush()
+    this.#remainder = Buffer.from(all.subarray(whole))
+    if (this.#pendingBytes >= FLUSH_BYTES) await this.#flush()
   }
 
   #write(data: Uint8Array): void {
     if (data.length === 0) return
-    this.#op = this.#op.write(data, { offset: this.#at })
-    this.#at += data.length
-    this.#waiting += data.length
+    this.#op = this.#op.write(data, { offset: this.#offset })
+    this.#offset += data.length
+    this.#pendingBytes += data.length
   }
 
   async #flush(): Promise<void> {
     await this.#op.run(this.#job.op)
     this.#op = this.#pool.writeOp(this.#oid)
-    this.#waiting = 0
+    this.#pendingBytes = 0
   }
 
-  /** Pools with erasure codes have no omaps: the object is imported all the same. */
+  /** Runs an omap write. Erasure-coded pools do not support omap, in which case it warns and the import continues. */
   async #omap(what: string, op: ReturnType<Pool['writeOp']>): Promise<void> {
     if ((await ignoreErrno('ENOTSUP', op.run(this.#job.op))) !== undefined) return
-    await tell(this.#job.io, `${what} failed: (95) Operation not supported`)
+    await printStderr(this.#job.io, `${what} failed: (95) Operation not supported`)
   }
 
   async end(): Promise<void> {
-    this.#write(this.#left)
+    this.#write(this.#remainder)
     await this.#flush()
   }
 }
@@ -191,9 +197,9 @@ const escaped = (name: string): string =>
       : String.fromCharCode(byte)
   ).join('')
 
-/** `-9223372036854775808:00000000:namespace:locator:name:head` */
+/** Formats an `hobject_t` like Ceph: `-9223372036854775808:00000000:namespace:locator:name:head`. */
 function nameOf({ pool, hash, nspace, key, oid, snap }: HObject): string {
-  const kept = snap === NO_SNAP ? 'head' : snap === SNAP_DIR ? 'snapdir' : snap.toString(16)
-  const place = `${pool}:${reverseBits(hash).toString(16).padStart(8, '0')}`
-  return `${place}:${[nspace, key, oid].map(escaped).join(':')}:${kept}`
+  const snapName = snap === NO_SNAP ? 'head' : snap === SNAP_DIR ? 'snapdir' : snap.toString(16)
+  const location = `${pool}:${reverseBits(hash).toString(16).padStart(8, '0')}`
+  return `${location}:${[nspace, key, oid].map(escaped).join(':')}:${snapName}`
 }

@@ -1,10 +1,10 @@
 import { decodeByteString, dumpInt } from '@cephwire/codec'
 import { SNAP_DIR } from '@cephwire/messages/osd-ops'
 import { isErrno } from '@cephwire/rados'
-import { RadosFailure, tried } from './failure.js'
+import { ToolError, withErrorPrefix } from '../tool-error.js'
 import { formatOrJson, formatted } from './format.js'
-import { print } from './job.js'
-import { hashInfoToJson, hex, objectInfoToJson, snapSetToJson } from './kept.js'
+import { print } from './context.js'
+import { hashInfoToJson, hex, objectInfoToJson, snapSetToJson } from './object-info-json.js'
 import { openPool, poolNames, poolOfPg } from './pools.js'
 import type {
   Inconsistencies,
@@ -16,38 +16,38 @@ import type {
   ScrubbedObject,
   ShardError
 } from '@cephwire/rados'
-import type { Job } from './job.js'
+import type { RadosContext } from './context.js'
 
-/** `list-inconsistent-pg POOL` */
-export async function listInconsistentPgs({ rados, words: [name = ''], flags, io, op }: Job): Promise<void> {
+/** Runs `rados list-inconsistent-pg POOL`, which lists the PGs in which a scrub found errors. */
+export async function listInconsistentPgs({ rados, args: [name = ''], flags, io, op }: RadosContext): Promise<void> {
   const ids = Array.from(await poolNames(rados, io)).flatMap(([id, known]) => (known === name ? [id] : []))
-  if (ids.length === 0) throw new RadosFailure(`pool "${name}" not found`)
-  const question = { prefix: 'pg ls', pool: Number(ids[0]), states: ['inconsistent'], format: 'json' }
-  const reply = await tried('error listing placement groups', rados.mon.mgrCommand(question, op))
+  if (ids.length === 0) throw new ToolError(`pool "${name}" not found`)
+  const command = { prefix: 'pg ls', pool: Number(ids[0]), states: ['inconsistent'], format: 'json' }
+  const reply = await withErrorPrefix('error listing placement groups', rados.mon.mgrCommand(command, op))
   const { pg_stats: stats = [] } = reply.json<{ readonly pg_stats?: readonly { readonly pgid: string }[] }>()
   const pgs = stats.map(({ pgid }) => pgid)
   await print(io, `${formatted(formatOrJson(flags), 'pgs', pgs)}\n`)
 }
 
-/** `list-inconsistent-obj PGID` */
-export const listInconsistentObjects = (job: Job): Promise<void> =>
-  listWith(job, (pool, pg) => pool.listInconsistentObjects(pg, job.op), objectToJson)
+/** Runs `rados list-inconsistent-obj PGID`, which prints the object errors found by the last scrub. */
+export const listInconsistentObjects = (context: RadosContext): Promise<void> =>
+  listWith(context, (pool, pg) => pool.listInconsistentObjects(pg, context.op), objectToJson)
 
-/** `list-inconsistent-snapset PGID` */
-export const listInconsistentSnapSets = (job: Job): Promise<void> =>
-  listWith(job, (pool, pg) => pool.listInconsistentSnapSets(pg, job.op), snapSetErrorsToJson)
+/** Runs `rados list-inconsistent-snapset PGID`, which prints the snapset errors found by the last scrub. */
+export const listInconsistentSnapSets = (context: RadosContext): Promise<void> =>
+  listWith(context, (pool, pg) => pool.listInconsistentSnapSets(pg, context.op), snapSetErrorsToJson)
 
 async function listWith<T>(
-  { rados, words: [pg = ''], flags, io }: Job,
+  { rados, args: [pg = ''], flags, io }: RadosContext,
   list: (pool: Pool, pg: string) => Promise<Inconsistencies<T>>,
   toJson: (found: T) => object
 ): Promise<void> {
   const pool = await openPool(rados, await poolOfPg(rados, pg, `bad pg: ${pg}`, io), 'pool', io)
   const listing = list(pool, pg).catch((error: unknown) => {
     if (!isErrno(error, 'ENOENT')) throw error
-    throw new RadosFailure(`No scrub information available for pg ${pg}`, { cause: error })
+    throw new ToolError(`No scrub information available for pg ${pg}`, { cause: error })
   })
-  const { epoch, items } = await tried(`error listing what the scrub of pg ${pg} has found`, listing)
+  const { epoch, items } = await withErrorPrefix(`error listing the scrub results of pg ${pg}`, listing)
   await print(io, formatted(formatOrJson(flags), 'info', { epoch, inconsistents: items.map(toJson) }))
 }
 
@@ -69,8 +69,8 @@ export function objectToJson(object: InconsistentObject): object {
 
 const OBJECT_INFO = '_'
 
-/** What an OSD keeps with each object, and which errors say that it is worth a look. */
-const kept: readonly {
+/** Internal xattrs that an OSD stores with each object, and the scrub errors that cause each to be printed. */
+const internalXattrs: readonly {
   readonly name: string
   readonly attribute: string
   readonly toJson: (bytes: Uint8Array) => object
@@ -108,13 +108,13 @@ function shardToJson(shard: InconsistentShard, object: InconsistentObject): obje
   const { osd, isPrimary: primary, shard: part, errors, size, omapDigest, dataDigest, attributes } = shard
   const head = { osd, primary, shard: part, errors }
   if (errors.includes('missing')) return head
-  const shown = kept.flatMap(({ name, attribute, toJson, missing, corrupted, differs }) => {
-    const isOfNote =
+  const shown = internalXattrs.flatMap(({ name, attribute, toJson, missing, corrupted, differs }) => {
+    const isRelevant =
       [missing, corrupted].some(error => object.shardErrors.includes(error)) ||
       object.errors.includes(differs) ||
       (attribute === OBJECT_INFO && errors.includes('obj_size_info_mismatch'))
     const bytes = attributes.get(attribute)
-    if (!isOfNote || errors.includes(missing) || bytes === undefined) return []
+    if (!isRelevant || errors.includes(missing) || bytes === undefined) return []
     return [[name, errors.includes(corrupted) ? textOf(bytes).value : toJson(bytes)]]
   })
   const differs = object.errors.some(error => error === 'attr_name_mismatch' || error === 'attr_value_mismatch')
@@ -124,17 +124,17 @@ function shardToJson(shard: InconsistentShard, object: InconsistentObject): obje
     omap_digest: omapDigest === undefined ? undefined : hex(omapDigest),
     data_digest: dataDigest === undefined ? undefined : hex(dataDigest),
     ...(Object.fromEntries(shown) as object),
-    attrs: differs ? usersAttributes(attributes) : undefined
+    attrs: differs ? userXattrs(attributes) : undefined
   }
 }
 
-/** Those of users have an underscore in front. */
-const usersAttributes = (attributes: InconsistentShard['attributes']): readonly object[] =>
+/** Returns the user xattrs of a shard, which OSDs store with a leading underscore. */
+const userXattrs = (attributes: InconsistentShard['attributes']): readonly object[] =>
   Array.from(attributes)
     .filter(([name]) => name !== OBJECT_INFO && name.startsWith('_'))
     .map(([name, value]) => ({ name: name.slice(1), ...textOf(value) }))
 
-/** Bytes as they are, or in base64 if a control character is among them. */
+/** Converts an xattr value to text, using base64 if it contains a control character. */
 function textOf(bytes: Uint8Array): { readonly value: string; readonly Base64: boolean } {
   const isBinary = bytes.some(byte => byte < 0x20 || byte === 0x7f)
   return { value: isBinary ? Buffer.from(bytes).toString('base64') : decodeByteString(bytes), Base64: isBinary }

@@ -1,8 +1,8 @@
-import { print } from './job.js'
+import { print } from './context.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Io } from '../io.js'
 
-/** `lspools`: the monitors know the names. */
+/** Runs `rados lspools`, which needs only the monitors. */
 export async function listPools(mon: MonClient, io: Io): Promise<void> {
   const { output } = await mon.command('osd pool ls', { signal: io.signal })
   await print(io, output)

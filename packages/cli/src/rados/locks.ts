@@ -1,28 +1,28 @@
 import { formatSockaddr, utimeFromMillis } from '@cephwire/codec'
 import { formatLocal } from '../terminal/units.js'
-import { RadosFailure, tried } from './failure.js'
+import { ToolError, withErrorPrefix } from '../tool-error.js'
 import { formatOrJson, formatted } from './format.js'
-import { print, sizeOf } from './job.js'
+import { print, parseSize } from './context.js'
 import type { Locker, LockInfo } from '@cephwire/rados'
-import type { PoolJob } from './job.js'
+import type { PoolContext } from './context.js'
 
-/** `lock list OBJECT`: prints JSON, also without `-f`. */
-export async function listLocks({ pool, words: [oid = ''], flags, io, op }: PoolJob): Promise<void> {
-  const names = await tried('ERROR: rados_list_locks()', pool.listLocks(oid, op))
+/** Runs `rados lock list OBJECT`, which prints an object's advisory locks, as JSON by default. */
+export async function listLocks({ pool, args: [oid = ''], flags, io, op }: PoolContext): Promise<void> {
+  const names = await withErrorPrefix('ERROR: rados_list_locks()', pool.listLocks(oid, op))
   await print(io, formatted(formatOrJson(flags), 'object', { objname: oid, locks: names.map(name => ({ name })) }))
 }
 
-/** `lock info OBJECT NAME`: prints JSON, also without `-f`. */
-export async function lockInfo({ pool, words: [oid = '', name = ''], flags, io, op }: PoolJob): Promise<void> {
-  const asked = (async () => {
+/** Runs `rados lock info OBJECT NAME`, which prints a lock's type and holders, as JSON by default. */
+export async function lockInfo({ pool, args: [oid = '', name = ''], flags, io, op }: PoolContext): Promise<void> {
+  const request = (async () => {
     const lock = await pool.listLockers(oid, name, op)
-    // One that nobody has had yet is of no type.
+    // A lock that has never been taken has the type `none`.
     const isKnown = lock.lockers.length > 0 || (await pool.listLocks(oid, op)).includes(name)
     return { lock, type: !isKnown ? 'none' : lock.exclusive ? 'exclusive' : 'shared' }
   })()
-  const { lock, type }: { readonly lock: LockInfo; readonly type: string } = await tried(
+  const { lock, type }: { readonly lock: LockInfo; readonly type: string } = await withErrorPrefix(
     'ERROR: rados_lock_get_lock_info()',
-    asked
+    request
   )
   await print(
     io,
@@ -38,8 +38,8 @@ const lockerToJson = ({ client, cookie, description, expires, addr }: Locker): o
   addr: `${formatSockaddr(addr)}/${addr.nonce}`
 })
 
-/** `lock get OBJECT NAME`: the lock stays held after the program exits. */
-export async function getLock({ pool, words: [oid = '', name = ''], flags, op }: PoolJob): Promise<void> {
+/** Runs `rados lock get OBJECT NAME`, which takes an advisory lock that stays held after the program exits. */
+export async function getLock({ pool, args: [oid = '', name = ''], flags, op }: PoolContext): Promise<void> {
   const {
     lockType = 'exclusive',
     lockCookie: cookie = '',
@@ -47,23 +47,23 @@ export async function getLock({ pool, words: [oid = '', name = ''], flags, op }:
     lockDescription: description = ''
   } = flags
   if (lockType !== 'exclusive' && lockType !== 'shared') {
-    throw new RadosFailure('unknown lock type was specified, aborting')
+    throw new ToolError('unknown lock type was specified, aborting')
   }
-  const duration = sizeOf('lock-duration', flags.lockDuration, 0) * 1000
+  const duration = parseSize('lock-duration', flags.lockDuration, 0) * 1000
   const taken = pool.lock(oid, name, { ...op, shared: lockType === 'shared', duration, cookie, tag, description })
-  const lock = await tried('ERROR: failed locking', taken)
+  const lock = await withErrorPrefix('ERROR: failed locking', taken)
   lock.abandon()
 }
 
-/** `lock break OBJECT NAME LOCKER` */
+/** Runs `rados lock break OBJECT NAME LOCKER`, which releases another client's advisory lock. */
 export async function breakLock({
   pool,
-  words: [oid = '', name = '', locker = ''],
+  args: [oid = '', name = '', locker = ''],
   flags,
   op
-}: PoolJob): Promise<void> {
+}: PoolContext): Promise<void> {
   const [, client] = /^client\.(\d{1,19})$/.exec(locker) ?? []
-  if (client === undefined) throw new RadosFailure(`ERROR: failed to parse locker name (${locker})`)
+  if (client === undefined) throw new ToolError(`ERROR: failed to parse locker name (${locker})`)
   const holder = { client: BigInt(client), cookie: flags.lockCookie ?? '' }
-  await tried('ERROR: failed breaking lock', pool.breakLock(oid, name, holder, op))
+  await withErrorPrefix('ERROR: failed breaking lock', pool.breakLock(oid, name, holder, op))
 }

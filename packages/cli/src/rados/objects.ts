@@ -2,85 +2,94 @@ import { utimeFromMillis } from '@cephwire/codec'
 import { ignoreErrno } from '@cephwire/rados'
 import { formatLocal } from '../terminal/units.js'
 import { openPool } from './pools.js'
-import { RadosFailure, tried } from './failure.js'
-import { numberOf, print } from './job.js'
+import { ToolError, withErrorPrefix } from '../tool-error.js'
+import { parseInteger, print } from './context.js'
 import type { ObjectStat } from '@cephwire/rados'
-import type { PoolJob } from './job.js'
+import type { PoolContext } from './context.js'
 
-/** `stat OBJECT`: the time in whole seconds, as `rados` prints it. */
-export const stat = (job: PoolJob): Promise<void> => printStat(job, false)
+/** Runs `rados stat OBJECT`, which prints an object's size and its mtime truncated to seconds. */
+export const stat = (context: PoolContext): Promise<void> => printStat(context, 'seconds')
 
-/** `stat2 OBJECT`: the time in microseconds. */
-export const stat2 = (job: PoolJob): Promise<void> => printStat(job, true)
+/** Runs `rados stat2 OBJECT`, which prints an object's size and its mtime in microseconds. */
+export const stat2 = (context: PoolContext): Promise<void> => printStat(context, 'microseconds')
 
-async function printStat({ pool, objects, words: [oid = ''], io, op }: PoolJob, isExact: boolean): Promise<void> {
-  const { size, mtime, mtimeNsec } = await tried<ObjectStat>(
+async function printStat(
+  { pool, objects, args: [oid = ''], io, op }: PoolContext,
+  precision: 'seconds' | 'microseconds'
+): Promise<void> {
+  const { size, mtime, mtimeNsec } = await withErrorPrefix<ObjectStat>(
     ` error stat-ing ${pool.name}/${oid}`,
     objects.stat(oid, op)
   )
-  const time = formatLocal({ ...utimeFromMillis(mtime.getTime()), nsec: isExact ? mtimeNsec : 0 })
+  const time = formatLocal({ ...utimeFromMillis(mtime.getTime()), nsec: precision === 'seconds' ? 0 : mtimeNsec })
   await print(io, `${pool.name}/${oid} mtime ${time}, size ${size}\n`)
 }
 
-/** `mapext OBJECT`: where it has data, in hexadecimal. */
-export async function mapExtents({ pool, words: [oid = ''], io, op }: PoolJob): Promise<void> {
-  const asked = pool.readOp(oid).mapExtents({ length: Number.MAX_SAFE_INTEGER }).run(op)
-  const [extents] = (await tried(`mapext error on ${pool.name}/${oid}`, asked)).results
+/** Runs `rados mapext OBJECT`, which prints the offset and length of each allocated extent in hexadecimal. */
+export async function mapExtents({ pool, args: [oid = ''], io, op }: PoolContext): Promise<void> {
+  const request = pool.readOp(oid).mapExtents({ length: Number.MAX_SAFE_INTEGER }).run(op)
+  const [extents] = (await withErrorPrefix(`mapext error on ${pool.name}/${oid}`, request)).results
   await print(io, extents.map(({ offset, length }) => `${offset.toString(16)}\t${length.toString(16)}\n`).join(''))
 }
 
-/** `set-alloc-hint OBJECT SIZE WRITESIZE` */
-export async function setAllocHint({ pool, words: [oid = '', size = '', each = ''], op }: PoolJob): Promise<void> {
+/** Runs `rados set-alloc-hint OBJECT SIZE WRITESIZE`, which sets the expected object size and write size. */
+export async function setAllocHint({
+  pool,
+  args: [oid = '', size = '', writeSize = ''],
+  op
+}: PoolContext): Promise<void> {
   const hint = {
-    objectSize: numberOf('expected_object_size', size),
-    writeSize: numberOf('expected_write_size', each)
+    objectSize: parseInteger('expected_object_size', size),
+    writeSize: parseInteger('expected_write_size', writeSize)
   }
-  await tried(`error setting alloc-hint ${pool.name}/${oid}`, pool.writeOp(oid).setAllocHint(hint).run(op))
+  await withErrorPrefix(`error setting alloc-hint ${pool.name}/${oid}`, pool.writeOp(oid).setAllocHint(hint).run(op))
 }
 
-/** `truncate OBJECT SIZE` */
-export async function truncate({ objects, words: [oid = '', length = ''], op }: PoolJob): Promise<void> {
-  const size = numberOf('size', length)
-  await tried<unknown>(`error truncating oid ${oid} to ${size}`, objects.truncate(oid, size, op))
+/** Runs `rados truncate OBJECT SIZE`, which shortens an object or extends it with zeros. */
+export async function truncate({ objects, args: [oid = '', length = ''], op }: PoolContext): Promise<void> {
+  const size = parseInteger('size', length)
+  await withErrorPrefix<unknown>(`error truncating oid ${oid} to ${size}`, objects.truncate(oid, size, op))
 }
 
-/** `create OBJECT` */
-export async function create({ pool, words: [oid = ''], op }: PoolJob): Promise<void> {
-  await tried(`error creating ${pool.name}/${oid}`, pool.writeOp(oid).create({ exclusive: true }).run(op))
+/** Runs `rados create OBJECT`, which creates an empty object and fails if it exists. */
+export async function create({ pool, args: [oid = ''], op }: PoolContext): Promise<void> {
+  await withErrorPrefix(`error creating ${pool.name}/${oid}`, pool.writeOp(oid).create({ exclusive: true }).run(op))
 }
 
-/** `touch OBJECT [SECONDS]`: the time is counted from 1970. */
-export async function touch({ pool, words: [oid = '', seconds], op }: PoolJob): Promise<void> {
-  const time = seconds === undefined ? {} : { mtime: new Date(numberOf('timestamp', seconds) * 1000) }
-  const made = pool
+/**
+ * Runs `rados touch OBJECT [SECONDS]`, which sets the mtime to a Unix time or to now, creating the object if necessary.
+ */
+export async function touch({ pool, args: [oid = '', seconds], op }: PoolContext): Promise<void> {
+  const time = seconds === undefined ? {} : { mtime: new Date(parseInteger('timestamp', seconds) * 1000) }
+  const request = pool
     .writeOp(oid)
     .create()
     .run({ ...op, ...time })
-  await tried(`error touching ${pool.name}/${oid}`, made)
+  await withErrorPrefix(`error touching ${pool.name}/${oid}`, request)
 }
 
-/** `rm OBJECT...`: ends at the first that cannot be removed. */
-export async function remove({ pool, objects, words, flags, op }: PoolJob): Promise<void> {
+/** Runs `rados rm OBJECT...`, stopping at the first object that cannot be removed. */
+export async function remove({ pool, objects, args, flags, op }: PoolContext): Promise<void> {
   const { namespace = '' } = flags
-  for (const oid of words) {
+  for (const oid of args) {
     const name = namespace === '' ? oid : `${namespace}/${oid}`
     const removed = objects.remove(oid, op)
-    // For `rados --striper`, a missing object is no error.
-    await tried<unknown>(
+    // `rados --striper` ignores a missing object.
+    await withErrorPrefix<unknown>(
       `error removing ${pool.name}>${name}`,
       flags.striper === true ? ignoreErrno<unknown>('ENOENT', removed) : removed
     )
   }
 }
 
-/** `cp OBJECT [TARGET]`: the target has a namespace and a locator of its own, by default none. */
-export async function copy({ rados, pool, words: [oid = '', to], flags, io, op }: PoolJob): Promise<void> {
+/** Runs `rados cp OBJECT [TARGET]`. The copy does not inherit the source's namespace or locator key. */
+export async function copy({ rados, pool, args: [oid = '', to], flags, io, op }: PoolContext): Promise<void> {
   const { targetPool, targetNamespace: namespace = '', targetLocator: locator = '' } = flags
   if (to === undefined && [undefined, pool.name].includes(targetPool)) {
-    throw new RadosFailure('cannot copy object into itself')
+    throw new ToolError('cannot copy object into itself')
   }
   const target = targetPool === undefined ? pool : await openPool(rados, targetPool, 'target pool', io)
   const name = to ?? oid
   const copied = target.with({ namespace, locator, snapshot: undefined }).copy({ oid, pool }, name, op)
-  await tried(`error copying ${pool.name}/${oid} => ${target.name}/${name}`, copied)
+  await withErrorPrefix(`error copying ${pool.name}/${oid} => ${target.name}/${name}`, copied)
 }

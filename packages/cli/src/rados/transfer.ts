@@ -2,43 +2,43 @@ import { createReadStream, createWriteStream } from 'node:fs'
 import { once } from 'node:events'
 import { stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
-import { whileTransferring } from '../terminal/transfer.js'
-import { tried } from './failure.js'
-import { printData, sizeOf } from './job.js'
+import { withTransferProgress } from '../terminal/transfer.js'
+import { withErrorPrefix } from '../tool-error.js'
+import { printData, parseSize } from './context.js'
 import type { Readable } from 'node:stream'
-import type { PoolJob } from './job.js'
+import type { PoolContext } from './context.js'
 
-/** Bytes of one request. */
-const BLOCK = 4 * 1024 * 1024
+/** Default size of one read or write request, in bytes. */
+const DEFAULT_BLOCK_BYTES = 4 * 1024 * 1024
 
-/** Pools with erasure codes want multiples of their stripes. */
-export function blockSize({ pool, flags }: PoolJob): number {
-  const size = Math.max(1, sizeOf('block-size', flags.blockSize, BLOCK))
+/** Returns the request size in bytes: `--block-size`, rounded up to the write alignment of an erasure-coded pool. */
+export function blockSize({ pool, flags }: PoolContext): number {
+  const size = Math.max(1, parseSize('block-size', flags.blockSize, DEFAULT_BLOCK_BYTES))
   return Math.ceil(size / pool.alignment) * pool.alignment
 }
 
-/** `get OBJECT FILE [--offset N]`: the file is made when the first bytes are there. */
-export async function get(job: PoolJob): Promise<void> {
-  const source = job.objects.createReadStream(job.words[0]!, {
-    start: sizeOf('offset', job.flags.offset, 0),
-    chunkBytes: blockSize(job),
-    signal: job.io.signal
+/** Runs `rados get OBJECT FILE`. The file is created only after the first read has succeeded. */
+export async function get(context: PoolContext): Promise<void> {
+  const source = context.objects.createReadStream(context.args[0]!, {
+    start: parseSize('offset', context.flags.offset, 0),
+    chunkBytes: blockSize(context),
+    signal: context.io.signal
   })
-  // Whoever waits for it hears of the error. After ^C, nobody does.
+  // Errors reach the consumer of the stream. After ^C there is none, and an unhandled error would crash the process.
   source.on('error', () => undefined)
   const closed = new Promise(resolve => source.once('close', resolve))
   try {
-    await receive(job, source)
+    await receive(context, source)
   } finally {
-    // A striped object is locked until then.
+    // A striped object stays locked until the stream has closed.
     source.destroy()
     await closed
   }
 }
 
-async function receive(job: PoolJob, source: Readable): Promise<void> {
-  const { pool, io } = job
-  const [oid = '', path = ''] = job.words
+async function receive(context: PoolContext, source: Readable): Promise<void> {
+  const { pool, io } = context
+  const [oid = '', path = ''] = context.args
   const what = `error getting ${pool.name}/${oid}`
   let bytes = 0
   const counted = async function* (chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
@@ -48,82 +48,103 @@ async function receive(job: PoolJob, source: Readable): Promise<void> {
     }
   }
   const total = async (): Promise<number> =>
-    (await job.objects.stat(oid, job.op)).size - sizeOf('offset', job.flags.offset, 0)
+    (await context.objects.stat(oid, context.op)).size - parseSize('offset', context.flags.offset, 0)
   const transfer = { label: `getting ${oid}`, bytes: () => bytes, total }
   if (path !== '-') {
-    await tried(what, once(source, 'readable', { signal: io.signal }))
+    await withErrorPrefix(what, once(source, 'readable', { signal: io.signal }))
     const file = pipeline(source, counted, createWriteStream(path), { signal: io.signal })
-    return whileTransferring(transfer, io, tried(what, file))
+    return withTransferProgress(transfer, io, withErrorPrefix(what, file))
   }
   const copied = (async () => {
     for await (const chunk of counted(source as AsyncIterable<Uint8Array>)) await printData(io, chunk)
   })()
-  await (io.stdout.isTTY === true ? tried(what, copied) : whileTransferring(transfer, io, tried(what, copied)))
+  await (io.stdout.isTTY === true
+    ? withErrorPrefix(what, copied)
+    : withTransferProgress(transfer, io, withErrorPrefix(what, copied)))
 }
 
-/** `put OBJECT FILE [--offset N]`: without an offset the first piece replaces the object, so a small one changes at once. */
-export async function put(job: PoolJob): Promise<void> {
-  const { objects, flags } = job
-  const [oid = ''] = job.words
-  const from = sizeOf('offset', flags.offset, 0)
-  await send(job, 'putting', async (piece, at, options) => {
-    if (piece.length === 0) {
-      await objects.writeFull(oid, piece, options)
-      if (from > 0) await objects.truncate(oid, from, options)
-    } else if (at === 0 && flags.offset === undefined) await objects.writeFull(oid, piece, options)
-    else await objects.write(oid, piece, { offset: from + at, ...options })
+/**
+ * Runs `rados put OBJECT FILE`. Without `--offset`, the first block replaces the object, so an object that fits into one
+ * block is replaced atomically.
+ */
+export async function put(context: PoolContext): Promise<void> {
+  const { objects, flags, op } = context
+  const [oid = ''] = context.args
+  const start = parseSize('offset', flags.offset, 0)
+  await uploadBlocks(context, 'putting', async (block, position) => {
+    if (block.length === 0) {
+      // The input is empty: the object becomes `start` zero bytes.
+      await objects.writeFull(oid, block, op)
+      if (start > 0) await objects.truncate(oid, start, op)
+    } else if (position === 0 && flags.offset === undefined) {
+      await objects.writeFull(oid, block, op)
+    } else {
+      await objects.write(oid, block, { offset: start + position, ...op })
+    }
   })
 }
 
-/** `append OBJECT FILE` */
-export async function append(job: PoolJob): Promise<void> {
-  const { objects, words } = job
-  await send(job, 'appending', (piece, _at, options) => objects.append(words[0]!, piece, options))
+/** Runs `rados append OBJECT FILE`, which appends a file or stdin to an object. */
+export async function append(context: PoolContext): Promise<void> {
+  const { objects, op } = context
+  const [oid = ''] = context.args
+  await uploadBlocks(context, 'appending', block => objects.append(oid, block, op))
 }
 
-/** Takes one piece of what is read. @param at its place in that */
-type TakePiece = (piece: Uint8Array, at: number, options: { readonly signal: AbortSignal }) => Promise<unknown>
-
-async function send(job: PoolJob, doing: string, take: TakePiece): Promise<void> {
-  const { pool, io } = job
-  const { signal } = io
-  const [oid = '', path = ''] = job.words
-  const size = blockSize(job)
-  const input = path === '-' ? io.stdin : createReadStream(path, { highWaterMark: size, signal })
-  const pieces = piecesOf(input, size)
-  let at = 0
-  const sent = (async () => {
+/**
+ * Reads the FILE argument in blocks, and calls `writeBlock` for one block at a time with its position in the input.
+ *
+ * @param verb the activity, such as `putting`, for the progress line and error messages
+ */
+async function uploadBlocks(
+  context: PoolContext,
+  verb: string,
+  writeBlock: (block: Uint8Array, position: number) => Promise<unknown>
+): Promise<void> {
+  const { pool, io } = context
+  const [oid = '', path = ''] = context.args
+  const size = blockSize(context)
+  const input = path === '-' ? io.stdin : createReadStream(path, { highWaterMark: size, signal: io.signal })
+  const blocks = blocksOf(input, size)
+  let position = 0
+  const upload = async (): Promise<void> => {
     for (;;) {
-      const next = await tried(`error reading input file ${path}`, pieces.next())
+      const next = await withErrorPrefix(`error reading input file ${path}`, blocks.next())
       if (next.done === true) return
-      await tried(`error ${doing} ${pool.name}/${oid}`, take(next.value, at, { signal }))
-      at += next.value.length
+      await withErrorPrefix(`error ${verb} ${pool.name}/${oid}`, writeBlock(next.value, position))
+      position += next.value.length
     }
-  })()
-  await whileTransferring({ label: `${doing} ${oid}`, bytes: () => at, total: () => fileSize(path) }, io, sent)
+  }
+  await withTransferProgress(
+    { label: `${verb} ${oid}`, bytes: () => position, total: () => fileSize(path) },
+    io,
+    upload()
+  )
 }
 
-/** Returns undefined for stdin, pipes and devices. */
+/** Returns the size of a regular file, or undefined for stdin, pipes and devices. */
 async function fileSize(path: string): Promise<number | undefined> {
   const stats = path === '-' ? undefined : await stat(path)
   return stats?.isFile() === true ? stats.size : undefined
 }
 
-/** Puts chunks of any length together to pieces of one size; the last may be shorter. Without any bytes it is empty. */
-async function* piecesOf(input: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Uint8Array, void, undefined> {
-  let waiting: Uint8Array[] = []
+/**
+ * Regroups a stream into blocks of `size` bytes. The last block may be shorter, and empty input yields one empty block.
+ */
+async function* blocksOf(input: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Uint8Array, void, undefined> {
+  let buffered: Uint8Array[] = []
   let length = 0
   let isFirst = true
   for await (const chunk of input) {
-    waiting.push(chunk)
+    buffered.push(chunk)
     length += chunk.length
     if (length < size) continue
-    const all = waiting.length === 1 ? waiting[0]! : Buffer.concat(waiting)
+    const all = buffered.length === 1 ? buffered[0]! : Buffer.concat(buffered)
     let at = 0
     for (; all.length - at >= size; at += size) yield all.subarray(at, at + size)
     isFirst = false
-    waiting = [all.subarray(at)]
+    buffered = [all.subarray(at)]
     length -= at
   }
-  if (length > 0 || isFirst) yield Buffer.concat(waiting)
+  if (length > 0 || isFirst) yield Buffer.concat(buffered)
 }

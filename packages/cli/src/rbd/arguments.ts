@@ -2,10 +2,10 @@ import { parseToolLine } from '../argparse/tool-line.js'
 import { UsageError } from '../errors.js'
 import type { ToolFlags, ToolLine } from '../argparse/tool-line.js'
 
-/** The command line of `rbd`: src/tools/rbd/ArgumentTypes.cc */
+/** Flag grammar of `rbd`, from src/tools/rbd/ArgumentTypes.cc. */
 export const rbdTool = {
   name: 'rbd',
-  valued: {
+  valueFlags: {
     pool: ['-p', '--pool'],
     namespace: ['--namespace'],
     image: ['--image'],
@@ -20,9 +20,10 @@ export const rbdTool = {
     stripeUnit: ['--stripe-unit'],
     stripeCount: ['--stripe-count'],
     dataPool: ['--data-pool'],
-    imageFeature: ['--image-feature']
+    imageFeature: ['--image-feature'],
+    imageFormat: ['--image-format']
   },
-  switches: {
+  booleanFlags: {
     long: ['-l', '--long'],
     all: ['-a', '--all'],
     exact: ['--exact'],
@@ -100,7 +101,6 @@ export const rbdTool = {
       '--dest-pool',
       '--encryption-format',
       '--encryption-passphrase-file',
-      '--image-format',
       '--image-shared',
       '--journal-object-size',
       '--journal-pool',
@@ -121,10 +121,13 @@ export const rbdTool = {
   unknown: (flag: string) => `rbd: unrecognised option '${flag}'`
 } as const
 
-export type RbdFlags = ToolFlags<(typeof rbdTool)['valued'], (typeof rbdTool)['switches']>
+export type RbdFlags = ToolFlags<(typeof rbdTool)['valueFlags'], (typeof rbdTool)['booleanFlags']>
 export type RbdLine = ToolLine<RbdFlags>
 
 const longOf = (flag: string): string => (flag === '-p' ? '--pool' : flag)
 
-/** @throws UsageError; ConfigError for an option of the configuration without its value */
-export const parseRbdLine = (args: readonly string[]): Promise<RbdLine> => parseToolLine(rbdTool, args)
+/**
+ * Parses an `rbd` command line.
+ * @throws UsageError, or ConfigError for a configuration option without a value
+ */
+export const parseRbdLine = (argv: readonly string[]): Promise<RbdLine> => parseToolLine(rbdTool, argv)

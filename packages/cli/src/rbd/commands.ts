@@ -1,5 +1,5 @@
 import { rbdTool } from './arguments.js'
-import { clone, create, createSnapshot, protectSnapshot, resize } from './change.js'
+import { clone, create, createSnapshot, protectSnapshot, resize } from './operations.js'
 import { diff } from './diff.js'
 import { diskUsage } from './disk-usage.js'
 import { exportDiff, exportImage } from './export.js'
@@ -7,18 +7,18 @@ import { children, info, listSnapshots, status } from './info.js'
 import { list, listNamespaces, listTrash } from './list.js'
 import type { CommandTable, ToolCommand } from '../argparse/tool-commands.js'
 import type { RbdFlags } from './arguments.js'
-import type { Job } from './job.js'
+import type { RbdContext } from './context.js'
 
 export interface Command extends ToolCommand<keyof RbdFlags> {
-  /** What it is about: a pool, an image that has to be named, or both. */
+  /** Kind of the first argument: a pool, a required image, or an image that defaults to the whole pool. */
   readonly of: 'pool' | 'image' | 'image or pool'
-  /** Whether it can be about a snapshot, or has to be. */
+  /** Whether the image spec may include `@SNAP` (true) or must include it (`always`). */
   readonly takesSnap?: true | 'always'
-  /** What the second word is. */
+  /** Name of the second positional argument, if the command takes one. */
   readonly second?: 'path' | 'destination image name'
-  /** Flags of other commands that Ceph's `rbd` accepts here, too. */
+  /** Flags that Ceph's `rbd` accepts for this command, but that cephwire implements only for other commands. */
   readonly unimplementedFlags?: readonly (keyof RbdFlags)[]
-  readonly run: (job: Job) => Promise<void>
+  readonly run: (context: RbdContext) => Promise<void>
 }
 
 const pool = ['pool', 'namespace'] as const
@@ -66,7 +66,7 @@ const images: Commands = {
     args: 'IMAGE --size SIZE',
     summary: 'Create an image',
     of: 'image',
-    flags: [...image, 'size', ...layout, 'noProgress'],
+    flags: [...image, 'size', 'imageFormat', ...layout, 'noProgress'],
     run: create
   },
   resize: {
@@ -174,7 +174,7 @@ const data: Commands = {
   }
 }
 
-/** The commands by their headings in the help. */
+/** The `rbd` subcommands, grouped by their heading in the help. */
 export const groups = { Images: images, 'Snapshots and clones': snapshots, Data: data } as const
 
 export const rbdTable: CommandTable<Command> = {

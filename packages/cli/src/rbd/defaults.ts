@@ -4,7 +4,7 @@
 import { readFile, stat } from 'node:fs/promises'
 import { parseCephConf } from '@cephwire/mon-client'
 import { UsageError } from '../errors.js'
-import { RadosFailure } from '../rados/failure.js'
+import { ToolError } from '../tool-error.js'
 import { rbdTool } from './arguments.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { CommandLine } from '../client.js'
@@ -13,7 +13,7 @@ import type { RbdFlags } from './arguments.js'
 const POOL_OPTION = 'rbd_default_pool'
 const DEFAULT_POOL = 'rbd'
 
-/** Options that this program does not follow, and the flag that replaces each. */
+/** The `rbd_default_*` options that cephwire does not honour, each with the flag to use instead. */
 const replacements: Readonly<Record<string, keyof RbdFlags>> = {
   rbd_default_features: 'imageFeature',
   rbd_default_data_pool: 'dataPool',
@@ -24,26 +24,24 @@ const replacements: Readonly<Record<string, keyof RbdFlags>> = {
 }
 
 /**
- * Refuses an option on the command line that `rbd` would follow for this command and this program would ignore.
- *
- * @param flags the flags that the command takes
+ * Rejects an `rbd_default_*` option on the command line that Ceph's `rbd` would honour and cephwire would ignore.
+ * @param flags the flags that the command accepts
  * @throws UsageError
  */
 export function refuseIgnoredDefaults({ overrides }: CommandLine, flags: readonly (keyof RbdFlags)[]): void {
-  const spellings = { ...rbdTool.valued, ...rbdTool.switches }
+  const spellings = { ...rbdTool.valueFlags, ...rbdTool.booleanFlags }
   for (const { option } of overrides) {
     const flag = replacements[option]
     if (flag === undefined || !flags.includes(flag)) continue
-    throw new UsageError(`rbd: cephwire does not follow ${option}: use ${spellings[flag].at(-1)!}`)
+    throw new UsageError(`rbd: cephwire does not support ${option}: use ${spellings[flag].at(-1)!}`)
   }
 }
 
 /**
- * Returns the pool of an image that is named without one: `rbd_default_pool` from the command line, ceph.conf or the monitors'
- * configuration database, in that order, or else `rbd`.
- *
- * @param timeout milliseconds to wait for the monitors; 0 for no limit
- * @throws RadosFailure if the monitors do not send their options in time; the signal's reason
+ * Returns the default pool for an image spec without one: `rbd_default_pool` from the command line, ceph.conf or the
+ * monitors' configuration database, in that order, or else `rbd`.
+ * @param timeout milliseconds to wait for the monitors, or 0 for no limit
+ * @throws ToolError if the monitors do not send their configuration in time, or the signal's reason
  */
 export async function defaultPoolOf(
   mon: MonClient,
@@ -64,7 +62,7 @@ export async function defaultPoolOf(
     clearTimeout(timer)
   }
   signal.throwIfAborted()
-  throw new RadosFailure(`rbd: the monitors have not sent ${POOL_OPTION}: name the pool`)
+  throw new ToolError(`rbd: timed out reading ${POOL_OPTION} from the monitors; specify the pool`)
 }
 
 async function poolInConfFile({ config: { confFile, entity } }: MonClient): Promise<string | undefined> {

@@ -1,26 +1,28 @@
-import { tried } from '../rados/failure.js'
-import { answer, openImage } from './job.js'
+import { withErrorPrefix } from '../tool-error.js'
+import { printResult, openImage } from './context.js'
 import { textTable } from './text.js'
-import type { Job } from './job.js'
+import type { RbdContext } from './context.js'
 
-/** `diff IMAGE[@SNAP] [--from-snap SNAP]` */
-export async function diff(job: Job): Promise<void> {
-  const { flags, op } = job
-  const image = await openImage(job)
-  const how = { ...op, from: flags.fromSnap, wholeObject: flags.wholeObject, fastDiff: flags.wholeObject }
+/** Runs `rbd diff IMAGE[@SNAP]`, which lists the allocated extents, or those changed since `--from-snap`. */
+export async function diff(context: RbdContext): Promise<void> {
+  const { flags, op } = context
+  const image = await openImage(context)
+  const options = { ...op, from: flags.fromSnap, wholeObject: flags.wholeObject, fastDiff: flags.wholeObject }
   const listed = (async () => {
     const found: { readonly offset: number; readonly length: number; readonly exists: string }[] = []
-    for await (const { offset, length, exists } of image.diff(how)) {
+    for await (const { offset, length, exists } of image.diff(options)) {
       found.push({ offset, length, exists: String(exists) })
     }
     return found
   })()
-  const extents = await tried('rbd: diff error', listed)
+  const extents = await withErrorPrefix('rbd: diff error', listed)
   const rows = extents.map(({ offset, length, exists }) => [
-    ...[String(offset), String(length), exists === 'true' ? 'data' : 'zero']
+    String(offset),
+    String(length),
+    exists === 'true' ? 'data' : 'zero'
   ])
-  await answer(
-    job,
+  await printResult(
+    context,
     () => extents,
     () => textTable([['Offset'], ['Length'], ['Type']], rows)
   )

@@ -1,19 +1,18 @@
+import { sharedFlagHelp } from '../help/tool-pages.js'
 import { managerCommands } from '../own-commands.js'
 import { groups, rbdTable } from './commands.js'
-import type { FlagHelp } from '../help/page.js'
-import type { ToolHelp } from '../help/tool-pages.js'
+import type { ToolFlagHelp, ToolHelp } from '../help/tool-pages.js'
 import type { RbdFlags } from './arguments.js'
 
-const flags: Readonly<Record<Exclude<keyof RbdFlags, 'help' | 'version'>, FlagHelp>> = {
+const flags: ToolFlagHelp<RbdFlags> = {
+  ...sharedFlagHelp,
   pool: { value: 'POOL', help: 'Name of the pool. Default: the option rbd_default_pool, or rbd' },
-  namespace: { value: 'NAME', help: 'Namespace within the pool' },
   image: { value: 'IMAGE', help: 'Name of the image, instead of the argument' },
   snap: { value: 'SNAP', help: 'Name of the snapshot, instead of @SNAP' },
   imageId: { value: 'ID', help: 'Select the image by its id, also in the trash' },
   path: { value: 'FILE', help: 'Output file, instead of the argument' },
   long: { help: 'Also show sizes, snapshots, parents and locks' },
   all: { help: 'Also list clones in the trash' },
-  format: { help: 'Output format' },
   prettyFormat: { help: 'Indent the JSON' },
   fromSnap: { value: 'SNAP', help: 'Include only changes since this snapshot' },
   wholeObject: { help: 'Treat each changed object as changed in full' },
@@ -26,6 +25,7 @@ const flags: Readonly<Record<Exclude<keyof RbdFlags, 'help' | 'version'>, FlagHe
   stripeCount: { value: 'N', help: 'Number of objects per stripe; needs --stripe-unit' },
   dataPool: { value: 'POOL', help: 'Separate pool for the data, such as an erasure-coded pool' },
   imageFeature: { value: 'NAME,...', help: 'Features, such as layering,exclusive-lock; can be repeated' },
+  imageFormat: { value: '2', help: 'Image format. Only 2, the default, is supported' },
   skipQuiesce: { help: 'Do not ask clients to run their quiesce hooks' },
   ignoreQuiesceError: { help: 'Create the snapshot even if a quiesce hook fails' }
 }
@@ -33,18 +33,17 @@ const flags: Readonly<Record<Exclude<keyof RbdFlags, 'help' | 'version'>, FlagHe
 export const rbdHelp: ToolHelp = {
   table: rbdTable,
   introduction: [
-    "Inspects, exports, creates, grows, snapshots and clones block images, like Ceph's rbd. It does not write data into " +
-      'images, map them or remove them.'
+    "Inspects, exports, creates, grows, snapshots, protects and clones block images, like Ceph's rbd. It does not " +
+      'write data into images, map them or remove them.'
   ],
   groups,
   notes: [
     {
       title: 'Commands of the manager, which take the flags of ceph',
       lines: managerCommands.map(name => name.slice('rbd '.length))
-    },
-    'An op times out after 30 seconds; --rados-osd-op-timeout SECONDS changes that, and 0 waits forever. The exit code ' +
-      'is the errno.'
+    }
   ],
+  exitCodeNote: 'The exit code is the errno.',
   placeholders: {
     IMAGE: '[POOL/[NAMESPACE/]]NAME',
     CLONE: '[POOL/[NAMESPACE/]]NAME of the new image',

@@ -1,18 +1,18 @@
 import { formatEntityAddr } from '@cephwire/codec'
-import { tried } from '../rados/failure.js'
+import { withErrorPrefix } from '../tool-error.js'
 import { formatBytes } from '../terminal/units.js'
-import { answer, explained, openHead, openImage, snapshotOf } from './job.js'
+import { printResult, withRbdErrorPrefix, openHead, openImage, snapshotOf } from './context.js'
 import { specOf } from './list.js'
 import { formatTime, textTable } from './text.js'
-import type { Job } from './job.js'
+import type { RbdContext } from './context.js'
 
-/** `info IMAGE[@SNAP]` */
-export async function info(job: Job): Promise<void> {
-  const { rados, target, op } = job
-  const image = await openImage(job)
-  const details = await tried('rbd: info', image.getInfo(op))
+/** Runs `rbd info IMAGE[@SNAP]`, which prints the size, layout, features and parent of an image. */
+export async function info(context: RbdContext): Promise<void> {
+  const { rados, target, op } = context
+  const image = await openImage(context)
+  const details = await withErrorPrefix('rbd: info', image.getInfo(op))
   const { dataPoolId, features, stripe, objectSize } = image
-  const parent = await explained('rbd: info', image.getParent(op))
+  const parent = await withRbdErrorPrefix('rbd: info', image.getParent(op))
   const snap = image.snapshots.find(({ name }) => name === target.snap)
   const times = { create: details.createTime, access: details.accessTime, modify: details.modifyTime }
   const timestamps = Object.fromEntries(
@@ -28,14 +28,31 @@ export async function info(job: Job): Promise<void> {
   const { mirroring } = details
   const mirrorState = mirroring?.state ?? (journal === undefined ? undefined : 'disabled')
   const json = (): object => ({
-    ...{ name: image.name, id: image.id, size: image.size, objects: image.objectCount, order, object_size: objectSize },
-    ...{ snapshot_count: details.snapshotCount, data_pool: dataPoolName, block_name_prefix: image.objectPrefix },
-    ...{ format: 2, features: [...features], op_features: details.opFeatures, flags: details.flags, group },
+    name: image.name,
+    id: image.id,
+    size: image.size,
+    objects: image.objectCount,
+    order,
+    object_size: objectSize,
+    snapshot_count: details.snapshotCount,
+    data_pool: dataPoolName,
+    block_name_prefix: image.objectPrefix,
+    format: 2,
+    features: [...features],
+    op_features: details.opFeatures,
+    flags: details.flags,
+    group,
     ...timestamps,
-    ...{ protected: snap && String(snap.protected), snapshot_limit: details.snapshotLimit },
+    protected: snap && String(snap.protected),
+    snapshot_limit: details.snapshotLimit,
     parent: parent && {
-      ...{ pool: parent.pool, pool_namespace: parent.namespace, image: parent.name, id: parent.id },
-      ...{ snapshot: parent.snapshot, trash: parent.inTrash, overlap: image.parent!.overlap }
+      pool: parent.pool,
+      pool_namespace: parent.namespace,
+      image: parent.name,
+      id: parent.id,
+      snapshot: parent.snapshot,
+      trash: parent.inTrash,
+      overlap: image.parent!.overlap
     },
     ...(isStriped ? { stripe_unit: stripe.unit, stripe_count: stripe.count } : {}),
     journal,
@@ -78,13 +95,13 @@ export async function info(job: Job): Promise<void> {
       ''
     ].join('\n')
   }
-  await answer(job, json, text)
+  await printResult(context, json, text)
 }
 
-/** `status IMAGE`: who has it open. */
-export async function status(job: Job): Promise<void> {
-  const image = await openHead(job)
-  const watchers = (await tried('rbd: show status failed', image.listWatchers(job.op))).map(
+/** Runs `rbd status IMAGE`, which lists the watchers: the clients that have the image open. */
+export async function status(context: RbdContext): Promise<void> {
+  const image = await openHead(context)
+  const watchers = (await withErrorPrefix('rbd: show status failed', image.listWatchers(context.op))).map(
     ({ addr, client, cookie }) => {
       return { address: formatEntityAddr(addr), client, cookie }
     }
@@ -92,35 +109,39 @@ export async function status(job: Job): Promise<void> {
   const lines = watchers.map(
     ({ address, client, cookie }) => `\twatcher=${address} client.${client} cookie=${cookie}\n`
   )
-  await answer(
-    job,
+  await printResult(
+    context,
     () => ({ watchers }),
     () => (lines.length === 0 ? 'Watchers: none\n' : `Watchers:\n${lines.join('')}`)
   )
 }
 
-/** `snap ls IMAGE` */
-export async function listSnapshots(job: Job): Promise<void> {
-  const { snapshots } = await openHead(job)
+/** Runs `rbd snap ls IMAGE`, which lists the snapshots of an image. */
+export async function listSnapshots(context: RbdContext): Promise<void> {
+  const { snapshots } = await openHead(context)
   const columns = [['SNAPID', '>'], ['NAME'], ['SIZE', '>'], ['PROTECTED'], ['TIMESTAMP']] as const
   const rows = snapshots.map(({ id, name, size, protected: isProtected, time }) => [
-    ...[String(id), name, formatBytes(size), isProtected ? 'yes' : '', formatTime(time)]
+    String(id),
+    name,
+    formatBytes(size),
+    isProtected ? 'yes' : '',
+    formatTime(time)
   ])
   const json = snapshots.map(({ id, name, size, protected: isProtected, time }) => {
     return { id, name, size, protected: String(isProtected), timestamp: formatTime(time) }
   })
-  await answer(
-    job,
+  await printResult(
+    context,
     () => json,
     () => textTable(columns, rows)
   )
 }
 
-/** `children [-a] IMAGE[@SNAP]` */
-export async function children(job: Job): Promise<void> {
-  const { target, flags, op } = job
-  const image = snapshotOf(await openHead(job), target.snap, 'rbd: snapshot does not exist.')
-  const all = await tried('rbd: listing children failed', image.listChildren(op))
+/** Runs `rbd children IMAGE[@SNAP]`, which lists clones. Clones in the trash are listed only with `--all`. */
+export async function children(context: RbdContext): Promise<void> {
+  const { target, flags, op } = context
+  const image = snapshotOf(await openHead(context), target.snap, 'rbd: snapshot does not exist.')
+  const all = await withErrorPrefix('rbd: listing children failed', image.listChildren(op))
   const shown = all.filter(({ inTrash }) => flags.all === true || !inTrash)
   const json = shown.map(({ pool, namespace, name, id, inTrash: trash }) => {
     return { pool, pool_namespace: namespace, image: name, ...(flags.all === true ? { id, trash } : {}) }
@@ -129,8 +150,8 @@ export async function children(job: Job): Promise<void> {
     if (child.name === '') return `(child missing ${child.pool || child.poolId}/${child.id})\n`
     return `${specOf(child)}${child.inTrash ? ` (trash ${child.id})` : ''}\n`
   })
-  await answer(
-    job,
+  await printResult(
+    context,
     () => json,
     () => lines.join('')
   )

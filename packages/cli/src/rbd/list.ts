@@ -1,13 +1,13 @@
 import { forEachConcurrent } from '@cephwire/internal'
-import { RadosFailure, tried } from '../rados/failure.js'
-import { tell } from '../io.js'
+import { ToolError, withErrorPrefix } from '../tool-error.js'
+import { printStderr } from '../io.js'
 import { formatBytes } from '../terminal/units.js'
-import { answer, ending, explained, isMissing, openPool } from './job.js'
-import { invalid } from './target.js'
+import { printResult, withSummaryLine, withRbdErrorPrefix, isMissing, openPool } from './context.js'
+import { invalidArgumentError } from './target.js'
 import { formatTime, textTable } from './text.js'
 import type { Pool } from '@cephwire/rados'
 import type { Image, ListedImage, TrashedImage } from '@cephwire/rbd'
-import type { Job } from './job.js'
+import type { RbdContext } from './context.js'
 
 async function all<T>(items: AsyncIterable<T>): Promise<readonly T[]> {
   const found: T[] = []
@@ -15,23 +15,24 @@ async function all<T>(items: AsyncIterable<T>): Promise<readonly T[]> {
   return found
 }
 
-/** `ls [-l] [POOL[/NAMESPACE]]` */
-export const list = (job: Job): Promise<void> => ending('rbd: listing images failed', listImages(job))
+/** Runs `rbd ls [POOL[/NAMESPACE]]`, which lists images, and with `-l` their snapshots, sizes, parents and locks. */
+export const list = (context: RbdContext): Promise<void> =>
+  withSummaryLine('rbd: listing images failed', listImages(context))
 
-async function listImages(job: Job): Promise<void> {
-  const { rbd, target, flags, op } = job
-  const pool = await openPool(job)
+async function listImages(context: RbdContext): Promise<void> {
+  const { rbd, target, flags, op } = context
+  const pool = await openPool(context)
   const images = await all(rbd.list(target.pool, { ...op, namespace: target.namespace }))
-  if (flags.long === true) return listLong(job, pool, images)
+  if (flags.long === true) return listLong(context, pool, images)
   const names = images.map(({ name }) => name)
-  await answer(
-    job,
+  await printResult(
+    context,
     () => names,
     () => names.map(name => `${name}\n`).join('')
   )
 }
 
-/** An image or a snapshot of it. */
+/** One row of `rbd ls -l`: an image or one of its snapshots. */
 interface Row {
   readonly name: string
   readonly snap?: { readonly id: bigint; readonly name: string; readonly protected: boolean }
@@ -41,11 +42,18 @@ interface Row {
   readonly lock?: 'exclusive' | 'shared' | undefined
 }
 
-async function listLong(job: Job, pool: Pool, images: readonly ListedImage[]): Promise<void> {
-  const rows = (await forEachImage(job, images, image => rowsOf(pool, image, job.op))).flat()
+async function listLong(context: RbdContext, pool: Pool, images: readonly ListedImage[]): Promise<void> {
+  const rows = (await forEachImage(context, images, image => rowsOf(pool, image, context.op))).flat()
   const json = rows.map(({ name, snap, id, size, parent, lock }) => ({
-    ...{ image: name, id, snapshot: snap?.name, snapshot_id: snap?.id, size, parent, format: 2 },
-    ...{ lock_type: lock, protected: snap === undefined ? undefined : String(snap.protected) }
+    image: name,
+    id,
+    snapshot: snap?.name,
+    snapshot_id: snap?.id,
+    size,
+    parent,
+    format: 2,
+    lock_type: lock,
+    protected: snap === undefined ? undefined : String(snap.protected)
   }))
   const columns = [['NAME'], ['SIZE', '>'], ['PARENT'], ['FMT', '>'], ['PROT'], ['LOCK']] as const
   const lines = rows.map(({ name, snap, size, parent, lock }) => [
@@ -56,14 +64,14 @@ async function listLong(job: Job, pool: Pool, images: readonly ListedImage[]): P
     snap?.protected === true ? 'yes' : '',
     lock === undefined ? '' : lock === 'shared' ? 'shr' : 'excl'
   ])
-  await answer(
-    job,
+  await printResult(
+    context,
     () => json,
     () => textTable(columns, lines)
   )
 }
 
-async function rowsOf(pool: Pool, image: Image, op: Job['op']): Promise<readonly Row[]> {
+async function rowsOf(pool: Pool, image: Image, op: RbdContext['op']): Promise<readonly Row[]> {
   const { name, id } = image
   const { lockers, exclusive } = await pool.listLockers(`rbd_header.${id}`, 'rbd_lock', op)
   const lock = lockers.length === 0 ? undefined : exclusive ? 'exclusive' : 'shared'
@@ -73,7 +81,7 @@ async function rowsOf(pool: Pool, image: Image, op: Job['op']): Promise<readonly
   return [{ name, id, size: image.size, parent: await parentOf(image, op), lock }, ...(await Promise.all(snapshots))]
 }
 
-/** In the names of JSON. */
+/** Parent snapshot of a clone, with the field names of `rbd --format json`. */
 interface ParentName {
   readonly pool: string
   readonly pool_namespace: string
@@ -81,7 +89,7 @@ interface ParentName {
   readonly snapshot: string
 }
 
-async function parentOf(image: Image, op: Job['op']): Promise<ParentName | undefined> {
+async function parentOf(image: Image, op: RbdContext['op']): Promise<ParentName | undefined> {
   const parent = await image.getParent(op)
   if (parent === undefined) return undefined
   return { pool: parent.pool, pool_namespace: parent.namespace, image: parent.name, snapshot: parent.snapshot }
@@ -92,67 +100,67 @@ const textOf = (parent: ParentName | undefined): string =>
     ? ''
     : `${specOf({ ...parent, namespace: parent.pool_namespace, name: parent.image })}@${parent.snapshot}`
 
-/** `rbd/space/disk` */
+/** Formats an image spec as `POOL/NAMESPACE/IMAGE`, omitting an empty namespace. */
 export const specOf = (image: { readonly pool: string; readonly namespace: string; readonly name: string }): string =>
   [image.pool, image.namespace, image.name].filter(part => part !== '').join('/')
 
 /**
- * Opens several images at a time, and gives the results in their order. One that has gone meanwhile is left out. So is one that
- * cannot be opened, and stderr says why.
+ * Opens images concurrently, calls `visit` on each, and returns the results in order. An image that was removed in the
+ * meantime is skipped. An image that cannot be opened is skipped with an error on stderr.
  */
 export async function forEachImage<T>(
-  job: Job,
+  context: RbdContext,
   images: readonly ListedImage[],
-  look: (image: Image) => Promise<T>
+  visit: (image: Image) => Promise<T>
 ): Promise<readonly T[]> {
   const results: (T | undefined)[] = images.map(() => undefined)
   await forEachConcurrent(images.entries(), async ([i, listed]) => {
-    results[i] = await withListed(job, listed, look)
+    results[i] = await withListed(context, listed, visit)
   })
   return results.filter(result => result !== undefined)
 }
 
 async function withListed<T>(
-  { rbd, target, io, op }: Job,
+  { rbd, target, io, op }: RbdContext,
   { id, name }: ListedImage,
-  look: (image: Image) => Promise<T>
+  visit: (image: Image) => Promise<T>
 ): Promise<T | undefined> {
   const { pool, namespace } = target
   try {
-    // Looking at a clone opens its parent, which may be refused, too.
-    const looking = rbd.open(id === '' ? { pool, namespace, name } : { pool, namespace, id }, op).then(look)
-    return await explained(`rbd: error opening ${name}`, looking)
+    // Inspecting a clone opens its parent, which may also fail.
+    const visiting = rbd.open(id === '' ? { pool, namespace, name } : { pool, namespace, id }, op).then(visit)
+    return await withRbdErrorPrefix(`rbd: error opening ${name}`, visiting)
   } catch (error) {
-    if (!(error instanceof RadosFailure)) throw error
-    if (!isMissing(error.cause)) await tell(io, error.message)
+    if (!(error instanceof ToolError)) throw error
+    if (!isMissing(error.cause)) await printStderr(io, error.message)
     return undefined
   }
 }
 
-/** `trash ls [-l] [-a] [POOL[/NAMESPACE]]` */
-export async function listTrash(job: Job): Promise<void> {
-  const { rbd, target, flags, op } = job
-  await openPool(job)
+/** Runs `rbd trash ls [POOL[/NAMESPACE]]`, which lists the images in the trash. */
+export async function listTrash(context: RbdContext): Promise<void> {
+  const { rbd, target, flags, op } = context
+  await openPool(context)
   const listed = all(rbd.listTrash(target.pool, { ...op, namespace: target.namespace }))
-  const trashed = await tried('rbd: trash list', listed)
+  const trashed = await withErrorPrefix('rbd: trash list', listed)
   const images = trashed.filter(({ source }) => flags.all === true || source === 'user')
   if (flags.long !== true) {
-    return answer(
-      job,
+    return printResult(
+      context,
       () => images.map(({ id, name }) => ({ id, name })),
       () => images.map(({ id, name }) => `${id} ${name}\n`).join('')
     )
   }
   const byId = new Map(images.map(image => [image.id, image]))
-  const rows = await forEachImage(job, images, async image => {
+  const rows = await forEachImage(context, images, async image => {
     const { id, name, source, deletionTime: deleted, defermentEndTime: until } = byId.get(image.id)!
     const status = `${until > new Date() ? 'protected until' : 'expired at'} ${formatTime(until)}`
     const texts = { id, name, source: sourceText(source), deleted_at: formatTime(deleted), status }
-    return { ...texts, parent: await parentOf(image, job.op) }
+    return { ...texts, parent: await parentOf(image, context.op) }
   })
   const columns = [['ID'], ['NAME'], ['SOURCE'], ['DELETED_AT'], ['STATUS'], ['PARENT']] as const
-  await answer(
-    job,
+  await printResult(
+    context,
     () => rows,
     () =>
       textTable(
@@ -164,15 +172,15 @@ export async function listTrash(job: Job): Promise<void> {
 
 const sourceText = (source: TrashedImage['source']): string => source.replace('-', '_').toUpperCase()
 
-/** `namespace ls [POOL]` */
-export async function listNamespaces(job: Job): Promise<void> {
-  const { rbd, target, op } = job
-  if (target.namespace !== '') throw invalid(`invalid pool '${target.pool}/${target.namespace}'`)
-  await openPool(job)
-  const listed = await tried('rbd: failed to list namespaces', rbd.listNamespaces(target.pool, op))
+/** Runs `rbd namespace ls [POOL]`, which lists the RBD namespaces of a pool in sorted order. */
+export async function listNamespaces(context: RbdContext): Promise<void> {
+  const { rbd, target, op } = context
+  if (target.namespace !== '') throw invalidArgumentError(`invalid pool '${target.pool}/${target.namespace}'`)
+  await openPool(context)
+  const listed = await withErrorPrefix('rbd: failed to list namespaces', rbd.listNamespaces(target.pool, op))
   const names = [...listed].sort()
-  await answer(
-    job,
+  await printResult(
+    context,
     () => names.map(name => ({ name })),
     () =>
       textTable(

@@ -1,14 +1,14 @@
 import { formatRate } from '../terminal/transfer.js'
-import type { Job } from './job.js'
+import type { RbdContext } from './context.js'
 
 interface Progress {
-  /** @param fraction completed part of the export, from 0 to 1 */
+  /** Updates the progress line with the completed fraction of the export, from 0 to 1. */
   readonly show: (fraction: number) => void
-  /** Waits for the export and prints the last line. */
+  /** Awaits the export and prints the final progress line, `done` or `failed`. */
   readonly until: (work: Promise<void>) => Promise<void>
 }
 
-/** Time before the first rate, and between two updates at the same percentage. */
+/** Delay in milliseconds before the rate is first shown, and between updates at the same percentage. */
 const RATE_INTERVAL_MS = 1000
 
 /**
@@ -16,7 +16,7 @@ const RATE_INTERVAL_MS = 1000
  *
  * @param totalBytes bytes of the image that the export covers, including holes
  */
-export function exportProgress({ flags, io }: Pick<Job, 'flags' | 'io'>, totalBytes: number): Progress {
+export function exportProgress({ flags, io }: Pick<RbdContext, 'flags' | 'io'>, totalBytes: number): Progress {
   if (flags.noProgress === true || io.stderr.isTTY !== true) return { show: () => undefined, until: work => work }
   const startedAt = Date.now()
   let shown = { percent: 0, at: startedAt, length: 0 }

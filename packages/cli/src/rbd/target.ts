@@ -1,55 +1,62 @@
-import { errnoNumber } from '@cephwire/codec'
-import { RadosFailure } from '../rados/failure.js'
+import { Errno } from '@cephwire/codec'
+import { ToolError } from '../tool-error.js'
 import type { RbdFlags } from './arguments.js'
 
-/** What a command line is about. */
+/** The pool, namespace, image and snapshot that an `rbd` command operates on. */
 export interface Target {
-  /** Empty if the command line names none, until the default pool is known. */
+  /** Pool name. Empty if the command line names none, until the default pool has been resolved. */
   readonly pool: string
   readonly namespace: string
-  /** Undefined for a command about a pool. */
+  /** Image name, or undefined for a command that operates on a pool. */
   readonly image: string | undefined
   readonly snap: string | undefined
-  /** The file of an export; empty for other commands. */
+  /** Second positional argument: the output file of an export, or the spec of a new clone. Otherwise empty. */
   readonly path: string
 }
 
-const EINVAL = errnoNumber('EINVAL')!
+/** Creates the error for invalid arguments, which makes `rbd` exit with EINVAL. */
+export const invalidArgumentError = (message: string): ToolError =>
+  new ToolError(`rbd: ${message}`, { exitCode: Errno.EINVAL })
 
-/** What `rbd` says of wrong words, and exits with EINVAL. */
-export const invalid = (message: string): RadosFailure => new RadosFailure(`rbd: ${message}`, { exitCode: EINVAL })
-
-/** `[POOL[/NAMESPACE]]`, or flags. @throws RadosFailure */
+/**
+ * Returns the target of a pool command, from a `POOL[/NAMESPACE]` argument or from `--pool` and `--namespace`.
+ * @throws ToolError for an invalid spec
+ */
 export function poolTarget(flags: RbdFlags, [spec = '']: readonly string[]): Target {
   const [pool, namespace, ...more] = flags.pool === undefined ? spec.split('/') : [flags.pool]
-  if (more.length > 0) throw invalid(`invalid spec '${spec}'`)
+  if (more.length > 0) throw invalidArgumentError(`invalid spec '${spec}'`)
   return {
     pool: pool ?? '',
     namespace: namespace ?? flags.namespace ?? '',
-    ...{ image: undefined, snap: undefined, path: '' }
+    image: undefined,
+    snap: undefined,
+    path: ''
   }
 }
 
 /**
- * `[POOL/[NAMESPACE/]]IMAGE[@SNAP]`, which can also follow `--image`, or flags; then the file.
- *
- * @throws RadosFailure
+ * Returns the target of an image command. The image spec is the first argument or the value of `--image`; flags supply
+ * any parts that it omits. The next argument is the path.
+ * @throws ToolError for an invalid spec
  */
-export function imageTarget(flags: RbdFlags, words: readonly string[]): Target {
-  const [spec, file = '']: readonly (string | undefined)[] = flags.image === undefined ? words : [flags.image, words[0]]
+export function imageTarget(flags: RbdFlags, args: readonly string[]): Target {
+  const [spec, file = '']: readonly (string | undefined)[] = flags.image === undefined ? args : [flags.image, args[0]]
   const { pool = '', namespace = '', snap } = flags
   const target = { pool, namespace, image: undefined, snap, path: flags.path ?? file }
   return spec === undefined ? target : { ...target, ...parseSpec(spec) }
 }
 
-/** `[POOL/[NAMESPACE/]]IMAGE[@SNAP]` @throws RadosFailure */
+/**
+ * Parses an image spec: `[POOL/[NAMESPACE/]]IMAGE[@SNAP]`.
+ * @throws ToolError if a part is empty or there are too many
+ */
 export function parseSpec(spec: string): Partial<Target> {
   const at = spec.indexOf('@')
   const parts = (at < 0 ? spec : spec.slice(0, at)).split('/')
   const snap = at < 0 ? undefined : spec.slice(at + 1)
   const image = parts.pop()
   const [pool, namespace, ...more] = parts
-  if ([...parts, image, snap].includes('') || more.length > 0) throw invalid(`invalid spec '${spec}'`)
+  if ([...parts, image, snap].includes('') || more.length > 0) throw invalidArgumentError(`invalid spec '${spec}'`)
   const given = { pool, namespace, image, snap }
   return Object.fromEntries(Object.entries(given).filter(([, part]) => part !== undefined))
 }

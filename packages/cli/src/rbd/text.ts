@@ -1,13 +1,13 @@
-/** `Thu Dec 24 21:29:18 2026`, local, as ctime() of C prints it. */
+/** Formats a local time like ctime(3): `Thu Dec 24 21:29:18 2026`. */
 export function formatTime(time: Date): string {
   const [weekday, month, day = '', year] = time.toString().split(' ')
   return [weekday, month, day.replace(/^0/, ' '), time.toTimeString().slice(0, 8), year].join(' ')
 }
 
-/** A column: its title, and `>` if its texts stand on the right. */
+/** A table column: its title, and `>` if its cells are right-aligned. */
 export type Column = readonly [title: string, side?: '>']
 
-/** A table as Ceph's TextTable prints it; nothing without rows. */
+/** Formats a table like Ceph's TextTable. Returns '' if there are no rows. */
 export function textTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
   if (rows.length === 0) return ''
   const widths = columns.map(([title], i) => Math.max(title.length, ...rows.map(row => row[i]!.length)))

@@ -3,24 +3,24 @@ import { UsageError } from '../errors.js'
 import type { Interface } from 'node:readline'
 import type { Io, Input } from '../io.js'
 
-/** Gives the words that TAB offers, and the part of the line that they replace. */
-export type Completer = (line: string) => Promise<readonly [words: readonly string[], begun: string]>
+/** Callback that returns the Tab completions for a line, and the partial word that they replace. */
+export type Completer = (line: string) => Promise<readonly [words: readonly string[], partial: string]>
 
-/** A prompt at a terminal, with history and editing. ^C clears the line. */
+/** An interactive readline prompt with history and line editing. ^C clears the current line. */
 export class TerminalLines {
   readonly #readline: Interface
   readonly #lines: string[] = []
   #ended = false
   #wake: () => void = () => undefined
-  readonly #hungUp = (): void => {
+  readonly #onHangup = (): void => {
     this.close()
-    // Ends the process as it would end without this listener.
+    // Re-raises the signal, so that the process exits as it would without this listener.
     process.kill(process.pid, 'SIGHUP')
   }
-  /** Called for ^C while a command runs. */
+  /** Callback for a ^C that arrives while a command is running. */
   interrupted: () => void = () => undefined
 
-  /** @param io must have a terminal for stdin and stdout */
+  /** Opens the prompt. Both stdin and stdout of `io` must be terminals. */
   constructor(io: Io, prompt: string, complete: Completer) {
     this.#readline = createInterface({
       input: io.stdin as unknown as NodeJS.ReadableStream,
@@ -29,7 +29,7 @@ export class TerminalLines {
       prompt,
       completer: (line: string, done: (error: Error | null, result: [string[], string]) => void): void => {
         complete(line).then(
-          ([words, begun]) => done(null, [[...words], begun]),
+          ([words, partial]) => done(null, [[...words], partial]),
           () => done(null, [[], line])
         )
       }
@@ -38,9 +38,9 @@ export class TerminalLines {
       this.#lines.push(line)
       this.#wake()
     })
-    process.on('SIGHUP', this.#hungUp)
+    process.on('SIGHUP', this.#onHangup)
     this.#readline.on('close', () => {
-      process.off('SIGHUP', this.#hungUp)
+      process.off('SIGHUP', this.#onHangup)
       this.#ended = true
       this.#wake()
     })
@@ -48,23 +48,23 @@ export class TerminalLines {
     io.signal.addEventListener('abort', () => this.#readline.close(), { once: true })
   }
 
-  #asking = false
+  #isPrompting = false
 
   #clear(): void {
-    if (!this.#asking) return this.interrupted()
+    if (!this.#isPrompting) return this.interrupted()
     this.#readline.write(null, { ctrl: true, name: 'e' })
     this.#readline.write(null, { ctrl: true, name: 'u' })
     this.#readline.prompt()
   }
 
-  /** The next line; undefined at the end. */
+  /** Prompts for the next line. Resolves to undefined at end of input. */
   async next(): Promise<string | undefined> {
-    this.#asking = true
+    this.#isPrompting = true
     if (this.#lines.length === 0 && !this.#ended) {
       this.#readline.prompt()
       await new Promise<void>(resolve => (this.#wake = resolve))
     }
-    this.#asking = false
+    this.#isPrompting = false
     return this.#lines.shift()
   }
 
@@ -73,23 +73,23 @@ export class TerminalLines {
   }
 }
 
-/** The longest line, in characters. */
-const LONGEST = 1024 * 1024
+/** Maximum length of an input line, in characters. */
+const MAX_LINE_LENGTH = 1024 * 1024
 
 /**
- * The lines of an input, without the newlines.
- *
- * @throws UsageError for a line of more than 1 MiB
+ * Yields the lines of an input stream, without their newlines.
+ * @throws UsageError for a line longer than 1 MiB
  */
 export async function* linesOf(input: Input): AsyncGenerator<string> {
   const decoder = new TextDecoder()
-  let begun = ''
+  let partial = ''
   for await (const chunk of input) {
-    const lines = (begun + decoder.decode(chunk, { stream: true })).split('\n')
-    begun = lines.pop()!
-    if (begun.length > LONGEST) throw new UsageError(`a line of the input is longer than ${LONGEST} characters`)
+    const lines = (partial + decoder.decode(chunk, { stream: true })).split('\n')
+    partial = lines.pop()!
+    if (partial.length > MAX_LINE_LENGTH)
+      throw new UsageError(`a line of the input is longer than ${MAX_LINE_LENGTH} characters`)
     yield* lines
   }
-  begun += decoder.decode()
-  if (begun !== '') yield begun
+  partial += decoder.decode()
+  if (partial !== '') yield partial
 }

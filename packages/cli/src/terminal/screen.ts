@@ -1,6 +1,6 @@
 import type { Io, Output } from '../io.js'
 
-/** Node's stream to a terminal. */
+/** The subset of `tty.WriteStream` that the full-screen view uses. */
 interface TtyOutput extends Output {
   readonly isTTY: true
   readonly columns: number
@@ -9,7 +9,7 @@ interface TtyOutput extends Output {
   off(event: 'resize', listener: () => void): unknown
 }
 
-/** Node's stream from a terminal. */
+/** The subset of `tty.ReadStream` that the full-screen view uses. */
 interface TtyInput {
   readonly isTTY: true
   setRawMode(raw: boolean): unknown
@@ -20,23 +20,26 @@ interface TtyInput {
 }
 
 interface TerminalEvents {
-  /** @param key what the terminal sends for one key: `q`, `\x03`, `\x1b[A` */
+  /** Callback for a key press. It receives the character or escape sequence, such as `q`, `\x03` or `\x1b[A`. */
   readonly key: (key: string) => void
-  /** The size has changed, or another program has used the screen. */
+  /** Callback for when the screen must be redrawn: after a resize, or when the process resumes from suspension. */
   readonly resized: () => void
   readonly hungUp: () => void
 }
 
-/** The size of a terminal that does not report one. */
-const FALLBACK = { columns: 80, rows: 24 } as const
+/** Size assumed for a terminal that reports none. */
+const FALLBACK_SIZE = { columns: 80, rows: 24 } as const
 
-/** The whole screen of a terminal. The old screen comes back when it is closed, and when the process ends in any way. */
+/**
+ * A full-screen terminal session on the alternate screen. The original screen is restored on close and on any process
+ * exit.
+ */
 export class Terminal {
   readonly #output: TtyOutput
   readonly #input: TtyInput | undefined
   readonly #events: TerminalEvents
   #open = false
-  #unstopped: NodeJS.Timeout | undefined
+  #suspendCheck: NodeJS.Timeout | undefined
   readonly #restore = (): void => this.close()
   readonly #resized = (): void => this.#events.resized()
   readonly #hungUp = (): void => this.#events.hungUp()
@@ -52,7 +55,7 @@ export class Terminal {
     this.#events.resized()
   }
 
-  /** @returns undefined if stdout is not a terminal with a screen */
+  /** Creates a Terminal, or returns undefined if stdout is not a TTY or TERM is `dumb`. */
   static of({ stdin, stdout, env }: Io, events: TerminalEvents): Terminal | undefined {
     if (env['TERM'] === 'dumb') return undefined
     return isTtyOutput(stdout) ? new Terminal(stdout, isTtyInput(stdin) ? stdin : undefined, events) : undefined
@@ -66,7 +69,7 @@ export class Terminal {
 
   get size(): { readonly columns: number; readonly rows: number } {
     const { columns, rows } = this.#output
-    return columns > 0 && rows > 0 ? { columns, rows } : FALLBACK
+    return columns > 0 && rows > 0 ? { columns, rows } : FALLBACK_SIZE
   }
 
   open(): void {
@@ -84,9 +87,9 @@ export class Terminal {
     if (this.#open && text !== '') this.#output.write(text, () => undefined)
   }
 
-  /** Idempotent. */
+  /** Restores the original screen and removes all listeners. Idempotent. */
   close(): void {
-    clearTimeout(this.#unstopped)
+    clearTimeout(this.#suspendCheck)
     this.#leave()
     process.off('exit', this.#restore)
     process.off('uncaughtExceptionMonitor', this.#restore)
@@ -114,18 +117,18 @@ export class Terminal {
   #suspend(): void {
     this.#leave()
     process.kill(process.pid, 'SIGTSTP')
-    // Without a shell that could continue it, the system does not stop the process.
-    this.#unstopped = setTimeout(this.#continued, UNSTOPPED)
+    // The kernel ignores SIGTSTP in an orphaned process group, where no shell could continue the process.
+    this.#suspendCheck = setTimeout(this.#continued, SUSPEND_CHECK_MS)
   }
 }
 
-/** Cursor keys and the like send a sequence. Everything else is one character. */
-// eslint-disable-next-line no-control-regex -- these are what is looked for
+/** Pattern of one key press: an escape sequence, such as that of a cursor key, or a single character. */
+// eslint-disable-next-line no-control-regex -- escape sequences start with a control character
 const keys = /\x1b\[[\d;]*[A-Za-z~]|\x1bO[A-Z]|[^]/gu
 
 const SUSPEND = '\x1a'
-/** Milliseconds after which a process that still runs was not stopped. */
-const UNSTOPPED = 100
+/** Delay in milliseconds after which a process that is still running assumes that SIGTSTP was ignored. */
+const SUSPEND_CHECK_MS = 100
 
 function isTtyOutput(output: Output): output is TtyOutput {
   return output.isTTY === true && 'columns' in output && 'on' in output
@@ -136,65 +139,68 @@ function isTtyInput(input: object): input is TtyInput {
 }
 
 /*
-  Escape sequences of terminals              ECMA-48; xterm's control sequences for ?7, ?25 and ?1049
+  Terminal escape sequences                   ECMA-48; xterm's control sequences for ?7, ?25 and ?1049
 */
 const CSI = '\x1b['
 
-/** Switches to the alternate screen, without a cursor and without wrapping of long lines. */
+/** Escape sequence that switches to the alternate screen, hides the cursor and disables line wrapping. */
 export const ENTER = `${CSI}?1049h${CSI}?7l${CSI}?25l${CSI}0m`
-/** Restores screen and cursor. It clears the screen first, since tmux 3.3 leaves ends of long lines after a resize. */
+/**
+ * Escape sequence that restores the screen and cursor. It clears first, because tmux 3.3 leaves remnants after a
+ * resize.
+ */
 export const LEAVE = `${CSI}0m${CSI}2J${CSI}?7h${CSI}?25h${CSI}?1049l`
 
-/** Remembers what is on the screen, so that only changed lines are written. */
+/** Screen buffer that remembers the previous frame, so that only changed lines are redrawn. */
 export class Canvas {
   #lines: readonly string[] = []
-  #fresh = true
+  #needsRepaint = true
 
-  /** Makes the next draw write all lines. */
+  /** Forces the next draw() to repaint every line. */
   clear(): void {
-    this.#fresh = true
+    this.#needsRepaint = true
   }
 
   /**
-   * @param lines one for each row of the screen
-   * @returns what to write; empty if nothing has changed
+   * Returns the escape sequences that update the screen to a new frame, or '' if nothing has changed.
+   * @param lines one string per screen row
    */
   draw(lines: readonly string[]): string {
     const writes = lines.map((line, row) => {
       // Each line is erased before it is written: after a line of full width, the cursor is still on its last character.
-      return !this.#fresh && line === this.#lines[row] ? '' : `${CSI}${row + 1};1H${CSI}K${line}`
+      return !this.#needsRepaint && line === this.#lines[row] ? '' : `${CSI}${row + 1};1H${CSI}K${line}`
     })
     this.#lines = lines
-    this.#fresh = false
+    this.#needsRepaint = false
     return writes.join('')
   }
 }
 
-/** Runs a function when asked, but with a pause of at least `interval` milliseconds. */
-export class Pace {
+/** Throttle that runs a callback on request, at most once per `interval` milliseconds. */
+export class Throttle {
   readonly #interval: number
-  readonly #act: () => void
+  readonly #callback: () => void
   #timer: NodeJS.Timeout | undefined
   #last = -Infinity
   #stopped = false
 
-  constructor(interval: number, act: () => void) {
+  constructor(interval: number, callback: () => void) {
     this.#interval = interval
-    this.#act = act
+    this.#callback = callback
   }
 
-  ask(): void {
+  request(): void {
     if (this.#timer !== undefined || this.#stopped) return
     const wait = this.#last + this.#interval - performance.now()
-    this.#timer = setTimeout(() => this.now(), Math.max(0, wait))
+    this.#timer = setTimeout(() => this.runNow(), Math.max(0, wait))
   }
 
-  /** Runs it at once. */
-  now(): void {
+  /** Runs the callback immediately, bypassing the throttle. */
+  runNow(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
     this.#last = performance.now()
-    this.#act()
+    this.#callback()
   }
 
   stop(): void {
@@ -204,7 +210,7 @@ export class Pace {
   }
 }
 
-/** The size of the terminal of stdout or stderr; 80 × 25 without one. */
+/** Returns the terminal size of stdout or else stderr, or 80 × 25 if neither is a terminal. */
 export function terminalSize({ stdout, stderr }: Pick<Io, 'stdout' | 'stderr'>): {
   readonly rows: number
   readonly columns: number

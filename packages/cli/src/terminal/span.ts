@@ -1,10 +1,10 @@
 import truncatedWidth from 'fast-string-truncated-width'
 import type { Output } from '../io.js'
 
-/** What a piece of text means, which decides its colour. */
+/** Semantic style of a text span, which determines its colour. */
 export type Style = 'plain' | 'good' | 'warning' | 'bad' | 'dim' | 'bold' | 'alarm'
 
-/** A piece of a line. Text from the cluster must be escaped before. */
+/** A run of text in one style. Text from the cluster must already be escaped. */
 export interface Span {
   readonly text: string
   readonly style: Style
@@ -16,7 +16,7 @@ export function span(text: string, style: Style = 'plain'): Span {
   return { text, style }
 }
 
-/** The width in cells of the terminal. */
+/** Returns the display width of a line in terminal cells. */
 export function lineWidth(line: Line): number {
   return line.reduce((sum, { text }) => sum + widthOf(text), 0)
 }
@@ -38,7 +38,7 @@ export function clipLine(line: Line, columns: number): Line {
   return clipped
 }
 
-/** Puts text at both ends of a line. Without enough room it leaves out the right end. */
+/** Joins a left-aligned and a right-aligned part into one line. The right part is dropped if both do not fit. */
 export function spread(left: Line, right: Line, columns: number): Line {
   const blank = columns - lineWidth(left) - lineWidth(right)
   return blank < 2 ? left : [...left, span(' '.repeat(blank)), ...right]
@@ -48,12 +48,12 @@ export function plainText(line: Line): string {
   return line.map(({ text }) => text).join('')
 }
 
-/** The line as text, with escape sequences for colours if wanted. */
+/** Renders a line as a string, with ANSI colours if `colour` is set. */
 export function paint(line: Line, colour: boolean): string {
   return colour ? line.map(painted).join('') : plainText(line)
 }
 
-const looks: Readonly<Record<Style, string | undefined>> = {
+const sgrByStyle: Readonly<Record<Style, string | undefined>> = {
   plain: undefined,
   good: '32',
   warning: '33',
@@ -64,23 +64,26 @@ const looks: Readonly<Record<Style, string | undefined>> = {
 }
 
 function painted({ text, style }: Span): string {
-  const look = looks[style]
-  return look === undefined ? text : sgr(look, text)
+  const parameters = sgrByStyle[style]
+  return parameters === undefined ? text : sgr(parameters, text)
 }
 
-/** Text with the graphic rendition `look` of ECMA-48: `1;31` is bold and red. */
-export function sgr(look: string, text: string): string {
-  return `\x1b[${look}m${text}\x1b[0m`
+/** Wraps text in an ECMA-48 SGR escape sequence. For example, the parameters `1;31` select bold red. */
+export function sgr(parameters: string, text: string): string {
+  return `\x1b[${parameters}m${text}\x1b[0m`
 }
 
 type Env = Readonly<Record<string, string | undefined>>
 
-/** Whether NO_COLOR is set. Then nothing has colours, even what `ceph` always colours. */
+/** Returns whether NO_COLOR is set, which disables even the colours that `ceph` always prints. */
 export function forbidsColour(env: Env): boolean {
   return (env['NO_COLOR'] ?? '') !== ''
 }
 
-/** Whether to write colours: on a terminal with colours unless NO_COLOR is set, and elsewhere with FORCE_COLOR. */
+/**
+ * Returns whether to use colours: never with NO_COLOR, according to FORCE_COLOR if it is set, and otherwise on a capable
+ * TTY.
+ */
 export function wantsColour(output: Output, env: Env): boolean {
   if (forbidsColour(env)) return false
   const forced = env['FORCE_COLOR']
@@ -91,12 +94,14 @@ export function wantsColour(output: Output, env: Env): boolean {
 const ELLIPSIS = '…'
 const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' })
 
-/** The width in cells of the terminal: East Asian characters and emoji take two, combining marks none. */
+/**
+ * Returns the display width of text in terminal cells. East Asian characters and emoji take two, combining marks none.
+ */
 export function widthOf(text: string): number {
   return isPrintableAscii(text) ? text.length : truncatedWidth(text).width
 }
 
-/** Cuts a text to `columns` cells. The last one is then `…`. */
+/** Truncates text to `columns` terminal cells, ending in `…` if anything was removed. */
 export function clip(text: string, columns: number): string {
   if (columns <= 0) return ''
   if (isPrintableAscii(text) && text.length <= columns) return text
@@ -110,7 +115,7 @@ export function clip(text: string, columns: number): string {
   return cut + ELLIPSIS
 }
 
-/** Cuts or fills a text to exactly `columns` cells. */
+/** Truncates or pads text to exactly `columns` terminal cells. */
 export function pad(text: string, columns: number, align: 'left' | 'right' = 'left'): string {
   const cut = clip(text, columns)
   const blank = ' '.repeat(Math.max(0, columns - widthOf(cut)))

@@ -5,35 +5,37 @@ export interface Column<Row> {
   readonly title: string
   readonly text: (row: Row) => string
   readonly style?: (row: Row) => Style
-  /** Default: left. */
+  /** Alignment of the column's cells. Default: left. */
   readonly align?: 'left' | 'right'
-  /** Columns with a rank are left out when the table is too wide, the lowest rank first. */
+  /** Priority of an optional column. If the table is too wide, ranked columns are dropped, lowest rank first. */
   readonly rank?: number
-  /** The column can be made narrower than its longest text, but not narrower than this. */
-  readonly least?: number
-  /** The column is never narrower than this, so that the others do not move when its numbers change. */
-  readonly floor?: number
+  /** Minimum width to which the column may shrink by truncating its cells. By default the column does not shrink. */
+  readonly minWidth?: number
+  /** Width reserved for the column, so that the layout stays stable when its numbers change. */
+  readonly reservedWidth?: number
 }
 
 const GAP = 2
 
-/** A table with a line of titles. If it is wider than `columns`, some columns are left out and long texts are cut. */
+/**
+ * Lays out a table with a header line. To fit into `columns`, optional columns are dropped and long cells truncated.
+ */
 export function table<Row>(rows: readonly Row[], given: readonly Column<Row>[], columns: number): Line[] {
   let shown = given.map(column => {
     const texts = rows.map(column.text)
-    return { column, texts, width: longest([column.title, ...texts], column.floor) }
+    return { column, texts, width: longest([column.title, ...texts], column.reservedWidth) }
   })
-  const least = ({ column, width }: (typeof shown)[number]): number => Math.min(width, column.least ?? width)
+  const minWidth = ({ column, width }: (typeof shown)[number]): number => Math.min(width, column.minWidth ?? width)
   const sum = (widths: readonly number[]): number => widths.reduce((a, b) => a + b + GAP, -GAP)
   for (;;) {
     const dispensable = shown.filter(({ column }) => column.rank !== undefined)
-    if (dispensable.length === 0 || sum(shown.map(least)) <= columns) break
+    if (dispensable.length === 0 || sum(shown.map(minWidth)) <= columns) break
     const lowest = dispensable.reduce((a, b) => (b.column.rank! < a.column.rank! ? b : a))
     shown = shown.filter(each => each !== lowest)
   }
   let surplus = Math.max(0, sum(shown.map(({ width }) => width)) - columns)
   const widths = shown.map(each => {
-    const given = Math.min(surplus, each.width - least(each))
+    const given = Math.min(surplus, each.width - minWidth(each))
     surplus -= given
     return each.width - given
   })
@@ -49,12 +51,12 @@ export function table<Row>(rows: readonly Row[], given: readonly Column<Row>[], 
   ]
 }
 
-/** The width of the longest text. */
-function longest(texts: readonly string[], least = 0): number {
-  return texts.reduce((most, text) => Math.max(most, widthOf(text)), least)
+/** Returns the display width of the widest text, but at least `minWidth`. */
+function longest(texts: readonly string[], minWidth = 0): number {
+  return texts.reduce((max, text) => Math.max(max, widthOf(text)), minWidth)
 }
 
-/** A table with a frame, as Python's prettytable draws it for `ceph`. The last column has numbers. */
+/** Formats a bordered table like Python's prettytable, which `ceph` uses. The last column is right-aligned. */
 export function boxed(rows: readonly (readonly string[])[]): string {
   const [titles, ...others] = rows
   const last = titles!.length - 1
@@ -65,23 +67,23 @@ export function boxed(rows: readonly (readonly string[])[]): string {
   return [line(titles!), rule, ...others.map(line)].join('')
 }
 
-/** Puts short pieces side by side on up to `rows` lines. The last line says how many pieces did not fit. */
-export function flow(pieces: readonly Line[], columns: number, rows: number): Line[] {
+/** Flows short items left to right over at most `rows` lines. The last line reports how many items did not fit. */
+export function flow(items: readonly Line[], columns: number, rows: number): Line[] {
   const lines: Line[] = []
   const more = (hidden: number): string => `… ${hidden} more`
   let shown = 0
-  for (const piece of pieces) {
+  for (const item of items) {
     const last = lines.at(-1)
-    const left = pieces.length - shown
-    const room = lines.length === rows && left > 1 ? columns - GAP - more(left - 1).length : columns
-    if (last !== undefined && lineWidth(last) + GAP + lineWidth(piece) <= room) {
-      lines[lines.length - 1] = [...last, span(' '.repeat(GAP)), ...piece]
-    } else if (lines.length < rows) lines.push(piece)
+    const left = items.length - shown
+    const available = lines.length === rows && left > 1 ? columns - GAP - more(left - 1).length : columns
+    if (last !== undefined && lineWidth(last) + GAP + lineWidth(item) <= available) {
+      lines[lines.length - 1] = [...last, span(' '.repeat(GAP)), ...item]
+    } else if (lines.length < rows) lines.push(item)
     else break
     shown++
   }
   const last = lines.pop()
   if (last === undefined) return []
-  const hidden = pieces.length - shown
+  const hidden = items.length - shown
   return [...lines, hidden === 0 ? last : [...last, span(' '.repeat(GAP)), span(more(hidden), 'dim')]]
 }

@@ -1,10 +1,10 @@
-import { whileWaiting } from './progress.js'
+import { withSpinner } from './progress.js'
 import { formatBytes, formatTimespan } from './units.js'
 import type { Io } from '../io.js'
-import type { ProgressTimes } from './progress.js'
+import type { SpinnerTiming } from './progress.js'
 
 interface Transfer {
-  /** Verb and name, such as `putting report`. */
+  /** Label of the progress line: a verb and an object name, such as `putting report`. */
   readonly label: string
   /** Returns the number of bytes transferred so far. */
   readonly bytes: () => number
@@ -15,19 +15,22 @@ interface Transfer {
 /** Maximum length of a label, so that the numbers fit into 80 columns. */
 const MAX_LABEL_LENGTH = 30
 
-/** Like whileWaiting(), but shows bytes, rate and time left: `putting a: 1 GiB of 4 GiB, 100 MiB/s, 31s left`. */
-export function whileTransferring<T>(
+/**
+ * Awaits a transfer while showing bytes, rate and time left on a terminal: `putting a: 1 GiB of 4 GiB, 100 MiB/s, 31s
+ * left`.
+ */
+export function withTransferProgress<T>(
   transfer: Transfer,
   io: Pick<Io, 'stderr' | 'env'>,
   work: Promise<T>,
-  times?: ProgressTimes
+  times?: SpinnerTiming
 ): Promise<T> {
   const { label } = transfer
   const shortLabel = label.length > MAX_LABEL_LENGTH ? `${label.slice(0, MAX_LABEL_LENGTH - 1)}…` : label
   let total: number | undefined
   let lookup: Promise<unknown> | undefined
   const text = (elapsedMs: number): string => {
-    // A failed lookup only costs the time left. The transfer reports its own errors.
+    // If the size lookup fails, only the time estimate is lost. The transfer reports its own errors.
     lookup ??= transfer.total?.().then(
       size => (total = size),
       () => undefined
@@ -36,7 +39,7 @@ export function whileTransferring<T>(
     const amount = total === undefined ? formatBytes(bytes) : `${formatBytes(bytes)} of ${formatBytes(total)}`
     return `${shortLabel}: ${amount}, ${formatRate(bytes, total, elapsedMs)}`
   }
-  return whileWaiting(text, io, work, times)
+  return withSpinner(text, io, work, times)
 }
 
 /** Formats the average rate and, if it can be estimated, the time left: `100 MiB/s, 31s left`. */

@@ -3,30 +3,30 @@ import { expect } from 'chai'
 import { withCephArgs, logLevels, parseFlags } from '../../src/argparse/flags.js'
 
 describe('parseFlags()', () => {
-  it('finds flags anywhere and leaves the other words in their order', () => {
+  it('parseFlags() extracts flags from any position and keeps the other arguments in order', () => {
     const flags = parseFlags(['mon', '-f', 'json', 'dump', '--connect-timeout=5', '-k', 'x', '--ms-mode', 'crc'])
     expect(flags).to.include({ format: 'json', connectTimeout: 5, msMode: 'crc', help: false, period: 1 })
     expect(flags.rest).to.deep.equal(['mon', 'dump', '-k', 'x'])
   })
 
-  it('sets aside what says where the cluster is and who asks', () => {
+  it('parseFlags() collects --conf, --id, --name and --cluster as connection flags', () => {
     const flags = parseFlags(['-c', 'a.conf', '--user=x', 'fsid', '-nclient.y', '--cluster', 'two'])
     expect(flags.connection).to.deep.equal(['--conf=a.conf', '--id=x', '--name=client.y', '--cluster=two'])
     expect(flags.rest).to.deep.equal(['fsid'])
   })
 
-  it('takes a value that is joined to a short flag', () => {
+  it('parseFlags() accepts a value attached to a short flag, as in -fjson', () => {
     expect(parseFlags(['-fjson-pretty', '-o-', 'fsid'])).to.include({ format: 'json-pretty', outFile: '-' })
     expect(parseFlags(['-f=json'])).to.include({ format: 'json' })
   })
 
-  it('takes switches that are bundled, the last with its value', () => {
+  it('parseFlags() accepts bundled short flags whose last flag has a value', () => {
     const flags = parseFlags(['-swfjson'])
     expect(flags).to.include({ status: true, format: 'json' })
     expect(flags.watch).to.deep.equal({ level: 'info', channel: 'cluster' })
   })
 
-  it('takes long flags that are cut short', () => {
+  it('parseFlags() accepts unambiguous abbreviations of long flags', () => {
     expect(parseFlags(['--stat', '--conn=3', '--form', 'xml'])).to.include({
       status: true,
       connectTimeout: 3,
@@ -34,23 +34,23 @@ describe('parseFlags()', () => {
     })
   })
 
-  it('lets the later of two count', () => {
+  it('parseFlags() uses the last value of a repeated flag', () => {
     expect(parseFlags(['-f', 'json', '--format', 'plain']).format).to.equal('plain')
     expect(parseFlags(['--verbose', '--concise']).verbose).to.equal(false)
     expect(parseFlags(['--concise', '--verbose']).verbose).to.equal(true)
   })
 
-  it('leaves alone what stands behind --', () => {
+  it('parseFlags() does not parse flags after --', () => {
     const flags = parseFlags(['config-key', 'set', '--', '-f', '-s'])
     expect(flags).to.include({ format: undefined, status: false })
     expect(flags.rest).to.deep.equal(['config-key', 'set', '--', '-f', '-s'])
   })
 
-  it('does not take the words of a command for flags', () => {
+  it('parseFlags() leaves command arguments such as --bulk and -1 unparsed', () => {
     expect(parseFlags(['osd', 'pool', 'create', '--bulk', '-', '-1']).rest).to.have.lengthOf(6)
   })
 
-  it('takes a number and text with spaces for a value, whatever they begin with', () => {
+  it('parseFlags() accepts a negative number, or dash-prefixed text with spaces, as a flag value', () => {
     expect(parseFlags(['-p', '-1', '-o', '-a file'])).to.include({ period: -1, outFile: '-a file' })
   })
 
@@ -63,13 +63,13 @@ describe('parseFlags()', () => {
     [['-W', ''], undefined],
     [['fsid'], undefined]
   ] as const
-  for (const [words, watch] of watches) {
-    it(`knows what to watch for "${words.join(' ')}"`, () => {
-      expect(parseFlags(words).watch).to.deep.equal(watch)
+  for (const [args, watch] of watches) {
+    it(`parseFlags() derives the log level and channel to watch from "${args.join(' ')}"`, () => {
+      expect(parseFlags(args).watch).to.deep.equal(watch)
     })
   }
 
-  it('has a flag for each level of the log', () => {
+  it('parseFlags() accepts a --watch-LEVEL flag for every cluster log level', () => {
     expect(logLevels).to.deep.equal(Object.values(LogLevel))
     for (const level of logLevels) expect(parseFlags([`--watch-${level}`]).watch).to.include({ level })
   })
@@ -86,9 +86,9 @@ describe('parseFlags()', () => {
     [['-sx'], "argument -s/--status: ignored explicit argument 'x'"],
     [['--c', 'x'], 'ambiguous option: --c could match --conf, --cluster, --connect-timeout, --completion, --concise']
   ] as const
-  for (const [words, message] of refused) {
-    it(`refuses ${words.join(' ')}`, () => {
-      expect(() => parseFlags(words))
+  for (const [args, message] of refused) {
+    it(`parseFlags() throws a usage error for "${args.join(' ')}"`, () => {
+      expect(() => parseFlags(args))
         .to.throw(message)
         .with.property('code', 'ERR_CEPH_CLI_USAGE')
     })
@@ -96,7 +96,7 @@ describe('parseFlags()', () => {
 })
 
 describe('withCephArgs()', () => {
-  it('puts CEPH_ARGS behind, but in front of what a daemon is given', () => {
+  it('withCephArgs() appends CEPH_ARGS to the command line, but before injectargs', () => {
     expect(withCephArgs(['fsid'], ' --id  x ')).to.deep.equal(['fsid', '--id', 'x'])
     expect(withCephArgs(['tell', 'osd.0', 'injectargs', '--debug-osd', '5'], '--id x')).to.deep.equal([
       'tell',
@@ -109,14 +109,14 @@ describe('withCephArgs()', () => {
     ])
   })
 
-  it('puts CEPH_ARGS before --, so that its options apply to the connection', () => {
+  it('withCephArgs() inserts CEPH_ARGS before --, so that its options apply to the connection', () => {
     for (const command of ['version', 'injectargs']) {
       const flags = parseFlags(withCephArgs(['tell', 'osd.0', '--', command], '--ms-mode secure'))
       expect(flags).to.deep.include({ msMode: 'secure', rest: ['tell', 'osd.0', '--', command] })
     }
   })
 
-  it('leaves out sockets', () => {
+  it('withCephArgs() drops --admin-socket from CEPH_ARGS', () => {
     expect(withCephArgs(['fsid'], '--admin-socket /x --id x')).to.deep.equal(['fsid', '--id', 'x'])
     expect(withCephArgs(['fsid'], '--admin-socket=/x --id x')).to.deep.equal(['fsid', '--id', 'x'])
   })

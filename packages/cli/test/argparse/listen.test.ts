@@ -2,13 +2,13 @@ import { expect } from 'chai'
 import { listenAddress } from '../../src/argparse/listen.js'
 import { UsageError } from '../../src/errors.js'
 
-describe('where to listen', () => {
+describe('listenAddress()', () => {
   const read = (listen?: string, port?: string): readonly unknown[] => {
-    const place = listenAddress('serve', { ...(listen && { listen }), ...(port && { port }) })
-    return [place.host, place.port]
+    const address = listenAddress('serve', { ...(listen && { listen }), ...(port && { port }) })
+    return [address.host, address.port]
   }
 
-  it('is an address, a port or both, by either flag', () => {
+  it('listenAddress() parses a host, a port or both from --listen and --port', () => {
     expect(read()).to.deep.equal([undefined, undefined])
     expect(read('9000')).to.deep.equal([undefined, 9000])
     expect(read(undefined, '9000')).to.deep.equal([undefined, 9000])
@@ -18,7 +18,7 @@ describe('where to listen', () => {
     expect(read('10.0.0.1', '9000')).to.deep.equal(['10.0.0.1', 9000])
   })
 
-  it('is refused where it is no port and no address', () => {
+  it('listenAddress() throws UsageError for a malformed address or an out-of-range port', () => {
     for (const args of [['65536'], ['a:b'], ['fd00::1'], [undefined, 'x'], [undefined, '65536']] as const) {
       expect(() => read(...args)).to.throw(UsageError)
     }

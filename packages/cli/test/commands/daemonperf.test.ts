@@ -15,20 +15,20 @@ const plain = { headings: false, values: false }
 
 describe('perfArguments()', () => {
   const usual = { list: false, priority: 8, patterns: undefined, interval: 1, count: undefined }
-  for (const [words, expected] of [
+  for (const [args, expected] of [
     [[], {}],
     [['ls', 'op*,osd.x', 'use'], { list: true, patterns: ['op*', 'osd.x'], priority: 5 }],
     [['critical', '0.5', '3'], { priority: 10, interval: 0.5, count: 3 }],
     [['debug'], { priority: 0 }]
   ] as const) {
-    it(`takes "${words.join(' ')}"`, () => {
-      expect(perfArguments(words)).to.deep.equal({ ...usual, ...expected })
+    it(`perfArguments() parses the daemonperf arguments "${args.join(' ')}"`, () => {
+      expect(perfArguments(args)).to.deep.equal({ ...usual, ...expected })
     })
   }
 
-  for (const words of [['-1'], ['1', 'x'], ['1', '-2'], ['1', '1.5']]) {
-    it(`refuses "${words.join(' ')}"`, () => {
-      expect(() => perfArguments(words)).to.throw(/^daemonperf: (?:interval|count) should be a positive/)
+  for (const args of [['-1'], ['1', 'x'], ['1', '-2'], ['1', '1.5']]) {
+    it(`perfArguments() rejects the invalid interval or count in "${args.join(' ')}"`, () => {
+      expect(() => perfArguments(args)).to.throw(/^daemonperf: (?:interval|count) should be a positive/)
     })
   }
 })
@@ -45,26 +45,26 @@ describe('globMatches()', () => {
     ['*', '', true],
     ['?', '', false]
   ] as const) {
-    it(`${pattern} ${matches ? 'is like' : 'is not like'} "${name}"`, () => {
+    it(`the glob pattern ${pattern} ${matches ? 'matches' : 'does not match'} "${name}"`, () => {
       expect(globMatches(name, pattern)).to.equal(matches)
     })
   }
 
-  it('does not take longer than the lengths say', () => {
+  it('globMatches() does not backtrack exponentially on a pattern with many wildcards', () => {
     expect(globMatches('a'.repeat(5000), `${'*a'.repeat(500)}b`)).to.equal(false)
   })
 })
 
-describe('counters of a daemon', () => {
+describe('perf counters', () => {
   const counters = selectCounters(schema, undefined, 8)
 
-  it('are chosen by priority and pattern', () => {
+  it('selectCounters() filters perf counters by priority and name pattern', () => {
     expect(counters.map(({ name }) => name)).to.deep.equal(['op', 'op_latency', 'val'])
     expect(selectCounters(schema, ['osd.*p', 'val'], 0).map(({ name }) => name)).to.deep.equal(['op', 'val'])
     expect(selectCounters('nonsense', undefined, 0)).to.deep.equal([])
   })
 
-  it('are differences, means in milliseconds, or what they are', () => {
+  it('daemonperf shows deltas for counters, means in milliseconds for averages, and gauges unchanged', () => {
     const before = { osd: { op: 5, op_latency: { avgcount: 1, sum: 1 } }, throttle: { val: 7 } }
     const now = { osd: { op: 8, op_latency: { avgcount: 3, sum: 1.5 } }, throttle: { val: 6 } }
     expect(counters.map(counter => valueOf(counter, now, before))).to.deep.equal([3, 250, 6])
@@ -72,12 +72,12 @@ describe('counters of a daemon', () => {
     expect(counters.map(counter => valueOf(counter, {}, null))).to.deep.equal([0, 0, 0])
   })
 
-  it('stand below their sections', () => {
+  it('daemonperf aligns counter names and values below their section headings', () => {
     expect(headings(counters, plain)).to.equal('---osd--- throt \nops  l   |value|\n')
     expect(valueLine(counters, [3, 250, 1234567], plain)).to.equal('  3  250 |1234k\n')
   })
 
-  it('have the colours of ceph', () => {
+  it('daemonperf uses the same colours as ceph', () => {
     const [op] = counters
     const style = { headings: true, values: true }
     expect(headings([op!], style)).to.equal('\x1b[0;34mosd- \n\x1b[0m\x1b[4m\x1b[1;34mops \x1b[0m\x1b[1;34m|\x1b[0m\n')
@@ -86,12 +86,12 @@ describe('counters of a daemon', () => {
     expect(valueLine([op!], [1234], style)).to.equal(`${bold(3, '1.2')}${bold(3, 'k')}\n`)
   })
 
-  it('are as many as there is room for', () => {
+  it('countersThatFit() drops the counters that exceed the terminal width', () => {
     expect(countersThatFit(counters, 16)).to.deep.equal(counters)
     expect(countersThatFit(counters, 15)).to.deep.equal(counters.slice(0, 2))
   })
 
-  it('are listed in a table', () => {
+  it('listCounters() prints a table of section, name, nickname and priority', () => {
     expect(listCounters(counters)).to.equal(
       [
         '| section  | name       | nick  | prio |',
@@ -104,7 +104,7 @@ describe('counters of a daemon', () => {
     )
   })
 
-  it('cannot steer a terminal', () => {
+  it('daemonperf escapes control characters in section and counter names', () => {
     const hostile = selectCounters({ '\x1b[2J': { x: { type: 2, nick: '\x1b[2J', priority: 8 } } }, undefined, 0)
     expect(headings(hostile, plain)).to.not.include('\x1b')
   })
@@ -118,7 +118,7 @@ describe('counters of a daemon', () => {
     [123_456, '123k'],
     [2_147_483_648, '2.1G']
   ] as const) {
-    it(`${value} in four characters is "${text}"`, () => {
+    it(`formatShort() formats ${value} in four characters as "${text}"`, () => {
       expect(formatShort(value, 4)).to.equal(text)
     })
   }

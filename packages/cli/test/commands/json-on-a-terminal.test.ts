@@ -15,17 +15,17 @@ describe('JSON on a terminal', () => {
   })
   after(() => cluster.destroy())
 
-  it('stays JSON when a command polls', async () => {
+  it('a polling command escapes control characters on a terminal without breaking its JSON', async () => {
     const io = fakeIo({ isTTY: true })
     const output = Buffer.from('{"a":"\u009b"}')
     const send = (): ReturnType<Parameters<typeof poll>[0]['send']> =>
       Promise.resolve({ output, status: '', errno: 0, errnoName: '' })
     const flags = { format: 'json', period: 0, verbose: false, daemonOutputFile: undefined } as const
-    await poll({ name: 'mon.', send }, new Map(), { words: [], flags, input: undefined }, io)
+    await poll({ name: 'mon.', send }, new Map(), { args: [], flags, input: undefined }, io)
     expect(io.stdout.text()).to.equal('{"a":"\\u009b"}\n')
   })
 
-  it('stays JSON at the prompt', async () => {
+  it('interactive mode escapes control characters on a terminal without breaking JSON output', async () => {
     const set = '{"prefix": "config-key set", "key": "\u009b", "val": "x"}'
     const io = fakeIo({ isTTY: true, stdin: Buffer.from(`'${set}'\nconfig-key ls\n`) })
     expect(await run(['-c', await cluster.writeConf(path('cluster')), '-f', 'json'], io)).to.equal(0)

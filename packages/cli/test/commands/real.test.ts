@@ -1,4 +1,4 @@
-/* Help and completion beside what the release's own script prints, for one cluster. */
+// Compares help and completion with the output of each release's own `ceph`, against the same cluster.
 import { run } from '@cephwire/cli'
 import { expect } from 'chai'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
@@ -6,7 +6,7 @@ import { fakeIo } from '../support/io.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 for (const release of releasesUnderTest()) {
-  describeWithCeph(`help and completion beside ceph (${release})`, { release }, () => {
+  describeWithCeph(`help and completion compared with ceph (${release})`, { release }, () => {
     let cluster: Cluster
     before(async () => {
       cluster = await startCluster({ release })
@@ -20,9 +20,9 @@ for (const release of releasesUnderTest()) {
     }
 
     for (const words of [['auth'], ['config-key'], ['mon', 'nonsense'], ['tell', 'mon.a', 'mon_status']]) {
-      // Pacific's list is empty for words that no command begins with, and we drop words as the later releases do.
+      // Pacific prints an empty list if no command matches. cephwire drops trailing arguments, like later releases.
       if (release === 'pacific' && words.includes('nonsense')) continue
-      it(`has the same list behind the flags: ${words.join(' ')} -h`, async () => {
+      it(`"${words.join(' ')} -h" lists the same commands as ceph`, async () => {
         const theirs = await cluster.ceph([...words, '-h'])
         const { exitCode, stdout } = await ours(...words, '-h')
         expect(exitCode).to.equal(theirs.code)
@@ -32,13 +32,13 @@ for (const release of releasesUnderTest()) {
     }
 
     for (const words of [['osd', 'po'], ['config-'], ['osd', 'set', 'no'], ['mon', '']]) {
-      it(`completes the same: ${words.join(' ')}`, async () => {
+      it(`--completion of "${words.join(' ')}" offers the same candidates as ceph`, async () => {
         const theirs = await cluster.ceph(['--completion', ...words])
         expect((await ours('--completion', ...words)).stdout).to.equal(theirs.stdout.toString())
       })
     }
 
-    it('completes what only the cluster knows', async () => {
+    it('completion offers the names of pools, daemons, options and CRUSH rules of a real cluster', async () => {
       await cluster.ceph(['osd', 'pool', 'create', 'photos', '1'])
       const names = (...words: string[]): Promise<string> => ours('--completion', ...words).then(({ stdout }) => stdout)
       expect(await names('osd', 'pool', 'get', 'pho')).to.equal('photos\n')

@@ -5,7 +5,7 @@ import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import type { FakeIo } from '../support/io.js'
 
-/** The line of JSON that says that the monitors are ready. */
+/** Waits for the JSON line that `test-monitor` prints when the cluster is ready, and parses it. */
 async function ready(io: FakeIo): Promise<Record<string, unknown>> {
   while (!io.stdout.text().endsWith('\n')) await new Promise(resolve => setImmediate(resolve))
   return JSON.parse(io.stdout.text()) as Record<string, unknown>
@@ -21,7 +21,7 @@ describe('cephwire test-monitor', () => {
     ['--listen', '127.0.0.2:0'],
     ['--key-type', 'aes256k']
   ]) {
-    it(`serves cephwire with ${options.join(' ')}, until it is told to end, and leaves nothing behind`, async () => {
+    it(`test-monitor ${options.join(' ')} serves commands until ^C and then removes its files`, async () => {
       const dir = path('cluster')
       const stop = new AbortController()
       const io = fakeIo({ signal: stop.signal })
@@ -29,9 +29,9 @@ describe('cephwire test-monitor', () => {
       const { fsid, conf, monitors } = await ready(io)
       expect(monitors).to.have.lengthOf(options[0] === '--monitors' ? 3 : 1)
 
-      const asked = fakeIo()
-      expect(await run(['-c', String(conf), 'fsid'], asked), asked.stderr.text()).to.equal(0)
-      expect(asked.stdout.text()).to.equal(`${String(fsid)}\n`)
+      const clientIo = fakeIo()
+      expect(await run(['-c', String(conf), 'fsid'], clientIo), clientIo.stderr.text()).to.equal(0)
+      expect(clientIo.stdout.text()).to.equal(`${String(fsid)}\n`)
       expect(readFileSync(String(conf), 'utf8')).to.include(String(fsid))
 
       stop.abort()
@@ -45,16 +45,17 @@ describe('cephwire test-monitor', () => {
     [['--empty'], '0 osds', ''],
     [['--empty', '--osds', '2'], '2 osds', '']
   ] as const) {
-    it(`starts ${osds} and ${pools === '' ? 'no' : 'three'} pools with [${options.join(' ')}]`, async () => {
+    it(`"${['test-monitor', ...options].join(' ')}" starts with ${osds} and ${pools === '' ? 'no' : 'three'} pools`, async () => {
       const stop = new AbortController()
       const io = fakeIo({ signal: stop.signal })
       const running = run(['test-monitor', '--dir', path('cluster'), ...options], io)
       const { conf } = await ready(io)
-      const asked = fakeIo()
-      for (const command of ['osd stat', 'osd pool ls']) await run(['-c', String(conf), ...command.split(' ')], asked)
+      const clientIo = fakeIo()
+      for (const command of ['osd stat', 'osd pool ls'])
+        await run(['-c', String(conf), ...command.split(' ')], clientIo)
       stop.abort()
       expect(await running).to.equal(0)
-      expect(asked.stdout.text()).to.match(new RegExp(`^${osds}:.*\\n${pools}$`))
+      expect(clientIo.stdout.text()).to.match(new RegExp(`^${osds}:.*\\n${pools}$`))
     })
   }
 
@@ -66,7 +67,7 @@ describe('cephwire test-monitor', () => {
     [['--key-type', 'des'], '--key-type takes aes or aes256k'],
     [['--nonsense'], '--nonsense']
   ] as const) {
-    it(`refuses ${args.join(' ')} with the usage and exit code 2`, async () => {
+    it(`test-monitor rejects "${args.join(' ')}" with its usage and exit code 2`, async () => {
       const io = fakeIo()
       expect(await run(['test-monitor', ...args], io)).to.equal(2)
       expect(io.stderr.text())

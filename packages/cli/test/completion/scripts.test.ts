@@ -1,4 +1,4 @@
-/* The scripts in the shells that they are for, with a program that says what it was asked and answers the same words. */
+// Runs each script in its real shell, against a stub `cephwire` that records its arguments and prints fixed candidates.
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,7 @@ import { completionScripts } from '../../src/completion/scripts.js'
 type Shell = keyof typeof completionScripts
 
 const program = `#!/bin/sh
-printf '%s|' "$CEPHWIRE_COMPLETION" "$@" >> "$ASKED"
+printf '%s|' "$CEPHWIRE_COMPLETION" "$@" >> "$CALL_LOG"
 case $CEPHWIRE_COMPLETION in
   described) tab='	' ;;
 esac
@@ -22,8 +22,8 @@ case $last in
 esac
 `
 
-/** What completes a line, by the shell: it prints the words, a line each. */
-const asked: Readonly<Record<Shell, (script: string, line: string) => readonly string[]>> = {
+/** Builders of the arguments that make each shell complete a line and print one candidate per line. */
+const shellArgv: Readonly<Record<Shell, (script: string, line: string) => readonly string[]>> = {
   bash: (script, line) => {
     const words = line.split(/\s+|(?<=[=:])|(?=[=:])/)
     const quoted = words.map(word => `'${word}'`).join(' ')
@@ -56,57 +56,57 @@ for (const shell of Object.keys(completionScripts) as Shell[]) {
     })
     after(() => rmSync(directory, { recursive: true, force: true }))
 
-    function complete(line: string): { readonly words: readonly string[]; readonly asked: string } {
-      const record = join(directory, 'asked')
+    function complete(line: string): { readonly words: readonly string[]; readonly call: string } {
+      const record = join(directory, 'calls')
       writeFileSync(record, '')
       const env = {
         PATH: `${directory}/bin:${process.env['PATH'] ?? ''}`,
-        ASKED: record,
+        CALL_LOG: record,
         HOME: directory,
         LANG: 'C.UTF-8',
         TERM: 'dumb'
       }
-      const text = execFileSync(shell, [...askedOf(script, line)], { env, encoding: 'utf8', timeout: 20_000 })
+      const text = execFileSync(shell, [...argvOf(script, line)], { env, encoding: 'utf8', timeout: 20_000 })
       const words = text.split('\n').filter(word => word !== '')
-      return { words, asked: execFileSync('cat', [record], { encoding: 'utf8' }) }
+      return { words, call: execFileSync('cat', [record], { encoding: 'utf8' }) }
     }
-    const askedOf = asked[shell]
+    const argvOf = shellArgv[shell]
     const mode = shell === 'bash' ? '' : 'described'
     const listed = { bash: 'ls', zsh: 'ls:list them', fish: 'ls\tlist them' }[shell]
 
-    it('asks with all words up to the cursor, and offers what is answered', () => {
-      const { words, asked: question } = complete('cephwire -n client.a osd p')
-      expect(question).to.equal(`${mode}|--completion|-n|client.a|osd|p|`)
-      // fish leaves out what does not begin like the word.
+    it(`the ${shell} script passes all words up to the cursor to --completion and offers the result`, () => {
+      const { words, call: recorded } = complete('cephwire -n client.a osd p')
+      expect(recorded).to.equal(`${mode}|--completion|-n|client.a|osd|p|`)
+      // fish filters out candidates that do not match the partial word.
       expect(words).to.include('pool')
     })
 
-    it('asks with an empty word behind a space', () => {
-      const { words, asked: question } = complete('cephwire osd ')
-      expect(question).to.equal(`${mode}|--completion|osd||`)
+    it(`the ${shell} script passes an empty last word after a trailing space`, () => {
+      const { words, call: recorded } = complete('cephwire osd ')
+      expect(recorded).to.equal(`${mode}|--completion|osd||`)
       expect([...words].sort()).to.deep.equal([listed, 'pool'].sort())
     })
 
-    it('offers files behind a flag for a file, and asks nobody', () => {
+    it(`the ${shell} script does not call cephwire after a flag that takes a path`, () => {
       for (const flag of ['-c', '--out-file', '--keyfile', '--admin-daemon', '--daemon-output-file']) {
-        expect(complete(`cephwire ${flag} /no-such-dir`).asked).to.equal('')
+        expect(complete(`cephwire ${flag} /no-such-dir`).call).to.equal('')
       }
     })
 
-    it('completes values that are joined to their flag', () => {
-      const { words, asked: question } = complete('cephwire test-monitor --auth=n')
-      expect(question).to.equal(`${mode}|--completion|test-monitor|--auth=n|`)
+    it(`the ${shell} script completes the value in --flag=value`, () => {
+      const { words, call: recorded } = complete('cephwire test-monitor --auth=n')
+      expect(recorded).to.equal(`${mode}|--completion|test-monitor|--auth=n|`)
       const expected = { bash: ['cephx', 'none'], zsh: ['--auth=cephx', '--auth=none'], fish: ['--auth=none'] }
       expect(words).to.deep.equal(expected[shell])
     })
 
-    it('completes words with colons', () => {
+    it(`the ${shell} script completes words that contain colons`, () => {
       const { words } = complete('cephwire config-key get mon:')
       const expected = { bash: ['a', 'b'], zsh: ['mon\\:a', 'mon\\:b'], fish: ['mon:a', 'mon:b'] }
       expect(words).to.deep.equal(expected[shell])
     })
 
-    it('shows the help of a command as a hint, and does not offer it', () => {
+    it(`the ${shell} script treats a help line as a hint, not as a candidate`, () => {
       const { words } = complete('cephwire hint')
       expect(words).to.deep.equal({ bash: [' ', '#remove it'], zsh: ['message remove it'], fish: [] }[shell])
     })

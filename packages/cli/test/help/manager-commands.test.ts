@@ -27,20 +27,20 @@ describe('cephwire rbd perf image stats', () => {
     'rbd -c CONF perf image stats',
     'rbd perf image stats -c CONF -f json'
   ]) {
-    it(`reaches the manager: ${line}`, async () => {
+    it(`"cephwire ${line}" is sent to the manager`, async () => {
       const io = fakeIo()
       expect(await run(line.replace('CONF', conf).split(' '), io)).to.equal(0)
       expect(io.stdout.text()).to.include('from the manager')
     })
   }
 
-  it('explains that it does not take the flags of rbd', async () => {
+  it('"rbd perf image stats" with an rbd flag explains that it is a manager command', async () => {
     const io = fakeIo()
     expect(await run(['rbd', '-p', 'vms', 'perf', 'image', 'stats'], io)).to.equal(1)
     expect(io.stderr.text()).to.include('a command of the manager, which takes the flags of ceph')
   })
 
-  it('is not mistaken for objects with such names', async () => {
+  it('objects named "rbd" and "task" are not mistaken for a manager command', async () => {
     const io = fakeIo()
     expect(await run(['rados', '-c', conf, '-p', 'none', 'rm', 'rbd', 'task'], io)).to.equal(1)
     expect(io.stderr.text()).to.match(/^error opening pool none: /)

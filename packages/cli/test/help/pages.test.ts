@@ -20,7 +20,7 @@ interface Result {
   readonly stderr: string
 }
 
-/** Runs a command line for which any attempt to connect fails at once. */
+/** Runs a command line with a missing ceph.conf, so that any attempt to connect fails immediately. */
 async function cephwire(line: string, columns?: number): Promise<Result> {
   const io = fakeIo({ env: { CEPH_CONF: '/nowhere/ceph.conf' } })
   Object.assign(io.stdout, { columns })
@@ -44,7 +44,7 @@ const flagsOn = (text: string): readonly string[] =>
 
 const toolTables: readonly CommandTable<ToolCommand>[] = [radosTable, rbdTable]
 
-/** The commands that real clusters of each release describe. */
+/** Returns the prefixes of all commands in the recorded descriptions of each Ceph release. */
 function describedCommands(): readonly (readonly string[])[] {
   const folder = new URL('../../../commands/descriptions/', import.meta.url)
   return readdirSync(folder)
@@ -53,30 +53,30 @@ function describedCommands(): readonly (readonly string[])[] {
 }
 
 describe('the general help', () => {
-  it('lists every command of this program in at most 40 lines, without connecting', async () => {
+  it('--help lists every built-in command in at most 40 lines, without connecting', async () => {
     const text = await page('--help')
     expect(text.trimEnd().split('\n')).to.have.length.at.most(40)
     for (const name of ownCommandNames) expect(text).to.match(new RegExp(`^ {2}${name} {2,}[A-Z]`, 'm'))
     expect(await page('help')).to.equal(text)
   })
 
-  it('has a page that lists every global flag', async () => {
+  it('"help flags" lists every global flag', async () => {
     const flags = flagNames.filter(name => name !== 'completion').flatMap(name => spellings[name])
     expect(flagsOn(await page('help flags'))).to.include.members(flags)
   })
 
-  it('wraps to a terminal of 80 columns', async () => {
+  it('help pages wrap to a terminal of 80 columns', async () => {
     for (const line of ['--help', 'help flags', 'rados --help', 'rados bench --help', 'rbd create --help']) {
       expect(widthOf((await cephwire(line, 80)).stdout), line).to.be.at.most(80)
     }
   })
 })
 
-describe('a command of this program', () => {
+describe('a built-in command', () => {
   for (const name of Object.keys(commandTable)) {
     const { flags, globalFlags } = ownCommand(name)!
 
-    it(`${name} has a page that lists exactly the flags that it accepts`, async () => {
+    it(`"cephwire ${name} --help" lists exactly the flags that the command accepts`, async () => {
       const text = await page(`${name} --help`)
       expect(text).to.match(new RegExp(`^usage: cephwire ${name} `))
       expect(flagsOn(text)).to.have.members([
@@ -88,8 +88,8 @@ describe('a command of this program', () => {
       }
     })
 
-    it(`${name} refuses every other flag of ceph before it connects`, async () => {
-      // With these two flags the line is another command: `status`, or a command for that admin socket.
+    it(`"cephwire ${name}" rejects unsupported ceph flags before connecting`, async () => {
+      // These two flags select a different command: `status`, or an admin socket command.
       const selectors: readonly CommandFlag[] = ['status', 'adminSocket']
       const accepted = [...selectors, ...(globalFlags ?? []), ...Object.keys(flags)]
       for (const flag of (Object.keys(commandFlags) as CommandFlag[]).filter(flag => !accepted.includes(flag))) {
@@ -98,18 +98,18 @@ describe('a command of this program', () => {
         const { exitCode, stderr } = await cephwire(`${name} ${spelling}${value}`)
         expect(exitCode, spelling).to.equal(2)
         expect(stderr, spelling).to.include(`usage: cephwire ${name} `)
-        expect(stderr, spelling).to.include(name === 'completion' ? 'takes one of' : spelling)
+        expect(stderr, spelling).to.include(name === 'completion' ? 'expected one of' : spelling)
       }
     })
   }
 
-  it('accepts a flag in CEPH_ARGS that is meant for other commands', async () => {
+  it('a built-in command ignores a flag in CEPH_ARGS that it does not support', async () => {
     const io = fakeIo({ env: { CEPH_CONF: '/nowhere/ceph.conf', CEPH_ARGS: '-f json' } })
     expect(await run(['serve'], io)).to.equal(1)
     expect(io.stderr.text()).to.match(/^Error initializing cluster client/)
   })
 
-  it('is not sent to the cluster if it follows a flag that it does not take', async () => {
+  it('osdmap or rbd after a ceph flag is a usage error and is not sent to the cluster', async () => {
     for (const line of ['-f json osdmap diff a b', '-f json rbd ls']) {
       const { exitCode, stderr } = await cephwire(line)
       expect(exitCode).to.equal(2)
@@ -120,7 +120,7 @@ describe('a command of this program', () => {
 
 describe('a typo in the name of a command', () => {
   for (const name of ownCommandNames) {
-    it(`suggests ${name} without connecting`, async () => {
+    it(`a typo in the command name "${name}" gets a suggestion without connecting`, async () => {
       const typo = `${name[0]!}${name[2]!}${name[1]!}${name.slice(3)}`
       const stderr = `Unknown command "${typo}". Did you mean "${name}"?\n`
       for (const line of [typo, `-n client.a ${typo}`, `${typo} --help`, `${typo} -p vms ls`]) {
@@ -129,7 +129,7 @@ describe('a typo in the name of a command', () => {
     })
   }
 
-  it('is never suspected in a command that a real cluster describes', async () => {
+  it('no real Ceph command is mistaken for a typo of a built-in command', async () => {
     const firstWords = new Set(describedCommands().map(([first]) => first))
     expect(firstWords.size).to.be.above(40)
     for (const word of firstWords) expect(await reportTypo(word, fakeIo()), word).to.equal(undefined)
@@ -137,21 +137,23 @@ describe('a typo in the name of a command', () => {
 })
 
 for (const { tool, commands, aliases } of toolTables) {
-  const all = Object.entries({ ...tool.valued, ...tool.switches }).filter(([flag]) => !/^(?:help|version)$/.test(flag))
+  const all = Object.entries({ ...tool.valueFlags, ...tool.booleanFlags }).filter(
+    ([flag]) => !/^(?:help|version)$/.test(flag)
+  )
 
   describe(`a command of ${tool.name}`, () => {
-    it('is listed in the overview', async () => {
+    it(`"${tool.name} --help" lists every subcommand`, async () => {
       const text = await page(`${tool.name} --help`)
       for (const name of Object.keys(commands)) expect(text).to.match(new RegExp(`^ {2}${name} {2,}[A-Z]`, 'm'))
     })
 
-    it('exists for every flag of the tool', () => {
+    it(`every ${tool.name} flag is accepted by at least one subcommand`, () => {
       const accepted = new Set(Object.values(commands).flatMap(({ flags }) => flags))
       expect([...accepted]).to.have.members(all.map(([flag]) => flag))
     })
 
     for (const [name, command] of Object.entries(commands)) {
-      it(`${name} has a page that lists exactly the flags that it accepts, and refuses all others`, async () => {
+      it(`"${tool.name} ${name}" accepts exactly the flags that its help page lists`, async () => {
         const text = await page(`${tool.name} ${name} --help`)
         expect(text).to.match(new RegExp(`^usage: cephwire ${tool.name} (?:-p POOL )?${name} `))
         for (const line of [`${tool.name} help ${name}`, `help ${tool.name} ${name}`]) {
@@ -161,7 +163,7 @@ for (const { tool, commands, aliases } of toolTables) {
         expect(flagsOn(text)).to.have.members(accepted.flatMap(([, words]) => words))
         for (const [flag, words] of all.filter(entry => !accepted.includes(entry))) {
           const spelling = words.find(word => word.startsWith('--'))!
-          const value = Object.hasOwn(tool.valued, flag) ? '=1' : ''
+          const value = Object.hasOwn(tool.valueFlags, flag) ? '=1' : ''
           const { exitCode, stderr } = await cephwire(`${tool.name} ${name} ${spelling}${value}`)
           expect(exitCode, spelling).to.equal(1)
           expect(stderr).to.match(new RegExp(`(?:does not take|unrecognised option|does not implement) .*${spelling}`))
@@ -169,13 +171,13 @@ for (const { tool, commands, aliases } of toolTables) {
       })
     }
 
-    it('has the same page under its alias', async () => {
+    it(`each ${tool.name} alias shows the help page of its subcommand`, async () => {
       for (const [alias, name] of Object.entries(aliases)) {
         expect(await page(`${tool.name} ${alias} -h`)).to.equal(await page(`${tool.name} ${name} -h`))
       }
     })
 
-    it('is suggested for a typo', async () => {
+    it(`a misspelled ${tool.name} subcommand gets a suggestion`, async () => {
       for (const name of Object.keys(commands).filter(name => name.length > 5)) {
         const { exitCode, stderr } = await cephwire(`${tool.name} ${name}q`)
         expect(exitCode, name).to.equal(1)
@@ -183,7 +185,7 @@ for (const { tool, commands, aliases } of toolTables) {
       }
     })
 
-    it('says that it is not implemented if only Ceph has it, whatever its flags are', async () => {
+    it(`an unimplemented ${tool.name} subcommand is reported as such, regardless of its flags`, async () => {
       for (const name of tool.unimplemented.commands) {
         const stderr = `${tool.name}: cephwire does not implement "${name}"; use Ceph's ${tool.name} for it\n`
         for (const rest of ['x', 'x --read-only', '--help']) {
@@ -192,7 +194,7 @@ for (const { tool, commands, aliases } of toolTables) {
       }
     })
 
-    it('says that a flag or format is not implemented if only Ceph has it', async () => {
+    it(`an unimplemented ${tool.name} flag or format is reported as such`, async () => {
       const { flags, formats } = tool.unimplemented
       for (const flag of [...flags, ...formats.map(format => `--format ${format}`)]) {
         const { exitCode, stderr } = await cephwire(`${tool.name} ls ${flag} x`)
@@ -203,8 +205,8 @@ for (const { tool, commands, aliases } of toolTables) {
   })
 }
 
-describe('the first word of two-word commands', () => {
-  it('lists its subcommands, as help and as an error', async () => {
+describe('a command group', () => {
+  it('"rbd snap --help" and "rados lock" list the subcommands of the group', async () => {
     expect(await page('rbd snap --help')).to.match(/snap ls .*\n.*snap create .*\n.*snap protect /)
     expect(await cephwire('rados -p data lock')).to.include({
       exitCode: 1,
@@ -213,8 +215,8 @@ describe('the first word of two-word commands', () => {
   })
 })
 
-describe('the commands of the manager that start with rbd', () => {
-  it('are all recognized, in every recorded release', () => {
+describe('manager commands that start with rbd', () => {
+  it('isManagerCommand() recognizes the rbd manager commands of every recorded release', () => {
     const commands = describedCommands().filter(([first]) => first === 'rbd' || first === 'rados')
     expect(commands.map(words => words.join(' '))).to.include('rbd perf image stats')
     expect(commands.filter(words => !isManagerCommand(words))).to.deep.equal([])

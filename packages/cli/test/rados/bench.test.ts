@@ -2,16 +2,22 @@ import { dirname } from 'node:path'
 import { run } from '@cephwire/cli'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
-import { short } from '../../src/rados/bench-report.js'
+import { formatDouble } from '../../src/rados/bench-report.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-describe('short()', () => {
-  it('prints six digits as C++ does', () => {
+describe('formatDouble()', () => {
+  it('formatDouble() prints six significant digits like a C++ ostream', () => {
     const numbers = [0, 40.49391, 0.002013921, 0.0000913, 1234567, 16, 1 / 3]
-    expect(numbers.map(short)).to.deep.equal([
-      ...['0', '40.4939', '0.00201392', '9.13e-05', '1.23457e+06', '16', '0.333333']
+    expect(numbers.map(formatDouble)).to.deep.equal([
+      '0',
+      '40.4939',
+      '0.00201392',
+      '9.13e-05',
+      '1.23457e+06',
+      '16',
+      '0.333333'
     ])
   })
 })
@@ -34,7 +40,7 @@ describe('cephwire rados bench', () => {
     return `${io.stdout.text()}${io.stderr.text()}= ${code}`
   }
 
-  it('writes, reads what it has written, and cleans up', async () => {
+  it('rados bench seq verifies the objects of bench write, and cleanup removes them', async () => {
     const written = await rados('bench 60 write -t 2 -b 100 -O 300 --max-objects 5 --no-cleanup')
     expect(written).to.match(/Total writes made: {6}15\n/)
     expect((await rados('ls')).match(/_object\d\n/g)).to.have.lengthOf(5)
@@ -49,7 +55,7 @@ describe('cephwire rados bench', () => {
     )
   })
 
-  it('writes to omaps and attributes, and with the time', async () => {
+  it('rados bench writes omap entries and xattrs, and prints timestamps with --show-time', async () => {
     const flags = '-b 100 --max-objects 1 --no-cleanup --no-hints --show-time'
     const written = await rados(`bench 60 write --write-omap --write-xattr ${flags}`)
     const time = '\\d{4}-\\d\\d-\\d\\dT[\\d:.]+[+-]\\d{4}'
@@ -62,13 +68,13 @@ describe('cephwire rados bench', () => {
     expect(await rados(`stat ${oid}`)).to.match(/, size 0\n= 0$/)
   })
 
-  it('reads omaps, and fails for objects with the wrong content', async () => {
+  it('rados bench seq reads omaps, and fails if an object has the wrong content', async () => {
     expect(await rados('bench 60 seq --omap --omap-read-max-return 1')).to.match(/reads made: +1\n.*= 0$/s)
     expect(await rados('bench 60 seq --omap --object')).to.match(/is not correct!\n.*\(5\).*\n= 1$/)
     expect(await rados('bench 60 seq --xattr')).to.equal('bench: --xattr is only for write\n= 1')
   })
 
-  it('writes again to the objects of the run before', async () => {
+  it('rados bench --reuse-bench overwrites the objects of the previous run', async () => {
     const again = await rados('bench 60 write --reuse-bench --object -b 7 --max-objects 1')
     expect(again)
       .to.match(/concurrent writes of 100 bytes/)
@@ -79,7 +85,7 @@ describe('cephwire rados bench', () => {
     )
   })
 
-  it('prints nothing but JSON when it is asked for that', async () => {
+  it('rados bench -f json prints only JSON on stdout', async () => {
     const io = fakeIo()
     const bench = (line: string): Promise<number> =>
       run(['rados', '-c', conf, '-p', 'data', '-f', 'json', ...line.split(' ')], io)
@@ -91,7 +97,7 @@ describe('cephwire rados bench', () => {
     expect(io.stderr.text()).to.include('Removed 3 objects')
   })
 
-  it('writes objects that are smaller than a usual piece, and cleans up only what is its own', async () => {
+  it("rados bench writes objects smaller than a block, and cleanup removes only this host's benchmark objects", async () => {
     expect(await rados('bench 60 write -O 100 --max-objects 3 --no-cleanup --run-name x')).to.match(
       /Write size: +100\n/
     )
@@ -99,7 +105,7 @@ describe('cephwire rados bench', () => {
     expect(await rados('cleanup --prefix prec')).to.match(
       /must begin with "benchmark_data"\nerror during cleanup: .*\n= 1$/
     )
-    // Without its notes, as after a crash.
+    // Removes the run metadata, as if the benchmark had crashed.
     await rados('rm x')
     expect(await rados('cleanup --prefix benchmark_data_another_host')).to.equal('= 0')
     expect(await rados('cleanup')).to.equal('Warning: using slow linear search\nRemoved 3 objects\n= 0')
@@ -107,7 +113,7 @@ describe('cephwire rados bench', () => {
     await rados('rm precious')
   })
 
-  it('cleans up in all namespaces', async () => {
+  it('rados cleanup --all removes benchmark objects from all namespaces', async () => {
     for (const namespace of ['one', 'two', 'two']) {
       await rados(`-N ${namespace} bench 60 write -b 100 --max-objects 2 --no-cleanup`)
       if (namespace === 'one') await rados('-N one rm benchmark_last_metadata')
@@ -116,7 +122,7 @@ describe('cephwire rados bench', () => {
     expect(await rados('ls --all')).to.equal('= 0')
   })
 
-  it('ends with its summary at ^C, and leaves nothing', async () => {
+  it('rados bench prints its summary and removes its objects on ^C', async () => {
     const stop = new AbortController()
     setTimeout(() => stop.abort(), 1500)
     expect(await rados('bench 0 write -b 100', stop.signal)).to.match(

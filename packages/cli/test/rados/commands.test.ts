@@ -11,7 +11,7 @@ import { tap } from '../support/tap.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { FakeIo } from '../support/io.js'
 
-type Ended = FakeIo & { readonly code: number }
+type Result = FakeIo & { readonly code: number }
 
 describe('cephwire rados', () => {
   const file = temporaryDirectory()
@@ -25,7 +25,7 @@ describe('cephwire rados', () => {
   })
   after(() => cluster.destroy())
 
-  const rados = async (line: string, init: Parameters<typeof fakeIo>[0] = {}): Promise<Ended> => {
+  const rados = async (line: string, init: Parameters<typeof fakeIo>[0] = {}): Promise<Result> => {
     const io = fakeIo(init)
     const code = await run(['rados', '-c', conf, '-p', 'data', ...line.split(' ')], io)
     return { ...io, code }
@@ -36,7 +36,7 @@ describe('cephwire rados', () => {
     return stdout.text()
   }
 
-  it('puts and gets files in pieces', async () => {
+  it('rados put, get and append transfer a file in multiple blocks', async () => {
     const content = randomBytes(100_001)
     await printed(`-b 4K put large ${file('in', content)}`)
     await printed(`-b 1000 get large ${file('out')}`)
@@ -46,9 +46,9 @@ describe('cephwire rados', () => {
     expect(await printed('stat large')).to.match(/^data\/large mtime \S+, size 200002\n$/)
   })
 
-  it('does nothing with a flag that the command would not obey, or with a word that was not UTF-8', async () => {
+  it('rados changes nothing if given an unsupported flag or an argument that is not UTF-8', async () => {
     await printed(`put kept ${file('kept', Buffer.from('as it was'))}`)
-    for (const [line, why] of [
+    for (const [line, reason] of [
       ['purge data --dry-run --yes-i-really-really-mean-it', 'purge does not take --dry-run'],
       ['purge data --yes-i-really-really-mean-it=false', 'takes no value'],
       ['purge data -N other --yes-i-really-really-mean-it', 'purge does not take --namespace'],
@@ -61,19 +61,19 @@ describe('cephwire rados', () => {
     ] as const) {
       const { code, stderr } = await rados(line)
       expect(code, line).to.equal(1)
-      expect(stderr.text(), line).to.include(why)
+      expect(stderr.text(), line).to.include(reason)
     }
     expect(await printed('get kept -')).to.equal('as it was')
     await printed('rm kept')
   })
 
-  it('writes the value of a key to stdout for the file -', async () => {
+  it('rados getomapval writes the raw value to stdout if FILE is -', async () => {
     await printed('setomapval keyed key value')
     expect(await printed('getomapval keyed key -')).to.equal('value')
     await printed('rm keyed')
   })
 
-  it('cleans up only the namespace that is named, also with --all', async () => {
+  it('rados cleanup with both -N and --all cleans only the named namespace', async () => {
     for (const space of ['mine', 'theirs']) await printed(`-N ${space} create benchmark_data_host_1_object0`)
     await rados('--all -N mine cleanup --prefix benchmark_data')
     expect([await printed('-N mine ls'), await printed('-N theirs ls')]).to.deep.equal([
@@ -83,7 +83,7 @@ describe('cephwire rados', () => {
     await printed('-N theirs rm benchmark_data_host_1_object0')
   })
 
-  it('reads from a snapshot by its number, and says where an object has data', async () => {
+  it('rados get reads from a snapshot by --snapid, and mapext lists the allocated extents', async () => {
     await rados('put then -', { stdin: Buffer.from('old') })
     expect(await printed('mksnap one')).to.equal('created pool data snap one\n')
     await rados('put then - --offset 4096', { stdin: Buffer.from('new') })
@@ -96,7 +96,7 @@ describe('cephwire rados', () => {
     await printed('rmsnap one')
   })
 
-  it('gets an object from an offset on', async () => {
+  it('rados get --offset reads from that offset to the end', async () => {
     await rados('put abc -', { stdin: Buffer.from('AAAABBBBCCCC') })
     expect(await printed('get abc - --offset 8')).to.equal('CCCC')
     await printed(`get abc ${file('rest')} --offset 4`)
@@ -105,33 +105,35 @@ describe('cephwire rados', () => {
 
   for (const [name, { args: usage }] of Object.entries(radosTable.commands)) {
     if (usage.endsWith('...')) continue
-    it(`has no use for another word: ${name} ${usage}`, async () => {
-      const places = usage.split(' ').filter(place => !/^(?:\[?--.*)?$/.test(place))
-      const { code, stderr } = await rados([name, ...places, 'left'].join(' '))
+    it(`"rados ${name} ${usage}" rejects an extra argument`, async () => {
+      const placeholders = usage.split(' ').filter(placeholder => !/^(?:\[?--.*)?$/.test(placeholder))
+      const { code, stderr } = await rados([name, ...placeholders, 'left'].join(' '))
       expect(code).to.equal(1)
-      expect(stderr.text()).to.include(`${name} has no use for "left"`).and.include(`usage: cephwire rados `)
+      expect(stderr.text())
+        .to.include(`${name} does not accept the extra argument "left"`)
+        .and.include(`usage: cephwire rados `)
     })
   }
 
-  it('refuses a block size that is no number', async () => {
+  it('rados rejects an invalid --block-size', async () => {
     const { code, stderr } = await rados('-b 4k get a -')
     expect([code, stderr.text()]).to.deep.equal([1, "Invalid value for block-size: '4k'\n"])
   })
 
-  it('stores no part of a value with blanks', async () => {
+  it('rados setxattr stores nothing if an unquoted value is split into two arguments', async () => {
     await printed('create words')
     expect((await rados('setxattr words name two words')).code).to.equal(1)
     expect(await printed('listxattr words')).to.equal('')
     await printed('rm words')
   })
 
-  it('takes what scripts write out of habit', async () => {
+  it('rados accepts "ls -" and "rm --force-full", which scripts commonly use', async () => {
     await printed('create habit')
     expect(await printed('ls -')).to.equal(await printed('ls'))
     await printed('rm habit --force-full')
   })
 
-  it('replaces an object by an empty one, or writes into it', async () => {
+  it('rados put replaces an object, or overwrites part of it with --offset, also with empty input', async () => {
     await rados('put b -', { stdin: Buffer.from('a long content') })
     await rados('put b - --offset 3', { stdin: Buffer.from('hello') })
     expect(await printed('get b -')).to.equal('a lhelloontent')
@@ -145,25 +147,25 @@ describe('cephwire rados', () => {
     expect(readFileSync(file('empty-too'), 'utf8')).to.equal('')
   })
 
-  it('leaves no file for an object that does not exist', async () => {
+  it('rados get creates no file if the object does not exist', async () => {
     const { code, stderr } = await rados(`get nothing ${file('none')}`)
     expect([code, stderr.text()]).to.deep.equal([1, 'error getting data/nothing: (2) No such file or directory\n'])
     expect(existsSync(file('none'))).to.equal(false)
   })
 
-  it('says which file cannot be read', async () => {
+  it('rados put names the input file that it cannot read', async () => {
     const { code, stderr } = await rados('put a /no/such/file')
     expect(code).to.equal(1)
     expect(stderr.text()).to.equal('error reading input file /no/such/file: (2) No such file or directory\n')
   })
 
-  it('works behind flags, and takes flags from CEPH_ARGS', async () => {
+  it('rados can follow its flags, and reads flags from CEPH_ARGS', async () => {
     const io = fakeIo({ env: { CEPH_ARGS: '-p nopool --all' } })
     expect(await run(['-c', conf, '-p', 'data', 'rados', 'ls'], io)).to.equal(0)
     expect(io.stdout.text()).to.include('\tlarge\n')
   })
 
-  it('watches until ^C, and answers who notifies', async () => {
+  it('rados watch prints and acknowledges notifications until ^C', async () => {
     await printed('create bell')
     const stop = new AbortController()
     const io = fakeIo({ signal: stop.signal })
@@ -180,13 +182,13 @@ describe('cephwire rados', () => {
     expect(await printed('listwatchers bell')).to.equal('')
   })
 
-  it('escapes names on a terminal', async () => {
+  it('rados ls escapes control characters in object names on a terminal', async () => {
     await rados('-N odd create \u001b[2J')
     const { stdout } = await rados('-N odd ls', { isTTY: true })
     expect(stdout.text()).to.equal('\\u{1b}[2J\n')
   })
 
-  it('says why an operation is not done', async () => {
+  it('rados names the unresponsive OSD when an op times out', async () => {
     for (const osd of cluster.osds) osd.faults = { silent: true }
     const { code, stderr } = await rados('--rados-osd-op-timeout 1 stat large')
     for (const osd of cluster.osds) osd.faults = {}
@@ -194,7 +196,7 @@ describe('cephwire rados', () => {
     expect(stderr.text()).to.match(/ \(110\) Connection timed out: osd\.\d has not replied\n$/)
   })
 
-  it('purges a pool only if that is meant', async () => {
+  it('rados purge requires --yes-i-really-really-mean-it', async () => {
     const refused = await rados('purge data')
     expect(refused.code).to.equal(1)
     expect(refused.stderr.text()).to.include('--yes-i-really-really-mean-it')
@@ -202,13 +204,13 @@ describe('cephwire rados', () => {
     expect(await printed('ls --all')).to.equal('')
   })
 
-  const mistakes: readonly (readonly [line: string, says: RegExp])[] = [
-    ['get a', /^get needs more words\nusage: cephwire rados -p POOL get OBJECT FILE\n$/],
+  const errors: readonly (readonly [line: string, expected: RegExp])[] = [
+    ['get a', /^get needs more arguments\nusage: cephwire rados -p POOL get OBJECT FILE\n$/],
     ['nonsense', /^unrecognized command nonsense; -h or --help for usage\n$/],
-    ['ls --alll', /^rados: there is no flag --alll\n$/],
+    ['ls --alll', /^rados: unknown flag --alll\n$/],
     ['-f yaml ls', /takes plain, json, json-pretty, xml or xml-pretty\n$/],
     ['stat --obj-name-file /no/file', /^error reading \/no\/file: ENOENT/],
-    ['stat --obj-name-file /dev/zero', /longer than 64 MiB\n$/],
+    ['stat --obj-name-file /dev/zero', /larger than 64 MiB\n$/],
     ['ls -o /no/file', /^error listing data into \/no\/file: \(2\)/],
     ['df -o /no/file', /^rados: df does not take --output; see "cephwire rados df --help"\n$/],
     ['bench 1 write -o /no/file', /--output needs --format\n$/],
@@ -220,15 +222,15 @@ describe('cephwire rados', () => {
     ['list-inconsistent-pg nopool', /^pool "nopool" not found\n$/],
     ['-p nopool ls', /^error opening pool nopool: \(2\) No such file or directory\n$/]
   ]
-  for (const [line, says] of mistakes) {
-    it(`exits with 1 for ${line}`, async () => {
+  for (const [line, expected] of errors) {
+    it(`"rados ${line}" prints an error and exits with 1`, async () => {
       const { code, stderr } = await rados(line)
       expect(code).to.equal(1)
-      expect(stderr.text()).to.match(says)
+      expect(stderr.text()).to.match(expected)
     })
   }
 
-  it('needs a pool for most commands, and none for its help', async () => {
+  it('rados ls requires a pool, but rados --help does not', async () => {
     const io = fakeIo()
     expect(await run(['rados', '-c', conf, 'ls'], io)).to.equal(1)
     expect(io.stderr.text()).to.match(/^ls needs a pool\nusage: cephwire rados -p POOL ls \[-\]\n$/)

@@ -7,10 +7,10 @@ import { connect } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { Readable } from 'node:stream'
-import { BytesIn } from '../../src/bytes-in.js'
+import { ByteReader } from '../../src/byte-reader.js'
 import {
   SectionType,
-  beginning,
+  superHeader,
   dataCodec,
   entriesCodec,
   objectBeginCodec,
@@ -60,7 +60,7 @@ describe('cephwire rados export and import', () => {
   })
   after(() => cluster.destroy())
 
-  it('makes another pool the same', async () => {
+  it('rados export followed by import reproduces a pool exactly', async () => {
     const exported = await rados('full', 'export')
     const imported = await rados('empty', 'import -', exported.out)
     expect([exported.errors, imported.code, imported.errors]).to.deep.equal(['', 0, ''])
@@ -72,43 +72,45 @@ describe('cephwire rados export and import', () => {
     expect(readFileSync(file('again')).equals(exported.out)).to.equal(true)
   })
 
-  it('keeps objects with --no-overwrite, changes nothing with --dry-run, and replaces them otherwise', async () => {
+  it('rados import replaces existing objects, except with --no-overwrite or --dry-run', async () => {
     const { out } = await rados('small', 'export')
     writeFileSync(file('small'), out)
     const name = '#-9223372036854775808:00000000:::a:head#\n'
-    const says = async (flags: string): Promise<string> => {
+    const importLog = async (flags: string): Promise<string> => {
       const { code, text, errors } = await rados('small', `import ${flags}${file('small')}`)
       expect([code, errors]).to.deep.equal([0, ''])
       return text.replace('Importing pool\n', '')
     }
     await rados('small', 'put a -', Buffer.from('a longer one'))
     await rados('small', 'setxattr a other value')
-    expect(await says('--dry-run ')).to.equal(`***Overwrite*** ${name}`)
-    expect(await says('--dry-run --no-overwrite ')).to.equal(`Skipping existing ${name}`)
-    expect(await says('--no-overwrite ')).to.equal(`Skipping existing ${name}`)
+    expect(await importLog('--dry-run ')).to.equal(`***Overwrite*** ${name}`)
+    expect(await importLog('--dry-run --no-overwrite ')).to.equal(`Skipping existing ${name}`)
+    expect(await importLog('--no-overwrite ')).to.equal(`Skipping existing ${name}`)
     expect((await rados('small', 'get a -')).text).to.equal('a longer one')
-    expect(await says('')).to.equal(`***Overwrite*** ${name}`)
+    expect(await importLog('')).to.equal(`***Overwrite*** ${name}`)
     expect((await rados('small', 'export')).out.equals(out)).to.equal(true)
   })
 
-  it('reads a placement group of ceph-objectstore-tool, but only what is there now', async () => {
+  it('rados import reads a PG exported by ceph-objectstore-tool and skips its snapshot clones', async () => {
     const pg = (shard: number): Uint8Array => {
       const begin = encode(pgBeginCodec, { pgid: { pool: 7n, seed: 26 }, more: Uint8Array.of(1, 2, 3, shard) })
       const object = { key: '', oid: 'p', hash: 1, max: false, nspace: '', pool: 7n }
       const beginOf = (snap: bigint): Uint8Array =>
         encode(objectBeginCodec, { object: { ...object, snap }, generation: 2n ** 64n - 1n, shard: -1 })
       const data = encode(dataCodec, { offset: 0n, len: 3n, data: Buffer.from('now') })
-      const notes = [['_', 'x'] as const, ['snapset', 'x'] as const, ['_mine', 'y'] as const]
-      const entries = new Map(notes.map(([name, value]) => [name, Buffer.from(value)]))
+      const xattrs = [['_', 'x'] as const, ['snapset', 'x'] as const, ['_mine', 'y'] as const]
+      const entries = new Map(xattrs.map(([name, value]) => [name, Buffer.from(value)]))
       return Buffer.concat([
-        ...[beginning(), ...section(SectionType.PgBegin, begin)],
-        ...[
-          ...section(SectionType.PgMetadata, Buffer.alloc(3_000_000)),
-          ...section(SectionType.ObjectBegin, beginOf(4n))
-        ],
-        ...[...section(SectionType.ObjectEnd), ...section(SectionType.ObjectBegin, beginOf(2n ** 64n - 2n))],
-        ...[...section(SectionType.Data, data), ...section(SectionType.Attrs, encode(entriesCodec, { entries }))],
-        ...[...section(SectionType.ObjectEnd), ...section(SectionType.PgEnd)]
+        superHeader(),
+        ...section(SectionType.PgBegin, begin),
+        ...section(SectionType.PgMetadata, Buffer.alloc(3_000_000)),
+        ...section(SectionType.ObjectBegin, beginOf(4n)),
+        ...section(SectionType.ObjectEnd),
+        ...section(SectionType.ObjectBegin, beginOf(2n ** 64n - 2n)),
+        ...section(SectionType.Data, data),
+        ...section(SectionType.Attrs, encode(entriesCodec, { entries })),
+        ...section(SectionType.ObjectEnd),
+        ...section(SectionType.PgEnd)
       ])
     }
     expect(await rados('empty', 'import -', pg(0xff))).to.include({
@@ -122,7 +124,7 @@ describe('cephwire rados export and import', () => {
     )
   })
 
-  it('ends with one error when an OSD does not answer', async () => {
+  it('rados export fails with one error line if an OSD does not reply', async () => {
     for (const osd of cluster.osds) osd.faults = { silent: true }
     const { code, errors } = await rados('full', `--rados-osd-op-timeout 1 export ${file('none')}`)
     for (const osd of cluster.osds) osd.faults = {}
@@ -130,10 +132,12 @@ describe('cephwire rados export and import', () => {
     expect(errors).to.match(/^error from export: \(110\) Connection timed out.*\n$/)
   })
 
-  it('says where a file is broken, wherever it ends', async () => {
+  it('sectionsOf() throws FileError for an export file truncated at any byte', async () => {
     const { out } = await rados('small', 'export')
     const read = async (bytes: Uint8Array): Promise<void> => {
-      for await (const { type } of sectionsOf(new BytesIn(Readable.from([bytes], { objectMode: true }), 'a section'))) {
+      for await (const { type } of sectionsOf(
+        new ByteReader(Readable.from([bytes], { objectMode: true }), 'a section')
+      )) {
         if (type === SectionType.PoolEnd) return
       }
     }
@@ -144,20 +148,24 @@ describe('cephwire rados export and import', () => {
     }
   })
 
-  const breaks: readonly (readonly [what: string, change: (file: Buffer) => Uint8Array, says: RegExp])[] = [
-    ['another file', () => Buffer.from('#!/bin/sh\necho hello'), /it is no file of rados export/],
-    ['a later format', file => Buffer.concat([file.subarray(0, 4), Buffer.from([3]), file.subarray(5)]), /version 3/],
-    ['half a file', file => file.subarray(0, file.length / 2), /it ends/],
-    ['a section without its end', file => Buffer.from(file).fill(1, file.length - 24, file.length - 18), /it|section/]
+  const corruptions: readonly (readonly [what: string, change: (file: Buffer) => Uint8Array, expected: RegExp])[] = [
+    ['a file of another type', () => Buffer.from('#!/bin/sh\necho hello'), /not a rados export file/],
+    [
+      'a newer format version',
+      file => Buffer.concat([file.subarray(0, 4), Buffer.from([3]), file.subarray(5)]),
+      /version 3/
+    ],
+    ['a truncated file', file => file.subarray(0, file.length / 2), /unexpected end of file/],
+    ['a corrupt section footer', file => Buffer.from(file).fill(1, file.length - 24, file.length - 18), /it|section/]
   ]
-  for (const [what, change, says] of breaks) {
-    it(`refuses ${what} with one line`, async () => {
+  for (const [what, change, expected] of corruptions) {
+    it(`rados import rejects ${what} with one error line`, async () => {
       const { out } = await rados('small', 'export')
       const { code, errors } = await rados('empty', 'import -', change(out))
       expect(code).to.equal(1)
       expect(errors)
         .to.match(/^error from import: stdin: .*\n$/)
-        .and.match(says)
+        .and.match(expected)
     })
   }
 })

@@ -3,7 +3,7 @@ import { hexdump } from '../../src/rados/hexdump.js'
 
 const zeros = '00 00 00 00 00 00 00 00  00 00 00 00 00 00 00 00  |................|'
 
-/** What `rados getomapval` of 16.2.15 prints. */
+/** Inputs, with the hex dumps that `rados getomapval` of Ceph 16.2.15 prints for them. */
 const printed: readonly (readonly [content: string, lines: readonly string[]])[] = [
   ['', []],
   ['head', ['00000000  68 65 61 64                                       |head|', '00000004']],
@@ -33,7 +33,7 @@ const printed: readonly (readonly [content: string, lines: readonly string[]])[]
 
 describe('hexdump()', () => {
   for (const [content, lines] of printed) {
-    it(`prints ${content.length} bytes as Ceph does`, () => {
+    it(`hexdump() formats ${content.length} bytes exactly like Ceph`, () => {
       expect(hexdump(Buffer.from(content)).split('\n').slice(0, -1)).to.deep.equal(lines)
     })
   }

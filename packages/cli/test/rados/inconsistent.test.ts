@@ -19,7 +19,9 @@ const objectInfo = encode(objectInfoCodec, {
 })
 const snapSet = Buffer.from(
   encode(snapSetCodec, {
-    ...{ seq: 2n, clones: [1n, 2n], cloneSize: new Map([[1n, 5n]]) },
+    seq: 2n,
+    clones: [1n, 2n],
+    cloneSize: new Map([[1n, 5n]]),
     cloneOverlap: new Map([[1n, [{ offset: 0n, length: 3n }]]]),
     cloneSnaps: new Map([[1n, [1n]]])
   })
@@ -29,10 +31,16 @@ const clones = [
   { snap: 2, size: '????', overlap: '????' }
 ]
 
-const place = { oid: 'a', namespace: 'ns', locator: '', snapshot: undefined }
+const objectRef = { oid: 'a', namespace: 'ns', locator: '', snapshot: undefined }
 const shard = {
-  ...{ osd: 1, shard: 2, isPrimary: true, isSelected: true, errors: [] },
-  ...{ size: 6, omapDigest: undefined, dataDigest: 42 },
+  osd: 1,
+  shard: 2,
+  isPrimary: true,
+  isSelected: true,
+  errors: [],
+  size: 6,
+  omapDigest: undefined,
+  dataDigest: 42,
   attributes: new Map<string, Buffer>([
     ['_', Buffer.from(objectInfo)],
     ['_colour', Buffer.from('red')],
@@ -41,7 +49,7 @@ const shard = {
     ['snapset', snapSet]
   ])
 } as const
-const object: InconsistentObject = { ...place, version: 4n, errors: [], shardErrors: [], shards: [shard] }
+const object: InconsistentObject = { ...objectRef, version: 4n, errors: [], shardErrors: [], shards: [shard] }
 
 const jsonOf = (value: object): unknown =>
   JSON.parse(JSON.stringify(value, (_, each: unknown) => (typeof each === 'bigint' ? Number(each) : each)))
@@ -49,7 +57,7 @@ const shardsOf = (more: Partial<InconsistentObject>): readonly object[] =>
   (jsonOf(objectToJson({ ...object, ...more })) as { readonly shards: readonly object[] }).shards
 
 describe('cephwire rados list-inconsistent-obj', () => {
-  it('says what the selected copy knows of the object', () => {
+  it('list-inconsistent-obj prints the object info of the authoritative shard', () => {
     expect(jsonOf(objectToJson(object))).to.deep.include({
       object: { name: 'a', nspace: 'ns', locator: '', snap: 'head', version: 4 }
     })
@@ -67,7 +75,7 @@ describe('cephwire rados list-inconsistent-obj', () => {
     })
   })
 
-  it('shows of a copy only what differs', () => {
+  it('list-inconsistent-obj prints only the attributes of a shard that are inconsistent', () => {
     const plain = { osd: 1, primary: true, shard: 2, errors: [], size: 6, data_digest: '0x0000002a' }
     expect(shardsOf({})).to.deep.equal([plain])
     expect(shardsOf({ errors: ['attr_value_mismatch'] })).to.deep.equal([
@@ -94,7 +102,7 @@ describe('cephwire rados list-inconsistent-obj', () => {
     ])
   })
 
-  it('shows of a copy that is missing nothing else, and what is corrupted as it is', () => {
+  it('list-inconsistent-obj prints only the errors of a missing shard, and corrupted attributes as raw text', () => {
     const missing = { ...shard, errors: ['missing'] } as const
     expect(shardsOf({ shards: [missing] })).to.deep.equal([{ osd: 1, primary: true, shard: 2, errors: ['missing'] }])
     const corrupted = { ...shard, errors: ['snapset_corrupted'], attributes: new Map([['snapset', Buffer.from('x')]]) }
@@ -105,8 +113,8 @@ describe('cephwire rados list-inconsistent-obj', () => {
 })
 
 describe('cephwire rados list-inconsistent-snapset', () => {
-  it('says which snapshots are missing or too many', () => {
-    const found = { ...place, snapSet, extra: [3n], missing: [1n] }
+  it('list-inconsistent-snapset prints the missing and the extra clones', () => {
+    const found = { ...objectRef, snapSet, extra: [3n], missing: [1n] }
     const id = { name: 'a', nspace: 'ns', locator: '', snap: 'head' }
     expect(jsonOf(snapSetErrorsToJson({ ...found, errors: ['extra_clones', 'clone_missing'] }))).to.deep.equal({
       ...id,

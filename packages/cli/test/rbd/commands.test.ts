@@ -14,8 +14,8 @@ import type { FakeIo } from '../support/io.js'
 const OBJECT = 2 ** 22
 const SIZE = 3 * OBJECT + 100
 
-/** What the class `rbd` says of the only image: `disk`, without snapshots. */
-const answers: Readonly<Record<string, Uint8Array>> = {
+/** Canned replies of the `rbd` object class for a single image, `disk`, without snapshots. */
+const replies: Readonly<Record<string, Uint8Array>> = {
   dir_list: encode(map(string, string), new Map([['disk', 'a1']])),
   get_id: encode(string, 'a1'),
   get_size: encode(record({ order: u8, size: u64 }), { order: 22, size: BigInt(SIZE) }),
@@ -24,12 +24,19 @@ const answers: Readonly<Record<string, Uint8Array>> = {
   get_snapcontext: encode(record({ seq: u64, snaps: list(u64) }), { seq: 0n, snaps: [] }),
   get_data_pool: encode(s64, -1n),
   parent_get: encode(versioned({ v: 1, compat: 1 }, { pool: s64, namespace: string, image: string, snapshot: u64 }), {
-    ...{ pool: -1n, namespace: '', image: '', snapshot: 0n }
+    pool: -1n,
+    namespace: '',
+    image: '',
+    snapshot: 0n
   }),
   parent_overlap_get: encode(bool, false),
-  // In the trash, and not being removed: methods of a test OSD cannot say ENOENT.
+  // Reports the image as in the trash but not being removed, because these stub methods cannot return ENOENT.
   trash_get: encode(versioned({ v: 2, compat: 1 }, { source: u8, name: string, deleted: u64, until: u64, state: u8 }), {
-    ...{ source: 0, name: 'disk', deleted: 0n, until: 0n, state: 0 }
+    source: 0,
+    name: 'disk',
+    deleted: 0n,
+    until: 0n,
+    state: 0
   })
 }
 
@@ -50,7 +57,7 @@ describe('cephwire rbd without Ceph', () => {
   before(async () => {
     cluster = await createTestMonitor({ osds: 1 })
     cluster.state.osdmap.addPool('rbd', { pgNum: 4 })
-    for (const [method, output] of Object.entries(answers)) {
+    for (const [method, output] of Object.entries(replies)) {
       cluster.objectClasses.set(`rbd.${method}`, () => ({ output }))
     }
     conf = await cluster.writeConf(folder)
@@ -63,7 +70,7 @@ describe('cephwire rbd without Ceph', () => {
   })
   after(() => cluster.destroy())
 
-  it('exports into a file without room for zeros, and never over another file', async () => {
+  it('rbd export writes a sparse file and never overwrites an existing one', async () => {
     const exported = await rbd(`export disk ${file('disk')}`)
     expect([exported.code, exported.stderr.text()]).to.deep.equal([0, ''])
     expect(readFileSync(file('disk')).equals(content)).to.equal(true)
@@ -72,12 +79,12 @@ describe('cephwire rbd without Ceph', () => {
     expect([again.code, again.stderr.text()]).to.deep.equal([17, 'rbd: export error: (17) File exists\n'])
   })
 
-  it('does not replace a dangling symbolic link with an export', async () => {
+  it('rbd export does not replace a dangling symbolic link', async () => {
     symlinkSync(file('unmounted'), file('link'))
     expect((await rbd(`export disk ${file('link')}`)).code).to.equal(17)
   })
 
-  it('says on a terminal how far it is', async () => {
+  it('rbd export shows its progress on a terminal, except with --no-progress', async () => {
     const { code, stderr } = await rbd(`export disk ${file('shown')}`, { isTTY: true })
     expect(code).to.equal(0)
     const shown = [33, 66, 99, 100].map(percent => `\rExporting image: ${percent}% complete...`)
@@ -92,15 +99,15 @@ describe('cephwire rbd without Ceph', () => {
   })
 
   for (const command of ['export', 'export-diff']) {
-    it(`leaves no file when ${command} fails, or is interrupted`, async () => {
+    it(`rbd ${command} leaves no file behind if it fails or is interrupted`, async () => {
       const before = readdirSync(folder)
       const stop = new AbortController()
-      // The header can be read, and no data.
+      // The OSD serves the image header, and then stops replying before any data is read.
       const [osd] = cluster.osds
-      const size = answers['get_size']!
+      const size = replies['get_size']!
       cluster.objectClasses.set('rbd.parent_overlap_get', () => {
         osd!.faults = { silent: true }
-        return { output: answers['parent_overlap_get']! }
+        return { output: replies['parent_overlap_get']! }
       })
       cluster.objectClasses.set('rbd.get_size', () => ({ output: size }))
       try {
@@ -113,22 +120,22 @@ describe('cephwire rbd without Ceph', () => {
         expect((await interrupted).code).to.equal(4)
       } finally {
         osd!.faults = {}
-        cluster.objectClasses.set('rbd.parent_overlap_get', () => ({ output: answers['parent_overlap_get']! }))
+        cluster.objectClasses.set('rbd.parent_overlap_get', () => ({ output: replies['parent_overlap_get']! }))
       }
       expect(readdirSync(folder)).to.deep.equal(before)
     })
   }
 
-  it('is found behind flags, and takes flags from CEPH_ARGS', async () => {
+  it('rbd can follow its flags, and reads flags from CEPH_ARGS', async () => {
     const io = fakeIo({ env: { CEPH_ARGS: '--format json' } })
     expect(await run(['-c', conf, '-p', 'rbd', 'rbd', 'ls'], io)).to.equal(0)
     expect(io.stdout.text()).to.equal('["disk"]\n')
   })
 
-  it('takes rbd_default_pool from the command line, then ceph.conf, then the monitors', async () => {
-    const poolOf = async (...words: readonly string[]): Promise<string | undefined> => {
+  it('rbd reads rbd_default_pool from the command line, then ceph.conf, then the monitors', async () => {
+    const poolOf = async (...args: readonly string[]): Promise<string | undefined> => {
       const io = fakeIo()
-      await run(['rbd', ...words], io)
+      await run(['rbd', ...args], io)
       return /error opening pool '(.*)'/.exec(io.stderr.text())?.[1]
     }
     const other = file('other.conf')
@@ -146,15 +153,15 @@ describe('cephwire rbd without Ceph', () => {
     }
   })
 
-  it('prints its help, also without a command', async () => {
-    for (const words of [['--help'], [], ['ls', '-h']]) {
+  it('rbd prints its help for --help, or if no command is given', async () => {
+    for (const args of [['--help'], [], ['ls', '-h']]) {
       const io = fakeIo()
-      expect(await run(['rbd', ...words], io)).to.equal(0)
+      expect(await run(['rbd', ...args], io)).to.equal(0)
       expect(io.stdout.text()).to.match(/^usage: cephwire rbd /)
     }
   })
 
-  const mistakes: readonly (readonly [line: string, code: number, says: string])[] = [
+  const errors: readonly (readonly [line: string, code: number, expected: string])[] = [
     ['nonsense', 1, 'unrecognized command nonsense; -h or --help for usage'],
     ['info', 22, 'rbd: image name was not specified'],
     ['info disk@', 22, "rbd: invalid spec 'disk@'"],
@@ -165,22 +172,46 @@ describe('cephwire rbd without Ceph', () => {
     [
       'create a -s 1 --rbd-default-features 1',
       1,
-      'rbd: cephwire does not follow rbd_default_features: use --image-feature'
+      'rbd: cephwire does not support rbd_default_features: use --image-feature'
     ],
     [
       'clone a@s b --rbd_default_data_pool=ec',
       1,
-      'rbd: cephwire does not follow rbd_default_data_pool: use --data-pool'
+      'rbd: cephwire does not support rbd_default_data_pool: use --data-pool'
     ],
+    [
+      'create a -s 1 --image-format 1',
+      1,
+      'rbd: image format 1 is deprecated and not supported by cephwire; use --image-format 2'
+    ],
+    ['create a -s 1 --image-format 3', 1, "rbd: the argument for option '--image-format' is invalid"],
     ['export disk', 22, 'rbd: path was not specified'],
     ['export disk - --export-format 3', 1, "rbd: the argument for option '--export-format' is invalid"],
     ['status disk@one', 22, "rbd: snapshot name specified for a command that doesn't use it"]
   ]
-  for (const [line, code, says] of mistakes) {
-    it(`exits with ${code} for ${line}, before it connects`, async () => {
+  for (const [line, code, expected] of errors) {
+    it(`"rbd ${line}" exits with ${code} before connecting`, async () => {
       const io = fakeIo()
       expect(await run(['rbd', '-m', '127.0.0.1:1', ...line.split(' ')], io)).to.equal(code)
-      expect(io.stderr.text()).to.equal(`${says}\n`)
+      expect(io.stderr.text()).to.equal(`${expected}\n`)
     })
   }
+})
+
+describe('cephwire rbd create', () => {
+  const file = temporaryDirectory()
+
+  it('rbd create --image-format 2 creates a format 2 image', async () => {
+    const cluster = await createTestMonitor({ osds: 1 })
+    try {
+      cluster.state.osdmap.addPool('rbd', { pgNum: 1 })
+      const rbd = ['rbd', '-c', await cluster.writeConf(file('cluster'))]
+      const io = fakeIo()
+      expect(await run([...rbd, 'create', 'disk', '-s', '4M', '--image-format', '2'], io), io.stderr.text()).to.equal(0)
+      expect(await run([...rbd, 'info', 'disk'], io), io.stderr.text()).to.equal(0)
+      expect(io.stdout.text()).to.include('\tformat: 2\n')
+    } finally {
+      await cluster.destroy()
+    }
+  })
 })

@@ -2,7 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** A directory that is removed after the suite. */
+/**
+ * Creates a temporary directory for a suite. Returns a function that resolves a file name in it and optionally writes
+ * the file.
+ */
 export function temporaryDirectory(): (name: string, content?: string | Uint8Array) => string {
   const directory = mkdtempSync(join(tmpdir(), 'cephwire-cli-'))
   after(() => rmSync(directory, { recursive: true, force: true }))

@@ -1,6 +1,6 @@
 import type { Io, Output } from '@cephwire/cli'
 
-/** A process that is none: what a command line reads and writes. */
+/** An in-memory Io that records stdout and stderr. */
 export interface FakeIo extends Io {
   readonly stdout: Output & { readonly text: () => string; readonly bytes: () => Buffer }
   readonly stderr: Output & { readonly text: () => string; readonly bytes: () => Buffer }

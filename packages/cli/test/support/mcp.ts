@@ -5,30 +5,33 @@ import { run } from '@cephwire/cli'
 import { fakeIo } from './io.js'
 import type { ClientOptions, JSONRPCMessage, Transport } from '@modelcontextprotocol/client'
 
-/** What a tool has answered. */
-export interface Told {
+/** Result of an MCP tool call. */
+export interface ToolResult {
   readonly text: string
   readonly isError: boolean
 }
 
-/** An assistant that uses `cephwire mcp`. */
+/** An MCP client that stands in for an AI assistant using `cephwire mcp`. */
 export class Assistant {
   readonly client: Client
   readonly #transport: Transport
-  /** Everything that the tools have answered. */
-  said = ''
+  /** Concatenated JSON of all tool results so far. */
+  transcript = ''
 
   constructor(transport: Transport, options?: ClientOptions) {
     this.#transport = transport
     this.client = new Client({ name: 'test', version: '1' }, options)
   }
 
-  /** @param args the flags before `mcp` */
+  /**
+   * Starts `cephwire mcp` in this process and connects to it.
+   * @param args the flags that precede `mcp`
+   */
   static async start(args: readonly string[], options?: ClientOptions): Promise<Assistant> {
-    return new Assistant(new ServerHere([...args, 'mcp']), options).connect()
+    return new Assistant(new InProcessTransport([...args, 'mcp']), options).connect()
   }
 
-  /** The same with the server in a process of its own. */
+  /** Starts `cephwire mcp` in a child process and connects to it. */
   static async spawn(args: readonly string[]): Promise<Assistant> {
     const node = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript']
     const main = new URL('../../src/main.ts', import.meta.url).pathname
@@ -41,9 +44,9 @@ export class Assistant {
     return this
   }
 
-  async call(name: string, args: Record<string, unknown> = {}): Promise<Told> {
+  async call(name: string, args: Record<string, unknown> = {}): Promise<ToolResult> {
     const result = await this.client.callTool({ name, arguments: args })
-    this.said += JSON.stringify(result)
+    this.transcript += JSON.stringify(result)
     const text = result.content.map(part => (part.type === 'text' ? part.text : '')).join('')
     return { text, isError: result.isError === true }
   }
@@ -53,8 +56,8 @@ export class Assistant {
   }
 }
 
-/** The server in this process, behind pipes. Anything but the protocol on its stdout is an error. */
-class ServerHere implements Transport {
+/** MCP transport that runs the server in this process. Any non-protocol output on its stdout is an error. */
+class InProcessTransport implements Transport {
   onmessage?: (message: JSONRPCMessage) => void
   onclose?: () => void
   readonly #args: readonly string[]

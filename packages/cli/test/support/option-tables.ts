@@ -4,7 +4,7 @@ import type { OptionKind } from '@cephwire/internal'
 const internal = <T>(path: string): Promise<T> =>
   import(new URL(`../../../${path}`, import.meta.url).href) as Promise<T>
 
-/** Flags that parseCephArgs() accepts under another name than that of their option. */
+/** Flag aliases that parseCephArgs() accepts, mapped to their option names. */
 export const { aliases } = await internal<{ aliases: Readonly<Record<string, string>> }>(
   'mon-client/src/config/ceph-args.ts'
 )

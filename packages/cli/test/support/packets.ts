@@ -1,15 +1,15 @@
-/** Packets and captures made by hand, from the same documents as src/pcap and with none of its code. */
+// Hand-built packets and captures. They follow the same specifications as src/pcap, but share none of its code.
 
 export type Side = 'client' | 'server'
 
 /** One packet of a connection from 10.0.0.1:50000 to 10.0.0.2:3300, or the same over IPv6. */
 export interface PacketInit {
   readonly from: Side
-  /** Bytes from the first one of this side. */
+  /** Offset of the payload in the sender's byte stream. */
   readonly at?: number
   readonly payload?: Uint8Array
   readonly flags?: number
-  /** How much of the other side has arrived. */
+  /** Number of the peer's bytes that this packet acknowledges. */
   readonly ack?: number
 }
 
@@ -26,7 +26,7 @@ const linkTypes: Readonly<Record<Link, number>> = {
   sll2: 276
 }
 
-/** First sequence numbers: the client's begins again at 0 after some bytes. */
+/** Initial TCP sequence numbers. The client's is chosen to wrap around after a few bytes. */
 const initial = { client: 0xffffffc0, server: 7000 } as const
 
 const u16 = (value: number): Buffer => Buffer.from([value >> 8, value & 0xff])
@@ -40,8 +40,12 @@ export function packet(init: PacketInit, link: Link = 'ethernet', version: 4 | 6
   const ports = { client: u16(50000), server: u16(3300) }
   const syn = (flags & Flags.Syn) !== 0
   const tcp = Buffer.concat([
-    ...[ports[from], ports[to], u32((initial[from] + (syn ? 0 : 1 + at)) >>> 0)],
-    ...[u32(flags === Flags.Syn ? 0 : (initial[to] + 1 + ack) >>> 0), Buffer.from([0x60, flags]), zeros(6)],
+    ports[from],
+    ports[to],
+    u32((initial[from] + (syn ? 0 : 1 + at)) >>> 0),
+    u32(flags === Flags.Syn ? 0 : (initial[to] + 1 + ack) >>> 0),
+    Buffer.from([0x60, flags]),
+    zeros(6),
     // Four bytes of options.
     Buffer.from([1, 1, 1, 0])
   ])
@@ -62,7 +66,7 @@ function ipv4(from: Side, length: number): Buffer {
   ])
 }
 
-/** With a header of options in between. */
+/** Builds an IPv6 header, followed by a hop-by-hop options header. */
 function ipv6(from: Side, length: number): Buffer {
   const host = (last: number): Buffer => Buffer.concat([Buffer.from([0xfd]), zeros(14), Buffer.from([last])])
   const [source, destination] = from === 'client' ? [host(1), host(2)] : [host(2), host(1)]
@@ -94,11 +98,11 @@ export interface CaptureInit {
   readonly link?: Link
   readonly order?: 'little' | 'big'
   readonly nanoseconds?: boolean
-  /** Bytes of a packet that are kept. */
+  /** Snapshot length: the maximum number of bytes captured per packet. */
   readonly snapLen?: number
 }
 
-/** Packets 1.5 ms apart, as libpcap writes them. */
+/** Builds a pcap file in libpcap's format, with packets 1.5 ms apart. */
 export function pcapOf(packets: readonly Uint8Array[], init: CaptureInit = {}): Buffer {
   const { link = 'ethernet', order = 'little', nanoseconds = false, snapLen = 262144 } = init
   const n32 = words32(order)
@@ -112,7 +116,7 @@ export function pcapOf(packets: readonly Uint8Array[], init: CaptureInit = {}): 
   return Buffer.concat([...head, ...records])
 }
 
-/** The same as pcapng: an interface with times in nanoseconds, and a block that nobody knows. */
+/** Builds a pcapng file with nanosecond timestamps and one block of an unknown type. */
 export function pcapngOf(
   packets: readonly Uint8Array[],
   { link = 'ethernet', order = 'little' }: CaptureInit = {}

@@ -5,8 +5,8 @@ import { writeHeapSnapshot } from 'node:v8'
 import type { KeyObject } from 'node:crypto'
 
 /*
-  Loaded into a program before its own modules: writes every secret that its crypto library is given into the file
-  CANARY_SECRETS, and at the end its heap into CANARY_HEAP.
+  Preloaded with --import. Appends every secret that the program passes to node:crypto to the file CANARY_SECRETS, and writes
+  a heap snapshot to CANARY_HEAP on exit.
 */
 const { CANARY_SECRETS: file = '', CANARY_HEAP: heap = '' } = process.env
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { ChildProcess } from 'node:child_process'
 import type { Cluster } from '@cephwire/tools/ceph'
 
-/** Ceph's own `ceph`, running until it is stopped. */
+/** A long-running child process of Ceph's own `ceph` CLI, such as `ceph -w`. */
 export class RunningCeph {
   readonly #child: ChildProcess
   #stdout = ''
@@ -15,7 +15,7 @@ export class RunningCeph {
     const inside = cluster.dir.startsWith(root) ? ['chroot', root] : []
     const conf = join(inside.length === 0 ? cluster.dir : cluster.dir.slice(root.length), 'daemons.conf')
     const [program, ...rest] = [...inside, 'ceph', '-c', conf, ...args]
-    // Of its own group, so that ^C at the tests is not its ^C.
+    // Runs in its own process group, so that a ^C for the test runner does not reach it.
     this.#child = spawn(program!, rest, { stdio: ['ignore', 'pipe', 'pipe'], detached: true })
     this.#child.stdout!.on('data', (chunk: Buffer) => (this.#stdout += chunk.toString()))
     this.#child.stderr!.on('data', (chunk: Buffer) => (this.#stderr += chunk.toString()))
@@ -29,13 +29,13 @@ export class RunningCeph {
     return this.#stderr
   }
 
-  /** Stops it as ^C does. @returns its exit code */
+  /** Sends SIGINT to the process and returns its exit code. */
   async interrupt(): Promise<number | null> {
     const ended = this.#child.exitCode === null ? once(this.#child, 'close') : undefined
     this.#child.kill('SIGINT')
-    const patience = setTimeout(() => this.#child.kill('SIGKILL'), 10_000)
+    const killTimer = setTimeout(() => this.#child.kill('SIGKILL'), 10_000)
     await ended
-    clearTimeout(patience)
+    clearTimeout(killTimer)
     return this.#child.exitCode
   }
 }

@@ -1,7 +1,7 @@
 import type { Io } from '../../src/io.js'
 import type { FakeIo } from './io.js'
 
-/** The same process, and `seen` is called with all of stdout each time that something is written there. */
+/** Wraps a fake Io so that `seen` is called with all of stdout so far after each write. */
 export function tap(io: FakeIo, seen: (text: string) => void): Io {
   return {
     ...io,

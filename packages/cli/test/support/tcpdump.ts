@@ -4,54 +4,56 @@ import { readFileSync } from 'node:fs'
 import { createConnection } from 'node:net'
 import type { ChildProcess } from 'node:child_process'
 
-/** What can capture packets on this host, if anything. */
+/** Name of the installed packet capture program, or undefined if there is none. */
 export const capturer = ['tcpdump', 'dumpcap'].find(name => spawnSync(name, ['--version']).error === undefined)
 
-/** Nobody listens there: a connection to it marks the end of a capture, and has no bytes that would be decoded. */
-const END = 1
-/** In the header of a packet from this host to itself: both addresses, behind which come both ports. */
+/** Closed port used as a sentinel: a connection attempt marks the end of a capture and carries no payload. */
+const SENTINEL_PORT = 1
+/** Source and destination address in a loopback IPv4 header. The two TCP ports follow them. */
 const addresses = Buffer.from([127, 0, 0, 1, 127, 0, 0, 1])
 
-/** Whether a capture has a packet to the port that marks its end. */
+/** Returns whether a capture contains a packet to the sentinel port. */
 function hasEnd(capture: Buffer): boolean {
   for (let at = capture.indexOf(addresses); at >= 0; at = capture.indexOf(addresses, at + 1)) {
     const port = at + addresses.length + 2
-    if (port + 2 <= capture.length && capture.readUInt16BE(port) === END) return true
+    if (port + 2 <= capture.length && capture.readUInt16BE(port) === SENTINEL_PORT) return true
   }
   return false
 }
 
-/** Captures packets of the loopback interface into a file, until it is stopped. */
+/** A running tcpdump or dumpcap process that captures loopback packets into a file. */
 export class Capture {
   readonly #child: ChildProcess
   readonly #file: string
-  #said = ''
+  #stderr = ''
 
   private constructor(file: string, ports: readonly number[]) {
     this.#file = file
-    const filter = `tcp and (${[...ports, END].map(port => `port ${port}`).join(' or ')})`
-    // With 64 MiB for packets that wait, none is lost while a busy machine lets the program wait.
+    const filter = `tcp and (${[...ports, SENTINEL_PORT].map(port => `port ${port}`).join(' or ')})`
+    // A 64 MiB capture buffer prevents packet loss on a busy machine.
     const args =
       capturer === 'dumpcap'
         ? ['-q', '-B', '64', '-i', 'lo', '-w', file, '-f', filter]
         : ['-B', '65536', '-U', '-Z', 'root', '-i', 'lo', '-w', file, filter]
     this.#child = spawn(capturer!, args, { stdio: ['ignore', 'ignore', 'pipe'] })
-    this.#child.stderr!.on('data', (chunk: Buffer) => (this.#said += chunk.toString()))
+    this.#child.stderr!.on('data', (chunk: Buffer) => (this.#stderr += chunk.toString()))
   }
 
-  /** Resolves when packets are captured. */
+  /** Starts a capture, and resolves once it is listening. */
   static async start(file: string, ports: readonly number[]): Promise<Capture> {
     const capture = new Capture(file, ports)
-    while (!/listening on|^File: /m.test(capture.#said)) {
-      if (capture.#child.exitCode !== null) throw new Error(`${capturer} has ended: ${capture.#said}`)
+    while (!/listening on|^File: /m.test(capture.#stderr)) {
+      if (capture.#child.exitCode !== null) throw new Error(`${capturer} has ended: ${capture.#stderr}`)
       await new Promise(resolve => setTimeout(resolve, 20))
     }
     return capture
   }
 
-  /** Resolves when the file has all packets that were sent before: they come some time later, but in order. */
+  /**
+   * Stops the capture once the file contains all packets sent so far. Packets are written with a delay, but in order.
+   */
   async stop(): Promise<void> {
-    await new Promise(refused => createConnection(END, '127.0.0.1').once('error', refused))
+    await new Promise(refused => createConnection(SENTINEL_PORT, '127.0.0.1').once('error', refused))
     while (!hasEnd(readFileSync(this.#file))) await new Promise(resolve => setTimeout(resolve, 20))
     const ended = once(this.#child, 'close')
     this.#child.kill('SIGINT')

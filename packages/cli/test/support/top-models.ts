@@ -1,10 +1,10 @@
 import type { ClusterModel } from '@cephwire/observe'
 
 const FSID = '4180c1ff-6a1d-46f0-9360-a2e085628383'
-/** 2026-11-22T12:00:00Z */
+/** The fixed time of the test models: 2026-11-22T12:00:00Z. */
 const NOON = Date.UTC(2026, 10, 22, 12)
 
-/** Before anything was told. */
+/** A cluster model in the state before any update from the monitors. */
 export const EMPTY_MODEL: ClusterModel = {
   now: NOON,
   utcOffset: 0,

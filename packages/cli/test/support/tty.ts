@@ -1,15 +1,15 @@
 import { EventEmitter } from 'node:events'
 import type { Io } from '../../src/io.js'
 
-/** A terminal that is none: what is written, and keys that are pressed. */
+/** A fake terminal that records output and simulates key presses and resizes. */
 export interface FakeTty {
   readonly io: Io
   readonly written: () => string
-  /** What was written since the last call. */
-  readonly news: () => string
+  /** Returns the output written since the previous call. */
+  readonly newOutput: () => string
   readonly press: (keys: string) => void
   readonly resize: (columns: number, rows: number) => void
-  /** Whether keys come one by one. */
+  /** Returns whether stdin is in raw mode. */
   readonly raw: () => boolean
   readonly listeners: () => number
 }
@@ -30,16 +30,16 @@ export function fakeTty(env: Record<string, string> = {}, size = { columns: 80, 
     resume: (): void => undefined,
     pause: (): void => undefined,
     async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
-      // Nothing is read but keys.
+      // Input arrives only as key events.
     }
   })
   return {
     io: { stdin, stdout, stderr: { write: (_, done) => done() }, env, signal: new AbortController().signal },
     written: () => text,
-    news() {
-      const news = text.slice(seen)
+    newOutput() {
+      const newOutput = text.slice(seen)
       seen = text.length
-      return news
+      return newOutput
     },
     press: keys => void stdin.emit('data', Buffer.from(keys)),
     resize(columns, rows) {

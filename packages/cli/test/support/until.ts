@@ -1,4 +1,4 @@
-/** Resolves when something has come true; rejects when it does not in time. */
+/** Polls a condition until it is true, and rejects after `timeout` milliseconds. */
 export async function until(what: string, isTrue: () => boolean, timeout = 60_000): Promise<void> {
   const end = Date.now() + timeout
   while (!isTrue()) {

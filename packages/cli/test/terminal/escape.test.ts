@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { escapeLine, escapeText, forTerminal, stringify } from '../../src/terminal/escape.js'
 
 describe('escapeText()', () => {
-  it('keeps text, newlines and tabs', () => {
+  it('escapeText() keeps printable text, newlines and tabs', () => {
     expect(escapeText('a\tb\nключ 鍵 🔑')).to.equal('a\tb\nключ 鍵 🔑')
   })
 
@@ -27,12 +27,12 @@ describe('escapeText()', () => {
   ]
   for (const char of unsafe) {
     const name = `\\u{${char.codePointAt(0)!.toString(16)}}`
-    it(`shows ${name} as text`, () => {
+    it(`escapeText() escapes the character ${name}`, () => {
       expect(escapeText(`a${char}b`)).to.equal(`a${name}b`)
     })
   }
 
-  it('takes no longer for hostile text', () => {
+  it('escapeText() handles 100,000 escape sequences within a second', () => {
     const taken = ownTime()
     escapeText('\u001b['.repeat(100_000))
     expect(taken()).to.be.lessThan(1000)
@@ -40,22 +40,22 @@ describe('escapeText()', () => {
 })
 
 describe('forTerminal()', () => {
-  it('escapes for a terminal, JSON as JSON, and for nothing else', () => {
+  it('forTerminal() escapes output only for a TTY, and keeps JSON valid', () => {
     const json = '{"a":"\u009b"}'
     expect(forTerminal({ isTTY: true }, json)).to.equal('{"a":"\\u{9b}"}')
-    expect(JSON.parse(forTerminal({ isTTY: true }, json, true))).to.deep.equal({ a: '\u009b' })
+    expect(JSON.parse(forTerminal({ isTTY: true }, json, { json: true }))).to.deep.equal({ a: '\u009b' })
     expect(forTerminal({}, json)).to.equal(json)
   })
 })
 
 describe('escapeLine()', () => {
-  it('leaves one line', () => {
+  it('escapeLine() escapes newlines and tabs', () => {
     expect(escapeLine('a\nb\tc')).to.equal('a\\nb\\tc')
   })
 })
 
 describe('stringify()', () => {
-  it('writes text that cannot steer a terminal, and reads the same', () => {
+  it('stringify() escapes terminal control characters and round-trips through JSON.parse()', () => {
     const steering = { 'k\u202e': '\u001b[2J\u009b\u2028\u007f\ud800"\\' }
     const text = stringify(steering)
     expect(text).to.match(/^[\x20-\x7e]+$/)

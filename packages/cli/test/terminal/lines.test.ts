@@ -4,7 +4,7 @@ import { TerminalLines, linesOf } from '../../src/terminal/lines.js'
 import { fakeIo } from '../support/io.js'
 import type { Completer } from '../../src/terminal/lines.js'
 
-/** Somebody at a terminal. */
+/** Creates a prompt on in-memory streams, with a function that simulates typing. */
 function terminal(complete: Completer = () => Promise.resolve([[], ''])): {
   readonly lines: TerminalLines
   readonly shown: () => string
@@ -19,8 +19,8 @@ function terminal(complete: Completer = () => Promise.resolve([[], ''])): {
   return { lines, shown: () => Buffer.concat(chunks).toString(), type: text => stdin.write(text), stop }
 }
 
-describe('lines that are typed', () => {
-  it('are asked for with a prompt, and come one by one', async () => {
+describe('TerminalLines', () => {
+  it('TerminalLines shows a prompt and returns typed lines one at a time', async () => {
     const { lines, shown, type } = terminal()
     const first = lines.next()
     type('one\r')
@@ -31,7 +31,7 @@ describe('lines that are typed', () => {
     lines.close()
   })
 
-  it('are kept in a history', async () => {
+  it('the up arrow recalls the previous line at the interactive prompt', async () => {
     const { lines, type } = terminal()
     type('one\r')
     await lines.next()
@@ -40,7 +40,7 @@ describe('lines that are typed', () => {
     lines.close()
   })
 
-  it('are cleared by ^C, wherever the cursor stands', async () => {
+  it('^C clears the whole line at the prompt, wherever the cursor is', async () => {
     const { lines, type } = terminal()
     const line = lines.next()
     type('abc\x1b[D\x03xyz\r')
@@ -48,7 +48,7 @@ describe('lines that are typed', () => {
     lines.close()
   })
 
-  it('end with ^D', async () => {
+  it('^D ends the input at the interactive prompt', async () => {
     const { lines, type } = terminal()
     const line = lines.next()
     type('\x04')
@@ -56,14 +56,14 @@ describe('lines that are typed', () => {
     expect(await lines.next()).to.equal(undefined)
   })
 
-  it('end when the program is told to end', async () => {
+  it('the interactive prompt closes when the abort signal fires', async () => {
     const { lines, stop } = terminal()
     const line = lines.next()
     stop.abort()
     expect(await line).to.equal(undefined)
   })
 
-  it('end, and then the program, when the terminal hangs up', async () => {
+  it('the interactive prompt closes on SIGHUP and re-raises the signal', async () => {
     const { lines } = terminal()
     const line = lines.next()
     const kill = process.kill.bind(process)
@@ -78,7 +78,7 @@ describe('lines that are typed', () => {
     expect(killed).to.deep.equal([process.pid, 'SIGHUP'])
   })
 
-  it('leave ^C to what a line has begun', async () => {
+  it('^C calls the interrupt callback while a command from the prompt is running', async () => {
     const { lines, type } = terminal()
     type('long\r')
     await lines.next()
@@ -88,7 +88,7 @@ describe('lines that are typed', () => {
     lines.close()
   })
 
-  it('are completed by TAB, though not by what fails', async () => {
+  it('Tab inserts a completion at the prompt, and a failing completer is ignored', async () => {
     const { lines, type } = terminal(line =>
       line === 'osd du' ? Promise.resolve([['dump '], 'du']) : Promise.reject(new Error('no'))
     )
@@ -115,13 +115,13 @@ async function all(lines: AsyncIterable<string>): Promise<readonly string[]> {
 }
 
 describe('linesOf()', () => {
-  it('finds lines wherever chunks end, also in a character', async () => {
+  it('linesOf() splits lines across chunk boundaries, even inside a multi-byte character', async () => {
     const euro = Buffer.from('€')
     const lines = await all(linesOf(chunks('a\nb', 'c\n\n', euro.subarray(0, 1), euro.subarray(1), '\nend')))
     expect(lines).to.deep.equal(['a', 'bc', '', '€', 'end'])
   })
 
-  it('refuses a line without an end', async () => {
+  it('linesOf() throws UsageError for a line longer than 1 MiB', async () => {
     const endless = chunks(...Array.from({ length: 17 }, () => 'x'.repeat(65_536)))
     const error = await all(linesOf(endless)).catch((error: unknown) => error)
     expect(error).to.have.property('code', 'ERR_CEPH_CLI_USAGE')

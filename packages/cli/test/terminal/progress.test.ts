@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { whileWaiting } from '../../src/terminal/progress.js'
+import { withSpinner } from '../../src/terminal/progress.js'
 import { fakeIo } from '../support/io.js'
 import type { FakeIo } from '../support/io.js'
 
-/** Work that ends when something was shown so often. */
+/** Returns a promise that resolves after `times` writes to stderr. */
 function untilShown(io: FakeIo, times: number): Promise<string> {
   return new Promise(resolve => {
     const write = io.stderr.write.bind(io.stderr)
@@ -15,37 +15,37 @@ function untilShown(io: FakeIo, times: number): Promise<string> {
   })
 }
 
-describe('whileWaiting()', () => {
-  it('turns a sign on a terminal, and leaves nothing of it', async () => {
+describe('withSpinner()', () => {
+  it('withSpinner() animates a spinner on a terminal and erases it at the end', async () => {
     const io = fakeIo({ isTTY: true })
-    expect(await whileWaiting('waiting', io, untilShown(io, 3), { after: 0, every: 1 })).to.equal('done')
+    expect(await withSpinner('waiting', io, untilShown(io, 3), { delayMs: 0, intervalMs: 1 })).to.equal('done')
     expect(io.stderr.text()).to.equal(
       ['| waiting, 0 s', '/ waiting, 0 s', '- waiting, 0 s', ''].map(line => `\r\x1b[K${line}`).join('')
     )
     expect(io.stdout.text()).to.equal('')
   })
 
-  it('fits a narrow terminal', async () => {
+  it('withSpinner() truncates its line to the terminal width', async () => {
     const io = fakeIo({ isTTY: true })
     Object.assign(io.stderr, { columns: 10 })
-    await whileWaiting('waiting for the cluster', io, untilShown(io, 1), { after: 0 })
+    await withSpinner('waiting for the cluster', io, untilShown(io, 1), { delayMs: 0 })
     expect(io.stderr.text()).to.equal('\r\x1b[K| waiting\r\x1b[K')
   })
 
   for (const [where, io] of [
-    ['in a pipe', fakeIo()],
-    ['on a terminal that can do nothing', fakeIo({ isTTY: true, env: { TERM: 'dumb' } })]
+    ['if stderr is a pipe', fakeIo()],
+    ['on a dumb terminal', fakeIo({ isTTY: true, env: { TERM: 'dumb' } })]
   ] as const) {
-    it(`shows nothing ${where}`, async () => {
+    it(`withSpinner() shows nothing ${where}`, async () => {
       const work = new Promise(resolve => setTimeout(resolve, 5))
-      await whileWaiting('waiting', io, work, { after: 0, every: 1 })
+      await withSpinner('waiting', io, work, { delayMs: 0, intervalMs: 1 })
       expect(io.stderr.text()).to.equal('')
     })
   }
 
-  it('shows nothing of what is quick, and passes on what fails', async () => {
+  it('withSpinner() shows nothing for a quick operation and propagates its rejection', async () => {
     const io = fakeIo({ isTTY: true })
-    const error = await whileWaiting('waiting', io, Promise.reject(new Error('no'))).catch((error: unknown) => error)
+    const error = await withSpinner('waiting', io, Promise.reject(new Error('no'))).catch((error: unknown) => error)
     expect(error).to.have.property('message', 'no')
     expect(io.stderr.text()).to.equal('')
   })

@@ -1,6 +1,6 @@
 import FakeTimers from '@sinonjs/fake-timers'
 import { expect } from 'chai'
-import { ENTER, LEAVE, Terminal, Canvas, Pace } from '../../src/terminal/screen.js'
+import { ENTER, LEAVE, Terminal, Canvas, Throttle } from '../../src/terminal/screen.js'
 import { fakeIo } from '../support/io.js'
 import { fakeTty } from '../support/tty.js'
 import type { FakeTty } from '../support/tty.js'
@@ -20,20 +20,20 @@ function opened(): { readonly tty: FakeTty; readonly terminal: Terminal; readonl
   return { tty, terminal, events }
 }
 
-describe('a terminal', () => {
-  it('is none where stdout is a pipe', () => {
+describe('Terminal', () => {
+  it('Terminal.of() returns undefined if stdout is a pipe', () => {
     const { stdin, stdout } = fakeIo()
     const events = { key: () => undefined, resized: () => undefined, hungUp: () => undefined }
     expect(Terminal.of({ ...fakeIo(), stdin, stdout }, events)).to.equal(undefined)
   })
 
-  it('is none where it has no screen', () => {
+  it('Terminal.of() returns undefined if TERM is dumb', () => {
     const { io } = fakeTty({ TERM: 'dumb' })
     const events = { key: () => undefined, resized: () => undefined, hungUp: () => undefined }
     expect(Terminal.of(io, events)).to.equal(undefined)
   })
 
-  it('is there again after ^Z where nothing can be stopped', () => {
+  it('Terminal returns to full-screen mode after ^Z if the process was not suspended', () => {
     const clock = FakeTimers.install()
     const kill = process.kill.bind(process)
     try {
@@ -52,7 +52,7 @@ describe('a terminal', () => {
     }
   })
 
-  it('gives its screen, and has it back as it was', () => {
+  it('Terminal.close() restores the screen, leaves raw mode and removes all listeners', () => {
     const before = hookCount()
     const { tty, terminal } = opened()
     expect(tty.raw()).to.equal(true)
@@ -67,7 +67,7 @@ describe('a terminal', () => {
   })
 
   for (const hook of ['exit', 'uncaughtExceptionMonitor'] as const) {
-    it(`is as it was when the process ends by ${hook}`, () => {
+    it(`Terminal restores the screen on the process event ${hook}`, () => {
       const { tty, terminal } = opened()
       const listener = process.listeners(hook as 'exit').at(-1) as () => void
       listener()
@@ -76,7 +76,7 @@ describe('a terminal', () => {
     })
   }
 
-  it('tells keys one by one, sizes, and that nobody is there any more', () => {
+  it('Terminal reports individual key presses, resizes and SIGHUP', () => {
     const { tty, terminal, events } = opened()
     tty.press('q?\x03')
     tty.resize(200, 50)
@@ -86,7 +86,7 @@ describe('a terminal', () => {
     terminal.close()
   })
 
-  it('takes 80×24 for a terminal that does not tell its size', () => {
+  it('Terminal assumes 80×24 if the TTY reports no size', () => {
     const { tty, terminal } = opened()
     tty.resize(0, 0)
     expect(terminal.size).to.deep.equal({ columns: 80, rows: 24 })
@@ -94,8 +94,8 @@ describe('a terminal', () => {
   })
 })
 
-describe('a canvas', () => {
-  it('writes everything at first, and then lines that differ', () => {
+describe('Canvas', () => {
+  it('Canvas draws all lines first, and then only changed lines', () => {
     const canvas = new Canvas()
     expect(canvas.draw(['one', 'two', ''])).to.equal('\x1b[1;1H\x1b[Kone\x1b[2;1H\x1b[Ktwo\x1b[3;1H\x1b[K')
     expect(canvas.draw(['one', 'two', ''])).to.equal('')
@@ -103,7 +103,7 @@ describe('a canvas', () => {
     expect(canvas.draw(['one', '', ''])).to.equal('\x1b[2;1H\x1b[K')
   })
 
-  it('writes everything again when it was cleared', () => {
+  it('Canvas redraws all lines after clear()', () => {
     const canvas = new Canvas()
     canvas.draw(['one', 'two'])
     canvas.clear()
@@ -111,51 +111,51 @@ describe('a canvas', () => {
   })
 })
 
-describe('a pace', () => {
+describe('Throttle', () => {
   let clock: ReturnType<typeof FakeTimers.install>
-  let acts: number[]
-  let pace: Pace
+  let calls: number[]
+  let throttle: Throttle
 
   beforeEach(() => {
     clock = FakeTimers.install()
-    acts = []
-    pace = new Pace(200, () => acts.push(clock.now))
+    calls = []
+    throttle = new Throttle(200, () => calls.push(clock.now))
   })
   afterEach(() => clock.uninstall())
 
-  it('acts soon when it is asked, and once for many times', () => {
-    pace.ask()
-    pace.ask()
+  it('Throttle coalesces repeated requests into one call per interval', () => {
+    throttle.request()
+    throttle.request()
     clock.tick(1)
-    pace.ask()
-    pace.ask()
+    throttle.request()
+    throttle.request()
     clock.tick(1000)
-    expect(acts).to.deep.equal([0, 200])
+    expect(calls).to.deep.equal([0, 200])
   })
 
-  it('keeps its distance, however often it is asked', () => {
+  it('Throttle keeps its minimum interval under continuous requests', () => {
     for (let i = 0; i < 999; i++) {
-      pace.ask()
+      throttle.request()
       clock.tick(1)
     }
-    expect(acts).to.deep.equal([0, 200, 400, 600, 800])
+    expect(calls).to.deep.equal([0, 200, 400, 600, 800])
   })
 
-  it('acts at once when it is told so, and not again for what was asked before', () => {
-    pace.ask()
+  it('Throttle.runNow() calls the callback immediately and cancels a pending request', () => {
+    throttle.request()
     clock.tick(1)
-    pace.ask()
-    pace.now()
+    throttle.request()
+    throttle.runNow()
     clock.tick(1000)
-    expect(acts).to.deep.equal([0, 1])
+    expect(calls).to.deep.equal([0, 1])
   })
 
-  it('does nothing more once it is stopped', () => {
-    pace.ask()
-    pace.stop()
-    pace.ask()
+  it('Throttle ignores pending and new requests after stop()', () => {
+    throttle.request()
+    throttle.stop()
+    throttle.request()
     clock.tick(10_000)
-    expect(acts).to.deep.equal([])
+    expect(calls).to.deep.equal([])
     expect(clock.countTimers()).to.equal(0)
   })
 })

@@ -15,12 +15,12 @@ import {
 const line = [span('osd.3 ', 'bold'), span('down', 'bad'), span(' for 3m')]
 
 describe('a line of spans', () => {
-  it('is as wide as its texts', () => {
+  it("lineWidth() sums the display widths of a line's spans", () => {
     expect(lineWidth(line)).to.equal(17)
     expect(lineWidth([span('日本'), span('!')])).to.equal(5)
   })
 
-  it('is cut at any width without becoming wider', () => {
+  it('clipLine() never exceeds the given width, and marks truncation with an ellipsis', () => {
     for (let columns = 0; columns <= 20; columns++) {
       const text = plainText(clipLine(line, columns))
       expect(text.length).to.be.at.most(columns)
@@ -30,16 +30,16 @@ describe('a line of spans', () => {
     expect(plainText(clipLine(line, 10))).to.equal('osd.3 dow…')
   })
 
-  it('keeps what ends where the room ends, when only blanks follow', () => {
+  it('clipLine() adds no ellipsis if only spaces are cut off', () => {
     expect(plainText(clipLine([span('osd'), span('   ')], 3)).trim()).to.equal('osd')
   })
 
-  it('is written with colours or without', () => {
+  it('paint() renders a line with or without ANSI colours', () => {
     expect(paint(line, false)).to.equal('osd.3 down for 3m')
     expect(paint(line, true)).to.equal('\x1b[1mosd.3 \x1b[0m\x1b[1;31mdown\x1b[0m for 3m')
   })
 
-  it('is spread over the width where both ends fit', () => {
+  it('spread() right-aligns the second part, or drops it if it does not fit', () => {
     expect(plainText(spread([span('left')], [span('right')], 12))).to.equal('left   right')
     expect(plainText(spread([span('left')], [span('right')], 10))).to.equal('left')
   })
@@ -50,13 +50,13 @@ const terminal = { isTTY: true, write }
 const pipe = { isTTY: false, write }
 
 describe('colours', () => {
-  it('are for terminals that have them', () => {
+  it('wantsColour() is true for a TTY, and false for a pipe or a dumb terminal', () => {
     expect(wantsColour(terminal, { TERM: 'xterm' })).to.equal(true)
     expect(wantsColour(terminal, { TERM: 'dumb' })).to.equal(false)
     expect(wantsColour(pipe, { TERM: 'xterm' })).to.equal(false)
   })
 
-  it('are forbidden by NO_COLOR and asked for by FORCE_COLOR', () => {
+  it('wantsColour() honours FORCE_COLOR, and NO_COLOR overrides it', () => {
     expect(wantsColour(terminal, { NO_COLOR: '1', FORCE_COLOR: '1' })).to.equal(false)
     expect(wantsColour(terminal, { NO_COLOR: '' })).to.equal(true)
     expect(wantsColour(pipe, { FORCE_COLOR: '1' })).to.equal(true)
@@ -64,7 +64,7 @@ describe('colours', () => {
   })
 })
 
-describe('widths of text', () => {
+describe('display width', () => {
   const widths: readonly (readonly [text: string, width: number])[] = [
     ['', 0],
     ['osd.3 down', 10],
@@ -77,12 +77,12 @@ describe('widths of text', () => {
     ['…', 1]
   ]
   for (const [text, width] of widths) {
-    it(`are those of a terminal: ${JSON.stringify(text)} takes ${width}`, () => {
+    it(`widthOf() measures ${JSON.stringify(text)} as ${width} terminal cells`, () => {
       expect(widthOf(text)).to.equal(width)
     })
   }
 
-  it('decide where a text is cut, and never half of a wide character is left', () => {
+  it('clip() truncates by display width and never splits a wide character', () => {
     expect(clip('osd.3 down', 10)).to.equal('osd.3 down')
     expect(clip('osd.3 down', 9)).to.equal('osd.3 do…')
     expect(clip('日本語', 6)).to.equal('日本語')
@@ -95,7 +95,7 @@ describe('widths of text', () => {
     expect(clip('osd', -3)).to.equal('')
   })
 
-  it('fill up to so many cells, on either side', () => {
+  it('pad() pads text to a display width on the left or the right', () => {
     expect(pad('日本', 6)).to.equal('日本  ')
     expect(pad('7', 3, 'right')).to.equal('  7')
     expect(pad('1234', 3, 'right')).to.equal('12…')

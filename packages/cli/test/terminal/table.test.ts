@@ -14,14 +14,14 @@ const pools: readonly Pool[] = [
   { name: 'cephfs.日本.data', id: 13, used: '0 B' }
 ]
 const columns: readonly Column<Pool>[] = [
-  { title: 'POOL', text: ({ name }) => name, least: 6 },
+  { title: 'POOL', text: ({ name }) => name, minWidth: 6 },
   { title: 'ID', text: ({ id }) => String(id), align: 'right', rank: 1 },
   { title: 'USED', text: ({ used }) => used, align: 'right', rank: 2 }
 ]
 const drawn = (width: number): string[] => table(pools, columns, width).map(plainText)
 
-describe('a table', () => {
-  it('is as wide as its texts, whatever the room', () => {
+describe('table()', () => {
+  it('table() sizes each column to its content when the terminal is wide enough', () => {
     expect(drawn(80)).to.deep.equal([
       'POOL              ID     USED',
       'rbd                2  1.5 GiB',
@@ -29,35 +29,35 @@ describe('a table', () => {
     ])
   })
 
-  it('cuts what may be cut, then leaves out the column that counts least', () => {
+  it('table() truncates shrinkable columns first, then drops the lowest-ranked column', () => {
     expect(drawn(21)).to.deep.equal(['POOL      ID     USED', 'rbd        2  1.5 GiB', 'cephfs.…  13      0 B'])
     expect(drawn(18)).to.deep.equal(['POOL          USED', 'rbd        1.5 GiB', 'cephfs.…       0 B'])
     expect(drawn(9)).to.deep.equal(['POOL', 'rbd', 'cephfs.…'])
   })
 
-  it('keeps its columns where they are while numbers change', () => {
-    const floor = columns.map(column => (column.title === 'USED' ? { ...column, floor: 10 } : column))
-    expect(plainText(table(pools.slice(0, 1), floor, 80)[1]!)).to.equal('rbd    2     1.5 GiB')
+  it('table() keeps a column at its reserved width when its content is shorter', () => {
+    const reserved = columns.map(column => (column.title === 'USED' ? { ...column, reservedWidth: 10 } : column))
+    expect(plainText(table(pools.slice(0, 1), reserved, 80)[1]!)).to.equal('rbd    2     1.5 GiB')
   })
 })
 
-const pieces = ['osd.1 down', 'osd.2 down', 'osd.30 down', 'osd.4 down'].map(text => [span(text)])
-const flowed = (columns: number, rows: number): string[] => flow(pieces, columns, rows).map(plainText)
+const items = ['osd.1 down', 'osd.2 down', 'osd.30 down', 'osd.4 down'].map(text => [span(text)])
+const flowed = (columns: number, rows: number): string[] => flow(items, columns, rows).map(plainText)
 
-describe('pieces on lines', () => {
-  it('are put behind one another while there is room', () => {
+describe('flow()', () => {
+  it('flow() places items side by side and wraps at the given width', () => {
     expect(flowed(80, 9)).to.deep.equal(['osd.1 down  osd.2 down  osd.30 down  osd.4 down'])
     expect(flowed(24, 9)).to.deep.equal(['osd.1 down  osd.2 down', 'osd.30 down  osd.4 down'])
     expect(flowed(3, 9)).to.deep.equal(['osd.1 down', 'osd.2 down', 'osd.30 down', 'osd.4 down'])
   })
 
-  it('are counted where there is no line left', () => {
+  it('flow() ends with a count of the items that did not fit', () => {
     expect(flowed(24, 1)).to.deep.equal(['osd.1 down  … 3 more'])
     expect(flowed(34, 1)).to.deep.equal(['osd.1 down  osd.2 down  … 2 more'])
     expect(flowed(80, 0)).to.deep.equal([])
   })
 
-  it('are nothing where there are none', () => {
+  it('flow() returns no lines for no items', () => {
     expect(flow([], 80, 3)).to.deep.equal([])
   })
 })

@@ -1,7 +1,7 @@
 import FakeTimers from '@sinonjs/fake-timers'
 import { expect } from 'chai'
 import { exportProgress } from '../../src/rbd/progress.js'
-import { formatRate, whileTransferring } from '../../src/terminal/transfer.js'
+import { formatRate, withTransferProgress } from '../../src/terminal/transfer.js'
 import { fakeIo } from '../support/io.js'
 import type { FakeIo } from '../support/io.js'
 
@@ -17,36 +17,36 @@ describe('the progress of a transfer', () => {
   /** Returns the last line that is drawn for a transfer that has moved 20 MiB after two seconds. */
   async function lastLine(io: FakeIo, label: string, total: () => Promise<number>): Promise<string | undefined> {
     const work = new Promise(resolve => setTimeout(resolve, 2050))
-    const shown = whileTransferring({ label, bytes: () => 20 * MIB, total }, io, work)
+    const shown = withTransferProgress({ label, bytes: () => 20 * MIB, total }, io, work)
     await clock.tickAsync(2050)
     await shown
     return io.stderr.text().split('\r\x1b[K').at(-2)?.slice(2)
   }
 
-  it('shows bytes, rate and time left on a terminal', async () => {
+  it('transfer progress shows bytes, rate and time left on a terminal', async () => {
     expect(await lastLine(fakeIo({ isTTY: true }), 'putting a', () => Promise.resolve(100 * MIB))).to.equal(
       'putting a: 20 MiB of 100 MiB, 10 MiB/s, 8s left'
     )
   })
 
-  it('shows only the rate if the size cannot be looked up, and shortens a long name', async () => {
+  it('transfer progress omits the time left if the size lookup fails, and truncates a long label', async () => {
     const line = await lastLine(fakeIo({ isTTY: true }), 'x'.repeat(99), () => Promise.reject(new Error('gone')))
     expect(line).to.equal(`${'x'.repeat(29)}…: 20 MiB, 10 MiB/s`)
   })
 
-  it('prints nothing and looks up no size without a terminal', async () => {
+  it('transfer progress prints nothing and skips the size lookup without a terminal', async () => {
     const io = fakeIo()
     let lookups = 0
     await lastLine(io, 'putting a', () => Promise.resolve(++lookups))
     expect([io.stderr.text(), lookups]).to.deep.equal(['', 0])
   })
 
-  it('estimates no time before the first byte, or beyond the expected size', () => {
+  it('formatRate() omits the time left before the first byte and beyond the expected size', () => {
     expect(formatRate(0, MIB, 1000)).to.equal('0 B/s')
     expect(formatRate(2 * MIB, MIB, 1000)).to.equal('2 MiB/s')
   })
 
-  it('adds rate and time left to the line of rbd export after a second, and erases them at the end', async () => {
+  it('rbd export progress adds rate and time left after one second, and erases them at the end', async () => {
     const io = fakeIo({ isTTY: true })
     const { show, until } = exportProgress({ flags: {}, io }, 1024 * MIB)
     show(0.125)

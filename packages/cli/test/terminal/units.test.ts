@@ -16,7 +16,7 @@ describe('numbers with units', () => {
     [-5, '0 B']
   ]
   for (const [value, text] of bytes) {
-    it(`are bytes as Ceph prints them: ${value} is ${text}`, () => {
+    it(`formatBytes() formats ${value} as "${text}", like Ceph`, () => {
       expect(formatBytes(value)).to.equal(text)
     })
   }
@@ -30,7 +30,7 @@ describe('numbers with units', () => {
     [33.7, '33']
   ]
   for (const [value, text] of counts) {
-    it(`are counts as Ceph prints them: ${value} is ${text}`, () => {
+    it(`formatCount() formats ${value} as "${text}", like Ceph`, () => {
       expect(formatCount(value)).to.equal(text)
     })
   }
@@ -50,12 +50,12 @@ describe('numbers with units', () => {
     [-1, '0s']
   ]
   for (const [seconds, text] of spans) {
-    it(`are times as ceph status prints them: ${seconds} seconds are ${text}`, () => {
+    it(`formatTimespan() formats ${seconds} seconds as "${text}", like ceph status`, () => {
       expect(formatTimespan(seconds)).to.equal(text)
     })
   }
 
-  it('are milliseconds with one place while that says something', () => {
+  it('formatMillis() prints one decimal below 100 ms and none above', () => {
     expect([0.04, 0.51, 99.94, 123.4].map(formatMillis)).to.deep.equal(['0.0 ms', '0.5 ms', '99.9 ms', '123 ms'])
   })
 })

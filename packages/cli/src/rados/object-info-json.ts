@@ -1,17 +1,17 @@
 /*
-  What an OSD keeps with each object, as Ceph dumps it        src/osd/osd_types.cc
+  JSON dumps of object_info_t, SnapSet and HashInfo, as Ceph prints them        src/osd/osd_types.cc
 */
 import { dumpInt, entityAddrToJson, formatEntityName, Reader } from '@cephwire/codec'
 import { hashInfoCodec, objectInfoCodec, snapSetCodec } from '@cephwire/messages/osd-ops'
 import { formatLocal } from '../terminal/units.js'
 import type { ObjectInfo } from '@cephwire/messages/osd-ops'
 
-/** `0x0000002a` */
+/** Formats a 32-bit digest as zero-padded hexadecimal: `0x0000002a`. */
 export const hex = (digest: number): string => `0x${digest.toString(16).padStart(8, '0')}`
 
 const eversion = ({ epoch, version }: ObjectInfo['version']): string => `${epoch}'${version}`
 
-/** object_info_t: the names of its flags by their bits. */
+/** Bit numbers and names of the `object_info_t` flags, in the order that Ceph prints them. */
 const flagNames = [
   [0, 'lost'],
   [1, 'whiteout'],

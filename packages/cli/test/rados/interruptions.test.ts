@@ -8,7 +8,7 @@ import { fakeIo } from '../support/io.js'
 import type { Rados } from '@cephwire/rados'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-describe('cephwire rados, when its work is cut short', () => {
+describe('cephwire rados after a pool deletion or ^C', () => {
   const file = temporaryDirectory()
   let cluster: TestCluster
   let conf: string
@@ -30,7 +30,7 @@ describe('cephwire rados, when its work is cut short', () => {
     await cluster.destroy()
   })
 
-  /** Calls back before the next call of this method of any pool. */
+  /** Runs a callback just before the next call of a Pool method. */
   function beforeNext(method: keyof Pool, callback: () => void): void {
     const original = Reflect.get(Pool.prototype, method) as (...args: unknown[]) => unknown
     restore = () => void Reflect.set(Pool.prototype, method, original)
@@ -46,7 +46,7 @@ describe('cephwire rados, when its work is cut short', () => {
     ['purge data --yes-i-really-really-mean-it', 'remove']
   ] as const
   for (const [line, method] of lines) {
-    it(`fails \`${line}\` if the pool is deleted after its objects were listed`, async () => {
+    it(`"rados ${line}" fails if the pool is deleted after its objects were listed`, async () => {
       beforeNext(method, () => cluster.state.osdmap.removePool(Number(pool.id)))
       const io = fakeIo()
       expect(await run(['rados', '-c', conf, ...line.split(' ')], io)).to.equal(1)
@@ -58,7 +58,7 @@ describe('cephwire rados, when its work is cut short', () => {
     ['append a -', 'append'],
     ['lock get a it', 'lock']
   ] as const) {
-    it(`ends \`${line}\` at ^C though the OSD does not reply`, async () => {
+    it(`"rados ${line}" exits on ^C even if the OSD does not reply`, async () => {
       const stop = new AbortController()
       beforeNext(method, () => {
         cluster.osd(0).faults = { silent: true }

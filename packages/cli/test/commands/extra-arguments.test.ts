@@ -2,7 +2,7 @@ import { run } from '@cephwire/cli'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 
-describe('A word that a command has no use for', () => {
+describe('an extra argument', () => {
   for (const line of [
     'ping mon.a WORD',
     'serve WORD',
@@ -17,8 +17,8 @@ describe('A word that a command has no use for', () => {
     'completion bash WORD',
     'test-monitor WORD'
   ]) {
-    it(`is an error before anything is done: ${line}`, async () => {
-      // Without a configuration, so that it must not connect either.
+    it(`"cephwire ${line}" rejects the extra argument before doing anything`, async () => {
+      // Without a configuration, an attempt to connect would fail with a different exit code.
       const io = fakeIo({ env: { CEPH_CONF: '/nowhere/ceph.conf' } })
       expect(await run(line.split(' '), io)).to.be.oneOf([2, 22])
       expect(io.stdout.text()).to.equal('')
@@ -28,7 +28,7 @@ describe('A word that a command has no use for', () => {
 })
 
 describe('--admin-daemon', () => {
-  it('refuses -o, which it would ignore', async () => {
+  it('--admin-daemon rejects -o instead of ignoring it', async () => {
     const io = fakeIo()
     expect(await run(['--admin-daemon', '/nowhere', '-o', 'file', 'version'], io)).to.equal(2)
     expect(io.stderr.text()).to.include('does not take --out-file')

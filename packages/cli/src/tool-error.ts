@@ -2,10 +2,10 @@ import { CephError } from '@cephwire/codec'
 import { errnoNumber, errnoText } from '@cephwire/mon-client'
 import type { CephErrorOptions } from '@cephwire/codec'
 
-/** `ERR_CEPH_CLI_RADOS`: what a command of `rados` or `rbd` says before it ends. */
-export class RadosFailure extends CephError {
+/** `ERR_CEPH_CLI_RADOS`: a `rados` or `rbd` command failed. The message is printed on stderr as it is. */
+export class ToolError extends CephError {
   override readonly code = 'ERR_CEPH_CLI_RADOS'
-  /** Of `rbd`, which exits with the errno. `rados` exits with 1. */
+  /** Exit code for `rbd`, which exits with the errno. `rados` always exits with 1. */
   readonly exitCode: number
 
   constructor(message: string, { exitCode = 1, ...options }: CephErrorOptions & { readonly exitCode?: number } = {}) {
@@ -15,30 +15,29 @@ export class RadosFailure extends CephError {
 }
 
 /**
- * Says of an error with an errno what was being done.
- *
- * @param what such as `error getting data/a`
- * @throws RadosFailure; other errors as they are
+ * Awaits a promise, and rethrows an errno error in the format of Ceph's tools: `PREFIX: (2) No such file or directory`.
+ * @param prefix description of the operation, such as `error getting data/a`
+ * @throws ToolError for an error with an errno; any other error is rethrown unchanged
  */
-export async function tried<T>(what: string, work: Promise<T>): Promise<T> {
+export async function withErrorPrefix<T>(prefix: string, work: Promise<T>): Promise<T> {
   try {
     return await work
   } catch (cause) {
     const exitCode = errnoOf(cause)
     if (exitCode === undefined) throw cause
-    throw new RadosFailure(`${what}: ${reasonOf(cause, exitCode)}`, { cause, exitCode })
+    throw new ToolError(`${prefix}: ${reasonOf(cause, exitCode)}`, { cause, exitCode })
   }
 }
 
-/** Undefined for an error without one. */
+/** Returns the positive Linux errno of an error, or undefined if it has none. */
 function errnoOf(error: unknown): number | undefined {
   const { errno, code } = error as Readonly<Record<'errno' | 'code', unknown>>
   if (typeof errno !== 'number') return undefined
-  // Errors of Node have the errno of this host, and its name as their code.
+  // Node's errors carry the host's errno, which may differ from Linux, so their code is looked up.
   return CephError.isCephError(error) ? Math.abs(errno) : (errnoNumber(String(code)) ?? Math.abs(errno))
 }
 
-/** `(2) No such file or directory` */
+/** Formats an errno as `(2) No such file or directory`, followed by the error's hint if it has one. */
 function reasonOf(error: unknown, errno: number): string {
   // RadosTimeoutError and StriperFormatError name the probable cause.
   const { hint } = error as { readonly hint?: unknown }

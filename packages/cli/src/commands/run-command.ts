@@ -1,0 +1,75 @@
+import { UsageError } from '../errors.js'
+import { printStderr } from '../io.js'
+import { GET_DESCRIPTIONS, withProgress } from './endpoint.js'
+import type { FoundCommand } from '@cephwire/commands/words'
+import type { Io } from '../io.js'
+import type { CommandResult, CommandRequest, Endpoint } from './endpoint.js'
+
+/** Validates a command against the endpoint's descriptions and sends it. Without a match, prints hints and returns EINVAL. */
+export async function runCommand(endpoint: Endpoint, request: CommandRequest, io: Io): Promise<CommandResult> {
+  const { flags, input } = request
+  const shown = withProgress(endpoint, io)
+  const found = await commandOf(shown, request, io.signal)
+  if ('refused' in found) {
+    const status = `problem getting command descriptions from ${endpoint.name}`
+    return { ...found.refused, output: new Uint8Array(0), status }
+  }
+  if (found.json === undefined) {
+    await printStderr(io, found.advice.join('\n'))
+    return { output: new Uint8Array(0), status: 'invalid command', errno: 22, errnoName: 'EINVAL' }
+  }
+  if (flags.verbose) await printStderr(io, `Submitting command: ${found.json}`)
+  if (found.polls !== true) return shown.send(found.json, input, io.signal, found.isMgrCommand)
+  return (await import('./poll.js')).poll(shown, found.command, request, io, found.isMgrCommand)
+}
+
+/**
+ * Commands without arguments that exist in every supported release and accept a format. They are sent without
+ * `get_command_descriptions`, which saves a round trip.
+ */
+const builtinCommands: ReadonlySet<string> = new Set([
+  'fsid',
+  'status',
+  'health',
+  'quorum_status',
+  'versions',
+  'mon dump',
+  'mon stat',
+  'osd dump',
+  'osd stat',
+  'auth ls',
+  'config-key ls'
+])
+
+type Ready = { readonly json: string; readonly polls?: never; readonly isMgrCommand?: never }
+
+async function commandOf(
+  endpoint: Endpoint,
+  { args, flags }: CommandRequest,
+  signal: AbortSignal
+): Promise<Ready | FoundCommand | { readonly refused: CommandResult }> {
+  const { format, daemonOutputFile } = flags
+  const added = Object.entries({ format, 'output-file': daemonOutputFile }).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, value] as const]
+  )
+  if (args[0]?.trimStart().startsWith('{') === true) return { json: jsonCommand(args, added) }
+  const text = args.join(' ')
+  if (endpoint.name === 'mon.' && builtinCommands.has(text)) {
+    return { json: JSON.stringify({ prefix: text, ...Object.fromEntries(added) }) }
+  }
+  const [{ findCommand }, result] = await Promise.all([
+    import('@cephwire/commands/words'),
+    endpoint.send(GET_DESCRIPTIONS, undefined, signal)
+  ])
+  return result.errno > 0 ? { refused: result } : findCommand(result.output, args, added)
+}
+
+/** Appends arguments to a command given as JSON. The text is not reparsed, so 64-bit integers keep their precision. */
+function jsonCommand([text = '', ...more]: readonly string[], added: readonly (readonly [string, string])[]): string {
+  if (more.length > 0) throw new UsageError(`a JSON command must be a single argument; unexpected '${more[0]!}'`)
+  const end = text.lastIndexOf('}')
+  if (added.length === 0 || end < 0) return text
+  const comma = /\{\s*$/.test(text.slice(0, end)) ? '' : ', '
+  const fields = added.map(([name, value]) => `${JSON.stringify(name)}: ${JSON.stringify(value)}`).join(', ')
+  return `${text.slice(0, end)}${comma}${fields}}`
+}

@@ -1,0 +1,99 @@
+import { encodeByteString } from '@cephwire/codec'
+import { writeData, writeUnlessClosed } from '../io.js'
+import { forTerminal } from '../terminal/escape.js'
+import { ToolError } from '../tool-error.js'
+import type { Pool, Rados, Striper } from '@cephwire/rados'
+import type { CommandLine } from '../client.js'
+import type { Io, Output } from '../io.js'
+import type { RadosFlags } from './arguments.js'
+
+/** Context passed to a `rados` subcommand: the connected client, arguments, flags and streams. */
+export interface RadosContext {
+  readonly rados: Rados
+  /** Arguments after the subcommand name. Their count has been checked against the synopsis. */
+  readonly args: readonly string[]
+  readonly flags: RadosFlags
+  readonly io: Io
+  /** Options to pass to every op, so that ^C aborts it. */
+  readonly op: { readonly signal: AbortSignal }
+}
+
+/** Context passed to a `rados` subcommand that requires `-p POOL`. */
+export interface PoolContext extends RadosContext {
+  /** The pool, with the namespace, locator key and snapshot that the flags select. */
+  readonly pool: Pool
+  /** Target of object I/O: the pool itself, or a Striper over it with `--striper`. */
+  readonly objects: Pool | Striper
+}
+
+/** Returns whether to cover all namespaces. `-N` and `--default` override `--all`. */
+export const isAllNamespaces = (flags: RadosFlags): boolean =>
+  flags.all === true && flags.default !== true && flags.namespace === undefined
+
+/** Prints cluster output on stdout: unchanged to a file or pipe, escaped on a terminal. Ignores EPIPE. */
+export async function print(io: Io, output: string | Uint8Array): Promise<void> {
+  await printUnlessClosed(io, output)
+}
+
+/** Prints cluster output like print(), and returns false if the reader has closed the pipe. */
+export function printUnlessClosed({ stdout }: Io, output: string | Uint8Array): Promise<boolean> {
+  return writeUnlessClosed(stdout, printable(stdout, output))
+}
+
+/**
+ * Prints data that must arrive in full, escaped only on a terminal.
+ * @throws OutputError if the write fails, including with EPIPE
+ */
+export function printData({ stdout }: Io, output: string | Uint8Array): Promise<void> {
+  return writeData(stdout, printable(stdout, output))
+}
+
+const printable = (stdout: Output, output: string | Uint8Array): string | Uint8Array =>
+  stdout.isTTY === true ? forTerminal(stdout, output) : bytesOf(output)
+
+/** Encodes output as bytes, preserving object names that are not valid UTF-8. */
+const bytesOf = (output: string | Uint8Array): Uint8Array =>
+  typeof output === 'string' ? encodeByteString(output) : output
+
+/** Default op timeout in milliseconds. */
+const OP_TIMEOUT_MS = 30_000
+
+/**
+ * Returns the op timeout in milliseconds: `--rados-osd-op-timeout` if given, otherwise 30 seconds.
+ * @throws ToolError if the value is negative or not a number
+ */
+export function timeoutOf({ overrides }: CommandLine): number {
+  const seconds = overrides.findLast(({ option }) => option === 'rados_osd_op_timeout')?.value
+  const timeout = seconds === undefined ? OP_TIMEOUT_MS : Number(seconds) * 1000
+  if (timeout >= 0) return timeout
+  throw new ToolError('--rados-osd-op-timeout takes seconds')
+}
+
+const units = ['', 'K', 'M', 'G', 'T', 'P', 'E']
+
+/**
+ * Parses a size flag such as `4096` or `4M`, or returns `defaultValue` if the flag is absent.
+ * @throws ToolError for an invalid size
+ */
+export function parseSize(name: string, text: string | undefined, defaultValue: number): number {
+  if (text === undefined) return defaultValue
+  const [, digits, unit = ''] = /^(\d{1,15})(?:([KMGTPE])i?)?B?$/.exec(text) ?? []
+  const size = Number(digits) * 1024 ** units.indexOf(unit)
+  if (digits === undefined || !Number.isSafeInteger(size)) throw new ToolError(`Invalid value for ${name}: '${text}'`)
+  return size
+}
+
+/**
+ * Parses a positional argument as a non-negative integer.
+ * @throws ToolError for any other text
+ */
+export function parseInteger(name: string, text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text)
+  throw new ToolError(`Invalid value for ${name}: '${text}'`)
+}
+
+/** Timeout in milliseconds for releasing watches and locks at the end of a command. */
+const CLOSE_TIMEOUT_MS = 2000
+
+/** Closes the client. A command awaits its own writes, so ops that remain after an error or ^C are not worth a long wait. */
+export const closeRados = (rados: Rados): Promise<void> => rados.close({ timeout: CLOSE_TIMEOUT_MS })

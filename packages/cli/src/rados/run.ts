@@ -1,0 +1,180 @@
+import { decodeByteString } from '@cephwire/codec'
+import { connect, ignoreErrno, Striper } from '@cephwire/rados'
+import { findCommand, refusedFlag } from '../argparse/tool-commands.js'
+import { withClient } from '../client.js'
+import { ExitCode, UsageError } from '../errors.js'
+import { printStderr } from '../io.js'
+import { radosTool } from './arguments.js'
+import { contentOf } from './attributes.js'
+import { radosTable } from './commands.js'
+import { ToolError, withErrorPrefix } from '../tool-error.js'
+import { closeRados, parseSize, timeoutOf } from './context.js'
+import { openPool, poolOfPg } from './pools.js'
+import type { Pool, PoolSnapshot, Rados } from '@cephwire/rados'
+import type { Io } from '../io.js'
+import type { RadosFlags, RadosLine } from './arguments.js'
+import type { Command } from './commands.js'
+import type { RadosContext } from './context.js'
+
+/**
+ * Runs a `rados` subcommand: validates the command line, connects, and calls the handler from the command table.
+ *
+ * @returns the exit code
+ * @throws UsageError or ToolError for an invalid command line, before any connection is made
+ */
+export async function runRados({ flags, line }: RadosLine, io: Io): Promise<number> {
+  if (line.args.length === 0) throw new UsageError('rados: you must give a command. Try --help')
+  const { name, command, operands } = findCommand(radosTable, line.args)
+  checkFlags(name, command, flags)
+  checkUtf8([...operands, flags.namespace, flags.objectLocator, flags.targetNamespace, flags.targetLocator])
+  const args = await withArgsFromFiles(operands, command.args, flags)
+  checkArguments(name, command, args, flags)
+  const timeout = timeoutOf(line)
+
+  // After ^C, `bench` still removes its objects, which may take long. The others release a lock or a watch.
+  const keepOpenOnInterrupt = ['bench', 'lock', 'watch'].includes(line.args[0]!) || flags.striper === true
+  return withClient(
+    line,
+    io,
+    async mon => {
+      const rados = await connect({ mon, timeout })
+      try {
+        await execute(command, { rados, args, flags, io, op: { signal: io.signal } })
+        return ExitCode.Ok
+      } catch (error) {
+        if (io.signal.aborted || !(error instanceof ToolError)) throw error
+        if (error.message !== '') await printStderr(io, error.message)
+        return ExitCode.Failed
+      } finally {
+        await closeRados(rados)
+      }
+    },
+    { keepOpenOnInterrupt }
+  )
+}
+
+/** Opens the pool that the flags select, creating it first with `--create`, and calls the subcommand's handler. */
+async function execute(command: Command, context: RadosContext): Promise<void> {
+  const { rados, flags, io, op } = context
+  if (flags.createPool === true) {
+    await withErrorPrefix(`error creating pool ${flags.pool!}`, rados.mon.pools.create(flags.pool!, op))
+  }
+  const poolName = flags.pgid === undefined ? flags.pool : await poolOfPgid(rados, flags.pgid, flags, io)
+  // As with Ceph's rados, the pool of `-p` must exist even for a cluster-wide command.
+  const opened = poolName === undefined ? undefined : await openSelectedPool(rados, poolName, flags, io)
+  if (command.scope === 'cluster') return command.run(context)
+  const pool = flags.forceFull === true ? opened!.with({ full: 'force' }) : opened!
+  return command.run({ ...context, pool, objects: flags.striper === true ? new Striper(pool) : pool })
+}
+
+/**
+ * Checks that a subcommand has its pool and the number of arguments that its synopsis requires.
+ *
+ * @throws UsageError
+ */
+function checkArguments(name: string, command: Command, args: readonly string[], flags: RadosFlags): void {
+  const needsPool = command.scope !== 'cluster' && (name !== 'ls' || flags.pgid === undefined)
+  const synopsis = flags.inputFile === undefined ? command.args : command.args.replace(/ \[?VALUE]?$/, '')
+  const problem = needsPool && flags.pool === undefined ? 'needs a pool' : argumentCountError(args, synopsis)
+  if (problem === undefined) return
+  throw new UsageError(`${name} ${problem}\nusage: cephwire ${radosTable.synopsis(name, command)}`)
+}
+
+/**
+ * Checks that a subcommand accepts all given flags, and that their values are valid.
+ *
+ * @throws UsageError, or ToolError for an invalid size
+ */
+function checkFlags(name: string, command: Command, flags: RadosFlags): void {
+  const refused = refusedFlag(radosTool, command, flags)
+  if (refused !== undefined) {
+    throw new UsageError(`rados: ${name} does not take ${refused.spelling}; see "cephwire rados ${name} --help"`)
+  }
+  if (!radosTool.choices.format.some(format => format === (flags.format ?? 'plain'))) {
+    throw new UsageError('rados: --format takes plain, json, json-pretty, xml or xml-pretty')
+  }
+  if (flags.createPool === true && flags.pool === undefined) throw new UsageError('rados: --create needs a pool')
+  if (flags.dryRun === true && flags.createPool === true)
+    throw new UsageError('rados: --dry-run cannot --create a pool')
+  for (const flag of ['offset', 'blockSize', 'objectSize', 'concurrentIos', 'maxObjects', 'snapid'] as const) {
+    parseSize(
+      flag.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`),
+      flags[flag],
+      0
+    )
+  }
+}
+
+/**
+ * Rejects arguments that are not valid UTF-8. Node replaces invalid bytes with U+FFFD, so distinct names would collide.
+ * @throws UsageError
+ */
+function checkUtf8(args: readonly (string | undefined)[]): void {
+  const arg = args.find(arg => arg?.includes('\ufffd'))
+  if (arg === undefined) return
+  const hint = 'pass binary data with --obj-name-file, --omap-key-file or on stdin'
+  throw new UsageError(`rados: ${JSON.stringify(arg)} is not UTF-8: ${hint}`)
+}
+
+/**
+ * Inserts the contents of `--obj-name-file` and `--omap-key-file` at the positions of OBJECT and KEY in the synopsis.
+ * @throws ToolError if a file cannot be read
+ */
+async function withArgsFromFiles(
+  given: readonly string[],
+  usage: string,
+  flags: RadosFlags
+): Promise<readonly string[]> {
+  const args = [...given]
+  for (const [at, placeholder] of usage.split(' ').entries()) {
+    const path = placeholder.startsWith('OBJECT')
+      ? flags.objectNameFile
+      : placeholder === 'KEY'
+        ? flags.omapKeyFile
+        : undefined
+    if (path !== undefined) args.splice(at, 0, decodeByteString(await contentOf(path)))
+  }
+  return args
+}
+
+/**
+ * Returns the name of the pool that contains the PG of `--pgid`.
+ * @throws ToolError if `-p` names a different pool
+ */
+async function poolOfPgid(rados: Rados, pgid: string, { pool }: RadosFlags, io: Io): Promise<string> {
+  const name = await poolOfPg(rados, pgid, 'invalid pgid', io)
+  if (name === (pool ?? name)) return name
+  throw new ToolError('invalid pgid')
+}
+
+/** Compares the argument count with a synopsis. Returns an error message, or undefined if the count is valid. */
+function argumentCountError(args: readonly string[], usage: string): string | undefined {
+  const placeholders = usage.split(' ').filter(placeholder => !/^(?:\[?--.*)?$/.test(placeholder))
+  if (args.length < placeholders.filter(placeholder => !placeholder.startsWith('[')).length)
+    return 'needs more arguments'
+  const isFull = args.length > placeholders.length && placeholders.at(-1)?.endsWith('...') !== true
+  return isFull ? `does not accept the extra argument ${JSON.stringify(args[placeholders.length])}` : undefined
+}
+
+async function snapshotById(pool: Pool, id: number, { signal }: Io): Promise<PoolSnapshot> {
+  const found = await withErrorPrefix(
+    `error looking up snapid ${id}`,
+    ignoreErrno('ENOENT', pool.getSnapshot(id, { signal }))
+  )
+  if (found !== undefined) return found
+  throw new ToolError(`snapid ${id} doesn't exist in pool ${pool.name}`)
+}
+
+/** Opens a pool with the namespace, locator key and snapshot that the flags select. */
+async function openSelectedPool(rados: Rados, name: string, flags: RadosFlags, io: Io): Promise<Pool> {
+  const { namespace = '', objectLocator: locator = '', snap, snapid } = flags
+  const pool = (await openPool(rados, name, 'pool', io)).with({ namespace, locator })
+  if (snap === undefined && snapid === undefined) return pool
+  const found =
+    snap === undefined
+      ? await snapshotById(pool, parseSize('snapid', snapid, 0), io)
+      : await withErrorPrefix(`error looking up snap '${snap}'`, pool.getSnapshot(snap, { signal: io.signal }))
+  // Printed on stderr, because stdout may carry the object's data.
+  await printStderr(io, `selected snap ${found.id} '${found.name}'`)
+  return pool.with({ snapshot: found.id })
+}
