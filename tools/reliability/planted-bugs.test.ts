@@ -10,7 +10,7 @@ const FAILED_SEED = /^SEED=(\d+)\n/
 
 const bug = (what: string, file: string, code: string, instead: string): Mutant => ({
   ...{ what, file, code, instead },
-  tests: ['test/sim/sim.test.ts', 'keeps its promises', 'mon-client']
+  tests: ['test/sim/sim.test.ts', 'upholds its guarantees', 'mon-client']
 })
 
 const REQUESTS = 'mon-client/src/requests/requests.ts'
@@ -20,17 +20,17 @@ const bugs: readonly Mutant[] = [
   bug(
     'a new session does not get the requests of the one before',
     REQUESTS,
-    'this.#sendAll()\n  }\n\n  /** The session was lost',
-    '}\n\n  /** The session was lost'
+    'pending.retransmitAt = Infinity\n    }\n    this.#flush()',
+    'pending.retransmitAt = Infinity\n    }'
   ),
   bug('what must not be sent again is sent again', REQUESTS, 'if (resend === false)', 'if (false)'),
   bug(
     'a late answer goes to somebody else',
     REQUESTS,
-    'const waiting = this.#waiting.get(tid)\n    if (waiting?.request.replyType',
-    'const waiting = this.#waiting.get(tid) ?? [...this.#waiting.values()][0]\n    if (waiting?.request.replyType'
+    'const pending = this.#pending.get(tid)\n    if (pending?.request.replyType',
+    'const pending = this.#pending.get(tid) ?? [...this.#pending.values()][0]\n    if (pending?.request.replyType'
   ),
-  bug('a signal is not let go of', REQUESTS, 'waiting.letGo?.()', 'void 0'),
+  bug('a signal is not let go of', REQUESTS, 'pending.unsubscribe?.()', 'void 0'),
   bug('a deadline is late', REQUESTS, 'timeout > 0 ? started + timeout', 'timeout > 0 ? started + timeout + 20'),
   bug(
     'a deadline is by the time of day',
@@ -41,7 +41,7 @@ const bugs: readonly Mutant[] = [
   bug(
     'destroy() does not reject the requests in flight',
     REQUESTS,
-    'for (const waiting of [...this.#waiting.values()]) this.#fail(waiting, () => errorOf(waiting))',
+    'for (const pending of [...this.#pending.values()]) this.#fail(pending, () => errorOf(pending))',
     'void errorOf'
   ),
   bug(

@@ -16,7 +16,7 @@ async function settings(): Promise<void> {
 }
 
 async function osds(): Promise<void> {
-  for await (const { epoch, diff } of mon.watch.osdmap({ signal })) console.log(epoch, diff?.words)
+  for await (const { epoch, diff } of mon.watch.osdmap({ signal })) console.log(epoch, diff?.lines)
 }
 
 async function log(): Promise<void> {

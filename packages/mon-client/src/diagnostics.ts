@@ -1,6 +1,18 @@
 import { channel } from 'node:diagnostics_channel'
 import type { MonSubscribeItem } from '@cephwire/messages'
-import type { Message } from '@cephwire/messenger'
+import type { ConMode, Established, Message } from '@cephwire/messenger'
+
+/** The monitor, protocol and connection mode of the current session. */
+export interface SessionInfo {
+  /** The monitor's name in the monmap. */
+  readonly monitor: string
+  /** Address of the monitor, such as `v2:10.0.0.1:3300/0`. */
+  readonly addr: string
+  readonly protocol: Established['protocol']
+  readonly conMode: ConMode
+  /** Round-trip time of the last acknowledged keepalive in milliseconds; undefined before the first. */
+  readonly roundTrip: number | undefined
+}
 
 /** The state of a client's monitor session, as `watchState()` yields it. */
 export type MonClientStatus =

@@ -2,7 +2,7 @@ import { onAbort } from '@cephwire/internal'
 import { getEventListeners } from 'node:events'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { expect } from 'chai'
-import { Waiters, inTime, within } from '../src/abort.js'
+import { Waiters, withTimeout, raceSignal } from '../src/abort.js'
 import { MonTimeoutError } from '../src/errors.js'
 import { rejection } from './support/canary.js'
 import { deferred } from './support/targets.js'
@@ -20,7 +20,7 @@ describe('onAbort()', () => {
   const listeners = (): number => getEventListeners(controller.signal, 'abort').length
   const wait = (name: string): (() => void) => onAbort(controller.signal, () => calls.push(name))
 
-  it('calls all who wait, in their order, once', () => {
+  it('onAbort() calls each callback once, in the order of registration', () => {
     for (const name of ['a', 'b', 'c']) wait(name)
     controller.abort()
     controller.abort()
@@ -28,13 +28,13 @@ describe('onAbort()', () => {
     expect(listeners()).to.equal(0)
   })
 
-  it('has one listener for all, and none when all have let go', () => {
-    const letGo = Array.from({ length: 20 }, () => wait('x'))
+  it('onAbort() shares one event listener among callbacks, and removes it when all have unsubscribed', () => {
+    const unsubscribes = Array.from({ length: 20 }, () => wait('x'))
     expect(listeners()).to.equal(1)
-    for (const go of letGo.slice(1)) go()
+    for (const unsubscribe of unsubscribes.slice(1)) unsubscribe()
     expect(listeners()).to.equal(1)
-    letGo[0]!()
-    letGo[0]!()
+    unsubscribes[0]!()
+    unsubscribes[0]!()
     expect(listeners()).to.equal(0)
     const again = wait('again')
     expect(listeners()).to.equal(1)
@@ -43,7 +43,7 @@ describe('onAbort()', () => {
     expect(calls).to.deep.equal([])
   })
 
-  it('counts the same callback for each who waits with it', () => {
+  it('onAbort() treats two registrations of the same callback independently', () => {
     const callback = (): void => void calls.push('same')
     const first = onAbort(controller.signal, callback)
     onAbort(controller.signal, callback)
@@ -52,7 +52,7 @@ describe('onAbort()', () => {
     expect(calls).to.deep.equal(['same'])
   })
 
-  it('does not call who has been let go of by another, and can be waited with anew', () => {
+  it('onAbort() skips a callback that an earlier callback has unsubscribed, and leaves no listener after the abort', () => {
     onAbort(controller.signal, () => second())
     const second = wait('second')
     controller.abort()
@@ -61,14 +61,14 @@ describe('onAbort()', () => {
     expect(listeners()).to.equal(0)
   })
 
-  it('does nothing without a signal', () => {
+  it('onAbort() does nothing without a signal', () => {
     onAbort(undefined, () => calls.push('never'))()
     expect(calls).to.deep.equal([])
   })
 })
 
 describe('Waiters', () => {
-  it('wakes all who wait, once', async () => {
+  it('Waiters.wake() resolves all pending next() calls and removes their abort listeners', async () => {
     const { signal } = new AbortController()
     const waiters = new Waiters()
     const woken: string[] = []
@@ -80,7 +80,7 @@ describe('Waiters', () => {
     expect([waiters.size, getEventListeners(signal, 'abort').length]).to.deep.equal([0, 0])
   })
 
-  it('lets go of those whose signal is aborted, and of no other', async () => {
+  it('Waiters.next() rejects when its own signal aborts, without affecting other waiters', async () => {
     const waiters = new Waiters()
     const giveUp = new AbortController()
     const reason = new Error('enough')
@@ -95,24 +95,24 @@ describe('Waiters', () => {
   })
 })
 
-/** Runs until its signal is aborted. */
+/** Returns a promise that rejects when the signal aborts, and never resolves. */
 const untilAborted = (signal: AbortSignal): Promise<never> =>
   new Promise((_resolve, reject) =>
     signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true })
   )
 
-describe('within()', () => {
-  it('does not wait for what never comes: not with a signal that is aborted later, nor with one that is aborted already', async () => {
+describe('raceSignal()', () => {
+  it('raceSignal() rejects with the reason of a signal that aborts later or has already aborted', async () => {
     const controller = new AbortController()
     const reason = new Error('late')
-    const waiting = within(new Promise<never>(() => undefined), controller.signal)
+    const waiting = raceSignal(new Promise<never>(() => undefined), controller.signal)
     controller.abort(reason)
     expect(await rejection(waiting)).to.equal(reason)
-    expect(await rejection(within(new Promise<never>(() => undefined), controller.signal))).to.equal(reason)
+    expect(await rejection(raceSignal(new Promise<never>(() => undefined), controller.signal))).to.equal(reason)
   })
 })
 
-describe('inTime()', () => {
+describe('withTimeout()', () => {
   let clock: FakeClock
 
   beforeEach(() => {
@@ -120,45 +120,45 @@ describe('inTime()', () => {
   })
   afterEach(() => expect(clock.sleepers).to.equal(0))
 
-  it('gives what comes in time', async () => {
+  it('withTimeout() resolves with a result that arrives before the timeout', async () => {
     const { promise, resolve } = deferred<string>()
-    const result = inTime('x', { timeout: 100 }, clock, () => promise)
+    const result = withTimeout('x', { timeout: 100 }, clock, () => promise)
     await clock.advance(99)
     resolve('done')
     expect(await result).to.equal('done')
   })
 
-  it('aborts with the reason of a client that closes, and lets go of it', async () => {
+  it("withTimeout() rejects with the reason of the client's closing signal", async () => {
     const closing = new AbortController()
-    const result = rejection(inTime('x', { timeout: 100, closing: closing.signal }, clock, untilAborted))
+    const result = rejection(withTimeout('x', { timeout: 100, closing: closing.signal }, clock, untilAborted))
     closing.abort(new Error('closed'))
     expect((await result).message).to.equal('closed')
   })
 
-  it('throws what is thrown in time', async () => {
-    const error = await rejection(inTime('x', { timeout: 100 }, clock, () => Promise.reject(new Error('no'))))
+  it('withTimeout() passes on an error that is thrown before the timeout', async () => {
+    const error = await rejection(withTimeout('x', { timeout: 100 }, clock, () => Promise.reject(new Error('no'))))
     expect(error.message).to.equal('no')
   })
 
-  it('begins the time anew while there is a reason to wait', async () => {
+  it('withTimeout() restarts the timeout while the details callback returns "wait"', async () => {
     let left = 2
-    const facts = (): 'wait' | undefined => (left-- > 0 ? 'wait' : undefined)
-    const result = rejection(inTime('x', { timeout: 100 }, clock, untilAborted, facts), MonTimeoutError)
+    const details = (): 'wait' | undefined => (left-- > 0 ? 'wait' : undefined)
+    const result = rejection(withTimeout('x', { timeout: 100 }, clock, untilAborted, details), MonTimeoutError)
     await clock.advance(299)
     expect(left).to.equal(0)
     await clock.advance(1)
     expect(await result).to.include({ timeout: 100 })
   })
 
-  it('aborts with a MonTimeoutError when the time is over, with what is known by then', async () => {
-    let asked = 0
-    const facts = (): { readonly mayHaveExecuted: boolean; readonly reason: 'caps'; readonly hint: string } => {
-      asked++
+  it('withTimeout() rejects with a MonTimeoutError that has the details collected at the deadline', async () => {
+    let collected = 0
+    const details = (): { readonly mayHaveExecuted: boolean; readonly reason: 'caps'; readonly hint: string } => {
+      collected++
       return { mayHaveExecuted: true, reason: 'caps', hint: 'no caps' }
     }
-    const result = rejection(inTime('x', { timeout: 100 }, clock, untilAborted, facts), MonTimeoutError)
+    const result = rejection(withTimeout('x', { timeout: 100 }, clock, untilAborted, details), MonTimeoutError)
     await clock.advance(99)
-    expect(asked).to.equal(0)
+    expect(collected).to.equal(0)
     await clock.advance(1)
     const { operation, timeout, mayHaveExecuted, reason, hint, message } = await result
     expect({ operation, timeout, mayHaveExecuted, reason, hint, message }).to.deep.equal({
@@ -167,47 +167,47 @@ describe('inTime()', () => {
       mayHaveExecuted: true,
       reason: 'caps',
       hint: 'no caps',
-      message: 'No answer to x within 100 ms, it may have been executed: no caps'
+      message: 'No reply to x within 100 ms, it may have been executed: no caps'
     })
-    expect(asked).to.equal(1)
+    expect(collected).to.equal(1)
   })
 
-  it('says what it was when nothing more is known', async () => {
-    const result = rejection(inTime('x', { timeout: 100 }, clock, untilAborted))
+  it('withTimeout() names the operation in the timeout error when there are no details', async () => {
+    const result = rejection(withTimeout('x', { timeout: 100 }, clock, untilAborted))
     await clock.advance(100)
-    expect(await result).to.include({ message: 'No answer to x within 100 ms', reason: undefined })
+    expect(await result).to.include({ message: 'No reply to x within 100 ms', reason: undefined })
   })
 
-  it('waits for ever with 0', async () => {
+  it('withTimeout() sets no timer for a timeout of 0', async () => {
     const { promise, resolve } = deferred<string>()
-    const result = inTime('x', { timeout: 0 }, clock, () => promise)
+    const result = withTimeout('x', { timeout: 0 }, clock, () => promise)
     expect(clock.sleepers).to.equal(0)
     await clock.advance(1_000_000_000)
     resolve('done')
     expect(await result).to.equal('done')
   })
 
-  it('aborts with the reason of the signal, and lets go of it afterwards', async () => {
+  it("withTimeout() rejects with the signal's reason and removes its abort listener", async () => {
     const controller = new AbortController()
     const { signal } = controller
     const listeners = new Set<unknown>()
     const [add, remove] = [signal.addEventListener.bind(signal), signal.removeEventListener.bind(signal)]
     signal.addEventListener = (type: string, listener: never) => (listeners.add(listener), add(type, listener))
     signal.removeEventListener = (type: string, listener: never) => (listeners.delete(listener), remove(type, listener))
-    await inTime('x', { timeout: 100, signal }, clock, () => Promise.resolve())
+    await withTimeout('x', { timeout: 100, signal }, clock, () => Promise.resolve())
     expect(listeners.size).to.equal(0)
     const reason = new Error('enough')
-    const result = rejection(inTime('x', { timeout: 100, signal }, clock, untilAborted))
+    const result = rejection(withTimeout('x', { timeout: 100, signal }, clock, untilAborted))
     controller.abort(reason)
     expect(await result).to.equal(reason)
     expect(listeners.size).to.equal(0)
   })
 
-  it('runs nothing for a signal that is aborted already', async () => {
+  it('withTimeout() does not start the operation if the signal has already aborted', async () => {
     const reason = new Error('enough')
     let runs = 0
     const run = (): Promise<number> => Promise.resolve(++runs)
-    expect(await rejection(inTime('x', { timeout: 100, signal: AbortSignal.abort(reason) }, clock, run))).to.equal(
+    expect(await rejection(withTimeout('x', { timeout: 100, signal: AbortSignal.abort(reason) }, clock, run))).to.equal(
       reason
     )
     expect(runs).to.equal(0)

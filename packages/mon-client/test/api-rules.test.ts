@@ -45,7 +45,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
     members: {
       connect: {
         call: ({ connect }, options) => connect({ ...connection, ...options }),
-        refused: ['EACCES', ({ connect }) => connect({ ...connection, name: 'client.nobody' })]
+        refused: ['EACCES', ({ connect }) => connect({ ...connection, name: 'client.unknown' })]
       },
       resolveConfig: { call: ({ resolveConfig }, options) => resolveConfig({ ...connection, ...options }) },
       resolveMonitors: { call: ({ resolveMonitors }, options) => resolveMonitors(config, options) },
@@ -91,7 +91,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
     }
   })
 
-  it('authenticateLegacy() refuses an unknown option with a TypeError', async () => {
+  it('authenticateLegacy() rejects an unknown option with a TypeError', async () => {
     const fake = new FakeConnection()
     const options = { maxEarly: 1, monmapEpoch: 0, onphase: () => undefined }
     const authenticator = authNone({ entity: { type: 8, id: 'admin' } })
@@ -238,7 +238,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       members: {
         setStatus: { call: service => service.setStatus({ sessions: '1' }), options: 'none' },
         waitUntilReady: {
-          // A test manager does not answer a registration.
+          // The test manager does not reply to a service registration.
           call: (service, options) =>
             service.waitUntilReady({ timeout: 1, ...options }).catch((error: unknown) => {
               if (!(error instanceof api.MonTimeoutError)) throw error
@@ -249,7 +249,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
     })
   })
 
-  it('takes a pool by name, by id and as an object, and a snapshot by name or id', async () => {
+  it('pool methods accept a pool as a name, an id or an object, and a snapshot as a name or an id', async () => {
     await client.pools.create('8')
     const id = (await client.command({ prefix: 'osd dump' })).json().pools.find(pool => pool.pool_name === '8')!.pool!
     for (const pool of ['8', id, BigInt(id), { id: BigInt(id) }]) {
@@ -265,11 +265,11 @@ describe('the API conventions in @cephwire/mon-client', () => {
     }
   })
 
-  it('onMessage() refuses a handler that is not a function', () => {
+  it('onMessage() throws a TypeError for a handler that is not a function', () => {
     expect(() => client.onMessage(null as never)).to.throw(TypeError)
   })
 
-  it('takes the input of a command as a string, a view or an ArrayBuffer', async () => {
+  it('command() accepts its input as a string, an ArrayBufferView or an ArrayBuffer', async () => {
     const bytes = Uint8Array.of(0, 97, 98, 0)
     for (const input of ['ab', new DataView(bytes.buffer, 1, 2), bytes.slice(1, 3).buffer]) {
       const key = unique()
@@ -278,13 +278,13 @@ describe('the API conventions in @cephwire/mon-client', () => {
     }
   })
 
-  it('says how to ask for JSON when json() is called on plain text', async () => {
+  it('json() on plain-text output throws an error that explains how to request JSON', async () => {
     const reply = await client.command('status')
     expect(() => reply.json()).to.throw(api.CommandOutputError, "{ prefix: 'status', format: 'json' }")
     expect((await client.command({ prefix: 'status', format: 'json' })).json()).to.include({ fsid: cluster.fsid })
   })
 
-  it('refuses an invalid setting with a TypeError if it is an option, and with a ConfigError if it is in CEPH_ARGS', async () => {
+  it('connect() rejects an invalid setting with a TypeError if it is an option, and with a ConfigError if it is in CEPH_ARGS', async () => {
     const { key } = connection
     for (const [option, value] of [
       ['mon_host', '['],

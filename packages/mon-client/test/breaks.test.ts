@@ -3,23 +3,23 @@ import { expect } from 'chai'
 import { SmallWorld, NOTHING } from './support/small-world.js'
 import type { TransportDial, Transport } from '@cephwire/messenger'
 
-/** 1 breaks connections after every byte; otherwise a sample has to do. */
+/** Whether to cut the connection at every byte offset instead of at a sample (CEPHWIRE_EVERY_BYTE=1). */
 const EVERY_BYTE = process.env['CEPHWIRE_EVERY_BYTE'] === '1'
 const STEP = EVERY_BYTE ? 1 : 61
-/** Milliseconds: one interval of the hunt, and a second for the way. */
-const PATIENCE = 3000 + 1000
+/** Maximum time to recover: one hunting interval, plus one second for latency. */
+const RECOVERY_LIMIT_MS = 3000 + 1000
 
 type Direction = 'server' | 'client'
 
-/** Where and how a connection breaks. */
+/** The direction and byte offset at which a connection is cut, and the kind of cut. */
 interface Break {
   readonly to: Direction
   readonly after: number
-  /** A reset, or else the end of the stream. */
+  /** Whether the cut is a TCP reset rather than an end of stream. */
   readonly reset: boolean
 }
 
-/** Counts the bytes of the first connection, and breaks it. Others are left alone. */
+/** A dialer that counts the bytes of the first connection and cuts it. Later connections are untouched. */
 class Breaker {
   readonly bytes: Record<Direction, number> = { server: 0, client: 0 }
   readonly #dial: TransportDial
@@ -54,7 +54,7 @@ class Breaker {
     }
   }
 
-  /** @returns the same bytes, or those before the break */
+  /** Counts a chunk and returns it, truncated if the cut falls inside it. */
   #pass(to: Direction, bytes: Uint8Array): Uint8Array {
     const before = this.bytes[to]
     this.bytes[to] += bytes.length
@@ -68,8 +68,8 @@ class Breaker {
   }
 }
 
-describe('A client whose connection breaks', function () {
-  // No more than a guard: thousands of sessions take their time.
+describe('A client whose connection is cut', function () {
+  // Only a guard against hangs: thousands of sessions take a long time.
   this.timeout(1_800_000).slow(60_000)
   let world: SmallWorld
 
@@ -79,30 +79,30 @@ describe('A client whose connection breaks', function () {
   after(() => world.end())
 
   for (const msMode of ['crc', 'secure', 'legacy'] as const) {
-    /** Connects and has a command answered. @returns the virtual milliseconds that it took, with what was counted */
-    const talk = async (where?: Break): Promise<{ millis: number; dials: number; bytes: Breaker['bytes'] }> => {
+    /** Connects and runs one command. Returns the elapsed virtual time, the number of dials and the byte counts. */
+    const runCommand = async (where?: Break): Promise<{ millis: number; dials: number; bytes: Breaker['bytes'] }> => {
       const { clock, network } = world
       const breaker = new Breaker(network.dial, where)
       const began = clock.now()
       const client = await clock.run(world.connect({ msMode, dial: breaker.dial }))
       const reply = await clock.run(client.command('fsid'))
-      const answered = { millis: clock.now() - began, dials: breaker.dials, bytes: { ...breaker.bytes } }
+      const result = { millis: clock.now() - began, dials: breaker.dials, bytes: { ...breaker.bytes } }
       expect(reply.text().trim()).to.equal(world.cluster.fsid)
       await clock.run(client.close())
-      return answered
+      return result
     }
 
-    it(`has its command answered within four seconds, wherever that is: ${msMode}`, async () => {
-      const { bytes } = await talk()
+    it(`a command succeeds within four seconds when the connection is cut at any byte in ${msMode} mode`, async () => {
+      const { bytes } = await runCommand()
       let [breaks, slowest] = [0, 0]
       for (const to of ['server', 'client'] as const) {
         for (let after = 0; after < bytes[to]; after += STEP) {
-          // Both at every byte, or else one after the other.
+          // Test both kinds of cut at every byte, or alternate between them in a sample.
           for (const reset of EVERY_BYTE ? [true, false] : [after % 2 === 0]) {
-            const { millis, dials } = await talk({ to, after, reset })
+            const { millis, dials } = await runCommand({ to, after, reset })
             const where = `${reset ? 'reset' : 'end'} after ${after} bytes to the ${to}`
             expect(dials, where).to.equal(2)
-            expect(millis, where).to.be.lessThan(PATIENCE)
+            expect(millis, where).to.be.lessThan(RECOVERY_LIMIT_MS)
             expect(await world.left(), where).to.deep.equal(NOTHING)
             expect(world.cluster.monitor('a').connections, where).to.deep.equal([])
             slowest = Math.max(slowest, millis)

@@ -7,7 +7,7 @@ import { NOTHING, SmallWorld } from './support/small-world.js'
 
 type Call = (client: MonClient) => Promise<unknown>
 
-/** Each public method that sends something, and whether it changes the cluster. */
+/** A call of each public method that sends a request, and whether that method modifies the cluster. */
 const calls: Readonly<Record<string, readonly [call: Call, changes: boolean]>> = {
   command: [client => client.command('config-key set key value'), true],
   getVersion: [client => client.getVersion('osdmap'), false],
@@ -33,7 +33,7 @@ const calls: Readonly<Record<string, readonly [call: Call, changes: boolean]>> =
   'pools.removeSelfManagedSnapshot': [client => client.pools.removeSelfManagedSnapshot('images', 2n), true]
 }
 
-/** Methods that wait for no reply. */
+/** Public methods that do not wait for a reply. */
 const others = ['constructor', 'watchState', 'onMessage', 'registerService', 'close', 'destroy', 'open']
 
 describe('Closing a client', () => {
@@ -42,7 +42,7 @@ describe('Closing a client', () => {
   const run = <T>(promise: Promise<T>): Promise<T> => world.clock.run(promise)
   const hang = (options = {}): Promise<unknown> => client.command(custom({ prefix: 'hang' }), options)
 
-  // Modules load in real time, while the clock of these tests jumps.
+  // Preload the lazy modules: imports take real time, while the fake clock jumps ahead.
   before(() => Promise.all([loadWords(), loadDaemons()]))
   beforeEach(async () => {
     world = await SmallWorld.start(1, { managers: 1 })
@@ -60,7 +60,7 @@ describe('Closing a client', () => {
     await world.end()
   })
 
-  it('is tested for every public method', () => {
+  it('the close() and destroy() tests cover every public method that sends a request', () => {
     const methods = Object.entries(Object.getOwnPropertyDescriptors(MonClient.prototype))
       .filter(([name, { value }]) => typeof value === 'function' && !others.includes(name))
       .map(([name]) => name)
@@ -69,7 +69,7 @@ describe('Closing a client', () => {
   })
 
   for (const [name, [call, changes]] of Object.entries(calls)) {
-    it(`with close() lets ${name}() in flight succeed, and refuses a new call`, async () => {
+    it(`close() lets ${name}() in flight succeed, and rejects a new call`, async () => {
       const inFlight = call(client)
       const closed = client.close()
       const refused = rejection(call(client), MonClientClosedError)
@@ -79,7 +79,7 @@ describe('Closing a client', () => {
       expect((await world.left()).connections).to.equal(0)
     })
 
-    it(`with destroy() tells ${name}() in flight that it ${changes ? 'may have' : 'has not'} changed the cluster`, async () => {
+    it(`destroy() rejects ${name}() in flight with mayHaveExecuted: ${changes}`, async () => {
       const errors: MonClientClosedError[] = []
       for (let delay = 0; errors.length === delay; delay++) {
         const attempt = await run(world.connect())
@@ -96,7 +96,7 @@ describe('Closing a client', () => {
   }
 
   for (const [name, [call]] of Object.entries(calls).filter(([, [, changes]]) => changes)) {
-    it(`with destroy() tells ${name}() that it has changed nothing if there was no session`, async () => {
+    it(`destroy() rejects ${name}() with mayHaveExecuted: false if there was no session to send it on`, async () => {
       world.network.fault('refuse')
       world.network.reset()
       await world.clock.advance(100)
@@ -107,14 +107,14 @@ describe('Closing a client', () => {
     })
   }
 
-  it('with close() sends a command in flight again after a lost session', async () => {
+  it('close() still resends a command in flight after a lost session', async () => {
     const inFlight = client.command({ prefix: 'config-key set', key: 'key', val: 'value' })
     const closed = client.close()
     world.network.reset()
     await run(Promise.all([inFlight, closed]))
   })
 
-  it('with close() waits for a call only up to the timeout of that call', async () => {
+  it("close() waits for a call only until that call's own timeout", async () => {
     const error = rejection(hang({ timeout: 5000 }), MonTimeoutError)
     const began = world.clock.now()
     await run(client.close())
@@ -122,7 +122,7 @@ describe('Closing a client', () => {
     await error
   })
 
-  it('with close() aborts the calls in flight after its own timeout', async () => {
+  it('close({ timeout }) aborts the calls in flight when the timeout expires', async () => {
     const error = rejection(hang(), MonClientClosedError)
     const began = world.clock.now()
     await run(client.close({ timeout: 1000 }))
@@ -132,7 +132,7 @@ describe('Closing a client', () => {
   })
 
   for (const when of ['before', 'during'] as const) {
-    it(`with close() destroys the client and rejects with the reason of a signal aborted ${when} the wait`, async () => {
+    it(`close() destroys the client and rejects with the reason of a signal aborted ${when} the wait`, async () => {
       const error = rejection(hang(), MonClientClosedError)
       const controller = new AbortController()
       const reason = new Error('no time left')
@@ -146,7 +146,7 @@ describe('Closing a client', () => {
     })
   }
 
-  it('with destroy() cuts a close() short', async () => {
+  it('destroy() interrupts a pending close()', async () => {
     const error = rejection(hang({ timeout: 0 }), MonClientClosedError)
     const closed = client.close()
     await world.clock.advance(10_000)
@@ -154,7 +154,7 @@ describe('Closing a client', () => {
     await run(Promise.all([client.destroy(), closed, error]))
   })
 
-  it('with an invalid timeout is refused, and leaves the client open', async () => {
+  it('close() rejects an invalid timeout and leaves the client open', async () => {
     await rejection(client.close({ timeout: -1 }))
     await run(client.command('fsid'))
   })

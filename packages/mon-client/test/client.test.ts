@@ -29,7 +29,7 @@ const settle = async (): Promise<void> => {
 const credentials: Credentials = { entity: { type: 8, id: 'admin' }, key: undefined, methods: ['none'] }
 const MONITORS = { a: 3300, b: 3301, c: 3302 }
 
-/** What is not of the public types. */
+/** MonClient with the internal members that its public declarations omit. */
 type Internals = MonClient & { open(signal: AbortSignal): Promise<void>; readonly closed: Promise<void> }
 const Client = MonClient as unknown as new (
   config: ResolvedConfig,
@@ -89,7 +89,7 @@ describe('MonClient', () => {
   const ack = (tid: bigint | undefined, rs = ''): Message =>
     received({ ...encodeMessage(monCommandAck, { version: 0n, r: 0, rs, cmd: [] }), tid: tid! })
 
-  it('knows the cluster, itself and its session', () => {
+  it('MonClient exposes the fsid, its global_id and the details of its session', () => {
     expect(client.fsid).to.equal(FSID)
     expect(client.globalId).to.equal(4242n)
     expect(client.session).to.deep.equal({
@@ -102,7 +102,7 @@ describe('MonClient', () => {
     expect(client.state).to.equal('have_session')
   })
 
-  it('subscribes to its options, and to the monmap behind the one it has, in each session', async () => {
+  it('MonClient subscribes to config and to the next monmap epoch on each new session', async () => {
     const options = ['config', { start: 0n, flags: 0 }]
     const wanted = (): unknown =>
       sent(monSubscribe.type).map(message => [...decodeFront(monSubscribe, received(message)).what])
@@ -114,7 +114,7 @@ describe('MonClient', () => {
     expect(wanted()).to.deep.equal([[options, ['monmap', { start: 8n, flags: 0 }]]])
   })
 
-  it('matches answers by tid and sends again what was not answered', async () => {
+  it('MonClient matches replies by tid, and resends only pending commands after a failover', async () => {
     const [one, two] = [client.command('fsid'), client.command('status')]
     await settle()
     const [first, second] = sent(monCommand.type)
@@ -128,7 +128,7 @@ describe('MonClient', () => {
     expect((await one).status).to.equal('one')
   })
 
-  it('matches versions by their handle, as old monitors leave the tid 0', async () => {
+  it('getVersion() matches a reply by its handle when an old monitor leaves the tid 0', async () => {
     const versions = client.getVersion('osdmap')
     await settle()
     const reply = encodeMessage(monGetVersionReply, { handle: 1n, version: 2n ** 64n - 1n, oldestVersion: 3n })
@@ -136,7 +136,7 @@ describe('MonClient', () => {
     expect(await versions).to.deep.equal({ newest: 2n ** 64n - 1n, oldest: 3n })
   })
 
-  it('rejects the request alone whose answer does not decode', async () => {
+  it('a malformed reply rejects only its own request and keeps the session', async () => {
     const [versions, command] = [rejection(client.getVersion('osdmap')), client.command('fsid')]
     await settle()
     connection().receive(received({ type: monGetVersionReply.type, tid: 1n, front: new Uint8Array(4) }), ack(2n))
@@ -145,7 +145,7 @@ describe('MonClient', () => {
     expect(connections).to.have.lengthOf(1)
   })
 
-  it('passes over messages that nobody takes', async () => {
+  it('MonClient ignores unknown message types, unknown tids and duplicate replies', async () => {
     for (const type of [0, 3, 999, 0xffff]) connection().receive(received({ type, front: new Uint8Array(8) }))
     const command = client.command('fsid')
     await settle()
@@ -153,7 +153,7 @@ describe('MonClient', () => {
     expect((await command).status).to.equal('mine')
   })
 
-  it('shows the monmap as it changes, and never an older one', async () => {
+  it('watch.monmap() yields each newer monmap and skips stale or duplicate epochs', async () => {
     const epochs: number[] = []
     const watching = (async () => {
       for await (const { epoch } of client.watch.monmap()) epochs.push(epoch)
@@ -168,7 +168,7 @@ describe('MonClient', () => {
     expect(client.monmap.epoch).to.equal(6)
   })
 
-  it('moves to another monitor when its own leaves the monmap', async () => {
+  it('MonClient fails over when its monitor is removed from the monmap', async () => {
     const { monitor } = client.session!
     const rest = Object.fromEntries(Object.entries(MONITORS).filter(([name]) => name !== monitor))
     monmap = monmapOf(rest, 2)
@@ -178,7 +178,7 @@ describe('MonClient', () => {
     expect(client.session!.monitor).to.be.oneOf(Object.keys(rest))
   })
 
-  it('stays where it is when the map has never had its address', async () => {
+  it("MonClient does not reconnect when the monmap has never listed its monitor's address", async () => {
     await client.destroy()
     monmap = monmapOf({ x: 9999 })
     connection().receive(monMapMessage(monmapOf({ x: 9999, y: 9998 }, 2)))
@@ -186,7 +186,7 @@ describe('MonClient', () => {
     expect(connections).to.have.lengthOf(1)
   })
 
-  it('leaves a monitor that sends the map of another cluster, and keeps its own', async () => {
+  it('MonClient drops a session that delivers a monmap with another fsid, and keeps its own monmap', async () => {
     const causes: string[] = []
     const status = (async () => {
       for await (const each of client.watchState()) if (each.state === 'hunting') causes.push(each.cause!.name)
@@ -200,7 +200,7 @@ describe('MonClient', () => {
     expect(causes).to.deep.equal(['FsidMismatchError'])
   })
 
-  it('says why there is no answer while it hunts', async () => {
+  it('a command that times out during a hunt reports "no-session" with the last connection error', async () => {
     openable = () => false
     connection().destroy(new Error('reset'))
     const error = rejection(client.command('fsid', { timeout: 20_000 }))
@@ -209,21 +209,21 @@ describe('MonClient', () => {
     await clock.advance(20_000)
     expect(await error).to.be.instanceOf(MonTimeoutError)
     expect((await error).message).to.match(
-      /^No answer to command fsid within 20000 ms: no monitor gives a session: v2:10\.0\.0\.1:\d+\/0: Cannot connect: ECONNREFUSED$/
+      /^No reply to command fsid within 20000 ms: no monitor accepts a session: v2:10\.0\.0\.1:\d+\/0: Cannot connect: ECONNREFUSED$/
     )
     expect(await error).to.include({ mayHaveExecuted: false, reason: 'no-session' })
   })
 
-  it('refuses what is no command and no time before anything is sent', async () => {
+  it('an empty command, an invalid timeout and an unknown monitor are rejected before anything is sent', async () => {
     expect(await rejection(client.command(custom({ prefix: '' })))).to.be.instanceOf(TypeError)
     for (const timeout of [-1, Number.NaN, Number.POSITIVE_INFINITY]) {
       expect(await rejection(client.command('fsid', { timeout }))).to.be.instanceOf(RangeError)
     }
-    expect(await rejection(client.ping('nobody'))).to.be.instanceOf(TargetError)
+    expect(await rejection(client.ping('unknown'))).to.be.instanceOf(TargetError)
     expect(sent(monCommand.type)).to.deep.equal([])
   })
 
-  it('ends everything when it is destroyed, whether it hunts or not', async () => {
+  it('destroy() during a hunt rejects sent, unsent and later requests with MonClientClosedError', async () => {
     openable = () => false
     const waiting = [rejection(client.command('fsid')), rejection(client.getVersion('osdmap'))]
     await settle()

@@ -3,31 +3,31 @@ import { expect } from 'chai'
 import { NOTHING, SmallWorld } from './support/small-world.js'
 import type { MonClient } from '@cephwire/mon-client'
 
-/** 1 closes clients after every turn that promises take; otherwise a sample has to do. */
+/** Whether to abort the client at every microtask turn instead of at a sample (CEPHWIRE_EVERY_TURN=1). */
 const EVERY_TURN = process.env['CEPHWIRE_EVERY_TURN'] === '1'
-/** After an event of the network, fewer promises than this go on one after the other. */
+/** Upper bound on the chain of microtasks that one network event triggers. */
 const TURNS = 40
-/** Milliseconds that close() may take. */
-const PATIENCE = 500
+/** Maximum time that closing a client may take. */
+const CLOSE_LIMIT_MS = 500
 
 async function isClosed(client: MonClient): Promise<void> {
   for await (const { state } of client.watchState()) if (state === 'closed') return
 }
 
-/** What a client goes through, from its first step on. */
-type Life = (client: MonClient, world: SmallWorld) => Promise<unknown>
+/** A workload that runs on a newly connected client. */
+type Scenario = (client: MonClient, world: SmallWorld) => Promise<unknown>
 
 const hundred = (client: MonClient): Promise<unknown> =>
   Promise.all(Array.from({ length: 100 }, () => client.command('fsid')))
 
-const lives: Readonly<Record<string, Life>> = {
+const scenarios: Readonly<Record<string, Scenario>> = {
   idle: (_, { clock }) => clock.sleep(12_000),
   'with a hundred commands': hundred,
   'with watchers': async ({ watch }, { clock }) => {
     for (const updates of [watch.osdmap(), watch.kv('x'), watch.log()]) void updates.next().catch(() => undefined)
     await clock.sleep(50)
   },
-  'on the hunt': async (client, { network, clock }) => {
+  'while hunting': async (client, { network, clock }) => {
     const heal = network.fault('refuse')
     network.reset()
     void hundred(client).catch(() => undefined)
@@ -35,14 +35,14 @@ const lives: Readonly<Record<string, Life>> = {
     heal()
     await clock.sleep(4000)
   },
-  'in a black hole': async (client, { network, clock }) => {
+  'while its replies are dropped': async (client, { network, clock }) => {
     network.fault('to-client')
     void hundred(client).catch(() => undefined)
     await clock.sleep(5000)
   }
 }
 
-describe('A client that is ended', function () {
+describe('A client that is aborted', function () {
   this.timeout(1_800_000).slow(60_000)
   let world: SmallWorld
 
@@ -51,8 +51,11 @@ describe('A client that is ended', function () {
   })
   after(() => world.end())
 
-  /** Lives, and is ended some turns after an event. @returns whether there were as many events */
-  async function endAt(life: Life, event: number, turns: number): Promise<boolean> {
+  /**
+   * Runs a scenario and aborts the client some microtask turns after the given network event. Returns false if that
+   * event never occurs.
+   */
+  async function endAt(scenario: Scenario, event: number, turns: number): Promise<boolean> {
     const { clock, network } = world
     const controller = new AbortController()
     const reason = new Error('not wanted any more')
@@ -68,7 +71,7 @@ describe('A client that is ended', function () {
     }
     const living = (async () => {
       const client = await world.connect({ signal: controller.signal })
-      await Promise.race([life(client, world).catch(() => undefined), isClosed(client)])
+      await Promise.race([scenario(client, world).catch(() => undefined), isClosed(client)])
       await client.close()
     })()
     const outcome = await clock.run(
@@ -83,26 +86,26 @@ describe('A client that is ended', function () {
     if (Number.isNaN(ended)) return false
     const where = `event ${event}, turn ${turns}`
     expect(outcome, where).to.be.oneOf([undefined, reason])
-    expect(took, where).to.be.at.most(PATIENCE)
-    // What the life itself still waits for.
+    expect(took, where).to.be.at.most(CLOSE_LIMIT_MS)
+    // Let the scenario's own timers expire.
     await clock.advance(12_000)
     expect(await world.left(), where).to.deep.equal(NOTHING)
     return true
   }
 
-  for (const [name, life] of Object.entries(lives)) {
-    it(`leaves nothing and is closed within half a second, wherever it stands: ${name}`, async () => {
+  for (const [name, scenario] of Object.entries(scenarios)) {
+    it(`an aborted client closes within 500 ms and leaks no timer or connection, at any point: ${name}`, async () => {
       let ends = 0
-      // A session that begins and ends has most of the places.
+      // Opening and closing a session covers most of the abort points.
       const step = EVERY_TURN ? 1 : name === 'idle' ? 4 : TURNS
       for (let event = 1, more = true; more; event++) {
         for (let turns = (7 * event) % step; more && turns < TURNS; turns += step) {
-          more = await endAt(life, event, turns)
+          more = await endAt(scenario, event, turns)
           if (more) ends++
         }
       }
       expect(ends).to.be.greaterThan(10)
-      measured(`${name}: ended at ${ends} places`)
+      measured(`${name}: aborted at ${ends} points`)
     })
   }
 })

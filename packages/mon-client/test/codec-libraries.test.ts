@@ -6,7 +6,10 @@ import { runProgram } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-/** Connects, sends one command, and prints which structs buffer-layout handled, each named by its first two fields, and which single fields. */
+/**
+ * A program that connects, runs one command, and prints the structs (named by their first two fields) and single fields
+ * that buffer-layout has handled.
+ */
 const program = `
 import { createRequire } from 'node:module'
 

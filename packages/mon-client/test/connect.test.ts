@@ -17,7 +17,7 @@ import type {
   WatchOptions
 } from '@cephwire/mon-client'
 
-describe('connect(), when the key is changed in the cluster later', () => {
+describe('A client after its key is rotated in the cluster', () => {
   const temporary = temporaryDirectory()
   let cluster: TestCluster
   let client: MonClient
@@ -44,7 +44,7 @@ describe('connect(), when the key is changed in the cluster later', () => {
     return temporary('keyfile')
   }
   const changeKey = (): void => void cluster.state.auth.set('client.admin', { key: cluster.state.auth.generateKey() })
-  /** As after a restart of the monitors. */
+  /** Drops all connections, as a restart of the monitors would, and waits until the client is hunting. */
   const loseSession = async (): Promise<void> => {
     const lost = (async () => {
       for await (const { state } of client.watchState()) if (state === 'hunting') return
@@ -52,7 +52,7 @@ describe('connect(), when the key is changed in the cluster later', () => {
     for (const { connections } of cluster.monitors) for (const connection of connections) connection.drop()
     await lost
   }
-  /** Loses the session, and waits until a monitor has refused another. */
+  /** Drops the session, and waits until a monitor has rejected the client's key. */
   const beRefused = async (): Promise<void> => {
     let heard: (message: unknown) => void = () => undefined
     const refused = new Promise<void>(resolve => {
@@ -68,7 +68,7 @@ describe('connect(), when the key is changed in the cluster later', () => {
   const ask = (timeout: number): Promise<unknown> => client.command('fsid', { timeout })
 
   for (const [name, write] of Object.entries({ keyring, keyfile })) {
-    it(`reads the ${name} again and goes on`, async () => {
+    it(`the client rereads its ${name} after a key rotation and reconnects`, async () => {
       await open({ [name]: write() })
       changeKey()
       write()
@@ -77,7 +77,7 @@ describe('connect(), when the key is changed in the cluster later', () => {
     })
   }
 
-  it('ends requests with the refusal while the file has the old key, and goes on when it has the new one', async () => {
+  it('requests reject with EACCES while the keyring has the old key, and succeed once it has the new key', async () => {
     await open({ keyring: keyring() })
     const { adminKey } = cluster
     changeKey()
@@ -89,7 +89,7 @@ describe('connect(), when the key is changed in the cluster later', () => {
     await ask(8000)
   })
 
-  it('ends requests with the refusal where the key was given itself', async () => {
+  it('requests reject with AuthMethodRejectedError after a key rotation if the key was passed inline', async () => {
     await open({ key: cluster.adminKey })
     changeKey()
     await beRefused()
@@ -99,7 +99,7 @@ describe('connect(), when the key is changed in the cluster later', () => {
     ])
   })
 
-  it('takes the new key for connections beside the session too', async () => {
+  it('getConfig() uses the rotated key for its separate connection', async () => {
     await open({ keyring: keyring() })
     changeKey()
     keyring()
@@ -108,13 +108,13 @@ describe('connect(), when the key is changed in the cluster later', () => {
   })
 })
 
-describe('connect(), by callers without types', () => {
-  it('rejects for an option that it does not know, and connects nowhere', async () => {
+describe('Option validation for JavaScript callers', () => {
+  it('connect() rejects an unknown option and suggests the correct name', async () => {
     const error = await rejection(connect({ monhost: '127.0.0.1' } as MonClientOptions), TypeError)
     expect(error.message).to.equal('connect(): option monhost: unknown, did you mean monHost?')
   })
 
-  it('refuses options of its methods that do not exist or are of another type', async () => {
+  it('client methods reject unknown options and options of the wrong type with a TypeError', async () => {
     const cluster = await createTestCluster({ monitors: 1 })
     const client = await connect({
       monHost: cluster.monHost,
@@ -150,14 +150,14 @@ describe('connect(), by callers without types', () => {
   })
 })
 
-describe('connect(), in a realm whose Error is not that of Node, as under Jest', () => {
+describe('connect() in a realm with its own Error class, as under Jest', () => {
   const { Error: own } = globalThis
 
   afterEach(() => {
     globalThis.Error = own
   })
 
-  it('needs no configuration file', async () => {
+  it('connect() tolerates a missing ceph.conf when the global Error class is replaced', async () => {
     const cluster = await createTestCluster({ monitors: 1 })
     globalThis.Error = class extends own {} as ErrorConstructor
     const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey, cluster: 'nosuch' })
@@ -167,17 +167,17 @@ describe('connect(), in a realm whose Error is not that of Node, as under Jest',
   })
 })
 
-describe('connect(), counted', () => {
+describe('Resource usage of connect()', () => {
   const temporary = temporaryDirectory()
 
-  it('opens one connection to one of three monitors, and asks no thread to read its files', async () => {
+  it('connect() opens only one TCP connection with three monitors, and reads its files without the thread pool', async () => {
     const cluster = await createTestCluster({ monitors: 3 })
     writeFileSync(temporary('keyring'), cluster.keyring)
     writeFileSync(
       temporary('ceph.conf'),
       `[global]\nmon_host = ${cluster.monHost}\nkeyring = ${temporary('keyring')}\n`
     )
-    // The head start of the first monitor never ends.
+    // The fake clock never advances, so the first monitor's head start never ends.
     const open = (): Promise<MonClient> => connect({ conf: temporary('ceph.conf'), clock: createFakeClock() })
     // The first connect of a process may load modules.
     await (await open()).close()

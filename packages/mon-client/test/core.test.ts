@@ -23,17 +23,17 @@ import type { MonClientOptions } from '../src/options.js'
 const OTHER = '00000000-0000-4000-8000-000000000001'
 const unknown = (type: number): OutgoingMessage => ({ type, front: new Uint8Array(2) })
 
-/** A servicemap that ends after its epoch. */
+/** Returns an MServiceMap whose map is truncated after the epoch field. */
 const serviceMapOf = (epoch: number): OutgoingMessage =>
   encodeMessage(serviceMap, { serviceMap: Uint8Array.of(1, 1, 4, 0, 0, 0, epoch, 0, 0, 0) })
 
-/** The next of an iteration; undefined at its end. */
+/** Returns an iterator's next value, or undefined if it has ended. */
 async function taken<T>(iterator: AsyncIterator<T>): Promise<T | undefined> {
   const next = await iterator.next()
   return next.done === true ? undefined : next.value
 }
 
-describe('MonClient at work', () => {
+describe('MonClient with fake monitors', () => {
   let fake: FakeClient
 
   const open = async (options: MonClientOptions = {}, monmap = monmapOf(MONITORS)): Promise<FakeClient> =>
@@ -43,7 +43,7 @@ describe('MonClient at work', () => {
     expect(fake.clock.sleepers).to.equal(0)
     expect(fake.connections.filter(({ state }) => state !== 'closed')).to.deep.equal([])
   })
-  /** Why sessions ended, from now on until the client is closed. */
+  /** Collects the error message of each lost session until the client is closed. */
   const losses = (): Promise<string[]> =>
     (async () => {
       const causes: string[] = []
@@ -52,7 +52,7 @@ describe('MonClient at work', () => {
     })()
 
   describe('with a target rank', () => {
-    it('is served by that monitor, wherever it begins', async () => {
+    it('a client with targetRank ends up on the monitor of that rank, whichever it reaches first', async () => {
       for (const targetRank of [0, 1, 2]) {
         await open({ targetRank })
         expect(fake.client.session!.monitor).to.equal(['a', 'b', 'c'][targetRank])
@@ -61,7 +61,7 @@ describe('MonClient at work', () => {
       }
     })
 
-    it('comes back to it when the session is lost', async () => {
+    it('a client with targetRank reconnects to the same monitor after a lost session', async () => {
       await open({ targetRank: 1 })
       fake.tried.length = 0
       await fake.lose()
@@ -69,7 +69,7 @@ describe('MonClient at work', () => {
       expect(fake.tried).to.deep.equal(['v2:3301'])
     })
 
-    it('does not ask the others in a loop while it is down, and finds it when it is back', async () => {
+    it('a client with targetRank backs off while that monitor is down, and reconnects when it returns', async () => {
       await open({ targetRank: 1 })
       fake.reachable = port => port !== 3301
       fake.tried.length = 0
@@ -82,7 +82,7 @@ describe('MonClient at work', () => {
       expect(fake.client.session!.monitor).to.equal('b')
     })
 
-    it('learns from the others that the rank is another one’s', async () => {
+    it('a client with targetRank learns from other monitors that its unreachable rank has been reassigned', async () => {
       await open({ targetRank: 1 })
       fake.reachable = port => port !== 3301
       fake.monmap = monmapOf({ a: 3300, c: 3302 }, 2)
@@ -91,7 +91,7 @@ describe('MonClient at work', () => {
       expect(fake.client.session!.monitor).to.equal('c')
     })
 
-    it('moves when the rank becomes another one’s', async () => {
+    it('a client with targetRank switches monitors when a new monmap reassigns the rank', async () => {
       await open({ targetRank: 1 })
       const causes = losses()
       fake.monmap = monmapOf({ a: 3300, c: 3302, b: 3301 }, 2)
@@ -101,13 +101,13 @@ describe('MonClient at work', () => {
       expect(await causes).to.deep.equal(['Another monitor has rank 1'])
     })
 
-    it('takes any while there is no such rank', async () => {
+    it('a client with a targetRank that is not in the monmap accepts any monitor', async () => {
       await open({ targetRank: 9 })
       expect(fake.connections).to.have.lengthOf(1)
     })
   })
 
-  it('moves to msgr2 when its monitor gains that', async () => {
+  it('the client switches from msgr1 to msgr2 when its monitor gains a msgr2 address', async () => {
     const mapOf = (epoch: number, addrs: readonly string[]): ReturnType<typeof monmapOf> =>
       createMonMap({
         fsid: FSID,
@@ -133,7 +133,7 @@ describe('MonClient at work', () => {
     expect(await causes).to.deep.equal(['The monitor now speaks msgr2'])
   })
 
-  it('leaves monitors of another cluster, however often they come', async () => {
+  it('the client drops the session each time a monitor sends a monmap with another fsid', async () => {
     await open()
     const causes = losses()
     for (let i = 0; i < 3; i++) {
@@ -150,7 +150,7 @@ describe('MonClient at work', () => {
       .and.include(FSID)
   })
 
-  it('sends subscriptions again with start = have + 1 when the session changes', async () => {
+  it('subscriptions are resent on a new session, starting at the epoch after the last one received', async () => {
     await open()
     const { watch } = fake.client
     const iterators = [watch.raw('servicemap'), watch.raw('fsmap', { start: 8, onetime: true })]
@@ -164,13 +164,13 @@ describe('MonClient at work', () => {
     await Promise.all(ends)
   })
 
-  describe('when the cluster begins anew with its fsid', () => {
+  describe('after a cluster reset with the same fsid', () => {
     const versionAnswer = (): OutgoingMessage => {
       const { tid } = fake.sent(monGetVersion.type).at(-1)!
       return { ...encodeMessage(monGetVersionReply, { handle: tid!, version: 1n, oldestVersion: 1n }), tid: tid! }
     }
 
-    it('goes on with versions that are lower, when the monitor has shown that it does not lag', async () => {
+    it('a watcher continues from a lower epoch with reset: true once the monitor has proved that it is not lagging', async () => {
       await open()
       const watching = fake.client.watch.servicemap()
       await fake.receive(serviceMapOf(40))
@@ -186,7 +186,7 @@ describe('MonClient at work', () => {
       await watching.return!()
     })
 
-    it('does not keep a wrong monmap for its high epoch', async () => {
+    it('the client replaces its monmap with a lower epoch after it detects a cluster reset', async () => {
       await open({}, monmapOf(MONITORS, 99))
       fake.monmap = monmapOf(MONITORS, 3)
       await fake.lose()
@@ -205,7 +205,7 @@ describe('MonClient at work', () => {
       await watching.return!()
     })
 
-    it('asks for the monmap again though a monitor lagged before', async () => {
+    it('a cluster reset is still detected after an earlier monitor merely lagged', async () => {
       const newest = monmapOf(MONITORS, 5)
       await open({}, newest)
       for (const [lagging, epoch] of [
@@ -224,7 +224,7 @@ describe('MonClient at work', () => {
     })
   })
 
-  it('subscribes with the next session to what is watched while there is none', async () => {
+  it('a watcher that is created without a session subscribes on the next session', async () => {
     await open()
     fake.reachable = () => false
     await fake.lose()
@@ -236,14 +236,14 @@ describe('MonClient at work', () => {
     await watching.return!()
   })
 
-  it('gives the monmap that it has to who begins to watch, as its message too', async () => {
+  it('a new monmap watcher immediately gets the cached monmap, also in raw form', async () => {
     await open()
     expect((await taken(fake.client.watch.monmap()))?.epoch).to.equal(1)
     const raw = await taken(fake.client.watch.raw('monmap'))
     expect([raw?.version, raw?.message.type]).to.deep.equal([1n, monMap.type])
   })
 
-  it('gives messages of types that it does not know to who watches them', async () => {
+  it('watch.raw() delivers messages of an unknown type on a dedicated session', async () => {
     await open()
     const next = taken(fake.client.watch.raw('NVMeofGw', { type: 999 }))
     await fake.receive(ack(fake.sent(monCommand.type)[0]!.tid))
@@ -254,7 +254,7 @@ describe('MonClient at work', () => {
   })
 
   describe('onMessage()', () => {
-    it('gives what nobody else takes, in the order of handlers, until one takes it', async () => {
+    it('onMessage() handlers get unconsumed messages in the order of registration, until one returns true', async () => {
       await open()
       const seen: string[] = []
       const remove = fake.client.onMessage(({ type }) => seen.push(`first ${type}`) < 0)
@@ -266,7 +266,7 @@ describe('MonClient at work', () => {
       expect(seen).to.deep.equal(['first 999', 'second 999', 'second 998'])
     })
 
-    it('gives maps that nobody watches, and not those that somebody does', async () => {
+    it('onMessage() handlers get a map only while it has no watcher', async () => {
       await open()
       const seen: number[] = []
       fake.client.onMessage(({ type }) => seen.push(type) > 0)
@@ -287,7 +287,7 @@ describe('MonClient at work', () => {
       tid: 1n
     })
 
-    it('tells how full the cluster is', async () => {
+    it('statfs() returns the capacity and usage of the cluster', async () => {
       await open()
       const result = fake.client.statfs()
       const { fsid, dataPool } = decodeFront(statfs, received(fake.sent(statfs.type)[0]!))
@@ -296,7 +296,7 @@ describe('MonClient at work', () => {
       expect(await result).to.deep.equal({ kb: 3, kbUsed: 2, kbAvail: 1, objects: 4 })
     })
 
-    it('takes no answer that is not 56 bytes long, and waits on', async () => {
+    it('statfs() ignores a reply that is not 56 bytes long and keeps waiting', async () => {
       await open()
       const result = fake.client.statfs()
       const { front, ...rest } = reply()
@@ -307,7 +307,7 @@ describe('MonClient at work', () => {
       expect(fake.connections).to.have.lengthOf(1)
     })
 
-    it('says which caps may be missing, or that there is no such pool', async () => {
+    it('a statfs() timeout hints at missing caps, or at a missing pool if one was given', async () => {
       await open()
       for (const [options, likely] of [
         [{}, /"mon r"$/],
@@ -323,7 +323,7 @@ describe('MonClient at work', () => {
     })
   })
 
-  it('ends every iteration without an error when it is closed', async () => {
+  it('close() ends every watch iterator without an error', async () => {
     await open()
     const { watch } = fake.client
     const ends = [
@@ -345,7 +345,7 @@ describe('MonClient at work', () => {
     expect(await watch.monmap().next()).to.deep.equal({ value: undefined, done: true })
   })
 
-  it('tells a command that was sent from one that was not, when its time is over', async () => {
+  it('a command timeout has mayHaveExecuted: true only if the command was sent', async () => {
     await open()
     const sent = rejection(fake.client.command('osd pause', { timeout: 500 }), MonTimeoutError)
     expect(fake.sent(monCommand.type)).to.have.lengthOf(1)

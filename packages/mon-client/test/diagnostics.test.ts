@@ -19,7 +19,7 @@ const CHANNELS = [
   'ceph:mon:message:unknown'
 ]
 
-describe('what the client publishes on diagnostics channels', () => {
+describe('Diagnostics channels of MonClient', () => {
   let published: (readonly [channel: string, message: unknown])[]
   const listen = (message: unknown, channel: string | symbol): void =>
     void published.push([String(channel).replace('ceph:mon:', ''), message])
@@ -40,7 +40,7 @@ describe('what the client publishes on diagnostics channels', () => {
   const monitorOf = (connection: number): string =>
     Object.keys(MONITORS)[Number(fake.tried[connection]!.slice(3)) - 3300]!
 
-  it('tells of hunts, sessions and their ends, with the client that has them', async () => {
+  it('ceph:mon:state and ceph:mon:hunt publish each hunt and session change, with the client', async () => {
     const cause = new Error('reset')
     await fake.lose(cause)
     await fake.client.close()
@@ -65,7 +65,7 @@ describe('what the client publishes on diagnostics channels', () => {
     ])
   })
 
-  it('tells of each monitor that does not do', async () => {
+  it('ceph:mon:hunt:attempt publishes the address and error of each failed attempt', async () => {
     fake.reachable = port => port !== Number(fake.tried[1]?.slice(3))
     await fake.lose()
     const [attempt, ...others] = of('hunt:attempt') as { addr: string; error: Error }[]
@@ -74,7 +74,7 @@ describe('what the client publishes on diagnostics channels', () => {
     expect(attempt!.error.message).to.equal('Cannot connect: ECONNREFUSED')
   })
 
-  it('tells of requests as they are sent, sent again and settled, and nothing of what they hold', async () => {
+  it("ceph:mon:request:sent and :end publish each transmission and outcome, without the command's arguments", async () => {
     const [one, two] = [fake.client.command({ prefix: 'config-key get', key: 'secret' }), fake.client.command('fsid')]
     await fake.clock.advance(250)
     await fake.receive(ack(2n))
@@ -96,7 +96,7 @@ describe('what the client publishes on diagnostics channels', () => {
     ])
   })
 
-  it('tells of subscriptions, and of what comes by them', async () => {
+  it('ceph:mon:subscribe and ceph:mon:map publish subscriptions and their updates', async () => {
     const watching = fake.client.watch.fsmap()
     await settle()
     await fake.receive(monMapMessage(monmapOf(MONITORS, 7)))
@@ -112,12 +112,12 @@ describe('what the client publishes on diagnostics channels', () => {
     ])
   })
 
-  it('tells of messages that nobody takes', async () => {
+  it('ceph:mon:message:unknown publishes the type, tid and size of an unconsumed message', async () => {
     await fake.receive({ type: 999, tid: 3n, front: new Uint8Array(5) })
     expect(of('message:unknown')).to.deep.equal([{ type: 999, tid: 3n, bytes: 5 }])
   })
 
-  it('makes nothing when nobody listens', () => {
+  it('no diagnostics message is built for a channel without subscribers', () => {
     for (const channel of CHANNELS) unsubscribe(channel, listen)
     publishHunt(() => expect.fail('the addresses are made'), 1)
     for (const channel of CHANNELS) subscribe(channel, listen)
@@ -127,7 +127,7 @@ describe('what the client publishes on diagnostics channels', () => {
 })
 
 describe('docs/diagnostics.md', () => {
-  it('names each channel of this package', () => {
+  it('docs/diagnostics.md lists every diagnostics channel of mon-client', () => {
     const text = readFileSync(new URL('../../../docs/diagnostics.md', import.meta.url), 'utf8')
     for (const channel of CHANNELS) expect(text).to.include(`\`${channel}\``)
   })

@@ -12,7 +12,7 @@ import {
   MonHuntError,
   MonSessionError,
   MonTimeoutError,
-  unansweredError
+  timeoutError
 } from '../src/errors.js'
 
 const errors = [
@@ -27,7 +27,7 @@ const errors = [
 
 describe('errors', () => {
   for (const [error, code, retryable] of errors) {
-    it(`${error.name} has its code and says whether to retry, and is printed without fields that are not set`, () => {
+    it(`${error.name} has the expected code and retryable flag, and prints no undefined fields`, () => {
       expect({ code: error.code, retryable: error.retryable }).to.deep.equal({ code, retryable })
       expect(error).to.be.instanceOf(MonClientError)
       expect(CephError.isCephError(error)).to.equal(true)
@@ -35,13 +35,13 @@ describe('errors', () => {
     })
   }
 
-  it('ConfigError says where', () => {
+  it('ConfigError appends the file, line, column or option to its message', () => {
     expect(new ConfigError('Bad', { file: 'f', line: 2, column: 3 }).message).to.equal('Bad (f:2, column 3)')
     expect(new ConfigError('Bad', { option: 'mon_host', column: 3 }).message).to.equal('Bad (mon_host, column 3)')
     expect(new ConfigError('Bad', { file: 'f' }).message).to.equal('Bad (f)')
   })
 
-  it('MonCommandError names the errno and keeps what the monitor said', () => {
+  it('MonCommandError has the errno name, the status text and the output of the reply', () => {
     const output = Uint8Array.of(1)
     const error = new MonCommandError({ code: -22, status: 'invalid', output }, 'osd crush')
     expect(error.message).to.equal('osd crush: EINVAL: invalid (Invalid argument)')
@@ -55,17 +55,17 @@ describe('errors', () => {
     expect(new MonCommandError({ code: -13, status: '' }).message).to.equal('EACCES: Permission denied')
   })
 
-  it('a refused key is told as itself, unless something may have been executed', () => {
+  it('timeoutError() returns the authentication error for a rejected key, unless the request may have been executed', () => {
     const cause = new Error('refused')
     const init = { operation: 'x', timeout: 1, reason: 'refused', cause } as const
-    expect(unansweredError(init)).to.equal(cause)
-    expect(unansweredError({ ...init, mayHaveExecuted: true }))
+    expect(timeoutError(init)).to.equal(cause)
+    expect(timeoutError({ ...init, mayHaveExecuted: true }))
       .to.be.instanceOf(MonTimeoutError)
       .and.include({ cause, retryable: false, reason: 'refused' })
-    expect(unansweredError({ ...init, reason: 'slow' })).to.be.instanceOf(MonTimeoutError)
+    expect(timeoutError({ ...init, reason: 'slow' })).to.be.instanceOf(MonTimeoutError)
   })
 
-  it('MonHuntError tells of each monitor', () => {
+  it('MonHuntError lists the address and error of each attempt in its message', () => {
     const cause = new Error('refused')
     const error = new MonHuntError('No monitor answers', [
       { addr: 'v2:10.0.0.1:3300/0', error: new Error('timed out') },
@@ -75,7 +75,7 @@ describe('errors', () => {
     expect(error.cause).to.equal(cause)
   })
 
-  it('MonHuntError says where a monitor takes connections and lets nobody in', () => {
+  it('MonHuntError suggests a lost quorum when a monitor accepts connections but does not authenticate', () => {
     const addr = 'v2:10.0.0.1:3300/0'
     const closed = new ConnectionFaultError('The peer closed the connection', { peer: addr, phase: 'AUTH_CONNECTING' })
     const silent = new MonSessionError('Silent', { phase: 'MAUTH' })
@@ -86,7 +86,7 @@ describe('errors', () => {
     expect(new MonHuntError('x', [{ addr, error: away }]).message).to.not.include('quorum')
   })
 
-  it('MonHuntError stays short and printable, however many monitors there are and whatever they say', () => {
+  it('MonHuntError truncates and escapes its message for 1000 attempts with hostile error texts', () => {
     const attempts = Array.from({ length: 1000 }, (_, i) => ({
       addr: `v2:10.0.0.1:${i}/0`,
       error: new Error(`\x1b[2J${'x'.repeat(10_000)}`)
@@ -98,14 +98,14 @@ describe('errors', () => {
     expect(Object.keys(error)).not.to.include('attempts')
   })
 
-  it('MonTimeoutError tells whether asking again may do it twice', () => {
+  it('MonTimeoutError is not retryable if the request may have been executed', () => {
     const error = new MonTimeoutError({
       operation: 'command log',
       timeout: 500,
       mayHaveExecuted: true,
       hint: 'no quorum'
     })
-    expect(error.message).to.equal('No answer to command log within 500 ms, it may have been executed: no quorum')
+    expect(error.message).to.equal('No reply to command log within 500 ms, it may have been executed: no quorum')
     expect({ retryable: error.retryable, mayHaveExecuted: error.mayHaveExecuted }).to.deep.equal({
       retryable: false,
       mayHaveExecuted: true

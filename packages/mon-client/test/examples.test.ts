@@ -7,7 +7,7 @@ import { expect } from 'chai'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { ExampleOutput } from '@cephwire/tools/examples'
 
-// packages/cli/test/real/documents.test.ts runs the other one: it needs daemons that test monitors do not have.
+// The daemon command example needs real daemons, so packages/cli/test/real/documents.test.ts runs it.
 describe('with a cluster', () => {
   const timeout = Object.getOwnPropertyDescriptor(AbortSignal, 'timeout')!
   let folder: string
@@ -19,7 +19,7 @@ describe('with a cluster', () => {
     cluster = await createTestCluster()
     conf = await cluster.writeConf(folder)
     cluster.state.configKey.set('app/colour', 'blue')
-    // Nobody waits here for what an example watches.
+    // Shorten the time for which the examples watch.
     AbortSignal.timeout = () => {
       const short = new AbortController()
       setTimeout(() => short.abort(), 500)
@@ -34,13 +34,13 @@ describe('with a cluster', () => {
 
   const output: ExampleOutput = {
     '01-status-and-maps.ts': ['HEALTH_OK', ['a', 'b', 'c']],
-    '02-what-can-go-wrong.ts': ['not there:', ''],
-    '07-a-service.ts': [],
+    '02-error-handling.ts': ['not found:', ''],
+    '07-service-registration.ts': [],
     '08-at-most-once.ts': [],
-    '05-what-monitors-push.ts': printed => {
-      expect(printed).to.include.members(['HEALTH_OK', 'all there is:']).and.deep.include(['app/colour'])
+    '05-subscriptions.ts': printed => {
+      expect(printed).to.include.members(['HEALTH_OK', 'all keys:']).and.deep.include(['app/colour'])
     },
-    '03-silence.ts': ['no-mgr: no manager is active: start ceph-mgr', false],
+    '03-timeout-cause.ts': ['no-mgr: no manager is active: start ceph-mgr', false],
     '04-commands.ts': printed => {
       expect(printed.slice(0, -1)).to.deep.equal(['HEALTH_OK', 0, 'missing:', 'val', '<string>'])
     }

@@ -2,7 +2,7 @@ import * as monClient from '@cephwire/mon-client'
 import { expect } from 'chai'
 
 describe('@cephwire/mon-client', () => {
-  it('exports these names and no others', () => {
+  it('@cephwire/mon-client exports exactly the expected names', () => {
     expect(Object.keys(monClient).sort()).to.deep.equal([
       'CephConf',
       'CephFloat',

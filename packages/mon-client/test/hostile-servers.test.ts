@@ -5,18 +5,21 @@ import { connect, MonHuntError } from '@cephwire/mon-client'
 import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import { rejection } from './support/canary.js'
-import { startStranger } from './support/servers.js'
-import type { Stranger } from './support/servers.js'
+import { startTcpServer } from './support/servers.js'
+import type { TcpServer } from './support/servers.js'
 
 const SERVERS = 200
 const MIB = 1024 * 1024
 const KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
 const HELLO = 1
 
-/** A HELLO that declares so many bytes. */
+/** Returns the preamble of a HELLO frame that declares the given length. */
 const preamble = (length: number): Uint8Array => encodePreamble(HELLO, [length])
 
-/** The longest frame that a client takes before authentication, but for its last byte, and one that it does not take. */
+/**
+ * Size limit for frames before authentication. `unfinished` has this size but lacks its last byte; `endless` exceeds
+ * it.
+ */
 const longest = 64 * 1024
 const banner = encodeBanner({ supported: 1n, required: 0n })
 const unfinished = Buffer.concat([banner, preamble(longest), new Uint8Array(longest + 3)])
@@ -24,34 +27,34 @@ const endless = Buffer.concat([banner, preamble(0xffffffff), new Uint8Array(long
 
 describe('Two hundred hostile servers at the same time', function () {
   this.timeout(60_000).slow(10_000)
-  let servers: Stranger[]
+  let servers: TcpServer[]
 
   afterEach(() => Promise.all(servers.map(server => server.close())))
 
-  /** What is used now beside what was used before. */
+  /** Returns the bytes in use on the heap and in external buffers. */
   const used = (): number => {
     const { heapUsed, external } = process.memoryUsage()
     return heapUsed + external
   }
 
   for (const [name, bytes] of Object.entries({ unfinished, endless })) {
-    it(`cost less than 64 MiB, and each is given up at its deadline at the latest: ${name} frames`, async () => {
+    it(`connecting to 200 servers that send ${name} frames uses less than 64 MiB and fails by the deadline`, async () => {
       let taken = 0
       servers = await Promise.all(
-        Array.from({ length: SERVERS }, () => startStranger(socket => void socket.write(bytes, () => taken++)))
+        Array.from({ length: SERVERS }, () => startTcpServer(socket => void socket.write(bytes, () => taken++)))
       )
       const clock = createFakeClock()
       const before = used()
       const errors = servers.map(({ port }) =>
         rejection(connect({ monHost: `v2:127.0.0.1:${port}`, key: KEY, config: { no_config_file: 'true' }, clock }))
       )
-      let most = 0
+      let peak = 0
       while (taken < SERVERS) {
         await new Promise(resolve => setImmediate(resolve))
-        most = Math.max(most, used() - before)
+        peak = Math.max(peak, used() - before)
       }
       for (let i = 0; i < 100; i++) await new Promise(resolve => setImmediate(resolve))
-      most = Math.max(most, used() - before)
+      peak = Math.max(peak, used() - before)
       await clock.advance(10_000)
       for (const error of await Promise.all(errors)) {
         expect(
@@ -59,8 +62,8 @@ describe('Two hundred hostile servers at the same time', function () {
           String(error)
         ).to.equal(true)
       }
-      measured(`${name} frames: ${Math.ceil(most / MIB)} MiB`)
-      expect(most).to.be.lessThan(64 * MIB)
+      measured(`${name} frames: ${Math.ceil(peak / MIB)} MiB`)
+      expect(peak).to.be.lessThan(64 * MIB)
     })
   }
 })

@@ -4,7 +4,7 @@ import type { MonClient } from '@cephwire/mon-client'
 
 const HOUR = 3_600_000
 
-/** How often something happens on the network in an hour in which nobody wants anything. */
+/** Counts the network events of a client during one idle hour, after `begin` has set up its watchers. */
 async function eventsOfAnHour(begin: (client: MonClient) => unknown): Promise<number> {
   const world = await SmallWorld.start(1)
   const client = await world.clock.run(world.connect())
@@ -19,18 +19,19 @@ async function eventsOfAnHour(begin: (client: MonClient) => unknown): Promise<nu
 }
 
 describe('An idle client', () => {
-  it('does the same with a hundred watchers of maps as without any: it asks whether its monitor lives, and does anything', async () => {
+  it('an idle client sends only keepalives and ticket renewals, with or without 100 map watchers', async () => {
     const without = await eventsOfAnHour(() => undefined)
     const subscribed = await eventsOfAnHour(({ watch }) => {
       const names = ['osdmap', 'mgrmap', 'fsmap', 'monmap', 'config'] as const
       return Array.from({ length: 100 }, (_, i) => watch[names[i % names.length]!]())
     })
     expect(subscribed).to.equal(without)
-    // A question and an answer every ten seconds, and every twenty; and tickets, which last an hour.
+    // One keepalive and its ack every ten seconds, another pair every twenty, and the renewal of tickets that last an
+    // hour.
     expect(without).to.be.closeTo((2 * HOUR) / 10_000 + (2 * HOUR) / 20_000, 6)
   })
 
-  it('sends only keepalives on the session of a watcher of the log', async () => {
+  it('the dedicated session of an idle log watcher sends only keepalives', async () => {
     const without = await eventsOfAnHour(() => undefined)
     const watching = await eventsOfAnHour(({ watch }) => watch.log())
     expect(watching - without).to.be.closeTo((2 * HOUR) / 10_000, 2)

@@ -16,18 +16,21 @@ import type { TestCluster } from '@cephwire/test-monitor'
 import type { MonClient } from '../src/client.js'
 import type { RequestEndDiagnostics } from '../src/diagnostics.js'
 
-/** 1 unless the whole of it is wanted. */
-const ALL = process.env['CEPHWIRE_LEAKS'] === '1'
-const COMMANDS = ALL ? 100_000 : 4000
-const RECONNECTS = ALL ? 1000 : 40
-/** Milliseconds, the default. */
-const HUNTING_INTERVAL = 3000
-/** Commands that can wait for the cluster's descriptions: docs/limits.md. The question for those waits, too. */
-const OUTSTANDING = 16_384 - 1
-/** Commands side by side. */
-const LANES = 50
-/** What may be left on the heap, in bytes, and half as much beside it. */
-const LEFT = (ALL ? 2 : 0.8) * 1024 * 1024
+/** Whether to run the full-length leak tests (CEPHWIRE_LEAKS=1). */
+const IS_FULL_RUN = process.env['CEPHWIRE_LEAKS'] === '1'
+const COMMANDS = IS_FULL_RUN ? 100_000 : 4000
+const RECONNECTS = IS_FULL_RUN ? 1000 : 40
+/** The default hunting interval. */
+const HUNTING_INTERVAL_MS = 3000
+/**
+ * Maximum number of commands that can wait for the descriptions: the request limit, less the request for the
+ * descriptions.
+ */
+const MAX_WAITING_COMMANDS = 16_384 - 1
+/** Number of concurrent commands. */
+const CONCURRENCY = 50
+/** Maximum growth of the heap. External memory may grow by half as much. */
+const MAX_GROWTH_BYTES = (IS_FULL_RUN ? 2 : 0.8) * 1024 * 1024
 
 setFlagsFromString('--expose-gc')
 const gc = runInNewContext('gc') as () => void
@@ -37,7 +40,7 @@ interface Memory {
   readonly external: number
 }
 
-/** What is used when everything is collected that can be. */
+/** Returns the memory usage after full garbage collections. */
 async function memory(): Promise<Memory> {
   for (let i = 0; i < 4; i++) {
     gc()
@@ -47,7 +50,7 @@ async function memory(): Promise<Memory> {
   return { heapUsed, external }
 }
 
-/** Does something often, and expects that nothing of it is left: after as many times as it takes to warm up. */
+/** Runs a workload after a warm-up, and asserts that the memory usage has not grown. */
 async function expectFlat(warmUp: number, times: number, run: (times: number) => Promise<void>): Promise<void> {
   await run(warmUp)
   const before = await memory()
@@ -55,14 +58,14 @@ async function expectFlat(warmUp: number, times: number, run: (times: number) =>
   const after = await memory()
   const [heap, external] = [after.heapUsed - before.heapUsed, after.external - before.external]
   const [heapKib, externalKib] = [heap, external].map(bytes => Math.round(bytes / 1024))
-  measured(`${times} times: heap ${heapKib} KiB, beside it ${externalKib} KiB`)
-  expect(heap, 'heapUsed').to.be.lessThan(LEFT)
-  expect(external, 'external').to.be.lessThan(LEFT / 2)
+  measured(`${times} times: heap ${heapKib} KiB, external ${externalKib} KiB`)
+  expect(heap, 'heapUsed').to.be.lessThan(MAX_GROWTH_BYTES)
+  expect(external, 'external').to.be.lessThan(MAX_GROWTH_BYTES / 2)
 }
 
-describe('What a client leaves behind', function () {
-  // No more than a guard: a busy machine takes its time.
-  this.timeout(600_000).slow(ALL ? 600_000 : 15_000)
+describe('Memory leaks of a client', function () {
+  // Only a guard against hangs: a busy machine is slow.
+  this.timeout(600_000).slow(IS_FULL_RUN ? 600_000 : 15_000)
   let cluster: TestCluster
 
   before(async () => {
@@ -74,47 +77,47 @@ describe('What a client leaves behind', function () {
   const open = (options: Parameters<typeof connect>[0] = {}): Promise<MonClient> =>
     connect({ monHost: cluster.monHost, key: cluster.adminKey, config: { no_config_file: 'true' }, ...options })
 
-  it(`is nothing after ${COMMANDS.toLocaleString('en')} commands`, async () => {
+  it(`memory usage stays flat over ${COMMANDS.toLocaleString('en')} commands`, async () => {
     const client = await open()
-    const ended = { well: 0, badly: 0 }
+    const ended = { resolved: 0, rejected: 0 }
     const lane = async (times: number): Promise<void> => {
       for (let i = 0; i < times; i++) {
-        // Of all kinds: those that succeed, that are refused, and that are given up.
+        // Mix successful, rejected and aborted commands.
         const kind = i % 10
         const signal = kind === 8 ? AbortSignal.abort(new Error('not wanted any more')) : undefined
         const command = kind === 9 ? { prefix: 'no such command' } : { prefix: 'echo', text: String(i) }
         await client.command(custom(command), signal === undefined ? {} : { signal }).then(
-          () => ended.well++,
-          () => ended.badly++
+          () => ended.resolved++,
+          () => ended.rejected++
         )
       }
     }
     const run = async (times: number): Promise<void> => {
-      await Promise.all(Array.from({ length: LANES }, () => lane(times / LANES)))
+      await Promise.all(Array.from({ length: CONCURRENCY }, () => lane(times / CONCURRENCY)))
     }
-    const warmUp = ALL ? 10_000 : 1000
+    const warmUp = IS_FULL_RUN ? 10_000 : 1000
     await expectFlat(warmUp, COMMANDS, run)
-    expect(ended).to.deep.equal({ well: (warmUp + COMMANDS) * 0.8, badly: (warmUp + COMMANDS) * 0.2 })
+    expect(ended).to.deep.equal({ resolved: (warmUp + COMMANDS) * 0.8, rejected: (warmUp + COMMANDS) * 0.2 })
     await client.close()
   })
 
-  it(`is nothing after ${RECONNECTS.toLocaleString('en')} sessions that were lost under commands and watchers`, async () => {
+  it(`memory usage stays flat over ${RECONNECTS.toLocaleString('en')} lost sessions with commands and watchers`, async () => {
     const ends = new Map<bigint, number>()
     const listen = (message: unknown): void => {
       const { tid, operation: what } = message as RequestEndDiagnostics
-      // Each session is asked for its commands, by itself and for those that wait for that.
+      // Ignore the request for the command descriptions, which each session makes, and its dependents.
       if (what !== 'command get_command_descriptions') ends.set(tid, (ends.get(tid) ?? 0) + 1)
     }
     subscribe('ceph:mon:request:end', listen)
-    // It stands still while a session is looked for: however long that takes, nothing is given up.
+    // The fake clock stands still during a hunt, so nothing times out however long the hunt takes.
     const clock = createFakeClock()
     const client = await open({ clock })
     const maps = client.watch.osdmap()
     const issued: Promise<unknown>[] = []
     const run = async (times: number): Promise<void> => {
       for (let i = 0; i < times; i++) {
-        // A session that has lasted is replaced at once.
-        await clock.advance(HUNTING_INTERVAL)
+        // A session that has lasted this long is replaced without a backoff.
+        await clock.advance(HUNTING_INTERVAL_MS)
         const name = client.session!.monitor
         const requests = [client.command(custom({ prefix: 'echo', text: 'x' })), client.getVersion('osdmap')]
         const once = client.command(custom({ prefix: 'echo', text: 'y' }), { resend: false }).catch(() => undefined)
@@ -127,11 +130,11 @@ describe('What a client leaves behind', function () {
       await Promise.all(issued.splice(0))
     }
     try {
-      const warmUp = ALL ? 500 : 20
+      const warmUp = IS_FULL_RUN ? 500 : 20
       await expectFlat(warmUp, RECONNECTS, run)
       await maps.return!()
       await client.close()
-      // Three requests in each round, and that of the watcher for the version of the log.
+      // Three requests in each round, plus the log watcher's request for the current log version.
       const asked = 4 * (warmUp + RECONNECTS)
       expect(ends.size).to.equal(asked)
       expect([...ends.values()].every(times => times === 1)).to.equal(true)
@@ -141,27 +144,27 @@ describe('What a client leaves behind', function () {
     }
   })
 
-  it("is nothing of more commands than may wait at a time for the cluster's descriptions", async () => {
+  it('memory usage stays flat when more commands than the limit wait for the command descriptions', async () => {
     const fake = await FakeClient.open()
     fake.reachable = () => false
     await fake.lose()
-    await expectFlat(OUTSTANDING + 1000, Math.max(COMMANDS, OUTSTANDING + 1000), async times => {
+    await expectFlat(MAX_WAITING_COMMANDS + 1000, Math.max(COMMANDS, MAX_WAITING_COMMANDS + 1000), async times => {
       const end = new AbortController()
       const asked = Array.from({ length: times }, () =>
         fake.client.command(custom({ prefix: 'coffee brew' }), { signal: end.signal }).catch((error: unknown) => error)
       )
-      // Those beyond the limit are refused while the others wait.
+      // Commands beyond the limit are rejected while the others wait.
       await asked.at(-1)
       const enough = new Error('enough')
       end.abort(enough)
       const errors = await Promise.all(asked)
-      expect(errors.filter(error => error === enough)).to.have.length(OUTSTANDING)
-      expect(errors.filter(error => error instanceof MonClientFullError)).to.have.length(times - OUTSTANDING)
+      expect(errors.filter(error => error === enough)).to.have.length(MAX_WAITING_COMMANDS)
+      expect(errors.filter(error => error instanceof MonClientFullError)).to.have.length(times - MAX_WAITING_COMMANDS)
     })
     await fake.client.close()
   })
 
-  it('is nothing after clients that were opened and closed', async () => {
+  it('memory usage stays flat when clients are opened and closed repeatedly', async () => {
     await expectFlat(RECONNECTS / 2, RECONNECTS, async times => {
       for (let i = 0; i < times; i++) {
         const client = await open()
@@ -174,7 +177,7 @@ describe('What a client leaves behind', function () {
   })
 })
 
-/** Clients with watchers and commands, closed when they are told so. */
+/** Returns a program that opens clients with watchers and pending commands, and destroys them on a line from stdin. */
 const program = (options: readonly object[]): string => `
   import { connect } from '@cephwire/mon-client'
   import { ownTime } from '@cephwire/tools/own-time'
@@ -219,7 +222,7 @@ describe('A process whose clients were closed', function () {
   })
   after(() => Promise.all(clusters.map(cluster => cluster.destroy())))
 
-  it('ends by itself within a second: one was in a session, one with a monitor gone silent, one on the hunt', async () => {
+  it('the process exits within a second after destroy() of a connected, a stalled and a hunting client', async () => {
     const options = clusters.map(({ monHost, adminKey: key }) => ({ monHost, key, config: { no_config_file: 'true' } }))
     const flags = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--input-type=module']
     const child = spawn(process.execPath, [...flags, '-e', program(options)], {

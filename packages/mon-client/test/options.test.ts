@@ -4,7 +4,7 @@ import { defaultMonClientOptions, kernelHuntingOptions, parseConfigEntity, verif
 import type { MonClientOptions } from '../src/options.js'
 
 describe('verifyOptions()', () => {
-  it('takes none, the defaults, and no limits', () => {
+  it('verifyOptions() accepts empty options, the defaults and boundary values', () => {
     for (const options of [
       {},
       defaultMonClientOptions,
@@ -18,7 +18,7 @@ describe('verifyOptions()', () => {
     }
   })
 
-  const nonsense: readonly (readonly [options: unknown, option: string])[] = [
+  const invalid: readonly (readonly [options: unknown, option: string])[] = [
     [{ connectTimeout: -1 }, 'connectTimeout'],
     [{ commandTimeout: Number.NaN }, 'commandTimeout'],
     [{ connectTimeout: Number.POSITIVE_INFINITY }, 'connectTimeout'],
@@ -52,8 +52,8 @@ describe('verifyOptions()', () => {
     [{ signal: {} }, 'signal'],
     ['10.0.0.1', 'options']
   ]
-  for (const [options, option] of nonsense) {
-    it(`refuses ${JSON.stringify(options).replace('AQSECRET==', '…')}`, () => {
+  for (const [options, option] of invalid) {
+    it(`verifyOptions() rejects ${JSON.stringify(options).replace('AQSECRET==', '…')} and names the option`, () => {
       let error: unknown
       try {
         verifyOptions(options as MonClientOptions)
@@ -66,7 +66,7 @@ describe('verifyOptions()', () => {
     })
   }
 
-  it('names the option that was meant', () => {
+  it('verifyOptions() suggests the correct name for a misspelled option', () => {
     const options = { monhost: '10.0.0.1' } as MonClientOptions
     expect(() => verifyOptions(options)).to.throw(
       TypeError,
@@ -74,13 +74,13 @@ describe('verifyOptions()', () => {
     )
   })
 
-  it('leaves options of Ceph alone that this client does not use', () => {
+  it('verifyOptions() accepts Ceph options in config that the client does not use', () => {
     expect(() =>
       verifyOptions({ config: { debug_ms: '1', 'mon host': '10.0.0.1', osd_pool_default_size: '3' } })
     ).not.to.throw()
   })
 
-  it('refuses features of less than none and of more than 64 bits', () => {
+  it('verifyOptions() rejects feature bits that are negative or wider than 64 bits', () => {
     for (const features of [-1n, 2n ** 64n]) {
       expect(() => verifyOptions({ features })).to.throw(RangeError, 'option features: expected a bigint of 64 bits')
     }
@@ -88,18 +88,18 @@ describe('verifyOptions()', () => {
 })
 
 describe('kernelHuntingOptions', () => {
-  it('tries one monitor at a time, for twice as long after each round', () => {
+  it('kernelHuntingOptions hunts one monitor at a time and doubles the interval after each round', () => {
     expect(kernelHuntingOptions).to.include({ interval: 3000, parallel: 1, backoff: 2, wholeInterval: true })
     expect(Object.isFrozen(kernelHuntingOptions)).to.equal(true)
   })
 
-  it('says something of each option that there is', () => {
+  it('kernelHuntingOptions sets every hunting option', () => {
     expect(Object.keys(kernelHuntingOptions).sort()).to.deep.equal(Object.keys(defaultMonClientOptions.hunting).sort())
   })
 })
 
 describe('parseConfigEntity()', () => {
-  it('takes a name apart at its first dot', () => {
+  it('parseConfigEntity() splits a name into type and id at the first dot', () => {
     expect(parseConfigEntity('client.rgw.a', 'options')).to.deep.equal({
       type: 'client',
       id: 'rgw.a',
@@ -107,7 +107,7 @@ describe('parseConfigEntity()', () => {
     })
   })
 
-  it('knows the name that all monitors share', () => {
+  it('parseConfigEntity() accepts "mon." with an empty id', () => {
     expect(parseConfigEntity('mon.', 'options')).to.deep.equal({ type: 'mon', id: '', name: 'mon.' })
   })
 
@@ -121,12 +121,12 @@ describe('parseConfigEntity()', () => {
     'client.\x1b[31m',
     `client.${'x'.repeat(1000)}`
   ]) {
-    it(`refuses ${JSON.stringify(name.slice(0, 20))}`, () => {
+    it(`parseConfigEntity() rejects the name ${JSON.stringify(name.slice(0, 20))}`, () => {
       expect(() => parseConfigEntity(name, 'CEPH_ARGS')).to.throw(ConfigError, '(CEPH_ARGS)')
     })
   }
 
-  it('prints no control characters', () => {
+  it('parseConfigEntity() escapes control characters in its error message', () => {
     expect(() => parseConfigEntity('client.\x1b[31m', 'options')).to.throw(TypeError, '"client.\\u001b[31m"')
   })
 })

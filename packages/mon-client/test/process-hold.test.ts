@@ -5,14 +5,14 @@ import { deferred } from './support/targets.js'
 
 const timers = (): number => process.getActiveResourcesInfo().filter(name => name === 'Timeout').length
 
-/** The test runner starts its own timer for a test that is asynchronous. */
+/** Waits one event loop turn, so that Mocha's own timer for an async test exists before timers are counted. */
 const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
 describe('ProcessHold', () => {
-  it('keeps the process alive for as long as anything is asked', async () => {
+  it('ProcessHold keeps one timer active until the last pending call has settled', async () => {
     await turn()
     const before = timers()
-    const hold = new ProcessHold(true)
+    const hold = new ProcessHold({ enabled: true })
     const [one, two] = [deferred<number>(), deferred<number>()]
     const both = [hold.during(() => one.promise), rejection(hold.during(() => two.promise))]
     expect(timers()).to.equal(before + 1)
@@ -24,11 +24,11 @@ describe('ProcessHold', () => {
     expect(timers()).to.equal(before)
   })
 
-  it('does nothing where it is not needed', async () => {
+  it('a disabled ProcessHold creates no timer', async () => {
     await turn()
     const before = timers()
     const one = deferred<number>()
-    const held = new ProcessHold(false).during(() => one.promise)
+    const held = new ProcessHold({ enabled: false }).during(() => one.promise)
     expect(timers()).to.equal(before)
     one.resolve(2)
     expect(await held).to.equal(2)

@@ -13,15 +13,15 @@ export function describeWithTool(tool: string, title: string, body: (run: Run) =
   else describe.skip(`${title} (skipped: ${tool} is not installed)`, () => body((args, env) => run(tool, args, env)))
 }
 
-export interface ToolAnswer {
+export interface ToolResult {
   readonly status: number | null
   readonly stdout: string
   readonly stderr: string
 }
 
-export type Run = (args: readonly string[], env?: Readonly<Record<string, string>>) => ToolAnswer
+export type Run = (args: readonly string[], env?: Readonly<Record<string, string>>) => ToolResult
 
-function run(tool: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): ToolAnswer {
+function run(tool: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): ToolResult {
   const { status, stdout, stderr } = spawnSync(tool, args, { encoding: 'utf8', env: cleanEnv(env), timeout: 8000 })
   return { status, stdout, stderr }
 }

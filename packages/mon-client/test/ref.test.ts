@@ -17,8 +17,10 @@ describe('Option ref', () => {
   before(async () => void (cluster = await createTestCluster({ monitors: 1 })))
   after(() => cluster.destroy())
 
-  /** Ends it after `patience` milliseconds. @returns its exit code, or the signal that ended it */
-  async function run(ref: boolean, patience: number): Promise<unknown> {
+  /**
+   * Runs a client in a child process, and kills it after a timeout. Returns its exit code or the terminating signal.
+   */
+  async function run({ ref, timeoutMs }: { ref: boolean; timeoutMs: number }): Promise<unknown> {
     const script = program(cluster.monHost, cluster.adminKey, ref)
     const flags = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--input-type=module']
     const child = spawn(process.execPath, [...flags, '-e', script], {
@@ -26,19 +28,19 @@ describe('Option ref', () => {
       stdio: ['ignore', 'pipe', 'inherit']
     })
     await once(child.stdout, 'data')
-    const timer = setTimeout(() => child.kill(), patience)
+    const timer = setTimeout(() => child.kill(), timeoutMs)
     const [code, signal] = (await once(child, 'close')) as [number | null, string | null]
     clearTimeout(timer)
     return code ?? signal
   }
 
-  it('keeps the process alive while a client is open', async function () {
+  it('an open client keeps the process alive with ref: true', async function () {
     this.slow(20_000)
-    expect(await run(true, 300)).to.equal('SIGTERM')
+    expect(await run({ ref: true, timeoutMs: 300 })).to.equal('SIGTERM')
   })
 
-  it('lets the process end when it is false, with a session and what waits for it', async function () {
+  it('a client with ref: false lets the process exit despite an open session and watchers', async function () {
     this.slow(20_000)
-    expect(await run(false, 10_000)).to.equal(0)
+    expect(await run({ ref: false, timeoutMs: 10_000 })).to.equal(0)
   })
 })

@@ -9,24 +9,24 @@ import { measured } from '@cephwire/tools/measured'
 import { expect } from 'chai'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-/** Bytes that are searched at a time. */
-const CHUNK = 16 * 1024 * 1024
-/** Of a key of type aes. */
+/** Size of the memory chunks that are searched. */
+const CHUNK_BYTES = 16 * 1024 * 1024
+/** Length of the secret in an aes key. */
 const SECRET_BYTES = 16
 
-/** How often each of these is in the memory that a process of Linux can write to. */
+/** Counts the occurrences of each byte string in the writable memory of a Linux process. */
 function countInMemory(pid: number, needles: readonly Buffer[]): number[] {
   const counts = needles.map(() => 0)
   const overlap = Math.max(...needles.map(({ length }) => length)) - 1
-  const buffer = Buffer.allocUnsafe(CHUNK + overlap)
+  const buffer = Buffer.allocUnsafe(CHUNK_BYTES + overlap)
   const memory = openSync(`/proc/${pid}/mem`, 'r')
   for (const [, from, to] of readFileSync(`/proc/${pid}/maps`, 'utf8').matchAll(/^(\w+)-(\w+) rw/gm)) {
     const end = parseInt(to!, 16)
-    for (let at = parseInt(from!, 16); at < end; at += CHUNK) {
+    for (let at = parseInt(from!, 16); at < end; at += CHUNK_BYTES) {
       const bytes = buffer.subarray(0, readSync(memory, buffer, 0, Math.min(buffer.length, end - at), at))
       for (const [i, needle] of needles.entries()) {
         let found = bytes.indexOf(needle)
-        for (; found >= 0 && found < CHUNK; found = bytes.indexOf(needle, found + 1)) counts[i]!++
+        for (; found >= 0 && found < CHUNK_BYTES; found = bytes.indexOf(needle, found + 1)) counts[i]!++
       }
     }
   }
@@ -34,7 +34,7 @@ function countInMemory(pid: number, needles: readonly Buffer[]): number[] {
   return counts
 }
 
-/** Uses a client, closes it, and waits for another line. */
+/** Returns a program that uses and closes a client, and then waits for a line on stdin. */
 const program = (options: object): string => `
   import { connect } from '@cephwire/mon-client'
   const mon = await connect(${JSON.stringify(options)})
@@ -61,7 +61,7 @@ describe('The memory of a process whose client is closed', function () {
     await cluster.destroy()
   })
 
-  it('has the text of the key from the keyring nowhere, and its bytes once at most: in the crypto library', async () => {
+  it('after close(), process memory has no text copy of the key and at most one binary copy, in the crypto library', async () => {
     const { monHost, adminKey } = cluster
     const keyring = join(directory, 'keyring')
     writeFileSync(keyring, `[client.admin]\n\tkey = ${adminKey}\n`)

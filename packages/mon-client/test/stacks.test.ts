@@ -5,21 +5,24 @@ import { ack, FakeClient, settle } from './support/fake-client.js'
 import type { CephError } from '@cephwire/codec'
 import type { MonClient } from '../src/client.js'
 
-/** What a caller sees: an error's stack has a line of the function that asked, and its name and message before that. */
-async function expectMyLine(
+/**
+ * Asserts that a call rejects with the given error class, and that the stack trace has the message and the calling
+ * function.
+ */
+async function expectCallerInStack(
   kind: abstract new (...args: never[]) => CephError,
-  ask: () => Promise<unknown>,
-  happen: () => Promise<void>
+  call: () => Promise<unknown>,
+  trigger: () => Promise<void>
 ): Promise<void> {
   async function myFunction(): Promise<void> {
-    await ask()
+    await call()
   }
   const outcome = myFunction().then(
     () => undefined,
     (error: unknown) => error
   )
   await settle()
-  await happen()
+  await trigger()
   const error = await outcome
   expect(error).to.be.instanceOf(kind)
   const { stack, message } = error as Error
@@ -27,7 +30,7 @@ async function expectMyLine(
   expect(stack).to.match(/at (async )?myFunction \(.*stacks\.test\.ts:\d+:\d+\)/)
 }
 
-describe('The stack of an error', () => {
+describe('Stack traces of errors', () => {
   let fake: FakeClient
   let client: MonClient
 
@@ -37,28 +40,28 @@ describe('The stack of an error', () => {
   })
   afterEach(() => client.destroy())
 
-  it('has a line of the caller when a command is refused', () =>
-    expectMyLine(
+  it('the stack trace of a MonCommandError includes the caller', () =>
+    expectCallerInStack(
       MonCommandError,
       () => client.command('osd dump'),
       () => fake.receive(ack(fake.sent(monCommand.type)[0]!.tid, 'no', -1))
     ))
 
-  it('has it when the session is lost, and when the client is closed', async () => {
-    await expectMyLine(
+  it('the stack trace includes the caller after a lost session and after destroy()', async () => {
+    await expectCallerInStack(
       MonOutcomeUnknownError,
       () => client.command('compact', { resend: false }),
       () => fake.lose()
     )
-    await expectMyLine(
+    await expectCallerInStack(
       MonClientClosedError,
       () => client.command('x'),
       () => client.destroy()
     )
   })
 
-  it('has it when the client is closed while something of several steps is done', () =>
-    expectMyLine(
+  it('the stack trace includes the caller when destroy() aborts a multi-step operation', () =>
+    expectCallerInStack(
       MonClientClosedError,
       () => client.waitForMap('osdmap', 9),
       () => client.destroy()
@@ -76,7 +79,7 @@ describe('The stack of an error', () => {
     waitForMap: () => client.waitForMap('osdmap', 9, { timeout: 100 })
   }
   for (const [name, call] of Object.entries(calls)) {
-    it(`has it when ${name}() has no answer in time`, () =>
-      expectMyLine(MonTimeoutError, call, () => fake.clock.advance(100)))
+    it(`the stack trace includes the caller when ${name}() times out`, () =>
+      expectCallerInStack(MonTimeoutError, call, () => fake.clock.advance(100)))
   }
 })

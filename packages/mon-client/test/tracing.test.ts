@@ -40,7 +40,7 @@ describe('the tracing channel ceph:mon:command', () => {
     await cluster.close()
   })
 
-  it("starts in the caller's async context, and ends with the sizes and the reply", async () => {
+  it("a command trace starts in the caller's async context, and ends with the byte counts and the reply", async () => {
     const call = storage.run('request 1', () => client.command({ prefix: 'config-key set', key: 'k' }, { input: 'äb' }))
     expect(started).to.have.lengthOf(1)
     expect(started[0]).to.include({
@@ -56,7 +56,7 @@ describe('the tracing channel ceph:mon:command', () => {
     expect(ended[1]).to.include({ operation: 'config-key get', bytesSent: 0, bytesReceived: 3, result })
   })
 
-  it('names a command without its arguments, and the daemon that runs it', async () => {
+  it('a command trace has the prefix without arguments and the daemon that runs the command', async () => {
     await client.command('config-key set password secret')
     await client.command(custom({ prefix: 'fsid' }))
     await client.command('coffee brew')
@@ -79,7 +79,7 @@ describe('the tracing channel ceph:mon:command', () => {
     ])
   })
 
-  it('leaves out the arguments of a line that is passed to tell() or mgrCommand()', async () => {
+  it('a command trace omits the arguments of a command line that is passed to tell() or mgrCommand()', async () => {
     await rejection(client.tell('mon.a', 'config set a SECRET'))
     await rejection(client.mgrCommand('coffee brew SECRET'))
     for (const traces of [started, ended]) {
@@ -87,7 +87,7 @@ describe('the tracing channel ceph:mon:command', () => {
     }
   })
 
-  it('ends with the error of a command that is refused or invalid', async () => {
+  it('a command trace ends with the error of a failed or invalid command', async () => {
     const errors = [await rejection(client.command('config-key get missing')), await rejection(client.command(''))]
     expect(ended.map(({ error }) => error)).to.have.ordered.members(errors)
   })

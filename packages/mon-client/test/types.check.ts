@@ -1,4 +1,4 @@
-/** Compiled, never run: what the types of this package take and refuse. */
+/** Type-level tests that are compiled but never run: the calls that this package's types accept and reject. */
 import { connect, custom } from '@cephwire/mon-client'
 import type { MonMap } from '@cephwire/maps'
 import type { CommandReply, MapVersions, MonClient, MonClientOptions, MonClientStatus } from '@cephwire/mon-client'
@@ -17,7 +17,7 @@ export async function check(client: MonClient): Promise<void> {
     reset satisfies true | undefined
   for await (const status of client.watchState()) status satisfies MonClientStatus
   client.globalId satisfies bigint
-  // @ts-expect-error a command has a prefix
+  // @ts-expect-error a command needs a prefix
   await client.command({ pool: 'x' })
   // @ts-expect-error no such map
   await client.getVersion('mgrmap')
@@ -26,6 +26,6 @@ export async function check(client: MonClient): Promise<void> {
   await client.command('x', { input: 5 })
   // @ts-expect-error no such mode
   await connect({ msMode: 'plain' })
-  // @ts-expect-error the fsid is the cluster's
+  // @ts-expect-error fsid is read-only
   client.fsid = ''
 }

@@ -5,9 +5,9 @@ import type { MonClientStatus } from '@cephwire/mon-client'
 
 const HOUR = 3_600_000
 const CENTURY = 100 * 365.25 * 24 * HOUR
-/** By how many milliseconds the time of day is set. */
+/** Wall-clock jumps in milliseconds, by description. */
 const steps = {
-  'a millisecond back': -1,
+  'one millisecond back': -1,
   '25 hours back': -25 * HOUR,
   'a century back': -CENTURY,
   '25 hours ahead': 25 * HOUR,
@@ -15,20 +15,20 @@ const steps = {
 } as const
 
 const SECONDS = 60
-/** Both tickets are renewed several times in a run. */
+/** Ticket lifetimes that are short enough for several renewals in one run. */
 const TTL = { authTicketTtl: 12_000, serviceTicketTtl: 8000 }
 
-/** What a client does in a minute, and when. */
-interface Life {
+/** The observable behaviour of a client during one virtual minute. */
+interface Observed {
   readonly states: readonly MonClientStatus['state'][]
-  /** Virtual milliseconds of everything that goes over the network. */
+  /** Virtual times of all network events, in milliseconds. */
   readonly events: readonly number[]
   readonly renewals: number
   readonly lines: readonly string[]
 }
 
-/** @param step by how many milliseconds the time of day is set in the middle; at the end it is right again */
-async function live(step: number): Promise<Life> {
+/** Runs a client for one virtual minute, with the wall clock offset by `step` milliseconds during the middle third. */
+async function observe(step: number): Promise<Observed> {
   const world = await SmallWorld.start(3, TTL)
   const { clock, cluster } = world
   const states: MonClientStatus['state'][] = []
@@ -40,7 +40,7 @@ async function live(step: number): Promise<Life> {
   }
   subscribe('ceph:mon:tickets', renewed)
   const { now } = Date
-  const live = async (): Promise<void> => {
+  const observe = async (): Promise<void> => {
     const client = await world.connect({ keepalive: { interval: 1000, timeout: 3000 } })
     const status = (async () => {
       for await (const { state } of client.watchState()) states.push(state)
@@ -56,7 +56,7 @@ async function live(step: number): Promise<Life> {
     await status
   }
   try {
-    await clock.run(live())
+    await clock.run(observe())
     const lines = cluster.state.log.entries.map(({ entry }) => entry.msg).filter(line => line.startsWith('line '))
     return { states, events, renewals, lines }
   } finally {
@@ -67,19 +67,19 @@ async function live(step: number): Promise<Life> {
   }
 }
 
-describe('A client whose time of day is set', () => {
-  let undisturbed: Life
+describe('A client whose wall clock jumps', () => {
+  let undisturbed: Observed
 
   before(async () => {
-    undisturbed = await live(0)
+    undisturbed = await observe(0)
     expect(undisturbed.states).to.deep.equal(['have_session', 'closed'])
     expect(undisturbed.renewals).to.be.within(5, SECONDS)
     expect(undisturbed.lines).to.deep.equal([5, 15, 25, 35, 45, 55].map(second => `line ${second}`))
   })
 
   for (const [how, step] of Object.entries(steps)) {
-    it(`does the same at the same times: ${how}`, async () => {
-      expect(await live(step)).to.deep.equal(undisturbed)
+    it(`session, keepalive and ticket timing are unaffected when the wall clock jumps ${how}`, async () => {
+      expect(await observe(step)).to.deep.equal(undisturbed)
     })
   }
 })

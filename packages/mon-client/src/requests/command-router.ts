@@ -1,5 +1,5 @@
 import { InvalidCommandError, matchBuiltinSignature } from '@cephwire/commands'
-import { commandRequest, prepareCommand } from './command.js'
+import { commandRequest, isCommandLine, prepareCommand } from './command.js'
 import { loadDaemons } from './tell.js'
 import type * as Words from '@cephwire/commands/words'
 import type { ResolvedCommand, CommandInput } from '@cephwire/commands/words'
@@ -77,7 +77,9 @@ export class CommandRouter {
         this.#queued--
       }
     }
-    const { command, isMgrCommand } = described
+    const { command: resolved, isMgrCommand } = described
+    // A line that is left after validation is a whole prefix, so errors and diagnostics may show all of it.
+    const command = isCommandLine(resolved) ? { prefix: resolved } : resolved
     if (trace !== undefined) {
       trace.operation = prepareCommand(command, undefined).prefix
       trace.target = isMgrCommand ? 'mgr' : 'mon'

@@ -1,6 +1,7 @@
 import { redactKeys } from '@cephwire/codec'
 import { commandPrefix } from '@cephwire/commands'
 import { createTracer } from '@cephwire/internal'
+import { isCommandLine } from './command.js'
 import type { CommandOptions, CommandReply } from './command.js'
 
 /** Context of the tracing channel `ceph:mon:command`: one call of `command()`, `mgrCommand()` or `tell()`. */
@@ -59,8 +60,7 @@ async function runTraced(
 ): Promise<CommandReply> {
   const reply = await run(context)
   // Text may contain arguments by mistake. A daemon accepts it only if all of it is the prefix.
-  if (typeof sentAsIs === 'string' && !sentAsIs.trimStart().startsWith('{'))
-    context.operation = redactKeys(sentAsIs.trim())
+  if (isCommandLine(sentAsIs)) context.operation = redactKeys(sentAsIs.trim())
   context.bytesReceived = reply.output.length
   return reply
 }

@@ -64,7 +64,7 @@ export interface PreparedCommand {
  * @throws RangeError if the command or the input is too large
  */
 export function prepareCommand(cmd: MonCommand, input: BytesLike | undefined): PreparedCommand {
-  const isLine = typeof cmd === 'string' && !cmd.trimStart().startsWith('{')
+  const isLine = isCommandLine(cmd)
   const command = isLine ? { prefix: cmd.trim() } : cmd
   const json = typeof command === 'string' ? command : stringify(command)
   const prefix = prefixOf(typeof command === 'string' ? parseObject(command) : command)
@@ -81,6 +81,10 @@ export function prepareCommand(cmd: MonCommand, input: BytesLike | undefined): P
   const safePrefix = redactKeys(isLine ? commandPrefix(prefix) : prefix)
   return isLine && safePrefix !== prefix ? { json, prefix: safePrefix, line: prefix } : { json, prefix: safePrefix }
 }
+
+/** Returns whether a command is plain text, as opposed to an object or JSON text. */
+export const isCommandLine = (cmd: unknown): cmd is string =>
+  typeof cmd === 'string' && !cmd.trimStart().startsWith('{')
 
 /** Returns a command's prefix, which must be an own property because JSON.stringify() omits inherited ones. */
 function prefixOf(command: unknown): string {

@@ -22,11 +22,11 @@ describe('blocklistAdd()', () => {
 
   const commands = (): string[] =>
     fake.sent(monCommand.type).map(message => decodeFront(monCommand, received(message)).cmd[0]!)
-  const answer = async (rs = '', r = 0): Promise<void> => {
+  const reply = async (rs = '', r = 0): Promise<void> => {
     await settle()
     await fake.receive(ack(fake.sent(monCommand.type).at(-1)!.tid, rs, r))
   }
-  const answerVersion = async (version: bigint): Promise<void> => {
+  const replyWithVersion = async (version: bigint): Promise<void> => {
     const { handle } = decodeFront(monGetVersion, received(fake.sent(monGetVersion.type).at(-1)!))
     await fake.receive({ ...encodeMessage(monGetVersionReply, { handle, version, oldestVersion: 1n }), tid: handle })
   }
@@ -39,46 +39,46 @@ describe('blocklistAdd()', () => {
       newestMap: epoch
     })
 
-  it('adds, then waits for the newest osdmap', async () => {
+  it('blocklistAdd() sends "osd blocklist add" and waits for the latest osdmap', async () => {
     let done = false
     const adding = fake.client.blocklistAdd(ADDR, { expire: 60 }).then(() => (done = true))
-    await answer()
+    await reply()
     expect(commands()).to.deep.equal([`{"prefix":"osd blocklist","blocklistop":"add","addr":"${ADDR}","expire":60.0}`])
-    await answerVersion(9n)
+    await replyWithVersion(9n)
     expect(done).to.equal(false)
     expect(fake.subscribed.at(-1)).to.equal('osdmap 9 once')
     await fake.receive(osdMapOf(9))
     await adding
   })
 
-  it('uses the older word where monitors do not know the newer', async () => {
+  it('blocklistAdd() falls back to "osd blacklist" when the monitor returns EINVAL', async () => {
     const adding = fake.client.blocklistAdd(ADDR)
-    await answer('command not known', -22)
+    await reply('command not known', -22)
     expect(commands().at(-1)).to.equal(`{"prefix":"osd blacklist","blacklistop":"add","addr":"${ADDR}"}`)
-    await answer()
-    await answerVersion(9n)
+    await reply()
+    await replyWithVersion(9n)
     await fake.receive(osdMapOf(9))
     await adding
   })
 
-  it('has no older word for ranges', async () => {
+  it('blocklistAdd() does not fall back to "osd blacklist" for a range', async () => {
     const adding = rejection(fake.client.blocklistAdd('10.1.0.0/24', { range: true }), MonCommandError)
-    await answer('command not known', -22)
+    await reply('command not known', -22)
     expect((await adding).code).to.equal('EINVAL')
     expect(commands()).to.have.lengthOf(1)
   })
 
-  it('says what the monitors refuse', async () => {
+  it("blocklistAdd() rejects with the monitor's EACCES without a fallback", async () => {
     const adding = rejection(fake.client.blocklistAdd(ADDR), MonCommandError)
-    await answer('access denied', -13)
+    await reply('access denied', -13)
     expect((await adding).code).to.equal('EACCES')
     expect(commands()).to.have.lengthOf(1)
   })
 
-  it('has one deadline for all of it, after which it may have been done', async () => {
+  it('blocklistAdd() has one deadline for all its requests, and times out with mayHaveExecuted: true', async () => {
     const adding = rejection(fake.client.blocklistAdd(ADDR, { timeout: 5000 }), MonTimeoutError)
     await fake.clock.advance(3000)
-    await answer()
+    await reply()
     await fake.clock.advance(2000)
     const { operation, timeout, mayHaveExecuted, reason } = await adding
     expect({ operation, timeout, mayHaveExecuted, reason }).to.deep.equal({
@@ -89,25 +89,25 @@ describe('blocklistAdd()', () => {
     })
   })
 
-  it('ends with its signal', async () => {
+  it('blocklistAdd() rejects with the reason of an aborted signal', async () => {
     const controller = new AbortController()
     const adding = rejection(fake.client.blocklistAdd(ADDR, { signal: controller.signal }))
-    await answer()
+    await reply()
     controller.abort(new Error('enough'))
     expect((await adding).message).to.equal('enough')
   })
 
-  it('refuses what is no address before anything is sent', async () => {
+  it('blocklistAdd() rejects an invalid address before anything is sent', async () => {
     await rejection(fake.client.blocklistAdd('nonsense'), TypeError)
     expect(commands()).to.deep.equal([])
   })
 })
 
-const addrOf = (text: string, range = false): unknown =>
+const addrOf = (text: string, { range = false } = {}): unknown =>
   (JSON.parse(blocklistCommands(text, { range }).blocklist.json) as { addr: unknown }).addr
 
 describe('blocklistCommands()', () => {
-  it('adds an address, in both spellings', () => {
+  it('blocklistCommands() builds both "osd blocklist add" and "osd blacklist add"', () => {
     expect(blocklistCommands('10.0.0.1:0/123')).to.deep.equal({
       blocklist: {
         prefix: 'osd blocklist',
@@ -120,7 +120,7 @@ describe('blocklistCommands()', () => {
     })
   })
 
-  it('removes one', () => {
+  it('blocklistCommands() builds the "rm" commands without an expiry', () => {
     const { blocklist, blacklist } = blocklistCommands('10.0.0.1:0/123', { op: 'rm', expire: 60 })
     expect(JSON.parse(blocklist.json)).to.deep.equal({
       prefix: 'osd blocklist',
@@ -134,7 +134,7 @@ describe('blocklistCommands()', () => {
     })
   })
 
-  it('writes seconds as a float, which a monitor asks for', () => {
+  it('blocklistCommands() serializes expire as a float, as monitors require', () => {
     const written = (expire: number): readonly (string | undefined)[] => {
       const { blocklist, blacklist } = blocklistCommands('10.0.0.1', { expire })
       return [blocklist, blacklist].map(command => /"expire":(.*)}$/.exec(command!.json)?.[1])
@@ -146,7 +146,7 @@ describe('blocklistCommands()', () => {
   })
 
   for (const expire of [0, -1, NaN, Infinity, 0x80000000]) {
-    it(`does not take ${expire} seconds`, () => {
+    it(`blocklistCommands() throws a RangeError for expire: ${expire}`, () => {
       expect(() => blocklistCommands('10.0.0.1', { expire })).to.throw(RangeError, 'expire')
     })
   }
@@ -161,7 +161,7 @@ describe('blocklistCommands()', () => {
     ['[fd00::1]/129', '[fd00::1]:0/129'],
     ['fd00::1', '[fd00::1]:0/0']
   ] as const) {
-    it(`writes ${text} as the cluster's blocklist has it`, () => {
+    it(`blocklistCommands() normalizes the address ${text} to ${sent}`, () => {
       expect(addrOf(text)).to.equal(sent)
     })
   }
@@ -175,18 +175,18 @@ describe('blocklistCommands()', () => {
     '10.0.0.1:0/4294967296',
     'cidr:10.0.0.0:0/24'
   ]) {
-    it(`does not take ${JSON.stringify(text)} for an address`, () => {
+    it(`blocklistCommands() rejects the invalid address ${JSON.stringify(text)}`, () => {
       expect(() => blocklistCommands(text)).to.throw(TypeError, 'addr')
     })
   }
 
   for (const text of ['10.0.0.1/32', 'v2:10.0.0.1/24', 'fd00::1/64', 'fd00::1:0/700', '[fd00::1]/128']) {
-    it(`does not guess what ${text} means`, () => {
+    it(`blocklistCommands() rejects ${text} as ambiguous between a nonce and a CIDR range`, () => {
       expect(() => blocklistCommands(text)).to.throw(TypeError, 'range')
     })
   }
 
-  it('adds a range, in the spelling that knows it', () => {
+  it('blocklistCommands() builds only "osd blocklist range" for a CIDR range', () => {
     expect(blocklistCommands('10.1.0.0/24', { range: true, expire: 5 })).to.deep.equal({
       blocklist: {
         prefix: 'osd blocklist',
@@ -201,25 +201,25 @@ describe('blocklistCommands()', () => {
     ['fd00:1::/64', '[fd00:1::]:0/64'],
     ['[fd00:1::]:0/128', '[fd00:1::]:0/128']
   ] as const) {
-    it(`takes ${text} for a range`, () => {
-      expect(addrOf(text, true)).to.equal(sent)
+    it(`blocklistCommands() accepts the CIDR range ${text}`, () => {
+      expect(addrOf(text, { range: true })).to.equal(sent)
     })
   }
 
   for (const text of ['10.1.0.0', '10.1.0.0/0', '10.1.0.0/33', '10.1.0.7:5/24', 'fd00::/129', 'host/24', '-']) {
-    it(`does not take ${text} for a range`, () => {
+    it(`blocklistCommands() rejects the invalid CIDR range ${text}`, () => {
       expect(() => blocklistCommands(text, { range: true })).to.throw(TypeError, 'addr')
     })
   }
 })
 
 describe('isBeforeBlocklist()', () => {
-  it('is so for a command that is not known', () => {
+  it('isBeforeBlocklist() returns true for EINVAL from an unknown command', () => {
     const error = new MonCommandError({ code: -22, status: 'command not known' }, 'osd blocklist')
     expect(isBeforeBlocklist(error)).to.equal(true)
   })
 
-  it('is not so for another refusal or failure', () => {
+  it('isBeforeBlocklist() returns false for other errors', () => {
     expect(isBeforeBlocklist(new MonCommandError({ code: -13, status: 'access denied' }))).to.equal(false)
     expect(isBeforeBlocklist(new MonSessionError('The session was closed'))).to.equal(false)
     expect(isBeforeBlocklist(undefined)).to.equal(false)

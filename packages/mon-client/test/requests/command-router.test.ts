@@ -23,21 +23,21 @@ describe('MonClient#command()', () => {
   const sent = (): readonly (string | undefined)[] =>
     fake.sent(monCommand.type).map(message => decodeFront(monCommand, received(message)).cmd[0])
 
-  /** Answers the last command. */
-  async function answer(output: string): Promise<void> {
+  /** Replies to the last command that was sent. */
+  async function reply(output: string): Promise<void> {
     await loaded()
     const { tid = 0n } = fake.sent(monCommand.type).at(-1)!
     const ack = encodeMessage(monCommandAck, { version: 0n, r: 0, rs: '', cmd: [] })
     await fake.receive({ ...ack, tid, data: Buffer.from(output) })
   }
 
-  /** The parser is loaded when it is needed, which takes more than a few turns. */
+  /** Waits for the lazily loaded command parser, whose import takes more than a few event loop turns. */
   async function loaded(): Promise<void> {
     await loadWords()
     await settle()
   }
 
-  it('sends what needs no question in the same turn, with one message', () => {
+  it('command() sends a command with a built-in signature synchronously, as a single message', () => {
     const calls = [
       fake.client.command('fsid'),
       fake.client.command('osd pool ls'),
@@ -53,11 +53,11 @@ describe('MonClient#command()', () => {
     ])
   })
 
-  it('keeps the order of the calls when an earlier command waits for the descriptions', async () => {
+  it('command() keeps the order of the calls when an earlier command waits for the descriptions', async () => {
     const later = { prefix: 'osd pool set', pool: 'k8s', var: 'size', val: '2' } as const
     for (const command of ['osd pool create k8s 128', later]) fake.client.command(command).catch(() => undefined)
     expect(sent()).to.deep.equal([DESCRIBE])
-    await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
     expect(sent().map(json => (JSON.parse(json!) as typeof later).prefix)).to.deep.equal([
       'get_command_descriptions',
       'osd pool create',
@@ -65,16 +65,16 @@ describe('MonClient#command()', () => {
     ])
   })
 
-  it('sends a built-in command that waited for its turn even if the descriptions cannot be fetched', async () => {
+  it('command() sends a queued built-in command even if the descriptions cannot be fetched', async () => {
     const line = rejection(fake.client.command('osd pool create k8s 128'))
     const fsid = fake.client.command('fsid')
     await fake.receive(ack(fake.sent(monCommand.type)[0]!.tid, 'access denied', -13))
     expect(await line).to.include({ code: 'EACCES' })
-    await answer('done')
+    await reply('done')
     expect((await fsid).text()).to.equal('done')
   })
 
-  it('resends a command that was in flight before one that was called during the hunt', async () => {
+  it('a command in flight is resent before a command that was called during the hunt', async () => {
     const set = (val: string): void =>
       void fake.client.command({ prefix: 'config-key set', key: 'k', val }).catch(() => undefined)
     set('first')
@@ -85,13 +85,13 @@ describe('MonClient#command()', () => {
     expect(sent().map(json => (JSON.parse(json!) as { val: string }).val)).to.deep.equal(['first', 'second'])
   })
 
-  it('asks the cluster for its commands before the first line with arguments, and sends what ceph sends', async () => {
-    const reply = fake.client.command('osd pool create k8s 128')
-    await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
-    await answer('done')
-    expect((await reply).text()).to.equal('done')
+  it('command() fetches the descriptions once for command lines, and sends the same JSON as the ceph tool', async () => {
+    const created = fake.client.command('osd pool create k8s 128')
+    await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    await reply('done')
+    expect((await created).text()).to.equal('done')
     const next = fake.client.command('osd pool create more 8')
-    await answer('')
+    await reply('')
     await next
     expect(sent()).to.deep.equal([
       DESCRIBE,
@@ -100,45 +100,53 @@ describe('MonClient#command()', () => {
     ])
   })
 
-  it('sends nothing of a line that the cluster does not describe', async () => {
+  it('command() rejects a command line with an invalid argument without sending it', async () => {
     const refused = rejection(fake.client.command('osd pool create k8s many'), InvalidCommandError)
-    await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
     expect(await refused).to.include({ prefix: 'osd pool create', argument: 'pg_num', allowed: '<int>' })
     expect(sent()).to.deep.equal([DESCRIBE])
   })
 
-  it('counts the wait for the descriptions for the timeout of the command', async () => {
+  it('command() rejects a command line that starts with "ceph" and explains that the word must be left out', async () => {
+    for (const line of ['ceph health', '  ceph osd pool create k8s 128', 'ceph']) {
+      const error = await rejection(fake.client.command(line), InvalidCommandError)
+      expect(error.message).to.include('Leave out the leading "ceph"').and.not.include('k8s')
+    }
+    expect(sent()).to.deep.equal([])
+  })
+
+  it("the wait for the command descriptions counts towards the command's timeout", async () => {
     const late = rejection(fake.client.command('osd pool create k8s 128', { timeout: 1000 }), MonTimeoutError)
     await loaded()
     await fake.clock.advance(600)
-    await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
     expect(sent()).to.have.length(2)
     await fake.clock.advance(400)
     expect(await late).to.include({ operation: 'command osd pool create', mayHaveExecuted: true })
   })
 
-  it('waits for the descriptions as long as each caller wants', async () => {
+  it('a command with timeout 0 waits for the command descriptions indefinitely', async () => {
     const patient = fake.client.command('osd pool create k8s 128', { timeout: 0 })
     await loaded()
     await fake.clock.advance(600_000)
-    await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
-    await answer('done')
+    await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    await reply('done')
     expect((await patient).text()).to.equal('done')
   })
 
-  it('repeats a lost request for the descriptions at once for a command that is called during its backoff', async () => {
+  it('a new command triggers an immediate retransmission of a lost request for the descriptions', async () => {
     const first = fake.client.command('osd pool create a 8', { timeout: 0 })
     await fake.clock.advance(8000)
     expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
     const second = fake.client.command('fsid', { timeout: 2000 })
     await fake.clock.advance(1)
     expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE, DESCRIBE])
-    await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
     for (const { tid = 0n } of fake.sent(monCommand.type).slice(3)) await fake.receive(ack(tid))
     await Promise.all([first, second])
   })
 
-  it('repeats a recent request for the descriptions once, within half the timeout of the commands behind it', async () => {
+  it('queued commands trigger one retransmission of the request for the descriptions, at half their timeout', async () => {
     fake.client.command('osd pool create a 8', { timeout: 0 }).catch(() => undefined)
     await fake.clock.advance(10)
     for (let i = 0; i < 10; i++) fake.client.command('fsid', { timeout: 500 }).catch(() => undefined)
@@ -150,27 +158,27 @@ describe('MonClient#command()', () => {
     expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
   })
 
-  it('asks once for all who wait, also those who begin while there is no monitor', async () => {
+  it('100 commands that are called without a session share one request for the descriptions', async () => {
     fake.reachable = () => false
     await fake.lose()
     const replies = Array.from({ length: 100 }, (_, i) => fake.client.command(`osd pool create k${i} 8`))
     fake.reachable = () => true
     while (fake.connections.length < 2) await fake.clock.advance(500)
     expect(sent()).to.deep.equal([DESCRIBE])
-    await answer(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
     expect(sent()).to.have.length(101)
     expect(sent().at(-1)).to.include('"k99"')
     for (const { tid = 0n } of fake.sent(monCommand.type).slice(1)) await fake.receive(ack(tid))
     await Promise.all(replies)
   })
 
-  it('leaves nothing behind when the client is closed already', async () => {
+  it('command() on a closed client rejects with MonClientClosedError and causes no unhandled rejection', async () => {
     await fake.client.destroy()
     await rejection(fake.client.command('osd pool create k8s 128'), MonClientClosedError)
     await loaded()
   })
 
-  it('gives up while it waits for them, when the caller does', async () => {
+  it("command() rejects with the signal's reason while it waits for the descriptions", async () => {
     const abort = new AbortController()
     const given = rejection(fake.client.command('osd pool create k8s 128', { signal: abort.signal }), Error)
     await loaded()
@@ -179,8 +187,8 @@ describe('MonClient#command()', () => {
   })
 })
 
-describe('MonClient#command() with a command of a test monitor', () => {
-  it('reads a line with its arguments, and checks an object', async () => {
+describe('MonClient#command() against a test monitor', () => {
+  it("command() parses and validates a custom command against the cluster's descriptions", async () => {
     const cluster = await createTestCluster()
     cluster.commands.register({
       signature: 'coffee brew name=cups,type=CephInt,range=1|9',

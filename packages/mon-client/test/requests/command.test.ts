@@ -16,7 +16,7 @@ const answer = (r: number, rs: string, data = ''): CommandReply => {
 }
 
 describe('prepareCommand()', () => {
-  it('takes words as a prefix, JSON as it is, an object as JSON', () => {
+  it('prepareCommand() treats text as a prefix, passes JSON through, and serializes an object', () => {
     expect(json('osd dump')).to.equal('{"prefix":"osd dump"}')
     expect(json(' status\n')).to.equal('{"prefix":"status"}')
     expect(json(' {"prefix": "status" }')).to.equal(' {"prefix": "status" }')
@@ -25,14 +25,14 @@ describe('prepareCommand()', () => {
     )
   })
 
-  it('writes bigints as numbers of any size', () => {
+  it('prepareCommand() serializes bigints as exact JSON numbers', () => {
     const value = { prefix: 'x', a: 1n, b: 2n ** 53n + 1n, c: [-(2n ** 63n), 2n ** 64n - 1n] }
     expect(json(value)).to.equal(
       '{"prefix":"x","a":1,"b":9007199254740993,"c":[-9223372036854775808,18446744073709551615]}'
     )
   })
 
-  it('writes floats so that monitors take whole numbers for floats too', () => {
+  it('prepareCommand() serializes a whole-numbered CephFloat with a decimal point', () => {
     const floats = [1, -3, 0, 0.5, 1e21, 1.5e-7, -0].map(value => new CephFloat(value))
     expect(json({ prefix: 'osd reweight', floats })).to.equal(
       '{"prefix":"osd reweight","floats":[1.0,-3.0,0.0,0.5,1e+21,1.5e-7,0.0]}'
@@ -42,50 +42,50 @@ describe('prepareCommand()', () => {
     }
   })
 
-  it('does not take text for a bigint', () => {
+  it('prepareCommand() leaves strings unchanged that resemble its bigint placeholder', () => {
     const value = { prefix: 'x', 'number:1': 'number:2', text: '"number_:3"', n: 4n }
     expect(json(value)).to.equal('{"prefix":"x","number:1":"number:2","text":"\\"number_:3\\"","n":4}')
   })
 
-  it('writes keys such as __proto__ as any other, and leaves Object.prototype alone', () => {
+  it('prepareCommand() keeps a __proto__ key without polluting Object.prototype', () => {
     const text = '{"prefix":"x","__proto__":{"polluted":1},"constructor":2,"toString":3,"0":4}'
     expect(JSON.parse(json(JSON.parse(text)))).to.deep.equal(JSON.parse(text))
     expect(json(text)).to.equal(text)
     expect(({} as { polluted?: unknown }).polluted).to.equal(undefined)
   })
 
-  it('writes lone surrogates as escapes', () => {
+  it('prepareCommand() escapes lone surrogates', () => {
     expect(json({ prefix: 'x', value: '\ud800' })).to.equal('{"prefix":"x","value":"\\ud800"}')
   })
 
   const circular: Record<string, unknown> = { prefix: 'x' }
   circular['self'] = circular
-  const nonsense: readonly (readonly [what: string, cmd: unknown])[] = [
-    ['no prefix', { pool: 'x' }],
+  const invalid: readonly (readonly [what: string, cmd: unknown])[] = [
+    ['a command without a prefix', { pool: 'x' }],
     ['an empty prefix', { prefix: '' }],
-    ['blanks', '  '],
-    ['a prefix that is no text', { prefix: ['status'] }],
+    ['a blank string', '  '],
+    ['a prefix that is not a string', { prefix: ['status'] }],
     ['an inherited prefix', Object.create({ prefix: 'status' })],
     ['null', null],
     ['a number', 7],
     ['undefined', undefined],
-    ['broken JSON', '{"prefix":'],
+    ['malformed JSON', '{"prefix":'],
     ['JSON without a prefix', '{}'],
     ['a prefix under __proto__', '{"__proto__":{"prefix":"status"}}'],
-    ['a circle', circular],
-    ['what makes nothing of itself', { prefix: 'x', toJSON: () => undefined }]
+    ['a circular object', circular],
+    ['an object whose toJSON() returns undefined', { prefix: 'x', toJSON: () => undefined }]
   ]
-  for (const [what, cmd] of nonsense) {
-    it(`refuses ${what}`, () => {
+  for (const [what, cmd] of invalid) {
+    it(`prepareCommand() throws a TypeError for ${what}`, () => {
       expect(() => json(cmd)).to.throw(TypeError)
     })
   }
 
-  it('refuses more than a mebibyte', () => {
+  it('prepareCommand() throws a RangeError for a command larger than 1 MiB', () => {
     expect(() => json({ prefix: 'x', value: 'y'.repeat(1024 * 1024) })).to.throw(RangeError)
   })
 
-  it('takes a command and an input of the greatest length', () => {
+  it('prepareCommand() accepts a command of exactly 1 MiB and an input of exactly 64 MiB', () => {
     const value = 'y'.repeat(1024 * 1024 - json({ prefix: 'x', value: '' }).length)
     expect(json({ prefix: 'x', value })).to.have.lengthOf(1024 * 1024)
     const largest = new Uint8Array(64 * 1024 * 1024)
@@ -93,7 +93,7 @@ describe('prepareCommand()', () => {
     expect(() => prepareCommand('x', new Uint8Array(largest.length + 1))).to.throw(RangeError)
   })
 
-  it('takes text as input, which is sent as UTF-8, and refuses what is no data', () => {
+  it('commandRequest() encodes string input as UTF-8, and rejects input that is neither text nor bytes', () => {
     const message = commandRequest(FSID, 'config-key set x', { input: 'é' }).encode(7n)
     expect(message.data).to.deep.equal(Uint8Array.of(0xc3, 0xa9))
     for (const input of [5, null, {}]) {
@@ -103,7 +103,7 @@ describe('prepareCommand()', () => {
 })
 
 describe('encodeCommand()', () => {
-  it('writes one JSON object, the fsid, the tid and the input beside it', () => {
+  it('encodeCommand() encodes the JSON, the fsid and the tid, with the input as the data segment', () => {
     const command = prepareCommand('fsid', undefined)
     const plain = encodeCommand(command, undefined, FSID, 7n)
     expect(plain.tid).to.equal(7n)
@@ -114,7 +114,7 @@ describe('encodeCommand()', () => {
 })
 
 describe('decodeCommandReply()', () => {
-  it('gives code, status and output, and reads the output as text and as JSON', () => {
+  it('decodeCommandReply() returns the code, the status and the output, with text() and json()', () => {
     const reply = answer(0, 'done', '{"a":[1]}')
     expect(reply).to.include({ code: 0, status: 'done' })
     expect(reply.text()).to.equal('{"a":[1]}')
@@ -125,11 +125,11 @@ describe('decodeCommandReply()', () => {
     )
   })
 
-  it('takes a positive code for success', () => {
+  it('decodeCommandReply() treats a positive return code as success', () => {
     expect(answer(3, '').code).to.equal(3)
   })
 
-  it('throws what the monitor says for a negative code', () => {
+  it('decodeCommandReply() throws a MonCommandError with the status and output for a negative code', () => {
     for (const [code, errnoName] of [
       [-2, 'ENOENT'],
       [-9999, 'errno(9999)'],
@@ -141,7 +141,7 @@ describe('decodeCommandReply()', () => {
     }
   })
 
-  it('keeps the status as it came, and its message short and printable', () => {
+  it('MonCommandError keeps a huge status intact, but truncates and escapes it in the message', () => {
     const status = `\x1b]0;owned\x07\u202e${'x'.repeat(1_000_000)}`
     const error = thrown(() => answer(-22, status, 'secret of the cluster'.repeat(1000)), MonCommandError)
     expect(error.status).to.equal(status)
@@ -151,7 +151,7 @@ describe('decodeCommandReply()', () => {
     expect(printed(error).split('\n')[0]).not.to.include('\x1b')
   })
 
-  it('throws CodecError for an answer that is cut short', () => {
+  it('decodeCommandReply() throws TruncatedError for a reply that is truncated at any byte', () => {
     const { front, ...rest } = encodeMessage(monCommandAck, { version: 0n, r: 0, rs: 'x', cmd: [] })
     for (let length = 0; length < front.length; length++) {
       const message = received({ ...rest, front: front.subarray(0, length) })

@@ -9,18 +9,18 @@ import { received } from '../support/monmaps.js'
 const osd = { type: 4, id: '0' } as const
 
 describe('getConfigRequest()', () => {
-  it('asks for the options of an entity on a host', () => {
+  it('getConfigRequest() encodes the entity and the host in MGetConfig', () => {
     const message = getConfigRequest(osd, 'lab').encode(3n)
     expect(message.tid).to.equal(3n)
     expect(decodeFront(getConfig, received(message))).to.deep.equal({ name: osd, host: 'lab', deviceClass: '' })
   })
 
-  it('asks for those of a device class', () => {
+  it('getConfigRequest() encodes the device class in MGetConfig', () => {
     const message = getConfigRequest(osd, '', 'ssd').encode(3n)
     expect(decodeFront(getConfig, received(message))).to.deep.equal({ name: osd, host: '', deviceClass: 'ssd' })
   })
 
-  it('reads the options', () => {
+  it('getConfigRequest() decodes the options of an MConfig reply', () => {
     const options = new Map([
       ['osd_max_backfills', '7'],
       ['osd_recovery_sleep', '0.500000']
@@ -31,7 +31,7 @@ describe('getConfigRequest()', () => {
     expect(request.decode(received(encodeMessage(config, { config: new Map() })))).to.deep.equal(new Map())
   })
 
-  it('refuses an answer that is cut short, at each byte', () => {
+  it('getConfigRequest() throws CodecError for a reply that is truncated at any byte', () => {
     const { front, ...rest } = encodeMessage(config, { config: new Map([['a', 'b']]) })
     for (let length = 0; length < front.length; length++) {
       const cut = received({ ...rest, front: front.subarray(0, length) })
@@ -41,7 +41,7 @@ describe('getConfigRequest()', () => {
 })
 
 describe('MonClient#getConfig()', () => {
-  it('asks another monitor where that of the session takes no connections any more', async () => {
+  it("getConfig() tries another monitor when the session's monitor refuses new connections", async () => {
     const cluster = await createTestCluster({ monitors: 3, auth: 'none' })
     const client = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' } })
     cluster.monitor(client.session!.monitor).faults.set({ refuseConnections: true })

@@ -30,7 +30,7 @@ describe('MonClient#log()', () => {
   const acknowledge = (last: bigint): void =>
     fake.connections.at(-1)!.receive(received(encodeMessage(logAck, { fsid: FSID, last, channel: '' })))
 
-  /** Answers the question that was asked last of the log. */
+  /** Replies to the latest `log last` command with entries that have the given sequence numbers. */
   async function showLog(seqs: readonly number[], r = 0): Promise<void> {
     await settle()
     const { tid } = sent(monCommand.type).at(-1)!
@@ -41,7 +41,7 @@ describe('MonClient#log()', () => {
     await settle()
   }
 
-  it('writes each line as an entry of its sender, and resolves when the log has them', async () => {
+  it('log() sends each line as an entry, and resolves when the entries appear in the cluster log', async () => {
     const writing = fake.client.log('one\ntwo', { level: 'warn', channel: 'audit' })
     await settle()
     const [entries] = written()
@@ -65,7 +65,7 @@ describe('MonClient#log()', () => {
     await writing
   })
 
-  it('sends an entry again that was acknowledged and is not there, as the same entry', async () => {
+  it('log() resends the identical entry if it was acknowledged but is missing from the cluster log', async () => {
     const writing = fake.client.log('lost in an election')
     await settle()
     acknowledge(1n)
@@ -77,8 +77,8 @@ describe('MonClient#log()', () => {
     await writing
   })
 
-  it('looks at the log when no acknowledgement comes', async () => {
-    const writing = fake.client.log('of a monitor that does not lead')
+  it('log() reads the cluster log when no MLogAck arrives within two seconds', async () => {
+    const writing = fake.client.log('sent to a peon')
     await fake.clock.advance(1999)
     expect(sent(monCommand.type)).to.have.lengthOf(0)
     await fake.clock.advance(1)
@@ -87,22 +87,22 @@ describe('MonClient#log()', () => {
     expect(written()).to.have.lengthOf(1)
   })
 
-  it('trusts the acknowledgement where the log may not be read', async () => {
-    const writing = fake.client.log('from who may only write')
+  it('log() relies on MLogAck if the client may not read the cluster log', async () => {
+    const writing = fake.client.log('from a write-only client')
     await settle()
     acknowledge(1n)
     await showLog([], -13)
     await writing
   })
 
-  it('says after its time that it may have been written, and which caps it needs', async () => {
-    const error = rejection(fake.client.log('nobody answers', { timeout: 3000 }), MonTimeoutError)
+  it('a log() timeout has mayHaveExecuted: true and hints at the caps "mon w"', async () => {
+    const error = rejection(fake.client.log('never acknowledged', { timeout: 3000 }), MonTimeoutError)
     await fake.clock.advance(3000)
     expect(await error).to.include({ mayHaveExecuted: true, reason: 'caps' })
     expect((await error).hint).to.include('mon w')
   })
 
-  it('refuses nothing, too much and what is no channel before anything is sent', async () => {
+  it('log() rejects an empty text, an oversized text and an invalid channel before anything is sent', async () => {
     await rejection(fake.client.log(''), TypeError)
     await rejection(fake.client.log('x'.repeat(65_537)), RangeError)
     await rejection(fake.client.log('x', { channel: '../x' }), TypeError)
@@ -128,7 +128,7 @@ const common = {
 }
 
 describe('logRequest()', () => {
-  it('sends an entry of this client, with the tid for its number', () => {
+  it('logRequest() encodes an entry with the client as sender and the tid as sequence number', () => {
     expect(sent('hello', 7n)).to.deep.equal({
       version: 0n,
       fsid: FSID,
@@ -136,7 +136,7 @@ describe('logRequest()', () => {
     })
   })
 
-  it('sends each line as an entry, told apart by their time', () => {
+  it('logRequest() encodes each line as an entry with a distinct timestamp', () => {
     const entries = [
       { ...common, stamp, seq: 7n, msg: 'one' },
       { ...common, stamp: { sec: 1_700_000_000, nsec: 999_999_999 }, seq: 7n, msg: 'two' },
@@ -145,7 +145,7 @@ describe('logRequest()', () => {
     expect(sent('one\n\ntwo\nthree\n', 7n).entries).to.deep.equal(entries)
   })
 
-  it('sends the same when it is sent again, so that it is logged once', () => {
+  it('logRequest() encodes identical messages on a resend, so that monitors deduplicate them', () => {
     const request = logRequest(FSID, sender, 'one\ntwo', stamp)
     expect(request.encode(7n)).to.deep.equal(request.encode(7n))
   })
@@ -157,31 +157,34 @@ describe('logRequest()', () => {
     ['warn', 3],
     ['error', 4]
   ] as const) {
-    it(`writes the level ${level} as ${prio}`, () => {
+    it(`logRequest() encodes the level ${level} as priority ${prio}`, () => {
       expect(sent('x', 1n, { level }).entries.map(({ prio }) => prio)).to.deep.equal([prio])
     })
   }
 
-  it('writes into another channel', () => {
+  it('logRequest() encodes the given channel', () => {
     expect(sent('x', 1n, { channel: 'audit' }).entries.map(({ channel }) => channel)).to.deep.equal(['audit'])
   })
 
   for (const channel of ['', '../x', 'a b', 'a/b', 'a'.repeat(65), 'a\n']) {
-    it(`takes no channel ${JSON.stringify(channel).slice(0, 20)}`, () => {
-      expect(() => logRequest(FSID, sender, 'x', stamp, { channel })).to.throw(TypeError, 'no channel')
+    it(`logRequest() rejects the channel ${JSON.stringify(channel).slice(0, 20)}`, () => {
+      expect(() => logRequest(FSID, sender, 'x', stamp, { channel })).to.throw(
+        TypeError,
+        'not a valid cluster log channel'
+      )
     })
   }
 
-  it('does not log nothing, nor too much', () => {
-    expect(() => logRequest(FSID, sender, '\n\n', stamp)).to.throw(TypeError, 'Nothing to be logged')
+  it('logRequest() rejects an empty text, more than 1000 lines and more than 65,536 characters', () => {
+    expect(() => logRequest(FSID, sender, '\n\n', stamp)).to.throw(TypeError, 'The log text is empty')
     expect(() => logRequest(FSID, sender, 'x\n'.repeat(1001), stamp)).to.throw(RangeError, '1001 lines')
     expect(() => logRequest(FSID, sender, 'x'.repeat(65_537), stamp)).to.throw(RangeError, '65537 characters')
     expect(sent('x\n'.repeat(1000), 1n).entries).to.have.lengthOf(1000)
   })
 
-  it('waits for an acknowledgement', () => {
+  it('logRequest() expects an MLogAck, and throws CodecError for a truncated one', () => {
     const request = logRequest(FSID, sender, 'x', stamp)
-    expect(request).to.include({ what: 'log', replyType: logAck.type })
+    expect(request).to.include({ operation: 'log', replyType: logAck.type })
     const ack = received(encodeMessage(logAck, { fsid: FSID, last: 7n, channel: '' }))
     expect(request.decode(ack)).to.equal(undefined)
     expect(() => request.decode({ ...ack, front: new Uint8Array(23) })).to.throw(CodecError)
@@ -189,12 +192,12 @@ describe('logRequest()', () => {
 })
 
 describe('logAckTid()', () => {
-  it('is the number of the last entry', () => {
+  it('logAckTid() returns the sequence number of the last acknowledged entry', () => {
     const last = 2n ** 64n - 1n
     expect(logAckTid(received(encodeMessage(logAck, { fsid: FSID, last, channel: '' })))).to.equal(last)
   })
 
-  it('refuses an acknowledgement that is cut short, at each byte', () => {
+  it('logAckTid() throws CodecError for an MLogAck that is truncated at any byte', () => {
     for (let length = 0; length < 24; length++) {
       const cut = received({ type: logAck.type, front: new Uint8Array(length) })
       expect(() => logAckTid(cut), `${length} bytes`).to.throw(CodecError)

@@ -10,23 +10,23 @@ import type { OutgoingMessage } from '@cephwire/messenger'
 
 const reply = encodeMessage(monGetVersionReply, { handle: 7n, version: 2n ** 64n - 1n, oldestVersion: 1n })
 
-describe('get-version', () => {
-  it('asks with the tid as handle', () => {
+describe('MMonGetVersion', () => {
+  it('encodeGetVersion() uses the tid as the handle', () => {
     const message = encodeGetVersion('osdmap', 7n)
     expect(message.tid).to.equal(7n)
     expect(decodeFront(monGetVersion, received(message))).to.deep.equal({ handle: 7n, what: 'osdmap' })
   })
 
-  it('reads versions exactly, and finds the request by handle', () => {
+  it('an MMonGetVersionReply is decoded with exact 64-bit versions and matched by its handle', () => {
     expect(decodeMapVersions(received(reply))).to.deep.equal({ newest: 2n ** 64n - 1n, oldest: 1n })
     for (const tid of [0n, 7n]) expect(versionHandleOf(received({ ...reply, tid }))).to.equal(7n)
   })
 
-  it('refuses an answer with the tid of one request and the handle of another', () => {
+  it('versionHandleOf() throws for a reply whose tid and handle differ', () => {
     expect(() => versionHandleOf(received({ ...reply, tid: 9n }))).to.throw(MonSessionError, '9 has the handle 7')
   })
 
-  it('gives an answer that is cut short to its tid, and refuses one without', () => {
+  it('versionHandleOf() falls back to the tid of a truncated reply, and throws if the tid is 0', () => {
     for (const length of [0, 8, 15]) {
       const front = reply.front.subarray(0, length)
       expect(versionHandleOf(received({ ...reply, front, tid: 3n }))).to.equal(3n)
@@ -61,7 +61,7 @@ describe('waitForMap()', () => {
   const state = (promise: Promise<unknown>): Promise<string> =>
     Promise.race([promise.then(() => 'come'), settle().then(() => 'waiting')])
 
-  it('waits for the first map that is new enough', async () => {
+  it('waitForMap() resolves on the first map with at least the requested epoch', async () => {
     const waiting = fake.client.waitForMap('osdmap', 7)
     await fake.receive(osdMapOf(6))
     expect(await state(waiting)).to.equal('waiting')
@@ -70,7 +70,7 @@ describe('waitForMap()', () => {
     expect(fake.subscribed).to.deep.equal(['monmap 2', 'osdmap 7 once'])
   })
 
-  it('does not ask for what has come', async () => {
+  it('waitForMap() does not subscribe for an epoch that the client has already received', async () => {
     await fake.client.waitForMap('monmap', 1)
     const waiting = fake.client.waitForMap('osdmap', 7)
     await fake.receive(osdMapOf(7))
@@ -80,7 +80,7 @@ describe('waitForMap()', () => {
     expect(fake.subscribed).to.deep.equal(['monmap 2', 'osdmap 7 once'])
   })
 
-  it('waits for several epochs side by side', async () => {
+  it('concurrent waitForMap() calls each resolve at their own epoch', async () => {
     const [early, late] = [fake.client.waitForMap('osdmap', 7), fake.client.waitForMap('osdmap', 9)]
     await fake.receive(osdMapOf(7))
     expect([await state(early), await state(late)]).to.deep.equal(['come', 'waiting'])
@@ -89,7 +89,7 @@ describe('waitForMap()', () => {
     expect(fake.subscribed).to.deep.equal(['monmap 2', 'osdmap 7 once', 'osdmap 9 once'])
   })
 
-  it('goes on with the next session', async () => {
+  it('waitForMap() resubscribes after a failover', async () => {
     const waiting = fake.client.waitForMap('osdmap', 7)
     await fake.lose()
     expect(fake.subscribed).to.deep.equal(['monmap 2', 'osdmap 7 once'])
@@ -97,14 +97,14 @@ describe('waitForMap()', () => {
     await waiting
   })
 
-  it('subscribes for good where monitors do not survive to answer once, and ends that', async () => {
+  it('waitForMap() uses a continuous subscription for the mgrmap, where a onetime one crashes monitors, and then cancels it', async () => {
     const waiting = fake.client.waitForMap('mgrmap', 7)
     await fake.receive(mgrMapOf(7))
     await waiting
     expect(fake.subscribed).to.deep.equal(['monmap 2', 'mgrmap 7', 'mgrmap 0 once'])
   })
 
-  it('ends with its deadline, saying which caps may be missing', async () => {
+  it('a waitForMap() timeout hints at the caps that the map requires', async () => {
     for (const [map, caps] of [
       ['osdmap', 'osd r'],
       ['fsmap', 'mds r'],
@@ -123,7 +123,7 @@ describe('waitForMap()', () => {
     }
   })
 
-  it('ends with its signal and with the client', async () => {
+  it('waitForMap() rejects when its signal aborts or the client is destroyed', async () => {
     const reason = new Error('enough')
     const abort = new AbortController()
     const cancelled = rejection(fake.client.waitForMap('osdmap', 7, { signal: abort.signal }))

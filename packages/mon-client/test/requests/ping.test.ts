@@ -23,7 +23,7 @@ describe('ping()', () => {
   })
   afterEach(() => client.close())
 
-  it('asks each monitor how it is, and leaves nothing open', async () => {
+  it('ping() returns the status of each monitor without disturbing the session', async () => {
     const { globalId } = client
     for (const name of ['a', 'mon.b', 'c']) {
       const { mon_status: status } = (await client.ping(name)) as Answer
@@ -34,17 +34,17 @@ describe('ping()', () => {
     expect(client.state).to.equal('have_session')
   })
 
-  it('throws MonTimeoutError for one that says nothing to it', async () => {
+  it('ping() rejects with MonTimeoutError if the monitor does not reply', async () => {
     cluster.monitor('b').faults.set({ silentTypes: [2] })
     try {
       const error = await rejection(client.ping('b', { timeout: 50 }), MonTimeoutError)
-      expect(error.message).to.equal('No answer to ping of mon.b within 50 ms')
+      expect(error.message).to.equal('No reply to ping of mon.b within 50 ms')
     } finally {
       cluster.monitor('b').faults.clear()
     }
   })
 
-  it('throws what connecting throws', async () => {
+  it('ping() rejects with the connection error if the monitor is down', async () => {
     const other = client.session!.monitor === 'c' ? 'b' : 'c'
     await cluster.monitor(other).stop()
     try {
@@ -54,7 +54,7 @@ describe('ping()', () => {
     }
   })
 
-  it('ends with its signal', async () => {
+  it('ping() rejects with the reason of an aborted signal', async () => {
     const reason = new Error('enough')
     const controller = new AbortController()
     const ping = rejection(client.ping('a', { signal: controller.signal }))
@@ -63,7 +63,7 @@ describe('ping()', () => {
     expect(await rejection(client.ping('a', { signal: controller.signal }))).to.equal(reason)
   })
 
-  it('throws TargetError for a monitor that there is not, and MonClientClosedError after the end', async () => {
+  it('ping() rejects with TargetError for an unknown monitor, and with MonClientClosedError after close()', async () => {
     expect((await rejection(client.ping('z'), TargetError)).message).to.include('a, b, c')
     await client.close()
     await rejection(client.ping('a'), MonClientClosedError)

@@ -9,7 +9,7 @@ import type { Message } from '@cephwire/messenger'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { PoolStats } from '../../src/requests/stats.js'
 
-/** From a ceph-mon 20.2.4. */
+/** An MStatfsReply recorded from ceph-mon 20.2.4. */
 const STATFS_REPLY = Buffer.from(
   'c24c85502d28433d8e81f4ea59c66d45c601000000000000' +
     '0000040000000000bd0200000000000042fd0300000000000200000000000000',
@@ -18,7 +18,7 @@ const STATFS_REPLY = Buffer.from(
 const statfsAnswer = received({ type: statfsReply.type, front: STATFS_REPLY, tid: 5n })
 
 describe('statfsRequest()', () => {
-  it('asks for the cluster, or for one pool', () => {
+  it('statfsRequest() encodes MStatfs for the cluster or for one pool', () => {
     const asked = (pool?: bigint): unknown => {
       const message = statfsRequest(FSID, pool).encode(5n)
       expect(message.tid).to.equal(5n)
@@ -28,17 +28,17 @@ describe('statfsRequest()', () => {
     expect(asked(3n)).to.deep.equal({ version: 0n, fsid: FSID, dataPool: 3n })
   })
 
-  it('writes what the kernel writes', () => {
+  it('statfsRequest() encodes the same bytes as the kernel client', () => {
     const front = Buffer.from(statfsRequest(FSID).encode(1n).front).toString('hex')
     expect(front).to.equal(`${'00'.repeat(8)}ffff${'00'.repeat(8)}${FSID.replaceAll('-', '')}00`)
   })
 
-  it('says what it waits for, and executes nothing', () => {
-    expect(statfsRequest(FSID)).to.include({ what: 'statfs', replyType: statfsReply.type, readOnly: true })
-    expect(statfsRequest(FSID, 7n).what).to.equal('statfs of pool 7')
+  it('statfsRequest() is read-only and names the pool in its operation', () => {
+    expect(statfsRequest(FSID)).to.include({ operation: 'statfs', replyType: statfsReply.type, readOnly: true })
+    expect(statfsRequest(FSID, 7n).operation).to.equal('statfs of pool 7')
   })
 
-  it('reads sizes and objects', () => {
+  it('statfsRequest() decodes the sizes and the object count of a recorded reply', () => {
     expect(statfsRequest(FSID).decode(statfsAnswer)).to.deep.equal({
       kb: 262144,
       kbUsed: 701,
@@ -47,7 +47,7 @@ describe('statfsRequest()', () => {
     })
   })
 
-  it('refuses an answer that is cut short, at each byte', () => {
+  it('statfsRequest() throws CodecError for a reply that is truncated at any byte', () => {
     for (let length = 0; length < STATFS_REPLY.length; length++) {
       const cut = { ...statfsAnswer, front: STATFS_REPLY.subarray(0, length) }
       expect(() => statfsRequest(FSID).decode(cut), `${length} bytes`).to.throw(CodecError)
@@ -56,24 +56,24 @@ describe('statfsRequest()', () => {
 })
 
 describe('isStatfsReply()', () => {
-  it('takes an answer of 56 bytes', () => {
+  it('isStatfsReply() accepts an MStatfsReply of 56 bytes', () => {
     expect(isStatfsReply(statfsAnswer)).to.equal(true)
     const ours = { fsid: FSID, version: 1n, kb: 1n, kbUsed: 1n, kbAvail: 0n, numObjects: 2n ** 64n - 1n }
     expect(isStatfsReply(received(encodeMessage(statfsReply, ours)))).to.equal(true)
   })
 
   for (const length of [0, 55, 57, 1024]) {
-    it(`does not take one of ${length} bytes`, () => {
+    it(`isStatfsReply() rejects a reply of ${length} bytes`, () => {
       expect(isStatfsReply({ ...statfsAnswer, front: new Uint8Array(length) })).to.equal(false)
     })
   }
 
-  it('takes no other message', () => {
+  it('isStatfsReply() rejects other message types', () => {
     expect(isStatfsReply({ ...statfsAnswer, type: statfsReply.type + 1 })).to.equal(false)
   })
 })
 
-/** From a ceph-mon 16.2.15 with a pool p1 on BlueStore, which compresses. */
+/** An MGetPoolStatsReply recorded from ceph-mon 16.2.15, for a pool p1 with BlueStore compression. */
 const REPLY = Buffer.from(
   '0d00000000000000ffff0000000000000000910080461a0048dfb2d32c1fe8fc43bd010000000200000070310705b201' +
     '000002023a010000140e30010000e0da8a00000000000400000000000000000000000000000004000000000000000000' +
@@ -94,11 +94,11 @@ const reply = (front: Uint8Array, version = 2): Message =>
 
 const request = poolStatsRequest(FSID, ['p1', 'p2'])
 
-/** Without what the codec of pool_stat_t has its own tests for. */
+/** Decodes a reply and omits the raw pool_stat_t, whose codec has its own tests. */
 const statsOf = (message: Message): readonly unknown[] =>
   [...request.decode(message)].map(([name, { stat, ...stats }]) => [name, stat.stats.sum.numObjects, stats])
 
-/** What rados_ioctx_pool_stat() said at the same moment, and what it says of users and of compression. */
+/** The result of rados_ioctx_pool_stat() at the time of the recording, including user bytes and compression. */
 const stats: Omit<PoolStats, 'stat'> = {
   numBytes: 4_612_096,
   numKb: 4504,
@@ -120,30 +120,30 @@ const stats: Omit<PoolStats, 'stat'> = {
 }
 
 describe('poolStatsRequest()', () => {
-  it('asks for pools by name', () => {
+  it('poolStatsRequest() encodes the pool names in MGetPoolStats', () => {
     const message = request.encode(4n)
     expect(message.tid).to.equal(4n)
     expect(decodeFront(getPoolStats, received(message))).to.deep.equal({ version: 0n, fsid: FSID, pools: ['p1', 'p2'] })
     expect(request).to.include({ replyType: getPoolStatsReply.type, readOnly: true })
   })
 
-  it('reads what librados makes of it', () => {
+  it('poolStatsRequest() computes the same statistics as librados from a recorded reply', () => {
     expect(statsOf(reply(REPLY))).to.deep.equal([['p1', 4n, stats]])
   })
 
-  it('takes sizes of objects where the OSDs do not count by pool', () => {
+  it('poolStatsRequest() falls back to logical object sizes if the OSDs have no per-pool statistics', () => {
     const before = [...REPLY.subarray(0, -1), 0]
     const sizes = { numBytes: 9_100_000, numKb: 8887, numUserBytes: 9_100_000, perPool: false }
     expect(statsOf(reply(Uint8Array.from(before)))).to.deep.equal([['p1', 4n, { ...stats, ...sizes }]])
     expect(statsOf(reply(REPLY, 1))).to.deep.equal([['p1', 4n, { ...stats, ...sizes }]])
   })
 
-  it('reads an answer without pools', () => {
+  it('poolStatsRequest() decodes a reply without pools as an empty map', () => {
     const front = Uint8Array.from([...REPLY.subarray(0, 34), 0, 0, 0, 0, 1])
     expect(request.decode(reply(front))).to.deep.equal(new Map())
   })
 
-  it('refuses an answer that is cut short, at each byte', () => {
+  it('poolStatsRequest() throws CodecError for a reply that is truncated at any byte', () => {
     for (let length = 0; length < REPLY.length; length++) {
       expect(() => request.decode(reply(REPLY.subarray(0, length))), `${length} bytes`).to.throw(CodecError)
     }
@@ -153,13 +153,13 @@ describe('poolStatsRequest()', () => {
 describe('poolStats()', () => {
   let cluster: TestCluster
   before(async () => {
-    // None of its pools is ever reported.
+    // This cluster has no manager to report pool statistics.
     cluster = await createTestMonitor()
     cluster.state.osdmap.addPool('new')
   })
   after(() => cluster.destroy())
 
-  it('has a 0 everywhere for a pool that was just created, and nothing for one that does not exist', async () => {
+  it('getPoolStats() returns zeros for a pool without a report, and omits a pool that does not exist', async () => {
     const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     const stats = await client.getPoolStats(['none', 'new'])
     expect([...stats.keys()]).to.deep.equal(['new'])
@@ -167,7 +167,7 @@ describe('poolStats()', () => {
     await client.close()
   })
 
-  it('has only what is reported for a client that may not know which pools there are', async () => {
+  it('getPoolStats() omits pools without a report if the client may not list pools', async () => {
     const { keyText } = cluster.addEntity('client.pg', { caps: { mon: 'allow service pg r, allow service mon r' } })
     const client = await connect({ monHost: cluster.monHost, name: 'client.pg', key: keyText })
     expect(await client.getPoolStats(['new'])).to.deep.equal(new Map())

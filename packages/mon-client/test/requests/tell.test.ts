@@ -14,18 +14,18 @@ import type { FakeClock } from '@cephwire/messenger/testing'
 import type { CommandReply } from '../../src/requests/command.js'
 import type { Tell } from '../../src/requests/tell.js'
 import type { MonSessionInit } from '../../src/session/mon-connection.js'
-import type { OwnConnection } from '../../src/session/mon-connection.js'
+import type { DedicatedConnection } from '../../src/session/mon-connection.js'
 
 const reply = (r: number, rs = '', output = '', tid = 1n): Message =>
   received({ ...encodeMessage(commandReply, { r, rs }), tid, data: Buffer.from(output) })
 
 type Attempt = 'hangs' | Error | ((connection: FakeConnection) => void)
 
-/** A monitor that does one thing after the other, one for each connection. */
+/** A fake monitor that handles each connection attempt according to the next step of a script. */
 class Script {
   readonly clock: FakeClock = createFakeClock()
   readonly connections: FakeConnection[] = []
-  /** When connections were opened. */
+  /** Clock times of the connection attempts. */
   readonly opened: number[] = []
   readonly giveUp = new AbortController()
   readonly #attempts: Attempt[]
@@ -40,10 +40,10 @@ class Script {
     return tellMonitor(target('a'), session, tell, this.giveUp.signal, (_target, _init, signal) => this.#open(signal))
   }
 
-  async #open(signal: AbortSignal): Promise<OwnConnection> {
+  async #open(signal: AbortSignal): Promise<DedicatedConnection> {
     this.opened.push(this.clock.now())
     const attempt = this.#attempts.shift()
-    if (attempt === undefined) throw new Error('Nobody expected another attempt')
+    if (attempt === undefined) throw new Error('Unexpected connection attempt')
     if (attempt instanceof Error) throw attempt
     if (attempt === 'hangs') await this.clock.sleep(1e9, { signal })
     const connection = new FakeConnection()
@@ -61,7 +61,7 @@ const answers =
 const failed = new MonSessionError('reset')
 
 describe('tellMonitor()', () => {
-  it('sends the command on a connection of its own, which it closes', async () => {
+  it('tellMonitor() sends the command on a separate connection and closes it afterwards', async () => {
     const script = new Script(answers(reply(0, 'fine', '{"version":"20"}')))
     const answer = await script.tell()
     expect({ ...answer, output: answer.text(), json: answer.json(), text: '' }).to.deep.equal({
@@ -81,36 +81,36 @@ describe('tellMonitor()', () => {
     expect(script.clock.sleepers).to.equal(0)
   })
 
-  it('sends input along', async () => {
+  it('tellMonitor() sends the input as the data segment', async () => {
     const script = new Script(answers(reply(0)))
     await script.tell({ input: Uint8Array.of(1, 2) })
     expect(script.connections[0]!.sent[0]!.data).to.deep.equal(Uint8Array.of(1, 2))
   })
 
-  it('waits for the answer to it, whatever else comes', async () => {
+  it('tellMonitor() skips unrelated messages, and accepts a reply with its own tid or tid 0', async () => {
     const others = [received({ type: 4, front: new Uint8Array(0) }), reply(0, 'of another', '', 2n)]
     expect((await new Script(answers(...others, reply(0, 'mine'))).tell()).status).to.equal('mine')
     expect((await new Script(answers(reply(7, 'without tid', '', 0n))).tell()).code).to.equal(7)
   })
 
-  it('throws what the monitor refuses, and asks once', async () => {
+  it('tellMonitor() rejects with MonCommandError for a failed command, without a retry', async () => {
     const script = new Script(answers(reply(-13, 'insufficient caps')))
     const error = await rejection(script.tell(), MonCommandError)
     expect(error).to.include({ code: 'EACCES', status: 'insufficient caps', prefix: 'version' })
     expect(script.connections[0]!.state).to.equal('closed')
   })
 
-  it('throws what does not decode, and asks once', async () => {
+  it('tellMonitor() rejects with CodecError for a malformed reply, without a retry', async () => {
     const cut = received({ type: commandReply.type, front: new Uint8Array(3), tid: 1n })
     expect(await rejection(new Script(answers(cut)).tell())).to.be.instanceOf(CodecError)
   })
 
-  it('does not repeat what another attempt would not change', async () => {
+  it('tellMonitor() does not retry after an authentication error', async () => {
     const error = new AuthError('refused')
     expect(await rejection(new Script(error).tell())).to.equal(error)
   })
 
-  it('tries twice more, one interval after the other', async () => {
+  it('tellMonitor() retries twice, three seconds apart', async () => {
     const script = new Script(failed, failed, answers(reply(0, 'third')))
     const answer = script.tell()
     await script.clock.advance(6000)
@@ -118,7 +118,7 @@ describe('tellMonitor()', () => {
     expect(script.opened).to.deep.equal([0, 3000, 6000])
   })
 
-  it('fails with what the last attempt failed with', async () => {
+  it('tellMonitor() rejects with the error of the last attempt', async () => {
     const last = new MonSessionError('the last')
     const script = new Script(failed, failed, last)
     const error = rejection(script.tell())
@@ -127,7 +127,7 @@ describe('tellMonitor()', () => {
     expect(script.clock.sleepers).to.equal(0)
   })
 
-  it('gives each attempt an interval to connect, and the command all the time that it needs', async () => {
+  it('tellMonitor() limits the time to connect but not the wait for the reply', async () => {
     const script = new Script('hangs', () => undefined)
     const answer = script.tell({ interval: 500, retries: 1 })
     await script.clock.advance(500)
@@ -138,11 +138,11 @@ describe('tellMonitor()', () => {
     const silent = new Script('hangs')
     const error = rejection(silent.tell({ retries: 0 }), MonTimeoutError)
     await silent.clock.advance(3000)
-    expect((await error).message).to.equal('No answer to connect to mon.a within 3000 ms')
+    expect((await error).message).to.equal('No reply to connect to mon.a within 3000 ms')
   })
 
   for (const cause of [failed, undefined]) {
-    it(`sends it again when the connection is lost ${cause === undefined ? 'without an error' : 'with an error'}`, async () => {
+    it(`tellMonitor() resends the command when the connection closes ${cause === undefined ? 'without' : 'with'} an error`, async () => {
       const script = new Script(() => undefined, answers(reply(0)))
       const answer = script.tell()
       await script.clock.advance(0)
@@ -153,7 +153,7 @@ describe('tellMonitor()', () => {
     })
   }
 
-  it('does not send it again when it must not be, once it was sent', async () => {
+  it('tellMonitor() with resend: false rejects with MonOutcomeUnknownError if the connection is lost after sending', async () => {
     const script = new Script(failed, () => undefined)
     const error = rejection(script.tell({ resend: false }), MonOutcomeUnknownError)
     await script.clock.advance(3000)
@@ -161,7 +161,7 @@ describe('tellMonitor()', () => {
     expect(await error).to.include({ operation: 'tell mon.a version', cause: failed })
   })
 
-  it('ends with its signal: while it connects, waits for the answer or for the next attempt', async () => {
+  it('tellMonitor() can be aborted while it connects, waits for the reply or waits to retry', async () => {
     const reason = new Error('enough')
     for (const attempt of ['hangs', () => undefined, failed] as const) {
       const script = new Script(attempt)

@@ -4,34 +4,34 @@ import type { Clock } from '@cephwire/messenger'
 import type { MemoryNetwork, NetworkFault } from '@cephwire/messenger/testing'
 import type { SimProcess } from './process.js'
 import type { Random } from './random.js'
-import type { Change, Mishap, Setup } from './schedule.js'
+import type { Change, Fault, Setup } from './schedule.js'
 
-/** What a simulated cluster is made of. */
+/** Options of a SimCluster. */
 export interface SimClusterInit {
   readonly setup: Setup
   readonly clock: Clock
   readonly network: MemoryNetwork
   readonly random: Random
-  /** The time of day at first, in milliseconds since 1970. */
+  /** Initial wall-clock time in milliseconds since the epoch. */
   readonly startTime: number
   readonly process: SimProcess
-  /** Told of each execution of a command, by its token. */
+  /** Called with a command's token each time a monitor executes the command. */
   readonly executed: (token: string) => void
-  /** Told at the end of a time in which nothing came from a monitor. */
+  /** Called at the end of a period in which no data from a monitor reached the client. */
   readonly cutOff: (monitor: string, since: number) => void
 }
 
 const EINVAL = -22
-/** Of what goes wrong in a network, what lets nothing come from a monitor. */
+/** The network faults that block all data from a monitor. */
 const SILENCING: readonly NetworkFault[] = ['partition', 'to-client', 'stall']
 
-/** Monitors to which things happen, and to which they can be undone. */
+/** A test cluster with operations to inject faults and to undo them. */
 export class SimCluster {
   readonly cluster: TestCluster
-  /** The levels of the lines in the log, which are numbered. */
+  /** The priority of each numbered line that was written to the cluster log. */
   readonly lines: number[] = []
   readonly #init: SimClusterInit
-  /** What is wrong, by what ends it. */
+  /** The active faults: each one's undo function, with the controller that cancels its timer. */
   readonly #ongoing = new Map<() => Promise<void> | void, AbortController>()
   #disturbed = 0
 
@@ -42,11 +42,11 @@ export class SimCluster {
     this.#register('sim write', 'rw')
     this.#register('sim refuse', 'r')
     cluster.state.usage = { kb: 1000, kbUsed: 400, kbAvail: 600, numObjects: 7 }
-    this.#countSaid()
+    this.#countLogEntries()
   }
 
-  /** What clients have said in the log: that is executed, too. */
-  #countSaid(): void {
+  /** Counts each log entry from a client as an execution of its `log()` call. */
+  #countLogEntries(): void {
     const { state } = this.cluster
     let seen = 0
     state.onChange('log', () => {
@@ -69,7 +69,7 @@ export class SimCluster {
     return new SimCluster(cluster, init)
   }
 
-  /** A command that answers with its token, and a padding, after some time. */
+  /** Registers a command that replies with its token and some padding after a given delay. */
   #register(prefix: string, perm: string): void {
     const { clock, executed } = this.#init
     this.cluster.commands.register({
@@ -86,71 +86,71 @@ export class SimCluster {
     })
   }
 
-  /** Since when nothing has been wrong; Infinity while something is. */
-  get calmSince(): number {
+  /** Time since which no fault has been active; Infinity during a fault. */
+  get faultFreeSince(): number {
     return this.#ongoing.size > 0 ? Infinity : this.#disturbed
   }
 
-  happen(mishap: Mishap): void {
+  inject(fault: Fault): void {
     const { network, clock, process } = this.#init
     this.#disturbed = clock.now()
-    switch (mishap.kind) {
+    switch (fault.kind) {
       case 'kill':
-        this.#with(mishap.monitor, monitor => {
+        this.#with(fault.monitor, monitor => {
           if (!monitor.running) return
           void monitor.stop()
-          this.#until(mishap.millis, () => this.#startAgain(monitor))
+          this.#until(fault.millis, () => this.#startAgain(monitor))
         })
         break
       case 'network':
-        this.#withSome(mishap.monitor, match => {
-          this.#until(mishap.millis, network.fault(mishap.fault, match))
+        this.#withSome(fault.monitor, match => {
+          this.#until(fault.millis, network.fault(fault.fault, match))
         })
-        if (mishap.monitor !== undefined && SILENCING.includes(mishap.fault)) {
-          this.#cutOff(mishap.monitor, mishap.millis)
+        if (fault.monitor !== undefined && SILENCING.includes(fault.fault)) {
+          this.#cutOff(fault.monitor, fault.millis)
         }
         break
       case 'reset':
-        this.#withSome(mishap.monitor, match => void network.reset(match))
+        this.#withSome(fault.monitor, match => void network.reset(match))
         break
       case 'frames':
-        this.#with(mishap.monitor, ({ connections }) => {
-          for (const { faults, framesSent } of connections) faults.set({ [mishap.fault]: framesSent + mishap.after })
+        this.#with(fault.monitor, ({ connections }) => {
+          for (const { faults, framesSent } of connections) faults.set({ [fault.fault]: framesSent + fault.after })
         })
         break
       case 'mute':
-        this.#with(mishap.monitor, ({ connections }) => {
+        this.#with(fault.monitor, ({ connections }) => {
           for (const { faults, framesSent } of connections) faults.set({ stallAfterFrame: framesSent })
-          this.#until(mishap.millis, () => connections.forEach(connection => connection.drop()))
+          this.#until(fault.millis, () => connections.forEach(connection => connection.drop()))
         })
         break
       case 'trouble':
-        this.#with(mishap.monitor, monitor => {
-          monitor.faults.set(mishap.faults)
-          const none = Object.fromEntries(Object.keys(mishap.faults).map(name => [name, undefined]))
-          this.#until(mishap.millis, () => monitor.faults.set(none))
+        this.#with(fault.monitor, monitor => {
+          monitor.faults.set(fault.faults)
+          const none = Object.fromEntries(Object.keys(fault.faults).map(name => [name, undefined]))
+          this.#until(fault.millis, () => monitor.faults.set(none))
         })
         break
       case 'leave':
-        for (const name of mishap.monitors) {
+        for (const name of fault.monitors) {
           this.#with(name, monitor => {
             monitor.leaveQuorum()
-            this.#until(mishap.millis, () => monitor.joinQuorum())
+            this.#until(fault.millis, () => monitor.joinQuorum())
           })
         }
         break
       case 'addMonitor':
-        if (!this.#has(mishap.monitor)) void this.cluster.addMonitor(mishap.monitor)
+        if (!this.#has(fault.monitor)) void this.cluster.addMonitor(fault.monitor)
         break
       case 'removeMonitor':
-        this.#with(mishap.monitor, ({ name }) => void this.cluster.removeMonitor(name))
+        this.#with(fault.monitor, ({ name }) => void this.cluster.removeMonitor(name))
         break
       case 'expireTickets':
         this.cluster.expireTickets()
         break
       case 'stop':
         process.stop()
-        this.#until(mishap.millis, () => process.goOn())
+        this.#until(fault.millis, () => process.resume())
         break
     }
   }
@@ -176,7 +176,7 @@ export class SimCluster {
     }
   }
 
-  /** Everything is well again. */
+  /** Undoes all active faults. */
   async heal(): Promise<void> {
     for (const [undo, waiting] of [...this.#ongoing]) {
       waiting.abort(new Error('healed'))

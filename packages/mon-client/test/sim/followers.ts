@@ -2,29 +2,28 @@ import type { MonClient } from '../../src/index.js'
 import type { LogLevel } from '../../src/watch/log.js'
 import type { WatchOptions } from '../../src/watch/watcher.js'
 import type { SimCluster } from './cluster.js'
+import type { FollowerKind } from './schedule.js'
 
-/** Reads what a subscription brings, and judges it. */
+/** A model of one subscription that checks each update against the cluster's state. */
 export interface Follower {
-  /** Begins to watch. */
+  /** Starts the watcher. */
   watch(client: MonClient, options: WatchOptions): AsyncIterable<unknown>
-  /** @returns what is wrong with an update */
+  /** Applies an update to the model. Returns a description of the violation, if any. */
   take(update: unknown): string | undefined
-  /** What has not come although the cluster has it. */
+  /** Returns a description of the cluster state that the watcher has not received yet, if any. */
   missing(): string | undefined
 }
-
-export type FollowerKind = 'monmap' | 'osdmap' | 'kv' | 'log' | 'config' | 'health'
 
 interface FollowerOf<T> extends Follower {
   watch(client: MonClient, options: WatchOptions): AsyncIterable<T>
   take(update: T): string | undefined
 }
 
-/** What a follower follows. */
+/** Options of a Follower. */
 export interface FollowerInit {
-  /** Of osdmaps, the first epoch wanted; 0 for what there is. */
+  /** First osdmap epoch to watch; 0 for the latest. */
   readonly start: number
-  /** Of the log. */
+  /** Minimum level of the log entries to watch. */
   readonly level: LogLevel
 }
 
@@ -47,7 +46,7 @@ export function createFollower(kind: FollowerKind, cluster: SimCluster, init: Fo
 
 const follower = <T>(each: FollowerOf<T>): Follower => each
 
-/** Epochs only grow, and the last is the newest. */
+/** Checks that monmap epochs only increase, and that the last one is the cluster's latest. */
 function followMonMap({ cluster: { state } }: SimCluster): Follower {
   let last = 0
   return follower({
@@ -61,7 +60,9 @@ function followMonMap({ cluster: { state } }: SimCluster): Follower {
   })
 }
 
-/** Each epoch once, in order, behind a whole map; where another comes, it is newer than what there was. */
+/**
+ * Checks that osdmaps start with a full map and continue with each epoch once and in order, or with a newer full map.
+ */
 function followOSDMap({ cluster: { state } }: SimCluster, { start }: FollowerInit): Follower {
   const { osdmap } = state
   let last = 0
@@ -71,24 +72,25 @@ function followOSDMap({ cluster: { state } }: SimCluster, { start }: FollowerIni
     take({ epoch: newest, map, maps, incrementals }) {
       for (const [epoch, bytes] of maps) {
         if (epoch <= last) return `osdmap ${epoch} after ${last}`
-        if (!equal(bytes, osdmap.full(epoch))) return `osdmap ${epoch} is another`
+        if (!equal(bytes, osdmap.full(epoch))) return `osdmap ${epoch} differs from the cluster's`
         last = epoch
       }
       for (const [epoch, bytes] of incrementals) {
-        if (last === 0) return `osdmap ${epoch} as an increment to nothing`
+        if (last === 0) return `osdmap ${epoch} is an incremental without a base`
         if (epoch !== last + 1) return `osdmap ${epoch} after ${last}`
-        if (!equal(bytes, osdmap.incremental(epoch))) return `the increment to osdmap ${epoch} is another`
+        if (!equal(bytes, osdmap.incremental(epoch)))
+          return `the incremental for osdmap ${epoch} differs from the cluster's`
         last = epoch
       }
-      if (newest < start) return `osdmap ${newest}, wanted are those from ${start} on`
+      if (newest < start) return `osdmap ${newest}, expected ${start} or later`
       const same = newest === last && map.epoch === last
-      return same ? undefined : `osdmaps up to ${last}, said to be up to ${newest}, as osdmap ${map.epoch}`
+      return same ? undefined : `osdmaps up to ${last}, but the update has epoch ${newest} and osdmap ${map.epoch}`
     },
     missing: () => (last >= osdmap.epoch ? undefined : `osdmap ${osdmap.epoch}, it has seen ${last}`)
   })
 }
 
-/** A copy of a part of the store, which is kept by what comes. */
+/** Maintains a copy of a config-key prefix from the updates, and compares it with the store. */
 function followKV({ cluster: { state } }: SimCluster): Follower {
   const copy = new Map<string, string>()
   let last = 0n
@@ -97,7 +99,7 @@ function followKV({ cluster: { state } }: SimCluster): Follower {
     watch: (client, options) => client.watch.kv(KV_PREFIX, options),
     take({ version, incremental, data }) {
       const wrong = version <= last ? `kv ${version} after ${last}` : undefined
-      if (last === 0n && incremental) return `kv ${version} as an increment to nothing`
+      if (last === 0n && incremental) return `kv ${version} is an incremental without a base`
       last = version
       if (!incremental) copy.clear()
       for (const [key, value] of data) {
@@ -116,11 +118,11 @@ function followKV({ cluster: { state } }: SimCluster): Follower {
 
 export const KV_PREFIX = 'sim/'
 
-/** From the first line on that it sees, each line once, in order. */
+/** Checks that log lines arrive exactly once and in order, starting with the first one received. */
 function followLog({ lines }: SimCluster, { level }: FollowerInit): Follower {
-  const least = LEVELS.indexOf(level)
+  const min = LEVELS.indexOf(level)
   let last: number | undefined
-  const next = (after: number): number => lines.findIndex((prio, i) => i > after && prio >= least)
+  const next = (after: number): number => lines.findIndex((prio, i) => i > after && prio >= min)
   return follower({
     watch: (client, options) => client.watch.log(level, options),
     take({ msg, lost }) {
@@ -129,16 +131,16 @@ function followLog({ lines }: SimCluster, { level }: FollowerInit): Follower {
       if (line === undefined) return /^skipped/.test(msg) ? msg : undefined
       const expected = last === undefined ? Number(line) : next(last)
       last = Number(line)
-      return last === expected ? undefined : `line ${last}, expected was ${expected}`
+      return last === expected ? undefined : `line ${last}, expected ${expected}`
     },
     missing() {
-      const newest = lines.findLastIndex(prio => prio >= least)
+      const newest = lines.findLastIndex(prio => prio >= min)
       return newest < 0 || last === newest ? undefined : `line ${newest}, it has seen ${last}`
     }
   })
 }
 
-/** By rising importance; their places are the numbers of the wire. */
+/** Log levels in order of increasing severity. The index of a level is its priority on the wire. */
 export const LEVELS: readonly LogLevel[] = ['debug', 'info', 'sec', 'warn', 'error']
 
 function followConfig({ cluster: { state } }: SimCluster): Follower {

@@ -5,42 +5,42 @@ import { MAX_SESSIONS_ENDED } from '../../src/requests/poison.js'
 import type { MonClient } from '../../src/index.js'
 import type { SimProcess } from './process.js'
 
-/** What became of a request. */
+/** The way in which a request has settled. */
 export type Outcome = 'ok' | 'commandError' | 'timeout' | 'unknown' | 'cancelled' | 'closed' | 'failed'
 
-/** What a request promises, beside what holds for all. */
-export interface Promised {
-  readonly what: string
-  /** Milliseconds from now; undefined for one that may take any time. */
+/** The expectations for one request, in addition to the invariants that hold for all. */
+export interface Expectations {
+  readonly name: string
+  /** Timeout in milliseconds; undefined for a request without a deadline. */
   readonly timeout: number | undefined
-  /** Milliseconds that it may take longer. */
+  /** Milliseconds by which the request may overrun its timeout. */
   readonly slack?: number
-  /** Called when it has timed out: whether something stood in the way of an answer. */
-  readonly hindered?: (issuedAt: number) => boolean
+  /** Returns whether a fault justifies the request's timeout. */
+  readonly mayTimeOut?: (issuedAt: number) => boolean
   readonly signal?: AbortSignal | undefined
   readonly client: Pick<MonClient, 'state'>
-  /** May it be rejected with other errors of ours, as a ping may with those of its own connection? */
+  /** Whether the request may reject with any CephError, as a ping may when its own connection fails. */
   readonly mayFail?: boolean
-  /** A command that the monitors count. */
+  /** Unique token by which the monitors count the executions of a command. */
   readonly token?: string
-  /** False: it is executed once at most. */
+  /** The request's `resend` option. If false, the request must be executed at most once. */
   readonly resend?: boolean
-  /** Whether the command is always refused: then an answer is an error, and says the token. */
+  /** Whether the monitors always fail the command, with its token as the status text. */
   readonly refused?: boolean
 }
 
-interface Entry extends Promised {
+interface Entry extends Expectations {
   readonly issuedAt: number
   readonly times: { executed: number; settled: number }
   outcome: Outcome | undefined
-  /** Of a timeout: the client says that it was never sent. */
+  /** Whether the request's error had `mayHaveExecuted: false`. */
   neverSent: boolean
 }
 
-/** A rounding error of adding times. */
+/** Tolerance for floating-point rounding in sums of times. */
 const EPSILON = 0.01
 
-/** Every request that was made, what became of it, and whether that is what was promised. */
+/** Records every request and its outcome, and reports violations of the client's guarantees. */
 export class Ledger {
   readonly #process: Pick<SimProcess, 'clock' | 'stoppedSince'>
   readonly #fail: (violation: string) => void
@@ -54,16 +54,16 @@ export class Ledger {
     this.#fail = fail
   }
 
-  /** What is not settled, of one client or of all. */
-  pending(client?: Promised['client']): readonly string[] {
+  /** Returns the names of the pending requests of one client, or of all clients. */
+  pending(client?: Expectations['client']): readonly string[] {
     const ofClient = (entry: Entry): boolean => entry.client === client
     const pending = this.#entries.filter(
       entry => entry.outcome === undefined && (client === undefined || ofClient(entry))
     )
-    return pending.map(({ what, token = '' }) => `${what} ${token}`.trimEnd())
+    return pending.map(({ name, token = '' }) => `${name} ${token}`.trimEnd())
   }
 
-  /** How many there were, and how they ended. */
+  /** Number of requests that were issued, and of each outcome. */
   get counts(): Readonly<Record<Outcome | 'issued', number>> {
     const counts = { issued: 0, ok: 0, commandError: 0, timeout: 0, unknown: 0, cancelled: 0, closed: 0, failed: 0 }
     for (const { outcome } of this.#entries) {
@@ -74,14 +74,13 @@ export class Ledger {
   }
 
   /**
-   * Makes a request and sees what becomes of it.
-   *
-   * @param check says what is wrong with an answer
+   * Issues a request and checks its outcome.
+   * @param check returns a description of what is wrong with the result, if anything
    * @returns the outcome; never rejects
    */
-  issue<T>(promised: Promised, make: () => Promise<T>, check: (answer: T) => string | undefined): Promise<Outcome> {
+  issue<T>(expected: Expectations, make: () => Promise<T>, check: (reply: T) => string | undefined): Promise<Outcome> {
     const entry: Entry = {
-      ...promised,
+      ...expected,
       issuedAt: this.#process.clock.now(),
       times: { executed: 0, settled: 0 },
       outcome: undefined,
@@ -91,8 +90,8 @@ export class Ledger {
     if (entry.token !== undefined) this.#byToken.set(entry.token, entry)
     this.#pending++
     return make().then(
-      answer => {
-        const wrong = check(answer)
+      reply => {
+        const wrong = check(reply)
         if (wrong !== undefined) this.#wrong(entry, wrong)
         if (entry.refused === true) this.#wrong(entry, 'succeeded, but the cluster refuses it')
         return this.#settle(entry, 'ok')
@@ -101,23 +100,23 @@ export class Ledger {
     )
   }
 
-  /** A monitor executes a command. */
+  /** Records that a monitor has executed the command with the given token. */
   executed(token: string): void {
     const entry = this.#byToken.get(token)
     if (entry === undefined) {
-      this.#fail(`a monitor executes ${JSON.stringify(token)}, which nobody has asked for`)
+      this.#fail(`a monitor executes ${JSON.stringify(token)}, which was never issued`)
       return
     }
     entry.times.executed++
     if (entry.resend === false && entry.times.executed > 1) this.#wrong(entry, 'executed twice, with resend: false')
   }
 
-  /** Resolves when nothing is pending. */
+  /** Resolves when no request is pending. */
   async idle(): Promise<void> {
     while (this.#pending > 0) await new Promise<void>(resolve => (this.#idle = resolve))
   }
 
-  /** What can only be seen at the end. */
+  /** Checks the invariants that can only be verified at the end of a run. */
   close(): void {
     for (const entry of this.#entries) {
       if (entry.times.settled !== 1) this.#wrong(entry, `settled ${entry.times.settled} times`)
@@ -128,8 +127,8 @@ export class Ledger {
     if (issued !== settled) this.#fail(`${issued} requests were issued, ${settled} have an outcome`)
   }
 
-  #wrong({ what, token = '' }: Entry, violation: string): void {
-    this.#fail(`${[what, token].filter(Boolean).join(' ')}: ${violation}`)
+  #wrong({ name, token = '' }: Entry, violation: string): void {
+    this.#fail(`${[name, token].filter(Boolean).join(' ')}: ${violation}`)
   }
 
   #settle(entry: Entry, outcome: Outcome): Outcome {
@@ -137,21 +136,21 @@ export class Ledger {
     const took = this.#process.clock.now() - issuedAt
     const stopped = this.#process.stoppedSince(issuedAt)
     const ran = took - stopped
-    // A process that was stopped first reads what has come in the meantime.
+    // After SIGSTOP, the client spends one more millisecond reading replies before it expires requests.
     const reading = stopped > 0 ? 1 : 0
     times.settled++
     entry.outcome = outcome
-    const answered = outcome === 'ok' || outcome === 'commandError'
-    if (token !== undefined && answered && times.executed === 0) this.#wrong(entry, `${outcome}, but never executed`)
+    const replied = outcome === 'ok' || outcome === 'commandError'
+    if (token !== undefined && replied && times.executed === 0) this.#wrong(entry, `${outcome}, but never executed`)
     if (timeout !== undefined && ran > timeout + slack + reading + EPSILON) {
       this.#wrong(entry, `${outcome} after ${ran} ms, the limit is ${timeout}`)
     }
     if (outcome === 'timeout') {
-      // What has a connection of its own may be given up before.
+      // A request on its own connection may time out earlier.
       if (entry.mayFail !== true && took < (timeout ?? Infinity) - EPSILON) {
         this.#wrong(entry, `timed out after ${took} ms, not after ${timeout}`)
       }
-      if (entry.hindered?.(issuedAt) === false) this.#wrong(entry, 'timed out though nothing stood in its way')
+      if (entry.mayTimeOut?.(issuedAt) === false) this.#wrong(entry, 'timed out without any fault')
     }
     const listeners = signal === undefined ? 0 : getEventListeners(signal, 'abort').length
     if (listeners > 0) this.#wrong(entry, `leaves ${listeners} listeners on its signal`)
@@ -172,7 +171,7 @@ export class Ledger {
       return 'timeout'
     }
     if (error instanceof MonOutcomeUnknownError) {
-      // So many sessions in a row may end right behind a request by chance. Then it is given up, for the sake of the others.
+      // Enough consecutive sessions may end by chance right after a request that it is rejected as poison.
       if (resend !== false && (error.sessions ?? 0) < MAX_SESSIONS_ENDED) {
         this.#wrong(entry, 'outcome unknown, but it may be sent again')
       }

@@ -1,55 +1,55 @@
 import type { Clock, TransportDial, Transport } from '@cephwire/messenger'
 
 /**
- * The process of the clients, which can be stopped as by SIGSTOP. Nothing in it runs then. What was due in the meantime
- * happens when it goes on: first the timers, in the order of their times, then what has come from the network.
+ * Simulates the client's process, which can be suspended as by SIGSTOP. When it resumes, overdue timers fire first, in
+ * order, and then the buffered network data is delivered.
  */
 export class SimProcess {
   readonly clock: Clock
   readonly #stops: { readonly since: number; until: number }[] = []
-  #goesOn: Promise<void> | undefined
+  #resumed: Promise<void> | undefined
   #wake = (): void => undefined
 
-  /** @param clock that of the world, which does not stop */
+  /** `clock` is the simulation's clock, which keeps running while the process is stopped. */
   constructor(clock: Clock) {
     this.clock = {
       now: () => clock.now(),
       sleep: async (millis, options) => {
         await clock.sleep(millis, options)
-        if (this.#goesOn === undefined) return
-        await this.#goesOn
+        if (this.#resumed === undefined) return
+        await this.#resumed
         options?.signal?.throwIfAborted()
       }
     }
   }
 
   stop(): void {
-    if (this.#goesOn !== undefined) return
+    if (this.#resumed !== undefined) return
     this.#stops.push({ since: this.clock.now(), until: Infinity })
-    this.#goesOn = new Promise(resolve => (this.#wake = resolve))
+    this.#resumed = new Promise(resolve => (this.#wake = resolve))
   }
 
-  goOn(): void {
-    if (this.#goesOn === undefined) return
+  resume(): void {
+    if (this.#resumed === undefined) return
     this.#stops.at(-1)!.until = this.clock.now()
-    this.#goesOn = undefined
+    this.#resumed = undefined
     this.#wake()
   }
 
-  /** Does something now, or as soon as the process goes on. */
+  /** Runs a function now, or as soon as the process resumes. */
   run(act: () => void): void {
-    if (this.#goesOn === undefined) act()
-    else void this.#goesOn.then(act)
+    if (this.#resumed === undefined) act()
+    else void this.#resumed.then(act)
   }
 
-  /** Milliseconds since a time in which it was stopped. */
+  /** Returns the total milliseconds for which the process has been stopped since the given time. */
   stoppedSince(time: number): number {
     const now = this.clock.now()
     const lasted = this.#stops.map(({ since, until }) => Math.min(until, now) - Math.max(since, time))
     return lasted.reduce((sum, millis) => sum + Math.max(0, millis), 0)
   }
 
-  /** A network as this process sees it. */
+  /** Wraps a dialer so that network events are delivered only while the process runs. */
   dialBy(dial: TransportDial): TransportDial {
     return async (addr, options) => {
       const transport = await this.#awake(dial(addr, options))
@@ -64,17 +64,17 @@ export class SimProcess {
 
   async *#received(transport: Transport): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const bytes of transport.chunks) {
-      await this.#goesOn
+      await this.#resumed
       yield bytes
     }
   }
 
-  /** Sees the outcome of something outside only while it runs. */
+  /** Delays the outcome of an external promise until the process is running. */
   async #awake<T>(outside: Promise<T>): Promise<T> {
     try {
       return await outside
     } finally {
-      await this.#goesOn
+      await this.#resumed
     }
   }
 }

@@ -1,18 +1,18 @@
 import { seeded } from '../support/targets.js'
 
-/** Random choices that are the same for the same seed. */
+/** A seeded pseudo-random generator: the same seed produces the same choices. */
 export interface Random {
-  /** From 0 to 1, 1 excluded. */
+  /** Returns a number in the range [0, 1). */
   readonly number: () => number
-  /** A whole number, both ends included. */
-  integer(least: number, most: number): number
-  /** Whether something happens that has this probability. */
+  /** Returns an integer between `min` and `max`, inclusive. */
+  integer(min: number, max: number): number
+  /** Returns true with the given probability. */
   chance(probability: number): boolean
   oneOf<T>(values: readonly T[]): T
-  /** One of these, the heavier ones more often. */
+  /** Picks one of the values, with a probability proportional to its weight. */
   weighted<T>(values: readonly (readonly [weight: number, value: T])[]): T
   bytes(length: number): Uint8Array
-  /** Another source: what one of its users draws changes nothing for the others. */
+  /** Returns an independent generator, whose draws do not affect this one. */
   fork(): Random
 }
 
@@ -20,7 +20,7 @@ export function createRandom(seed: number): Random {
   const number = seeded(seed)
   return {
     number,
-    integer: (least, most) => least + Math.floor(number() * (most - least + 1)),
+    integer: (min, max) => min + Math.floor(number() * (max - min + 1)),
     chance: probability => number() < probability,
     oneOf: values => values[Math.floor(number() * values.length)]!,
     weighted(values) {

@@ -2,107 +2,112 @@ import type { NetworkFault } from '@cephwire/messenger/testing'
 import type { Faults } from '@cephwire/test-monitor'
 import type { VersionedMap } from '../../src/requests/map-versions.js'
 import type { LogLevel } from '../../src/watch/log.js'
-import type { FollowerKind } from './followers.js'
 import type { Random } from './random.js'
 
-/** What the world is like. Times here and below are milliseconds of virtual time. */
+/** The subscriptions that the simulation can watch. */
+export type FollowerKind = 'monmap' | 'osdmap' | 'kv' | 'log' | 'config' | 'health'
+
+/** The configuration of the cluster, the network and the client in one run. Durations are in virtual milliseconds. */
 export interface Setup {
   readonly auth: 'none' | 'cephx'
   readonly msMode: 'crc' | 'secure' | 'legacy'
   readonly monitors: number
-  readonly latency: readonly [least: number, most: number]
-  /** How likely it is that a write arrives in pieces. */
+  readonly latency: readonly [min: number, max: number]
+  /** Probability that the network splits a write into several chunks. */
   readonly cutting: number
   readonly keepalive: { readonly interval: number; readonly timeout: number }
   readonly hunting: { readonly interval: number; readonly parallel: number }
   readonly connectTimeout: number
   readonly commandTimeout: number
-  /** What each client watches all its life. */
-  readonly watches: readonly Watching[]
+  /** The watchers that each client keeps open for its whole lifetime. */
+  readonly watches: readonly WatcherSpec[]
 }
 
-/** How something is watched. */
-export interface Watching {
-  readonly what: FollowerKind
+/** The subscription and options of one simulated watcher. */
+export interface WatcherSpec {
+  readonly name: FollowerKind
   readonly onetime: boolean
-  /** Of the log. */
+  /** Minimum level, for a log watcher. */
   readonly level: LogLevel
-  /** Milliseconds that the reader takes from one update to the next. */
+  /** Milliseconds that the consumer waits between two updates. */
   readonly pause: number
 }
 
-/** How the caller treats a request. */
-export interface Treatment {
+/** The timeout and the cancellation of a simulated request. */
+export interface CallOptions {
   readonly timeout?: number
-  /** Its signal is aborted so much later; with 0, before it is made. */
+  /** Milliseconds after which the request's signal aborts; 0 aborts it before the call. */
   readonly cancelAfter?: number
 }
 
-/** What the client is asked to do. */
-export type Demand =
+/** A call that the simulation makes on the client. */
+export type ClientCall =
   | ({
       readonly kind: 'command'
       readonly prefix: 'sim read' | 'sim write' | 'sim refuse'
-      /** How long the monitor takes, so that answers come out of order. */
+      /** Milliseconds that the monitor needs for the command, so that replies arrive out of order. */
       readonly work: number
       readonly resend: boolean
-      /** Bytes of input and, beside the token, of output. */
+      /** Bytes of input; `output` is the bytes of padding after the token in the reply. */
       readonly input: number
       readonly output: number
-    } & Treatment)
-  | ({ readonly kind: 'getVersion'; readonly map: VersionedMap } & Treatment)
-  | ({ readonly kind: 'ping' | 'tell'; readonly monitor: string } & Treatment)
-  | ({ readonly kind: 'statfs' | 'log' } & Treatment)
-  /** The epoch that is so far ahead, or has come already. */
-  | ({ readonly kind: 'waitForMap'; readonly map: 'monmap' | 'osdmap'; readonly ahead: number } & Treatment)
-  /** The newest, and so many before it. */
-  | ({ readonly kind: 'getOsdMaps'; readonly back: number } & Treatment)
+    } & CallOptions)
+  | ({ readonly kind: 'getVersion'; readonly map: VersionedMap } & CallOptions)
+  | ({ readonly kind: 'ping' | 'tell'; readonly monitor: string } & CallOptions)
+  | ({ readonly kind: 'statfs' | 'log' } & CallOptions)
+  /** Waits for the epoch that is `ahead` of the current one, which may be zero or negative. */
+  | ({ readonly kind: 'waitForMap'; readonly map: 'monmap' | 'osdmap'; readonly ahead: number } & CallOptions)
+  /** Fetches the latest osdmap and the `back` epochs before it. */
+  | ({ readonly kind: 'getOsdMaps'; readonly back: number } & CallOptions)
   | { readonly kind: 'keepalive'; readonly cancelAfter: number }
-  /** Another watcher, for so long; of osdmaps, from so many epochs before the newest on, if that is said. */
-  | ({ readonly kind: 'watch'; readonly millis: number; readonly back?: number } & Watching)
-  /** Ends the client, or its connecting; another one connects. */
+  /** Opens a watcher for `millis`. An osdmap watcher starts `back` epochs before the latest, if that is given. */
+  | ({ readonly kind: 'watch'; readonly millis: number; readonly back?: number } & WatcherSpec)
+  /** Closes the client or aborts its `connect()`, and then connects a new client. */
   | { readonly kind: 'close' }
 
-/** What happens to the cluster. Without a monitor it happens to all; without an end it is over at once. */
-export type Mishap =
+/**
+ * A fault that is injected into the cluster. Without `monitor` it affects all monitors; without `millis` it is
+ * instantaneous.
+ */
+export type Fault =
   | { readonly kind: 'kill'; readonly monitor: string; readonly millis: number }
   | { readonly kind: 'network'; readonly fault: NetworkFault; readonly monitor?: string; readonly millis: number }
   | { readonly kind: 'reset'; readonly monitor?: string }
-  /** Faults of frames, counted from the next one of each connection that there is. */
+  /** A fault in the frame that comes `after` frames later on each existing connection. */
   | {
       readonly kind: 'frames'
       readonly monitor: string
       readonly fault: 'dropAfterFrame' | 'cutFrame' | 'corruptFrame'
       readonly after: number
     }
-  /** Nothing is sent on the connections that there are; at the end they break. */
+  /** The monitor sends nothing on its existing connections, and drops them at the end. */
   | { readonly kind: 'mute'; readonly monitor: string; readonly millis: number }
   | { readonly kind: 'trouble'; readonly monitor: string; readonly faults: Faults; readonly millis: number }
   | { readonly kind: 'leave'; readonly monitors: readonly string[]; readonly millis: number }
   | { readonly kind: 'addMonitor' | 'removeMonitor'; readonly monitor: string }
   | { readonly kind: 'expireTickets' }
-  /** The process of the client is stopped. */
+  /** The client's process is suspended. */
   | { readonly kind: 'stop'; readonly millis: number }
 
-/** What changes in the cluster, which nobody has to suffer from. */
+/** A change of the cluster's state that is not a fault. */
 export type Change =
   | { readonly kind: 'bump'; readonly map: 'monmap' | 'osdmap'; readonly times: number }
-  /** Keys of the store, one after the other; undefined removes one. */
+  /** Sets config-key entries one after another. An undefined value removes the key. */
   | { readonly kind: 'kv'; readonly entries: readonly (readonly [key: string, value: string | undefined])[] }
   | { readonly kind: 'config'; readonly value: string }
-  /** Lines of the log, together, by their levels. */
+  /** Appends log lines with the given priorities in one version. */
   | { readonly kind: 'lines'; readonly prios: readonly number[] }
-  /** Somebody sets the clock of the client's machine: so many milliseconds ahead of the right time, or behind it. */
+  /** Sets the client's wall clock `ahead` milliseconds ahead of the true time, or behind it if negative. */
   | { readonly kind: 'timeOfDay'; readonly ahead: number }
 
-export type SimEvent = (Demand | Mishap | Change) & { readonly at: number }
+export type SimEvent = (ClientCall | Fault | Change) & { readonly at: number }
 
-/** Everything that a seed decides. */
+/** The setup and the events of one simulation run, all derived from a seed. */
 export interface Schedule {
   readonly setup: Setup
-  /** By time. */
+  /** The events in chronological order. */
   readonly events: readonly SimEvent[]
-  /** When everything is well again. */
+  /** Virtual time at which all faults are healed. */
   readonly length: number
 }
 
@@ -115,14 +120,14 @@ export function createSchedule(random: Random): Schedule {
   const setup = createSetup(random)
   const length = random.integer(15_000, 60_000)
   const monitors = NAMES.slice(0, setup.monitors)
-  const demands = Array.from({ length: random.integer(6, 24) }, () => demand(random, monitors))
-  const mishaps = Array.from({ length: random.integer(2, 14) }, () => mishap(random, monitors))
+  const calls = Array.from({ length: random.integer(6, 24) }, () => clientCall(random, monitors))
+  const faults = Array.from({ length: random.integer(2, 14) }, () => fault(random, monitors))
   const changes = Array.from({ length: random.integer(0, 12) }, () => change(random))
-  // Things that happen at the same time, or close together, find more than those that are spread evenly.
+  // Clustered events find more bugs than evenly spread ones.
   const moments = Array.from({ length: random.integer(3, 12) }, () => random.integer(0, length))
   const when = (): number =>
     random.chance(0.6) ? random.oneOf(moments) + random.integer(0, 200) : random.integer(0, length)
-  const events = [...demands, ...mishaps, ...changes].map(event => ({ ...event, at: Math.min(when(), length) }))
+  const events = [...calls, ...faults, ...changes].map(event => ({ ...event, at: Math.min(when(), length) }))
   return { setup, events: events.sort((a, b) => a.at - b.at), length }
 }
 
@@ -130,7 +135,7 @@ function createSetup(random: Random): Setup {
   const auth = random.chance(0.2) ? 'cephx' : 'none'
   const protections = auth === 'cephx' ? (['crc', 'secure', 'secure', 'legacy'] as const) : (['crc'] as const)
   const quick = random.chance(0.5)
-  const least = random.integer(0, 5)
+  const min = random.integer(0, 5)
   return {
     auth,
     msMode: random.chance(0.1) ? 'legacy' : random.oneOf(protections),
@@ -139,15 +144,15 @@ function createSetup(random: Random): Setup {
       [1, 1],
       [1, 5]
     ]),
-    // Without latency all that is answered is answered at the same time.
-    latency: random.chance(0.15) ? [0, 0] : [least, least + random.oneOf([1, 10, 50, 300])],
+    // With zero latency, all replies arrive at the same instant.
+    latency: random.chance(0.15) ? [0, 0] : [min, min + random.oneOf([1, 10, 50, 300])],
     cutting: random.oneOf([0, 0, 0.05, 0.3]),
     keepalive: quick ? { interval: 1000, timeout: 3000 } : { interval: 10_000, timeout: 30_000 },
     hunting: { interval: quick ? 1000 : 3000, parallel: random.integer(1, 3) },
     connectTimeout: random.oneOf([2000, 10_000]),
     commandTimeout: random.oneOf([5000, 30_000]),
-    watches: FOLLOWED.filter(what => what === 'monmap' || random.chance(0.4)).map(what => ({
-      ...watching(random, what),
+    watches: FOLLOWED.filter(name => name === 'monmap' || random.chance(0.4)).map(name => ({
+      ...watching(random, name),
       onetime: false
     }))
   }
@@ -155,24 +160,24 @@ function createSetup(random: Random): Setup {
 
 const FOLLOWED: readonly FollowerKind[] = ['monmap', 'osdmap', 'kv', 'log', 'config']
 
-function watching(random: Random, what: FollowerKind): Watching {
+function watching(random: Random, name: FollowerKind): WatcherSpec {
   return {
-    what,
+    name,
     onetime: random.chance(0.3),
     level: random.oneOf(['debug', 'info', 'warn']),
     pause: random.oneOf([0, 0, 10, 100])
   }
 }
 
-function treatment(random: Random): Treatment {
+function callOptions(random: Random): CallOptions {
   return {
     ...(random.chance(0.3) ? { timeout: random.oneOf([1, 50, 500, 3000, 20_000]) } : {}),
     ...(random.chance(0.15) ? { cancelAfter: random.oneOf([0, 1, 20, 300, 5000]) } : {})
   }
 }
 
-function demand(random: Random, monitors: readonly string[]): Demand {
-  return random.weighted<() => Demand>([
+function clientCall(random: Random, monitors: readonly string[]): ClientCall {
+  return random.weighted<() => ClientCall>([
     [
       30,
       () => ({
@@ -182,25 +187,25 @@ function demand(random: Random, monitors: readonly string[]): Demand {
         resend: random.chance(0.6),
         input: random.chance(0.05) ? random.oneOf([1000, 200_000]) : 0,
         output: random.chance(0.05) ? random.oneOf([1000, 200_000]) : 0,
-        ...treatment(random)
+        ...callOptions(random)
       })
     ],
     [
       5,
-      () => ({ kind: 'getVersion', map: random.oneOf(['monmap', 'osdmap', 'mdsmap', 'fsmap']), ...treatment(random) })
+      () => ({ kind: 'getVersion', map: random.oneOf(['monmap', 'osdmap', 'mdsmap', 'fsmap']), ...callOptions(random) })
     ],
-    [2, () => ({ kind: random.oneOf(['ping', 'tell']), monitor: random.oneOf(monitors), ...treatment(random) })],
-    [3, () => ({ kind: random.oneOf(['statfs', 'log']), ...treatment(random) })],
+    [2, () => ({ kind: random.oneOf(['ping', 'tell']), monitor: random.oneOf(monitors), ...callOptions(random) })],
+    [3, () => ({ kind: random.oneOf(['statfs', 'log']), ...callOptions(random) })],
     [
       2,
       () => ({
         kind: 'waitForMap',
         map: random.oneOf(['monmap', 'osdmap']),
         ahead: random.integer(-1, 2),
-        ...treatment(random)
+        ...callOptions(random)
       })
     ],
-    [8, () => ({ kind: 'getOsdMaps', back: random.integer(0, 60), ...treatment(random) })],
+    [8, () => ({ kind: 'getOsdMaps', back: random.integer(0, 60), ...callOptions(random) })],
     [1, () => ({ kind: 'keepalive', cancelAfter: random.oneOf([0, 1, 100, 5000]) })],
     [
       4,
@@ -215,11 +220,11 @@ function demand(random: Random, monitors: readonly string[]): Demand {
   ])()
 }
 
-function mishap(random: Random, monitors: readonly string[]): Mishap {
+function fault(random: Random, monitors: readonly string[]): Fault {
   const monitor = (): string => random.oneOf(monitors)
   const oneOrAll = (): { monitor?: string } => (random.chance(0.8) ? { monitor: monitor() } : {})
   const millis = random.oneOf([1, 100, 1000, 5000, 15_000, 30_000])
-  return random.weighted<() => Mishap>([
+  return random.weighted<() => Fault>([
     [6, () => ({ kind: 'kill', monitor: monitor(), millis })],
     [
       8,
@@ -260,7 +265,7 @@ function mishap(random: Random, monitors: readonly string[]): Mishap {
     ],
     [3, () => ({ kind: 'leave', monitors: monitors.filter(() => random.chance(0.5)), millis })],
     [2, () => ({ kind: 'addMonitor', monitor: random.oneOf(['x', 'y']) })],
-    // One of those of the beginning stays, which the client can always find.
+    // The first monitor is never removed, so that the client can always find one.
     [2, () => ({ kind: 'removeMonitor', monitor: random.oneOf([...monitors.slice(1), 'x', 'y']) })],
     [1, () => ({ kind: 'expireTickets' })],
     [2, () => ({ kind: 'stop', millis })]

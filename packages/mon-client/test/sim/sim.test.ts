@@ -5,7 +5,7 @@ import { loadDaemons } from '../../src/requests/tell.js'
 import { loadDecoders } from '../../src/watch/watch.js'
 import { simulate } from './simulate.js'
 import type { Outcome } from './ledger.js'
-import type { Simulated } from './simulate.js'
+import type { SimResult } from './simulate.js'
 
 const SEEDS = 30
 
@@ -17,8 +17,8 @@ const seeds = firstSeeds.flatMap(start => Array.from({ length }, (_, i) => start
 
 const numberFormat = new Intl.NumberFormat('en')
 
-/** What somebody needs who wants to see it again. */
-function report({ seed, schedule, violations, trace }: Simulated): string {
+/** Formats a failed run with the command that reproduces it, its violations and its trace. */
+function report({ seed, schedule, violations, trace }: SimResult): string {
   return [
     `SEED=${seed}`,
     `CEPHWIRE_SIM_SEED=${seed} npx mocha --config ../../tools/mocha.json -g 'in simulated time'`,
@@ -29,22 +29,22 @@ function report({ seed, schedule, violations, trace }: Simulated): string {
 }
 
 describe('A client in simulated time', () => {
-  // Files are read in real time, in which a slow machine gets through many schedules.
+  // Preload the lazy modules: imports take real time, during which a slow machine would run many schedules.
   before(() => Promise.all([loadDecoders(), loadDaemons(), loadWords()]))
 
-  it('keeps its promises in many schedules', async function () {
+  it('the client upholds its guarantees in randomized fault schedules', async function () {
     this.timeout(0)
     const outcomes = new Set<Outcome>()
     let requests = 0
     for (const seed of seeds) {
       const { violations, counts } = await simulate(seed)
-      if (violations.length > 0) expect.fail(report(await simulate(seed, true)))
+      if (violations.length > 0) expect.fail(report(await simulate(seed, { tracing: true })))
       requests += counts.issued
       for (const [outcome, times] of Object.entries(counts)) if (times > 0) outcomes.add(outcome as Outcome)
     }
     const [schedules, commands] = [seeds.length, requests].map(number => numberFormat.format(number))
     measured(`${schedules} schedules, ${commands} requests`)
-    this.runnable().title = `keeps its promises in ${schedules} schedules with ${commands} requests`
+    this.runnable().title = `the client upholds its guarantees in ${schedules} schedules with ${commands} requests`
     if (length < SEEDS) return
     expect([...outcomes]).to.have.members([
       'issued',
@@ -58,11 +58,11 @@ describe('A client in simulated time', () => {
     ])
   })
 
-  it('does the same again with the same seed', async () => {
+  it('the simulation produces an identical trace for the same seed', async () => {
     for (const seed of [firstSeed, firstSeed + 1]) {
-      const { hash, trace } = await simulate(seed, true)
+      const { hash, trace } = await simulate(seed, { tracing: true })
       expect(trace.length).to.be.greaterThan(20)
-      expect(await simulate(seed, true)).to.include({ hash })
+      expect(await simulate(seed, { tracing: true })).to.include({ hash })
     }
   })
 })

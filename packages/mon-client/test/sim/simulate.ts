@@ -6,31 +6,27 @@ import { World } from './world.js'
 import type { Ledger } from './ledger.js'
 import type { Schedule } from './schedule.js'
 
-/** What came of a seed. */
-export interface Simulated {
+/** The result of one simulation run. */
+export interface SimResult {
   readonly seed: number
   readonly schedule: Schedule
-  /** What was not as it should be, with the virtual time. */
+  /** The violated invariants, each prefixed with its virtual time. */
   readonly violations: readonly string[]
   readonly counts: Ledger['counts']
-  /** Everything that happened, if it was asked for. */
+  /** Log of all events; empty unless tracing was enabled. */
   readonly trace: readonly string[]
-  /** Of the trace. */
+  /** SHA-256 of the trace. */
   readonly hash: string
-  /** Virtual milliseconds. */
+  /** Duration of the run in virtual milliseconds. */
   readonly lasted: number
   readonly recovery: number
 }
 
-/** Hours of virtual time that no schedule lasts. */
-const LIMIT = 3_600_000
+/** Virtual time after which a run counts as hung: one hour. */
+const MAX_RUN_MS = 3_600_000
 
-/**
- * Plays the schedule of a seed.
- *
- * @param tracing whether to remember everything that happens
- */
-export async function simulate(seed: number, tracing = false): Promise<Simulated> {
+/** Runs the schedule of a seed. With `tracing`, every event is recorded in the result. */
+export async function simulate(seed: number, { tracing = false } = {}): Promise<SimResult> {
   const random = createRandom(seed)
   const schedule = createSchedule(random)
   const violations: string[] = []
@@ -43,17 +39,17 @@ export async function simulate(seed: number, tracing = false): Promise<Simulated
   const world: World = new World({ schedule, random, fail, trace: tracing ? note : undefined })
   const unhandled = (reason: unknown): void => fail(`unhandled rejection: ${describeError(reason)}`)
   process.on('unhandledRejection', unhandled)
-  // Stack traces cost more than most of what is simulated.
+  // Capturing stack traces would dominate the cost of the simulation.
   const { stackTraceLimit } = Error
   const { now } = Date
   Date.now = () => world.timeOfDay
   if (!tracing) Error.stackTraceLimit = 0
   try {
-    await world.clock.run(world.play(), LIMIT)
+    await world.clock.run(world.play(), MAX_RUN_MS)
   } catch (error) {
     fail(describeError(error))
   }
-  // A rejection that nobody handles is told when the microtasks are through.
+  // Unhandled rejections are reported only after the microtask queue has drained.
   await new Promise(resolve => setImmediate(resolve))
   Error.stackTraceLimit = stackTraceLimit
   Date.now = now

@@ -5,55 +5,55 @@ import type { Clock } from '@cephwire/messenger'
 import type { MonClient } from '../../src/index.js'
 import type { SimCluster } from './cluster.js'
 import type { Follower } from './followers.js'
-import type { Watching } from './schedule.js'
+import type { WatcherSpec } from './schedule.js'
 
-/** What watchers need of the world. */
+/** Dependencies of Watchers. */
 export interface WatchersInit {
   readonly clock: Clock
   readonly fail: (violation: string) => void
   readonly trace: (text: () => string) => void
 }
 
-/** All iterations over what clients are told. */
+/** Runs and checks all watch iterators of the simulated clients. */
 export class Watchers {
   readonly #init: WatchersInit
   readonly #running = new Set<Promise<void>>()
-  readonly #standing = new Map<Follower, MonClient>()
+  readonly #permanent = new Map<Follower, MonClient>()
   #dedicated = 0
 
   constructor(init: WatchersInit) {
     this.#init = init
   }
 
-  /** How many have not ended. */
+  /** Number of iterators that have not ended. */
   get running(): number {
     return this.#running.size
   }
 
-  /** Number of running watchers that may have a session of their own. */
+  /** Number of running watchers that may have a dedicated session. */
   get dedicated(): number {
     return this.#dedicated
   }
 
-  /** Watches for as long as the client lives, and has to have seen everything in the end. */
-  stand(client: MonClient, cluster: SimCluster, watching: Watching): void {
-    const follower = createFollower(watching.what, cluster, { start: 0, level: watching.level })
-    this.#standing.set(follower, client)
+  /** Starts a watcher that lasts as long as the client, and must have received every update by the end of the run. */
+  watchPermanently(client: MonClient, cluster: SimCluster, watching: WatcherSpec): void {
+    const follower = createFollower(watching.name, cluster, { start: 0, level: watching.level })
+    this.#permanent.set(follower, client)
     this.#begin(this.#follow(client, follower, watching))
   }
 
-  /** Watches until the signal. */
-  watch(client: MonClient, cluster: SimCluster, watching: Watching, start: number, signal: AbortSignal): void {
-    const { what, level } = watching
-    this.#begin(this.#follow(client, createFollower(what, cluster, { start, level }), watching, signal))
+  /** Starts a watcher that lasts until the signal aborts. */
+  watch(client: MonClient, cluster: SimCluster, watching: WatcherSpec, start: number, signal: AbortSignal): void {
+    const { name, level } = watching
+    this.#begin(this.#follow(client, createFollower(name, cluster, { start, level }), watching, signal))
   }
 
-  /** What those that stand have not seen. */
+  /** Returns descriptions of the updates that the client's permanent watchers have not received. */
   missing(client: MonClient): readonly string[] {
-    return [...this.#standing].flatMap(([follower, of]) => (of === client ? (follower.missing() ?? []) : []))
+    return [...this.#permanent].flatMap(([follower, of]) => (of === client ? (follower.missing() ?? []) : []))
   }
 
-  /** Reads the status: each session is followed by a hunt, and the end is the end. */
+  /** Checks `watchState()`: consecutive states must differ, and the last must be `closed`. */
   followStatus(client: MonClient, changed: (state: MonClient['state']) => void): void {
     const { fail, trace } = this.#init
     const following = async (): Promise<void> => {
@@ -69,18 +69,18 @@ export class Watchers {
     this.#begin(following())
   }
 
-  async #follow(client: MonClient, follower: Follower, watching: Watching, signal?: AbortSignal): Promise<void> {
+  async #follow(client: MonClient, follower: Follower, watching: WatcherSpec, signal?: AbortSignal): Promise<void> {
     const { clock, fail, trace } = this.#init
-    const { what, onetime, pause } = watching
+    const { name, onetime, pause } = watching
     let times = 0
-    const sessions = what === 'kv' || what === 'log' ? 1 : 0
+    const sessions = name === 'kv' || name === 'log' ? 1 : 0
     this.#dedicated += sessions
     const options = { ...(signal === undefined ? {} : { signal }), ...(onetime ? { onetime } : {}) }
     let isAborted = false
     try {
       for await (const update of follower.watch(client, options)) {
         times++
-        trace(() => `${what} ${describeUpdate(update)}`)
+        trace(() => `${name} ${describeUpdate(update)}`)
         const wrong = follower.take(update)
         if (wrong !== undefined) fail(`a watcher sees ${wrong}`)
         if (pause > 0) await clock.sleep(pause)
@@ -90,14 +90,14 @@ export class Watchers {
       isAborted = true
     }
     this.#dedicated -= sessions
-    trace(() => `${what} ends`)
+    trace(() => `${name} ends`)
     const listeners = signal === undefined ? 0 : getEventListeners(signal, 'abort').length
-    if (listeners > 0) fail(`a watcher of ${what} leaves ${listeners} listeners on its signal`)
+    if (listeners > 0) fail(`a watcher of ${name} leaves ${listeners} listeners on its signal`)
     const ended = isAborted || client.state === 'closed'
-    // The first version of the log may bring several lines.
-    const once = times === 1 || (what === 'log' && times > 1)
+    // The first log version may contain several lines.
+    const once = times === 1 || (name === 'log' && times > 1)
     if (onetime ? !once && (times > 0 || !ended) : !ended) {
-      fail(`a watcher of ${what} ends by itself after ${times} times`)
+      fail(`a watcher of ${name} ends by itself after ${times} times`)
     }
   }
 
@@ -109,7 +109,7 @@ export class Watchers {
   }
 }
 
-/** Enough to tell two apart. */
+/** Returns the epoch, version or message that identifies an update in the trace. */
 function describeUpdate(update: unknown): string {
   if (typeof update !== 'object' || update === null) return String(update)
   const { epoch, version, msg } = update as { epoch?: number; version?: bigint; msg?: string }

@@ -2,7 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { CephError } from '@cephwire/codec'
 import { createMemoryNetwork, createVirtualClock } from '@cephwire/messenger/testing'
 import { connect } from '../../src/index.js'
-import { Asker } from './asker.js'
+import { RequestIssuer } from './request-issuer.js'
 import { SimCluster } from './cluster.js'
 import { describeError, Ledger } from './ledger.js'
 import { SimProcess } from './process.js'
@@ -13,57 +13,57 @@ import type { MonClient } from '../../src/index.js'
 import type { Random } from './random.js'
 import type { Schedule, SimEvent } from './schedule.js'
 
-/** What a world is made of. */
+/** Options of a World. */
 export interface WorldInit {
   readonly schedule: Schedule
   readonly random: Random
-  /** Told of what is not as it should be. */
+  /** Called for each violated invariant. */
   readonly fail: (violation: string) => void
-  /** Told of everything that happens. */
+  /** Called for each event, if tracing is enabled. */
   readonly trace: ((text: string) => void) | undefined
 }
 
-/** How long close() may take: what the messenger allows for what is still to be written, and something. */
-const CLOSE_LIMIT = 500
+/** Maximum time for `close()`: the messenger's limit for flushing pending writes, plus a margin. */
+const CLOSE_LIMIT_MS = 500
 /** Time that close() is given to wait for the calls in flight. */
 const DRAIN_MS = 2000
-/** How much later than by its options a dead session may be noticed. */
-const SESSION_SLACK = 1000
-/** The longest timeout of any request, and something. */
-const PENDING_LIMIT = 60_000
-/** What everybody has to be told within, once all is well. */
-const NEWS_LIMIT = 10_000
+/** Margin by which a dead session may be detected later than the keepalive options specify. */
+const SESSION_SLACK_MS = 1000
+/** Time within which all requests must settle: the longest request timeout plus a margin. */
+const PENDING_LIMIT_MS = 60_000
+/** Time within which every watcher must receive an update once all faults are healed. */
+const UPDATE_LIMIT_MS = 10_000
 /** Time in which a log watcher begins, if a monitor has dropped its first request: one retransmission and its reply. */
-const LOG_START_LIMIT = 6000
+const LOG_START_LIMIT_MS = 6000
 
 const PLAIN = { work: 0, resend: true, input: 0, output: 0 } as const
 
-/** The time of day when the cluster starts. */
+/** Wall-clock time at which the cluster starts. */
 const START_TIME = 1_700_000_000_000
 
-/** A cluster, a client, and everything that happens to them. */
+/** One simulation run: a cluster, a client, and the scheduled calls and faults. */
 export class World {
   readonly clock: VirtualClock = createVirtualClock()
   readonly ledger: Ledger
-  /** Where the clients are, and those who use them. */
+  /** The simulated process in which the clients and their callers run. */
   readonly #process = new SimProcess(this.clock)
   readonly #init: WorldInit
   readonly #network: MemoryNetwork
   readonly #watchers: Watchers
   readonly #closings: Promise<void>[] = []
-  /** Since when clients have had their sessions; Infinity while they have none. */
+  /** Start time of each client's session; Infinity while it has none. */
   readonly #sessions = new Map<MonClient, number>()
-  /** Requests of the present client that it has settled, by tid. */
+  /** The tids of the current client's settled requests. */
   readonly #settled = new Set<bigint>()
   /** Number of clients that are closing. Their tids collide with those of the next client. */
   #closing = 0
   #sim!: SimCluster
-  #asker!: Asker
+  #issuer!: RequestIssuer
   #client: MonClient | undefined
   #connecting = new AbortController()
   #connected!: Promise<void>
   #ahead = 0
-  /** Milliseconds from the end of all faults to the first answer. */
+  /** Milliseconds from the end of all faults to the first successful reply. */
   recovery = 0
 
   constructor(init: WorldInit) {
@@ -86,12 +86,12 @@ export class World {
     })
   }
 
-  /** What the client's machine takes for the time of day: milliseconds since 1970. */
+  /** The client's wall-clock time in milliseconds since the epoch. */
   get timeOfDay(): number {
     return START_TIME + this.clock.now() + this.#ahead
   }
 
-  /** Plays the schedule to its end. Resolves when nothing should be left. */
+  /** Runs the schedule to its end, closes the client and checks for leaks. */
   async play(): Promise<void> {
     subscribe('ceph:mon:request:sent', this.#onSent)
     subscribe('ceph:mon:request:end', this.#onEnd)
@@ -119,7 +119,7 @@ export class World {
       },
       cutOff: (monitor, since) => this.#checkSession(monitor, since)
     })
-    this.#asker = new Asker({
+    this.#issuer = new RequestIssuer({
       clock: this.#process.clock,
       ledger,
       setup: schedule.setup,
@@ -131,7 +131,7 @@ export class World {
     for (const event of schedule.events) {
       await clock.sleep(event.at - clock.now())
       this.#trace(() => JSON.stringify(event))
-      this.#happen(event)
+      this.#dispatch(event)
     }
     await clock.sleep(schedule.length - clock.now())
     this.#trace(() => 'heal')
@@ -141,16 +141,16 @@ export class World {
   }
 
   readonly #onSent = (message: unknown): void => {
-    const { tid, operation: what, attempt } = message as RequestSentDiagnostics
-    this.#trace(() => `sent ${tid} ${what}, ${attempt}`)
+    const { tid, operation: name, attempt } = message as RequestSentDiagnostics
+    this.#trace(() => `sent ${tid} ${name}, ${attempt}`)
     if (this.#closing > 0) return
-    if (this.#settled.has(tid)) this.#fail(`${what}: sent again when it was settled already`)
+    if (this.#settled.has(tid)) this.#fail(`${name}: sent again when it was settled already`)
   }
 
   readonly #onEnd = (message: unknown): void => {
-    const { tid, operation: what } = message as RequestEndDiagnostics
+    const { tid, operation: name } = message as RequestEndDiagnostics
     if (this.#closing > 0) return
-    if (this.#settled.has(tid)) this.#fail(`${what}: settled twice`)
+    if (this.#settled.has(tid)) this.#fail(`${name}: settled twice`)
     this.#settled.add(tid)
   }
 
@@ -162,7 +162,7 @@ export class World {
     this.#init.fail(violation)
   }
 
-  #happen(event: SimEvent): void {
+  #dispatch(event: SimEvent): void {
     switch (event.kind) {
       case 'close':
         this.#process.run(() => {
@@ -178,7 +178,7 @@ export class World {
           if (this.#client === undefined) return
           const { back, millis } = event
           const start = back === undefined ? 0 : Math.max(1, this.#sim.cluster.state.osdmap.epoch - back)
-          this.#watchers.watch(this.#client, this.#sim, event, start, this.#asker.cancelledAfter(millis))
+          this.#watchers.watch(this.#client, this.#sim, event, start, this.#issuer.cancelledAfter(millis))
         })
         break
       case 'command':
@@ -191,7 +191,7 @@ export class World {
       case 'getOsdMaps':
       case 'keepalive':
         this.#process.run(() => {
-          if (this.#client !== undefined) this.#asker.ask(this.#client, event)
+          if (this.#client !== undefined) this.#issuer.issue(this.#client, event)
         })
         break
       case 'bump':
@@ -204,11 +204,11 @@ export class World {
         this.#ahead = event.ahead
         break
       default:
-        this.#sim.happen(event)
+        this.#sim.inject(event)
     }
   }
 
-  /** Connects, as often as it takes. */
+  /** Connects a new client, retrying until it succeeds. */
   async #connect(): Promise<void> {
     const { clock } = this.#process
     const { auth, msMode, hunting, keepalive, connectTimeout, commandTimeout } = this.#init.schedule.setup
@@ -220,7 +220,7 @@ export class World {
       this.#connecting = new AbortController()
       const { signal } = this.#connecting
       try {
-        this.#has(
+        this.#adopt(
           await connect({
             monHost,
             ...(auth === 'cephx' ? { key: adminKey } : {}),
@@ -242,23 +242,24 @@ export class World {
         await clock.sleep(500)
       }
       const took = this.#ranSince(began)
-      const limit = connectTimeout + CLOSE_LIMIT + 500
+      const limit = connectTimeout + CLOSE_LIMIT_MS + 500
       if (took > limit) this.#fail(`connect took ${took} ms, the limit is ${limit}`)
     }
   }
 
-  #has(client: MonClient): void {
+  #adopt(client: MonClient): void {
     this.#trace(() => `connected as ${client.globalId}`)
-    // Its tids begin anew; what the client before it was asked has ended by now.
+    // The new client counts tids from 1 again, and the previous client's requests have settled.
     this.#settled.clear()
     this.#client = client
     this.#watchers.followStatus(client, state =>
       this.#sessions.set(client, state === 'have_session' ? this.clock.now() : Infinity)
     )
-    for (const watching of this.#init.schedule.setup.watches) this.#watchers.stand(client, this.#sim, watching)
+    for (const watching of this.#init.schedule.setup.watches)
+      this.#watchers.watchPermanently(client, this.#sim, watching)
   }
 
-  /** Closes the present client. */
+  /** Closes a client, and checks that it shuts down in time and leaves no request pending. */
   #close(client: MonClient): void {
     const { ledger } = this
     const { clock } = this.#process
@@ -272,35 +273,38 @@ export class World {
       this.#closing--
       this.#trace(() => `closed ${client.globalId}`)
       const took = this.#ranSince(began)
-      if (took > drainMs + CLOSE_LIMIT) this.#fail(`close() took ${took} ms`)
+      if (took > drainMs + CLOSE_LIMIT_MS) this.#fail(`close() took ${took} ms`)
       if (client.state !== 'closed') this.#fail(`a closed client is ${client.state}`)
-      const outcome = await this.#asker.command(client, { prefix: 'sim read', ...PLAIN })
+      const outcome = await this.#issuer.command(client, { prefix: 'sim read', ...PLAIN })
       if (outcome !== 'closed') this.#fail(`a closed client's command: ${outcome}`)
-      // Whoever waits is told in the same turn.
+      // Pending callers are rejected in the same turn.
       await clock.sleep(0)
-      for (const what of ledger.pending(client)) this.#fail(`close() leaves ${what}`)
+      for (const name of ledger.pending(client)) this.#fail(`close() leaves ${name}`)
     }
     this.#closings.push(closed())
     if (drainMs === 0 && client.state !== 'closed') this.#fail(`a client that is being destroyed is ${client.state}`)
   }
 
-  /** A monitor has been out of reach: nobody may have taken that for a session for longer than keepalives allow. */
+  /**
+   * Checks that the client did not keep a session with an unreachable monitor for longer than the keepalive timeout
+   * allows.
+   */
   #checkSession(monitor: string, since: number): void {
     const { keepalive, latency } = this.#init.schedule.setup
     const lasted = this.#ranSince(since)
-    const limit = keepalive.interval + keepalive.timeout + SESSION_SLACK + latency[1]
+    const limit = keepalive.interval + keepalive.timeout + SESSION_SLACK_MS + latency[1]
     const client = this.#client
     if (client?.session?.monitor !== monitor || lasted <= limit || this.#sessions.get(client)! >= since) return
-    this.#fail(`a session with ${monitor} for ${lasted} ms without a sign of life`)
+    this.#fail(`a session with ${monitor} for ${lasted} ms without any activity`)
   }
 
-  /** Milliseconds since a time in which the client's process was running. */
+  /** Returns the milliseconds for which the client's process has been running since the given time. */
   #ranSince(time: number): number {
     return this.clock.now() - time - this.#process.stoppedSince(time)
   }
 
-  /** The longest that a client may need to get over whatever has happened. */
-  get #patience(): number {
+  /** Maximum time that a client may need to recover after all faults are healed. */
+  get #recoveryLimitMs(): number {
     const { keepalive, hunting } = this.#init.schedule.setup
     return keepalive.interval + keepalive.timeout + 20 * hunting.interval + 20_000
   }
@@ -310,26 +314,29 @@ export class World {
     const healed = clock.now()
     await this.#connected
     const client = this.#client!
-    const outcome = await this.#asker.command(client, { prefix: 'sim write', ...PLAIN, timeout: this.#patience })
+    const outcome = await this.#issuer.command(client, {
+      prefix: 'sim write',
+      ...PLAIN,
+      timeout: this.#recoveryLimitMs
+    })
     this.recovery = clock.now() - healed
     if (outcome !== 'ok') this.#fail(`after all faults were over, a command: ${outcome}`)
-    if (this.recovery > this.#patience) this.#fail(`recovered after ${this.recovery} ms`)
-    await this.#tellAll(client)
-    const patience = new AbortController()
-    const enough = clock.sleep(PENDING_LIMIT, { signal: patience.signal }).catch(() => undefined)
+    if (this.recovery > this.#recoveryLimitMs) this.#fail(`recovered after ${this.recovery} ms`)
+    await this.#checkWatchersCatchUp(client)
+    const deadline = new AbortController()
+    const enough = clock.sleep(PENDING_LIMIT_MS, { signal: deadline.signal }).catch(() => undefined)
     await Promise.race([this.ledger.idle(), enough])
-    patience.abort(new Error('no more'))
-    for (const what of this.ledger.pending()) this.#fail(`${what} does not settle`)
-    // Attempts that were given up, and connections of their own, are on their way out.
+    deadline.abort(new Error('no more'))
+    for (const name of this.ledger.pending()) this.#fail(`${name} does not settle`)
+    // Let aborted attempts and separate connections finish closing.
     await clock.sleep(1000 + 10 * this.#init.schedule.setup.latency[1])
     const { length } = this.#network.connections
     const max = 1 + this.#watchers.dedicated
-    if (length < 1 || length > max)
-      this.#fail(`${length} connections of a client with a session, expected are 1 to ${max}`)
+    if (length < 1 || length > max) this.#fail(`${length} connections of a client with a session, expected 1 to ${max}`)
   }
 
-  /** Something of everything changes: who has missed nothing knows all then. */
-  async #tellAll(client: MonClient): Promise<void> {
+  /** Changes every watched map and store, and checks that each permanent watcher catches up. */
+  async #checkWatchersCatchUp(client: MonClient): Promise<void> {
     const { clock } = this
     this.#sim.change({ kind: 'bump', map: 'monmap', times: 1 })
     this.#sim.change({ kind: 'bump', map: 'osdmap', times: 2 })
@@ -337,37 +344,37 @@ export class World {
     this.#sim.change({ kind: 'config', value: 'last' })
     this.#sim.change({ kind: 'lines', prios: [4] })
     const began = clock.now()
-    const limit = NEWS_LIMIT + 10 * this.#init.schedule.setup.latency[1]
+    const limit = UPDATE_LIMIT_MS + 10 * this.#init.schedule.setup.latency[1]
     const waitFor = async (millis: number): Promise<void> => {
       while (this.#watchers.missing(client).length > 0 && clock.now() - began < millis) await clock.sleep(100)
     }
-    await waitFor(LOG_START_LIMIT)
-    // A log watcher starts where the log is when a monitor answers it, which may have been after the line above.
-    if (this.#watchers.missing(client).some(what => /^line \d+, it has seen undefined$/.test(what))) {
+    await waitFor(LOG_START_LIMIT_MS)
+    // A log watcher starts at the log's position when a monitor replies to it, which may be after the line above.
+    if (this.#watchers.missing(client).some(name => /^line \d+, it has seen undefined$/.test(name))) {
       this.#sim.change({ kind: 'lines', prios: [4] })
     }
     await waitFor(limit)
     for (const missing of this.#watchers.missing(client)) this.#fail(`a watcher has not seen ${missing}`)
   }
 
-  /** Closes the client, and looks at what is left. */
+  /** Closes the client and the cluster, and checks that no watcher, connection or timer is left. */
   async #end(): Promise<void> {
     const { clock } = this
     this.#close(this.#client!)
     await Promise.all(this.#closings)
-    // What is under way arrives, slow readers come to the end, signals of requests that are settled are aborted.
+    // Let data in flight arrive, slow consumers finish, and the cancellation timers of settled requests fire.
     await clock.sleep(30_000)
     if (this.#watchers.running > 0) this.#fail(`${this.#watchers.running} watchers of a closed client do not end`)
-    this.#left('connections beside a closed client', this.#network.connections.length, 0)
-    // Each monitor has one that ticks.
-    this.#left('sleepers beside a closed client', clock.sleepers, this.#sim.cluster.monitors.length)
+    this.#left('connections after close()', this.#network.connections.length, 0)
+    // Each monitor has one timer for its tick.
+    this.#left('timers after close()', clock.sleepers, this.#sim.cluster.monitors.length)
     await this.#sim.cluster.destroy()
     this.#left('connections', this.#network.connections.length, 0)
     this.#left('sleepers', clock.sleepers, 0)
     this.ledger.close()
   }
 
-  #left(what: string, count: number, expected: number): void {
-    if (count !== expected) this.#fail(`${count} ${what}, expected are ${expected}`)
+  #left(name: string, count: number, expected: number): void {
+    if (count !== expected) this.#fail(`${count} ${name}, expected ${expected}`)
   }
 }

@@ -1,14 +1,16 @@
 import { inspect } from 'node:util'
 import { expect } from 'chai'
 
-/** Everything that prints an error somewhere: its message, stack, causes, fields, hidden ones too. */
+/**
+ * Returns everything that could be printed of an error: its message, stack, causes and fields, including hidden ones.
+ */
 export function printed(error: unknown): string {
   const shown = [inspect(error, { depth: 12, showHidden: true, maxStringLength: null, maxArrayLength: null })]
   for (let e = error; e instanceof Error; e = e.cause) shown.push(e.message, e.stack ?? '', JSON.stringify(e))
   return shown.join('\n')
 }
 
-/** Fails when the key shows in the error in any of its spellings: base64, hex, the secret alone in either. */
+/** Asserts that an error does not contain a key or its secret in base64, hex or binary form. */
 export function expectNoSecret(error: unknown, key: string): void {
   const bytes = Buffer.from(key, 'base64')
   const secret = bytes.subarray(12)
@@ -20,7 +22,7 @@ export function expectNoSecret(error: unknown, key: string): void {
 
 type Type<E> = abstract new (...args: never[]) => E
 
-/** What a promise rejects with; fails when it resolves, or rejects with another type. */
+/** Returns a promise's rejection reason. Throws if the promise resolves, or rejects with an error of another class. */
 export async function rejection(promise: Promise<unknown>): Promise<Error>
 export async function rejection<E extends Error>(promise: Promise<unknown>, type: Type<E>): Promise<E>
 export async function rejection(promise: Promise<unknown>, type: Type<Error> = Error): Promise<Error> {
@@ -32,7 +34,7 @@ export async function rejection(promise: Promise<unknown>, type: Type<Error> = E
   throw new Error(`Expected a rejection with ${type.name}`, { cause: error })
 }
 
-/** What a function throws; fails when it does not, or throws another type. */
+/** Returns the error that a function throws. Throws if it returns, or throws an error of another class. */
 export function thrown<E extends Error>(run: () => unknown, type: Type<E>): E {
   try {
     run()

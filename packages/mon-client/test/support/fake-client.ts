@@ -14,7 +14,7 @@ import type { ResolvedConfig } from '../../src/config/resolve-config.js'
 import type { MonClientOptions } from '../../src/options.js'
 import type { OpenSession } from '../../src/session/keeper.js'
 
-/** Lets promises that are ready run, several layers deep. */
+/** Waits four event loop turns, so that chains of ready promises can run. */
 export const settle = async (): Promise<void> => {
   for (let i = 0; i < 4; i++) await new Promise(resolve => setImmediate(resolve))
 }
@@ -22,7 +22,7 @@ export const settle = async (): Promise<void> => {
 const credentials: Credentials = { entity: { type: 8, id: 'admin' }, key: undefined, methods: ['none'] }
 export const MONITORS = { a: 3300, b: 3301, c: 3302 }
 
-/** What is not of the public types. */
+/** MonClient with the internal members that its public declarations omit. */
 type Internals = MonClient & { open(signal: AbortSignal): Promise<void>; readonly closed: Promise<void> }
 const Client = MonClient as unknown as new (
   config: ResolvedConfig,
@@ -31,15 +31,15 @@ const Client = MonClient as unknown as new (
   open: OpenSession
 ) => Internals
 
-/** A client whose monitors are played by the test. */
+/** A MonClient with a fake clock and fake connections, for which the test acts as the monitors. */
 export class FakeClient {
   readonly clock: FakeClock = createFakeClock()
   readonly connections: FakeConnection[] = []
-  /** Addresses that were tried. */
+  /** The addresses that the client has dialed, such as `v2:3300`. */
   readonly tried: string[] = []
-  /** Which sessions begin with. */
+  /** The monmap that new sessions start with. */
   monmap: MonMap
-  /** Whether the monitor at this port can be reached. */
+  /** Returns whether the monitor at a port accepts connections. */
   reachable: (port: number) => boolean = () => true
   client!: Internals
 
@@ -83,35 +83,35 @@ export class FakeClient {
     }
   }
 
-  /** Of the present session, or the last. */
+  /** The connection of the current session, or of the last one. */
   get connection(): FakeConnection {
     return this.connections.at(-1)!
   }
 
-  /** What was sent on it, of one type. */
+  /** Returns the messages of one type that were sent on the current connection. */
   sent(type: number): OutgoingMessage[] {
     return this.connection.sent.filter(message => message.type === type)
   }
 
-  /** What was subscribed to on it: `osdmap 3 once`. */
+  /** The subscriptions that were sent on the current connection, such as `osdmap 3 once`. */
   get subscribed(): string[] {
     return this.sent(monSubscribe.type).flatMap(subscriptionsIn)
   }
 
-  /** Messages come on the present session. */
+  /** Delivers messages on the current connection, and waits until the client has handled them. */
   async receive(...messages: readonly (Message | OutgoingMessage)[]): Promise<void> {
     this.connection.receive(...messages.map(message => received(message as Message)))
     await settle()
   }
 
-  /** The present session is lost; a hunt follows. */
+  /** Destroys the current connection, which makes the client hunt for a new session. */
   async lose(cause = new Error('reset')): Promise<void> {
     this.connection.destroy(cause)
     await settle()
   }
 }
 
-/** An answer to a command. */
+/** Returns an MMonCommandAck with the given tid, status text and return code. */
 export const ack = (tid: bigint | undefined, rs = '', r = 0): OutgoingMessage => ({
   ...encodeMessage(monCommandAck, { version: 0n, r, rs, cmd: [] }),
   tid: tid!

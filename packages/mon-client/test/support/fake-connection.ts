@@ -1,7 +1,7 @@
 import { ConMode } from '@cephwire/messenger'
 import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
 
-/** A connection without a wire: a test says what comes, and reads what went. */
+/** An in-memory Connection: the test injects incoming messages and inspects the sent ones. */
 export class FakeConnection {
   readonly sent: OutgoingMessage[] = []
   state: 'ready' | 'closed' = 'ready'
@@ -9,16 +9,16 @@ export class FakeConnection {
   readonly conMode = ConMode.Secure
   readonly roundTrip = undefined
   readonly globalId = 4242n
-  lastSignOfLife = 0
-  /** Whether it answers a KEEPALIVE2. */
+  lastActivity = 0
+  /** Whether the peer acknowledges KEEPALIVE2. */
   alive = true
-  /** What comes at once for a message; undefined for nothing. */
+  /** Returns the immediate reply to a sent message, or undefined for none. */
   answer: (message: OutgoingMessage) => Message | undefined = () => undefined
   readonly #waiting: Message[] = []
-  #taker: { resolve: (result: IteratorResult<Message>) => void; reject: (error: Error) => void } | undefined
+  #pendingRead: { resolve: (result: IteratorResult<Message>) => void; reject: (error: Error) => void } | undefined
   #error: Error | undefined
 
-  /** What code under test takes. */
+  /** This fake, typed as a Connection for the code under test. */
   get asConnection(): Connection {
     return this as unknown as Connection
   }
@@ -36,10 +36,10 @@ export class FakeConnection {
 
   receive(...messages: readonly Message[]): void {
     for (const message of messages) {
-      const taker = this.#taker
-      this.#taker = undefined
-      if (taker === undefined) this.#waiting.push(message)
-      else taker.resolve({ value: message, done: false })
+      const read = this.#pendingRead
+      this.#pendingRead = undefined
+      if (read === undefined) this.#waiting.push(message)
+      else read.resolve({ value: message, done: false })
     }
   }
 
@@ -47,10 +47,10 @@ export class FakeConnection {
     if (this.state === 'closed') return
     this.state = 'closed'
     this.#error = cause
-    const taker = this.#taker
-    this.#taker = undefined
-    if (cause === undefined) taker?.resolve({ value: undefined, done: true })
-    else taker?.reject(cause)
+    const read = this.#pendingRead
+    this.#pendingRead = undefined
+    if (cause === undefined) read?.resolve({ value: undefined, done: true })
+    else read?.reject(cause)
   }
 
   close(): Promise<void> {
@@ -64,7 +64,7 @@ export class FakeConnection {
     if (this.state === 'closed') {
       return this.#error === undefined ? Promise.resolve({ value: undefined, done: true }) : Promise.reject(this.#error)
     }
-    return new Promise((resolve, reject) => (this.#taker = { resolve, reject }))
+    return new Promise((resolve, reject) => (this.#pendingRead = { resolve, reject }))
   }
 
   async forEach(take: (message: Message) => unknown): Promise<void> {

@@ -6,7 +6,7 @@ import type { Message } from '@cephwire/messenger'
 
 export const FSID = '3f2a4b5c-0000-4000-8000-00000000000a'
 
-/** A monmap of monitors by name and msgr2 port. */
+/** Creates a monmap from monitor names and their msgr2 ports. */
 export function monmapOf(ports: Readonly<Record<string, number>>, epoch = 1, fsid = FSID): MonMap {
   const mons = Object.entries(ports).map(([name, port]) => ({
     name,
@@ -20,7 +20,7 @@ export function monmapOf(ports: Readonly<Record<string, number>>, epoch = 1, fsi
 
 let seq = 0n
 
-/** A message as it comes from a monitor. */
+/** Completes a message with the header fields that it would have when received from a monitor. */
 export function received(init: Partial<Message> & Pick<Message, 'type' | 'front'>): Message {
   const empty = new Uint8Array(0)
   return { seq: ++seq, tid: 0n, priority: 196, version: 1, compatVersion: 1, middle: empty, data: empty, ...init }

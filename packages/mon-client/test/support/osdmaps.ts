@@ -2,12 +2,12 @@ import { encode } from '@cephwire/codec'
 import { createOsdMap, createOsdMapIncremental, osdMapCodec, osdMapIncrementalCodec } from '@cephwire/maps'
 import { FSID } from './monmaps.js'
 
-/** An osdmap without anything but its epoch, as Ceph encodes it. */
+/** Returns an encoded, empty osdmap of the given epoch. */
 export function fullOSDMap(epoch: number): Uint8Array {
   return encode(osdMapCodec, createOsdMap({ fsid: FSID, epoch }))
 }
 
-/** What leads to {@link fullOSDMap} of this epoch from the one before, and changes nothing. */
+/** Returns an encoded, empty incremental that produces the {@link fullOSDMap} of the given epoch. */
 export function incrementalOSDMap(epoch: number): Uint8Array {
   return encode(osdMapIncrementalCodec, createOsdMapIncremental({ fsid: FSID, epoch }))
 }

@@ -2,17 +2,17 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 
-/** A TCP server that is no monitor. */
-export interface Stranger {
+/** A plain TCP server that does not speak Ceph's protocol. */
+export interface TcpServer {
   readonly port: number
   readonly connections: number
-  /** Resolves when somebody has come. */
+  /** Promise that resolves on the first connection. */
   readonly connected: Promise<unknown>
   close(): Promise<void>
 }
 
-/** Listens on a free port of 127.0.0.1; `greet` does what it likes with each connection. */
-export async function startStranger(greet: (socket: Socket) => void): Promise<Stranger> {
+/** Starts a TCP server on a free port of 127.0.0.1, and calls `greet` for each connection. */
+export async function startTcpServer(greet: (socket: Socket) => void): Promise<TcpServer> {
   const sockets = new Set<Socket>()
   let connections = 0
   const server = createServer(socket => {

@@ -6,14 +6,14 @@ import type { MemoryNetwork, VirtualClock } from '@cephwire/messenger/testing'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
 
-/** A cluster and its clients on a network in memory, in virtual time. The same happens in each run. */
+/** A deterministic test cluster and its clients, on an in-memory network in virtual time. */
 export class SmallWorld {
-  /** Its listener is called with each event of the network. */
+  /** Holder of a listener that is called for each network event. */
   readonly events: { listener: () => void }
   readonly clock: VirtualClock
   readonly network: MemoryNetwork
   readonly cluster: TestCluster
-  /** Who sleeps when nobody is connected: each monitor has a tick. */
+  /** Number of timers without any client: one tick for each monitor. */
   readonly #sleepers: number
 
   private constructor(
@@ -29,7 +29,7 @@ export class SmallWorld {
     this.#sleepers = clock.sleepers
   }
 
-  /** @param options of the cluster */
+  /** Starts a cluster with the given number of monitors and further cluster options. */
   static async start(monitors: number, options: TestClusterOptions = {}): Promise<SmallWorld> {
     const clock = createVirtualClock()
     const random = seeded(1)
@@ -62,7 +62,7 @@ export class SmallWorld {
     })
   }
 
-  /** What clients have left behind that are closed, once everything under way has arrived. */
+  /** Waits for data in flight, and returns the number of connections and timers that clients have left. */
   async left(): Promise<{ readonly connections: number; readonly sleepers: number }> {
     await this.clock.advance(10)
     return { connections: this.network.connections.length, sleepers: this.clock.sleepers - this.#sleepers }
@@ -73,5 +73,5 @@ export class SmallWorld {
   }
 }
 
-/** What `left()` says when nothing is left. */
+/** The result of `left()` if no connection or timer has leaked. */
 export const NOTHING = Object.freeze({ connections: 0, sleepers: 0 })

@@ -3,16 +3,16 @@ import { Subscriptions } from '../../src/watch/subscriptions.js'
 import { received } from './monmaps.js'
 import type { Clock, OutgoingMessage } from '@cephwire/messenger'
 
-/** What an MMonSubscribe asks for: `osdmap 3 once`. */
+/** Formats the items of an MMonSubscribe as strings such as `osdmap 3 once`. */
 export const subscriptionsIn = (message: OutgoingMessage): string[] =>
   [...decodeFront(monSubscribe, received(message)).what].map(
     ([name, { start, flags }]) => `${name} ${start}${flags === SubscribeFlag.Onetime ? ' once' : ''}`
   )
 
-/** A main session with a monitor that answers only barriers, and the subscriptions on it. */
+/** A Subscriptions instance on a fake main session, whose monitor replies only to barriers. */
 export class SubscribedSession {
   state: 'have_session' | 'hunting' = 'have_session'
-  /** What it was asked for. */
+  /** The subscriptions that were sent, such as `osdmap 3 once`. */
   sent: string[] = []
   readonly subscriptions: Subscriptions
   #barriers = 0
@@ -30,7 +30,7 @@ export class SubscribedSession {
     return true
   }
 
-  /** Answers all barriers, and returns the value. */
+  /** Replies to all pending barriers, and returns its argument. */
   passBarriers<T>(value: T): T {
     for (; this.#barriers > 0; this.#barriers--) this.subscriptions.monMapReceived()
     return value

@@ -1,7 +1,7 @@
 import { parseEntityAddr } from '@cephwire/codec'
 import type { MonTarget } from '../../src/session/targets.js'
 
-/** A monitor to try; its address differs by its port. */
+/** Creates a MonTarget whose default port is derived from its name. */
 export function target(
   name: string,
   init: Partial<MonTarget> & { readonly port?: number; readonly v1?: boolean } = {}
@@ -11,7 +11,7 @@ export function target(
   return { name, addr, priority: 0, weight: 0, ...rest }
 }
 
-/** Numbers from 0 to 1 that are the same in each run: mulberry32. */
+/** Returns a seeded generator of numbers in the range [0, 1): mulberry32. */
 export function seeded(seed: number): () => number {
   let state = seed
   return () => {
@@ -22,7 +22,7 @@ export function seeded(seed: number): () => number {
   }
 }
 
-/** A promise with its handles. */
+/** Returns a promise with its resolve and reject functions, like `Promise.withResolvers()`. */
 export function deferred<T>(): { promise: Promise<T>; resolve: (value: T) => void; reject: (error: unknown) => void } {
   let resolve!: (value: T) => void
   let reject!: (error: unknown) => void

@@ -6,7 +6,7 @@ import type { Update } from '../../src/watch/watcher.js'
 const update = (value: number): Update<number> => ({ version: BigInt(value), value })
 
 describe('LatestBuffer', () => {
-  it('keeps the newest of what was not taken', () => {
+  it('LatestBuffer keeps only the latest unread value', () => {
     const buffer = new LatestBuffer((value: number) => `v${value}`)
     expect(buffer.waiting).to.equal(false)
     expect(buffer.take()).to.equal(undefined)
@@ -17,7 +17,7 @@ describe('LatestBuffer', () => {
     expect(buffer.take()).to.equal(undefined)
   })
 
-  it('tells again what has not changed, unless it is told how to compare', () => {
+  it('LatestBuffer yields an unchanged value again if it has no equality function', () => {
     const buffer = new LatestBuffer((value: number) => value)
     buffer.put(update(1))
     buffer.take()
@@ -25,7 +25,7 @@ describe('LatestBuffer', () => {
     expect(buffer.take()).to.equal(1)
   })
 
-  it('passes over what differs in nothing from what was taken', () => {
+  it('LatestBuffer skips a value that equals the last one read', () => {
     const buffer = new LatestBuffer(
       (value: number) => value,
       (a, b) => a % 10 === b % 10
@@ -38,7 +38,7 @@ describe('LatestBuffer', () => {
     expect(buffer.take()).to.equal(12)
   })
 
-  it('says what comes first after a new beginning, and forgets what waited before', () => {
+  it('LatestBuffer.reset() discards the unread value, and flags the next one only if a value was read before', () => {
     const buffer = new LatestBuffer((value: number, reset) => `${value}${reset ? ' anew' : ''}`)
     buffer.put(update(5))
     buffer.reset()
@@ -54,7 +54,7 @@ describe('LatestBuffer', () => {
     expect(buffer.take()).to.equal('4')
   })
 
-  it('hands out what changed to and fro before it was taken', () => {
+  it('LatestBuffer yields a value that changed and changed back before it was read', () => {
     const buffer = new LatestBuffer(
       (value: number) => value,
       (a, b) => a === b
@@ -63,7 +63,7 @@ describe('LatestBuffer', () => {
     expect(buffer.take()).to.equal(1)
   })
 
-  it('makes what is handed out only then', () => {
+  it('LatestBuffer calls its projection lazily, when a value is read', () => {
     let made = 0
     const buffer = new LatestBuffer(() => ++made)
     for (const value of [1, 2, 3]) buffer.put(update(value))
@@ -71,7 +71,7 @@ describe('LatestBuffer', () => {
     expect(buffer.take()).to.equal(1)
   })
 
-  it('hands out what is undefined', () => {
+  it('LatestBuffer can hold undefined as a value', () => {
     const buffer = new LatestBuffer((value: undefined) => value)
     buffer.put({ version: undefined, value: undefined })
     expect(buffer.waiting).to.equal(true)
@@ -88,7 +88,7 @@ function osdMaps(full: readonly number[], incremental: readonly number[]): Updat
   return { version: BigInt(epoch), value: { epoch, maps: mapsOf(full), incrementals: mapsOf(incremental) } }
 }
 
-/** `full|incremental` epochs, to the newest. */
+/** Formats an update as `full epochs|incremental epochs to latest epoch`. */
 const shown = ({ epoch, maps, incrementals }: EncodedOSDMaps): string =>
   `${[...maps.keys()].join()}|${[...incrementals.keys()].join()} to ${epoch}`
 
@@ -100,7 +100,7 @@ describe('OSDMapBuffer', () => {
     return update === undefined ? undefined : shown(update)
   }
 
-  it('hands out a full map, then each increment once', () => {
+  it('OSDMapBuffer yields a full map, then each incremental once', () => {
     const buffer = new OSDMapBuffer(0)
     expect(buffer.waiting).to.equal(false)
     expect(put(buffer, [5], [])).to.equal(true)
@@ -112,7 +112,7 @@ describe('OSDMapBuffer', () => {
     expect(taken(buffer)).to.equal(undefined)
   })
 
-  it('collects what comes while nobody takes', () => {
+  it('OSDMapBuffer merges unread maps into one update, in epoch order', () => {
     const buffer = new OSDMapBuffer(0)
     put(buffer, [5], [])
     put(buffer, [], [7, 6])
@@ -120,7 +120,7 @@ describe('OSDMapBuffer', () => {
     expect(taken(buffer)).to.equal('5|6,7,8 to 8')
   })
 
-  it('takes the bytes as they came', () => {
+  it('OSDMapBuffer passes the encoded maps through unchanged', () => {
     const buffer = new OSDMapBuffer(0)
     put(buffer, [5], [6])
     expect(buffer.take()).to.deep.equal({
@@ -130,26 +130,26 @@ describe('OSDMapBuffer', () => {
     })
   })
 
-  it('begins with increments where the first epoch is known', () => {
+  it('OSDMapBuffer with a start epoch accepts incrementals without a full map', () => {
     const buffer = new OSDMapBuffer(6)
     expect(put(buffer, [], [6, 7])).to.equal(true)
     expect(taken(buffer)).to.equal('|6,7 to 7')
   })
 
-  it('begins with a full map where the first epoch is forgotten', () => {
+  it('OSDMapBuffer with a start epoch accepts a later full map if that epoch was trimmed', () => {
     const buffer = new OSDMapBuffer(6)
     expect(put(buffer, [9], [10])).to.equal(true)
     expect(taken(buffer)).to.equal('9|10 to 10')
   })
 
-  it('takes a full map for all before it', () => {
+  it('OSDMapBuffer discards earlier maps when a newer full map arrives', () => {
     const buffer = new OSDMapBuffer(0)
     put(buffer, [5], [6, 7])
     expect(put(buffer, [9], [8, 9, 10])).to.equal(true)
     expect(taken(buffer)).to.equal('9|10 to 10')
   })
 
-  it('passes over full maps of what it has, and keeps the newest of several', () => {
+  it('OSDMapBuffer keeps the newest of several full maps, and ignores those that it already has', () => {
     const buffer = new OSDMapBuffer(0)
     put(buffer, [3, 5, 4], [])
     expect(taken(buffer)).to.equal('5| to 5')
@@ -157,7 +157,7 @@ describe('OSDMapBuffer', () => {
     expect(taken(buffer)).to.equal(undefined)
   })
 
-  it('asks for everything when an epoch is missing, and goes on with the next full map', () => {
+  it('OSDMapBuffer reports a gap when an epoch is missing, and resumes with the next full map', () => {
     const buffer = new OSDMapBuffer(0)
     put(buffer, [5], [])
     expect(put(buffer, [], [7])).to.equal(false)
@@ -168,11 +168,11 @@ describe('OSDMapBuffer', () => {
     expect(taken(buffer)).to.equal('9|10 to 10')
   })
 
-  it('asks for everything when increments come first', () => {
+  it('OSDMapBuffer reports a gap when an incremental arrives before any full map', () => {
     expect(put(new OSDMapBuffer(0), [], [7])).to.equal(false)
   })
 
-  it('asks for everything rather than let more than a thousand increments wait', () => {
+  it('OSDMapBuffer requires a full map instead of buffering more than 1000 incrementals', () => {
     const buffer = new OSDMapBuffer(1)
     for (let epoch = 1; epoch <= 1000; epoch++) expect(put(buffer, [], [epoch])).to.equal(true)
     expect(put(buffer, [], [1001])).to.equal(false)
@@ -181,7 +181,7 @@ describe('OSDMapBuffer', () => {
     expect(taken(buffer)).to.equal('1001| to 1001')
   })
 
-  it('counts what waits, not what was taken', () => {
+  it('OSDMapBuffer counts only unread incrementals towards its limit', () => {
     const buffer = new OSDMapBuffer(1)
     for (let epoch = 1; epoch <= 3000; epoch++) {
       expect(put(buffer, [], [epoch]), `epoch ${epoch}`).to.equal(true)
@@ -189,7 +189,7 @@ describe('OSDMapBuffer', () => {
     }
   })
 
-  it('asks for everything rather than let increments of more than 64 MiB wait', () => {
+  it('OSDMapBuffer requires a full map instead of buffering more than 64 MiB of incrementals', () => {
     const buffer = new OSDMapBuffer(1)
     const large = Buffer.alloc(32 * 1024 * 1024)
     const putLarge = (epoch: number): boolean =>
@@ -202,7 +202,7 @@ describe('OSDMapBuffer', () => {
     expect([putLarge(4), putLarge(5)]).to.deep.equal([true, true])
   })
 
-  it('keeps a full map of any size', () => {
+  it('OSDMapBuffer accepts a full map larger than 64 MiB', () => {
     const buffer = new OSDMapBuffer(0)
     const large = Buffer.alloc(65 * 1024 * 1024)
     expect(

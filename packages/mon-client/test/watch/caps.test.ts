@@ -4,7 +4,7 @@ import { rejection } from '../support/canary.js'
 import { NOTHING, SmallWorld } from '../support/small-world.js'
 import type { MonClient } from '@cephwire/mon-client'
 
-describe('a watcher whose client lacks the caps', () => {
+describe('Caps check for watchers', () => {
   let world: SmallWorld
   let client: MonClient
 
@@ -22,7 +22,7 @@ describe('a watcher whose client lacks the caps', () => {
     client = await world.clock.run(world.connect({ name: 'client.x', key }))
   }
 
-  it('ends with an error that names them, since monitors say nothing', async () => {
+  it('a watcher without the caps for its subscription throws EACCES and names the missing caps', async () => {
     await connectWith("allow command 'fsid'")
     const { watch } = client
     const watched = [watch.log(), watch.osdmap(), watch.fsmap(), watch.health(), watch.servicemap(), watch.kv('app/')]
@@ -44,7 +44,7 @@ describe('a watcher whose client lacks the caps', () => {
     ])
   })
 
-  it('waits on where nothing has happened yet', async () => {
+  it('a watcher that has the caps keeps waiting when there are no updates', async () => {
     await connectWith('allow r')
     const log = client.watch.log()
     const next = log.next()

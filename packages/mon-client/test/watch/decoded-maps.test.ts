@@ -9,7 +9,7 @@ import type { EncodedOSDMaps } from '../../src/watch/maps.js'
 import type { Update } from '../../src/watch/watcher.js'
 
 describe('LazyMap', () => {
-  it('decodes when it is asked, once, and throws what is wrong then', () => {
+  it('LazyMap decodes once on first access, and throws a decoding error only then', () => {
     let decoded = 0
     const decode = (r: Reader): { readonly n: number } => {
       decoded++
@@ -28,7 +28,7 @@ type Maps = readonly (readonly [number, Uint8Array])[]
 
 const buffers = (maps: Maps): Map<number, Buffer> => new Map(maps.map(([epoch, bytes]) => [epoch, Buffer.from(bytes)]))
 
-/** What a message brings. */
+/** Builds an osdmap update from encoded full maps and incrementals. */
 function update(full: Maps, incremental: Maps = []): Update<EncodedOSDMaps> {
   const [maps, incrementals] = [buffers(full), buffers(incremental)]
   const epoch = Math.max(...maps.keys(), ...incrementals.keys())
@@ -38,8 +38,8 @@ function update(full: Maps, incremental: Maps = []): Update<EncodedOSDMaps> {
 const full = (epoch: number): readonly [number, Uint8Array] => [epoch, fullOSDMap(epoch)]
 const inc = (epoch: number): readonly [number, Uint8Array] => [epoch, incrementalOSDMap(epoch)]
 
-/** With a bit of its last byte changed, so that its checksum is wrong. */
-function spoilt([epoch, bytes]: readonly [number, Uint8Array]): readonly [number, Uint8Array] {
+/** Flips one bit in the last byte of an encoded map, so that its CRC is wrong. */
+function corrupted([epoch, bytes]: readonly [number, Uint8Array]): readonly [number, Uint8Array] {
   const copy = Uint8Array.from(bytes)
   copy[copy.length - 1]! ^= 1
   return [epoch, copy]
@@ -52,12 +52,12 @@ describe('OSDMapTracker', () => {
     tracker = new OSDMapTracker()
   })
 
-  it('has nothing before a full map', () => {
+  it('OSDMapTracker yields nothing until it has a full map', () => {
     expect(tracker.put(update([], [inc(8)]))).to.equal(false)
     expect([tracker.waiting, tracker.take()]).to.deep.equal([false, undefined])
   })
 
-  it('applies increments in order, and says what they changed since it was last asked', () => {
+  it('OSDMapTracker applies incrementals in order, and yields the diff since the last read', () => {
     expect(tracker.put(update([full(6)], [inc(8), inc(7)]))).to.equal(true)
     expect(tracker.take()).to.include({ epoch: 8, diff: undefined })
     tracker.put(update([], [inc(9)]))
@@ -67,7 +67,7 @@ describe('OSDMapTracker', () => {
     expect(diff).to.deep.include({ from: 8, to: 10, changes: [] })
   })
 
-  it('decodes a map once for all who watch, and applies each increment once', () => {
+  it('100 OSDMapTrackers share one decoded map and one application of each incremental', () => {
     const trackers = Array.from({ length: 100 }, () => new OSDMapTracker())
     const maps = [update([full(6)], [inc(7)]), update([], [inc(8)])].map(brought => {
       for (const tracker of trackers) tracker.put(brought)
@@ -77,16 +77,16 @@ describe('OSDMapTracker', () => {
     expect(maps[0]).not.to.deep.equal(maps[1])
   })
 
-  it('asks for a full map where an increment is damaged, and goes on with that', () => {
+  it('OSDMapTracker requires a full map after a corrupt incremental, and resumes from it', () => {
     tracker.put(update([full(6)]))
-    expect(tracker.put(update([], [spoilt(inc(7))]))).to.equal(false)
+    expect(tracker.put(update([], [corrupted(inc(7))]))).to.equal(false)
     expect(tracker.waiting).to.equal(false)
     expect(tracker.put(update([full(7)]))).to.equal(true)
     tracker.put(update([], [inc(8)]))
     expect(tracker.take()!.map.epoch).to.equal(8)
   })
 
-  it('begins anew with a full map of any epoch, and applies nothing to the one before', () => {
+  it('after a cluster reset, OSDMapTracker rejects incrementals and accepts a full map with a lower epoch', () => {
     tracker.put(update([full(6)]))
     tracker.take()
     tracker.reset()
@@ -98,19 +98,19 @@ describe('OSDMapTracker', () => {
     expect([next.epoch, next.diff!.from, 'reset' in next]).to.deep.equal([5, 4, false])
   })
 
-  it('does not speak of a new beginning to who has seen nothing before it', () => {
+  it('OSDMapTracker does not flag a cluster reset if no map was read before it', () => {
     tracker.put(update([full(6)]))
     tracker.reset()
     tracker.put(update([full(3)]))
     expect(tracker.take()).to.include({ epoch: 3 }).and.not.have.property('reset')
   })
 
-  it('ends with the error of a full map that is wrong', () => {
-    thrown(() => tracker.put(update([spoilt(full(6))])), MapCrcError)
+  it('OSDMapTracker throws for a corrupt or truncated full map', () => {
+    thrown(() => tracker.put(update([corrupted(full(6))])), MapCrcError)
     thrown(() => new OSDMapTracker().put(update([[6, fullOSDMap(6).subarray(0, 40)]])), TruncatedError)
   })
 
-  it('takes no map twice, and none that is older', () => {
+  it('OSDMapTracker ignores duplicate and older maps', () => {
     tracker.put(update([full(6)], [inc(7)]))
     tracker.take()
     tracker.put(update([full(6)], [inc(7)]))

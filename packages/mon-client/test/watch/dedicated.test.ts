@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { FakeClient } from '../support/fake-client.js'
 
 describe('A watcher with a dedicated session', () => {
-  it('repeats its first request every 5 s, without backoff, while the monitor drops it', async () => {
+  it('a log watcher retransmits its first request every 5 s, without backoff, while the monitor drops it', async () => {
     const fake = await FakeClient.open()
     fake.client.watch.log()
     for (let sent = 1; sent <= 4; sent++) {

@@ -12,7 +12,7 @@ import type { TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
 const vector = readFileSync(new URL('../../../maps/test/vectors/fsmap-20.2.4.hex', import.meta.url), 'latin1')
 const [FILESYSTEM] = decode(fsMapCodec, Buffer.from(vector.replace(/^#.*|\s/gm, ''), 'hex')).filesystems.values()
 
-describe('watchers of one client', () => {
+describe('Independent watchers of one client', () => {
   let world: SmallWorld
   let client: MonClient
   let state: TestCluster['state']
@@ -45,7 +45,7 @@ describe('watchers of one client', () => {
     await settle()
   }
 
-  describe('of config-key', () => {
+  describe('config-key watchers', () => {
     const set = (...names: string[]): void => {
       for (const name of names) state.configKey.set(`app/${name}`, Uint8Array.of(1))
     }
@@ -54,7 +54,7 @@ describe('watchers of one client', () => {
 
     beforeEach(() => start())
 
-    it('resume after the version of a closed watcher without losing a key', async () => {
+    it('a kv watcher resumes after the version of a closed watcher without losing a key', async () => {
       set('a')
       const first = client.watch.kv('app/')
       const { version } = await next(first)
@@ -66,7 +66,7 @@ describe('watchers of one client', () => {
       expect(resumed).to.deep.equal(['+b,c,d'])
     })
 
-    it('resume without losing a key while the update of another watcher is in flight', async () => {
+    it("a kv watcher resumes without losing a key while another watcher's update is in flight", async () => {
       set('a')
       const live = collect(client.watch.kv('app/'), keysOf)
       await settle()
@@ -79,7 +79,7 @@ describe('watchers of one client', () => {
       expect({ live, resumed }).to.deep.equal({ live: ['=a', '+b', '+c'], resumed: ['+b,c'] })
     })
 
-    it('keep getting increments when another watcher of the prefix needs all keys', async () => {
+    it('a kv watcher keeps getting incrementals when another watcher of the same prefix needs all keys', async () => {
       set('a')
       const first = collect(client.watch.kv('app/'), keysOf)
       await settle()
@@ -91,7 +91,7 @@ describe('watchers of one client', () => {
       expect({ first, second }).to.deep.equal({ first: ['=a', '+b'], second: ['=a,b'] })
     })
 
-    it('get the keys of their own prefix when prefixes overlap', async () => {
+    it('kv watchers with overlapping prefixes each get only their own keys', async () => {
       set('a')
       const seen = ['app/', 'app/a'].map(prefix => collect(client.watch.kv(prefix), keysOf))
       await settle()
@@ -104,14 +104,14 @@ describe('watchers of one client', () => {
     })
   })
 
-  describe('of the log', () => {
+  describe('log watchers', () => {
     const write = (msg: string, prio: ClogType = ClogType.Info): void => state.log.append({ msg, prio })
     const messages = (...args: Parameters<MonClient['watch']['log']>): string[] =>
       collect(client.watch.log(...args), ({ msg }) => msg)
 
     beforeEach(() => start())
 
-    it('get the lines of an outage although they have had no line before', async () => {
+    it('a log watcher gets the entries written during an outage, even if it had received none before', async () => {
       write('before')
       const errors = messages('error')
       await settle()
@@ -123,7 +123,7 @@ describe('watchers of one client', () => {
       expect(errors).to.deep.equal(['one', 'two'])
     })
 
-    it('get a line that the client logs right after the call, and none from before', async () => {
+    it('a log watcher gets entries that the client logs right after the call, and no earlier ones', async () => {
       write('before')
       const lines = messages()
       await world.clock.run(Promise.all([client.log('one'), client.log('two')]))
@@ -131,7 +131,7 @@ describe('watchers of one client', () => {
       expect(lines).to.deep.equal(['one', 'two'])
     })
 
-    it('get all lines from their start while a push for another level is in flight', async () => {
+    it('a log watcher gets all entries from its start version while an update for another level is in flight', async () => {
       const warnings = messages('warn')
       await settle()
       const start = state.log.version + 1
@@ -142,7 +142,7 @@ describe('watchers of one client', () => {
       expect({ warnings, all }).to.deep.equal({ warnings: ['warning'], all: ['info', 'warning'] })
     })
 
-    it('do not get the old lines that another watcher has asked for', async () => {
+    it('a log watcher does not get the old entries that another watcher has requested', async () => {
       const start = state.log.version + 1
       write('old error', ClogType.Error)
       write('old')
@@ -153,7 +153,7 @@ describe('watchers of one client', () => {
       expect({ errors, all }).to.deep.equal({ errors: [], all: ['old error', 'old'] })
     })
 
-    it('get no line twice when another watcher starts earlier', async () => {
+    it('a log watcher gets no duplicates when another watcher starts at an earlier version', async () => {
       const start = state.log.version + 1
       const first = messages()
       await settle()
@@ -166,7 +166,7 @@ describe('watchers of one client', () => {
       expect(first).to.deep.equal(['one', 'two'])
     })
 
-    it('report lines that the monitors have trimmed, whatever their level and channel', async () => {
+    it('a log watcher reports entries that the monitors have trimmed, regardless of its level and channel', async () => {
       const entries = collect(client.watch.log('error', { channel: 'audit' }), ({ msg, lost }) => ({ msg, lost }))
       await settle()
       const from = state.log.version + 1
@@ -177,7 +177,7 @@ describe('watchers of one client', () => {
       expect(entries).to.deep.equal([{ msg: `skipped log messages from ${from} to ${to}`, lost: to - from }])
     })
 
-    it('end after one entry of their level with onetime', async () => {
+    it('a onetime log watcher ends after one entry of its level and closes its session', async () => {
       const errors = messages('error', { onetime: true })
       await settle()
       write('info')
@@ -188,7 +188,7 @@ describe('watchers of one client', () => {
     })
   })
 
-  describe('of mdsmaps', () => {
+  describe('mdsmap watchers', () => {
     /** Creates or changes a file system in a new epoch. */
     const change = (fscid: number): void => {
       const mdsMap = { ...FILESYSTEM!.mdsMap, fsName: `fs${fscid}`, epoch: state.fsmap.epoch + 1 }
@@ -206,7 +206,7 @@ describe('watchers of one client', () => {
       await import('../../src/watch/decoded-maps.js')
     })
 
-    it('do not get the file system of a closed watcher', async () => {
+    it('an mdsmap watcher does not get the file system of a closed watcher', async () => {
       const first = client.watch.mdsmap({ fscid: 2 })
       await next(first)
       await first.return!()
@@ -217,7 +217,7 @@ describe('watchers of one client', () => {
       expect(second).to.deep.equal(['fs1'])
     })
 
-    it('watch several file systems at the same time', async () => {
+    it('mdsmap watchers can watch different file systems concurrently', async () => {
       const seen = [names(1), names(2)]
       await settle()
       change(1)
@@ -225,7 +225,7 @@ describe('watchers of one client', () => {
       expect(seen).to.deep.equal([['fs1', 'fs1'], ['fs2']])
     })
 
-    it('follow the default file system to one with a lower epoch', async () => {
+    it('an mdsmap watcher follows the default file system to one with a lower epoch, with reset: true', async () => {
       state.fsmap.update({ legacyClientFscid: 2 })
       const seen = names()
       await settle()
@@ -235,7 +235,7 @@ describe('watchers of one client', () => {
     })
   })
 
-  describe('of shared subscriptions', () => {
+  describe('watchers on shared subscriptions', () => {
     const epochsOf = ({
       maps,
       incrementals
@@ -248,7 +248,7 @@ describe('watchers of one client', () => {
         ...Array.from(incrementals.keys(), epoch => `+${epoch}`)
       ].join()
 
-    it('get the config again after a watcher has closed, without the option monConfig', async () => {
+    it('each new config watcher gets the config after the previous one has closed, with no_mon_config', async () => {
       await start({ config: { no_config_file: 'true', no_mon_config: 'true' } })
       for (const onetime of [true, true, false, false]) {
         const watched = client.watch.config({ onetime })
@@ -259,7 +259,7 @@ describe('watchers of one client', () => {
       }
     })
 
-    it('get the newest map, not one that is in flight for a closed watcher', async () => {
+    it('a new watcher gets the latest map, not a stale one in flight for a closed watcher', async () => {
       await start()
       const first = client.watch.raw('fsmap')
       await next(first)
@@ -269,7 +269,7 @@ describe('watchers of one client', () => {
       expect((await next(client.watch.raw('fsmap', { onetime: true }))).version).to.equal(BigInt(state.fsmap.epoch))
     })
 
-    it('get the newest map while another watcher waits for a later epoch', async () => {
+    it('a new watcher gets the latest map while another watcher waits for a future epoch', async () => {
       await start()
       client.watch.raw('fsmap', { start: 100 })
       await next(client.watch.raw('fsmap', { onetime: true }))
@@ -279,7 +279,7 @@ describe('watchers of one client', () => {
       expect((await next(client.watch.raw('fsmap', { onetime: true }))).version).to.equal(BigInt(state.fsmap.epoch))
     })
 
-    it('find an osdmap that the monitor has sent for a closed watcher', async () => {
+    it('waitForMap() resolves for an osdmap that the monitor had already sent for a closed watcher', async () => {
       await start()
       const first = client.watch.osdmap()
       await next(first)
@@ -290,7 +290,7 @@ describe('watchers of one client', () => {
       await world.clock.run(client.waitForMap('osdmap', state.osdmap.epoch, { timeout: 1000 }))
     })
 
-    it('get each osdmap epoch of an outage in which another watcher opens', async () => {
+    it('an osdmap watcher gets every epoch of an outage during which another watcher was opened', async () => {
       await start()
       const first = client.watch.osdmap()
       const { epoch } = await next(first)
@@ -302,7 +302,7 @@ describe('watchers of one client', () => {
       expect(epochsOf(await next(first))).to.equal(`+${epoch + 1},+${epoch + 2}`)
     })
 
-    it('get a full osdmap first as a raw watcher, while increments are in flight for another', async () => {
+    it('a raw osdmap watcher starts with a full map while incrementals are in flight for another watcher', async () => {
       await start()
       await next(client.watch.osdmap())
       state.osdmap.bump()
@@ -310,7 +310,7 @@ describe('watchers of one client', () => {
       expect(epochsOf({ maps, incrementals: incrementalMaps })).to.equal(`=${state.osdmap.epoch}`)
     })
 
-    it('open no other connection', async () => {
+    it('map, config and health watchers open no additional connection', async () => {
       await start()
       const { watch } = client
       for (const each of ['monmap', 'osdmap', 'mgrmap', 'fsmap', 'servicemap', 'config', 'health'] as const)
@@ -320,14 +320,14 @@ describe('watchers of one client', () => {
     })
   })
 
-  describe('with a session of their own', () => {
+  describe('watchers with a dedicated session', () => {
     const sessions = (): unknown[] =>
       world.cluster.monitors.flatMap(({ name, sessions }) =>
         sessions.map(({ protocol, conMode }) => `${name} ${protocol} ${conMode}`)
       )
 
     for (const msMode of ['prefer-secure', 'crc', 'legacy'] as const) {
-      it(`use the monitor, protocol and mode of the main session (${msMode})`, async () => {
+      it(`dedicated watcher sessions use the monitor, protocol and connection mode of the main session with msMode ${msMode}`, async () => {
         await start({ msMode })
         client.watch.log()
         client.watch.kv('app/')
@@ -339,7 +339,7 @@ describe('watchers of one client', () => {
       })
     }
 
-    it('get their lines without cephx', async () => {
+    it('a log watcher gets its entries across an outage in a cluster without cephx', async () => {
       await start({ config: { no_config_file: 'true', auth_client_required: 'none' } }, { auth: 'none' })
       const lines = collect(client.watch.log(), ({ msg }) => msg)
       await settle()
@@ -347,7 +347,7 @@ describe('watchers of one client', () => {
       expect(lines).to.deep.equal(['one'])
     })
 
-    it('close that session when they end', async () => {
+    it('a dedicated session is closed when its watcher is returned or aborted', async () => {
       await start()
       const stop = new AbortController()
       const returned = client.watch.kv('app/')
@@ -359,7 +359,7 @@ describe('watchers of one client', () => {
       expect(world.network.connections).to.have.lengthOf(1)
     })
 
-    it('throw when the monitor no longer accepts the key', async () => {
+    it('a log watcher throws AuthMethodRejectedError when the monitor no longer accepts the key', async () => {
       await start()
       const { keyText: key } = world.cluster.addEntity('client.x', { caps: { mon: 'allow r' } })
       await world.clock.run(client.close())

@@ -13,7 +13,7 @@ const mon = { name: 'a', publicAddrs: [], priority: 0, weight: 0, crushLoc: new 
 const print = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
 
 describe('JSON.stringify of an update', () => {
-  it('has the map as Ceph prints it, and not its bytes too', () => {
+  it("JSON.stringify() of a map update has the map in Ceph's format, without the encoded bytes", () => {
     const bytes = Buffer.from(encode(monMapCodec, createMonMap({ fsid, epoch: 3, mons: [mon] })))
     const update = monMapFeed.read(received(encodeMessage(monMap, { monmapBl: bytes })), 'monmap')!.value
     for (const each of [update, new LazyMap({ epoch: 3, bytes }, monMapCodec)]) {
@@ -23,7 +23,7 @@ describe('JSON.stringify of an update', () => {
     }
   })
 
-  it('has the pools of an osdmap, and what has changed', () => {
+  it('JSON.stringify() of an osdmap update has the pools and the diff', () => {
     const tracker = new OSDMapTracker()
     const take = (epoch: number, names: readonly string[]): unknown => {
       const pools = new Map(names.map((_, i) => [BigInt(i), createPgPool()]))
@@ -44,7 +44,7 @@ describe('JSON.stringify of an update', () => {
     expect(second).to.have.deep.nested.property('diff.changes', [{ kind: 'pool_created', pool: 1, name: 'b' }])
   })
 
-  it('has the entries of the config-key store, in hexadecimal', () => {
+  it('JSON.stringify() of a kv update has the values in hex', () => {
     const data = new Map([['app/a', Buffer.from('x')]])
     const message = received(encodeMessage(kvData, { prefix: 'app/', version: 2n ** 60n, incremental: false, data }))
     const buffer = new KVBuffer(0)

@@ -13,7 +13,7 @@ describe('kvFeed', () => {
     encodeMessage(kvData, { prefix: 'app/', version: 7n, incremental: true, data: dataOf({ 'app/a': 'x' }) })
   )
 
-  it('reads the entries under its prefix', () => {
+  it('kvFeed decodes the entries of an MKVData for its prefix', () => {
     const update = kvFeed.read(message, 'kv:app/')!
     expect(update.version).to.equal(7n)
     const { version, incremental, data } = update.value
@@ -25,7 +25,7 @@ describe('kvFeed', () => {
     expect(Buffer.from(data.get('app/a')!).toString()).to.equal('x')
   })
 
-  it('leaves those of another prefix alone', () => {
+  it('kvFeed ignores an MKVData for another prefix', () => {
     expect(kvFeed.read(message, 'kv:app')).to.equal(undefined)
     expect(kvFeed.read(message, 'kv:')).to.equal(undefined)
   })
@@ -52,7 +52,7 @@ describe('KVBuffer', () => {
     return { ...update, data: Object.fromEntries(data) as Data }
   }
 
-  it('begins with everything again when the cluster begins anew', () => {
+  it('KVBuffer requires all keys again after a cluster reset', () => {
     const buffer = new KVBuffer(0)
     put(buffer, false, { a: '1' })
     buffer.reset()
@@ -62,7 +62,7 @@ describe('KVBuffer', () => {
     expect(taken(buffer)).to.deep.equal({ version: 3n, incremental: false, data: { b: '3' } })
   })
 
-  it('hands out everything, then what changed', () => {
+  it('KVBuffer yields all keys first, then the changes', () => {
     const buffer = new KVBuffer(0)
     put(buffer, false, { a: '1' })
     expect(taken(buffer)).to.deep.equal({ version: 1n, incremental: false, data: { a: '1' } })
@@ -71,7 +71,7 @@ describe('KVBuffer', () => {
     expect(buffer.take()).to.equal(undefined)
   })
 
-  it('merges changes into everything: what is gone is not there', () => {
+  it('KVBuffer merges incrementals into an unread snapshot and drops removed keys', () => {
     const buffer = new KVBuffer(0)
     put(buffer, false, { a: '1', b: '1' })
     put(buffer, true, { a: undefined, c: '2' })
@@ -79,7 +79,7 @@ describe('KVBuffer', () => {
     expect(taken(buffer)).to.deep.equal({ version: 3n, incremental: false, data: { b: '3', c: '2' } })
   })
 
-  it('merges changes: the last of each key, also that it is gone', () => {
+  it("KVBuffer merges unread incrementals, keeping each key's last value or removal", () => {
     const buffer = new KVBuffer(0)
     put(buffer, false, { a: '1' })
     buffer.take()
@@ -89,7 +89,7 @@ describe('KVBuffer', () => {
     expect(taken(buffer)).to.deep.equal({ version: 4n, incremental: true, data: { a: 'gone', b: '4', c: 'gone' } })
   })
 
-  it('takes everything for what came before it', () => {
+  it('KVBuffer replaces unread updates with a new snapshot', () => {
     const buffer = new KVBuffer(0)
     put(buffer, false, { a: '1' })
     put(buffer, true, { b: '2' })
@@ -97,7 +97,7 @@ describe('KVBuffer', () => {
     expect(taken(buffer)).to.deep.equal({ version: 3n, incremental: false, data: { c: '3' } })
   })
 
-  it('asks for everything when an increment comes first', () => {
+  it('KVBuffer reports a gap when an incremental arrives before any snapshot', () => {
     const buffer = new KVBuffer(0)
     expect(put(buffer, true, { a: '1' })).to.equal(false)
     expect(buffer.waiting).to.equal(false)
@@ -106,13 +106,13 @@ describe('KVBuffer', () => {
     expect(taken(buffer)).to.deep.equal({ version: 3n, incremental: false, data: { a: '1', b: '3' } })
   })
 
-  it('begins with increments where the first version is known', () => {
+  it('KVBuffer with a start version accepts incrementals without a snapshot', () => {
     const buffer = new KVBuffer(1)
     expect(put(buffer, true, { a: '1' })).to.equal(true)
     expect(taken(buffer)).to.deep.equal({ version: 1n, incremental: true, data: { a: '1' } })
   })
 
-  it('passes over increments that say nothing, and counts them where others wait', () => {
+  it('KVBuffer skips an empty incremental, but applies its version to an unread update', () => {
     const buffer = new KVBuffer(0)
     put(buffer, false, {})
     expect(taken(buffer)).to.deep.equal({ version: 1n, incremental: false, data: {} })

@@ -11,7 +11,7 @@ function entry(msg: string, prio: number = ClogType.Info, channel = 'cluster'): 
 }
 
 describe('logFeed', () => {
-  it('reads the entries of a message, and its version', () => {
+  it('logFeed decodes the entries and the version of an MLog', () => {
     const entries = [entry('one'), entry('two', ClogType.Warn, 'audit')]
     const message = received(encodeMessage(log, { version: 7n, fsid: FSID, entries }))
     expect(logFeed.read(message, 'log-info')).to.deep.equal({ version: 7n, value: entries })
@@ -29,7 +29,7 @@ describe('LogBuffer', () => {
     return seen
   }
 
-  it('keeps entries from its level on, in order', () => {
+  it('LogBuffer keeps the entries at or above its level, in order', () => {
     const all = Object.values(ClogType).map(prio => entry(String(prio), prio))
     for (const [level, seen] of [
       ['debug', '01234'],
@@ -48,26 +48,26 @@ describe('LogBuffer', () => {
     }
   })
 
-  it('keeps those of its channel alone', () => {
+  it('LogBuffer keeps only the entries of its channel', () => {
     const buffer = bufferOf({ channel: 'audit' })
     put(buffer, entry('a'), entry('b', ClogType.Info, 'audit'), entry('c', ClogType.Debug, 'audit'))
     expect(taken(buffer)).to.deep.equal(['b 0'])
   })
 
-  it('has nothing waiting when nothing is left of what came', () => {
+  it('LogBuffer stays empty when all entries are filtered out', () => {
     const buffer = bufferOf({ level: 'error' })
     expect(put(buffer, entry('a'))).to.equal(true)
     expect(buffer.waiting).to.equal(false)
     expect(buffer.take()).to.equal(undefined)
   })
 
-  it('hands out an entry as it came, and what was lost before it', () => {
+  it('LogBuffer yields an entry unchanged, with lost: 0', () => {
     const buffer = bufferOf()
     put(buffer, entry('a'))
     expect(buffer.take()).to.deep.equal({ ...entry('a'), lost: 0 })
   })
 
-  it('drops the oldest past its bound and counts them, once', () => {
+  it('LogBuffer drops the oldest entries when full, and reports their count once', () => {
     const buffer = bufferOf()
     put(buffer, entry('a'), entry('b'))
     put(buffer, entry('c'), entry('d'), entry('e'))
@@ -77,13 +77,13 @@ describe('LogBuffer', () => {
     expect(taken(buffer)).to.deep.equal(['g 0'])
   })
 
-  it('counts none of another level or channel as lost', () => {
+  it('LogBuffer does not count filtered entries as lost', () => {
     const buffer = bufferOf({ level: 'warn' })
     put(buffer, ...Array.from({ length: 10 }, () => entry('x')), entry('a', ClogType.Error))
     expect(taken(buffer)).to.deep.equal(['a 0'])
   })
 
-  it('refuses a level that there is not', () => {
+  it('LogBuffer throws a TypeError for an unknown level', () => {
     for (const level of ['fatal', 'toString', '']) {
       expect(() => bufferOf({ level: level as LogLevel })).to.throw(TypeError, 'debug, info, sec, warn, error')
     }

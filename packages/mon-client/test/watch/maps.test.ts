@@ -20,10 +20,10 @@ import type { OutgoingMessage } from '@cephwire/messenger'
 const versioned = Uint8Array.of(9, 1, 4, 0, 0, 0, 4, 3, 2, 1)
 const bytes = Uint8Array.of(1, 2, 3)
 
-describe('the feeds of maps', () => {
+describe('Map feeds', () => {
   const message = (outgoing: OutgoingMessage): ReturnType<typeof received> => received(outgoing)
 
-  it('read a monmap, with its bytes', () => {
+  it('monMapFeed yields the decoded monmap and its bytes', () => {
     const monmap = monmapOf({ a: 1, b: 2 }, 9)
     const { version, value } = feeds.monMapFeed.read(monMapMessage(monmap), 'monmap')!
     expect(version).to.equal(9n)
@@ -32,7 +32,7 @@ describe('the feeds of maps', () => {
     expect(value.bytes).to.deep.equal(encode(monMapCodec, monmap))
   })
 
-  it('read maps whose epoch stands beside them', () => {
+  it('the fsmap and mdsmap feeds read the epoch from the message', () => {
     const epoch = 7
     for (const [feed, outgoing] of [
       [feeds.fsMapFeed, encodeMessage(fsMap, { epoch, fsmap: bytes })],
@@ -44,7 +44,7 @@ describe('the feeds of maps', () => {
     }
   })
 
-  it('read maps whose epoch is the first of their fields', () => {
+  it('the mgrmap and servicemap feeds read the epoch from the first field of the encoded map', () => {
     for (const [feed, outgoing] of [
       [feeds.mgrMapFeed, encodeMessage(mgrMap, { map: versioned })],
       [feeds.serviceMapFeed, encodeMessage(serviceMap, { serviceMap: versioned })]
@@ -57,14 +57,14 @@ describe('the feeds of maps', () => {
     }
   })
 
-  it('refuse a map that ends before its epoch, at each byte', () => {
+  it('mgrMapFeed throws CodecError for a map that is truncated before the end of its epoch', () => {
     for (let length = 0; length < versioned.length; length++) {
       const cut = message(encodeMessage(mgrMap, { map: versioned.subarray(0, length) }))
       expect(() => feeds.mgrMapFeed.read(cut, 'mgrmap'), `${length} bytes`).to.throw(CodecError)
     }
   })
 
-  describe('for osdmaps', () => {
+  describe('osdMapFeed', () => {
     const read = (full: readonly number[], incremental: readonly number[]): unknown => {
       const mapsOf = (epochs: readonly number[]): Map<number, Uint8Array> =>
         new Map(epochs.map(epoch => [epoch, Uint8Array.of(epoch)]))
@@ -78,7 +78,7 @@ describe('the feeds of maps', () => {
       return feeds.osdMapFeed.read(message(outgoing), 'osdmap')
     }
 
-    it('tell the newest epoch of a message, full or incremental', () => {
+    it('osdMapFeed uses the highest epoch of a message, full or incremental, as the version', () => {
       expect(read([3], [5, 4])).to.deep.equal({
         version: 5n,
         newest: 99n,
@@ -94,11 +94,11 @@ describe('the feeds of maps', () => {
       expect(read([6], [5])).to.have.property('version', 6n)
     })
 
-    it('pass over a message without a map', () => {
+    it('osdMapFeed ignores an MOSDMap without maps', () => {
       expect(read([], [])).to.equal(undefined)
     })
 
-    it('go back one epoch further when the newest is to come again', () => {
+    it('osdMapFeed subscribes from one epoch earlier when the last received epoch has to be resent', () => {
       const restart = feeds.osdMapFeed.restart!
       expect(restart(7n, 7n)).to.equal(6n)
       expect(restart(7n, 8n)).to.equal(7n)
@@ -108,7 +108,7 @@ describe('the feeds of maps', () => {
     })
   })
 
-  it('read options, which have no version', () => {
+  it('configFeed decodes the options, without a version', () => {
     const options = new Map([['debug_ms', '1/5']])
     expect(feeds.configFeed.read(message(encodeMessage(config, { config: options })), 'config')).to.deep.equal({
       version: undefined,
@@ -116,7 +116,7 @@ describe('the feeds of maps', () => {
     })
   })
 
-  it('read health and the state of the monitor, which have no version', () => {
+  it('mgrDigestFeed decodes the health and the monitor status, without a version', () => {
     const healthJson = '{"status":"HEALTH_OK","checks":{},"mutes":[]}'
     const digest = { monStatusJson: Buffer.from('{"name":"a"}'), healthJson: Buffer.from(healthJson) }
     expect(feeds.mgrDigestFeed.read(message(encodeMessage(mgrDigest, digest)), 'mgrdigest')).to.deep.equal({
@@ -129,14 +129,14 @@ describe('the feeds of maps', () => {
     })
   })
 
-  it('refuse a digest that is not JSON', () => {
+  it('mgrDigestFeed throws SyntaxError for a digest that is not JSON', () => {
     const digest = { monStatusJson: Buffer.from('{}'), healthJson: Buffer.from('HEALTH_OK') }
     expect(() => feeds.mgrDigestFeed.read(message(encodeMessage(mgrDigest, digest)), 'mgrdigest')).to.throw(SyntaxError)
   })
 
-  it('say everything but those of osdmaps', () => {
-    const whole = Object.entries(feeds).filter(([, feed]) => 'whole' in feed && feed.whole)
-    expect(whole.map(([name]) => name).sort()).to.deep.equal([
+  it('every map feed except osdMapFeed delivers complete snapshots', () => {
+    const snapshots = Object.entries(feeds).filter(([, feed]) => 'isSnapshot' in feed && feed.isSnapshot)
+    expect(snapshots.map(([name]) => name).sort()).to.deep.equal([
       'configFeed',
       'fsMapFeed',
       'fsMapUserFeed',

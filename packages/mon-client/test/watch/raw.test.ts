@@ -9,7 +9,7 @@ import { FSID, received } from '../support/monmaps.js'
 import type { Update } from '../../src/watch/watcher.js'
 
 describe('feedFor()', () => {
-  it('knows what monitors send by the name of the subscription', () => {
+  it('feedFor() returns the feed for each known subscription name', () => {
     expect(feedFor('monmap', undefined)).to.equal(maps.monMapFeed)
     expect(feedFor('osdmap', undefined)).to.equal(maps.osdMapFeed)
     expect(feedFor('fsmap', undefined)).to.equal(maps.fsMapFeed)
@@ -26,7 +26,7 @@ describe('feedFor()', () => {
     }
   })
 
-  it('takes a type for what it does not know, and asks for it', () => {
+  it('feedFor() requires a message type for an unknown subscription name', () => {
     const feed = feedFor('NVMeofGw', 0x6f)
     expect(feed.type).to.equal(0x6f)
     expect(feed.read(received({ type: 0x6f, front: new Uint8Array(1) }), 'NVMeofGw')).to.deep.equal({
@@ -47,7 +47,7 @@ describe('RawBuffer', () => {
     message: received({ type: 41, tid: BigInt(version), front: new Uint8Array(0) })
   })
 
-  it('hands out messages in order, as they came', () => {
+  it('RawBuffer yields the received messages unchanged and in order', () => {
     const buffer = new RawBuffer()
     const message = received(
       encodeMessage(osdMap, {
@@ -67,7 +67,7 @@ describe('RawBuffer', () => {
     expect(buffer.take()).to.equal(undefined)
   })
 
-  it('drops the oldest past a thousand and counts them, once', () => {
+  it('RawBuffer drops the oldest messages beyond 1000, and reports their count once', () => {
     const buffer = new RawBuffer()
     for (let version = 1; version <= 1007; version++) expect(buffer.put(update(version))).to.equal(true)
     const seen: (readonly [bigint | undefined, number])[] = []
@@ -78,7 +78,7 @@ describe('RawBuffer', () => {
     expect(seen.at(-1)).to.deep.equal([1007n, 0])
   })
 
-  it('has nothing to hand out of what came without a message', () => {
+  it('RawBuffer ignores an update that has no message', () => {
     const buffer = new RawBuffer()
     expect(buffer.put({ version: 1n, value: 'decoded' })).to.equal(true)
     expect(buffer.waiting).to.equal(false)

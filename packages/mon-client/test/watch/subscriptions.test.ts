@@ -14,23 +14,25 @@ import type { Feed, Update, WatchBuffer, Watcher, WatchOptions } from '../../src
 const END = { value: undefined, done: true }
 const TYPE = 50
 
-/** A message of a map: its version. */
+/** Returns a fake map message whose only content is its version. */
 const map = (version: number, type = TYPE): Message => received({ type, front: Uint8Array.of(version) })
 const feedOf = (init: Partial<Feed<number>> = {}): Feed<number> => ({
   type: TYPE,
-  whole: true,
+  isSnapshot: true,
   read: ({ front }) => ({ version: BigInt(front[0]!), value: front[0]! }),
   ...init
 })
 
-/** Keeps everything; broken by a gap unless a multiple of ten, a full map, comes. */
+/**
+ * A buffer that keeps every value and reports gaps. Multiples of ten stand for full maps, which need no predecessor.
+ */
 class GapBuffer implements WatchBuffer<number, number> {
   readonly #waiting: number[] = []
   #have: number | undefined
 
   put({ value }: Update<number>): boolean {
-    const whole = value % 10 === 0
-    if (!whole && value !== (this.#have ?? NaN) + 1) {
+    const isSnapshot = value % 10 === 0
+    if (!isSnapshot && value !== (this.#have ?? NaN) + 1) {
       this.#have = undefined
       return false
     }
@@ -65,7 +67,7 @@ describe('Subscriptions', () => {
   const newest = (name: string, options?: WatchOptions, feed = feedOf()): Watcher<number, number> =>
     session.passBarriers(subscriptions.open(name, feed, new LatestBuffer<number, number>(value => value), options))
   const every = (name: string, options?: WatchOptions): Watcher<number, number> =>
-    session.passBarriers(subscriptions.open(name, feedOf({ whole: false }), new GapBuffer(), options))
+    session.passBarriers(subscriptions.open(name, feedOf({ isSnapshot: false }), new GapBuffer(), options))
   const handle = (...versions: readonly number[]): void => {
     for (const version of versions) expect(subscriptions.handle(map(version))).to.equal(true)
   }
@@ -74,7 +76,7 @@ describe('Subscriptions', () => {
     return next.done === true ? undefined : next.value
   }
 
-  it('subscribes when somebody watches, from the newest on unless told otherwise', () => {
+  it('opening a watcher subscribes from the latest version, or from its start option', () => {
     newest('fsmap')
     newest('osdmap', { start: 7 })
     newest('servicemap', { start: 8n, onetime: true })
@@ -82,13 +84,13 @@ describe('Subscriptions', () => {
     expect(subscriptions.names).to.deep.equal(['fsmap', 'osdmap', 'servicemap'])
   })
 
-  it('subscribes once for two who want the same', () => {
+  it('two watchers with the same start share one subscription', () => {
     newest('fsmap')
     newest('fsmap')
     expect(session.sent).to.deep.equal(['fsmap 0'])
   })
 
-  it('feeds all who watch, and nobody with what nobody watches', async () => {
+  it('an update reaches all watchers of its subscription, and a message without a watcher is not consumed', async () => {
     const [one, two] = [newest('fsmap'), newest('fsmap')]
     handle(5)
     expect([await value(one), await value(two)]).to.deep.equal([5, 5])
@@ -97,7 +99,7 @@ describe('Subscriptions', () => {
     expect(subscriptions.have('osdmap')).to.equal(undefined)
   })
 
-  it('goes on behind the newest with the next session', () => {
+  it('a new session resubscribes from the version after the last one received', () => {
     newest('fsmap')
     newest('osdmap', { start: 9, onetime: true })
     handle(5)
@@ -107,7 +109,7 @@ describe('Subscriptions', () => {
     expect(session.sent).to.deep.equal(['fsmap 6', 'osdmap 9 once'])
   })
 
-  it('asks for what has no version from the beginning or behind it, as monitors count for themselves', () => {
+  it('a new session resubscribes to the unversioned config from 1, and records no version for it', () => {
     newest('config', {}, feedOf({ read: () => ({ version: undefined, value: 1 }) }))
     handle(0, 0)
     session.sent = []
@@ -118,7 +120,7 @@ describe('Subscriptions', () => {
   })
 
   describe('with two watchers of different starts', () => {
-    it('asks from the lower, and gives each what it wants', async () => {
+    it('a shared subscription starts at the lower start version, and each watcher gets only its own range', async () => {
       const late = every('fsmap', { start: 12 })
       const early = every('fsmap', { start: 10 })
       expect(session.sent).to.deep.equal(['fsmap 12', 'fsmap 10'])
@@ -128,13 +130,13 @@ describe('Subscriptions', () => {
       expect([await value(early), await value(late)]).to.deep.equal([20, 20])
     })
 
-    it('asks from the start of the one that is left', async () => {
+    it("a shared subscription moves to the remaining watcher's start when the earlier watcher ends", async () => {
       every('fsmap', { start: 12 })
       await every('fsmap', { start: 10 }).return()
       expect(session.sent).to.deep.equal(['fsmap 12', 'fsmap 10', 'fsmap 12'])
     })
 
-    it('does not go back for one that wants less than has come', async () => {
+    it('a new watcher with an old start version gets the cached newer map without a new subscription', async () => {
       const late = newest('fsmap')
       handle(30)
       const early = newest('fsmap', { start: 20 })
@@ -143,7 +145,7 @@ describe('Subscriptions', () => {
       expect(session.sent).to.deep.equal(['fsmap 0'])
     })
 
-    it('keeps waiting the one that wants more than has come', async () => {
+    it('a new watcher with a future start version skips the updates before it', async () => {
       newest('fsmap')
       handle(30)
       const next = newest('fsmap', { start: 32 }).next()
@@ -153,7 +155,7 @@ describe('Subscriptions', () => {
     })
   })
 
-  it('gives the last to one who comes later, where it says everything, without a question', async () => {
+  it('a new watcher gets the cached snapshot without a new subscription', async () => {
     newest('fsmap')
     handle(5)
     const later = newest('fsmap')
@@ -161,7 +163,7 @@ describe('Subscriptions', () => {
     expect(session.sent).to.deep.equal(['fsmap 0'])
   })
 
-  it('asks again for one who comes later, where the last does not say everything', async () => {
+  it('a new watcher of an incremental feed makes the client resubscribe for a full map', async () => {
     const first = every('fsmap')
     handle(10, 11)
     const later = every('fsmap')
@@ -171,16 +173,19 @@ describe('Subscriptions', () => {
     expect(await value(later)).to.equal(20)
   })
 
-  it('asks as the feed says for what is to come again', () => {
-    const feed = feedOf({ whole: false, restart: (start, have) => (start > 0n && start === have ? start - 1n : start) })
+  it("resubscribing for an already received version uses the feed's restart() version", () => {
+    const feed = feedOf({
+      isSnapshot: false,
+      restart: (start, have) => (start > 0n && start === have ? start - 1n : start)
+    })
     newest('fsmap', {}, feed)
     handle(7)
     newest('fsmap', { start: 7 }, feed)
     expect(session.sent).to.deep.equal(['fsmap 0', 'fsmap 6'])
   })
 
-  describe('when something is missing', () => {
-    it('asks once for everything, and goes on', async () => {
+  describe('after a gap in the updates', () => {
+    it('a gap in the updates triggers one request for a full map, after which the watcher continues', async () => {
       const watcher = every('fsmap')
       handle(10, 11, 15)
       expect(session.sent).to.deep.equal(['fsmap 0', 'fsmap 0'])
@@ -193,17 +198,17 @@ describe('Subscriptions', () => {
       expect(session.sent.at(-1)).to.equal('fsmap 22')
     })
 
-    it('does not repeat itself for ever with a monitor that sends nothing whole', () => {
+    it('each unusable incremental triggers only one resubscription if the monitor never sends a full map', () => {
       every('fsmap')
       handle(11, 12, 13)
       expect(session.sent).to.deep.equal(['fsmap 0', 'fsmap 0', 'fsmap 0', 'fsmap 0'])
       expect(subscriptions.names).to.deep.equal(['fsmap'])
     })
 
-    it('lets the others go on', async () => {
+    it('a gap for one watcher does not interrupt other watchers of the subscription', async () => {
       const careless = subscriptions.open(
         'fsmap',
-        feedOf({ whole: false }),
+        feedOf({ isSnapshot: false }),
         new LatestBuffer<number, number>(value => value)
       )
       every('fsmap')
@@ -214,8 +219,8 @@ describe('Subscriptions', () => {
     })
   })
 
-  describe('once', () => {
-    it('forgets the subscription when it has been answered', async () => {
+  describe('with onetime watchers', () => {
+    it('a onetime subscription is removed after its reply and is not resent on a new session', async () => {
       const watcher = newest('fsmap', { onetime: true })
       handle(5)
       expect(subscriptions.names).to.deep.equal([])
@@ -227,7 +232,7 @@ describe('Subscriptions', () => {
       expect(subscriptions.handle(map(6))).to.equal(false)
     })
 
-    it('is served by a subscription that others have, and does not end it', async () => {
+    it('a onetime watcher shares a continuous subscription without cancelling it', async () => {
       const always = newest('fsmap')
       const once = newest('fsmap', { onetime: true })
       handle(5)
@@ -238,20 +243,20 @@ describe('Subscriptions', () => {
       expect(session.sent).to.deep.equal(['fsmap 0'])
     })
 
-    it('is served by what has come already', async () => {
+    it('a onetime watcher is served from the cached update', async () => {
       newest('fsmap')
       handle(5)
       const once = newest('fsmap', { onetime: true })
       expect([await once.next(), await once.next()]).to.deep.equal([{ value: 5, done: false }, END])
     })
 
-    it('becomes a lasting subscription when somebody else wants that', () => {
+    it('a onetime subscription becomes continuous when a continuous watcher joins', () => {
       newest('fsmap', { onetime: true })
       newest('fsmap')
       expect(session.sent).to.deep.equal(['fsmap 0 once', 'fsmap 0'])
     })
 
-    it('asks again for one of several that wants more than has come', async () => {
+    it('a onetime subscription is renewed for a second watcher that needs a later version', async () => {
       const [now, later] = [newest('fsmap', { onetime: true }), newest('fsmap', { onetime: true, start: 9 })]
       handle(5)
       expect(await value(now)).to.equal(5)
@@ -261,7 +266,7 @@ describe('Subscriptions', () => {
       expect(subscriptions.names).to.deep.equal([])
     })
 
-    it('is asked for until it comes, whatever happens to the session', () => {
+    it('a onetime subscription without a reply is resent on a new session', () => {
       newest('fsmap', { onetime: true })
       subscriptions.sessionEnded()
       subscriptions.sessionOpened()
@@ -269,8 +274,8 @@ describe('Subscriptions', () => {
     })
   })
 
-  describe('when nobody watches any more', () => {
-    it('ends the subscription with one that is answered once', async () => {
+  describe('when watchers end', () => {
+    it('a subscription is cancelled with a onetime request only after its last watcher has ended', async () => {
       const [one, two] = [newest('fsmap'), newest('fsmap')]
       handle(5)
       await one.return()
@@ -283,7 +288,7 @@ describe('Subscriptions', () => {
       expect(session.sent).to.deep.equal(['fsmap 0', 'fsmap 6 once'])
     })
 
-    it('takes that back when somebody comes again', async () => {
+    it('a cancelled subscription is restored when a new watcher opens', async () => {
       await newest('fsmap').return()
       const again = newest('fsmap')
       expect(session.sent).to.deep.equal(['fsmap 0', 'fsmap 0 once', 'fsmap 0'])
@@ -291,19 +296,19 @@ describe('Subscriptions', () => {
       expect(await value(again)).to.equal(5)
     })
 
-    it('says nothing of one that was to be answered once anyway', async () => {
+    it('ending a onetime watcher sends no cancellation', async () => {
       await newest('fsmap', { onetime: true }).return()
       expect(session.sent).to.deep.equal(['fsmap 0 once'])
       expect(subscriptions.names).to.deep.equal([])
     })
   })
 
-  it('leaves a message alone that the feed says is of another subscription', () => {
+  it('a message is not consumed if its feed attributes it to another subscription', () => {
     newest('osdmap', {}, feedOf({ read: () => undefined }))
     expect(subscriptions.handle(map(5))).to.equal(false)
   })
 
-  it('takes what the client has read itself', async () => {
+  it('Subscriptions.offer() delivers an already decoded update to the watchers', async () => {
     const watcher = newest('fsmap')
     subscriptions.offer('fsmap', { version: 5n, value: 5 })
     subscriptions.offer('osdmap', { version: 5n, value: 5 })
@@ -311,14 +316,14 @@ describe('Subscriptions', () => {
     expect(subscriptions.have('fsmap')).to.equal(5n)
   })
 
-  it('does not subscribe for who has given up before', async () => {
+  it('a watcher with an already aborted signal does not subscribe', async () => {
     const watcher = newest('fsmap', { signal: AbortSignal.abort(new Error('enough')) })
     expect((await rejection(watcher.next())).message).to.equal('enough')
     expect(session.sent).to.deep.equal([])
     expect(subscriptions.names).to.deep.equal([])
   })
 
-  it('ends the subscription of who gives up', async () => {
+  it('aborting a watcher cancels its subscription', async () => {
     const controller = new AbortController()
     const next = newest('fsmap', { signal: controller.signal }).next()
     controller.abort(new Error('enough'))
@@ -326,41 +331,41 @@ describe('Subscriptions', () => {
     expect(session.sent).to.deep.equal(['fsmap 0', 'fsmap 0 once'])
   })
 
-  describe('with another session', () => {
-    /** Its monitor has been asked for what comes next, and has said nothing. */
+  describe('cluster reset detection', () => {
+    /** Opens a new session, whose monitor has received the subscriptions and has not replied. */
     const nextSession = (): void => {
       subscriptions.sessionEnded()
       session.sent = []
       subscriptions.sessionOpened()
     }
 
-    it('asks again for the last version where nothing has come, and tells nobody of it again', async () => {
+    it('reset detection requests the last known version again, without delivering it twice', async () => {
       const watcher = newest('fsmap')
       newest('osdmap', {}, feedOf({ type: 52 }))
       handle(7)
       expect(await value(watcher)).to.equal(7)
       nextSession()
-      expect(subscriptions.repeatSilent()).to.equal(true)
+      expect(subscriptions.probeLastVersions()).to.equal(true)
       expect(session.sent).to.deep.equal(['fsmap 8', 'osdmap 0', 'fsmap 7'])
       handle(7)
-      subscriptions.doubtSilent()
+      subscriptions.probeNewestVersions()
       handle(8)
       expect(await value(watcher)).to.equal(8)
       expect([session.sent.length, subscriptions.resets]).to.deep.equal([3, 0])
     })
 
-    it('takes no older version of a monitor that lags', async () => {
+    it('an older version from a lagging monitor is ignored and does not count as a cluster reset', async () => {
       const watcher = newest('fsmap')
       handle(7)
       await value(watcher)
       nextSession()
       handle(5)
       handle(8)
-      expect(subscriptions.repeatSilent()).to.equal(false)
+      expect(subscriptions.probeLastVersions()).to.equal(false)
       expect([await value(watcher), subscriptions.resets]).to.deep.equal([8, 0])
     })
 
-    it('begins anew with an older version of what was silent to the end, and with everything else', async () => {
+    it('a lower version in reply to the reset probe restarts all subscriptions from that version', async () => {
       const seen: boolean[] = []
       const buffer = new LatestBuffer<number, number>((value, reset) => (seen.push(reset), value))
       const watcher = subscriptions.open('fsmap', feedOf(), buffer)
@@ -369,8 +374,8 @@ describe('Subscriptions', () => {
       handle(20)
       expect([await value(watcher), await value(other)]).to.deep.equal([20, 20])
       nextSession()
-      subscriptions.repeatSilent()
-      subscriptions.doubtSilent()
+      subscriptions.probeLastVersions()
+      subscriptions.probeNewestVersions()
       expect(session.sent).to.deep.equal(['fsmap 21', 'osdmap 21', 'fsmap 20', 'osdmap 20', 'fsmap 0', 'osdmap 0'])
       handle(10)
       expect([await value(watcher), await value(other)]).to.deep.equal([10, 10])
@@ -380,14 +385,14 @@ describe('Subscriptions', () => {
       expect(subscriptions.have('fsmap')).to.equal(30n)
     })
 
-    it('asks for what other subscriptions have had, though they were not silent', async () => {
+    it('a cluster reset also resubscribes subscriptions that had already received an update', async () => {
       const [one, two] = [newest('fsmap'), newest('osdmap', {}, feedOf({ type: 52 }))]
       handle(20)
       subscriptions.handle(map(20, 52))
       nextSession()
       subscriptions.handle(map(21, 52))
-      subscriptions.repeatSilent()
-      subscriptions.doubtSilent()
+      subscriptions.probeLastVersions()
+      subscriptions.probeNewestVersions()
       session.sent = []
       handle(10)
       expect(session.sent).to.deep.equal(['osdmap 0'])
@@ -395,33 +400,33 @@ describe('Subscriptions', () => {
       expect([await value(one), await value(two)]).to.deep.equal([10, 21])
     })
 
-    it('does not ask again for what has no version, and has come with this session', () => {
+    it('a cluster reset does not resubscribe the unversioned config', () => {
       newest('fsmap')
       newest('config', {}, feedOf({ type: 52, read: () => ({ version: undefined, value: 1 }) }))
       handle(20)
       subscriptions.handle(map(1, 52))
       nextSession()
-      subscriptions.repeatSilent()
-      subscriptions.doubtSilent()
+      subscriptions.probeLastVersions()
+      subscriptions.probeNewestVersions()
       session.sent = []
       handle(10)
       expect([session.sent, subscriptions.resets]).to.deep.equal([[], 1])
     })
 
-    it('detects a reset although a new watcher has received a lower version first', async () => {
+    it('a cluster reset is detected even if a new watcher has received a lower version first', async () => {
       const watcher = every('osdmap')
       handle(20)
       await value(watcher)
       nextSession()
       every('osdmap')
       handle(10)
-      expect(subscriptions.repeatSilent()).to.equal(true)
-      subscriptions.doubtSilent()
+      expect(subscriptions.probeLastVersions()).to.equal(true)
+      subscriptions.probeNewestVersions()
       handle(10)
       expect([await value(watcher), subscriptions.resets]).to.deep.equal([10, 1])
     })
 
-    it('believes no message that says itself that there are newer versions', () => {
+    it('an old osdmap whose message reports a newer epoch does not count as a cluster reset', () => {
       newest(
         'osdmap',
         {},
@@ -429,13 +434,13 @@ describe('Subscriptions', () => {
       )
       handle(20)
       nextSession()
-      subscriptions.repeatSilent()
-      subscriptions.doubtSilent()
+      subscriptions.probeLastVersions()
+      subscriptions.probeNewestVersions()
       handle(4)
       expect([subscriptions.have('osdmap'), subscriptions.resets]).to.deep.equal([20n, 0])
     })
 
-    it('knows no version any more of what nobody watches', async () => {
+    it('a new session discards the last version of a subscription without watchers', async () => {
       const watcher = newest('fsmap')
       handle(7)
       await watcher.return()
@@ -445,7 +450,7 @@ describe('Subscriptions', () => {
     })
   })
 
-  describe('when its last watcher has ended', () => {
+  describe('cancellation after the last watcher', () => {
     const ended = async (name: string, version?: number): Promise<readonly string[]> => {
       const watcher = newest(name)
       if (version !== undefined) handle(version)
@@ -454,19 +459,19 @@ describe('Subscriptions', () => {
       return session.sent
     }
 
-    it('asks for one more update, which is the last: monitors forget a subscription in no other way', async () => {
+    it('osdmap, servicemap and fsmap subscriptions are cancelled with a onetime request for the next version', async () => {
       for (const name of ['osdmap', 'servicemap', 'fsmap', 'fsmap.user']) {
         expect(await ended(name, 5)).to.deep.equal([`${name} 6 once`])
       }
     })
 
-    it('asks for it at once where monitors do not survive to send it later', async () => {
+    it('monmap and mgrmap subscriptions are cancelled with a onetime request from version 0, which does not crash monitors', async () => {
       for (const name of ['monmap', 'mgrmap']) {
         expect(await ended(name, 5)).to.deep.equal([`${name} 0 once`])
       }
     })
 
-    it('says nothing where that is in vain, nor of what was wanted once', async () => {
+    it('no cancellation is sent for mgrdigest, config or a onetime subscription', async () => {
       expect(await ended('mgrdigest', 0)).to.deep.equal([])
       expect(await ended('config', 0)).to.deep.equal([])
       const watcher = newest('osdmap', { start: 9, onetime: true })
@@ -475,7 +480,7 @@ describe('Subscriptions', () => {
       expect(session.sent).to.deep.equal([])
     })
 
-    it('has nothing to end in the next session', async () => {
+    it('no cancellation is sent on a new session for a watcher that ended during the hunt', async () => {
       const watcher = newest('osdmap', { start: 3 })
       subscriptions.sessionEnded()
       session.state = 'hunting'
@@ -487,7 +492,7 @@ describe('Subscriptions', () => {
     })
   })
 
-  it('asks once only for what monitors can send once, now or later', async () => {
+  it('the onetime flag is sent only for the subscriptions and start versions for which monitors support it', async () => {
     const asked = async (name: string, start: number): Promise<readonly string[]> => {
       session.sent = []
       const watcher = newest(name, { start, onetime: true })
@@ -509,11 +514,11 @@ describe('Subscriptions', () => {
     }
   })
 
-  describe('with a monitor that forgets subscriptions, and says when', () => {
+  describe('renewal after MMonSubscribeAck', () => {
     let renewed: number[]
     const ack = (interval: number): boolean =>
       subscriptions.acknowledged(received(encodeMessage(monSubscribeAck, { interval, fsid: FSID })))
-    /** Subscribes to something else, which has no answer yet. */
+    /** Opens another subscription, which has no acknowledgement yet. */
     const subscribe = (start: number): void => {
       newest('osdmap', { start })
       renewed.length = 0
@@ -526,14 +531,14 @@ describe('Subscriptions', () => {
       subscribe(90)
     })
 
-    it('renews after half of the time, from when it was asked first', async () => {
+    it('subscriptions are renewed half of the MMonSubscribeAck interval after they were sent', async () => {
       await clock.advance(4000)
       expect(ack(301)).to.equal(true)
       await clock.advance(300_000)
       expect(renewed).to.deep.equal([150_000])
     })
 
-    it('counts from the first question that was not answered', async () => {
+    it('the renewal interval counts from the oldest unacknowledged MMonSubscribe', async () => {
       await clock.advance(4000)
       subscribe(80)
       ack(60)
@@ -541,7 +546,7 @@ describe('Subscriptions', () => {
       expect(renewed).to.deep.equal([30_000])
     })
 
-    it('renews once for each answer, and the newest answer counts', async () => {
+    it('a newer MMonSubscribeAck replaces the scheduled renewal', async () => {
       ack(60)
       await clock.advance(20_000)
       subscribe(80)
@@ -550,7 +555,7 @@ describe('Subscriptions', () => {
       expect(renewed).to.deep.equal([70_000])
     })
 
-    it('ignores an answer to nothing, and passes it on', async () => {
+    it('an unexpected MMonSubscribeAck is not consumed and schedules no renewal', async () => {
       ack(60)
       expect(ack(10)).to.equal(false)
       subscriptions.sessionEnded()
@@ -558,7 +563,7 @@ describe('Subscriptions', () => {
       expect(renewed).to.deep.equal([])
     })
 
-    it('does not hurry, however soon the monitor forgets', async () => {
+    it("subscriptions are renewed at most every ten seconds, however short the monitor's interval", async () => {
       for (const interval of [0, 1, 10, 20]) {
         ack(interval)
         await clock.advance(10_000)
@@ -566,14 +571,14 @@ describe('Subscriptions', () => {
       expect(renewed).to.deep.equal([10_000, 20_000, 30_000, 40_000])
     })
 
-    it('refuses an answer that is cut short', () => {
+    it('a truncated MMonSubscribeAck throws CodecError, and a valid one is still accepted afterwards', () => {
       const short = received({ type: monSubscribeAck.type, front: new Uint8Array(19) })
       expect(() => subscriptions.acknowledged(short)).to.throw(CodecError)
       expect(ack(60)).to.equal(true)
     })
   })
 
-  it('ends all without an error, and begins nothing after that', async () => {
+  it('Subscriptions.end() ends all current and future watchers without an error', async () => {
     const full = newest('fsmap')
     handle(10)
     const pending = [newest('fsmap', { start: 99 }), newest('osdmap', { onetime: true }), every('servicemap')].map(

@@ -51,7 +51,7 @@ describe('createWatch()', () => {
       newestMap: Math.max(...full, ...incremental)
     })
 
-  it('subscribes by the names that monitors know', () => {
+  it("each watch method subscribes under Ceph's name for the subscription", () => {
     watch.monmap()
     watch.osdmap({ start: 5 })
     watch.mgrmap({ onetime: true })
@@ -77,7 +77,7 @@ describe('createWatch()', () => {
     ])
   })
 
-  it('gives the newest of the maps that are small', async () => {
+  it('the fsmap, mgrmap and servicemap watchers yield only the latest unread epoch', async () => {
     const small = [
       [watch.fsmap(), (epoch: number) => encodeMessage(fsMap, { epoch, fsmap: bytes }), bytes],
       [watch.fsmapUser(), (epoch: number) => encodeMessage(fsMapUser, { epoch, fsmap: bytes }), bytes],
@@ -90,7 +90,7 @@ describe('createWatch()', () => {
     }
   })
 
-  it('gives the newest monmap, decoded', async () => {
+  it('watch.monmap() yields the latest monmap, decoded', async () => {
     const iterator = watch.monmap()
     handle(monMapMessage(monmapOf({ a: 1 }, 3)))
     handle(monMapMessage(monmapOf({ a: 1, b: 2 }, 4)))
@@ -98,7 +98,7 @@ describe('createWatch()', () => {
     expect({ epoch, ranks: [...map.ranks] }).to.deep.equal({ epoch: 4, ranks: ['a', 'b'] })
   })
 
-  it('gives each epoch of the osdmap once, with what came for it', async () => {
+  it('watch.osdmap() yields the current map with the full map and incrementals that led to it', async () => {
     const newest = watch.osdmap()
     handle(osdMapOf([6], []))
     handle(osdMapOf([], [7, 8]))
@@ -108,7 +108,7 @@ describe('createWatch()', () => {
     expect([[...update.maps.keys()], [...update.incrementals.keys()]]).to.deep.equal([[6], [7, 8, 9]])
   })
 
-  it('needs a full osdmap to begin with, from whichever epoch on', async () => {
+  it('watch.osdmap() with a start epoch requests a full map if it receives only incrementals', async () => {
     const later = watch.osdmap({ start: 8 })
     handle(osdMapOf([], [8, 9]))
     handle(osdMapOf([9], []))
@@ -116,7 +116,7 @@ describe('createWatch()', () => {
     expect((await taken(later))!.map.epoch).to.equal(9)
   })
 
-  it('asks once for a full osdmap when epochs are missing', async () => {
+  it('watch.osdmap() requests one full map when epochs are missing', async () => {
     const iterator = watch.osdmap()
     handle(osdMapOf([6], []))
     expect((await taken(iterator))!.epoch).to.equal(6)
@@ -128,7 +128,7 @@ describe('createWatch()', () => {
     expect([[...maps.keys()], [...incrementals.keys()]]).to.deep.equal([[9], [10, 11]])
   })
 
-  it('asks for a full osdmap in place of an increment that is damaged, and goes on with that', async () => {
+  it('watch.osdmap() requests a full map after a corrupt incremental, and resumes from it', async () => {
     const iterator = watch.osdmap()
     handle(osdMapOf([6], []))
     expect((await taken(iterator))!.epoch).to.equal(6)
@@ -142,7 +142,7 @@ describe('createWatch()', () => {
     expect((await taken(iterator))!.map.epoch).to.equal(8)
   })
 
-  it('gives options when they change', async () => {
+  it('watch.config() yields the options only when they change', async () => {
     const iterator = watch.config()
     handle(optionsOf({ debug_ms: '1' }))
     expect(await taken(iterator)).to.deep.equal(new Map([['debug_ms', '1']]))
@@ -160,7 +160,7 @@ describe('createWatch()', () => {
     expect((await next)!.get('debug_mon')).to.equal('3')
   })
 
-  it('gives each state of health, saying whether it has changed', async () => {
+  it('watch.health() yields every digest, with changed set only if the health differs', async () => {
     const iterator = watch.health()
     const digest = (status: string): OutgoingMessage =>
       encodeMessage(mgrDigest, {
@@ -185,18 +185,18 @@ describe('createWatch()', () => {
     ])
   })
 
-  it('refuses invalid arguments, and subscribes to nothing', () => {
+  it('watch methods throw for invalid arguments without subscribing', () => {
     expect(() => watch.log('fatal' as 'error')).to.throw(TypeError)
     expect(() => watch.log('info', { maxWaiting: 0 })).to.throw(RangeError, 'at least 1')
     expect(() => watch.mdsmap({ fscid: 1.5 })).to.throw(RangeError, 'a whole number')
-    expect(() => watch.raw('log-loud')).to.throw(TypeError, 'log-loud is not known')
-    expect(() => watch.raw('NVMeofGw')).to.throw(TypeError, 'say the type')
+    expect(() => watch.raw('log-loud')).to.throw(TypeError, 'Unknown subscription log-loud')
+    expect(() => watch.raw('NVMeofGw')).to.throw(TypeError, 'specify its message type')
     expect(() => watch.config({ start: 5 } as object)).to.throw(TypeError, 'option start: unknown')
     expect(() => watch.health({ start: 5 } as object)).to.throw(TypeError, 'option start: unknown')
     expect(subscriptions.names).to.deep.equal([])
   })
 
-  it('ends iterations without an error when the client ends, and begins none', async () => {
+  it('watch iterators end without an error when the client closes, and later ones are empty', async () => {
     const seen: number[] = []
     const reading = (async () => {
       for await (const { epoch } of watch.osdmap()) seen.push(epoch)

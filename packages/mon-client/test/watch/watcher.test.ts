@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { Decoded, Watcher } from '../../src/watch/watcher.js'
+import { DecodingIterator, Watcher } from '../../src/watch/watcher.js'
 import { rejection } from '../support/canary.js'
 import type { Update, WatchBuffer, WatcherInit } from '../../src/watch/watcher.js'
 
-/** Keeps everything but odd numbers, and is broken by 666. */
+/** A buffer that keeps even numbers, drops odd ones, and reports a gap for 666. */
 class Evens implements WatchBuffer<number, number> {
   readonly #waiting: number[] = []
 
@@ -39,7 +39,7 @@ describe('Watcher', () => {
   const feed = (watcher: Watcher<number, number>, value: number, version?: bigint): boolean =>
     watcher.feed({ value, version })
 
-  it('hands out in order what came before and what comes after it was asked', async () => {
+  it('Watcher yields updates in order, whether they arrive before or after next()', async () => {
     const watcher = watcherOf()
     feed(watcher, 2)
     const results = [watcher.next(), watcher.next(), watcher.next()]
@@ -49,7 +49,7 @@ describe('Watcher', () => {
     expect(ended).to.equal(0)
   })
 
-  it('wants the version behind the last, and passes over those before', async () => {
+  it('Watcher advances its position past each update, and skips older versions', async () => {
     const watcher = watcherOf({ start: 5 })
     expect(watcher.wanted).to.equal(5n)
     feed(watcher, 2, 4n)
@@ -60,14 +60,14 @@ describe('Watcher', () => {
     expect(await watcher.next()).to.deep.equal(END)
   })
 
-  it('takes whatever has no version', async () => {
+  it('Watcher yields every unversioned update', async () => {
     const watcher = watcherOf({ start: 0 })
     feed(watcher, 2)
     feed(watcher, 4)
     expect([await watcher.next(), await watcher.next()]).to.deep.equal([given(2), given(4)])
   })
 
-  it('wants everything anew when its buffer is broken, and says so', () => {
+  it('Watcher.feed() returns false and rewinds to the latest version when the buffer reports a gap', () => {
     const watcher = watcherOf()
     expect(feed(watcher, 2, 8n)).to.equal(true)
     expect(feed(watcher, 666, 9n)).to.equal(false)
@@ -76,7 +76,7 @@ describe('Watcher', () => {
     expect(watcher.wanted).to.equal(4n)
   })
 
-  it('takes no older version for the newest: an answer to a question about the past is not for it', async () => {
+  it('a Watcher that wants the latest version ignores an old map that was sent for another request', async () => {
     const watcher = watcherOf({ start: 8 })
     expect(watcher.feed({ value: 666, version: 8n, newest: 8n })).to.equal(false)
     watcher.feed({ value: 2, version: 1n, newest: 8n })
@@ -86,7 +86,7 @@ describe('Watcher', () => {
     expect([await watcher.next(), await watcher.next()]).to.deep.equal([given(4), given(6)])
   })
 
-  it('ends every next() that pends when it is returned, and tells it once', async () => {
+  it('Watcher.return() ends all pending next() calls, and calls the ended callback once', async () => {
     const watcher = watcherOf()
     const pending = [watcher.next(), watcher.next()]
     expect(await watcher.return()).to.deep.equal(END)
@@ -96,7 +96,7 @@ describe('Watcher', () => {
     expect(ended).to.equal(1)
   })
 
-  it('drops what waits when it is returned', async () => {
+  it('Watcher.return() discards unread and later updates', async () => {
     const watcher = watcherOf()
     feed(watcher, 2)
     await watcher.return()
@@ -106,7 +106,7 @@ describe('Watcher', () => {
     expect(await watcher.next()).to.deep.equal(END)
   })
 
-  it('hands out what waits before it ends', async () => {
+  it('Watcher.end() lets the unread updates be read first', async () => {
     const watcher = watcherOf()
     feed(watcher, 2)
     feed(watcher, 4)
@@ -114,7 +114,7 @@ describe('Watcher', () => {
     expect([await watcher.next(), await watcher.next(), await watcher.next()]).to.deep.equal([given(2), given(4), END])
   })
 
-  it('ends with an error behind what waits', async () => {
+  it('Watcher.end(error) throws the error after the unread updates', async () => {
     const watcher = watcherOf()
     feed(watcher, 2)
     watcher.end(new Error('enough'))
@@ -126,7 +126,7 @@ describe('Watcher', () => {
     expect((await next).message).to.equal('enough')
   })
 
-  it('throws the reason of its signal, also while next() pends, and lets go of the signal when it ends first', async () => {
+  it("Watcher rejects a pending next() with its signal's reason, and removes its abort listener when it ends", async () => {
     const controller = new AbortController()
     const { signal } = controller
     const listeners = new Set<unknown>()
@@ -142,7 +142,7 @@ describe('Watcher', () => {
     expect(ended).to.equal(2)
   })
 
-  it('discards unread updates when its signal is aborted', async () => {
+  it('Watcher discards unread updates when its signal aborts', async () => {
     const controller = new AbortController()
     const watcher = watcherOf({ signal: controller.signal })
     feed(watcher, 2)
@@ -150,8 +150,8 @@ describe('Watcher', () => {
     expect(await rejection(watcher.next())).to.equal(controller.signal.reason)
   })
 
-  describe('that watches once', () => {
-    it('ends behind the first', async () => {
+  describe('with onetime', () => {
+    it('a onetime Watcher ends after its first update', async () => {
       const watcher = watcherOf({ onetime: true })
       const results = [watcher.next(), watcher.next()]
       feed(watcher, 2)
@@ -161,7 +161,7 @@ describe('Watcher', () => {
       expect(ended).to.equal(1)
     })
 
-    it('waits on when nothing is left of what came', async () => {
+    it('a onetime Watcher keeps waiting if its buffer filters the update out', async () => {
       const watcher = watcherOf({ onetime: true })
       feed(watcher, 1)
       expect(watcher.satisfied).to.equal(false)
@@ -170,7 +170,7 @@ describe('Watcher', () => {
       expect([await watcher.next(), await watcher.next()]).to.deep.equal([given(2), END])
     })
 
-    it('waits on when its buffer is broken', async () => {
+    it('a onetime Watcher keeps waiting if its buffer reports a gap', async () => {
       const watcher = watcherOf({ onetime: true })
       expect(feed(watcher, 666, 3n)).to.equal(false)
       expect(watcher.satisfied).to.equal(false)
@@ -179,7 +179,7 @@ describe('Watcher', () => {
     })
   })
 
-  it('is iterated, and ended by break', async () => {
+  it('break in a for await loop ends the Watcher', async () => {
     const watcher = watcherOf()
     for (const value of [2, 4, 6]) feed(watcher, value)
     const seen: number[] = []
@@ -191,7 +191,7 @@ describe('Watcher', () => {
     expect(ended).to.equal(1)
   })
 
-  it('is disposed of', async () => {
+  it('disposing of a Watcher ends a pending next()', async () => {
     const watcher = watcherOf()
     const next = watcher.next()
     await watcher[Symbol.asyncDispose]()
@@ -199,13 +199,13 @@ describe('Watcher', () => {
   })
 })
 
-/** A number, as its bytes would be. */
+/** A number that stands in for an encoded map. */
 interface Encoded {
   readonly number: number
   readonly reset?: true
 }
 
-/** Decodes even numbers, misses something with odd ones, and breaks at 666. */
+/** A fake decoder that accepts even numbers, reports a gap for odd ones, and throws for 666. */
 class Decoder implements WatchBuffer<Encoded, string> {
   #last: string | undefined
   #resets = 0
@@ -229,7 +229,7 @@ class Decoder implements WatchBuffer<Encoded, string> {
   }
 }
 
-describe('Decoded', () => {
+describe('DecodingIterator', () => {
   let incomplete: number
   let loads: number
   let watcher: Watcher<Encoded, Encoded>
@@ -237,7 +237,7 @@ describe('Decoded', () => {
   const decoded = (
     init: Partial<WatcherInit<Encoded, Encoded>> = {},
     load = (): Promise<Decoder> => Promise.resolve(new Decoder())
-  ): Decoded<Encoded, string> => {
+  ): DecodingIterator<Encoded, string> => {
     const waiting: Encoded[] = []
     const buffer: WatchBuffer<Encoded, Encoded> = {
       put: ({ value }) => waiting.push(value) > 0,
@@ -248,7 +248,7 @@ describe('Decoded', () => {
     }
     const events = { ended: () => undefined, incomplete: () => incomplete++ }
     watcher = new Watcher({ name: 'x', buffer, ...events, once: false, ...init })
-    return new Decoded(watcher, () => {
+    return new DecodingIterator(watcher, () => {
       loads++
       return load()
     })
@@ -261,7 +261,7 @@ describe('Decoded', () => {
     incomplete = loads = 0
   })
 
-  it('loads its code once, when something has come and somebody asks for it', async () => {
+  it('DecodingIterator loads its decoder once, when the first update is read', async () => {
     const iterator = decoded()
     feed(2, 4)
     expect(loads).to.equal(0)
@@ -272,7 +272,7 @@ describe('Decoded', () => {
     expect(loads).to.equal(1)
   })
 
-  it('asks for everything anew when something is missing, also if it watches once', async () => {
+  it('DecodingIterator requests the full state after a gap, also for a onetime watcher', async () => {
     const iterator = decoded({ onetime: true })
     feed(3)
     const next = iterator.next()
@@ -282,13 +282,13 @@ describe('Decoded', () => {
     expect([await next, await iterator.next()]).to.deep.equal([{ value: '4', done: false }, END])
   })
 
-  it('tells its decoder that the cluster was reset', async () => {
+  it('DecodingIterator resets its decoder after a cluster reset', async () => {
     const iterator = decoded()
     watcher.feed({ version: undefined, value: { number: 2, reset: true } })
     expect(await iterator.next()).to.deep.equal({ value: '2!', done: false })
   })
 
-  it('ends with the error of what does not decode, and with that of loading', async () => {
+  it('DecodingIterator ends with the error if decoding or loading the decoder fails', async () => {
     const iterator = decoded()
     feed(666)
     expect((await rejection(iterator.next())).message).to.equal('666')
@@ -299,7 +299,7 @@ describe('Decoded', () => {
     expect(watcher.done).to.equal(true)
   })
 
-  it('ends when it is returned or disposed of, while somebody waits', async () => {
+  it('returning or disposing of a DecodingIterator ends a pending next()', async () => {
     const [one, two] = [decoded(), decoded()]
     const pending = [one.next(), two.next()]
     await one.return()

@@ -6,15 +6,18 @@ import { createFakeClock } from '@cephwire/messenger/testing'
 import { ConfigError, DnsError, MonHuntError, MonTimeoutError, connect } from '@cephwire/mon-client'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expectNoSecret, rejection } from './support/canary.js'
-import { startStranger } from './support/servers.js'
+import { startTcpServer } from './support/servers.js'
 import type { MonClientOptions } from '@cephwire/mon-client'
 import type { Dial } from '@cephwire/messenger'
 import type { FakeClock } from '@cephwire/messenger/testing'
-import type { Stranger } from './support/servers.js'
+import type { TcpServer } from './support/servers.js'
 
 const KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
 
-/** Without a clock that is moved on, what it rejects with has come at once. */
+/**
+ * Returns the error with which `connect()` rejects. The default fake clock never advances, so no timeout can be the
+ * cause.
+ */
 const attempt = async (options: MonClientOptions): Promise<Error> => {
   const error = await rejection(
     connect({ key: KEY, config: { no_config_file: 'true' }, clock: createFakeClock(), ...options })
@@ -23,8 +26,8 @@ const attempt = async (options: MonClientOptions): Promise<Error> => {
   return error
 }
 
-/** Moves a clock on to a deadline, and expects that nothing is given up before. */
-const expectPatience = async (clock: FakeClock, attempt: Promise<Error>, millis: number): Promise<Error> => {
+/** Advances the clock to a deadline, and asserts that the attempt does not fail earlier. */
+const expectFailureAt = async (clock: FakeClock, attempt: Promise<Error>, millis: number): Promise<Error> => {
   let over = false
   void attempt.then(() => (over = true))
   await clock.advance(millis - 1)
@@ -33,51 +36,51 @@ const expectPatience = async (clock: FakeClock, attempt: Promise<Error>, millis:
   return attempt
 }
 
-describe('connect() to what is no monitor', () => {
-  let stranger: Stranger | undefined
+describe('connect() to a server that is not a monitor', () => {
+  let server: TcpServer | undefined
 
-  afterEach(() => stranger?.close())
+  afterEach(() => server?.close())
 
   for (const type of ['v1', 'v2'] as const) {
     const msMode = type === 'v1' ? 'legacy' : 'secure'
 
-    it(`gives up a host that says nothing at its deadline (${type})`, async () => {
-      stranger = await startStranger(() => undefined)
-      const monHost = `${type}:127.0.0.1:${stranger.port}`
+    it(`connect() rejects with MonHuntError at its deadline when a ${type} server sends nothing`, async () => {
+      server = await startTcpServer(() => undefined)
+      const monHost = `${type}:127.0.0.1:${server.port}`
       const clock = createFakeClock()
       const attempted = attempt({ monHost, msMode, connectTimeout: 300, clock })
-      await stranger.connected
-      const error = await expectPatience(clock, attempted, 300)
+      await server.connected
+      const error = await expectFailureAt(clock, attempted, 300)
       expect(error).to.be.instanceOf(MonHuntError)
       expect(error.cause).to.be.instanceOf(MonTimeoutError)
       expect(error.message).to.match(
-        /^No session within 300 ms \(v\d:127\.0\.0\.1:\d+\/0: No session within \d+ ms, silent in \w+\)$/
+        /^No session within 300 ms \(v\d:127\.0\.0\.1:\d+\/0: No session within \d+ ms, stalled in \w+\)$/
       )
     })
 
-    it(`gives up a host that speaks of other things at once (${type})`, async () => {
-      stranger = await startStranger(socket => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'))
-      const monHost = `${type}:127.0.0.1:${stranger.port}`
+    it(`connect() rejects immediately with BannerError when a ${type} address speaks HTTP`, async () => {
+      server = await startTcpServer(socket => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'))
+      const monHost = `${type}:127.0.0.1:${server.port}`
       expect(await attempt({ monHost, msMode })).to.be.instanceOf(BannerError)
     })
 
-    it(`gives up a host that sends a good banner and then garbage (${type})`, async () => {
+    it(`connect() disconnects from a ${type} server that sends garbage after a valid banner`, async () => {
       const banner =
         type === 'v1'
           ? Buffer.concat([Buffer.from('ceph v027'), Buffer.alloc(272, 0xff)])
           : Buffer.from('ceph v2\n\x10\0\x01\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0', 'latin1')
       let hungUp = (): void => undefined
       const left = new Promise<void>(resolve => (hungUp = resolve))
-      stranger = await startStranger(socket => {
+      server = await startTcpServer(socket => {
         socket
           .once('close', hungUp)
           .resume()
           .write(Buffer.concat([banner, Buffer.alloc(4096, 0xa5)]))
       })
-      const monHost = `${type}:127.0.0.1:${stranger.port}`
+      const monHost = `${type}:127.0.0.1:${server.port}`
       const clock = createFakeClock()
       const attempted = attempt({ monHost, msMode, connectTimeout: 500, clock })
-      // Before the deadline, and not because of it.
+      // The client disconnects before the deadline, not because of it.
       await left
       await clock.advance(500)
       const error = await attempted
@@ -85,35 +88,35 @@ describe('connect() to what is no monitor', () => {
       expect(last).to.be.instanceOf(MessengerError)
     })
 
-    it(`gives up a host that hangs up, without a storm of connections (${type})`, async () => {
-      stranger = await startStranger(socket => socket.end())
-      const monHost = `${type}:127.0.0.1:${stranger.port}`
+    it(`connect() backs off instead of reconnecting in a loop when a ${type} server closes every connection`, async () => {
+      server = await startTcpServer(socket => socket.end())
+      const monHost = `${type}:127.0.0.1:${server.port}`
       const clock = createFakeClock()
       const attempted = attempt({ monHost, msMode, connectTimeout: 500, hunting: { interval: 200 }, clock })
-      await stranger.connected
-      const error = await expectPatience(clock, attempted, 500)
+      await server.connected
+      const error = await expectFailureAt(clock, attempted, 500)
       expect(error).to.be.instanceOf(MonHuntError)
-      expect(stranger.connections).to.be.lessThan(5)
+      expect(server.connections).to.be.lessThan(5)
     })
   }
 
-  it('gives up a port where nobody listens at its deadline, saying so', async () => {
-    stranger = await startStranger(() => undefined)
-    const { port } = stranger
-    await stranger.close()
-    stranger = undefined
+  it('connect() to a closed port rejects at its deadline and reports ECONNREFUSED', async () => {
+    server = await startTcpServer(() => undefined)
+    const { port } = server
+    await server.close()
+    server = undefined
     const clock = createFakeClock()
     let tried = (): void => undefined
     const refused = new Promise<void>(resolve => (tried = resolve))
     const dial: Dial = (...args) => dialTcp(...args).finally(tried)
     const attempted = attempt({ monHost: `v2:127.0.0.1:${port}`, connectTimeout: 300, clock, dial })
     await refused
-    const error = await expectPatience(clock, attempted, 300)
+    const error = await expectFailureAt(clock, attempted, 300)
     expect(error).to.be.instanceOf(MonHuntError)
     expect(error.message).to.include('ECONNREFUSED')
   })
 
-  it('tells why a monitor failed, and not that the deadline cut its next attempt short', async () => {
+  it("a connect() timeout reports a monitor's earlier error, not the attempt that the deadline aborted", async () => {
     const clock = createFakeClock()
     const refused = new Error('connect ECONNREFUSED')
     let attempts = 0
@@ -127,8 +130,8 @@ describe('connect() to what is no monitor', () => {
     expect((error.cause as Error).cause).to.equal(refused)
   })
 
-  it('ends with the refusal of one monitor when the deadline comes before another has said anything', async () => {
-    stranger = await startStranger(() => undefined)
+  it("connect() rejects with one monitor's authentication error if the other stays silent until the deadline", async () => {
+    server = await startTcpServer(() => undefined)
     const cluster = await createTestCluster({ monitors: 1 })
     const refused = new Promise<void>(resolve => {
       const heard = (): void => {
@@ -138,7 +141,7 @@ describe('connect() to what is no monitor', () => {
       subscribe('ceph:mon:hunt:attempt', heard)
     })
     const clock = createFakeClock()
-    const monHost = `v2:127.0.0.1:${stranger.port} ${cluster.monHost}`
+    const monHost = `v2:127.0.0.1:${server.port} ${cluster.monHost}`
     const attempted = attempt({ monHost, connectTimeout: 500, clock })
     await clock.advance(100)
     await refused
@@ -147,26 +150,26 @@ describe('connect() to what is no monitor', () => {
     await cluster.destroy()
   })
 
-  it('names the mode that has no use for the addresses of the monitors', async () => {
+  it('connect() rejects with a ConfigError that names the msMode if no monitor address supports it', async () => {
     const error = await attempt({ monHost: 'v1:127.0.0.1:1', msMode: 'secure' })
     expect(error).to.be.instanceOf(ConfigError)
     expect(error.message).to.include('secure (options)').and.include('v1:127.0.0.1:1/0')
   })
 
-  it('tells a name that does not resolve', async () => {
+  it('connect() rejects with a DnsError or a timeout for a host name that does not resolve', async () => {
     const error = await attempt({ monHost: 'nosuch.invalid', connectTimeout: 2000, clock: systemClock })
     expect([DnsError, MonTimeoutError].some(type => error instanceof type)).to.equal(true)
     expect(error.message).to.include(error instanceof DnsError ? 'nosuch.invalid' : 'connect')
   })
 
-  it('rejects with the reason of its signal, before and during', async () => {
-    stranger = await startStranger(() => undefined)
-    const monHost = `v2:127.0.0.1:${stranger.port},v2:127.0.0.1:${stranger.port}/1`
+  it('connect() rejects with the reason of a signal that aborts before or during the hunt', async () => {
+    server = await startTcpServer(() => undefined)
+    const monHost = `v2:127.0.0.1:${server.port},v2:127.0.0.1:${server.port}/1`
     const reason = new Error('changed my mind')
     expect(await attempt({ monHost, signal: AbortSignal.abort(reason) })).to.equal(reason)
     const controller = new AbortController()
     const attempted = attempt({ monHost, signal: controller.signal })
-    await stranger.connected
+    await server.connected
     controller.abort(reason)
     expect(await attempted).to.equal(reason)
   })

@@ -1,71 +1,71 @@
 import { custom } from '@cephwire/mon-client'
 import type { Clock } from '@cephwire/messenger'
 import type { MonClient } from '../../src/index.js'
-import type { Ledger, Outcome, Promised } from './ledger.js'
+import type { Ledger, Outcome, Expectations } from './ledger.js'
 import type { SimCluster } from './cluster.js'
-import type { Demand, Setup, Treatment } from './schedule.js'
+import type { ClientCall, Setup, CallOptions } from './schedule.js'
 
-/** What asking needs of the world. */
-export interface AskerInit {
+/** Dependencies of a RequestIssuer. */
+export interface RequestIssuerInit {
   readonly clock: Clock
   readonly ledger: Ledger
   readonly setup: Setup
   readonly sim: SimCluster
-  /** Since when a client has had its session; Infinity while it has none. */
+  /** Returns the time at which a client's session began; Infinity while it has none. */
   readonly sessionSince: (client: MonClient) => number
   readonly trace: (text: () => string) => void
 }
 
-export type Command = Omit<Extract<Demand, { kind: 'command' }>, 'kind'>
-export type Question = Exclude<Demand, { kind: 'close' | 'watch' }>
+export type Command = Omit<Extract<ClientCall, { kind: 'command' }>, 'kind'>
+export type RequestCall = Exclude<ClientCall, { kind: 'close' | 'watch' }>
 
-/** How long an answer may take that nothing stands in the way of, beside work and latency. */
-const ANSWER_LIMIT = 100
+/** Maximum time for a reply in the absence of faults, in addition to the command's work and the network latency. */
+const REPLY_LIMIT_MS = 100
 /**
- * When sessions keep ending, the next one begins with one request alone, so that a guilty one is found: the others wait
- * for a moment each time. See src/requests/requests.ts.
+ * Allowance for poison request isolation, which delays requests after repeated session losses. See
+ * src/requests/poison.ts.
  */
-const CAREFUL = 3000
-/** What closing a connection may take. */
-const CLOSE_LIMIT = 500
-/** A missing acknowledgement of MLog is looked for in the log now and then. */
-const LOG_LIMIT = 5000
+const ISOLATION_DELAY_MS = 3000
+/** Maximum time to close a connection. */
+const CLOSE_LIMIT_MS = 500
+/** Allowance for `log()`, which polls the cluster log when an MLogAck is missing. */
+const LOG_LIMIT_MS = 5000
 
-/** Makes requests and says what is expected of them. */
-export class Asker {
-  readonly #init: AskerInit
+/** Issues the requests of a schedule, and records the expectations for each in the ledger. */
+export class RequestIssuer {
+  readonly #init: RequestIssuerInit
   #tokens = 0
 
-  constructor(init: AskerInit) {
+  constructor(init: RequestIssuerInit) {
     this.#init = init
   }
 
-  ask(client: MonClient, question: Question): void {
+  issue(client: MonClient, request: RequestCall): void {
     const { ledger, sim } = this.#init
     const { state } = sim.cluster
-    if (question.kind === 'command') {
-      void this.command(client, question)
+    if (request.kind === 'command') {
+      void this.command(client, request)
       return
     }
-    if (question.kind === 'keepalive') {
-      const signal = this.cancelledAfter(question.cancelAfter)
+    if (request.kind === 'keepalive') {
+      const signal = this.cancelledAfter(request.cancelAfter)
       void ledger.issue(
-        { what: 'keepalive', timeout: undefined, signal, mayFail: true, client },
+        { name: 'keepalive', timeout: undefined, signal, mayFail: true, client },
         () => client.keepalive({ signal }),
         roundTrip => (roundTrip >= 0 ? undefined : `round trip ${roundTrip}`)
       )
       return
     }
-    const { call, promised } = this.#treated(client, question)
-    const asks = { ...promised, hindered: this.#hindered(client, 0) }
-    switch (question.kind) {
+    const { call, expected } = this.#optionsFor(client, request)
+    const expectedReply = { ...expected, mayTimeOut: this.#mayTimeOut(client, 0) }
+    switch (request.kind) {
       case 'getVersion': {
-        const { map } = question
+        const { map } = request
         const epoch = (): number =>
           map === 'monmap' ? state.monmap.epoch : map === 'osdmap' ? state.osdmap.epoch : state.fsmap.epoch
         const before = epoch()
         void ledger.issue(
-          { what: `version of ${map}`, ...asks },
+          { name: `version of ${map}`, ...expectedReply },
           () => client.getVersion(map, call),
           ({ newest }) =>
             newest < before || newest > epoch() ? `version ${newest}, not ${before} or newer` : undefined
@@ -74,7 +74,7 @@ export class Asker {
       }
       case 'statfs':
         void ledger.issue(
-          { what: 'statfs', ...asks },
+          { name: 'statfs', ...expectedReply },
           () => client.statfs(call),
           ({ kb, objects }) =>
             kb === state.usage.kb && objects === state.usage.numObjects ? undefined : `${kb} KiB, ${objects} objects`
@@ -82,9 +82,9 @@ export class Asker {
         break
       case 'getOsdMaps': {
         const newest = state.osdmap.epoch
-        const from = Math.max(1, newest - question.back)
+        const from = Math.max(1, newest - request.back)
         void ledger.issue(
-          { what: `osdmaps ${from} to ${newest}`, ...asks },
+          { name: `osdmaps ${from} to ${newest}`, ...expectedReply },
           () => client.getOsdMaps(from, newest, { ...call, kind: 'maps' }),
           ({ maps }) => {
             const epochs = [...maps.keys()].sort((a, b) => a - b).join()
@@ -95,18 +95,18 @@ export class Asker {
         break
       }
       case 'waitForMap': {
-        const epoch = state[question.map].epoch + question.ahead
+        const epoch = state[request.map].epoch + request.ahead
         void ledger.issue(
-          { what: `${question.map} ${epoch}`, ...promised },
-          () => client.waitForMap(question.map, epoch, call),
-          () => (state[question.map].epoch >= epoch ? undefined : `waited until ${state[question.map].epoch}`)
+          { name: `${request.map} ${epoch}`, ...expected },
+          () => client.waitForMap(request.map, epoch, call),
+          () => (state[request.map].epoch >= epoch ? undefined : `waited until ${state[request.map].epoch}`)
         )
         break
       }
       case 'log': {
         const token = `said-${++this.#tokens}`
         void ledger.issue(
-          { what: 'log', token, resend: false, ...promised, hindered: this.#hindered(client, LOG_LIMIT) },
+          { name: 'log', token, resend: false, ...expected, mayTimeOut: this.#mayTimeOut(client, LOG_LIMIT_MS) },
           () => client.log(token, call),
           () => undefined
         )
@@ -114,16 +114,16 @@ export class Asker {
       }
       case 'ping':
         void ledger.issue(
-          { what: `ping of ${question.monitor}`, slack: CLOSE_LIMIT, mayFail: true, ...promised },
-          () => client.ping(question.monitor, call),
-          answer => (typeof answer === 'object' ? undefined : 'the answer is no object')
+          { name: `ping of ${request.monitor}`, slack: CLOSE_LIMIT_MS, mayFail: true, ...expected },
+          () => client.ping(request.monitor, call),
+          reply => (typeof reply === 'object' ? undefined : 'the reply is not an object')
         )
         break
       case 'tell':
         void ledger.issue(
-          { what: `tell ${question.monitor}`, slack: CLOSE_LIMIT, mayFail: true, ...promised },
-          () => client.tell(`mon.${question.monitor}`, { prefix: 'mon_status' }, call),
-          answer => (answer.json<{ name: string }>().name === question.monitor ? undefined : answer.text())
+          { name: `tell ${request.monitor}`, slack: CLOSE_LIMIT_MS, mayFail: true, ...expected },
+          () => client.tell(`mon.${request.monitor}`, { prefix: 'mon_status' }, call),
+          reply => (reply.json<{ name: string }>().name === request.monitor ? undefined : reply.text())
         )
         break
     }
@@ -132,20 +132,20 @@ export class Asker {
   command(client: MonClient, command: Command): Promise<Outcome> {
     const { prefix, work, resend, input, output } = command
     const token = `${prefix.replace(' ', '-')}-${++this.#tokens}`
-    const { call, promised } = this.#treated(client, command)
+    const { call, expected } = this.#optionsFor(client, command)
     const options = { ...call, ...(input === 0 ? {} : { input: new Uint8Array(input) }), ...(resend ? {} : { resend }) }
     const issued = this.#init.ledger.issue(
       {
-        what: 'command',
+        name: 'command',
         token,
         resend,
         refused: prefix === 'sim refuse',
-        ...promised,
-        hindered: this.#hindered(client, work)
+        ...expected,
+        mayTimeOut: this.#mayTimeOut(client, work)
       },
       () => client.command(custom({ prefix, token, work, output }), options),
       reply => {
-        if (reply.text() !== token + '.'.repeat(output)) return `the answer is ${reply.text().slice(0, 40)}`
+        if (reply.text() !== token + '.'.repeat(output)) return `the reply is ${reply.text().slice(0, 40)}`
         return reply.status === String(input) ? undefined : `the monitor has read ${reply.status} bytes of ${input}`
       }
     )
@@ -155,7 +155,7 @@ export class Asker {
     })
   }
 
-  /** A signal that is aborted after a time; after 0 at once. */
+  /** Returns a signal that aborts after the given number of milliseconds, or immediately for 0. */
   cancelledAfter(millis: number): AbortSignal {
     const abort = new AbortController()
     const reason = new Error('not wanted any more')
@@ -164,27 +164,27 @@ export class Asker {
     return abort.signal
   }
 
-  #treated(
+  #optionsFor(
     client: MonClient,
-    { timeout, cancelAfter }: Treatment
+    { timeout, cancelAfter }: CallOptions
   ): {
     readonly call: { readonly timeout?: number; readonly signal?: AbortSignal }
-    readonly promised: Pick<Promised, 'timeout' | 'signal' | 'client'>
+    readonly expected: Pick<Expectations, 'timeout' | 'signal' | 'client'>
   } {
     const signal = cancelAfter === undefined ? undefined : this.cancelledAfter(cancelAfter)
     return {
       call: { ...(timeout === undefined ? {} : { timeout }), ...(signal === undefined ? {} : { signal }) },
-      promised: { timeout: timeout ?? this.#init.setup.commandTimeout, signal, client }
+      expected: { timeout: timeout ?? this.#init.setup.commandTimeout, signal, client }
     }
   }
 
-  /** Whether a request that was issued at some time could not be answered in time, work included. */
-  #hindered(client: MonClient, work: number): (issuedAt: number) => boolean {
+  /** Returns a function that checks whether a fault, or the command's own work, justifies a timeout of a request. */
+  #mayTimeOut(client: MonClient, work: number): (issuedAt: number) => boolean {
     const { clock, sim, setup, sessionSince } = this.#init
     return issuedAt => {
       const sentAt = Math.max(issuedAt, sessionSince(client))
-      const limit = ANSWER_LIMIT + 10 * setup.latency[1] + (sentAt > issuedAt ? CAREFUL : 0)
-      return sim.calmSince > sentAt || clock.now() - sentAt <= work + limit
+      const limit = REPLY_LIMIT_MS + 10 * setup.latency[1] + (sentAt > issuedAt ? ISOLATION_DELAY_MS : 0)
+      return sim.faultFreeSince > sentAt || clock.now() - sentAt <= work + limit
     }
   }
 }

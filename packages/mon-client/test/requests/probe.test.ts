@@ -1,0 +1,143 @@
+import { encodeMessage, ping } from '@cephwire/messages'
+import { expect } from 'chai'
+import { MonClientClosedError } from '../../src/errors.js'
+import { MonitorProbe } from '../../src/requests/probe.js'
+import { explainTimeout } from '../../src/requests/timeout-cause.js'
+import type { Message } from '@cephwire/messenger'
+import type { RequestFacts } from '../../src/requests/timeout-cause.js'
+import type { TimeoutCause } from '../../src/requests/timeout-cause.js'
+
+const facts: RequestFacts = { operation: 'command fsid', hints: {}, attempts: 1 }
+const pingReply = (name: string, state: string): unknown => ({ health: {}, mon_status: { name, state } })
+const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
+
+/** A MonitorProbe with a fake clock, an optional fake session and scripted ping replies. */
+class Harness {
+  now = 0
+  hasSession = true
+  /** Each monitor's reply to a ping on a separate connection. An Error makes that ping reject. */
+  replies: unknown[] = []
+  readonly pings: string[] = []
+  signal: AbortSignal | undefined
+  readonly session = {
+    send: () => this.hasSession && this.pings.push('ping') > 0,
+    monitor: undefined,
+    attempts: []
+  }
+  readonly explainer = new MonitorProbe(this.session, {
+    clock: { now: () => this.now },
+    pingAll: (timeout, signal) => {
+      this.pings.push(`ping all ${timeout}`)
+      this.signal = signal
+      return this.replies.map(reply => (reply instanceof Error ? Promise.reject(reply) : Promise.resolve(reply)))
+    }
+  })
+
+  explain(monitor: string | undefined): TimeoutCause | undefined {
+    return explainTimeout(facts, { monitor, attempts: [], probeResult: this.explainer.probeResult })
+  }
+
+  reply(reply: unknown): boolean {
+    const { type, front } = encodeMessage(ping, { text: JSON.stringify(reply) })
+    return this.explainer.handle({ type, tid: 0n, front } as Message)
+  }
+}
+
+const noQuorum = (name: string, state: string): TimeoutCause => ({
+  reason: 'no-quorum',
+  hint: `the monitors have no quorum: mon.${name} is ${state}`
+})
+
+describe('MonitorProbe', () => {
+  let harness: Harness
+
+  beforeEach(() => {
+    harness = new Harness()
+  })
+
+  it("probe() pings the session's monitor only once for deadlines within 500 ms", () => {
+    for (let i = 0; i < 1000; i++) harness.explainer.probe()
+    expect(harness.pings).to.deep.equal(['ping'])
+    harness.now = 501
+    harness.explainer.probe()
+    expect(harness.pings).to.deep.equal(['ping', 'ping'])
+  })
+
+  it('handle() accepts a ping reply only after a probe was sent', () => {
+    expect(harness.reply(pingReply('a', 'leader'))).to.equal(false)
+    harness.explainer.probe()
+    expect(harness.explain('a')).to.deep.include({ reason: 'stalled' })
+    expect(harness.reply(pingReply('a', 'probing'))).to.equal(true)
+    expect(harness.explain('a')).to.deep.equal(noQuorum('a', 'probing'))
+  })
+
+  it('sessionEnded() keeps a probe result that shows a lost quorum, and discards any other', () => {
+    harness.explainer.probe()
+    harness.reply(pingReply('a', 'electing'))
+    harness.explainer.sessionEnded()
+    expect(harness.explain(undefined)).to.deep.equal(noQuorum('a', 'electing'))
+    expect(harness.explain('b')).to.deep.equal(noQuorum('a', 'electing'))
+
+    for (const reply of [pingReply('a', 'peon'), undefined]) {
+      harness.now += 1000
+      harness.explainer.probe()
+      if (reply !== undefined) harness.reply(reply)
+      harness.explainer.sessionEnded()
+      expect(harness.explainer.probeResult).to.equal(undefined)
+    }
+  })
+
+  it('probe() pings all monitors when there is no session', async () => {
+    harness.hasSession = false
+    harness.replies = [new Error('refused'), null, pingReply('b', 'probing')]
+    harness.explainer.probe()
+    expect(harness.pings).to.deep.equal(['ping all 1000'])
+    expect(harness.explainer.probeResult).to.equal(undefined)
+    await turn()
+    expect(harness.explain(undefined)).to.deep.equal(noQuorum('b', 'probing'))
+  })
+
+  it('a timeout is not attributed to a lost quorum if any pinged monitor is in the quorum', async () => {
+    harness.hasSession = false
+    harness.replies = [pingReply('a', 'probing'), pingReply('b', 'leader'), pingReply('c', 'synchronizing')]
+    harness.explainer.probe()
+    await turn()
+    expect(harness.explain(undefined)).to.deep.include({ reason: 'session-lost' })
+  })
+
+  it('a probe result expires after two seconds', async () => {
+    harness.hasSession = false
+    harness.replies = [pingReply('a', 'probing')]
+    harness.explainer.probe()
+    await turn()
+    harness.now = 2000
+    expect(harness.explain(undefined)).to.deep.equal(noQuorum('a', 'probing'))
+    harness.now = 2001
+    expect(harness.explain(undefined)).to.deep.include({ reason: 'session-lost' })
+  })
+
+  it('a new probe aborts the pings of the previous one, and end() aborts the last', () => {
+    harness.hasSession = false
+    harness.explainer.probe()
+    const first = harness.signal!
+    harness.now = 501
+    harness.explainer.probe()
+    expect(first.aborted).to.equal(true)
+    expect(harness.signal!.aborted).to.equal(false)
+    harness.explainer.end()
+    expect(harness.signal!.reason).to.be.instanceOf(MonClientClosedError)
+  })
+
+  it('a recent monitor status stays valid during the next probe until a new reply arrives', () => {
+    harness.explainer.probe()
+    harness.reply(pingReply('a', 'leader'))
+    harness.now = 1000
+    harness.explainer.probe()
+    expect(harness.explain('a')).to.deep.include({ reason: 'slow' })
+    harness.reply(pingReply('a', 'electing'))
+    expect(harness.explain('a')).to.deep.equal(noQuorum('a', 'electing'))
+    harness.now = 2001
+    harness.explainer.probe()
+    expect(harness.explain('a')).to.deep.include({ reason: 'stalled' })
+  })
+})
