@@ -20,7 +20,7 @@ export interface ToolCommand<Flag extends string = string> {
 /** Table of all subcommands of `rados` or `rbd`. */
 export interface CommandTable<Command extends ToolCommand> {
   readonly tool: AnyTool
-  /** Commands keyed by name. A name has one or two words, such as `ls` or `snap ls`. */
+  /** Commands keyed by name. A name has one to three words, such as `ls` or `snap ls`. */
   readonly commands: Readonly<Record<string, Command>>
   /** Map from alias to canonical command name. */
   readonly aliases: Readonly<Record<string, string>>
@@ -40,7 +40,7 @@ export function lookUpCommand<Command extends ToolCommand>(
   { commands, aliases }: CommandTable<Command>,
   args: readonly string[]
 ): Found<Command> | undefined {
-  for (const length of [2, 1]) {
+  for (const length of [3, 2, 1]) {
     const given = args.slice(0, length).join(' ')
     const name = Object.hasOwn(aliases, given) ? aliases[given]! : given
     if (Object.hasOwn(commands, name)) return { name, command: commands[name]!, operands: args.slice(length) }
@@ -61,22 +61,25 @@ export function findCommand<Command extends ToolCommand>(
   throw new UsageError(unavailableCommand(table.tool, args) ?? unknownCommand(table, args))
 }
 
-/** Returns the names of the two-word commands in a group such as `snap`. */
+/** Returns the names of the commands in a group such as `snap`. */
 export function subcommandsOf({ commands }: CommandTable<ToolCommand>, arg: string): readonly string[] {
   return Object.keys(commands).filter(name => name.startsWith(`${arg} `))
 }
 
 function unknownCommand(table: CommandTable<ToolCommand>, args: readonly string[]): string {
-  const [first = ''] = args
-  const subcommands = subcommandsOf(table, first)
-  if (subcommands.length > 0 && args.length === 1) {
-    return `${table.tool.name}: ${first} needs a subcommand: ${subcommands.join(', ')}`
+  // The longest run of leading words that names a group of commands, such as `snap limit`.
+  const depth =
+    [2, 1].find(length => length <= args.length && subcommandsOf(table, args.slice(0, length).join(' ')).length > 0) ??
+    0
+  const wordsUpTo = (length: number): string => args.slice(0, length).join(' ')
+  if (depth === args.length) {
+    return `${table.tool.name}: ${wordsUpTo(depth)} needs a subcommand: ${subcommandsOf(table, wordsUpTo(depth)).join(', ')}`
   }
   const names = [...Object.keys(table.commands), ...Object.keys(table.aliases)]
-  const twoWords = args.slice(0, 2).join(' ')
-  const suggestion = nearName(twoWords, names) ?? (subcommands.length > 0 ? undefined : nearName(first, names))
+  const given = wordsUpTo(depth + 1)
+  const suggestion = (depth === 0 ? nearName(wordsUpTo(2), names) : undefined) ?? nearName(given, names)
   // The first line matches the output of Ceph's rados.
-  const message = `unrecognized command ${subcommands.length > 0 ? twoWords : first}; -h or --help for usage`
+  const message = `unrecognized command ${given}; -h or --help for usage`
   return suggestion === undefined ? message : `${message}\nDid you mean "${suggestion}"?`
 }
 

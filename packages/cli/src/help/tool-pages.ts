@@ -48,10 +48,10 @@ export function toolPage(help: ToolHelp, words: readonly string[]): Page {
       blocks: [...introduction, ...lists, ...notes, `${TIMEOUT_NOTE} ${exitCodeNote}`, more, CONNECTION_NOTE]
     }
   }
-  const subcommands = words.length === 1 ? subcommandsOf(table, words[0]!) : []
+  const subcommands = subcommandsOf(table, words.join(' '))
   if (subcommands.length > 0) {
     const rows = summaries(table.commands).filter(([name]) => subcommands.includes(name))
-    return { usage: [`${tool} ${words[0]!} SUBCOMMAND...`], blocks: [{ title: 'Commands', rows }, more] }
+    return { usage: [`${tool} ${words.join(' ')} SUBCOMMAND...`], blocks: [{ title: 'Commands', rows }, more] }
   }
   const { name, command } = findCommand(table, words)
   return commandPage(help, name, command)

@@ -6,15 +6,12 @@ import type { Pool, Rados } from '@cephwire/rados'
 import type { Image, Rbd } from '@cephwire/rbd'
 import type { Io } from '../io.js'
 import type { RbdFlags } from './arguments.js'
-import type { Target } from './target.js'
+import type { Operands } from './operands.js'
 
-/** Context passed to an `rbd` subcommand: the connected clients, the target image or pool, flags and streams. */
-export interface RbdContext {
+/** Context passed to an `rbd` subcommand: the connected clients, the operands, flags and streams. */
+export interface RbdContext extends Operands {
   readonly rados: Rados
   readonly rbd: Rbd
-  readonly target: Target
-  /** Returns the value of `rbd_default_pool`. */
-  readonly defaultPool: () => Promise<string>
   readonly flags: RbdFlags
   readonly io: Io
   /** Options to pass to every op, so that ^C aborts it. */
@@ -49,14 +46,13 @@ export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
  * Opens the HEAD of the target image, by name or by `--image-id`.
  * @throws ToolError
  */
-export async function openHead(context: RbdContext): Promise<Image> {
-  const { rbd, target, flags, op } = context
-  const { pool, namespace, image: name = '' } = target
+export async function openHead(context: RbdContext, options: Parameters<Rbd['open']>[1] = {}): Promise<Image> {
+  const { rbd, target, op } = context
+  const { pool, namespace, image: name = '', imageId: id } = target
   await openPool(context)
-  const { imageId: id } = flags
   const what = id === undefined ? `image ${name}` : `image with id ${id}`
   const spec = id === undefined ? { pool, namespace, name } : { pool, namespace, id }
-  return withRbdErrorPrefix(`rbd: error opening ${what}`, rbd.open(spec, op))
+  return withRbdErrorPrefix(`rbd: error opening ${what}`, rbd.open(spec, { ...op, ...options }))
 }
 
 /** Returns whether an error reports an invalid argument, for which librbd returns EINVAL. */

@@ -1,7 +1,7 @@
 import { withErrorPrefix } from '../tool-error.js'
 import { printData } from '../rados/context.js'
 import { openImage } from './context.js'
-import { exportProgress } from './progress.js'
+import { progressOf } from './progress.js'
 import type { Destination, DestinationOptions, ExportOptions } from '@cephwire/rbd'
 import type { RbdContext } from './context.js'
 
@@ -35,10 +35,10 @@ async function save(
   what: string,
   write: (to: Destination, options: ExportOptions & DestinationOptions) => Promise<void>
 ): Promise<void> {
-  const { io, op, target } = context
+  const { io, op, path } = context
   const print = (chunk: Uint8Array): Promise<void> => printData(io, chunk)
-  const progress = exportProgress(context, totalBytes)
-  const writing = write(target.path === '-' ? print : target.path, {
+  const progress = progressOf(context, 'Exporting image', totalBytes)
+  const writing = write(path === '-' ? print : path, {
     ...op,
     progress: progress.show,
     reuseChunks: true

@@ -3,7 +3,6 @@ import { ToolError, withErrorPrefix } from '../tool-error.js'
 import { printStderr } from '../io.js'
 import { formatBytes } from '../terminal/units.js'
 import { printResult, withSummaryLine, withRbdErrorPrefix, isMissing, openPool } from './context.js'
-import { invalidArgumentError } from './target.js'
 import { formatTime, textTable } from './text.js'
 import type { Pool } from '@cephwire/rados'
 import type { Image, ListedImage, TrashedImage } from '@cephwire/rbd'
@@ -175,7 +174,6 @@ const sourceText = (source: TrashedImage['source']): string => source.replace('-
 /** Runs `rbd namespace ls [POOL]`, which lists the RBD namespaces of a pool in sorted order. */
 export async function listNamespaces(context: RbdContext): Promise<void> {
   const { rbd, target, op } = context
-  if (target.namespace !== '') throw invalidArgumentError(`invalid pool '${target.pool}/${target.namespace}'`)
   await openPool(context)
   const listed = await withErrorPrefix('rbd: failed to list namespaces', rbd.listNamespaces(target.pool, op))
   const names = [...listed].sort()

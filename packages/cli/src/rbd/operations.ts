@@ -1,45 +1,9 @@
 import { Errno } from '@cephwire/codec'
 import { ToolError } from '../tool-error.js'
 import { withRbdErrorPrefix, openHead, openPool, snapshotOf } from './context.js'
-import { invalidArgumentError, parseSpec } from './target.js'
-import type { CreateOptions, Feature } from '@cephwire/rbd'
-import type { RbdFlags } from './arguments.js'
+import { layoutOf, sizeOf } from './layout.js'
+import { imageSpecOf, invalidArgumentError } from './target.js'
 import type { RbdContext } from './context.js'
-
-const UNITS = 'BKMGTPE'
-
-/**
- * Parses a size such as `10G` into bytes. A number without a suffix is in `unit`, by default MiB.
- * @throws ToolError for an invalid size
- */
-function bytesOf(text: string, flag: string, unit = 'M'): number {
-  const [, digits, given] = /^(\d+)(?:([BKMGTPE])i?B?)?$/i.exec(text) ?? []
-  const bytes = Number(digits) * 1024 ** UNITS.indexOf((given ?? unit).toUpperCase())
-  if (!Number.isSafeInteger(bytes)) throw invalidArgumentError(`the argument for option '${flag}' is invalid`)
-  return bytes
-}
-
-function sizeOf({ size }: RbdFlags): number {
-  if (size === undefined) throw invalidArgumentError('must specify --size <M/G/T>')
-  return bytesOf(size, '--size')
-}
-
-/** Returns the layout and features of a new image, as selected by the flags. */
-function layoutOf(flags: RbdFlags): CreateOptions {
-  const { objectSize, stripeUnit, stripeCount, dataPool, imageFeature } = flags
-  if ((stripeUnit === undefined) !== (stripeCount === undefined)) {
-    throw invalidArgumentError('must specify both (or neither) of stripe-unit and stripe-count')
-  }
-  return {
-    dataPool,
-    objectSize: objectSize === undefined ? undefined : bytesOf(objectSize, '--object-size', 'B'),
-    stripe:
-      stripeUnit === undefined
-        ? undefined
-        : { unit: bytesOf(stripeUnit, '--stripe-unit', 'B'), count: Number(stripeCount) },
-    features: imageFeature?.split(',') as readonly Feature[] | undefined
-  }
-}
 
 /** Runs `rbd create IMAGE --size SIZE`, which creates a format 2 image. */
 export async function create(context: RbdContext): Promise<void> {
@@ -88,15 +52,9 @@ export async function protectSnapshot(context: RbdContext): Promise<void> {
 
 /** Runs `rbd clone IMAGE@SNAP CLONE`, which creates a copy-on-write clone of a snapshot. */
 export async function clone(context: RbdContext): Promise<void> {
-  const { target, flags, op } = context
-  const { pool = await context.defaultPool(), namespace = '', image = '', snap } = parseSpec(target.path)
-  if (snap !== undefined)
-    throw invalidArgumentError("destination snapshot name specified for a command that doesn't use it")
-  await openPool({ ...context, target: { ...target, pool, namespace } })
+  const { target, destination, flags, op } = context
+  await openPool({ ...context, target: destination })
   const none = 'rbd: clone error: (2) No such file or directory'
   const snapshot = snapshotOf(await openHead(context), target.snap, none)
-  await withRbdErrorPrefix(
-    'rbd: clone error',
-    snapshot.clone({ pool, namespace, name: image }, { ...layoutOf(flags), ...op })
-  )
+  await withRbdErrorPrefix('rbd: clone error', snapshot.clone(imageSpecOf(destination), { ...layoutOf(flags), ...op }))
 }

@@ -1,46 +1,65 @@
 import { formatRate } from '../terminal/transfer.js'
+import { withRbdErrorPrefix } from './context.js'
 import type { RbdContext } from './context.js'
 
 interface Progress {
-  /** Updates the progress line with the completed fraction of the export, from 0 to 1. */
+  /** Updates the progress line with the completed fraction of the work, from 0 to 1. */
   readonly show: (fraction: number) => void
-  /** Awaits the export and prints the final progress line, `done` or `failed`. */
-  readonly until: (work: Promise<void>) => Promise<void>
+  /** Awaits the work and prints the final progress line, `done` or `failed`. */
+  readonly until: <T>(work: Promise<T>) => Promise<T>
 }
 
 /** Delay in milliseconds before the rate is first shown, and between updates at the same percentage. */
 const RATE_INTERVAL_MS = 1000
 
 /**
- * Shows the progress of an export on stderr if that is a terminal: the line of `rbd`, followed by rate and time left.
+ * Shows the progress of a command on stderr if that is a terminal: the line of `rbd`, followed by rate and time left.
  *
- * @param totalBytes bytes of the image that the export covers, including holes
+ * @param label name of the operation, such as `Exporting image`
+ * @param totalBytes bytes of the image that the work covers, including holes; without it no rate is shown
  */
-export function exportProgress({ flags, io }: Pick<RbdContext, 'flags' | 'io'>, totalBytes: number): Progress {
+export function progressOf({ flags, io }: Pick<RbdContext, 'flags' | 'io'>, label: string, totalBytes = 0): Progress {
   if (flags.noProgress === true || io.stderr.isTTY !== true) return { show: () => undefined, until: work => work }
   const startedAt = Date.now()
   let shown = { percent: 0, at: startedAt, length: 0 }
   // Spaces erase the end of a longer line, also on a dumb terminal.
   const print = (text: string, end = ''): unknown =>
-    io.stderr.write(`\rExporting image: ${text.padEnd(shown.length)}${end}`, () => undefined)
+    io.stderr.write(`\r${label}: ${text.padEnd(shown.length)}${end}`, () => undefined)
   return {
     show(fraction) {
       const [percent, at] = [Math.floor(fraction * 100), Date.now()]
       if (percent <= shown.percent && at - shown.at < RATE_INTERVAL_MS) return
       const elapsedMs = at - startedAt
-      const rate = elapsedMs < RATE_INTERVAL_MS ? '' : ` ${formatRate(fraction * totalBytes, totalBytes, elapsedMs)}`
+      const rate =
+        totalBytes === 0 || elapsedMs < RATE_INTERVAL_MS
+          ? ''
+          : ` ${formatRate(fraction * totalBytes, totalBytes, elapsedMs)}`
       const text = `${percent}% complete...${rate}`
       print(text)
       shown = { percent, at, length: text.length }
     },
     async until(work) {
       try {
-        await work
+        const result = await work
+        print('100% complete...done.', '\n')
+        return result
       } catch (error) {
         print(`${shown.percent}% complete...failed.`, '\n')
         throw error
       }
-      print('100% complete...done.', '\n')
     }
   }
+}
+
+/**
+ * Runs a library call with a progress line, and rethrows its error like withRbdErrorPrefix().
+ * @param work gets the `signal` and `progress` options for the call
+ */
+export function withProgress<T>(
+  context: RbdContext,
+  { label, errorPrefix }: { readonly label: string; readonly errorPrefix: string },
+  work: (options: RbdContext['op'] & { readonly progress: Progress['show'] }) => Promise<T>
+): Promise<T> {
+  const { show, until } = progressOf(context, label)
+  return until(withRbdErrorPrefix(errorPrefix, work({ ...context.op, progress: show })))
 }

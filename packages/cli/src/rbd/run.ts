@@ -1,7 +1,7 @@
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { findCommand, refusedFlag } from '../argparse/tool-commands.js'
-import { notImplemented } from '../argparse/tool-line.js'
+import { notImplemented, unavailableCommand } from '../argparse/tool-line.js'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { printStderr } from '../io.js'
@@ -11,11 +11,12 @@ import { printToolHelp } from '../tool.js'
 import { rbdTool } from './arguments.js'
 import { rbdTable } from './commands.js'
 import { defaultPoolOf, refuseIgnoredDefaults } from './defaults.js'
-import { imageTarget, invalidArgumentError, poolTarget } from './target.js'
+import { readOperands } from './operands.js'
+import { emptyTarget, invalidArgumentError } from './target.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Io } from '../io.js'
 import type { RbdFlags, RbdLine } from './arguments.js'
-import type { Command } from './commands.js'
+import type { Commands } from './command.js'
 import type { Target } from './target.js'
 
 /**
@@ -29,21 +30,34 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
     await printToolHelp((await import('./help.js')).rbdHelp, [], io)
     return ExitCode.Ok
   }
+  const unavailable = unavailableCommand(rbdTool, args)
+  if (unavailable !== undefined) throw new UsageError(unavailable)
   const { name, command, operands } = findCommand(rbdTable, args)
   checkFlags(name, command, flags)
   refuseIgnoredDefaults(line, command.flags)
-  const named = targetOf(command, flags, operands)
+  const validatesNames = !line.overrides.some(
+    ({ option, value }) => option === 'rbd_validate_names' && ['false', '0'].includes(value)
+  )
+  const given = readOperands(command.operands, operands, { flags, validatesNames })
   if (flags.prettyFormat === true && flags.format !== 'json') {
     throw invalidArgumentError('--pretty-format only works when --format is json or xml')
+  }
+  const op = { signal: io.signal }
+  if ('runLocally' in command) {
+    await command.runLocally({ ...given, flags, io, op })
+    return ExitCode.Ok
   }
   const timeout = timeoutOf(line)
   const execute = async (mon: MonClient): Promise<number> => {
     const rados = await connect({ mon, timeout })
     try {
-      const op = { signal: io.signal }
-      const defaultPool = (): Promise<string> => defaultPoolOf(mon, line, { ...op, timeout })
-      const target = { ...named, pool: named.pool || (await defaultPool()) }
-      await command.run({ rados, rbd: new Rbd(rados), target, defaultPool, flags, io, op })
+      const withPool = async (spec: Target): Promise<Target> => ({
+        ...spec,
+        pool: spec.pool || (await defaultPoolOf(mon, line, { ...op, timeout }))
+      })
+      const target = await withPool(given.target)
+      const destination = given.destination === emptyTarget ? emptyTarget : await withPool(given.destination)
+      await command.run({ ...given, rados, rbd: new Rbd(rados), target, destination, flags, io, op })
       return ExitCode.Ok
     } catch (error) {
       if (io.signal.aborted || !(error instanceof ToolError)) throw error
@@ -61,7 +75,7 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
  * Checks that a subcommand accepts all given flags, and that their values are valid.
  * @throws UsageError
  */
-function checkFlags(commandName: string, command: Command, flags: RbdFlags): void {
+function checkFlags(commandName: string, command: Commands[string], flags: RbdFlags): void {
   const refused = refusedFlag(rbdTool, command, flags)
   if (refused !== undefined) {
     const isUnimplemented = command.unimplementedFlags?.some(name => name === refused.name) === true
@@ -82,22 +96,4 @@ function checkFlags(commandName: string, command: Command, flags: RbdFlags): voi
       throw new UsageError(`rbd: the argument for option '${spellings[name]!.at(-1)!}' is invalid`)
     }
   }
-}
-
-function targetOf({ of, takesSnap, second }: Command, flags: RbdFlags, args: readonly string[]): Target {
-  if (args.length > (second === undefined ? 1 : 2)) throw new UsageError('rbd: too many arguments')
-  if (of === 'pool') return poolTarget(flags, args)
-  const target = imageTarget(flags, args)
-  if (flags.imageId !== undefined && target.image !== undefined) {
-    throw invalidArgumentError('trying to access image using both name and id. ')
-  }
-  if (of === 'image' && target.image === undefined && flags.imageId === undefined) {
-    throw invalidArgumentError('image name was not specified')
-  }
-  if (takesSnap === 'always' && target.snap === undefined) throw invalidArgumentError('snapshot name was not specified')
-  if (takesSnap === undefined && target.snap !== undefined) {
-    throw invalidArgumentError("snapshot name specified for a command that doesn't use it")
-  }
-  if (second !== undefined && target.path === '') throw invalidArgumentError(`${second} was not specified`)
-  return target
 }

@@ -1,6 +1,6 @@
 import FakeTimers from '@sinonjs/fake-timers'
 import { expect } from 'chai'
-import { exportProgress } from '../../src/rbd/progress.js'
+import { progressOf } from '../../src/rbd/progress.js'
 import { formatRate, withTransferProgress } from '../../src/terminal/transfer.js'
 import { fakeIo } from '../support/io.js'
 import type { FakeIo } from '../support/io.js'
@@ -48,7 +48,7 @@ describe('the progress of a transfer', () => {
 
   it('rbd export progress adds rate and time left after one second, and erases them at the end', async () => {
     const io = fakeIo({ isTTY: true })
-    const { show, until } = exportProgress({ flags: {}, io }, 1024 * MIB)
+    const { show, until } = progressOf({ flags: {}, io }, 'Exporting image', 1024 * MIB)
     show(0.125)
     clock.tick(2000)
     show(0.25)

@@ -1,0 +1,39 @@
+import type { ToolCommand } from '../argparse/tool-commands.js'
+import type { RbdFlags } from './arguments.js'
+import type { RbdContext } from './context.js'
+import type { Operand } from './operands.js'
+
+/** Grammar, help and handler of an `rbd` subcommand. */
+export interface Command extends ToolCommand<keyof RbdFlags> {
+  /** Other names of the command, each in full, such as `snap list`. */
+  readonly aliases?: readonly string[]
+  /** Readers of the positional arguments, in order. */
+  readonly operands: readonly Operand[]
+  /** Flags that Ceph's `rbd` accepts for this command, but that cephwire implements only for other commands. */
+  readonly unimplementedFlags?: readonly (keyof RbdFlags)[]
+  readonly run: (context: RbdContext) => Promise<void>
+}
+
+/** A command that does not connect to the cluster. */
+export interface LocalCommand extends Omit<Command, 'run'> {
+  readonly runLocally: (context: Pick<RbdContext, 'flags' | 'io' | 'op' | 'path' | 'values'>) => Promise<void>
+}
+
+/** Commands keyed by name. */
+export type Commands = Readonly<Record<string, Command | LocalCommand>>
+
+export const poolFlags = ['pool', 'namespace'] as const
+export const imageFlags = [...poolFlags, 'image'] as const
+export const snapshotFlags = [...imageFlags, 'snap'] as const
+export const destinationFlags = ['destPool', 'destNamespace', 'dest'] as const
+export const formatFlags = ['format', 'prettyFormat'] as const
+/** The flags that layoutOf() reads. */
+export const layoutFlags = [
+  'objectSize',
+  'order',
+  'stripeUnit',
+  'stripeCount',
+  'dataPool',
+  'imageFeature',
+  'imageShared'
+] as const

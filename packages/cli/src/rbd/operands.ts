@@ -1,0 +1,178 @@
+/*
+  Positional arguments of `rbd` commands     src/tools/rbd/Utils.cc
+
+  Most have flags as an alternative. If the flag is given, the next operand takes the argument.
+*/
+import { UsageError } from '../errors.js'
+import { definedParts, emptyTarget, hasSeparator, invalidArgumentError, parseSpec } from './target.js'
+import type { RbdFlags, ValueFlag } from './arguments.js'
+import type { Target, Validation } from './target.js'
+
+/** The parsed positional arguments of a command. Those that it does not take are empty. */
+export interface Operands {
+  readonly target: Target
+  /** The second spec, such as the new image of `clone`. */
+  readonly destination: Target
+  /** Path of a file, or `-` for stdin or stdout. */
+  readonly path: string
+  /** The remaining arguments, in order. */
+  readonly values: readonly string[]
+}
+
+interface Input {
+  readonly flags: RbdFlags
+  /** The operands that have been read so far. */
+  readonly operands: Operands
+  /** False if `rbd_validate_names` is off. */
+  readonly validatesNames: boolean
+  /** Consumes the next positional argument. */
+  readonly next: () => string | undefined
+}
+
+/** Reader of one positional argument. It throws ToolError if the argument is missing or invalid. */
+export interface Operand {
+  (input: Input): Partial<Operands>
+  /** Whether it consumes all remaining arguments. */
+  readonly isVariadic?: true
+}
+
+/**
+ * Reads the positional arguments of a command.
+ * @throws UsageError if there are too many, ToolError if one is missing or invalid
+ */
+export function readOperands(
+  readers: readonly Operand[],
+  args: readonly string[],
+  settings: Pick<Input, 'flags' | 'validatesNames'>
+): Operands {
+  if (args.length > readers.length && readers.at(-1)?.isVariadic !== true)
+    throw new UsageError('rbd: too many arguments')
+  const rest = [...args]
+  let operands: Operands = { target: emptyTarget, destination: emptyTarget, path: '', values: [] }
+  for (const read of readers) operands = { ...operands, ...read({ ...settings, operands, next: () => rest.shift() }) }
+  return operands
+}
+
+const notSpecified = (what: string): Error => invalidArgumentError(`${what} was not specified`)
+
+/** Reads `[POOL[/NAMESPACE]]` into `target`. Without `hasNamespace`, the argument is a pool name. */
+export const pool =
+  ({ hasNamespace = true, isStrict = false } = {}): Operand =>
+  ({ flags, validatesNames, next }) => {
+    const spec = flags.pool ?? next() ?? ''
+    const slash = hasNamespace && flags.pool === undefined ? spec.lastIndexOf('/') : -1
+    const [name, namespace] = slash < 0 ? [spec, flags.namespace ?? ''] : [spec.slice(0, slash), spec.slice(slash + 1)]
+    if (isStrict && validatesNames && hasSeparator(name)) throw invalidArgumentError(`invalid pool '${name}'`)
+    if (hasSeparator(namespace)) throw invalidArgumentError(`invalid namespace '${namespace}'`)
+    return { target: { ...emptyTarget, pool: name, namespace } }
+  }
+
+export interface SpecRules {
+  /** Whether the spec may or must include `@SNAP`. By default it must not. */
+  readonly snap?: 'optional' | 'required' | undefined
+  /** Whether the whole spec may be omitted. */
+  readonly isOptional?: boolean
+  readonly validation?: Validation
+}
+
+/** The flags that can replace the parts of a spec, and the words for it in error messages. */
+export interface SpecKind {
+  readonly flags: { readonly [Part in 'pool' | 'namespace' | 'image' | 'snap']?: ValueFlag }
+  readonly noun: 'image' | 'group'
+  readonly prefix: '' | 'destination '
+}
+
+/** Reads a spec from its flags and from the next argument, which takes precedence. `defaults` fills the gaps. */
+export function readSpec(input: Input, kind: SpecKind, rules: SpecRules, defaults = emptyTarget): Target {
+  const { noun, prefix } = kind
+  const validation = input.validatesNames ? (rules.validation ?? 'none') : 'none'
+  const given = Object.entries(kind.flags).map(([part, flag]) => [part, input.flags[flag] || undefined] as const)
+  const { image: named, ...parts } = definedParts(Object.fromEntries(given))
+  const spec = named ?? (input.next() || undefined)
+  const target = { ...defaults, ...parts, ...(spec === undefined ? {} : parseSpec(spec, validation)) }
+  const { pool, namespace, image, snap } = target
+  if (image === undefined && rules.isOptional !== true) throw notSpecified(`${prefix}${noun} name`)
+  if (rules.validation === 'all' && hasSeparator(pool)) throw invalidArgumentError(`invalid pool name '${pool}'`)
+  if (hasSeparator(namespace)) throw invalidArgumentError(`invalid namespace name '${namespace}'`)
+  if (snap === undefined && rules.snap === 'required') throw notSpecified(`${prefix}snapshot name`)
+  if (snap !== undefined && rules.snap === undefined) {
+    throw invalidArgumentError(`${prefix}snapshot name specified for a command that doesn't use it`)
+  }
+  if (rules.validation === 'snapshot' && hasSeparator(snap)) throw invalidArgumentError(`invalid snap name '${snap}'`)
+  return target
+}
+
+const sourceImage: SpecKind = {
+  flags: { pool: 'pool', namespace: 'namespace', image: 'image', snap: 'snap' },
+  noun: 'image',
+  prefix: ''
+}
+
+const destinationImage: SpecKind = {
+  flags: { pool: 'destPool', namespace: 'destNamespace', image: 'dest', snap: 'destSnap' },
+  noun: 'image',
+  prefix: 'destination '
+}
+
+/** Reads an image spec into `target`. `--image-id` replaces the name of the image, `--snap-id` that of the snapshot. */
+export const image =
+  (rules: SpecRules = {}): Operand =>
+  input => {
+    const { imageId, snapId } = input.flags
+    const target = readSpec(input, sourceImage, {
+      ...rules,
+      isOptional: rules.isOptional === true || imageId !== undefined,
+      snap: snapId === undefined ? rules.snap : 'optional'
+    })
+    if (imageId !== undefined && target.image !== undefined) {
+      throw invalidArgumentError('trying to access image using both name and id. ')
+    }
+    if (snapId !== undefined && target.snap !== undefined) {
+      throw invalidArgumentError('trying to access snapshot using both name and id.')
+    }
+    return { target: { ...target, imageId } }
+  }
+
+/** Reads `[POOL/[NAMESPACE/]]ID` into `target`. */
+export const imageId: Operand = input => {
+  const kind: SpecKind = { ...sourceImage, flags: { pool: 'pool', namespace: 'namespace', image: 'imageId' } }
+  const target = readSpec(input, kind, { isOptional: true, validation: 'all' })
+  if (target.image === undefined) throw notSpecified('image id')
+  return { target: { ...target, image: undefined, imageId: target.image } }
+}
+
+/** Reads an image spec into `destination`. With `inheritsPool`, pool and namespace default to those of `target`. */
+export const destination =
+  ({ inheritsPool = false, ...rules }: SpecRules & { readonly inheritsPool?: boolean } = {}): Operand =>
+  input => {
+    const { pool, namespace } = inheritsPool ? input.operands.target : emptyTarget
+    const defaults = { ...emptyTarget, pool, namespace }
+    return { destination: readSpec(input, destinationImage, { validation: 'all', ...rules }, defaults) }
+  }
+
+/** Reads the new image of `import` into `target`. It defaults to `--pool` and `--image`, then to the file's name. */
+export const importedImage: Operand = input => {
+  const { flags, operands, validatesNames } = input
+  const fallback = parseSpec(flags.image ?? operands.path.replace(/.*[/\\]/s, ''), validatesNames ? 'all' : 'none')
+  const defaults = { ...emptyTarget, pool: flags.pool ?? '', ...fallback }
+  return { target: readSpec(input, destinationImage, { validation: 'all' }, defaults) }
+}
+
+/** Reads a file name into `path`. */
+export const path: Operand = ({ flags, next }) => {
+  const given = flags.path ?? next() ?? ''
+  if (given === '') throw notSpecified('path')
+  return { path: given }
+}
+
+/**
+ * Appends a required argument to `values`.
+ * @param what name of the argument in the error message, such as `lock id`
+ */
+export const value =
+  (what: string, { mayBeEmpty = false } = {}): Operand =>
+  ({ operands, next }) => {
+    const given = next()
+    if (given === undefined || (given === '' && !mayBeEmpty)) throw notSpecified(what)
+    return { values: [...operands.values, given] }
+  }
