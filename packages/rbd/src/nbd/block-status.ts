@@ -1,0 +1,98 @@
+/*
+  Metadata contexts and block status         doc/proto.md of NBD; docs/interop/nbd.rst of QEMU
+*/
+import { MAX_STRING_BYTES } from './protocol.js'
+import type { Extent } from '@cephwire/rados/layout'
+import type { BlockDevice, ExtentLister } from './device.js'
+import type { Descriptor } from './protocol.js'
+
+/** A metadata context: a list of extents, and the status flags of the bytes inside and outside of them. */
+export interface MetaContext {
+  readonly name: string
+  readonly list: ExtentLister
+  readonly inside: number
+  readonly outside: number
+}
+
+const STATE_HOLE = 1
+const STATE_ZERO = 2
+const STATE_DIRTY = 1
+
+const SECTOR_BYTES = 512
+/** Maximum number of descriptors for one context in a reply. The client requests the rest of the range again. */
+export const MAX_DESCRIPTORS = 8192
+/** Factor by which the scanned range grows while the first descriptor has not ended. */
+const SCAN_GROWTH = 8
+
+/** Returns the metadata contexts that a device offers at present. */
+export function metaContextsOf(device: BlockDevice): readonly MetaContext[] {
+  const bitmaps = [...device.dirtyBitmaps()].map(([name, list]) => ({
+    name: `qemu:dirty-bitmap:${name}`,
+    list,
+    inside: STATE_DIRTY,
+    outside: 0
+  }))
+  return [
+    { name: 'base:allocation', list: device.listAllocated, inside: 0, outside: STATE_HOLE | STATE_ZERO },
+    ...bitmaps.filter(({ name }) => isProtocolString(name))
+  ]
+}
+
+/** Returns whether NBD can carry a string: valid UTF-8 without NUL, within the size limit. */
+export function isProtocolString(text: string): boolean {
+  const bytes = Buffer.from(text)
+  return bytes.length <= MAX_STRING_BYTES && !bytes.includes(0) && bytes.toString() === text
+}
+
+interface StatusQuery {
+  /** Requested range, which is not empty. */
+  readonly range: Extent
+  /** Whether the client wants only the first descriptor: REQ_ONE. */
+  readonly onlyFirst: boolean
+  readonly device: Pick<BlockDevice, 'size' | 'extentGranularity'>
+  readonly signal: AbortSignal
+}
+
+/**
+ * Returns the status of the start of a range, or of all of it. Extents are rounded outwards to whole sectors, so that a
+ * sector with any data is not a hole, and a sector with any change is dirty.
+ */
+export async function blockStatus(
+  { list, inside, outside }: MetaContext,
+  { range, onlyFirst, device, signal }: StatusQuery
+): Promise<readonly Descriptor[]> {
+  const end = range.offset + range.length
+  const limit = onlyFirst ? 1 : MAX_DESCRIPTORS
+  const descriptors: { length: number; flags: number }[] = []
+  let described = range.offset
+
+  /** Extends the descriptors up to an offset. One descriptor beyond the limit shows that those before it are complete. */
+  function describe(upTo: number, flags: number): void {
+    const length = Math.min(upTo, end) - described
+    if (length <= 0 || descriptors.length > limit) return
+    const last = descriptors.at(-1)
+    if (last?.flags === flags) last.length += length
+    else descriptors.push({ length, flags })
+    described += length
+  }
+
+  // QEMU requests the first descriptor of gigabytes at a time. Scanning all of each request would take quadratic time.
+  let step = onlyFirst ? device.extentGranularity : Infinity
+  for (; described < end && descriptors.length <= limit; step *= SCAN_GROWTH) {
+    const start = roundDown(described)
+    const stop = roundUp(Math.min(end, start + step))
+    // The iteration always runs to its end, where it fails if the snapshot has been removed meanwhile.
+    for await (const { offset, length } of list(
+      { offset: start, length: Math.min(stop, device.size) - start },
+      signal
+    )) {
+      describe(roundDown(offset), outside)
+      describe(roundUp(offset + length), inside)
+    }
+    describe(stop, outside)
+  }
+  return descriptors.slice(0, limit)
+}
+
+const roundDown = (offset: number): number => offset - (offset % SECTOR_BYTES)
+const roundUp = (offset: number): number => roundDown(offset + SECTOR_BYTES - 1)

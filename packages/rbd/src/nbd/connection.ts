@@ -1,0 +1,88 @@
+/*
+  The life of one NBD connection: handshake, transmission, drain, close.
+*/
+import { setTimer } from '@cephwire/internal'
+import { Channel, EndOfStream } from './channel.js'
+import { handshake } from './handshake.js'
+import { NbdProtocolError } from './protocol.js'
+import { Transmission } from './transmission.js'
+import type { Duplex } from 'node:stream'
+import type { Clock } from '@cephwire/internal'
+import type { Export } from './handshake.js'
+
+/** Time in which a client must complete the handshake. */
+export const HANDSHAKE_TIMEOUT_MS = 30_000
+/** Time in which a client must read the last replies of a connection that is closing. */
+export const LINGER_TIMEOUT_MS = 5000
+
+/** The parts of a server that its connections use. */
+export interface ConnectionInit {
+  readonly exported: Export
+  readonly clock: Clock
+  readonly onError: (error: Error) => void
+}
+
+/** Serves one client on a socket that allows half-open connections. */
+export class Connection {
+  /** Promise that resolves when the socket has closed and the device has completed all requests of the client. */
+  readonly closed: Promise<void>
+  readonly #socket: Duplex
+  readonly #init: ConnectionInit
+  readonly #socketClosed: Promise<void>
+  readonly #aborter = new AbortController()
+  #transmission: Transmission | undefined
+  #closing: Promise<void> | undefined
+
+  constructor(socket: Duplex, init: ConnectionInit) {
+    this.#socket = socket
+    this.#init = init
+    this.#socketClosed = new Promise(resolve => {
+      socket.once('close', () => {
+        this.#aborter.abort()
+        resolve()
+      })
+    })
+    this.closed = this.#serve()
+  }
+
+  /** Completes the requests in flight, sends their replies, and closes the socket. Never rejects. */
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close())
+  }
+
+  /** Closes the socket, and aborts the reads in flight. Writes that have started are completed. */
+  destroy(): void {
+    this.#aborter.abort()
+    this.#socket.destroy()
+  }
+
+  async #serve(): Promise<void> {
+    const { exported, clock, onError } = this.#init
+    const channel = new Channel(this.#socket)
+    const cancelTimer = setTimer(clock, HANDSHAKE_TIMEOUT_MS, () => {
+      onError(new NbdProtocolError(`The NBD client did not complete the handshake in ${HANDSHAKE_TIMEOUT_MS / 1000} s`))
+      this.destroy()
+    })
+    try {
+      const negotiated = await handshake(channel, exported).finally(cancelTimer)
+      if (negotiated !== undefined && this.#closing === undefined) {
+        this.#transmission = new Transmission({ channel, exported, negotiated, signal: this.#aborter.signal, onError })
+        await this.#transmission.run()
+      }
+    } catch (error) {
+      if (!(error instanceof EndOfStream)) {
+        onError(error as Error)
+        this.destroy()
+      }
+    }
+    await this.close()
+  }
+
+  async #close(): Promise<void> {
+    await this.#transmission?.drain()
+    const cancelTimer = setTimer(this.#init.clock, LINGER_TIMEOUT_MS, () => this.destroy())
+    this.#socket.end(() => this.destroy())
+    await this.#socketClosed
+    cancelTimer()
+  }
+}

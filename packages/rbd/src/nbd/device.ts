@@ -1,0 +1,26 @@
+import type { Extent } from '@cephwire/rados/layout'
+
+/** Lists extents within a range, in ascending order. The result is valid only if the iteration ends without an error. */
+export type ExtentLister = (range: Extent, signal: AbortSignal) => AsyncIterable<Extent> | Iterable<Extent>
+
+/**
+ * The storage behind an NBD export, shared by all connections. It has no write-back cache: a write, discard or zeroing
+ * is durable and visible to all reads once it has resolved. The server relies on that for FUA and multi-conn.
+ */
+export interface BlockDevice {
+  /** Size in bytes. A connection keeps the size that it negotiated. */
+  readonly size: number
+  /** Length in bytes of the smallest range worth listing extents for: a shorter range costs as much. */
+  readonly extentGranularity: number
+  /** Fills all of `into`, or rejects. */
+  read(into: Uint8Array, offset: number, signal: AbortSignal): Promise<void>
+  write(data: Uint8Array, offset: number): Promise<void>
+  discard(range: Extent): Promise<void>
+  /** Zeroes a range, and may deallocate it. */
+  writeZeroes(range: Extent): Promise<void>
+  flush(): Promise<void>
+  /** Lists the extents outside of which all bytes are zeros. */
+  readonly listAllocated: ExtentLister
+  /** Returns the dirty bitmaps by name. Each lists the extents outside of which no byte has changed. */
+  dirtyBitmaps(): ReadonlyMap<string, ExtentLister>
+}

@@ -1,0 +1,93 @@
+import { checkInstance, checkOptions, optionError, systemClock } from '@cephwire/internal'
+import { isProtocolString } from './block-status.js'
+import { deviceOf } from './image-device.js'
+import { listen } from './server.js'
+import type { OptionKinds, WrongOption } from '@cephwire/internal'
+import type { Image } from '../image.js'
+import type { NbdServer } from './server.js'
+
+/** Options of `serveNbd()`. */
+export interface ServeNbdOptions {
+  /** Path of a Unix socket to create, instead of `host` and `port`. Its permissions follow the umask. */
+  readonly path?: string | undefined
+  /** Address to listen on. Every host that can reach it has access to the image. Default: 127.0.0.1. */
+  readonly host?: string | undefined
+  /** TCP port, or 0 for any free port. Default: 10809. */
+  readonly port?: number | undefined
+  /** Whether clients may write. The image must have been opened with `writable`. Default: false. */
+  readonly writable?: boolean | undefined
+  /** Name of the export. The empty name always selects it too. Default: `image.spec`. */
+  readonly name?: string | undefined
+  /** Maximum number of connections. Each buffers up to 16 MiB, or one request of up to 32 MiB. Default: 32. */
+  readonly maxConnections?: number | undefined
+  /**
+   * Callback for errors that leave the server running: an error of the image, which the client receives as well, or a
+   * client that was dropped (code `ERR_CEPH_NBD_PROTOCOL`). An exception from the callback is uncaught.
+   */
+  readonly onError?: ((error: Error) => void) | undefined
+}
+
+const serveKinds = {
+  path: 'string',
+  host: 'string',
+  port: 'size',
+  writable: 'boolean',
+  name: 'string',
+  maxConnections: 'size',
+  onError: 'function'
+} as const satisfies OptionKinds<ServeNbdOptions>
+
+/** The port that IANA has assigned to NBD. */
+const DEFAULT_PORT = 10809
+const DEFAULT_MAX_CONNECTIONS = 32
+/** Maximum size in bytes of the path of a Unix socket, on all platforms. Node would truncate a longer path. */
+const MAX_PATH_BYTES = 103
+
+/**
+ * Serves an image or a snapshot over the NBD protocol, to QEMU, libnbd, nbd-client and others. Counterpart of
+ * `qemu-nbd` with librbd. NBD has no authentication, and this server has no TLS.
+ *
+ * The export supports multi-conn and structured replies. Its metadata contexts are `base:allocation`, and
+ * `qemu:dirty-bitmap:NAME` for each earlier snapshot, which marks the sectors that have changed since that snapshot.
+ *
+ * Open the image with `watch` or `writable`: reads are then faster, and new connections see its current size and
+ * snapshots. Close the server before the image.
+ *
+ * @returns the server, once it is listening
+ * @throws errors of `net.Server#listen()`, such as EADDRINUSE; TypeError or RangeError for an invalid option
+ */
+export async function serveNbd(image: Image, options: ServeNbdOptions = {}): Promise<NbdServer> {
+  checkInstance(image, 'listExtents', 'an Image, from rbd.open()', 'serveNbd')
+  checkOptions(options, serveKinds, 'serveNbd')
+  const wrong = wrongValue(image, options)
+  if (wrong !== undefined) throw optionError('serveNbd', wrong)
+  const { path, host = '127.0.0.1', port = DEFAULT_PORT, writable = false, onError } = options
+  const { name = isProtocolString(image.spec) ? image.spec : '', maxConnections = DEFAULT_MAX_CONNECTIONS } = options
+  return listen({
+    exported: { name, device: deviceOf(image), writable },
+    endpoint: path === undefined ? { host, port } : { path },
+    maxConnections,
+    clock: systemClock,
+    onError: error => queueMicrotask(() => onError?.(error))
+  })
+}
+
+function wrongValue(image: Image, options: ServeNbdOptions): WrongOption | undefined {
+  const { path, host, port, writable, name, maxConnections } = options
+  const invalid = (option: string, message: string): WrongOption => ({ option, message, code: 'ERR_INVALID_ARG_VALUE' })
+  const outOfRange = (option: string, message: string): WrongOption => ({ option, message, code: 'ERR_OUT_OF_RANGE' })
+  if (path !== undefined) {
+    if (host !== undefined || port !== undefined) return invalid('path', 'cannot be combined with host or port')
+    // A socket in Linux's abstract namespace has no permissions.
+    if (path === '' || path.includes('\0')) return invalid('path', 'expected the path of a file')
+    if (Buffer.byteLength(path) > MAX_PATH_BYTES) return outOfRange('path', `expected at most ${MAX_PATH_BYTES} bytes`)
+  }
+  // Node would listen on all interfaces.
+  if (host === '') return invalid('host', "expected an address, such as '127.0.0.1', or '::' for all interfaces")
+  if (port !== undefined && port > 0xffff) return outOfRange('port', 'expected at most 65535')
+  if (maxConnections === 0) return outOfRange('maxConnections', 'expected at least 1')
+  if (name !== undefined && !isProtocolString(name))
+    return invalid('name', 'expected at most 4096 bytes of UTF-8, without NUL')
+  if (writable === true && !image.writable) return invalid('writable', 'open the image with { writable: true }')
+  return undefined
+}

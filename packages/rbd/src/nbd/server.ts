@@ -1,0 +1,135 @@
+import { once } from 'node:events'
+import { createServer } from 'node:net'
+import { resolve } from 'node:path'
+import { checkOptions, onAbort, setTimer } from '@cephwire/internal'
+import { Connection } from './connection.js'
+import { NbdProtocolError } from './protocol.js'
+import type { AddressInfo, Server, Socket } from 'node:net'
+import type { OptionKinds } from '@cephwire/internal'
+import type { ConnectionInit } from './connection.js'
+
+/** A listening NBD server, as `serveNbd()` returns it. Closing it does not close the image. */
+export interface NbdServer extends AsyncDisposable {
+  /** URI of the export for QEMU and libnbd, such as `nbd://127.0.0.1:10809` or `nbd+unix:///?socket=/run/web.sock`. */
+  readonly uri: string
+  /** Path of the Unix socket, or the TCP address, as `net.Server#address()` returns it. */
+  readonly address: AddressInfo | string
+  /**
+   * Stops listening, completes the requests in flight, and closes all connections. Requests that arrive meanwhile fail
+   * with ESHUTDOWN. A client has 5 s to read its last replies. Idempotent.
+   *
+   * @throws the signal's reason. The server is closed in that case too
+   */
+  close(options?: NbdCloseOptions): Promise<void>
+  /**
+   * Stops listening, and drops all connections at once, also during `close()`. Writes that have started are not
+   * cancelled: `image.close()` waits for them. Idempotent.
+   */
+  destroy(): Promise<void>
+}
+
+/** Options of `NbdServer#close()`. */
+export interface NbdCloseOptions {
+  /** Signal that ends the wait, as `destroy()` does. */
+  readonly signal?: AbortSignal | undefined
+  /** Time in milliseconds after which the remaining connections are dropped, as by `destroy()`. Default: none. */
+  readonly timeout?: number | undefined
+}
+
+const closeKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<NbdCloseOptions>
+
+/** Idle time after which TCP probes a client, so that the connection of a host that has died is closed. */
+const KEEPALIVE_DELAY_MS = 60_000
+
+export interface ServerInit extends ConnectionInit {
+  readonly endpoint: { readonly path: string } | { readonly host: string; readonly port: number }
+  readonly maxConnections: number
+}
+
+/**
+ * Starts an NBD server for a device.
+ * @throws errors of `net.Server#listen()`
+ */
+export async function listen(init: ServerInit): Promise<NbdServer> {
+  const server = createServer({
+    allowHalfOpen: true,
+    noDelay: true,
+    keepAlive: true,
+    keepAliveInitialDelay: KEEPALIVE_DELAY_MS
+  })
+  const { endpoint } = init
+  // Node refuses a path that looks like a port number. `exclusive` stops a cluster worker from sharing the socket.
+  const where = 'path' in endpoint && Number(endpoint.path) >= 0 ? { path: `./${endpoint.path}` } : endpoint
+  await once(server.listen({ ...where, exclusive: true }), 'listening')
+  return new ListeningServer(server, init)
+}
+
+class ListeningServer implements NbdServer {
+  readonly uri: string
+  readonly address: AddressInfo | string
+  readonly #server: Server
+  readonly #init: ServerInit
+  readonly #connections = new Set<Connection>()
+  /** Promise that resolves when the listening socket and the sockets of all connections have closed. */
+  readonly #socketsClosed: Promise<void>
+  readonly #destroyed: Promise<void>
+  #onDestroyed!: () => void
+
+  constructor(server: Server, init: ServerInit) {
+    this.#server = server
+    this.#init = init
+    this.address = server.address()!
+    this.uri = formatUri(this.address)
+    this.#socketsClosed = new Promise(resolve => server.once('close', resolve))
+    this.#destroyed = new Promise(resolve => (this.#onDestroyed = resolve))
+    server.on('connection', socket => this.#accept(socket))
+    // A failed accept(), as for EMFILE, leaves the server listening.
+    server.on('error', init.onError)
+  }
+
+  async close(options: NbdCloseOptions = {}): Promise<void> {
+    checkOptions(options, closeKinds, 'server.close')
+    const { signal, timeout } = options
+    const destroy = (): void => void this.destroy()
+    if (this.#server.listening) this.#server.close()
+    if (signal?.aborted === true) destroy()
+    const unsubscribe = onAbort(signal, destroy)
+    const cancelTimer = timeout === undefined ? undefined : setTimer(this.#init.clock, timeout, destroy)
+    const drained = Promise.all([...this.#connections].map(connection => connection.close()))
+    await Promise.race([drained, this.#destroyed])
+    await this.#socketsClosed
+    unsubscribe()
+    cancelTimer?.()
+    signal?.throwIfAborted()
+  }
+
+  destroy(): Promise<void> {
+    if (this.#server.listening) this.#server.close()
+    for (const connection of this.#connections) connection.destroy()
+    this.#onDestroyed()
+    return this.#socketsClosed
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  #accept(socket: Socket): void {
+    const { maxConnections, onError } = this.#init
+    // A connection counts until its last write has completed, so that reconnecting does not evade the throttle.
+    if (this.#connections.size >= maxConnections) {
+      socket.destroy()
+      return onError(new NbdProtocolError(`An NBD client was refused: the limit is ${maxConnections} connections`))
+    }
+    const connection = new Connection(socket, this.#init)
+    this.#connections.add(connection)
+    void connection.closed.then(() => this.#connections.delete(connection))
+  }
+}
+
+/** Returns the URI of the default export at an address: doc/uri.md of NBD. */
+function formatUri(address: AddressInfo | string): string {
+  if (typeof address === 'string')
+    return `nbd+unix:///?socket=${encodeURIComponent(resolve(address)).replaceAll('%2F', '/')}`
+  return `nbd://${address.family === 'IPv6' ? `[${address.address}]` : address.address}:${address.port}`
+}
