@@ -36,7 +36,7 @@ export { ObjectLock } from './object-lock.js'
 export type { LockOptions } from './object-lock.js'
 export type { Locker, LockInfo } from './cls-lock.js'
 export type { NotifyOptions, NotifyReply, NotifyResult } from './notify.js'
-export type { SnapContext } from './op.js'
+export type { SendGuard, SnapContext } from './op.js'
 export type {
   AllocHint,
   Clone,

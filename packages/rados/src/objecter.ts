@@ -7,7 +7,8 @@
 
     throttled   It waits in the throttle for capacity.
     blocked     It holds throttle capacity, but cannot be sent: there is no osdmap yet, its PG has no primary, its pool is full or
-                paused, its OSD connection was lost, or an earlier op on its object is blocked. Most ops leave this state at once.
+                paused, its OSD connection was lost, its `beforeSend` holds it, or an earlier op on its object is blocked. Most
+                ops leave this state at once.
     sent        It belongs to an OSD session, which has sent it or will send it once connected. A new PG interval moves it to
                 another session, or back to `blocked`.
     backoff     The OSD has dropped it and sent a backoff. The session resends it on unblock.
@@ -25,6 +26,7 @@ import { FrameTooLargeError } from '@cephwire/messenger'
 import { isBlocklisted } from './blocklist.js'
 import { blocklistedError, closedError, errorForResult, PoolDeletedError, RadosError } from './errors.js'
 import * as fullPool from './full-pool.js'
+import { HELD, HeldOps } from './held-ops.js'
 import { nextCookie, nextTid } from './ids.js'
 import { LingerOps } from './linger-ops.js'
 import {
@@ -36,6 +38,7 @@ import {
   objectKey,
   Op,
   outputsOf,
+  sendError,
   timeoutError
 } from './op.js'
 import { OpDeadlines } from './op-deadlines.js'
@@ -81,6 +84,10 @@ export class Objecter {
   /** First blocked op of each object, by object key. */
   readonly #blockers = new Map<string, Op>()
   readonly #deadlines = new OpDeadlines<Op>(this.#ops, op => this.#fail(op, timeoutError(op)))
+  readonly #held = new HeldOps(
+    ops => this.#redispatch(ops),
+    (op, error) => this.#fail(op, sendError(op, error))
+  )
   readonly #writes = new PendingWrites()
   readonly #lingerOps = new LingerOps()
   /** Listeners of watches and notifies, by cookie. */
@@ -201,13 +208,17 @@ export class Objecter {
     op.session.add(op)
   }
 
-  /** Encodes an op for its session, or fails the op and returns undefined. */
+  /** Encodes an op for its session, or holds or fails the op and returns undefined. */
   #encode(op: Op, features: bigint, globalId: bigint): OutgoingMessage | undefined {
     try {
-      return encodeOp(op, features, globalId)
+      const hold = op.request.beforeSend?.()
+      if (hold === undefined) return encodeOp(op, features, globalId)
+      this.#block(op, HELD)
+      this.#held.add(op, hold)
+      return undefined
     } catch (error) {
       // Failing the op now would free a throttle slot, and let a newer op overtake those that the session is resending.
-      queueMicrotask(() => this.#fail(op, error))
+      queueMicrotask(() => this.#fail(op, sendError(op, error)))
       return undefined
     }
   }
@@ -349,11 +360,15 @@ export class Objecter {
     if (this.#closing.signal.aborted || ops.length === 0) return
     const cancelTimer = setTimer(systemClock, RECONNECT_DELAY_MS, () => {
       unsubscribe()
-      for (const op of ops) if (this.#blockerOf(op) === op) this.#blockers.delete(objectKey(op))
-      // In submission order, together with the ops that were blocked meanwhile.
-      for (const op of [...this.#admitted.values()]) if (op.state === 'blocked') this.#dispatch(op)
+      this.#redispatch(ops)
     })
     const unsubscribe = onAbort(this.#closing.signal, cancelTimer)
+  }
+
+  /** Dispatches blocked ops again, in submission order and together with the ops that were blocked meanwhile. */
+  #redispatch(ops: Iterable<Op>): void {
+    for (const op of ops) if (this.#blockerOf(op) === op) this.#blockers.delete(objectKey(op))
+    for (const op of [...this.#admitted.values()]) if (op.state === 'blocked') this.#dispatch(op)
   }
 
   /** Fails the read whose reply exceeded the frame size limit, since resending it would reset the connection again. */

@@ -22,6 +22,13 @@ export interface SnapContext {
   readonly snaps: readonly bigint[]
 }
 
+/**
+ * Check that runs immediately before each attempt to send an op, including a resend after a reconnect or an osdmap change.
+ * It returns undefined to let the op go, or a promise to hold the op until the promise resolves, after which it runs again.
+ * If it throws or the promise rejects, the op fails with that error.
+ */
+export type SendGuard = () => Promise<unknown> | undefined
+
 const NO_SNAPS: SnapContext = { seq: 0n, snaps: [] }
 
 /** A Rados client as seen by the objecter. Several clients on one MonClient share an objecter. */
@@ -39,6 +46,7 @@ export interface Request extends TargetSpec {
   /** ID of the snapshot to read. Default: the head object. */
   readonly snapid?: bigint | undefined
   readonly snapContext?: SnapContext | undefined
+  readonly beforeSend?: SendGuard | undefined
   /** Modification time that a write records. Default: now. */
   readonly mtime?: Date | undefined
   readonly signal?: AbortSignal | undefined
@@ -206,8 +214,10 @@ export const timeoutError = (op: Op): RadosTimeoutError =>
 /**
  * Returns the signal's reason. If that is a RadosError, such as LockLostError, sets `mayHaveExecuted` for a sent write.
  */
-export const abortReason = (op: Op, { reason }: AbortSignal): unknown =>
-  mayHaveExecuted(op) ? withMayHaveExecuted(reason) : reason
+export const abortReason = (op: Op, { reason }: AbortSignal): unknown => sendError(op, reason)
+
+/** Returns the error that keeps an op from being sent. On a RadosError, sets `mayHaveExecuted` if an earlier attempt was sent. */
+export const sendError = (op: Op, error: unknown): unknown => (mayHaveExecuted(op) ? withMayHaveExecuted(error) : error)
 
 /**
  * Returns the error for an op that fails for lack of a usable osdmap: RadosOutcomeUnknownError if a write was already

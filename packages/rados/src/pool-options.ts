@@ -1,7 +1,7 @@
 import { checkOptions } from '@cephwire/internal'
 import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { ReadPolicy } from './replica-read.js'
-import type { SnapContext } from './op.js'
+import type { SendGuard, SnapContext } from './op.js'
 import type { SnapshotRef } from './pool-snapshots.js'
 import type { Encoding } from './steps.js'
 
@@ -107,6 +107,16 @@ export interface PoolView {
   readonly full?: 'try' | 'force' | undefined
   /** Replica read policy. Default: the policy of the client. */
   readonly readPolicy?: ReadPolicy | undefined
+  /**
+   * Check before each attempt to send an op, for writers that hold a lease. Held ops stay in order on each object, and keep
+   * their place in the throttle, so renew the lease through a pool with `background`. Default: none.
+   */
+  readonly beforeSend?: SendGuard | undefined
+  /**
+   * Whether the ops maintain a lease or a lock, as the pings of a watch do. `Rados#close()` neither rejects nor awaits them
+   * while it drains, and reads bypass the throttle and the order of ops on their object. Default: false.
+   */
+  readonly background?: boolean | undefined
 }
 
 const NO_OPTIONS = {}
@@ -139,6 +149,8 @@ export const writeKinds = { ...offsetKinds, ...writeOpKinds } as const satisfies
 export const execKinds = { writes: 'boolean', ...encodingKinds, ...opKinds } as const satisfies OptionKinds<ExecOptions>
 
 export const viewKinds = {
+  beforeSend: 'function',
+  background: 'boolean',
   namespace: 'string',
   locator: 'string',
   snapshot: 'any',

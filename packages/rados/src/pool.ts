@@ -129,7 +129,8 @@ export class Pool {
     const io = this.#io
     const merged = { ...io.view, ...view }
     const snapshot = merged.snapshot === undefined ? undefined : snapshotId(io, merged.snapshot)
-    return new Pool(new IoContext(io.client, io.id, io.name, { ...merged, snapshot }))
+    const client = view.background === true ? io.client.background() : io.client
+    return new Pool(new IoContext(client, io.id, io.name, { ...merged, snapshot }))
   }
 
   /**
