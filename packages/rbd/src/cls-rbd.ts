@@ -4,7 +4,7 @@
   Inputs and outputs are concatenated values without a version header. Later releases may append to them.
 */
 import { encode, Reader, utimeCodec } from '@cephwire/codec'
-import { blob, bool, list, map, record, s64, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
+import { blob, bool, byteString, list, map, record, s64, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
 import type { Codec } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'
 import type { OpOptions, Pool, WriteOp } from '@cephwire/rados'
@@ -21,7 +21,7 @@ export interface Query<T> {
 
 const EMPTY = new Uint8Array(0)
 
-const query =
+export const query =
   <T>(method: string, output: Pick<Codec<T>, 'decode'>) =>
   (): Query<T> => ({ method, input: EMPTY, output })
 
@@ -29,15 +29,15 @@ const queryAtSnapshot =
   <T>(method: string, output: Pick<Codec<T>, 'decode'>) =>
   (snapshot: bigint): Query<T> => ({ method, input: encode(u64, snapshot), output })
 
-const pageInput = record({ after: string, max: u64 })
+const pageInput = record({ after: byteString, max: u64 })
 /** Maximum number of entries requested per page of a cls_rbd listing. */
 export const PAGE_SIZE = 1024
 
-const pagedQuery =
+export const pagedQuery =
   <T>(method: string, output: Pick<Codec<T>, 'decode'>) =>
   (after: string): Query<T> => ({ method, input: encode(pageInput, { after, max: BigInt(PAGE_SIZE) }), output })
 
-const HEADER = { v: 1, compat: 1 } as const
+export const HEADER = { v: 1, compat: 1 } as const
 
 /** Pool, namespace, image ID and snapshot ID of a clone's parent: `cls::rbd::ParentImageSpec`. */
 const parentSpec = versioned(HEADER, {
@@ -57,7 +57,7 @@ const snapshotInfo = versioned(HEADER, {
   id: u64,
   /** Snapshot namespace, whose type is a {@link SnapshotKind}. */
   kind: versioned(HEADER, { kind: u32 }),
-  name: string,
+  name: byteString,
   size: u64,
   time: utimeCodec,
   clones: u32
@@ -66,17 +66,17 @@ const snapshotInfo = versioned(HEADER, {
 /** Entry of an image in the RBD trash: `cls::rbd::TrashImageSpec`. */
 const trashedImage = versioned(
   { v: 2, compat: 1 },
-  { source: u8, name: string, deleted: utimeCodec, until: utimeCodec, state: u8 }
+  { source: u8, name: byteString, deleted: utimeCodec, until: utimeCodec, state: u8 }
 )
 
 const overlap: Pick<Codec<bigint | undefined>, 'decode'> = {
   decode: r => (bool.decode(r) ? u64.decode(r) : undefined)
 }
 
-export const listImages = pagedQuery('dir_list', map(string, string))
-export const listNamespaces = pagedQuery('namespace_list', list(string))
+export const listImages = pagedQuery('dir_list', map(byteString, string))
+export const listNamespaces = pagedQuery('namespace_list', list(byteString))
 export const listTrash = pagedQuery('trash_list', map(string, trashedImage))
-export const listMetadata = pagedQuery('metadata_list', map(string, blob))
+export const listMetadata = pagedQuery('metadata_list', map(byteString, blob))
 export const getId = query('get_id', string)
 export const getSize = queryAtSnapshot('get_size', record({ order: u8, size: u64 }))
 export const getObjectPrefix = query('get_object_prefix', string)
@@ -99,7 +99,7 @@ export const getFeatures = (): Query<{ readonly all: bigint; readonly needed: bi
 export const getName = (id: string): Query<string> => ({
   method: 'dir_get_name',
   input: encode(string, id),
-  output: string
+  output: byteString
 })
 export const getTrashed = (id: string): Query<Value<typeof trashedImage>> => ({
   method: 'trash_get',
@@ -147,23 +147,19 @@ export interface Update {
   readonly input: Uint8Array
 }
 
-const update =
+export const update =
   <T>(method: string, input: Pick<Codec<T>, 'encode'>) =>
   (value: T): Update => ({ method, input: encode(input as Codec<T>, value) })
 
 /** Guard: fails with ENOENT if the image directory of a namespace is missing or not in the given state. */
 export const assertDirectory = update('dir_state_assert', u8)
-export const addImage = update('dir_add_image', record({ name: string, id: string }))
-export const removeImage = update('dir_remove_image', record({ name: string, id: string }))
+export const addImage = update('dir_add_image', record({ name: byteString, id: string }))
+export const removeImage = update('dir_remove_image', record({ name: byteString, id: string }))
 export const setId = update('set_id', string)
 export const create = update('create', record({ size: u64, order: u8, features: u64, prefix: string, dataPool: s64 }))
 export const setStripe = update('set_stripe_unit_count', record({ unit: u64, count: u64 }))
-export const setMetadata = update('metadata_set', map(string, blob))
+export const setMetadata = update('metadata_set', map(byteString, blob))
 export const setSize = update('set_size', u64)
-export const addSnapshot = update(
-  'snapshot_add',
-  record({ name: string, id: u64, kind: versioned(HEADER, { kind: u32 }) })
-)
 export const setProtection = update('set_protection_status', record({ snapshot: u64, status: u8 }))
 export const attachParent = update('parent_attach', record({ parent: parentSpec, overlap: u64, reattach: bool }))
 export const setOperations = update('op_features_set', record({ features: u64, mask: u64 }))

@@ -35,10 +35,6 @@ export const WRITABLE_FEATURES: readonly Feature[] = [
   ...READABLE_FEATURES,
   ...(['exclusive-lock', 'object-map', 'fast-diff', 'deep-flatten', 'operations'] as const)
 ]
-const UNREADABLE_REASONS: Partial<Record<Feature, string>> = {
-  migrating: 'it is being migrated, and part of its data is still in the source',
-  'dirty-cache': 'its newest data is in the dirty cache of another host'
-}
 
 /** ID, size and parent overlap of an image snapshot, or of HEAD. */
 export interface SnapshotView {
@@ -68,6 +64,8 @@ export interface Header {
   readonly dataPool: bigint
   readonly parent: ParentSpec | undefined
   readonly head: SnapshotView
+  /** Sequence number of the snapshot context: the ID of the newest snapshot that was ever created. */
+  readonly snapSeq: bigint
   /** Snapshots of all snapshot namespaces, oldest first. */
   readonly snapshots: readonly SnapshotState[]
 }
@@ -83,6 +81,8 @@ export interface ImageAt {
   readonly header: Header
   readonly view: SnapshotView
   readonly openParent: (options?: OpOptions) => Promise<ImageAt>
+  /** Returns whether a watch shows that the header is still current, so that a read need not check for a removal. */
+  readonly isCurrent?: (() => boolean) | undefined
 }
 
 export const opKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<OpOptions>
@@ -97,12 +97,12 @@ export const objectName = ({ prefix }: Header, object: number): string =>
 
 /**
  * Reads and decodes the header of an image, including its snapshots.
- * @throws RadosError with ENOENT if the image does not exist; with ENOTSUP if only librbd can read it
+ * @throws RadosError with ENOENT if the image does not exist; with ENOTSUP if it has unknown features
  */
 export async function readHeader(pool: Pool, id: string, options?: OpOptions): Promise<Header> {
   const oid = headerOid(id)
   for (let attempt = 1; ; attempt++) {
-    const [size, features, prefix, { snaps }, dataPool, parent, overlap] = await cls.read(
+    const [size, features, prefix, { seq, snaps }, dataPool, parent, overlap] = await cls.read(
       pool,
       oid,
       [
@@ -117,7 +117,7 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions): P
       options
     )
     const names = namesOf(features.all)
-    checkReadable(pool, id, features.needed, names)
+    checkKnown(pool, id, features.needed)
     const objectSize = 2 ** size.order
     const [stripe] = names.has('striping') ? await cls.read(pool, oid, [cls.getStripe()], options) : []
     try {
@@ -131,6 +131,7 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions): P
         featureBits: features.all,
         order: size.order,
         dataPool,
+        snapSeq: seq,
         snapshots,
         layout: { objectSize, stripeUnit: Number(stripe?.unit ?? objectSize), stripeCount: Number(stripe?.count ?? 1) },
         parent: parent.pool < 0n ? undefined : parent,
@@ -162,11 +163,9 @@ export async function readMetadata(pool: Pool, id: string, options: OpOptions): 
 const namesOf = (bits: bigint): ReadonlySet<Feature> =>
   new Set(FEATURES.filter((_, bit) => (bits & (1n << BigInt(bit))) !== 0n))
 
-/** Throws ENOTSUP if the image is migrating, has a dirty cache, or has unknown incompatible features (`needed`). */
-function checkReadable(pool: Pool, id: string, needed: bigint, features: ReadonlySet<Feature>): void {
-  const reason = Object.entries(UNREADABLE_REASONS).find(([feature]) => features.has(feature as Feature))?.[1]
-  if (reason !== undefined) throw imageError('ENOTSUP', pool, headerOid(id), `The image cannot be read: ${reason}`)
-  const unknown = needed & ~bitsOf(READABLE_FEATURES)
+/** Throws ENOTSUP if the image has incompatible features (`needed`) that this package does not know. */
+function checkKnown(pool: Pool, id: string, needed: bigint): void {
+  const unknown = needed & ~bitsOf(FEATURES)
   if (unknown === 0n) return
   throw imageError(
     'ENOTSUP',

@@ -177,6 +177,7 @@ export class ImageReader {
    * holes.
    */
   async #verifyExists(): Promise<void> {
+    if (this.#image.isCurrent?.() === true) return
     const { id } = this.#image.view
     if (this.#sawMissingObject || id !== cls.HEAD) await verifyExists(this.#image, id, this.#options)
     if (this.#parent !== undefined) await (await this.#parent).#verifyExists()

@@ -2,7 +2,12 @@
 export { Rbd } from './rbd.js'
 export type { ListedImage, ListOptions, TrashedImage } from './rbd.js'
 export { Image } from './image.js'
-export type { ImageProperties } from './image.js'
+export type { ImageProperties } from './image-base.js'
+export type { OpenOptions } from './image-handle.js'
+export type { BulkOptions } from './bulk.js'
+export type { RangeOptions, WriteOptions, WriteStreamOptions } from './image-writer.js'
+export type { ResizeOptions } from './resize.js'
+export type { SparsifyOptions } from './sparsify.js'
 export type {
   ListMetadataOptions,
   ParentImage,

@@ -14,10 +14,10 @@ import type { OpOptions } from '@cephwire/rados'
 import type { ImageAt, SnapshotView } from './header.js'
 import type { ObjectChanges } from './snap-set-diff.js'
 
-const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
+export const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
 
 /** A decoded object map: the two-bit state of each data object. */
-interface ObjectMap {
+export interface ObjectMap {
   readonly count: number
   readonly states: Uint8Array
 }
@@ -32,8 +32,15 @@ const objectMap: Pick<Codec<ObjectMap>, 'decode'> = {
   }
 }
 
+/** Query that loads an object map and verifies its checksums. */
+export const loadMapQuery: cls.Query<ObjectMap> = {
+  method: 'object_map_load',
+  input: new Uint8Array(0),
+  output: objectMap
+}
+
 /** Returns the state of an object in an object map. Objects beyond the end of the map do not exist. */
-const stateOf = ({ count, states }: ObjectMap, object: number): number =>
+export const stateOf = ({ count, states }: ObjectMap, object: number): number =>
   object < count ? (states[object >> 2]! >> (6 - 2 * (object & 3))) & 3 : ObjectState.None
 
 /** Returns the name of the RADOS object that holds the object map of an image or a snapshot. */
@@ -47,8 +54,7 @@ async function loadMaps(
   options: OpOptions
 ): Promise<readonly ObjectMap[] | undefined> {
   const load = async (view: SnapshotView): Promise<ObjectMap | undefined> => {
-    const query = { method: 'object_map_load', input: new Uint8Array(0), output: objectMap }
-    const [map] = await cls.read(pool, objectMapOid(id, view.id), [query], options)
+    const [map] = await cls.read(pool, objectMapOid(id, view.id), [loadMapQuery], options)
     const count = countObjects(layout, view.size)
     return map.count < count ? undefined : { ...map, count }
   }

@@ -1,86 +1,27 @@
 /*
-  Operations that modify an image            src/librbd/operation/
+  Creation and protection of snapshots       src/librbd/operation/
 
   Each is a single op, or a sequence of ops that can be interrupted at any point without losing data.
 */
 import { isErrno, RadosError } from '@cephwire/rados'
-import { countObjects } from '@cephwire/rados/layout'
 import * as cls from './cls-rbd.js'
+import { addSnapshotTo } from './cls-io.js'
 import { imageError } from './errors.js'
 import { headerOid, opKinds, readHeader, readSnapshot, checkWritable } from './header.js'
 import { findSnapshot } from './image-ctx.js'
-import { verifyObjectMap, objectMapOid } from './object-map.js'
-import { withExclusiveLock } from './exclusive-lock.js'
+import { assertHead, runMaintenance, withoutLock } from './maintenance.js'
+import { objectMapOid } from './object-map.js'
+import { requests, USER_NAMESPACE } from './owner-requests.js'
 import { quiesceModes, whileQuiesced } from './quiesce.js'
-import type { OpOptions, SnapshotRef } from '@cephwire/rados'
-import type { Header, SnapshotState } from './header.js'
-import type { ExclusiveLock } from './exclusive-lock.js'
-import type { QuiesceMode } from './quiesce.js'
 import type { OptionKinds } from '@cephwire/internal'
-import type { ImageCtx } from './image-ctx.js'
+import type { OpOptions, SnapshotRef } from '@cephwire/rados'
+import type { SnapshotState } from './header.js'
+import type { Held, OpenImage } from './maintenance.js'
+import type { OwnerRequest } from './owner-requests.js'
+import type { QuiesceMode } from './quiesce.js'
 
 /** Protection status of a protected snapshot: RBD_PROTECTION_STATUS_PROTECTED. */
 const PROTECTED = 2
-
-/** Throws EROFS if the handle refers to a snapshot, as librbd does. */
-function assertHead({ pool, header, view }: ImageCtx): void {
-  if (view.id !== cls.HEAD) throw imageError('EROFS', pool, headerOid(header.id), 'A snapshot is read-only')
-}
-
-/**
- * Runs a maintenance operation under the exclusive lock, on a header that is read after the lock is acquired.
- *
- * @param operation receives options without the signal, since an operation that has started is always completed
- */
-async function runLocked<T>(
-  { rados, pool, header: { id } }: ImageCtx,
-  options: OpOptions,
-  operation: (header: Header, held: ExclusiveLock, options: OpOptions) => Promise<T>
-): Promise<T> {
-  // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
-  checkWritable(pool, await readHeader(pool, id, options))
-  const locked = async (held: ExclusiveLock): Promise<T> => {
-    // The previous lock owner may have changed the features.
-    const header = await readHeader(pool, id, options)
-    checkWritable(pool, header)
-    if (header.features.has('object-map')) await held.lockObjectMap()
-    return operation(header, held, { timeout: options.timeout })
-  }
-  return withExclusiveLock({ rados, pool, id }, locked, options)
-}
-
-/**
- * Grows an image and its object map.
- * @throws RadosError with EINVAL if `size` is less than the current size
- */
-export function resize(image: ImageCtx, size: number, options: OpOptions): Promise<void> {
-  assertHead(image)
-  const { pool } = image
-  return runLocked(image, options, async (header, held, options) => {
-    const { id, features, layout } = header
-    // Resizing a damaged map would produce a valid map in which no object exists.
-    if (features.has('object-map')) await verifyObjectMap({ pool, header }, options)
-    for (;;) {
-      // The version guard protects against clients that modify the header without the lock.
-      const { version } = await pool.stat(headerOid(id), options)
-      const [now] = await cls.read(pool, headerOid(id), [cls.getSize(cls.HEAD)], options)
-      if (BigInt(size) < now.size) {
-        const why = `Shrinking is not supported: the image has ${now.size} bytes, more than ${size}`
-        throw imageError('EINVAL', pool, headerOid(id), why)
-      }
-      if (features.has('object-map')) {
-        const objects = BigInt(countObjects(layout, size))
-        await cls.addUpdates(held.objectMapOp(), cls.resizeMap({ objects, state: 0 })).run(options)
-      }
-      try {
-        await cls.addUpdates(held.headerOp().assertVersion(version), cls.setSize(BigInt(size))).run(options)
-        return
-      } catch (error) {
-        if (!isErrno(error, 'ERANGE', 'EOVERFLOW')) throw error
-      }
-    }
-  })
-}
 
 /** Options of `Image#createSnapshot()`. */
 export interface CreateSnapshotOptions extends OpOptions {
@@ -100,7 +41,7 @@ export const snapshotKinds = { ...opKinds, quiesce: quiesceModes } as const sati
  * @throws RadosError with EEXIST; the errors of `whileQuiesced()`
  */
 export async function createSnapshot(
-  image: ImageCtx,
+  image: OpenImage,
   name: string,
   given: CreateSnapshotOptions
 ): Promise<SnapshotState> {
@@ -114,32 +55,43 @@ export async function createSnapshot(
   if (header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) {
     throw imageError('EEXIST', pool, headerOid(id), `Snapshot ${name} already exists`)
   }
-  return whileQuiesced({ rados, pool, id }, quiesce, options, assertQuiesced =>
-    takeSnapshot(image, name, assertQuiesced, options)
-  )
+  const taken = await whileQuiesced({ rados, pool, id }, quiesce, options, assertQuiesced => {
+    const request: OwnerRequest = requestId => {
+      assertQuiesced()
+      return requests.createSnapshot(name)(requestId)
+    }
+    return runMaintenance(image, request, options, held => takeSnapshot(held, name, USER_NAMESPACE, assertQuiesced))
+  })
+  return taken ?? findSnapshot({ ...image, header: await readHeader(pool, id, options) }, name)
 }
 
-function takeSnapshot(
-  image: ImageCtx,
+/**
+ * Adds a snapshot to an image whose lock is held, and gives it a copy of the object map.
+ *
+ * @param kind encoded snapshot namespace
+ * @param assertQuiesced throws if it is too late for the snapshot
+ */
+export async function takeSnapshot(
+  held: Held,
   name: string,
-  assertQuiesced: () => void,
-  options: OpOptions
+  kind: Uint8Array = USER_NAMESPACE,
+  assertQuiesced?: () => void
 ): Promise<SnapshotState> {
+  const { image, options } = held
   const { pool } = image
-  return runLocked(image, options, async ({ id, features }, held, options) => {
-    let snapshot: bigint | undefined
-    while (snapshot === undefined) {
-      assertQuiesced()
-      snapshot = await addSnapshot(image, name, held, options)
-    }
-    if (features.has('object-map')) {
-      // If this is interrupted, the snapshot has no valid map, and is read without one.
-      const map = await pool.read(objectMapOid(id), options)
-      await pool.writeFull(objectMapOid(id, snapshot), map, options)
-      if (features.has('fast-diff')) await cls.addUpdates(held.objectMapOp(), cls.addSnapshotToMap({})).run(options)
-    }
-    return readSnapshot(pool, headerOid(id), snapshot, options)
-  })
+  const { id, features } = image.header
+  let snapshot: bigint | undefined
+  while (snapshot === undefined) {
+    assertQuiesced?.()
+    snapshot = await addSnapshot(held, name, kind)
+  }
+  if (features.has('object-map')) {
+    // If this is interrupted, the snapshot has no valid map, and is read without one.
+    const map = await pool.read(objectMapOid(id), options)
+    await pool.writeFull(objectMapOid(id, snapshot), map, options)
+    if (features.has('fast-diff')) await cls.addUpdates(held.objectMapOp(), cls.addSnapshotToMap({})).run(options)
+  }
+  return readSnapshot(pool, headerOid(id), snapshot, options)
 }
 
 /**
@@ -147,17 +99,13 @@ function takeSnapshot(
  *
  * @returns the ID; undefined if another client has added a higher ID first (ESTALE), so the caller must retry
  */
-async function addSnapshot(
-  { rados, data }: ImageCtx,
-  name: string,
-  held: ExclusiveLock,
-  options: OpOptions
-): Promise<bigint | undefined> {
+async function addSnapshot(held: Held, name: string, kind: Uint8Array): Promise<bigint | undefined> {
+  const { options } = held
+  const { rados, data } = held.image
   const { signal, timeout } = options
   const { snapid: id } = await rados.mon.pools.createSelfManagedSnapshot(data.id, { signal, timeout })
   try {
-    const kind = { kind: cls.SnapshotKind.User }
-    await cls.addUpdates(held.headerOp(), cls.addSnapshot({ name, id, kind })).run(options)
+    await cls.addUpdates(held.headerOp(), addSnapshotTo(kind, name, id)).run(options)
     return id
   } catch (error) {
     // Release the ID only if the OSD has rejected the op. After any other error, the snapshot may exist.
@@ -172,9 +120,10 @@ async function addSnapshot(
  * Protects a user snapshot from removal.
  * @throws RadosError with ENOENT; with EBUSY if it is already protected; with ENOSYS without the feature layering
  */
-export function protectSnapshot(image: ImageCtx, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
+export function protectSnapshot(image: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
   const { pool } = image
-  return runLocked(image, options, async (header, held, options) => {
+  return withoutLock(image, options, async access => {
+    const { header } = access
     const { id, features } = header
     if (!features.has('layering')) {
       throw imageError('ENOSYS', pool, headerOid(id), 'Protection needs the feature layering')
@@ -186,6 +135,6 @@ export function protectSnapshot(image: ImageCtx, snapshot: SnapshotRef, options:
     }
     if (found.protected) throw imageError('EBUSY', pool, headerOid(id), `Snapshot ${name} is protected`)
     const status = cls.setProtection({ snapshot: found.id, status: PROTECTED })
-    await cls.addUpdates(held.headerOp(), status).run(options)
+    await cls.addUpdates(access.headerOp(), status).run(access.options)
   })
 }

@@ -6,11 +6,11 @@
 */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CodecError, decode, encode, Errno } from '@cephwire/codec'
+import { encode } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
 import { imageError } from './errors.js'
 import { headerOid } from './header.js'
-import { NOT_SUPPORTED, NotifyOp, quiesceMessage, response } from './watch-notify.js'
+import { NOT_SUPPORTED, NOTIFY_TIMEOUT_MS, NotifyOp, quiesceMessage, resultOf } from './watch-notify.js'
 import type { NotifyResult, OpOptions, Pool } from '@cephwire/rados'
 import type { LockedImage } from './exclusive-lock.js'
 
@@ -19,12 +19,10 @@ export const quiesceModes = ['required', 'ignore-error', 'skip'] as const
 /** Handling of quiesce hooks: see `CreateSnapshotOptions`. */
 export type QuiesceMode = (typeof quiesceModes)[number]
 
-/** Time in milliseconds that watchers have to reply to a quiesce notification: librbd's `Notifier::NOTIFY_TIMEOUT`. */
-const REPLY_TIMEOUT_MS = 5000
 /** Maximum number of quiesce notifications to send: the default of rbd_quiesce_notification_attempts. */
 const MAX_ATTEMPTS = 10
 /** Time in milliseconds after the last quiesce notification at which a watcher unquiesces by itself. */
-const EXPIRY_MS = 2 * REPLY_TIMEOUT_MS
+const EXPIRY_MS = 2 * NOTIFY_TIMEOUT_MS
 const RENEWAL_INTERVAL_MS = 2000
 
 /**
@@ -82,7 +80,7 @@ class QuiesceRequest {
       const [late] = timedOut
       if (late === undefined) return this.#failureIn(replies)
       if (attempt < MAX_ATTEMPTS) continue
-      const why = `client.${late.client} has not quiesced the image within ${MAX_ATTEMPTS * REPLY_TIMEOUT_MS} ms`
+      const why = `client.${late.client} has not quiesced the image within ${MAX_ATTEMPTS * NOTIFY_TIMEOUT_MS} ms`
       return imageError('ETIMEDOUT', this.#pool, this.#oid, why)
     }
   }
@@ -117,7 +115,7 @@ class QuiesceRequest {
   }
 
   #notify(op: number, signal: AbortSignal | undefined): Promise<NotifyResult> {
-    const options = { signal, timeout: this.#timeout, replyTimeout: REPLY_TIMEOUT_MS }
+    const options = { signal, timeout: this.#timeout, replyTimeout: NOTIFY_TIMEOUT_MS }
     return this.#pool.notify(this.#oid, encode(quiesceMessage, { op, ...this.#id }), options)
   }
 
@@ -129,15 +127,5 @@ class QuiesceRequest {
       return new RadosError(-result, ref, `The quiesce hook of client.${client} has failed`)
     }
     return undefined
-  }
-}
-
-/** Decodes the result of a watcher's reply. As in librbd, an empty reply means success and a malformed reply EINVAL. */
-function resultOf(payload: Uint8Array): number {
-  try {
-    return payload.length === 0 ? 0 : decode(response, payload).result
-  } catch (error) {
-    if (error instanceof CodecError) return -Errno.EINVAL
-    throw error
   }
 }

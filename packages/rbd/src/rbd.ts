@@ -1,5 +1,5 @@
 import { decode, utimeToMillis } from '@cephwire/codec'
-import { blob, map, record, string } from '@cephwire/codec/struct'
+import { blob, byteString, map, record } from '@cephwire/codec/struct'
 import { checkInstance, checkOptions } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
 import { contextOf, runCall, runIteration } from './call.js'
@@ -9,12 +9,14 @@ import { imageError, isMissing } from './errors.js'
 import { opKinds } from './header.js'
 import { Image } from './image.js'
 import { atSnapshot, openImageCtx } from './image-ctx.js'
+import { openKinds, startWatching } from './image-handle.js'
 import { findName } from './linked-images.js'
 import { checkSize, parseImageSpec, parseNewImageSpec, parsePoolRef } from './spec.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
 import type { RbdOpTrace } from './call.js'
 import type { CreateOptions } from './create.js'
+import type { OpenOptions } from './image-handle.js'
 import type { ImageSpec, NewImageSpec, ParsedPool } from './spec.js'
 
 /** An entry of `Rbd#list()`. */
@@ -42,7 +44,7 @@ export interface ListOptions extends OpOptions {
 const listKinds = { ...opKinds, namespace: 'string' } as const satisfies OptionKinds<ListOptions>
 
 /** Data of the object `rbd_directory`: a tmap whose keys are the names of the format 1 images. */
-const oldDirectory = record({ header: blob, images: map(string, blob) })
+const oldDirectory = record({ header: blob, images: map(byteString, blob) })
 
 /** Names of the trash sources, indexed by `TrashImageSource`. */
 const SOURCES = ['user', 'mirroring', 'migration', 'removing', 'user-parent'] as const
@@ -135,21 +137,24 @@ export class Rbd {
   }
 
   /**
-   * Opens an image or a snapshot, such as `'vms/web@monday'`. Implements `rbd_open()` and `rbd_open_by_id()`, without a watch.
+   * Opens an image or a snapshot, such as `'vms/web@monday'`. With `writable` or `watch`, the handle must be closed.
+   * Implements `rbd_open()` and `rbd_open_by_id()`.
    *
-   * @throws RadosError with ENOENT for a missing image or snapshot; with ENOTSUP for an image that only librbd can read;
-   * with ENODEV if its data pool has been deleted
+   * @throws RadosError with EROFS for a snapshot with `writable`; with ENOENT for a missing image or snapshot; with ENOTSUP for format 1 or
+   * unknown features. An image that is being migrated, or whose data pool has been deleted, opens but cannot be read
    * @throws PoolNotFoundError
    */
-  async open(image: ImageSpec, options: OpOptions = {}): Promise<Image> {
-    checkOptions(options, opKinds, 'rbd.open')
+  async open(image: ImageSpec, openOptions: OpenOptions = {}): Promise<Image> {
+    checkOptions(openOptions, openKinds, 'rbd.open')
+    const options = { signal: openOptions.signal, timeout: openOptions.timeout }
     const ref = parseImageSpec(this.#rados, image, 'rbd.open')
     const open = async (rados: Rados): Promise<Image> => {
       const directory = await openPool(rados, ref, options)
       const id = ref.isId ? ref.name : await idOf(directory, ref.name, options)
       const name = ref.isId ? ((await findName(directory, id, options))?.name ?? id) : ref.name
       const state = await openImageCtx(rados, { pool: directory.id, namespace: ref.namespace, id, name }, options)
-      return new Image(this.#rados, ref.snapshot === undefined ? state : atSnapshot(state, ref.snapshot))
+      const selected = ref.snapshot === undefined ? state : atSnapshot(state, ref.snapshot)
+      return new Image(this.#rados, selected, await startWatching(selected, openOptions))
     }
     return runCall(this.#rados, () => contextOf(this.#rados, 'open', ref), open)
   }

@@ -1,7 +1,9 @@
 /*
   Notifications on the header of an image    src/librbd/WatchNotifyTypes.cc
 */
+import { CodecError, decode, Errno } from '@cephwire/codec'
 import { bool, s32, u32, u64, versioned } from '@cephwire/codec/struct'
+import type { Codec } from '@cephwire/codec'
 
 /**
  * Opcodes of header notifications: librbd's `NotifyOp`. Those after HeaderUpdate are requests to the lock owner and
@@ -12,11 +14,27 @@ export const NotifyOp = {
   ReleasedLock: 1,
   RequestLock: 2,
   HeaderUpdate: 3,
+  AsyncProgress: 4,
+  AsyncComplete: 5,
+  Flatten: 6,
+  Resize: 7,
+  SnapCreate: 8,
+  SnapRemove: 9,
+  RebuildObjectMap: 10,
+  SnapRename: 11,
+  SnapProtect: 12,
+  SnapUnprotect: 13,
+  Rename: 14,
+  UpdateFeatures: 15,
+  Migrate: 16,
+  Sparsify: 17,
   Quiesce: 18,
-  Unquiesce: 19
+  Unquiesce: 19,
+  MetadataUpdate: 20
 } as const
 
-const NOTIFY = { v: 7, compat: 1 } as const
+/** Version header of all notifications. */
+export const NOTIFY = { v: 7, compat: 1 } as const
 
 /** Common prefix of all header notifications: librbd's `NotifyMessage` without its payload. */
 export const notifyMessage = versioned(NOTIFY, { op: u32 })
@@ -31,3 +49,20 @@ export const response = versioned({ v: 1, compat: 1 }, { result: s32 })
 
 /** Result of a request that the watcher does not implement: -EOPNOTSUPP. */
 export const NOT_SUPPORTED = -95
+
+/** Decodes a notification or a reply. Returns undefined for a malformed payload, which any client can send. */
+export function tryDecode<T>(codec: Codec<T>, payload: Uint8Array): T | undefined {
+  try {
+    return decode(codec, payload)
+  } catch (error) {
+    if (error instanceof CodecError) return undefined
+    throw error
+  }
+}
+
+/** Decodes the result of a watcher's reply. As in librbd, an empty reply means success and a malformed reply EINVAL. */
+export const resultOf = (payload: Uint8Array): number =>
+  payload.length === 0 ? 0 : (tryDecode(response, payload)?.result ?? -Errno.EINVAL)
+
+/** Time in milliseconds that watchers have to reply to a notification: librbd's `Notifier::NOTIFY_TIMEOUT`. */
+export const NOTIFY_TIMEOUT_MS = 5000

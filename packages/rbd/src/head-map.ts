@@ -1,0 +1,139 @@
+/*
+  The object map of HEAD, as its lock owner keeps it        src/librbd/ObjectMap.cc, src/librbd/object_map/
+
+  An object is marked as existing before it is written, and as missing after it is removed. The map may therefore name an
+  object that does not exist, but never omits one.
+*/
+import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { countObjects } from '@cephwire/rados/layout'
+import * as cls from './cls-rbd.js'
+import { setFlags, updateMap } from './cls-io.js'
+import { headerOid } from './header.js'
+import { loadMapQuery, objectMapOid, ObjectState, stateOf } from './object-map.js'
+import type { OpOptions, WriteOp } from '@cephwire/rados'
+import type { Header } from './header.js'
+import type { ImageCtx } from './image-ctx.js'
+import type { ObjectMap } from './object-map.js'
+
+/** Image flags: RBD_FLAG_OBJECT_MAP_INVALID and RBD_FLAG_FAST_DIFF_INVALID. */
+const MAP_INVALID = 1n
+const FAST_DIFF_INVALID = 2n
+
+/** Returns the call that flags the object map of HEAD or of a snapshot as invalid, until it is rebuilt. */
+export function invalidateMap({ features }: Header, snapshot: bigint): cls.Update {
+  const flags = features.has('fast-diff') ? MAP_INVALID | FAST_DIFF_INVALID : MAP_INVALID
+  return setFlags(flags, flags, snapshot)
+}
+
+/** A change of one object's state that waits for the next batch. */
+interface Mark {
+  readonly object: number
+  readonly state: number
+  readonly resolve: () => void
+  readonly reject: (error: unknown) => void
+}
+
+/** Cached copy of HEAD's object map, whose changes are written through in batches. */
+export class HeadMap {
+  /** Undefined if the image has no map, or a map that cannot be loaded. */
+  readonly #map: ObjectMap | undefined
+  readonly #isTrusted: boolean
+  readonly #mapOp: () => WriteOp
+  #queued: Mark[] = []
+  #isFlushing = false
+
+  /** Loads the map. As librbd does, flags a damaged map as invalid, so that the image stays writable. */
+  static async load(
+    { pool, header }: ImageCtx,
+    options: OpOptions,
+    { headerOp, mapOp }: { readonly headerOp: () => WriteOp; readonly mapOp: () => WriteOp }
+  ): Promise<HeadMap> {
+    if (!header.features.has('object-map')) return new HeadMap(undefined, false, mapOp)
+    const [[flags], [map] = []] = await Promise.all([
+      cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], options),
+      cls.read(pool, objectMapOid(header.id), [loadMapQuery], options).catch((error: unknown) => {
+        // EINVAL: a checksum is wrong.
+        if (!isErrno(error, 'ENOENT', 'EINVAL')) throw error
+        return undefined
+      })
+    ])
+    const isFlagged = (flags & MAP_INVALID) !== 0n
+    if (map !== undefined && map.count >= countObjects(header.layout, header.head.size)) {
+      return new HeadMap(map, !isFlagged, mapOp)
+    }
+    if (!isFlagged)
+      await ignoreErrno('ENOENT', cls.addUpdates(headerOp(), invalidateMap(header, cls.HEAD)).run(options))
+    return new HeadMap(undefined, false, mapOp)
+  }
+
+  private constructor(map: ObjectMap | undefined, isTrusted: boolean, mapOp: () => WriteOp) {
+    this.#map = map
+    this.#isTrusted = isTrusted
+    this.#mapOp = mapOp
+  }
+
+  /** Whether the image has a map that is kept up to date. */
+  get isLoaded(): boolean {
+    return this.#map !== undefined
+  }
+
+  /** Returns the state of an object; undefined without a valid map. */
+  stateOf(object: number): number | undefined {
+    return this.#isTrusted ? stateOf(this.#map!, object) : undefined
+  }
+
+  mayExist(object: number): boolean {
+    return this.stateOf(object) !== ObjectState.None
+  }
+
+  /**
+   * Stores the state of an object. The caller waits for one change of an object before it makes the next.
+   * @returns undefined if there is nothing to change
+   */
+  mark(object: number, state: number): Promise<void> | undefined {
+    if (this.#map === undefined || stateOf(this.#map, object) === state) return undefined
+    return new Promise((resolve, reject) => {
+      this.#queued.push({ object, state, resolve, reject })
+      if (!this.#isFlushing) void this.#flush()
+    })
+  }
+
+  /** Sends the queued marks. Those that arrive meanwhile form the next batch, in which neighbours share an op. */
+  async #flush(): Promise<void> {
+    this.#isFlushing = true
+    while (this.#queued.length > 0) {
+      // The objects of one request, and the requests of one event, are queued within this turn.
+      await new Promise(resolve => setImmediate(resolve))
+      const marks = this.#queued.sort((a, b) => a.object - b.object)
+      this.#queued = []
+      await Promise.all(runsOf(marks).map(run => this.#store(run)))
+    }
+    this.#isFlushing = false
+  }
+
+  async #store(run: readonly Mark[]): Promise<void> {
+    const { object: start, state } = run[0]!
+    try {
+      await cls.addUpdates(this.#mapOp(), updateMap(start, start + run.length, state)).run({ timeout: 0 })
+    } catch (error) {
+      return run.forEach(({ reject }) => reject(error))
+    }
+    const { states } = this.#map!
+    for (const { object, resolve } of run) {
+      const shift = 6 - 2 * (object & 3)
+      states[object >> 2] = (states[object >> 2]! & ~(3 << shift)) | (state << shift)
+      resolve()
+    }
+  }
+}
+
+/** Groups sorted marks into runs of consecutive objects with the same state. */
+function runsOf(marks: readonly Mark[]): Mark[][] {
+  const runs: Mark[][] = []
+  for (const mark of marks) {
+    const last = runs.at(-1)?.at(-1)
+    if (last?.object === mark.object - 1 && last.state === mark.state) runs.at(-1)!.push(mark)
+    else runs.push([mark])
+  }
+  return runs
+}

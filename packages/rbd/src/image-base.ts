@@ -1,0 +1,187 @@
+/*
+  Properties and lifecycle of Image. Its methods are grouped by subject in a chain of base classes:
+
+    ImageBase → ImageIo → ImageSnapshots → ImageAdmin → ImageTransfer → Image
+*/
+import { checkOptions } from '@cephwire/internal'
+import { countObjects } from '@cephwire/rados/layout'
+import * as cls from './cls-rbd.js'
+import { opKinds } from './header.js'
+import { ImageHandle } from './image-handle.js'
+import type { OpOptions, Rados } from '@cephwire/rados'
+import type { Feature, SnapshotState } from './header.js'
+import type { ImageCtx } from './image-ctx.js'
+import type { Watching } from './image-handle.js'
+import type { ParentSpec, Snapshot } from './image-types.js'
+
+/** The properties of an `Image`, as `toJSON()` returns them. */
+export type ImageProperties = Pick<
+  ImageBase,
+  | 'spec'
+  | 'name'
+  | 'id'
+  | 'size'
+  | 'objectSize'
+  | 'objectCount'
+  | 'objectPrefix'
+  | 'stripe'
+  | 'features'
+  | 'dataPoolId'
+  | 'parent'
+  | 'snapshots'
+>
+
+/** Returns the internal state of an Image. */
+export let handleOf: (image: ImageBase) => ImageHandle
+
+/** Properties and lifecycle of an `Image`. */
+export abstract class ImageBase implements AsyncDisposable {
+  readonly #handle: ImageHandle
+
+  static {
+    handleOf = image => image.#handle
+    // console.log() does not show getters.
+    Object.defineProperty(this.prototype, Symbol.for('nodejs.util.inspect.custom'), {
+      value(this: ImageBase) {
+        return this.toJSON()
+      }
+    })
+  }
+
+  /** @internal use Rbd#open() */
+  constructor(client: Rados, state: ImageCtx, watching?: Watching) {
+    this.#handle = new ImageHandle(client, state, watching)
+  }
+
+  /** Whether the handle was opened with `writable`, and so accepts writes. */
+  get writable(): boolean {
+    return this.#handle.isWritable
+  }
+
+  get name(): string {
+    return this.#handle.state.name
+  }
+
+  get id(): string {
+    return this.#handle.state.header.id
+  }
+
+  /** Image spec in the notation of `rbd`: `pool/[namespace/]image[@snapshot]`. */
+  get spec(): string {
+    return this.#handle.state.spec
+  }
+
+  /** Size of the image, or of the selected snapshot, in bytes. */
+  get size(): number {
+    return this.#handle.state.view.size
+  }
+
+  /** Size of each data object in bytes. */
+  get objectSize(): number {
+    return this.#handle.state.header.layout.objectSize
+  }
+
+  /** Number of data objects if the image is fully allocated. */
+  get objectCount(): number {
+    return countObjects(this.#handle.state.header.layout, this.size)
+  }
+
+  /** Prefix of the names of the data objects: `block_name_prefix`. */
+  get objectPrefix(): string {
+    return this.#handle.state.header.prefix
+  }
+
+  /** Stripe unit in bytes, and stripe count. */
+  get stripe(): { readonly unit: number; readonly count: number } {
+    const { stripeUnit: unit, stripeCount: count } = this.#handle.state.header.layout
+    return { unit, count }
+  }
+
+  get features(): ReadonlySet<Feature> {
+    return this.#handle.state.header.features
+  }
+
+  /** ID of the separate data pool; undefined if the image has none. */
+  get dataPoolId(): bigint | undefined {
+    const { dataPool } = this.#handle.state.header
+    return dataPool < 0n ? undefined : dataPool
+  }
+
+  /** IDs of a clone's parent; undefined for other images. `getParent()` resolves the names. */
+  get parent(): ParentSpec | undefined {
+    const { header, view } = this.#handle.state
+    if (header.parent === undefined || view.overlap === 0) return undefined
+    const { pool, namespace, image, snapshot } = header.parent
+    return { poolId: pool, namespace, id: image, snapshotId: snapshot, overlap: view.overlap }
+  }
+
+  /** User snapshots as of the last refresh, oldest first. */
+  get snapshots(): readonly Snapshot[] {
+    return this.#handle.state.header.snapshots.filter(({ kind }) => kind === cls.SnapshotKind.User).map(toSnapshot)
+  }
+
+  /** Returns the properties as a plain object, for `stringifyJson()`. */
+  toJSON(): ImageProperties {
+    const { spec, name, id, size, objectSize, objectCount, objectPrefix, stripe, features } = this
+    const { dataPoolId, parent, snapshots } = this
+    return {
+      spec,
+      name,
+      id,
+      size,
+      objectSize,
+      objectCount,
+      objectPrefix,
+      stripe,
+      features,
+      dataPoolId,
+      parent,
+      snapshots
+    }
+  }
+
+  /**
+   * Reads the image header again, and updates the properties of this handle.
+   *
+   * @throws RadosError with ENOENT if the image or the snapshot has been removed
+   */
+  async refresh(options: OpOptions = {}): Promise<void> {
+    checkOptions(options, opKinds, 'image.refresh')
+    await this.#handle.call('refresh', state => this.#handle.refresh(state, options))
+  }
+
+  /**
+   * Closes a handle that was opened with `writable` or `watch`: rejects new calls with EBADF, waits for the calls and
+   * writes in flight, releases the exclusive lock, and unregisters the watch. Has no effect on other handles.
+   * Idempotent. Implements `rbd_close()`.
+   *
+   * @param options the handle is destroyed when `signal` is aborted, or after `timeout` (default: no limit)
+   * @throws RadosError if the lock could not be released; RadosTimeoutError; the signal's reason
+   */
+  async close(options: OpOptions = {}): Promise<void> {
+    checkOptions(options, opKinds, 'image.close')
+    await this.#handle.close(options)
+  }
+
+  /**
+   * Closes a handle that was opened with `writable` or `watch` immediately. Calls in flight reject with ECANCELED. The
+   * exclusive lock is released only once the writes that were sent have completed. If that takes more than a second, a
+   * client that needs the lock blocklists this client. Has no effect on other handles. Idempotent.
+   */
+  destroy(): Promise<void> {
+    return this.#handle.destroy()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}
+
+/** Converts a snapshot record of the image header to the public Snapshot. */
+export const toSnapshot = ({ id, name, size, time, protected: isProtected }: SnapshotState): Snapshot => ({
+  id,
+  name,
+  size,
+  time,
+  protected: isProtected
+})

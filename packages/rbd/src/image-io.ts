@@ -1,0 +1,179 @@
+/*
+  Methods of Image: reads, writes and operations on all data objects
+*/
+import { toBytes } from '@cephwire/codec'
+import { checkOptions, fromBytes } from '@cephwire/internal'
+import { bulkKinds, checkBulkOptions } from './bulk.js'
+import { exportContent } from './export.js'
+import { headerOid, opKinds } from './header.js'
+import { handleOf, ImageBase } from './image-base.js'
+import { imageAt } from './image-ctx.js'
+import { ImageReader, readTarget } from './image-reader.js'
+import { checkEncodingOptions, readKinds, readStreamKinds } from './image-types.js'
+import { rangeKinds, writableOf, writeImage, writeKinds, writeStreamKinds, zeroImage } from './image-writer.js'
+import { resize, resizeKinds } from './resize.js'
+import { rollback } from './rollback.js'
+import { sparsify, sparsifyKinds } from './sparsify.js'
+import { checkSize, checkSnapshotRef, invalidArgument, outOfRange } from './spec.js'
+import { waitFor } from './wait.js'
+import type { Readable, Writable } from 'node:stream'
+import type { BytesLike, Decoded, Encoding, EncodingName, OpOptions, SnapshotRef } from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
+import type { BulkOptions } from './bulk.js'
+import type { ImageAt } from './header.js'
+import type { ReadOptions, ReadStreamOptions } from './image-types.js'
+import type { RangeOptions, WriteOptions, WriteStreamOptions } from './image-writer.js'
+import type { ResizeOptions } from './resize.js'
+import type { SparsifyOptions } from './sparsify.js'
+
+/** Methods of an `Image`: reads, writes and operations on all data objects. */
+export abstract class ImageIo extends ImageBase {
+  /**
+   * Reads a range of the image, including data inherited from a clone's parents. Unallocated ranges read as zeros. The
+   * result is shorter than `length` if the image ends first. Implements `rbd_read()`.
+   */
+  async read<E extends Encoding = undefined>(options: ReadOptions<E> | EncodingName<E> = {}): Promise<Decoded<E>> {
+    const checked = checkEncodingOptions<ReadOptions<E>>(options, readKinds, 'image.read')
+    const { offset = 0, encoding, signal, timeout } = checked
+    const target = readTarget(checked, Math.max(0, this.size - offset))
+    const read = async (image: ImageAt, options: OpOptions): Promise<Decoded<E>> => {
+      await new ImageReader(image, options).read(offset, target)
+      return fromBytes(target, encoding) as Decoded<E>
+    }
+    return handleOf(this).read({ signal, timeout }, read, { offset, length: target.length })
+  }
+
+  /** Returns a stream of the bytes from `start` to `end`, inclusive, as `fs.createReadStream()` does. */
+  createReadStream(options: ReadStreamOptions | BufferEncoding = {}): Readable {
+    const checked = checkEncodingOptions<ReadStreamOptions>(options, readStreamKinds, 'image.createReadStream')
+    const { start = 0, end = Infinity, encoding, ...streamOptions } = checked
+    if (typeof end !== 'number') throw invalidArgument('image.createReadStream', 'option end: expected a number')
+    if (!(Number.isSafeInteger(end) || end === Infinity) || end < start) {
+      throw outOfRange('image.createReadStream', `option end: expected a whole number of at least start (${start})`)
+    }
+    const range = { offset: start, length: Math.max(0, Math.min(end + 1, this.size) - start) }
+    const stream = handleOf(this).stream(
+      'createReadStream',
+      streamOptions,
+      (state, op) => exportContent(imageAt(state), op, range),
+      range
+    )
+    return encoding ? stream.setEncoding(encoding) : stream
+  }
+
+  /**
+   * Writes bytes to the image, and resolves when the OSDs have stored them. Any number of writes may be in flight. The
+   * first write acquires the exclusive lock. Implements `rbd_write()`.
+   *
+   * @param data must not be modified until the write has completed
+   * @param options `signal` and `timeout` (default: no limit) end only the wait: a write that was sent is still executed
+   * @throws RadosError with EROFS unless the handle is writable, or if another client keeps the lock; with EBUSY if that
+   * client does not release the lock within 60 s; with EINVAL if the range exceeds the image
+   * @throws BlocklistedError or LockLostError if another client has taken the lock by force. All further I/O then fails
+   */
+  async write(data: BytesLike, options: WriteOptions = {}): Promise<void> {
+    checkOptions(options, writeKinds, 'image.write')
+    const bytes = toBytes(data)
+    const { offset = 0 } = options
+    const range = { offset, length: bytes.length }
+    await handleOf(this).write('write', image => writeImage(image, offset, bytes, options), range)
+  }
+
+  /**
+   * Frees a range of the image, which then reads as zeros. Implements `rbd_discard()`, but is exact to the byte, whereas
+   * librbd may keep data at the edges of the range.
+   *
+   * @throws as {@link Image.write}
+   */
+  async discard(options: RangeOptions): Promise<void> {
+    const range = rangeOf(options, 'image.discard')
+    await handleOf(this).write('discard', image => zeroImage(image, range, options), range)
+  }
+
+  /**
+   * Makes a range of the image read as zeros, without allocating space. Implements `rbd_write_zeroes()`.
+   *
+   * @throws as {@link Image.write}
+   */
+  async writeZeroes(options: RangeOptions): Promise<void> {
+    const range = rangeOf(options, 'image.writeZeroes')
+    await handleOf(this).write('writeZeroes', image => zeroImage(image, range, options), range)
+  }
+
+  /**
+   * Waits for the writes in flight, including those whose caller has stopped waiting. There is no cache, so a write that
+   * has completed is durable without a flush. Implements `rbd_flush()`.
+   *
+   * @throws the first error of those writes
+   */
+  async flush(options: OpOptions = {}): Promise<void> {
+    checkOptions(options, opKinds, 'image.flush')
+    await handleOf(this).call('flush', async ({ owner, pool }) => {
+      options.signal?.throwIfAborted()
+      if (owner !== undefined) await waitFor(owner.flush(), options, { pool: pool.name, oid: headerOid(this.id) })
+    })
+  }
+
+  /**
+   * Returns a stream that writes to the image from `start` on, as `fs.createWriteStream()` does. It gathers its chunks into
+   * writes of up to 4 MiB, and keeps 10 writes in flight. All data is stored when it emits `finish`. It does not grow the image.
+   * Its errors are those of {@link Image.write}.
+   */
+  createWriteStream(options: WriteStreamOptions = {}): Writable {
+    checkOptions(options, writeStreamKinds, 'image.createWriteStream')
+    const { start = 0, signal, timeout, highWaterMark } = options
+    const write = (data: Uint8Array, offset: number): Promise<void> =>
+      handleOf(this).write('createWriteStream', image => writeImage(image, offset, data, { signal, timeout }), {
+        offset,
+        length: data.length
+      })
+    return writableOf(write, start, { signal, highWaterMark })
+  }
+
+  /**
+   * Changes the size of the image, and notifies the clients that have it open. If another client owns the exclusive lock,
+   * that client is asked to do it. Implements `rbd_resize2()`.
+   *
+   * @param size in bytes
+   * @throws RadosError with EINVAL for a smaller size without `allowShrink`; with EROFS for a snapshot, or if another client
+   * neither does it nor gives up the lock; with EBUSY if the lock is not released within `timeout` (default: 60 s); with
+   * ENOTSUP for an image that only librbd can modify
+   */
+  async resize(size: number, options: ResizeOptions = {}): Promise<void> {
+    checkSize(size, 'image.resize')
+    checkBulkOptions(options, resizeKinds, 'image.resize')
+    await handleOf(this).modify('resize', options, state => resize(state, size, options))
+  }
+
+  /**
+   * Frees the blocks of the image that contain only zeros. In an erasure-coded pool, only the zeros at the end of each
+   * object are freed. Implements `rbd_sparsify()`.
+   *
+   * @throws RadosError with EINVAL for an invalid `sparseSize`; with EROFS, EBUSY or ENOTSUP as `resize()`
+   */
+  async sparsify(options: SparsifyOptions = {}): Promise<void> {
+    checkBulkOptions(options, sparsifyKinds, 'image.sparsify')
+    await handleOf(this).modify('sparsify', options, state => sparsify(state, options))
+  }
+
+  /**
+   * Restores the size and the content that the image has in a snapshot. Later snapshots are kept. An interrupted rollback
+   * leaves a mix of both contents, and is completed by running it again. Implements `rbd_snap_rollback()`.
+   *
+   * @throws RadosError with ENOENT; with EROFS for a snapshot handle, or if another live client owns the exclusive lock; with
+   * ENOTSUP as `resize()`
+   */
+  async rollback(snapshot: SnapshotRef, options: BulkOptions = {}): Promise<void> {
+    checkSnapshotRef(snapshot, 'image.rollback')
+    checkBulkOptions(options, bulkKinds, 'image.rollback')
+    await handleOf(this).modify('rollback', options, state => rollback(state, snapshot, options))
+  }
+}
+
+/** Validates the options of a call that needs a range. */
+function rangeOf(options: RangeOptions, method: string): Extent {
+  checkOptions(options, rangeKinds, method)
+  const { offset = 0, length } = (options as Partial<RangeOptions> | undefined) ?? {}
+  if (length === undefined) throw invalidArgument(method, 'option length is required')
+  return { offset, length }
+}

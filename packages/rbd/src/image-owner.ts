@@ -1,0 +1,416 @@
+/*
+  The owner of an open image: its watch, its exclusive lock and its lease        src/librbd/ExclusiveLock.cc, ImageWatcher.cc
+
+  Writes share a gate, and keep the lock from being released. A maintenance operation, a release and close() each hold the gate
+  alone, and first wait for every data op that was sent: the lock is never released, and no snapshot is taken, while the
+  outcome of a write is unknown. Data ops therefore have no timeout and no signal; only their caller's wait has.
+
+  As the lock owner, this class replies as krbd does: it releases the lock on request, and answers all other requests with
+  EOPNOTSUPP, which makes librbd acquire the lock and do the work itself. Any other error would fail a quiesce.
+*/
+import { encode, Errno } from '@cephwire/codec'
+import { ignoreErrno, isErrno, RadosError } from '@cephwire/rados'
+import * as cls from './cls-rbd.js'
+import { setModifyTimestamp } from './cls-io.js'
+import { imageError } from './errors.js'
+import * as locking from './exclusive-lock.js'
+import { Gate } from './gate.js'
+import { HeadMap } from './head-map.js'
+import { checkWritable, headerOid } from './header.js'
+import { HeaderWatch } from './header-watch.js'
+import { bindImageCtx } from './image-ctx.js'
+import { Lease, writesAlike } from './lease.js'
+import { objectMapOid } from './object-map.js'
+import { createWriteContext, ObjectWriter } from './object-writer.js'
+import { settleAll, track, waitFor } from './wait.js'
+import { NOT_SUPPORTED, NOTIFY_TIMEOUT_MS, NotifyOp, ownerMessage } from './watch-notify.js'
+import type { Locker, ObjectLock, OpOptions, Pool, Rados, Watch, WriteOp } from '@cephwire/rados'
+import type { HeaderEvent, Subscription } from './header-watch.js'
+import type { ImageCtx } from './image-ctx.js'
+import type { WriteContext } from './object-writer.js'
+
+/**
+ * Default time in milliseconds to wait for the lock owner to release the exclusive lock. It outlasts the 30 s after which
+ * an OSD drops the watch of a dead owner.
+ */
+const DEFAULT_LOCK_TIMEOUT_MS = 60_000
+/** Delay in milliseconds between two requests to the lock owner. */
+const RETRY_DELAY_MS = 200
+/** Maximum time in milliseconds that a released lock is left for the client that has requested it. */
+const HANDOVER_MS = 1000
+/** Time in milliseconds that `destroy()` waits for the ops in flight, so that the next lock owner need not fence this client. */
+const DESTROY_TIMEOUT_MS = 1000
+/** Minimum interval in milliseconds between updates of the image's modification time: rbd_mtime_update_interval. */
+const MTIME_INTERVAL_MS = 60_000
+
+/**
+ * Handles a live owner of the exclusive lock. Returns `request` to ask for the lock, `retry` to try again, `progress` to try
+ * again with a new deadline, or `stop` if the lock is no longer needed.
+ */
+export type OnBusy = (owner: Locker) => Promise<'request' | 'retry' | 'progress' | 'stop'>
+
+/** Watch, exclusive lock and lease of one image, for a handle or for the duration of one operation. */
+export class ImageOwner {
+  readonly lease: Lease
+  readonly watch: HeaderWatch
+  readonly #id: string
+  /** Pool of the header, for ops that belong to no call. */
+  readonly #control: Pool
+  readonly #followsHeader: boolean
+  readonly #gate = new Gate()
+  /** Aborted by `close()`, which need not wait for a lock that no caller waits for. */
+  readonly #closing = new AbortController()
+  #lock: ObjectLock | undefined
+  #mapLock: ObjectLock | undefined
+  /** Whether the lock is held, and the osdmap and the header have been read since it was acquired. */
+  #isLockReady = false
+  #isReleaseQueued = false
+  #context: WriteContext | undefined
+  /** Acquisition of the lock and loading of the object map, shared by the writes that wait for them. */
+  #preparing: Promise<void> | undefined
+  /** Write requests, from their call to their completion. */
+  readonly #requests = new Set<Promise<unknown>>()
+  /** Modifications of objects that have started. */
+  readonly #inFlight = new Set<Promise<unknown>>()
+  /** Whether a write may still be executed although its op has failed. The lock is then left for others to break. */
+  #hasUnknownOutcome = false
+  #mtimeUpdatedAt = -Infinity
+
+  /**
+   * Registers a watch on the header of an image.
+   * @param settings.followsHeader whether to read the header after each update, and not only before the next I/O
+   */
+  static async open(
+    image: ImageCtx,
+    options: OpOptions,
+    settings: { readonly followsHeader: boolean }
+  ): Promise<ImageOwner> {
+    options.signal?.throwIfAborted()
+    // The signal must not close the watch: other clients blocklist a lock owner that has no watch.
+    const watch = image.pool.watch(headerOid(image.header.id), { timeout: options.timeout })
+    const owner = new ImageOwner(image, watch, settings.followsHeader)
+    try {
+      await waitFor(watch.ready(), { signal: options.signal }, owner.lease.ref)
+      await owner.lease.ensure(options)
+      return owner
+    } catch (error) {
+      await owner.destroy(error)
+      throw error
+    }
+  }
+
+  private constructor(image: ImageCtx, watch: Watch, followsHeader: boolean) {
+    this.#id = image.header.id
+    this.#control = image.pool.with({ background: true })
+    this.#followsHeader = followsHeader
+    this.lease = new Lease(image, { control: this.#control, watch, verifyLock: options => this.#verifyLock(options) })
+    this.watch = new HeaderWatch(headerOid(this.#id), watch, {
+      onEvent: event => this.#handleEvent(event),
+      onError: error => this.lease.end(error)
+    })
+  }
+
+  get hasWritesInFlight(): boolean {
+    return this.#inFlight.size > 0
+  }
+
+  // Writes
+
+  /**
+   * Runs a write request once this client may write, and again if another client changes the header meanwhile.
+   *
+   * @param isAbandoned returns whether the caller has stopped waiting, in which case a request that has not started is dropped
+   */
+  write(rados: Rados, isAbandoned: () => boolean, work: (writer: ObjectWriter) => Promise<void>): Promise<void> {
+    const request = async (): Promise<void> => {
+      for (;;) {
+        while (!this.#isPrepared()) {
+          if (isAbandoned()) return
+          await (this.#preparing ??= this.#prepare(rados).finally(() => (this.#preparing = undefined)))
+        }
+        if (isAbandoned()) return
+        try {
+          const writer = new ObjectWriter(this.#context!, rados)
+          return await settleAll([work(writer), this.#updateMtime(rados)])
+        } catch (error) {
+          if (!isErrno(error, 'ESTALE') || this.#isPrepared()) throw error
+        }
+      }
+    }
+    return track(this.#requests, this.#gate.shared(request))
+  }
+
+  /** Waits for the write requests that were made so far, and throws the first of their errors. */
+  async flush(): Promise<void> {
+    await settleAll(this.#requests)
+    this.lease.ended.throwIfAborted()
+  }
+
+  #isPrepared(): boolean {
+    const { isValid, image } = this.lease
+    return isValid && this.#context !== undefined && writesAlike(this.#context.image.header, image.header)
+  }
+
+  async #prepare(rados: Rados): Promise<void> {
+    const options = { signal: this.#closing.signal }
+    await this.acquire(rados, options)
+    await this.#loadContext(rados, options)
+  }
+
+  /** Creates the state that the writes share for as long as the lock is held and the header does not change. */
+  async #loadContext(rados: Rados, options: OpOptions): Promise<WriteContext> {
+    const image = bindImageCtx(this.lease.image, rados)
+    if (this.#context !== undefined && writesAlike(this.#context.image.header, image.header)) return this.#context
+    const beforeSend = this.lease.guardFor(image.header)
+    const guarded = this.#control.with({ beforeSend })
+    const map = await HeadMap.load(image, options, {
+      headerOp: () => this.headerOp(image.pool),
+      mapOp: () => this.objectMapOp(guarded)
+    })
+    return (this.#context = createWriteContext(image, map, beforeSend, work => this.#trackWrite(work)))
+  }
+
+  #trackWrite<T>(work: Promise<T>): Promise<T> {
+    work.catch((error: unknown) => {
+      // After ESTALE the write is repeated. A destroyed handle has ended the lease already.
+      if (!(error instanceof RadosError && error.mayHaveExecuted) || isErrno(error, 'ESTALE')) return
+      this.#hasUnknownOutcome = true
+      this.lease.end(error)
+      // Without a watch, the next client that needs the lock blocklists this one.
+      void this.watch.close()
+    })
+    return track(this.#inFlight, work)
+  }
+
+  /** Updates the modification time of the image, at most once per interval. As in librbd, a failure is ignored. */
+  async #updateMtime(rados: Rados): Promise<void> {
+    if (performance.now() - this.#mtimeUpdatedAt < MTIME_INTERVAL_MS) return
+    this.#mtimeUpdatedAt = performance.now()
+    const op = this.headerOp(rados.bind(this.lease.image.pool))
+    await cls
+      .addUpdates(op, setModifyTimestamp)
+      .run()
+      .catch(() => undefined)
+  }
+
+  // Maintenance operations
+
+  /** Runs `work` while no write of this owner is in flight or can start. The options limit only the wait for that. */
+  async exclusive<T>(options: OpOptions, work: () => Promise<T>): Promise<T> {
+    let isAbandoned = false
+    let enter: () => void
+    const entered = new Promise<void>(resolve => (enter = resolve))
+    const done = this.#gate.exclusive(async () => {
+      await Promise.allSettled(this.#inFlight)
+      enter()
+      if (isAbandoned) return undefined
+      try {
+        return await work()
+      } finally {
+        // The operation may have changed the object map, or stopped waiting for its data ops.
+        this.#context = undefined
+      }
+    })
+    done.catch(() => undefined)
+    try {
+      await waitFor(entered, options, this.lease.ref)
+    } catch (error) {
+      isAbandoned = true
+      throw error
+    }
+    return done as Promise<T>
+  }
+
+  /** Reads the header again within `exclusive()`, and locks the object map if the image has one now. */
+  async refresh(rados: Rados, options: OpOptions): Promise<void> {
+    this.#context = undefined
+    await this.lease.refresh(options)
+    await this.#lockMap(rados, options)
+  }
+
+  /** Returns the writer of a maintenance operation, within `exclusive()`. */
+  async writer(rados: Rados, options: OpOptions): Promise<ObjectWriter> {
+    return new ObjectWriter(await this.#loadContext(rados, options), rados, { timeout: options.timeout })
+  }
+
+  /** Returns a write op on the header, which asserts the exclusive lock if this owner has acquired it. */
+  headerOp(pool: Pool): WriteOp {
+    return this.#lock === undefined
+      ? pool.writeOp(headerOid(this.#id))
+      : locking.lockedHeaderOp(pool, this.#id, this.watch.cookie)
+  }
+
+  /** Returns a write op on HEAD's object map, which asserts the map's lock if this owner has acquired it. */
+  objectMapOp(pool: Pool): WriteOp {
+    return this.#mapLock === undefined ? pool.writeOp(objectMapOid(this.#id)) : locking.lockedMapOp(pool, this.#id)
+  }
+
+  // The exclusive lock
+
+  /**
+   * Acquires the exclusive lock if the image has that feature, within the gate. Afterwards the lease is valid.
+   *
+   * @returns false if `onBusy` has stopped the attempt
+   * @throws RadosError with EBUSY if the owner does not release the lock in time; with EROFS if it keeps the lock; with
+   *   ENOTSUP for an image that only librbd can modify
+   */
+  async acquire(rados: Rados, { signal, timeout }: OpOptions, onBusy?: OnBusy): Promise<boolean> {
+    const options = { signal, timeout }
+    const image = { rados, pool: rados.bind(this.lease.image.pool), id: this.#id }
+    const lockTimeout = timeout ?? DEFAULT_LOCK_TIMEOUT_MS
+    for (let since = performance.now(); ;) {
+      await this.lease.ensure(options)
+      const { header } = this.lease.image
+      // Checked before the lock is requested, so that the owner of an unsupported image keeps its lock.
+      checkWritable(image.pool, header)
+      if (this.#lock !== undefined && !this.#isLockReady) await this.#finishAcquire(rados, options)
+      else if (this.#lock !== undefined || !header.features.has('exclusive-lock')) return true
+      else {
+        const events = this.watch.subscribe()
+        try {
+          const attempt = await locking.tryLock(image, this.watch.cookie, options)
+          if ('lock' in attempt) {
+            this.#lock = attempt.lock
+            continue
+          }
+          if (lockTimeout > 0 && performance.now() - since >= lockTimeout) {
+            const why = `${locking.nameOf(attempt.owner)} has not released the exclusive lock within ${lockTimeout} ms`
+            throw imageError('EBUSY', image.pool, this.watch.oid, why)
+          }
+          const next = (await onBusy?.(attempt.owner)) ?? 'request'
+          if (next === 'stop') return false
+          if (next === 'progress') since = performance.now()
+          if (next === 'request') await locking.requestLock(image, attempt.owner, this.watch.cookie, options)
+          // An owner that is writing reacquires the lock within milliseconds, so retry as soon as it announces the release.
+          await untilOp(events, NotifyOp.ReleasedLock, RETRY_DELAY_MS, signal)
+        } finally {
+          events.close()
+        }
+      }
+    }
+  }
+
+  async #finishAcquire(rados: Rados, options: OpOptions): Promise<void> {
+    // A third client may have blocklisted the previous owner, and the previous owner may have changed the header.
+    await settleAll([
+      locking.fetchLatestOsdmap(rados, options),
+      this.#announce(rados.bind(this.lease.image.pool), NotifyOp.AcquiredLock, options),
+      this.refresh(rados, options)
+    ])
+    this.#isLockReady = true
+  }
+
+  async #lockMap(rados: Rados, options: OpOptions): Promise<void> {
+    const { pool, header } = this.lease.image
+    if (this.#lock === undefined) return
+    if (header.features.has('object-map'))
+      this.#mapLock ??= await locking.lockObjectMap(rados.bind(pool), this.#id, options)
+    else await this.#unlockMap(options)
+  }
+
+  async #unlockMap({ timeout }: OpOptions): Promise<void> {
+    const lock = this.#mapLock
+    this.#mapLock = undefined
+    if (lock !== undefined) await ignoreErrno('ENOLCK', lock.release({ timeout }))
+  }
+
+  async #verifyLock(options: OpOptions): Promise<void> {
+    const lock = this.#lock
+    const loss = lock && (await locking.lockLoss(this.#control, this.#id, this.watch.cookie, options))
+    // The lock may have been released meanwhile.
+    if (loss === undefined || this.#lock !== lock) return
+    this.lease.end(loss)
+    throw loss
+  }
+
+  /** Releases the exclusive lock if it is held, within `exclusive()`. */
+  async release({ timeout }: OpOptions): Promise<void> {
+    const lock = this.#lock
+    if (lock === undefined) return
+    this.#lock = this.#context = undefined
+    this.#isLockReady = false
+    if (this.#hasUnknownOutcome) return [lock, this.#mapLock].forEach(each => each?.abandon())
+    // A lost lock has either failed a change already, or was lost after the last one.
+    await this.#unlockMap({ timeout }).finally(() => ignoreErrno('ENOLCK', lock.release({ timeout })))
+    await this.#announce(this.#control, NotifyOp.ReleasedLock, { timeout }).catch(() => undefined)
+  }
+
+  async #announce(pool: Pool, op: number, options: OpOptions): Promise<void> {
+    const message = encode(ownerMessage, { op, client: this.lease.image.rados.mon.globalId, watch: this.watch.cookie })
+    await pool.notify(this.watch.oid, message, { ...options, replyTimeout: NOTIFY_TIMEOUT_MS })
+  }
+
+  // Notifications
+
+  async #handleEvent({ op }: HeaderEvent): Promise<number | undefined> {
+    if (op === 'gap' || op === NotifyOp.HeaderUpdate) return this.#handleHeaderUpdate().then(() => undefined)
+    if (this.#lock === undefined || this.lease.ended.aborted) return undefined
+    if (op !== NotifyOp.RequestLock) return op > NotifyOp.AsyncComplete ? NOT_SUPPORTED : undefined
+    if (!this.#isReleaseQueued) void this.#handOver()
+    return 0
+  }
+
+  async #handleHeaderUpdate(): Promise<void> {
+    this.lease.invalidate()
+    // Without the lock, the notifier may have taken a snapshot, which writes with the old snapshot context would modify.
+    const oldWrites = this.#lock === undefined ? [...this.#inFlight] : []
+    const refreshed = this.#followsHeader ? [this.lease.ensure({})] : []
+    // Other notifications are waiting, and the notifier gives up after this time anyway.
+    const limit = { signal: this.lease.ended, timeout: NOTIFY_TIMEOUT_MS }
+    await waitFor(Promise.allSettled([...oldWrites, ...refreshed]), limit, this.lease.ref).catch(() => undefined)
+  }
+
+  /** Releases the lock for a client that has requested it, and keeps further writes from taking it back at once. */
+  async #handOver(): Promise<void> {
+    this.#isReleaseQueued = true
+    const handOver = async (): Promise<void> => {
+      this.#isReleaseQueued = false
+      if (this.#lock === undefined) return
+      const events = this.watch.subscribe()
+      try {
+        await this.release({})
+        await untilOp(events, NotifyOp.AcquiredLock, HANDOVER_MS, this.#closing.signal)
+      } finally {
+        events.close()
+      }
+    }
+    // If the unlock has failed, the requester times out, and the next write of this owner breaks its own lock.
+    await this.exclusive({}, handOver).catch(() => undefined)
+  }
+
+  // Shutdown
+
+  /** Waits for the writes in flight, releases the lock, and unregisters the watch. */
+  async close(options: OpOptions = {}): Promise<void> {
+    const closed = new RadosError(Errno.EBADF, this.lease.ref, 'The image handle is closed')
+    this.#closing.abort(closed)
+    try {
+      await this.exclusive({}, () => this.release(options))
+    } finally {
+      this.lease.end(closed)
+      await this.watch.close()
+      await this.watch.ended
+    }
+  }
+
+  /**
+   * Sends no further data op, and releases the lock once the ops in flight have completed. If that takes long, the watch
+   * ends first, so that another client can fence this one.
+   */
+  async destroy(reason: unknown): Promise<void> {
+    this.lease.end(reason)
+    this.#closing.abort(reason)
+    const closed = this.close().catch(() => undefined)
+    const limit = { timeout: DESTROY_TIMEOUT_MS }
+    await waitFor(closed, limit, this.lease.ref).catch(() => this.watch.close())
+  }
+}
+
+/** Waits for a notification with the given opcode, for at most `timeout` milliseconds. */
+async function untilOp(events: Subscription, op: number, timeout: number, signal?: AbortSignal): Promise<void> {
+  const deadline = performance.now() + timeout
+  for (;;) {
+    const event = await events.next(deadline - performance.now(), signal)
+    if (event === undefined || event.op === op) return
+  }
+}

@@ -1,0 +1,187 @@
+/*
+  Writes to an image                         src/librbd/io/ImageRequest.cc
+
+  A request is split by object. It completes when the OSDs have stored all its parts, so there is no cache to flush.
+*/
+import { Writable } from 'node:stream'
+import { onAbort } from '@cephwire/internal'
+import { countObjects, periodOf, toObjects } from '@cephwire/rados/layout'
+import { forEachObject } from './bulk.js'
+import { imageError } from './errors.js'
+import { headerOid, opKinds } from './header.js'
+import { streamKinds } from './image-types.js'
+import { settleAll, track, waitFor } from './wait.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { OpOptions } from '@cephwire/rados'
+import type { Extent, Layout } from '@cephwire/rados/layout'
+import type { StreamOptions } from './image-types.js'
+import type { OwnedImage } from './maintenance.js'
+import type { ObjectWriter } from './object-writer.js'
+
+/** Options of `Image#write()`. */
+export interface WriteOptions extends OpOptions {
+  /** Offset of the first byte. Default: 0. */
+  readonly offset?: number | undefined
+}
+
+/** Options of `Image#discard()` and `Image#writeZeroes()`. */
+export interface RangeOptions extends WriteOptions {
+  /** Number of bytes. */
+  readonly length: number
+}
+
+/** Options of `Image#createWriteStream()`. */
+export interface WriteStreamOptions extends StreamOptions {
+  /** Offset of the first byte. Default: 0. */
+  readonly start?: number | undefined
+}
+
+export const writeKinds = { ...opKinds, offset: 'size' } as const satisfies OptionKinds<WriteOptions>
+export const rangeKinds = { ...writeKinds, length: 'size' } as const satisfies OptionKinds<RangeOptions>
+export const writeStreamKinds = { ...streamKinds, start: 'size' } as const satisfies OptionKinds<WriteStreamOptions>
+
+/** Maximum number of objects in flight for one discard. */
+const MAX_CONCURRENT_DISCARDS = 32
+
+/**
+ * Writes bytes to an image. The buffer must not change until the write has completed.
+ * @throws RadosError with EINVAL if the range exceeds the image
+ */
+export function writeImage(image: OwnedImage, offset: number, data: Uint8Array, options: OpOptions): Promise<void> {
+  const extent = { offset, length: data.length }
+  return submit(image, extent, options, writer => {
+    // The parts of one range in an object are adjacent there.
+    const byObject = new Map<number, { readonly offset: number; readonly parts: Uint8Array[] }>()
+    for (const part of toObjects(writer.header.layout, extent)) {
+      if (!byObject.has(part.object)) byObject.set(part.object, { offset: part.offset, parts: [] })
+      const start = part.logicalOffset - offset
+      byObject.get(part.object)!.parts.push(data.subarray(start, start + part.length))
+    }
+    const writes = [...byObject].map(([object, { offset, parts }]) =>
+      writer.write(object, offset, parts.length === 1 ? parts[0]! : Buffer.concat(parts))
+    )
+    return writes.length === 1 ? writes[0]! : settleAll(writes)
+  })
+}
+
+/**
+ * Makes a range of an image read as zeros, and frees its space.
+ * @throws RadosError with EINVAL if the range exceeds the image
+ */
+export function zeroImage(image: OwnedImage, extent: Extent, options: OpOptions): Promise<void> {
+  return submit(image, extent, options, writer => {
+    const { layout, head } = writer.header
+    const start = extent.offset
+    // Beyond the end of the image there is nothing to keep, so its last objects can be removed or truncated.
+    const end = start + extent.length === head.size ? Infinity : start + extent.length
+    const rangeIn = (object: number): Extent => {
+      const offset = bytesBefore(layout, object, start)
+      return { offset, length: bytesBefore(layout, object, end) - offset }
+    }
+    const objects = {
+      start: firstObjectOfSet(layout, start),
+      end: countObjects(layout, start + extent.length),
+      filter: (object: number) => (writer.mayExist(object) || writer.isBacked(object)) && rangeIn(object).length > 0
+    }
+    const limits = { concurrency: MAX_CONCURRENT_DISCARDS, signal: options.signal }
+    return forEachObject(objects, limits, object => writer.zero(object, rangeIn(object)))
+  })
+}
+
+/** Returns the first object of the object set that contains an offset of the image. */
+export const firstObjectOfSet = (layout: Layout, offset: number): number =>
+  Math.floor(offset / periodOf(layout)) * layout.stripeCount
+
+/** Returns how many bytes of an object lie before an offset of the image. */
+export function bytesBefore(layout: Layout, object: number, offset: number): number {
+  const { objectSize, stripeUnit, stripeCount } = layout
+  const inSet = offset - Math.floor(object / stripeCount) * periodOf(layout)
+  if (inSet <= 0) return 0
+  if (inSet >= periodOf(layout)) return objectSize
+  const stripeWidth = stripeUnit * stripeCount
+  const inUnit = (inSet % stripeWidth) - (object % stripeCount) * stripeUnit
+  return Math.floor(inSet / stripeWidth) * stripeUnit + Math.min(stripeUnit, Math.max(0, inUnit))
+}
+
+/** Runs a write request through the image's owner. The options limit only the caller's wait. */
+async function submit(
+  { rados, pool, header, owner }: OwnedImage,
+  { offset, length }: Extent,
+  options: OpOptions,
+  work: (writer: ObjectWriter) => Promise<void>
+): Promise<void> {
+  options.signal?.throwIfAborted()
+  owner.lease.ended.throwIfAborted()
+  if (length === 0) return
+  const oid = headerOid(header.id)
+  const checked = (writer: ObjectWriter): Promise<void> => {
+    const { size } = writer.header.head
+    if (offset + length <= size) return work(writer)
+    const why = `${length} bytes at offset ${offset} exceed the image, which has ${size} bytes`
+    return Promise.reject(imageError('EINVAL', pool, oid, why))
+  }
+  let isAbandoned = false
+  // A call of its own, since it can outlast the caller's.
+  const written = rados.keepOpen(client => owner.write(client, () => isAbandoned, checked))
+  try {
+    await waitFor(written, options, { pool: pool.name, oid, writes: true })
+  } finally {
+    isAbandoned = true
+  }
+}
+
+/** Maximum number of writes in flight for one write stream. */
+const MAX_STREAM_WRITES = 10
+/** Maximum size of one write of a write stream, in bytes. */
+const STREAM_BLOCK_BYTES = 4 * 1024 * 1024
+
+/**
+ * Creates a stream that writes consecutive bytes. It gathers its chunks into writes that end on multiples of
+ * the block size, and keeps several writes in flight.
+ */
+export function writableOf(
+  write: (data: Uint8Array, offset: number) => Promise<void>,
+  start: number,
+  { signal, highWaterMark }: StreamOptions
+): Writable {
+  const inFlight = new Set<Promise<unknown>>()
+  const spareBlocks: Buffer[] = []
+  let block: Buffer | undefined
+  let offset = start
+  let filled = 0
+  const send = async (): Promise<void> => {
+    const sent = block!
+    const written = write(sent.subarray(0, filled), offset).then(
+      () => spareBlocks.push(sent),
+      (error: unknown) => stream.destroy(error as Error)
+    )
+    void track(inFlight, written)
+    offset += filled
+    filled = 0
+    block = undefined
+    if (inFlight.size >= MAX_STREAM_WRITES) await Promise.race(inFlight)
+  }
+  // The chunk is copied, since the producer may reuse it after the callback.
+  const add = async (chunk: Buffer): Promise<void> => {
+    for (let at = 0; at < chunk.length && !stream.destroyed;) {
+      const capacity = STREAM_BLOCK_BYTES - (offset % STREAM_BLOCK_BYTES)
+      block ??= spareBlocks.pop() ?? Buffer.allocUnsafe(STREAM_BLOCK_BYTES)
+      const copied = chunk.copy(block, filled, at, Math.min(chunk.length, at + capacity - filled))
+      at += copied
+      filled += copied
+      if (filled === capacity) await send()
+    }
+  }
+  const finish = async (): Promise<void> => {
+    if (filled > 0) await send()
+    await Promise.all(inFlight)
+  }
+  const stream: Writable = new Writable({
+    ...(highWaterMark === undefined ? {} : { highWaterMark }),
+    write: (chunk: Buffer, _, done) => void add(chunk).then(() => done(), done),
+    final: done => void finish().then(() => done(stream.errored), done)
+  })
+  const unsubscribe = onAbort(signal, () => stream.destroy(signal!.reason as Error))
+  if (signal?.aborted === true) stream.destroy(signal.reason as Error)
+  return stream.once('close', unsubscribe)
+}

@@ -1,0 +1,209 @@
+/*
+  The lease of an image's watcher: the time for which it may act on the header that it has read
+
+  Data objects have no lock, and a blocklist entry expires. A writer that was suspended could therefore overwrite the data of
+  a later lock owner, or modify a snapshot by writing with an old snapshot context. So no data op is sent or resent unless
+  this client has recently seen its watch registered, its lock in place and the header unchanged. librbd has no such lease.
+
+  The lease is renewed on demand, so an idle handle costs only the pings of its watch.
+*/
+import { Errno } from '@cephwire/codec'
+import { systemClock } from '@cephwire/internal'
+import { RadosError, RadosTimeoutError } from '@cephwire/rados'
+import * as cls from './cls-rbd.js'
+import { bitsOf, headerOid, readHeader } from './header.js'
+import { formatSpec } from './spec.js'
+import { waitFor } from './wait.js'
+import type { ObjectRef, OpOptions, Pool, SendGuard, Watch } from '@cephwire/rados'
+import type { Header } from './header.js'
+import type { ImageCtx } from './image-ctx.js'
+
+/**
+ * Duration of the lease in milliseconds. It is below the 5 s for which librbd waits for a watcher to acknowledge a header
+ * update, after which a snapshot counts as taken.
+ */
+const LEASE_MS = 4000
+/** Maximum duration in milliseconds, on a cluster that is too slow for LEASE_MS. OSDs drop a silent watch after 30 s. */
+const MAX_LEASE_MS = 20_000
+/** Delay in milliseconds between checks for a watch that is being registered again. */
+const WATCH_POLL_MS = 100
+
+/** A point in time on both clocks. The monotonic clock stands still while the machine is suspended. */
+interface Instant {
+  readonly monotonic: number
+  readonly wall: number
+}
+
+const now = (): Instant => ({ monotonic: systemClock.now(), wall: Date.now() })
+const elapsedSince = ({ monotonic, wall }: Instant): number =>
+  Math.max(systemClock.now() - monotonic, Date.now() - wall)
+
+/** Returns whether a write that was prepared for one header is also right for another. */
+export const writesAlike = (a: Header, b: Header): boolean =>
+  a === b ||
+  (a.snapSeq === b.snapSeq &&
+    a.head.size === b.head.size &&
+    a.head.overlap === b.head.overlap &&
+    // Other clients set the feature `operations` without the lock, when they clone the image.
+    ((a.featureBits ^ b.featureBits) & ~bitsOf(['operations'])) === 0n)
+
+/** The parts of the image owner that a lease uses. */
+interface LeaseHost {
+  /** Pool of the header, for ops that must not queue behind the writes that wait for the lease. */
+  readonly control: Pool
+  readonly watch: Watch
+  /** Verifies that the exclusive lock is still held, if it was acquired. */
+  readonly verifyLock: (options: OpOptions) => Promise<void>
+}
+
+/** The header of a watched image, and the time for which it counts as current. */
+export class Lease {
+  /** HEAD of the image as last read. */
+  image: ImageCtx
+  readonly #host: LeaseHost
+  readonly #ended = new AbortController()
+  /** Time at which the last successful renewal was started. */
+  #renewedAt = now()
+  #duration = LEASE_MS
+  #nextDuration = LEASE_MS
+  /** Number of reasons so far to read the header again, and the number that the last renewal has covered. */
+  #invalidations = 1
+  #covered = 0
+  #renewal: { readonly done: Promise<void>; readonly timeout: number | undefined } | undefined
+  /** Shared promise for the data ops that wait for the lease. */
+  #hold: Promise<void> | undefined
+
+  constructor(image: ImageCtx, host: LeaseHost) {
+    const { pool, name, header } = image
+    this.image = { ...image, view: header.head, spec: formatSpec(pool.name, pool.namespace, name) }
+    this.#host = host
+  }
+
+  /** Signal that is aborted once the lease has ended for good, with the error of all further calls. */
+  get ended(): AbortSignal {
+    return this.#ended.signal
+  }
+
+  get isValid(): boolean {
+    return (
+      this.#covered === this.#invalidations && !this.ended.aborted && elapsedSince(this.#renewedAt) < this.#duration
+    )
+  }
+
+  get ref(): ObjectRef {
+    return { pool: this.image.pool.name, oid: headerOid(this.image.header.id) }
+  }
+
+  /** Marks the header as outdated, after a notification or a gap in the watch. */
+  invalidate(): void {
+    this.#invalidations++
+  }
+
+  /** Ends the lease for good. Only the first reason counts. */
+  end(reason: unknown): void {
+    this.#ended.abort(reason)
+  }
+
+  /** Reads the header again, and returns the new HEAD. */
+  async refresh(options: OpOptions): Promise<ImageCtx> {
+    this.invalidate()
+    await this.ensure(options)
+    return this.image
+  }
+
+  /**
+   * Resolves once the lease is valid.
+   * @throws the reason for which the lease has ended; RadosError; the signal's reason
+   */
+  async ensure(options: OpOptions): Promise<void> {
+    while (!this.isValid) {
+      this.ended.throwIfAborted()
+      const { done, timeout } = this.#renew(options.timeout)
+      const isOurTimeout = timeout === options.timeout
+      await waitFor(done, isOurTimeout ? { signal: options.signal } : options, this.ref).catch((error: unknown) => {
+        const isOthers = !isOurTimeout && error instanceof RadosTimeoutError && this.#renewal?.done !== done
+        if (!isOthers) throw error
+      })
+    }
+    this.#renewEarly()
+  }
+
+  /**
+   * Returns the check that precedes each attempt to send a data op that was prepared for `header`. It holds the op while
+   * the lease is renewed, and fails it with ESTALE if the header has changed.
+   */
+  guardFor(header: Header): SendGuard {
+    return () => {
+      this.ended.throwIfAborted()
+      if (!this.isValid) return (this.#hold ??= this.ensure({ timeout: 0 }).finally(() => (this.#hold = undefined)))
+      if (writesAlike(header, this.image.header)) return undefined
+      throw new RadosError(Errno.ESTALE, this.ref, 'Another client has changed the image meanwhile')
+    }
+  }
+
+  /** Renews a lease that is half used, so that a busy handle never waits for it. */
+  #renewEarly(): void {
+    if (this.#renewal === undefined && elapsedSince(this.#renewedAt) > this.#duration / 2) this.#renew(undefined)
+  }
+
+  /** Starts a renewal, or returns the renewal in flight. */
+  #renew(timeout: number | undefined): { readonly done: Promise<void>; readonly timeout: number | undefined } {
+    if (this.#renewal !== undefined) return this.#renewal
+    // Deferred, since the guard runs while the objecter is sending.
+    const done = Promise.resolve()
+      .then(() => this.#check({ signal: this.ended, timeout }))
+      .finally(() => (this.#renewal = undefined))
+    done.catch(() => undefined)
+    return (this.#renewal = { done, timeout })
+  }
+
+  /** Checks the watch, then the lock and the header. In this order, no later change of the header goes unnoticed. */
+  async #check(options: OpOptions): Promise<void> {
+    const { control, watch, verifyLock } = this.#host
+    const startedAt = now()
+    const invalidations = this.#invalidations
+    const { rados, header: known } = this.image
+    const watchers = await control.listWatchers(this.ref.oid, options)
+    if (!watchers.some(({ client, cookie }) => client === rados.mon.globalId && cookie === watch.cookie)) {
+      // The watch registers again at its next ping.
+      this.invalidate()
+      await verifyLock(options)
+      return systemClock.sleep(WATCH_POLL_MS, { signal: this.ended })
+    }
+    const [isSame] = await Promise.all([
+      invalidations === this.#covered && this.#isUnchanged(options),
+      verifyLock(options)
+    ])
+    if (!isSame) {
+      const header = await readHeader(control, known.id, options)
+      this.image = { ...this.image, header, view: header.head, cache: {} }
+    }
+    this.#covered = invalidations
+    this.#renewedAt = startedAt
+    this.#duration = this.#nextDuration
+    // A slow renewal lengthens only the next lease, since the process may have been suspended during this one.
+    this.#nextDuration = Math.min(MAX_LEASE_MS, Math.max(LEASE_MS, 2 * elapsedSince(startedAt)))
+    if (elapsedSince(startedAt) < LEASE_MS / 2) this.#duration = LEASE_MS
+  }
+
+  /** Compares the fields that matter to reads and writes in one op, whereas reading the header takes an op per snapshot. */
+  async #isUnchanged(options: OpOptions): Promise<boolean> {
+    const { snapSeq, snapshots, head, featureBits } = this.image.header
+    const queries = [
+      cls.getSnapContext(),
+      cls.getSize(cls.HEAD),
+      cls.getParentOverlap(cls.HEAD),
+      cls.getFeatures()
+    ] as const
+    const [{ seq, snaps }, { size }, overlap, { all }] = await cls.read(
+      this.#host.control,
+      this.ref.oid,
+      queries,
+      options
+    )
+    const hasSameSnapshots = seq === snapSeq && snaps.length === snapshots.length
+    return (
+      hasSameSnapshots && Number(size) === head.size && Number(overlap ?? 0) === head.overlap && all === featureBits
+    )
+  }
+}

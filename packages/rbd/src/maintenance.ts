@@ -1,0 +1,240 @@
+/*
+  The frame of every operation that changes an existing image        src/librbd/Operations.cc
+
+    watch → lock, or a request to the lock owner → read the header → the steps → notify HEADER_UPDATE → unlock, unwatch
+
+  A writable handle has its watch already, and keeps the lock afterwards.
+*/
+import { randomBytes } from 'node:crypto'
+import { encode } from '@cephwire/codec'
+import { ignoreErrno } from '@cephwire/rados'
+import * as cls from './cls-rbd.js'
+import { imageError } from './errors.js'
+import { nameOf } from './exclusive-lock.js'
+import { checkWritable, headerOid, readHeader } from './header.js'
+import { bindImageCtx } from './image-ctx.js'
+import { ImageOwner } from './image-owner.js'
+import { objectMapOid } from './object-map.js'
+import { askOwner } from './owner-requests.js'
+import { waitFor } from './wait.js'
+import { NOTIFY_TIMEOUT_MS, NotifyOp, notifyMessage } from './watch-notify.js'
+import type { OpOptions, WriteOp } from '@cephwire/rados'
+import type { BulkOptions } from './bulk.js'
+import type { Header } from './header.js'
+import type { ImageCtx } from './image-ctx.js'
+import type { OnBusy } from './image-owner.js'
+import type { ObjectWriter } from './object-writer.js'
+import type { OwnerRequest } from './owner-requests.js'
+
+/** The state of an image within one call. */
+export interface OpenImage extends ImageCtx {
+  /** Watch and lock of a writable handle, or of an enclosing `withOwner()`. */
+  readonly owner?: ImageOwner | undefined
+  /** Access of the enclosing maintenance operation, under which further operations run. */
+  readonly held?: Held | undefined
+}
+
+/** An image that accepts writes. */
+export interface OwnedImage extends OpenImage {
+  readonly owner: ImageOwner
+}
+
+/** Access to an image for the steps of a change that needs no lock. */
+export interface HeaderAccess {
+  /** HEAD of the image as of the start of the steps, or of the last `refresh()`. */
+  readonly image: OpenImage
+  readonly header: Header
+  /** Options for the ops of the steps. They have no signal, since a short operation that has started is completed. */
+  readonly options: OpOptions
+  /** Returns a write op on the image header, guarded by the exclusive lock if one is held. */
+  headerOp(): WriteOp
+  /** Returns a write op on HEAD's object map, guarded by the map's lock if one is held. */
+  objectMapOp(): WriteOp
+  /** Reads the header again. */
+  refresh(): Promise<void>
+}
+
+/** Access to an image while this client holds its exclusive lock, or watches an image without that feature. */
+export interface Held extends HeaderAccess {
+  /** Cookie of this client's watch on the header. */
+  readonly watchCookie: bigint
+  /** Returns the writer of the data objects, for the current header. */
+  writer(): Promise<ObjectWriter>
+}
+
+/** Default time in milliseconds that a failed operation waits for its writes before it leaves the lock to be broken. */
+const DRAIN_TIMEOUT_MS = 30_000
+
+/** Throws EROFS if the handle refers to a snapshot, as librbd does. */
+export function assertHead({ pool, header, view }: ImageCtx): void {
+  if (view.id !== cls.HEAD) throw imageError('EROFS', pool, headerOid(header.id), 'A snapshot is read-only')
+}
+
+/** Runs `work` with the owner of a writable handle, or else with an owner that is closed afterwards. */
+export async function withOwner<T>(
+  image: OpenImage,
+  { signal, timeout }: OpOptions,
+  work: (image: OwnedImage) => Promise<T>
+): Promise<T> {
+  if (image.owner !== undefined) return work(image as OwnedImage)
+  const owner = await ImageOwner.open(image, { signal, timeout }, { followsHeader: false })
+  let result: T
+  try {
+    result = await work({ ...image, owner })
+  } catch (error) {
+    const limit = { timeout: owner.hasWritesInFlight ? (timeout ?? DRAIN_TIMEOUT_MS) : 0 }
+    await waitFor(owner.close({ timeout }), limit, owner.lease.ref).catch(() => owner.destroy(error))
+    throw error
+  }
+  await owner.close({ timeout })
+  return result
+}
+
+/**
+ * Runs an operation here under the exclusive lock or, if a live client owns the lock, asks that client to run it.
+ *
+ * @returns the result of `steps`; undefined if the lock owner has run the operation
+ * @throws RadosError with the errno of the owner's result; the errors of `withExclusiveLock()`
+ */
+export function runMaintenance<T>(
+  image: OpenImage,
+  request: OwnerRequest,
+  options: BulkOptions,
+  steps: (held: Held) => Promise<T>
+): Promise<T | undefined> {
+  const counter = randomBytes(8).readBigUInt64LE()
+  const onBusy = ({ watch }: ImageOwner): OnBusy => {
+    const id = { client: image.rados.mon.globalId, watch: watch.cookie, request: counter }
+    return async () => {
+      const attempt = await askOwner(image.pool, watch, request, id, options)
+      if (attempt === 'done') options.progress?.(1)
+      return ({ done: 'stop', unsupported: 'request', begun: 'progress', unanswered: 'retry' } as const)[attempt]
+    }
+  }
+  return runLocked(image, options, onBusy, steps)
+}
+
+/**
+ * Runs an operation here under the exclusive lock, which is requested from its owner if necessary.
+ *
+ * @param options.tryOnly whether to fail with EROFS if a live client owns the lock
+ * @throws RadosError with EROFS if another client keeps the lock; with EBUSY if it does not release the lock in time; with
+ *   ENOTSUP for an image that only librbd can modify; the error of `steps`
+ */
+export function withExclusiveLock<T>(
+  image: OpenImage,
+  options: OpOptions & { readonly tryOnly?: boolean | undefined },
+  steps: (held: Held) => Promise<T>
+): Promise<T> {
+  const onBusy: OnBusy = owner => {
+    if (options.tryOnly !== true) return Promise.resolve('request')
+    const why = `${nameOf(owner)} has the image open and owns its exclusive lock`
+    throw imageError('EROFS', image.pool, headerOid(image.header.id), why)
+  }
+  return runLocked(image, options, () => onBusy, steps) as Promise<T>
+}
+
+async function runLocked<T>(
+  image: OpenImage,
+  { signal, timeout }: OpOptions,
+  onBusy: (owner: ImageOwner) => OnBusy,
+  steps: (held: Held) => Promise<T>
+): Promise<T | undefined> {
+  const options = { signal, timeout }
+  const { held, rados } = image
+  if (held !== undefined) {
+    await held.refresh()
+    return steps(held)
+  }
+  const isLongLived = image.owner !== undefined
+  return withOwner(image, options, ({ owner }) =>
+    owner.exclusive(options, async () => {
+      // Some changes come without the lock, and their notification may still be on its way.
+      if (isLongLived) await owner.refresh(rados, options)
+      if (!(await owner.acquire(rados, options, onBusy(owner)))) return undefined
+      const result = await notifying(image, { timeout }, () => steps(heldBy(owner, image, { timeout })))
+      if (!isLongLived) return result
+      // The steps may have changed the features.
+      await owner.refresh(rados, { timeout })
+      if (!owner.lease.image.header.features.has('exclusive-lock')) await owner.release({ timeout })
+      return result
+    })
+  )
+}
+
+function heldBy(owner: ImageOwner, { rados, pool }: ImageCtx, options: OpOptions): Held {
+  const current = (): OpenImage => ({ ...bindImageCtx(owner.lease.image, rados), held })
+  let image: OpenImage | undefined
+  const held: Held = {
+    get image() {
+      return image!
+    },
+    get header() {
+      return image!.header
+    },
+    options,
+    watchCookie: owner.watch.cookie,
+    headerOp: () => owner.headerOp(pool),
+    objectMapOp: () => owner.objectMapOp(pool),
+    writer: () => owner.writer(rados, options),
+    async refresh() {
+      await owner.refresh(rados, options)
+      image = current()
+    }
+  }
+  image = current()
+  return held
+}
+
+/**
+ * Runs a change that librbd makes without the exclusive lock, such as the protection of a snapshot.
+ *
+ * @throws RadosError with ENOTSUP for an image that only librbd can modify; the error of `steps`
+ */
+export async function withoutLock<T>(
+  image: OpenImage,
+  { signal, timeout }: OpOptions,
+  steps: (access: HeaderAccess) => Promise<T>
+): Promise<T> {
+  if (image.held !== undefined) return withExclusiveLock(image, { signal, timeout }, steps)
+  const { pool } = image
+  const { id } = image.header
+  const read = async (options: OpOptions): Promise<Pick<HeaderAccess, 'image' | 'header'>> => {
+    const header = await readHeader(pool, id, options)
+    return { image: { ...image, header, view: header.head, cache: {} }, header }
+  }
+  const access: HeaderAccess = {
+    ...(await read({ signal, timeout })),
+    options: { timeout },
+    headerOp: () => pool.writeOp(headerOid(id)),
+    objectMapOp: () => pool.writeOp(objectMapOid(id)),
+    refresh: async () => void Object.assign(access, await read({ timeout }))
+  }
+  checkWritable(pool, access.header)
+  return notifying(image, { timeout }, () => steps(access))
+}
+
+/** Runs steps, then notifies the watchers, also after an error: a writer with a stale snapshot context would modify a snapshot. */
+async function notifying<T>(image: ImageCtx, options: OpOptions, steps: () => Promise<T>): Promise<T> {
+  let result: T
+  try {
+    result = await steps()
+  } catch (error) {
+    await notifyHeaderUpdate(image, options).catch(() => undefined)
+    throw error
+  }
+  await notifyHeaderUpdate(image, options)
+  return result
+}
+
+/** Tells the watchers of an image to read its header again, and waits for them. A removed header is no error. */
+export async function notifyHeaderUpdate(
+  { pool, header }: Pick<ImageCtx, 'pool'> & { readonly header: Pick<Header, 'id'> },
+  { signal, timeout }: OpOptions
+): Promise<void> {
+  const update = encode(notifyMessage, { op: NotifyOp.HeaderUpdate })
+  await ignoreErrno(
+    'ENOENT',
+    pool.notify(headerOid(header.id), update, { signal, timeout, replyTimeout: NOTIFY_TIMEOUT_MS })
+  )
+}

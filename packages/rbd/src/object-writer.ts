@@ -1,0 +1,311 @@
+/*
+  Modifications of single data objects       src/librbd/io/ObjectRequest.cc, src/librbd/io/CopyupRequest.cc
+
+  An existing object of a clone hides the parent completely. So an object that is "backed" by the parent gets the parent's
+  data before its first change (copy-up), and is emptied instead of removed.
+
+  Each method marks the object map before it changes the object. `rbd object-map check` also compares the states "dirty" and
+  "clean", so an object is marked as dirty only if it is really going to change.
+*/
+import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { countObjects, toImage } from '@cephwire/rados/layout'
+import * as cls from './cls-rbd.js'
+import { sparseCopyup, sparsify, updateMap } from './cls-io.js'
+import { upTo } from './extents.js'
+import { invalidateMap } from './head-map.js'
+import { headerOid, objectName } from './header.js'
+import { bindImageCtx, imageAt } from './image-ctx.js'
+import { ImageReader } from './image-reader.js'
+import { objectMapOid, ObjectState } from './object-map.js'
+import { isZero } from './output.js'
+import { settleAll, waitFor } from './wait.js'
+import type { DataExtent, OpOptions, Pool, Rados, SendGuard, SnapSet, WriteOp } from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
+import type { HeadMap } from './head-map.js'
+import type { Header } from './header.js'
+import type { ImageCtx } from './image-ctx.js'
+
+/** State that all writers of an image share while the lock is held and the header does not change. */
+export interface WriteContext {
+  readonly image: ImageCtx
+  readonly map: HeadMap
+  /** Data pool with the image's snapshot context and lease. */
+  readonly data: Pool
+  /** For each object with a modification under way, the promise after which the next modification may start. */
+  readonly turns: Map<number, Promise<void>>
+  /** Backed objects that are known to exist, and so need no copy-up. */
+  readonly copiedUp: Set<number>
+  /** Registers a modification with the image owner, who keeps the lock until it has ended. */
+  readonly track: <T>(work: Promise<T>) => Promise<T>
+}
+
+export function createWriteContext(
+  image: ImageCtx,
+  map: HeadMap,
+  beforeSend: SendGuard,
+  track: WriteContext['track']
+): WriteContext {
+  const { snapSeq: seq, snapshots } = image.header
+  const snapContext = { seq, snaps: snapshots.map(({ id }) => id).reverse() }
+  return {
+    image,
+    map,
+    data: image.data.with({ snapContext, beforeSend }),
+    turns: new Map(),
+    copiedUp: new Set(),
+    track
+  }
+}
+
+/** Options of every data op. An op that has timed out or was aborted could still be executed later. */
+const UNLIMITED: OpOptions = { timeout: 0 }
+const NO_SNAPSHOTS = { seq: 0n, snaps: [] }
+/** Maximum number of objects that are remembered as copied up. A forgotten object costs only concurrency. */
+const MAX_COPIED_UP = 2 ** 18
+
+/** A change of an object's content. */
+interface Change {
+  readonly addSteps: (op: WriteOp) => WriteOp
+  /** Whether nothing of the earlier content remains. */
+  readonly replacesAll: boolean
+}
+
+/** Modifies the data objects of an image for one call. Modifications of the same object run in the order of their calls. */
+export class ObjectWriter {
+  readonly header: Header
+  readonly #context: WriteContext
+  readonly #rados: Rados
+  readonly #data: Pool
+  readonly #map: HeadMap
+  readonly #limit: OpOptions
+
+  /** @param limit limit of the caller's wait for each modification, which goes on regardless */
+  constructor(context: WriteContext, rados: Rados, limit: OpOptions = {}) {
+    this.header = context.image.header
+    this.#context = context
+    this.#rados = rados
+    this.#data = rados.bind(context.data)
+    this.#map = context.map
+    this.#limit = limit
+  }
+
+  /** Returns false if a valid object map says that the object does not exist. */
+  mayExist(object: number): boolean {
+    return this.#map.mayExist(object)
+  }
+
+  /** Returns whether the parent shows through if the object does not exist. */
+  isBacked(object: number): boolean {
+    const { layout, head } = this.header
+    const start = Math.floor(object / layout.stripeCount) * layout.stripeCount * layout.objectSize
+    return start + (object % layout.stripeCount) * layout.stripeUnit < head.overlap
+  }
+
+  /** Writes bytes into an object. */
+  write(object: number, offset: number, data: Uint8Array): Promise<void> {
+    const { objectSize } = this.header.layout
+    const replacesAll = data.length === objectSize
+    return this.#inTurn(object, passTurn => {
+      const mayBeNew = !this.#map.isLoaded || !this.mayExist(object)
+      const addSteps = (op: WriteOp): WriteOp => {
+        const hinted = mayBeNew ? op.setAllocHint({ objectSize, writeSize: objectSize }) : op
+        return replacesAll ? hinted.writeFull(data) : hinted.write(data, { offset })
+      }
+      return this.#change(object, { addSteps, replacesAll }, passTurn)
+    })
+  }
+
+  /** Makes a range of an object read as zeros, and frees its space. */
+  zero(object: number, { offset, length }: Extent): Promise<void> {
+    const { objectSize } = this.header.layout
+    const replacesAll = length === objectSize
+    if (replacesAll && !this.isBacked(object)) return this.remove(object)
+    return this.#inTurn(object, async passTurn => {
+      if (!this.isBacked(object) && !this.mayExist(object)) return
+      // Zeroing beyond the end of an object changes nothing, unless the op also touches the object.
+      const touches = replacesAll || this.#map.stateOf(object) === ObjectState.ExistsClean
+      const addSteps = (given: WriteOp): WriteOp => {
+        const op = touches ? given.create() : given
+        return offset + length === objectSize ? op.truncate(offset) : op.zero({ offset, length })
+      }
+      await ignoreErrno('ENOENT', this.#change(object, { addSteps, replacesAll }, passTurn))
+    })
+  }
+
+  /** Removes an object. If it is backed, the parent shows through until the overlap is cut. */
+  remove(object: number): Promise<void> {
+    return this.#inTurn(object, async () => {
+      // The snapshots keep their overlap, but a later flatten would not reach this object.
+      if (this.header.snapshots.length > 0) await this.#copyUpIfMissing(object)
+      if (!this.mayExist(object)) return
+      await this.#map.mark(object, ObjectState.Pending)
+      this.#context.copiedUp.delete(object)
+      await ignoreErrno('ENOENT', this.#data.remove(this.#oid(object), UNLIMITED))
+      await this.#map.mark(object, ObjectState.None)
+    })
+  }
+
+  /** Gives a backed object the parent's data, unless the object exists or that data is all zeros. */
+  copyUp(object: number): Promise<void> {
+    return this.#inTurn(object, () => this.#copyUpIfMissing(object))
+  }
+
+  /** Restores the content that an object has in a snapshot. */
+  rollback(object: number, snapshot: bigint): Promise<void> {
+    return this.#inTurn(object, async () => {
+      const { seq, clones } = await this.#listClones(object)
+      const hasHead = clones.some(({ id }) => id === undefined)
+      if (hasHead && seq < snapshot) return
+      const existed = clones.some(({ snapshots }) => snapshots.includes(snapshot))
+      if (existed || hasHead) {
+        await this.#map.mark(object, existed ? ObjectState.Exists : ObjectState.Pending)
+        await ignoreErrno('ENOENT', this.#data.rollback(this.#oid(object), snapshot, UNLIMITED))
+      }
+      if (!existed) await this.#map.mark(object, ObjectState.None)
+    })
+  }
+
+  /** Deallocates the all-zero blocks of `grain` bytes in an object. */
+  sparsify(object: number, grain: number): Promise<void> {
+    return this.#inTurn(object, async () => {
+      const oid = this.#oid(object)
+      const mayRemove = !this.isBacked(object)
+      await this.#map.mark(object, ObjectState.Exists)
+      try {
+        await cls.addUpdates(this.#data.writeOp(oid), sparsify(grain, { mayRemove })).run(UNLIMITED)
+      } catch (error) {
+        // Class methods cannot read in an erasure-coded pool.
+        if (isErrno(error, 'ENOTSUP')) await this.#trimZeros(oid, grain, { mayRemove })
+        else if (!isErrno(error, 'ENOENT')) throw error
+      }
+      if (!this.#map.isLoaded) return
+      // Only the OSD knows whether the object has changed.
+      const { seq, clones } = await this.#listClones(object)
+      if (!clones.some(({ id }) => id === undefined)) return this.#map.mark(object, ObjectState.None)
+      if (seq < (this.header.snapshots.at(-1)?.id ?? 0n)) await this.#map.mark(object, this.#cleanState)
+    })
+  }
+
+  /** Cuts off the zeros at the end of an object. */
+  async #trimZeros(oid: string, grain: number, { mayRemove }: { readonly mayRemove: boolean }): Promise<void> {
+    const found = await ignoreErrno('ENOENT', this.#data.readOp(oid).read().run(UNLIMITED))
+    if (found === undefined) return
+    const [data] = found.results
+    let end = Math.ceil(data.length / grain) * grain
+    while (end > 0 && isZero(data.subarray(end - grain, end))) end -= grain
+    const removes = end === 0 && mayRemove
+    if (end >= data.length && !removes) return
+    // Without the exclusive lock, another client may have written meanwhile.
+    const op = this.#data.writeOp(oid).assertVersion(found.version)
+    await (removes ? op.remove() : op.truncate(end)).run(UNLIMITED).catch((error: unknown) => {
+      if (!isErrno(error, 'ENOENT', 'ERANGE', 'EOVERFLOW')) throw error
+    })
+  }
+
+  /** Runs a modification after the earlier ones of its object. It calls `passTurn` once later ops cannot overtake it. */
+  #inTurn(object: number, modify: (passTurn: () => void) => Promise<void>): Promise<void> {
+    const { turns, track } = this.#context
+    const earlier = turns.get(object)
+    let resolve: () => void
+    const turn = new Promise<void>(passed => (resolve = passed))
+    turns.set(object, turn)
+    const passTurn = (): void => {
+      if (turns.get(object) === turn) turns.delete(object)
+      resolve()
+    }
+    const modified = (earlier === undefined ? modify(passTurn) : earlier.then(() => modify(passTurn))).finally(passTurn)
+    return waitFor(track(modified), this.#limit, { pool: this.#data.name, oid: this.#oid(object), writes: true })
+  }
+
+  /** Applies a change to an object, after a copy-up if it needs one. */
+  async #change(object: number, { addSteps, replacesAll }: Change, passTurn: () => void): Promise<void> {
+    const { copiedUp } = this.#context
+    const mayExist = this.mayExist(object)
+    const marked = this.#map.mark(object, ObjectState.Exists)
+    if (marked !== undefined) await marked
+    const op = this.#data.writeOp(this.#oid(object))
+    const hasSnapshots = this.header.snapshots.length > 0
+    if (!this.isBacked(object) || copiedUp.has(object) || (replacesAll && !hasSnapshots)) {
+      const sent = addSteps(op).run(UNLIMITED)
+      // If this op fails, a backed object still does not exist, and the next change has to find that out.
+      if (!this.isBacked(object) || copiedUp.has(object)) passTurn()
+      await sent
+    } else if (!mayExist || (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) === undefined) {
+      const inherited = await this.#readParent(object)
+      const isShared = hasSnapshots && inherited.length > 0
+      if (isShared) await this.#copyUpIntoSnapshots(object, inherited)
+      await addSteps(isShared ? op : cls.addUpdates(op, sparseCopyup(inherited))).run(UNLIMITED)
+    }
+    if (!this.isBacked(object)) return
+    if (copiedUp.size >= MAX_COPIED_UP) copiedUp.clear()
+    copiedUp.add(object)
+  }
+
+  async #copyUpIfMissing(object: number): Promise<void> {
+    if (!this.isBacked(object)) return
+    const oid = this.#oid(object)
+    if (this.mayExist(object) && (await ignoreErrno('ENOENT', this.#data.stat(oid, UNLIMITED))) !== undefined) return
+    const inherited = await this.#readParent(object)
+    if (inherited.length === 0) return
+    const hasSnapshots = this.header.snapshots.length > 0
+    await this.#map.mark(object, hasSnapshots ? this.#cleanState : ObjectState.Exists)
+    if (hasSnapshots) await this.#copyUpIntoSnapshots(object, inherited)
+    else await cls.addUpdates(this.#data.writeOp(oid), sparseCopyup(inherited)).run(UNLIMITED)
+  }
+
+  /** Creates an object with an empty snapshot context, so that it exists in all snapshots, too. */
+  async #copyUpIntoSnapshots(object: number, inherited: readonly DataExtent[]): Promise<void> {
+    const { features, snapshots, layout } = this.header
+    const mapped = features.has('object-map') ? snapshots.filter(({ size }) => object < countObjects(layout, size)) : []
+    await settleAll(
+      mapped.map(({ id }, i) => this.#markInSnapshot(id, object, i === 0 ? ObjectState.Exists : this.#cleanState))
+    )
+    const op = this.#data.with({ snapContext: NO_SNAPSHOTS }).writeOp(this.#oid(object))
+    await cls.addUpdates(op, sparseCopyup(inherited)).run(UNLIMITED)
+  }
+
+  /** Marks a missing object in the map of a snapshot. A map that cannot be updated is flagged as invalid. */
+  async #markInSnapshot(snapshot: bigint, object: number, state: number): Promise<void> {
+    const pool = this.#rados.bind(this.#context.image.pool)
+    const { id } = this.header
+    const update = updateMap(object, object + 1, state, ObjectState.None)
+    try {
+      await cls.addUpdates(pool.writeOp(objectMapOid(id, snapshot)), update).run(UNLIMITED)
+    } catch (error) {
+      if (!isErrno(error, 'ENOENT', 'EINVAL', 'ERANGE')) throw error
+      const invalidate = cls.addUpdates(pool.writeOp(headerOid(id)), invalidateMap(this.header, snapshot))
+      await ignoreErrno('ENOENT', invalidate.run(UNLIMITED))
+    }
+  }
+
+  /** Returns the data other than zeros that the parent has for an object, by its offset in that object. */
+  async #readParent(object: number): Promise<readonly DataExtent[]> {
+    const { layout, head } = this.header
+    const extents = upTo([...toImage(layout, object, { offset: 0, length: layout.objectSize })], head.overlap)
+    const parent = await imageAt(bindImageCtx(this.#context.image, this.#rados)).openParent(UNLIMITED)
+    // The parent cannot be removed while this object lacks its data.
+    const reader = new ImageReader({ ...parent, isCurrent: () => true }, UNLIMITED)
+    const found: DataExtent[] = []
+    let offset = 0
+    for await (const parts of reader.readAll(extents)) {
+      for (const piece of parts.flatMap(({ pieces }) => pieces)) {
+        if (typeof piece !== 'number' && !isZero(piece)) found.push({ offset, data: Buffer.from(piece) })
+        offset += typeof piece === 'number' ? piece : piece.length
+      }
+    }
+    return found
+  }
+
+  async #listClones(object: number): Promise<SnapSet> {
+    return (await ignoreErrno('ENOENT', this.#data.listClones(this.#oid(object), UNLIMITED))) ?? { seq: 0n, clones: [] }
+  }
+
+  /** State of an object that has not changed since the previous snapshot. */
+  get #cleanState(): number {
+    return this.header.features.has('fast-diff') ? ObjectState.ExistsClean : ObjectState.Exists
+  }
+
+  #oid(object: number): string {
+    return objectName(this.header, object)
+  }
+}

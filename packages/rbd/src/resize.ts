@@ -1,0 +1,113 @@
+/*
+  Growing and shrinking                      src/librbd/operation/ResizeRequest.cc, TrimRequest.cc
+
+    grow      object map → size
+    shrink    data objects → size, which also cuts the parent overlap → object map
+
+  An interrupted resize is completed by running it again.
+*/
+import { isErrno } from '@cephwire/rados'
+import { countObjects } from '@cephwire/rados/layout'
+import { bulkKinds, forEachObject } from './bulk.js'
+import * as cls from './cls-rbd.js'
+import { imageError } from './errors.js'
+import { headerOid } from './header.js'
+import { bytesBefore, firstObjectOfSet } from './image-writer.js'
+import { assertHead, runMaintenance } from './maintenance.js'
+import { verifyObjectMap } from './object-map.js'
+import { requests } from './owner-requests.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { BulkOptions } from './bulk.js'
+import type { Held, OpenImage } from './maintenance.js'
+
+/** Options of `Image#resize()`. */
+export interface ResizeOptions extends BulkOptions {
+  /** Whether the image may become smaller, which discards the data beyond its new size. Default: false. */
+  readonly allowShrink?: boolean | undefined
+}
+
+export const resizeKinds = { ...bulkKinds, allowShrink: 'boolean' } as const satisfies OptionKinds<ResizeOptions>
+
+/**
+ * Changes the size of an image.
+ * @throws RadosError with EINVAL for a smaller size without `allowShrink`
+ */
+export async function resize(image: OpenImage, size: number, options: ResizeOptions): Promise<void> {
+  assertHead(image)
+  const request = requests.resize(size, options.allowShrink ?? false)
+  await runMaintenance(image, request, options, held => resizeHeld(held, size, options))
+}
+
+/** Changes the size of an image whose lock is held. */
+export async function resizeHeld(held: Held, size: number, options: ResizeOptions): Promise<void> {
+  const { pool } = held.image
+  const oid = headerOid(held.header.id)
+  // Resizing a damaged map would produce a valid map in which no object exists.
+  if (held.header.features.has('object-map')) await verifyObjectMap(held.image, held.options)
+  for (;;) {
+    const { size: oldSize } = held.header.head
+    if (size < oldSize && options.allowShrink !== true) {
+      throw imageError('EINVAL', pool, oid, `The image has ${oldSize} bytes: shrinking it to ${size} needs allowShrink`)
+    }
+    if (size < oldSize) await trim(held, size, options)
+    if (size > oldSize) await resizeMap(held, size)
+    if (await setSize(held, oldSize, size)) {
+      if (size <= oldSize) await resizeMap(held, size)
+      break
+    }
+    await held.refresh()
+  }
+  options.progress?.(1)
+}
+
+/** Sets the size in the header. Returns false if a client without the lock has changed the size first. */
+async function setSize(held: Held, oldSize: number, size: number): Promise<boolean> {
+  const { pool, header } = held.image
+  const oid = headerOid(header.id)
+  for (;;) {
+    const { version } = await pool.stat(oid, held.options)
+    const [now] = await cls.read(pool, oid, [cls.getSize(cls.HEAD)], held.options)
+    if (Number(now.size) !== oldSize) return false
+    try {
+      await cls.addUpdates(held.headerOp().assertVersion(version), cls.setSize(BigInt(size))).run(held.options)
+      return true
+    } catch (error) {
+      if (!isErrno(error, 'ERANGE', 'EOVERFLOW')) throw error
+    }
+  }
+}
+
+/** Discards all data from `size` on. */
+async function trim(held: Held, size: number, options: BulkOptions): Promise<void> {
+  const writer = await held.writer()
+  const { layout, head, snapshots } = writer.header
+  const filter = (object: number): boolean => {
+    const kept = bytesBefore(layout, object, size)
+    const needsCopyUp = writer.isBacked(object) && (kept > 0 || snapshots.length > 0)
+    return kept < layout.objectSize && (writer.mayExist(object) || needsCopyUp)
+  }
+  await forEachObject(
+    { start: firstObjectOfSet(layout, size), end: countObjects(layout, head.size), filter },
+    options,
+    object => {
+      const kept = bytesBefore(layout, object, size)
+      return kept === 0
+        ? writer.remove(object)
+        : writer.zero(object, { offset: kept, length: layout.objectSize - kept })
+    }
+  )
+}
+
+async function resizeMap(held: Held, size: number): Promise<void> {
+  const { pool, header } = held.image
+  if (!header.features.has('object-map')) return
+  const objects = BigInt(countObjects(header.layout, size))
+  try {
+    await cls.addUpdates(held.objectMapOp(), cls.resizeMap({ objects, state: 0 })).run(held.options)
+  } catch (error) {
+    // A map that is flagged as invalid may be unreadable, or name objects beyond the end. Rebuilding it resizes it.
+    if (!isErrno(error, 'EINVAL', 'ESTALE')) throw error
+    const [flags] = await cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], held.options)
+    if (flags === 0n) throw error
+  }
+}

@@ -1,0 +1,37 @@
+/*
+  Rollback to a snapshot                     src/librbd/operation/SnapshotRollbackRequest.cc
+
+  librbd copies the snapshot's object map over HEAD's, after which fast-diff misses the rollback. Here each object that
+  changes is marked, as for a write. An interrupted rollback is completed by running it again.
+*/
+import { countObjects } from '@cephwire/rados/layout'
+import { forEachObject } from './bulk.js'
+import { findSnapshot, imageAt } from './image-ctx.js'
+import { assertHead, withExclusiveLock } from './maintenance.js'
+import { existingObjects } from './object-map.js'
+import { resizeHeld } from './resize.js'
+import type { SnapshotRef } from '@cephwire/rados'
+import type { BulkOptions } from './bulk.js'
+import type { OpenImage } from './maintenance.js'
+
+/**
+ * Restores the size and the content that an image has in a snapshot.
+ * @throws RadosError with ENOENT; with EROFS if another client owns the exclusive lock
+ */
+export async function rollback(image: OpenImage, snapshot: SnapshotRef, options: BulkOptions): Promise<void> {
+  assertHead(image)
+  const { signal, timeout, concurrency } = options
+  // The lock is not requested: its owner may be a running machine, whose disk would change under it.
+  await withExclusiveLock(image, { signal, timeout, tryOnly: true }, async held => {
+    const view = findSnapshot(held.image, snapshot)
+    if (view.size !== held.header.head.size) {
+      await resizeHeld(held, view.size, { signal, concurrency, allowShrink: true })
+      await held.refresh()
+    }
+    const writer = await held.writer()
+    const existed = await existingObjects(imageAt({ ...held.image, view }), held.options)
+    const filter = (object: number): boolean => writer.mayExist(object) || existed(object)
+    const end = countObjects(held.header.layout, view.size)
+    await forEachObject({ end, filter }, options, object => writer.rollback(object, view.id))
+  })
+}

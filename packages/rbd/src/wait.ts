@@ -1,0 +1,46 @@
+import { onAbort, setTimer, systemClock } from '@cephwire/internal'
+import { RadosTimeoutError } from '@cephwire/rados'
+import type { ObjectRef, OpOptions, TimeoutCause } from '@cephwire/rados'
+
+const STILL_IN_FLIGHT: TimeoutCause = {
+  reason: 'slow',
+  pg: '',
+  osds: [],
+  hint: 'an OSD has not replied, or another client has not released the exclusive lock'
+}
+
+/**
+ * Waits for work that is not cancelled with its caller's wait, such as a write that was sent.
+ *
+ * @param options without `timeout`, the wait has no limit
+ * @throws RadosTimeoutError; the signal's reason; the error of `work`
+ */
+export function waitFor<T>(
+  work: Promise<T>,
+  { signal, timeout = 0 }: OpOptions,
+  subject: ObjectRef & { readonly writes?: boolean }
+): Promise<T> {
+  if (signal === undefined && timeout === 0) return work
+  const cancels: (() => void)[] = []
+  const { pool, oid, writes = false } = subject
+  return new Promise<T>((resolve, reject) => {
+    work.then(resolve, reject)
+    signal?.throwIfAborted()
+    cancels.push(onAbort(signal, () => reject(signal!.reason as Error)))
+    const expire = (): void => reject(new RadosTimeoutError({ pool, oid }, timeout, STILL_IN_FLIGHT, writes))
+    if (timeout > 0) cancels.push(setTimer(systemClock, timeout, expire))
+  }).finally(() => cancels.forEach(cancel => cancel()))
+}
+
+/** Adds a promise to a set for as long as it is pending, and returns it. */
+export function track<T>(pending: Set<Promise<unknown>>, work: Promise<T>): Promise<T> {
+  const remove = (): boolean => pending.delete(work)
+  pending.add(work)
+  work.then(remove, remove)
+  return work
+}
+
+/** Waits until all promises have settled, then throws the first error, if any. */
+export async function settleAll(all: Iterable<Promise<unknown>>): Promise<void> {
+  for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason
+}
