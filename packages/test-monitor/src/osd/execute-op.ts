@@ -97,7 +97,7 @@ function execute(context: OpContext, { op, data, client, errno }: ReceivedOp): O
   const find = (other: ObjectName): StoredObject => objects.get(other)
   const caller = { name: client.connection.peer.name, addr: client.addr }
   const classContext = { caller, now: state.now(), snapSeq: object.snapSeq }
-  const draft: Draft = { object, snapid: op.snapid, now: op.mtime, classes, classContext, find, content }
+  const draft: Draft = { object, snapid: op.snapid, now: op.mtime, classes, classContext, find, content, modified: [] }
   const key = Object.values(name).join('\0')
   const steps: StepOutput[] = []
   // OSDs reject an op that neither reads nor writes.
@@ -130,7 +130,7 @@ function execute(context: OpContext, { op, data, client, errno }: ReceivedOp): O
   }
   if (draft.content === content) return { result, steps, version: object.version, isModified: false }
   const snaps = snapContextOf(state.osdmap.map.pools.get(name.pool)!, op)
-  const { version, head } = objects.put(object, draft.content, snaps)
+  const { version, head } = objects.put(object, draft.content, snaps, draft.modified)
   if (head === undefined) watches.removed(key)
   return { result, steps, version, isModified: true }
 }

@@ -36,10 +36,10 @@ import {
 } from '@cephwire/messages/osd-ops'
 import { toBuffer } from '@cephwire/internal'
 import { fail, CommandError } from '../errors.js'
-import { contentAt, emptyContent, MAX_OBJECT_BYTES } from '../state/object-store.js'
+import { ALL_BYTES, contentAt, emptyContent, MAX_OBJECT_BYTES } from '../state/object-store.js'
 import type { Codec, Utime } from '@cephwire/codec'
 import type { OsdStep } from '@cephwire/messages'
-import type { ObjectContent, ObjectName, StoredObject } from '../state/object-store.js'
+import type { ByteRange, ObjectContent, ObjectName, StoredObject } from '../state/object-store.js'
 import type { ClassMethod, ClassMethodContext } from './classes/class-method.js'
 
 /** Working copy of an object during an op. It is committed only if the op succeeds. */
@@ -54,6 +54,8 @@ export interface Draft {
   readonly find: (name: ObjectName) => StoredObject
   /** Current content of the object; undefined if the object does not exist. */
   content: ObjectContent | undefined
+  /** Ranges of the data that the steps have touched. */
+  readonly modified: ByteRange[]
 }
 
 export interface StepInput {
@@ -82,9 +84,13 @@ const existing = ({ content }: Draft): ObjectContent => {
   return content
 }
 
-/** Applies changes to the working copy and updates its mtime, creating the object if it does not exist. */
-function change(draft: Draft, changed: Partial<ObjectContent> = {}): undefined {
+/**
+ * Applies changes to the working copy and updates its mtime, creating the object if it does not exist.
+ * @param touched the range in which `changed.data` was written
+ */
+function change(draft: Draft, changed: Partial<ObjectContent> = {}, touched = ALL_BYTES): undefined {
   const { now: mtime } = draft
+  if (changed.data !== undefined && changed.data !== draft.content?.data) draft.modified.push(touched)
   draft.content = { ...(draft.content ?? emptyContent(mtime)), mtime, ...changed }
   return undefined
 }
@@ -118,6 +124,17 @@ function writeAt(data: Buffer, offset: number, bytes: Uint8Array): Buffer {
   data.copy(next)
   next.set(bytes, offset)
   return next
+}
+
+const write = (draft: Draft, start: number, bytes: Uint8Array): undefined =>
+  change(draft, { data: writeAt(dataOf(draft), start, bytes) }, { start, end: start + bytes.length })
+
+const truncate = (draft: Draft, size: number): undefined =>
+  change(draft, { data: resized(dataOf(draft), size) }, { start: size, end: Infinity })
+
+function remove(draft: Draft): undefined {
+  draft.content = undefined
+  draft.modified.push(ALL_BYTES)
 }
 
 const resized = (data: Buffer, size: number): Buffer =>
@@ -231,9 +248,11 @@ const steps: Readonly<Record<number, Step>> = {
   },
   [OsdOpCode.ListSnaps]({ object }) {
     const { clones, head, snapSeq: seq } = object
+    if (head === undefined && clones.length === 0) throw fail(Errno.ENOENT, 'no such object')
     const size = (content: ObjectContent): bigint => BigInt(content.data.length)
-    const kept = clones.map(({ id, snaps, content }) => {
-      return { cloneid: id, snaps: snaps.toReversed(), overlap: [], size: size(content) }
+    const kept = clones.map(({ id, snaps, content, overlap: ranges }) => {
+      const overlap = ranges.map(({ start, end }) => ({ offset: BigInt(start), length: BigInt(end - start) }))
+      return { cloneid: id, snaps: snaps.toReversed(), overlap, size: size(content) }
     })
     const now = head === undefined ? [] : [{ cloneid: NO_SNAP, snaps: [], overlap: [], size: size(head) }]
     return { output: encode(listSnapsOutput, { clones: [...kept, ...now], seq }) }
@@ -277,7 +296,7 @@ const steps: Readonly<Record<number, Step>> = {
   [OsdOpCode.GetXattrs]: draft => ({ output: encode(valuesByKey, existing(draft).xattrs) }),
   [OsdOpCode.CmpXattr]: compareXattr,
   [OsdOpCode.Write](draft, request) {
-    return change(draft, { data: writeAt(dataOf(draft), extentOf(request).offset, request.input) })
+    return write(draft, extentOf(request).offset, request.input)
   },
   [OsdOpCode.WriteFull](draft, request) {
     extentOf(request)
@@ -286,32 +305,29 @@ const steps: Readonly<Record<number, Step>> = {
   [OsdOpCode.Append](draft, { input }) {
     const data = dataOf(draft)
     if (data.length + input.length > MAX_OBJECT_BYTES) throw fail(Errno.EFBIG, 'the object would be too large')
-    return change(draft, { data: Buffer.concat([data, input]) })
+    return write(draft, data.length, input)
   },
   [OsdOpCode.WriteSame](draft, request) {
     const { offset, length, dataLength } = argsOf(writeSameUnion, request)
     if (length === 0n) return undefined
     if (dataLength === 0n || length % dataLength !== 0n)
       throw fail(Errno.EINVAL, 'length is not a multiple of the data length')
-    return change(draft, { data: writeAt(dataOf(draft), Number(offset), Buffer.alloc(Number(length), request.input)) })
+    return write(draft, Number(offset), Buffer.alloc(Number(length), request.input))
   },
   [OsdOpCode.Truncate](draft, request) {
-    return draft.content === undefined
-      ? undefined
-      : change(draft, { data: resized(dataOf(draft), extentOf(request).offset) })
+    return draft.content === undefined ? undefined : truncate(draft, extentOf(request).offset)
   },
   [OsdOpCode.Zero](draft, request) {
     const data = dataOf(draft)
     const { offset, length } = extentOf(request)
     if (offset >= data.length) return undefined
     // Zeroing through the end of the object truncates it.
-    if (offset + length >= data.length) return change(draft, { data: resized(data, offset) })
-    return change(draft, { data: Buffer.from(data).fill(0, offset, offset + length) })
+    if (offset + length >= data.length) return truncate(draft, offset)
+    return write(draft, offset, Buffer.alloc(length))
   },
   [OsdOpCode.Delete](draft) {
     existing(draft)
-    draft.content = undefined
-    return undefined
+    return remove(draft)
   },
   [OsdOpCode.Create](draft, { step }) {
     if (draft.content !== undefined && (step.flags & OsdOpFlag.Excl) !== 0)
@@ -320,8 +336,9 @@ const steps: Readonly<Record<number, Step>> = {
   },
   [OsdOpCode.Rollback](draft, request) {
     const content = contentAt(draft.object, argsOf(rollbackUnion, request).snapid)
-    draft.content = content
-    return content === undefined ? undefined : change(draft, { mtime: draft.now })
+    // A head that still serves the snapshot is left alone.
+    if (content === draft.content) return undefined
+    return content === undefined ? remove(draft) : change(draft, { ...content, mtime: draft.now })
   },
   [OsdOpCode.CopyFrom](draft, request) {
     const { snapid } = argsOf(copyFromUnion, request)
@@ -366,7 +383,7 @@ const steps: Readonly<Record<number, Step>> = {
     if (method === undefined) throw fail(Errno.ENOTSUP, `no method ${name}`)
     const input = toBuffer(request.input.subarray(classLen + methodLen))
     const { output = NO_BYTES, object } = method(input, draft.content, draft.classContext)
-    if (object === null) draft.content = undefined
+    if (object === null) remove(draft)
     else if (object !== undefined) change(draft, { ...object, mtime: draft.now })
     return { output }
   }

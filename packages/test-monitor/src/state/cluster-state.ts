@@ -124,7 +124,15 @@ export class ClusterState {
     this.health = new HealthState(() => derivedHealth(this), notify)
     this.log = new LogState(this.time, notify)
     this.io = new IoCounters(clock)
-    this.onChange('osdmap', () => this.objects.retain(this.osdmap.map.pools))
+    this.onChange('osdmap', () => {
+      const { pools, newRemovedSnaps } = this.osdmap.map
+      this.objects.retain(pools)
+      for (const [pool, intervals] of newRemovedSnaps) {
+        for (const { start, length } of intervals) {
+          for (let snapid = start; snapid < start + length; snapid++) this.objects.trimSnapshot(pool, snapid)
+        }
+      }
+    })
     this.onChange('monmap', () => this.quorum.elect())
     this.#watchHealth()
   }

@@ -27,6 +27,14 @@ export interface ObjectContent {
   readonly omapHeader: Buffer
 }
 
+/** A range of bytes of an object, from `start` up to `end`, exclusive. */
+export interface ByteRange {
+  readonly start: number
+  readonly end: number
+}
+
+export const ALL_BYTES: ByteRange = { start: 0, end: Infinity }
+
 /** A clone: an earlier content of an object, preserved for snapshots. */
 interface Clone {
   /** Clone ID: the most recent of its snapshots. */
@@ -34,6 +42,8 @@ interface Clone {
   /** IDs of the snapshots that the clone belongs to, newest first. */
   readonly snaps: readonly bigint[]
   readonly content: ObjectContent
+  /** Ranges that have not been modified between this clone and the next one, or the head. In ascending order. */
+  readonly overlap: readonly ByteRange[]
 }
 
 /** An object in the store: its head and its clones. */
@@ -62,6 +72,8 @@ export const emptyContent = (mtime: Utime): ObjectContent => ({
 /** In-memory object store that all OSDs of a cluster share. */
 export class ObjectStore {
   readonly #objects = new Map<string, StoredObject>()
+  /** IDs of the removed snapshots by pool. */
+  readonly #removedSnaps = new Map<bigint, Set<bigint>>()
   #version = 0n
 
   get(name: ObjectName): StoredObject {
@@ -78,18 +90,49 @@ export class ObjectStore {
     return [...this.#objects.values()].filter(({ name }) => name.pool === pool)
   }
 
-  /** Replaces the head of an object. Clones the old head first if snapshots were created since the last write. */
-  put(object: StoredObject, head: ObjectContent | undefined, { seq, snaps }: SnapContext): StoredObject {
-    const fresh = snaps.filter(snap => snap > object.snapSeq)
-    const needsClone = object.head !== undefined && fresh.length > 0
-    const clones = needsClone
-      ? [...object.clones, { id: fresh[0]!, snaps: fresh, content: object.head }]
-      : object.clones
+  /**
+   * Replaces the head of an object. Clones the old head first if snapshots were created since the last write.
+   * @param modified the ranges of the data that the write has touched
+   */
+  put(
+    object: StoredObject,
+    head: ObjectContent | undefined,
+    { seq, snaps }: SnapContext,
+    modified: readonly ByteRange[] = [ALL_BYTES]
+  ): StoredObject {
+    const removed = this.#removedSnaps.get(object.name.pool)
+    const fresh = snaps.filter(snap => snap > object.snapSeq && removed?.has(snap) !== true)
+    const clones = [...object.clones]
+    if (object.head !== undefined && fresh.length > 0) {
+      const overlap = [{ start: 0, end: object.head.data.length }]
+      clones.push({ id: fresh[0]!, snaps: fresh, content: object.head, overlap })
+    }
+    const newest = clones.pop()
+    if (newest !== undefined) clones.push({ ...newest, overlap: modified.reduce(subtract, newest.overlap) })
     const snapSeq = seq > object.snapSeq ? seq : object.snapSeq
     const changed = { name: object.name, head, version: ++this.#version, snapSeq, clones }
-    if (head === undefined && clones.length === 0) this.#objects.delete(keyOf(object.name))
-    else this.#objects.set(keyOf(object.name), changed)
+    this.#store(changed)
     return changed
+  }
+
+  /** Removes a snapshot from the clones of a pool, and discards the clones that belong to no other snapshot. */
+  trimSnapshot(pool: bigint, snapid: bigint): void {
+    this.#removedSnaps.set(pool, (this.#removedSnaps.get(pool) ?? new Set<bigint>()).add(snapid))
+    for (const object of this.withClones(pool)) {
+      const clones: Clone[] = []
+      for (const clone of object.clones) {
+        const snaps = clone.snaps.filter(snap => snap !== snapid)
+        const older = snaps.length === 0 ? clones.pop() : undefined
+        if (snaps.length > 0) clones.push({ ...clone, snaps })
+        if (older !== undefined) clones.push({ ...older, overlap: intersect(older.overlap, clone.overlap) })
+      }
+      this.#store({ ...object, clones })
+    }
+  }
+
+  #store(object: StoredObject): void {
+    if (object.head === undefined && object.clones.length === 0) this.#objects.delete(keyOf(object.name))
+    else this.#objects.set(keyOf(object.name), object)
   }
 
   /** Discards the objects of deleted pools. */
@@ -97,6 +140,22 @@ export class ObjectStore {
     for (const [key, { name }] of this.#objects) if (!pools.has(name.pool)) this.#objects.delete(key)
   }
 }
+
+const intersect = (some: readonly ByteRange[], others: readonly ByteRange[]): readonly ByteRange[] =>
+  some
+    .flatMap(a => others.map(b => ({ start: Math.max(a.start, b.start), end: Math.min(a.end, b.end) })))
+    .filter(({ start, end }) => start < end)
+
+const subtract = (ranges: readonly ByteRange[], { start, end }: ByteRange): readonly ByteRange[] =>
+  intersect(
+    ranges,
+    start < end
+      ? [
+          { start: 0, end: start },
+          { start: end, end: Infinity }
+        ]
+      : [ALL_BYTES]
+  )
 
 const keyOf = ({ pool, nspace, key, oid }: ObjectName): string => [pool, nspace, key, oid].join('\0')
 

@@ -45,6 +45,27 @@ for (const release of releasesUnderTest()) {
       expect(await rbd('ls')).to.equal('child\ndebian\nscratch\n')
     })
 
+    it('rbd snapshots a group and rolls it back, changes features, and lists the exact extents of a diff', async () => {
+      await rbd('import - member', Buffer.alloc(100_000, 'content'))
+      await rbd('group create team')
+      await rbd('group image add team member')
+      await rbd('group snap create team@first')
+      await rbd('group rename team crew')
+      expect(await rbd('group image ls crew')).to.match(/^rbd\/member ?\n$/)
+      expect(await rbd('group snap ls crew')).to.include('first')
+      expect(await client.rbd(['rm', 'member'])).to.include({ code: 31 })
+      await rbd('snap create member@before')
+      await rbd('bench --io-type write --io-size 4K --io-total 4K --io-threads 1 member')
+      const diff = JSON.parse(await rbd('diff --from-snap before --format json member')) as { length: number }[]
+      expect(diff.map(({ length }) => length)).to.deep.equal([4096])
+      await rbd('group snap rollback crew@first')
+      await rbd('group rm crew')
+      await rbd('feature disable member object-map deep-flatten')
+      expect(await rbd('info member')).to.match(/^\tfeatures: layering, exclusive-lock$/m)
+      await rbd('sparsify member')
+      expect(await rbd('export member -')).to.equal(Buffer.alloc(100_000, 'content').toString())
+    })
+
     it("rbd lock add fails with EBUSY until the other client's lock is removed", async () => {
       await rbd('lock add scratch first')
       expect(await client.rbd(['lock', 'add', 'scratch', 'second'])).to.include({ code: 16 })

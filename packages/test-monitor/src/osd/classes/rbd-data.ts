@@ -4,7 +4,7 @@
   An object map has two bits for each data object of an image, the first object in the highest bits of the first byte.
 */
 import { crc32c, decode, encode, Errno, Reader, Writer } from '@cephwire/codec'
-import { list, optional, record, rest, u32, u64, u8, versioned } from '@cephwire/codec/struct'
+import { bool, list, optional, record, rest, u32, u64, u8, versioned } from '@cephwire/codec/struct'
 import { toBuffer } from '@cephwire/internal'
 import { fail } from '../../errors.js'
 import { creator, noInput, reader, writer } from './class-method.js'
@@ -143,6 +143,13 @@ export const dataMethods = {
       object.update({ data: copy })
     }
   ),
+  /** Truncates the all-zero blocks at the end of an object. Stored objects have no holes, so the others remain. */
+  sparsify: writer(record({ grain: u64, mayRemove: bool }), (object, { grain, mayRemove }) => {
+    const { data } = object.content!
+    const end = Math.ceil((data.findLastIndex(byte => byte !== 0) + 1) / Number(grain)) * Number(grain)
+    if (end === 0 && mayRemove) object.content = undefined
+    else if (end < data.length) object.update({ data: data.subarray(0, end) })
+  }),
   assert_snapc_seq: creator(record({ seq: u64, state: u8 }), ({ content, context }, { seq, state }) => {
     if (state > SnapcSeq.LessOrEqual) throw fail(Errno.ENOTSUP, 'unknown comparison')
     const isGreater = content === undefined || seq > context.snapSeq

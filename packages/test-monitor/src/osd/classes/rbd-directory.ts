@@ -5,15 +5,15 @@
   `rbd_namespace` and `rbd_children` list trashed images, namespaces and v1 clones.
 */
 import { decode, decodeByteString, encode, Errno, utimeCodec } from '@cephwire/codec'
-import { list, map, record, rest, s64, set, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
+import { byteString, list, map, record, rest, s64, set, string, u32, u64, u8, versioned } from '@cephwire/codec/struct'
 import { toBuffer } from '@cephwire/internal'
 import { fail } from '../../errors.js'
 import { creator, noInput, reader, writer } from './class-method.js'
 import type { Value } from '@cephwire/codec/struct'
 import type { ClassObject } from './class-method.js'
 
-export const pageInput = record({ startAfter: string, maxReturn: u64 })
-const nameAndId = record({ name: string, id: string })
+export const pageInput = record({ startAfter: byteString, maxReturn: u64 })
+const nameAndId = record({ name: byteString, id: string })
 
 /** States of an RBD directory (`DIRECTORY_STATE_*`). */
 const DirectoryState = { Ready: 0, AddDisabled: 1 } as const
@@ -21,7 +21,7 @@ const DirectoryState = { Ready: 0, AddDisabled: 1 } as const
 /** Codec for `cls::rbd::TrashImageSpec`: an entry of the RBD trash. */
 const trashSpec = versioned(
   { v: 2, compat: 1 },
-  { source: u8, name: string, deletionTime: utimeCodec, defermentEndTime: utimeCodec, state: u8 }
+  { source: u8, name: byteString, deletionTime: utimeCodec, defermentEndTime: utimeCodec, state: u8 }
 )
 
 const parentSnapshot = record({ pool: s64, imageId: string, snapId: u64 })
@@ -39,11 +39,11 @@ function addImage(directory: ClassObject, { name, id }: Value<typeof nameAndId>)
   if (directory.has(`name_${name}`)) throw fail(Errno.EEXIST, 'the name is in use')
   if (directory.has(`id_${id}`)) throw fail(Errno.EBADF, 'the id is in use')
   directory.set(`name_${name}`, string, id)
-  directory.set(`id_${id}`, string, name)
+  directory.set(`id_${id}`, byteString, name)
 }
 
 function removeImage(directory: ClassObject, { name, id }: Value<typeof nameAndId>): void {
-  if (directory.require(`name_${name}`, string) !== id || directory.require(`id_${id}`, string) !== name) {
+  if (directory.require(`name_${name}`, string) !== id || directory.require(`id_${id}`, byteString) !== name) {
     throw fail(Errno.ESTALE, 'the name and the id belong to different images')
   }
   directory.delete(`name_${name}`)
@@ -61,14 +61,15 @@ export const directoryMethods = {
     object.update({ data: toBuffer(encode(string, id)) })
   }),
 
-  dir_get_id: reader(string, string, (directory, name) => directory.require(`name_${name}`, string)),
-  dir_get_name: reader(string, string, (directory, id) => directory.require(`id_${id}`, string)),
-  dir_list: reader(pageInput, map(string, string), (directory, page) => {
+  dir_get_id: reader(byteString, string, (directory, name) => directory.require(`name_${name}`, string)),
+  dir_get_name: reader(string, byteString, (directory, id) => directory.require(`id_${id}`, byteString)),
+  dir_list: reader(pageInput, map(byteString, string), (directory, page) => {
     return new Map(directory.entries('name_', string, page))
   }),
   dir_add_image: creator(nameAndId, addImage),
   dir_remove_image: writer(nameAndId, removeImage),
-  dir_rename_image: writer(record({ from: string, to: string, id: string }), (directory, { from, to, id }) => {
+  dir_rename_image: writer(record({ from: byteString, to: byteString, id: string }), (directory, { from, to, id }) => {
+    if (directory.has(`name_${to}`) && directory.has(`name_${from}`)) throw fail(Errno.EEXIST, 'the name is in use')
     removeImage(directory, { name: from, id })
     addImage(directory, { name: to, id })
   }),

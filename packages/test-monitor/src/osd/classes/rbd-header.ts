@@ -7,6 +7,7 @@ import { encode, Errno, utimeCodec } from '@cephwire/codec'
 import {
   blob,
   bool,
+  byteString,
   list,
   map,
   optional,
@@ -34,8 +35,10 @@ export const RbdFeature = {
   ObjectMap: 1n << 3n,
   FastDiff: 1n << 4n,
   DeepFlatten: 1n << 5n,
+  Journaling: 1n << 6n,
   DataPool: 1n << 7n,
   Operations: 1n << 8n,
+  NonPrimary: 1n << 10n,
   DirtyCache: 1n << 11n
 } as const
 const ALL_FEATURES = (1n << 12n) - 1n
@@ -43,9 +46,17 @@ const ALL_FEATURES = (1n << 12n) - 1n
  * Features that a client must support to open an image read-only. Writing requires support for all enabled features.
  */
 const READ_INCOMPATIBLE = RbdFeature.Layering | RbdFeature.Striping | RbdFeature.DataPool | RbdFeature.DirtyCache
+/** Features that can be enabled and disabled on an existing image. Deep-flatten can only be disabled. */
+const MUTABLE_FEATURES =
+  RbdFeature.ExclusiveLock |
+  RbdFeature.ObjectMap |
+  RbdFeature.FastDiff |
+  RbdFeature.Journaling |
+  RbdFeature.NonPrimary |
+  RbdFeature.DirtyCache
 
 /** RBD operation feature bits (`RBD_OPERATION_FEATURE_*`). */
-export const OpFeature = { CloneParent: 1n, CloneChild: 2n, SnapTrash: 8n } as const
+export const OpFeature = { CloneParent: 1n, CloneChild: 2n, Group: 4n, SnapTrash: 8n } as const
 /** Types of RBD snapshot namespace (`SNAPSHOT_NAMESPACE_TYPE_*`). */
 export const SnapshotNamespaceType = { User: 0, Trash: 2 } as const
 /** Protection states of an RBD snapshot (`RBD_PROTECTION_STATUS_*`). */
@@ -61,7 +72,7 @@ const snapshotRecord = versioned(
   { v: 8, compat: 8 },
   {
     id: u64,
-    name: string,
+    name: byteString,
     size: u64,
     protectionStatus: u8,
     flags: u64,
@@ -77,7 +88,7 @@ type Snapshot = Value<typeof snapshotRecord>
 const snapshotInfo = versioned(V1, {
   id: u64,
   namespace: snapshotNamespace,
-  name: string,
+  name: byteString,
   size: u64,
   timestamp: utimeCodec,
   childCount: u32
@@ -107,6 +118,9 @@ const childrenKey = (id: bigint): string => `snap_children_${hex16(id)}`
 const snapshotOf = (header: ClassObject, id: bigint): Snapshot => header.require(snapshotKey(id), snapshotRecord)
 const snapshotsOf = (header: ClassObject): Snapshot[] => header.entries('snapshot_', snapshotRecord).map(([, it]) => it)
 const isTrashed = ({ namespace }: Snapshot): boolean => namespace.type === SnapshotNamespaceType.Trash
+const isUserSnapshot = ({ namespace }: Snapshot): boolean => namespace.type === SnapshotNamespaceType.User
+const isSameNamespace = (a: Snapshot['namespace'], b: Snapshot['namespace']): boolean =>
+  a.type === b.type && Buffer.compare(a.fields, b.fields) === 0
 const masked = (old: bigint, bits: bigint, mask: bigint): bigint => (old & ~mask) | (bits & mask)
 
 function updateSnapshot(header: ClassObject, id: bigint, changes: Partial<Snapshot>): void {
@@ -120,7 +134,7 @@ function requireFeature(header: ClassObject, feature: bigint): void {
 }
 
 /** Updates the op features of an image. The `operations` feature is set as long as any op feature is. */
-function setOpFeatures(header: ClassObject, bits: bigint, mask: bigint): void {
+export function setOpFeatures(header: ClassObject, bits: bigint, mask: bigint): void {
   const opFeatures = masked(header.get('op_features', u64) ?? 0n, bits, mask)
   const operations = opFeatures === 0n ? 0n : RbdFeature.Operations
   header.set('features', u64, masked(header.require('features', u64), operations, RbdFeature.Operations))
@@ -175,6 +189,12 @@ const imageMethods = {
       return { features, incompatible: readOnly ? features & READ_INCOMPATIBLE : features }
     }
   ),
+  set_features: writer(record({ features: u64, mask: u64 }), (header, { features, mask }) => {
+    const known = mask & ALL_FEATURES
+    const fixed = known & ~MUTABLE_FEATURES & ~(RbdFeature.DeepFlatten & ~features)
+    if (fixed !== 0n) throw fail(Errno.EINVAL, 'the features cannot be changed')
+    header.set('features', u64, masked(header.require('features', u64), features, known))
+  }),
   get_size: reader(u64, record({ order: u8, size: u64 }), (header, snapId) => ({
     order: header.require('order', u8),
     size: snapId === NO_SNAP ? header.require('size', u64) : snapshotOf(header, snapId).size
@@ -217,16 +237,14 @@ const imageMethods = {
   get_modify_timestamp: reader(noInput, utimeCodec, header => header.require('modify_timestamp', utimeCodec)),
   set_access_timestamp: writer(noInput, header => header.set('access_timestamp', utimeCodec, header.context.now)),
   set_modify_timestamp: writer(noInput, header => header.set('modify_timestamp', utimeCodec, header.context.now)),
-  metadata_list: reader(pageInput, map(string, blob), (header, page) => {
+  metadata_list: reader(pageInput, map(byteString, blob), (header, page) => {
     return new Map(header.entries('metadata_', rest, page.maxReturn === 0n ? { ...page, maxReturn: 64n } : page))
   }),
-  metadata_get: reader(string, blob, (header, key) => header.require(`metadata_${key}`, rest)),
-  metadata_set: creator(map(string, blob), (header, values) => {
+  metadata_get: reader(byteString, blob, (header, key) => header.require(`metadata_${key}`, rest)),
+  metadata_set: creator(map(byteString, blob), (header, values) => {
     for (const [key, value] of values) header.set(`metadata_${key}`, rest, value)
   }),
-  metadata_remove: writer(string, (header, key) => header.delete(`metadata_${key}`)),
-  // Groups are not implemented, so no image belongs to a group.
-  image_group_get: reader(noInput, versioned(V1, { pool: s64, groupId: string }), () => ({ pool: -1n, groupId: '' }))
+  metadata_remove: writer(byteString, (header, key) => header.delete(`metadata_${key}`))
 }
 
 const snapshotMethods = {
@@ -237,13 +255,17 @@ const snapshotMethods = {
       .reverse()
   })),
   snapshot_get: reader(u64, snapshotInfo, snapshotOf),
-  snapshot_add: writer(record({ name: string, id: u64, namespace: snapshotNamespace }), (header, snapshot) => {
+  snapshot_add: writer(record({ name: byteString, id: u64, namespace: snapshotNamespace }), (header, snapshot) => {
     const { name, id, namespace } = snapshot
     if (id < header.require('snap_seq', u64)) throw fail(Errno.ESTALE, 'a newer snapshot exists')
     const others = snapshotsOf(header)
-    if (others.length >= (header.get('snap_limit', u64) ?? NO_LIMIT)) throw fail(Errno.EDQUOT, 'too many snapshots')
-    if (others.some(other => other.id === id || (other.name === name && other.namespace.type === namespace.type))) {
-      throw fail(Errno.EEXIST, 'the snapshot exists')
+    const limit = header.get('snap_limit', u64) ?? NO_LIMIT
+    // Ceph checks the limit while it scans the existing snapshots, so the first snapshot always succeeds.
+    for (const [index, other] of others.entries()) {
+      if (index + 1 >= limit) throw fail(Errno.EDQUOT, 'too many snapshots')
+      if (other.id === id || (other.name === name && isSameNamespace(other.namespace, namespace))) {
+        throw fail(Errno.EEXIST, 'the snapshot exists')
+      }
     }
     header.set('snap_seq', u64, id)
     header.set(snapshotKey(id), snapshotRecord, {
@@ -256,15 +278,20 @@ const snapshotMethods = {
       parentOverlap: header.get('parent', parentRecord)?.headOverlap
     })
   }),
-  snapshot_rename: writer(record({ id: u64, name: string }), (header, { id, name }) => {
-    if (snapshotsOf(header).some(other => other.name === name)) throw fail(Errno.EEXIST, 'the snapshot exists')
+  snapshot_rename: writer(record({ id: u64, name: byteString }), (header, { id, name }) => {
+    const isTaken = snapshotsOf(header).some(other => isUserSnapshot(other) && other.name === name)
+    if (isTaken) throw fail(Errno.EEXIST, 'the snapshot exists')
+    if (!isUserSnapshot(snapshotOf(header, id))) throw fail(Errno.EINVAL, 'only user snapshots can be renamed')
     updateSnapshot(header, id, { name })
   }),
   snapshot_trash_add: writer(u64, (header, id) => {
     const snapshot = snapshotOf(header, id)
     if (snapshot.protectionStatus !== ProtectionStatus.Unprotected) throw fail(Errno.EBUSY, 'the snapshot is protected')
     if (isTrashed(snapshot)) throw fail(Errno.EEXIST, 'the snapshot is in the trash')
-    const fields = encode(record({ name: string, type: u32 }), { name: snapshot.name, type: snapshot.namespace.type })
+    const fields = encode(record({ name: byteString, type: u32 }), {
+      name: snapshot.name,
+      type: snapshot.namespace.type
+    })
     // The name of a trashed snapshot is a UUID.
     const name = `00000000-0000-4000-8000-${hex16(id).slice(4)}`
     updateSnapshot(header, id, { name, namespace: { type: SnapshotNamespaceType.Trash, fields } })
@@ -308,6 +335,7 @@ const cloneMethods = {
     }
   ),
   parent_detach: writer(noInput, header => {
+    requireFeature(header, RbdFeature.Layering)
     const parent = header.require('parent', parentRecord)
     if (parent.headOverlap === undefined) throw fail(Errno.ENOENT, 'the image has no parent')
     header.set('parent', parentRecord, { ...parent, headOverlap: undefined })

@@ -4,6 +4,7 @@ import {
   crushMapCodec,
   formatOsdMap,
   OSDMapFlag,
+  parseCephRelease,
   osdMapFlagNames,
   osdMapIncrementalCodec,
   osdMapToJson,
@@ -129,6 +130,15 @@ const setFlag =
     return { status: `${flags.join(',')} is ${on ? 'set' : 'unset'}` }
   }
 
+/** Handles `osd set-require-min-compat-client`. The features of connected clients are not checked. */
+const setMinCompatClient: CommandHandler = ({ cluster, args }) => {
+  const name = args.string('version')
+  const release = parseCephRelease(name)
+  if (release === undefined) throw fail(Errno.EINVAL, `version ${name} is not recognized`)
+  cluster.osdmap.change({ newRequireMinCompatClient: release })
+  return { status: `set require_min_compat_client to ${name}` }
+}
+
 function sendMaps(session: MonSession, first: number, last: number, encoding: MapEncoding): void {
   session.osdEpoch = last
   session.send(osdMap, buildMaps(session.monitor.cluster.state, session.features, first, last, encoding))
@@ -214,6 +224,11 @@ export const osdService: Service = {
       `osd unset name=key,type=CephChoices,strings=full|${settable}`,
       'unset an osdmap flag',
       setFlag({ on: false })
+    ),
+    write(
+      'osd set-require-min-compat-client name=version,type=CephString name=yes_i_really_mean_it,type=CephBool,req=false',
+      'set the oldest supported client release',
+      setMinCompatClient
     )
   ],
   messages: [handleGetOSDMap],
