@@ -1,16 +1,24 @@
-import { periodOf, toImage } from '@cephwire/rados/layout'
-import { checkOptions, mapConcurrent } from '@cephwire/internal'
+/*
+  Diffs between the snapshots of an image    src/librbd/api/DiffIterate.cc
+
+  Each image of a chain of clones is scanned once, object set by object set. Object maps tell which sets to skip.
+*/
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { mapConcurrent } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
+import { periodOf, toImage, toObjects } from '@cephwire/rados/layout'
+import { checkBulkOptions } from './bulk.js'
 import { imageError } from './errors.js'
-import { union, upTo } from './extents.js'
+import { clip, endOf, union } from './extents.js'
+import { loadMapDiff, UNCHANGED } from './fast-diff.js'
 import { headerOid, objectName, opKinds } from './header.js'
-import { objectChanges, wholeObject } from './snap-set-diff.js'
-import { changesByMaps } from './object-map.js'
+import { existsAt, objectChanges, wholeObject } from './snap-set-diff.js'
 import { checkSnapshotRef } from './spec.js'
 import { verifyExists, verifyParentsExist } from './verify-exists.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
-import type { Extent } from '@cephwire/rados/layout'
+import type { Extent, Layout } from '@cephwire/rados/layout'
+import type { MapDiff } from './fast-diff.js'
 import type { ImageAt } from './header.js'
 import type { ObjectChanges } from './snap-set-diff.js'
 
@@ -20,8 +28,16 @@ export interface DiffExtent extends Extent {
   readonly exists: boolean
 }
 
+/** Options of `Image#listExtents()`. */
+export interface ListExtentsOptions extends OpOptions {
+  /** Start of the range to list, in bytes. Extents are clipped to the range. Default: 0. */
+  readonly offset?: number | undefined
+  /** Length of the range in bytes. Default: up to the end of the image. */
+  readonly length?: number | undefined
+}
+
 /** Options of `Image#diff()`. */
-export interface DiffOptions extends OpOptions {
+export interface DiffOptions extends ListExtentsOptions {
   /** Snapshot to compare with. Default: an empty image. */
   readonly from?: SnapshotRef | undefined
   /** Whether to report whole objects instead of exact byte ranges. Default: false. */
@@ -35,8 +51,14 @@ export interface DiffOptions extends OpOptions {
   readonly includeParent?: boolean | undefined
 }
 
-export const diffKinds = {
+export const listExtentsKinds = {
   ...opKinds,
+  offset: 'size',
+  length: 'size'
+} as const satisfies OptionKinds<ListExtentsOptions>
+
+export const diffKinds = {
+  ...listExtentsKinds,
   from: 'any',
   wholeObject: 'boolean',
   fastDiff: 'boolean',
@@ -48,134 +70,222 @@ export const diffKinds = {
  * @throws TypeError; RangeError
  */
 export function checkDiffOptions<T extends DiffOptions>(options: T, kinds: OptionKinds<T>, method: string): void {
-  checkOptions(options, kinds, method)
+  checkBulkOptions(options, kinds, method)
   if (options.from !== undefined) checkSnapshotRef(options.from, method)
 }
 
 interface Comparison {
   /** ID of the start snapshot; 0 to compare with an empty image. */
   readonly from: bigint
-  readonly wholeObject: boolean
+  /** Unit of the result: changed bytes, changed objects, or existing objects, even empty ones. */
+  readonly unit: 'byte' | 'object' | 'existing-object'
+  readonly fastDiff: boolean
   readonly includeParent: boolean
-  /** Fast-diff lookup of an object's changes in the object maps; undefined if the maps are unusable. */
-  readonly byMaps: ((object: number) => ObjectChanges | undefined) | undefined
+  readonly options: OpOptions
+}
+
+/** The changes in the objects of one object set. `range` is the part of the set that the diff covers. */
+interface SetChanges {
+  readonly range: Extent
+  readonly changed: readonly Extent[]
+  readonly zeros: readonly Extent[]
+  /** The objects that have data, and therefore hide the parent. */
+  readonly opaque: readonly number[]
 }
 
 /** Maximum number of objects whose snapshots are listed concurrently during a diff. */
 const MAX_CONCURRENT_OBJECTS = 64
+/** Number of entries of an object map that are scanned before the diff yields to the event loop. */
+const ENTRIES_PER_TURN = 2 ** 17
+/** Number of objects that are examined before the diff yields to the event loop. */
+const OBJECTS_PER_TURN = 256
 
 /**
  * Yields the extents that changed since a snapshot, in ascending order: librbd's `DiffIterate`.
  *
- * @param start ID of the start snapshot; 0 to compare with an empty image
+ * @param from ID of the start snapshot; 0 to compare with an empty image
  */
-export async function* diffSince(
+export function diffSince(
   image: ImageAt,
-  start: bigint,
-  { wholeObject = false, fastDiff = false, includeParent = true, ...options }: Omit<DiffOptions, 'from'>
+  from: bigint,
+  given: Omit<DiffOptions, 'from'>
 ): AsyncGenerator<DiffExtent, void, undefined> {
-  if (start > image.view.id) {
-    throw imageError(
-      'EINVAL',
-      image.pool,
-      headerOid(image.header.id),
-      'The start snapshot is newer than the end snapshot'
-    )
-  }
-  if (start === image.view.id) return
-  const byMaps = await changesByMaps(image, start, { fastDiff }, options)
-  const comparison = { from: start, wholeObject, includeParent, byMaps }
-  const period = periodOf(image.header.layout)
-  const periods = function* (size: number): Generator<Extent> {
-    for (let offset = 0; offset < size; offset += period) yield { offset, length: Math.min(period, size - offset) }
-  }
-  const concurrency = Math.max(1, Math.floor(MAX_CONCURRENT_OBJECTS / image.header.layout.stripeCount))
-  const found = mapConcurrent(
-    periods(image.view.size),
-    extent => changesIn(image, extent, comparison, options),
-    concurrency
+  const { offset = 0, length = Infinity, fastDiff = false, includeParent = true, signal, timeout } = given
+  const unit = given.wholeObject === true ? 'object' : 'byte'
+  return compare(image, { offset, length }, { from, unit, fastDiff, includeParent, options: { signal, timeout } })
+}
+
+/** Yields the ranges of the objects that exist in the image itself. A clone inherits all other ranges. */
+export const ownExtents = (image: ImageAt, options: OpOptions): AsyncGenerator<DiffExtent, void, undefined> =>
+  compare(
+    image,
+    { offset: 0, length: Infinity },
+    { from: 0n, unit: 'existing-object', fastDiff: false, includeParent: false, options }
   )
-  for await (const changes of found) yield* changes
+
+async function* compare(
+  image: ImageAt,
+  range: Extent,
+  comparison: Comparison
+): AsyncGenerator<DiffExtent, void, undefined> {
+  const { from, includeParent, options } = comparison
+  if (from > image.view.id) {
+    const what = 'The start snapshot is newer than the end snapshot'
+    throw imageError('EINVAL', image.pool, headerOid(image.header.id), what)
+  }
+  if (from === image.view.id) return
+  for await (const extents of changesIn(image, range, comparison)) for (const extent of extents) yield extent
   await verifyExists(image, image.view.id, options)
-  if (start !== 0n) await verifyExists(image, start, options)
+  if (from !== 0n) await verifyExists(image, from, options)
   else if (includeParent) await verifyParentsExist(image, options)
 }
 
-/**
- * Returns the changed ranges of one object: from the object maps if they suffice, otherwise from its list of clones.
- */
-async function changesOfObject(
+/** Yields the changed extents of a range, including inherited data. As in librbd, each object set is merged apart. */
+async function* changesIn(
   image: ImageAt,
-  object: number,
-  { from, wholeObject: isWhole, byMaps }: Comparison,
-  options: OpOptions
-): Promise<ObjectChanges> {
-  const known = byMaps?.(object)
-  const isSame = known?.data.length === 0 && known.zeros.length === 0
-  if (known !== undefined && (isWhole || isSame)) return known
-  const clones = await ignoreErrno('ENOENT', image.data.listClones(objectName(image.header, object), options))
-  if (clones === undefined) return { data: [], zeros: [] }
-  const changes = objectChanges(clones, from, image.view.id)
-  return isWhole ? wholeObject(changes, clones, image.view.id, image.header.layout.objectSize) : changes
-}
-
-/**
- * Returns the changed extents of one object set, including data inherited from the parent. `extent` is the set's image
- * range.
- */
-async function changesIn(
-  image: ImageAt,
-  extent: Extent,
-  comparison: Comparison,
-  options: OpOptions
-): Promise<readonly DiffExtent[]> {
+  requested: Extent,
+  comparison: Comparison
+): AsyncGenerator<readonly DiffExtent[], void, undefined> {
+  const { from, includeParent, options } = comparison
   const { layout } = image.header
-  const first = (extent.offset / periodOf(layout)) * layout.stripeCount
-  const objects = Array.from({ length: layout.stripeCount }, (_, i) => first + i)
-  const all = await Promise.all(
-    objects.map(async object => {
-      const { data, zeros } = await changesOfObject(image, object, comparison, options)
-      const toImageExtents = (extents: readonly Extent[]): readonly Extent[] =>
-        extents.flatMap(part => [...toImage(layout, object, part)])
-      const isHole = comparison.includeParent && comparison.from === 0n && data.length === 0
-      const holes = isHole ? toImageExtents([{ offset: 0, length: layout.objectSize }]) : []
-      return { changed: toImageExtents(data), zeros: toImageExtents(zeros), holes }
-    })
-  )
-  const end = extent.offset + extent.length
-  const seen = upTo(union(...all.map(({ holes }) => holes)), Math.min(end, image.view.overlap))
-  const ofParent = seen.length === 0 ? [] : await extentsIn(await image.openParent(options), seen, comparison, options)
-  const changed = upTo(union(ofParent, ...all.map(({ changed }) => changed)), end)
-  const zeros = upTo(union(...all.map(({ zeros }) => zeros)), end)
-  return [...changed.map(part => ({ ...part, exists: true })), ...zeros.map(part => ({ ...part, exists: false }))].sort(
-    (a, b) => a.offset - b.offset
-  )
+  const [range] = clip([requested], { offset: 0, length: image.view.size })
+  if (range === undefined) return
+  const [overlap] = includeParent && from === 0n ? clip([range], { offset: 0, length: image.view.overlap }) : []
+  if (overlap === undefined) {
+    for await (const { changed, zeros } of ownChanges(image, range, comparison)) yield sorted(changed, zeros)
+    return
+  }
+
+  const parent = changesIn(await image.openParent(options), overlap, comparison)
+  const own = ownChanges(image, range, comparison)
+  /** Extents of the parent that were fetched and are not yet behind the current object set. */
+  let inherited: readonly Extent[] = []
+  let hasMore = true
+  const fetchUpTo = async (end: number): Promise<void> => {
+    while (hasMore && (inherited.length === 0 || endOf(inherited.at(-1)!) < end)) {
+      const { done, value } = await parent.next()
+      if (done === true) hasMore = false
+      else inherited = inherited.concat(value)
+    }
+  }
+  let next = await own.next()
+  for (let sets = 1; ; sets++) {
+    await fetchUpTo(0)
+    const at = Math.min(next.value?.range.offset ?? Infinity, inherited[0]?.offset ?? Infinity)
+    if (at === Infinity) return
+    const set = objectSetAt(layout, at, range)
+    await fetchUpTo(endOf(set))
+    const seen = clip(inherited, set)
+    inherited = clip(inherited, { offset: endOf(set), length: Infinity })
+    if (next.value?.range.offset === set.offset) {
+      yield sorted(union(next.value.changed, visibleParts(layout, seen, next.value.opaque)), [])
+      next = await own.next()
+    } else yield sorted(union(seen), [])
+    if (sets % OBJECTS_PER_TURN === 0) await nextTurn()
+  }
 }
 
-/** Returns the parts of the given extents that are allocated in an image or its parents. */
-async function extentsIn(
+/** Returns the part of `range` that lies in the same object set as `offset`. */
+function objectSetAt(layout: Layout, offset: number, range: Extent): Extent {
+  const period = periodOf(layout)
+  return clip([{ offset: offset - (offset % period), length: period }], range)[0]!
+}
+
+/** Returns the parts of a parent's extents that do not lie in the given objects of its clone. */
+function visibleParts(layout: Layout, extents: readonly Extent[], opaque: readonly number[]): readonly Extent[] {
+  const hidden = new Set(opaque)
+  return extents
+    .flatMap(extent => [...toObjects(layout, extent)])
+    .filter(({ object }) => !hidden.has(object))
+    .map(({ logicalOffset: offset, length }) => ({ offset, length }))
+}
+
+function sorted(changed: readonly Extent[], zeros: readonly Extent[]): readonly DiffExtent[] {
+  const extents = changed.map(({ offset, length }) => ({ offset, length, exists: true }))
+  for (const { offset, length } of zeros) extents.push({ offset, length, exists: false })
+  return zeros.length === 0 ? extents : extents.sort((a, b) => a.offset - b.offset)
+}
+
+/** Yields the changes in the image's own objects, for each object set of a range that the maps do not rule out. */
+async function* ownChanges(
   image: ImageAt,
-  extents: readonly Extent[],
-  { wholeObject }: Pick<Comparison, 'wholeObject'>,
-  options: OpOptions
-): Promise<readonly Extent[]> {
-  const comparison = { from: 0n, wholeObject, includeParent: true, byMaps: undefined }
-  const period = periodOf(image.header.layout)
-  const found: Extent[] = []
-  const firsts = new Set<number>()
-  for (const { offset, length } of extents) {
-    for (let at = Math.floor(offset / period); at * period < Math.min(offset + length, image.view.size); at++)
-      firsts.add(at)
+  range: Extent,
+  comparison: Comparison
+): AsyncGenerator<SetChanges, undefined, undefined> {
+  const { from, unit, fastDiff, options } = comparison
+  const { layout } = image.header
+  const { stripeCount } = layout
+  const period = periodOf(layout)
+  const start = Math.floor(range.offset / period) * stripeCount
+  const end = Math.ceil(endOf(range) / period) * stripeCount
+  // Querying a single object is cheaper than loading the maps.
+  const isSingle = end - start === 1 && unit === 'byte' && !fastDiff
+  const maps = isSingle ? undefined : await loadMapDiff(image, from, { start, end }, { ...options, fastDiff })
+
+  async function* candidates(): AsyncGenerator<Extent> {
+    for (let object = start; object < end; await nextTurn()) {
+      const limit = Math.min(end, object + ENTRIES_PER_TURN)
+      for (let examined = 0; object < limit && examined < OBJECTS_PER_TURN; examined += stripeCount) {
+        options.signal?.throwIfAborted()
+        object = maps?.next(object, limit) ?? object
+        if (object === limit) break
+        const set = Math.floor(object / stripeCount)
+        yield objectSetAt(layout, set * period, range)
+        object = (set + 1) * stripeCount
+      }
+    }
   }
-  for (const at of firsts) {
-    const extent = { offset: at * period, length: Math.min(period, image.view.size - at * period) }
-    found.push(...(await changesIn(image, extent, comparison, options)))
+  const concurrency = Math.max(1, Math.floor(MAX_CONCURRENT_OBJECTS / stripeCount))
+  yield* mapConcurrent(candidates(), set => changesOfSet(image, set, maps, comparison), concurrency)
+}
+
+/** Returns the changes in a range that lies within one object set. */
+async function changesOfSet(
+  image: ImageAt,
+  range: Extent,
+  maps: MapDiff | undefined,
+  comparison: Comparison
+): Promise<SetChanges> {
+  const { layout } = image.header
+  const { objectSize, stripeUnit, stripeCount } = layout
+  if (stripeCount === 1) {
+    const object = Math.floor(range.offset / objectSize)
+    const { data, zeros } = await changesOfObject(image, object, maps, comparison)
+    const inImage = (extents: readonly Extent[]): readonly Extent[] =>
+      clip(
+        extents.map(({ offset, length }) => ({ offset: object * objectSize + offset, length })),
+        range
+      )
+    return { range, changed: inImage(data), zeros: inImage(zeros), opaque: data.length > 0 ? [object] : [] }
   }
-  return found.flatMap(({ offset, length }) =>
-    extents.flatMap(part => {
-      const from = Math.max(offset, part.offset)
-      const end = Math.min(offset + length, part.offset + part.length)
-      return from < end ? [{ offset: from, length: end - from }] : []
-    })
-  )
+  // One stripe touches every object that the range touches.
+  const stripe = { offset: range.offset, length: Math.min(range.length, stripeUnit * stripeCount) }
+  const objects = [...new Set(Array.from(toObjects(layout, stripe), ({ object }) => object))]
+  const changes = await Promise.all(objects.map(object => changesOfObject(image, object, maps, comparison)))
+  const inImage = (kind: keyof ObjectChanges): readonly Extent[] =>
+    clip(
+      union(objects.flatMap((object, i) => changes[i]![kind].flatMap(part => [...toImage(layout, object, part)]))),
+      range
+    )
+  const opaque = objects.filter((_, i) => changes[i]!.data.length > 0)
+  return { range, changed: inImage('data'), zeros: inImage('zeros'), opaque }
+}
+
+/** Returns the changed ranges of one object: from the object maps if they suffice, otherwise from its list of clones. */
+async function changesOfObject(
+  { data, header, view }: ImageAt,
+  object: number,
+  maps: MapDiff | undefined,
+  { from, unit, options }: Comparison
+): Promise<ObjectChanges> {
+  const known = maps?.changesOf(object)
+  if (known === UNCHANGED || (known !== undefined && unit === 'object')) return known
+  const clones = await ignoreErrno('ENOENT', data.listClones(objectName(header, object), options))
+  if (clones === undefined) return UNCHANGED
+  const { objectSize } = header.layout
+  if (unit === 'existing-object') {
+    return existsAt(clones, view.id) ? { data: [{ offset: 0, length: objectSize }], zeros: [] } : UNCHANGED
+  }
+  const changes = objectChanges(clones, from, view.id)
+  return unit === 'object' ? wholeObject(changes, clones, view.id, objectSize) : changes
 }

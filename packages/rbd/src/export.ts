@@ -1,17 +1,15 @@
 /*
-  Formats of exported images                 doc/dev/rbd-diff.rst, doc/dev/rbd-export.rst, src/tools/rbd/action/Export.cc
-
-    rbd diff v1\n   f string   t string   s u64   then w u64 offset u64 length bytes, or z u64 offset u64 length   e
-
-  In version 2, each tag except `e` is followed by the length of its record as a u64.
+  Exports of images and diffs                src/tools/rbd/action/Export.cc
 */
 import { encode } from '@cephwire/codec'
-import { blob, string, u64, u8 } from '@cephwire/codec/struct'
-import { checkOptions } from '@cephwire/internal'
+import { blob, u8 } from '@cephwire/codec/struct'
+import { bulkKinds, checkBulkOptions } from './bulk.js'
 import { SnapshotKind } from './cls-rbd.js'
+import { Banner, encodeName as text, encodeNumber as number, encodeRecord as record } from './diff-format.js'
 import { diffSince } from './diff-iterate.js'
+import { endOf } from './extents.js'
 import { ImageReader } from './image-reader.js'
-import { opKinds, readMetadata } from './header.js'
+import { readMetadata } from './header.js'
 import { isZero } from './output.js'
 import { outOfRange } from './spec.js'
 import type { OptionKinds } from '@cephwire/internal'
@@ -29,6 +27,8 @@ export interface ExportOptions extends OpOptions {
    * Default: 1.
    */
   readonly format?: 1 | 2 | undefined
+  /** Read-ahead: the maximum number of reads of 4 MiB in flight or waiting for the destination. Default: 10. */
+  readonly concurrency?: number | undefined
   /** Progress callback, called with the completed fraction from 0 to 1. */
   readonly progress?: ((fraction: number) => void) | undefined
 }
@@ -36,10 +36,9 @@ export interface ExportOptions extends OpOptions {
 /** Options of `Image#exportDiff()` and `Image#exportDiffTo()`. */
 export type ExportDiffOptions = Omit<ExportOptions, 'format'> & Pick<DiffOptions, 'from' | 'wholeObject'>
 
-const kinds = { ...opKinds, progress: 'function' } as const
-export const exportKinds = { ...kinds, format: 'number' } as const satisfies OptionKinds<ExportOptions>
+export const exportKinds = { ...bulkKinds, format: 'number' } as const satisfies OptionKinds<ExportOptions>
 export const exportDiffKinds = {
-  ...kinds,
+  ...bulkKinds,
   from: 'any',
   wholeObject: 'boolean'
 } as const satisfies OptionKinds<ExportDiffOptions>
@@ -53,23 +52,9 @@ export function checkExportOptions(
   optionKinds: OptionKinds<ExportOptions>,
   method: string
 ): void {
-  checkOptions(options, optionKinds, method)
+  checkBulkOptions(options, optionKinds, method)
   if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
 }
-
-const number = (value: number | bigint): Uint8Array => encode(u64, BigInt(value))
-const text = (value: string): Uint8Array => encode(string, value)
-
-/**
- * Encodes a tagged record of an `rbd export-diff` stream. `dataLength` is the size of the payload that follows the
- * fields.
- */
-function record(version: 1 | 2, tag: string, fields: readonly Uint8Array[], dataLength = 0): Uint8Array {
-  const length = version === 1 ? [] : [number(fields.reduce((sum, { length }) => sum + length, dataLength))]
-  return Buffer.concat([Buffer.from(tag), ...length, ...fields])
-}
-
-const endOf = ({ offset, length }: Extent): number => offset + length
 
 /** Exports an image as `rbd export` does. */
 export const exportImage = (image: ImageAt, { format = 1, ...options }: ExportOptions): Exported =>
@@ -78,10 +63,10 @@ export const exportImage = (image: ImageAt, { format = 1, ...options }: ExportOp
 /** Exports the raw bytes of a range. */
 export async function* exportContent(
   image: ImageAt,
-  { progress, ...options }: Omit<ExportOptions, 'format'>,
+  { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>,
   range: Extent
 ): Exported {
-  for await (const parts of new ImageReader(image, options).readAll([range], { useObjectMap: true })) {
+  for await (const parts of new ImageReader(image, options).readAll([range], { useObjectMap: true, concurrency })) {
     yield parts.flatMap(({ pieces }) => pieces)
     progress?.(range.length === 0 ? 1 : (endOf(parts.at(-1)!) - range.offset) / range.length)
   }
@@ -91,12 +76,12 @@ export async function* exportContent(
 export async function* exportDiff(
   image: ImageAt,
   from: SnapshotState | undefined,
-  { wholeObject, progress, ...options }: Omit<ExportDiffOptions, 'from'>,
+  { wholeObject, progress, concurrency, ...options }: Omit<ExportDiffOptions, 'from'>,
   version: 1 | 2 = 1
 ): Exported {
   const { id, size } = image.view
   const to = image.header.snapshots.find(snapshot => snapshot.id === id)
-  const head: Piece[] = [Buffer.from(`rbd diff v${version}\n`)]
+  const head: Piece[] = [Buffer.from(Banner.Diff[version])]
   if (from !== undefined) head.push(record(version, 'f', [text(from.name)]))
   if (to !== undefined) head.push(record(version, 't', [text(to.name)]))
   if (to !== undefined && version === 2) head.push(record(version, 'p', [encode(u8, Number(to.protected))]))
@@ -106,7 +91,7 @@ export async function* exportDiff(
   // A large extent is read in parts. Its `w` record starts at the first non-zero part; if all parts are zero, it
   // becomes a `z`.
   let current: DiffExtent | undefined
-  for await (const parts of new ImageReader(image, options).readAll(toRead(changes))) {
+  for await (const parts of new ImageReader(image, options).readAll(toRead(changes), { concurrency })) {
     yield parts.flatMap(part => {
       const { change } = part.of
       if (change === current) return part.pieces
@@ -122,27 +107,32 @@ export async function* exportDiff(
 }
 
 /** Maps diff extents to the ranges to read. Discarded extents get a length of 0, so that they cause no reads. */
-async function* toRead(changes: AsyncIterable<DiffExtent>): AsyncGenerator<Extent & { readonly change: DiffExtent }> {
+export async function* toRead(
+  changes: AsyncIterable<DiffExtent>
+): AsyncGenerator<Extent & { readonly change: DiffExtent }> {
   for await (const change of changes) yield { offset: change.offset, length: change.exists ? change.length : 0, change }
 }
 
 /** Exports an image in export format 2: its metadata, then each snapshot and HEAD as a diff from its predecessor. */
-async function* exportFormat2(image: ImageAt, { progress, ...options }: Omit<ExportOptions, 'format'>): Exported {
+async function* exportFormat2(
+  image: ImageAt,
+  { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>
+): Exported {
   const { order, featureBits, layout, snapshots, head } = image.header
   const taken = snapshots.filter(({ kind }) => kind === SnapshotKind.User)
   const views = [...taken, head]
   const metadata = await readMetadata(image.pool, image.header.id, options)
   const numbers = { O: order, T: featureBits, U: layout.stripeUnit, C: layout.stripeCount }
   yield [
-    Buffer.from('rbd image v2\n'),
+    Buffer.from(Banner.Image),
     ...Object.entries(numbers).map(([tag, value]) => record(2, tag, [number(value)])),
     ...metadata.map(([key, value]) => record(2, 'M', [text(key), encode(blob, value)])),
     Buffer.from('E'),
-    Buffer.from('rbd image diffs v2\n'),
+    Buffer.from(Banner.ImageDiffs),
     number(views.length)
   ]
   for (const [i, view] of views.entries()) {
     const share = (done: number): void => progress?.((i + done) / views.length)
-    yield* exportDiff({ ...image, view }, taken[i - 1], { ...options, progress: share }, 2)
+    yield* exportDiff({ ...image, view }, taken[i - 1], { ...options, concurrency, progress: share }, 2)
   }
 }

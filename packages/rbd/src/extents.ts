@@ -28,4 +28,18 @@ export function without(extents: readonly Extent[], others: readonly Extent[]): 
 
 /** Clips extents to the offsets below `end`. */
 export const upTo = (extents: readonly Extent[], end: number): readonly Extent[] =>
-  extents.flatMap(({ offset, length }) => (offset >= end ? [] : [{ offset, length: Math.min(length, end - offset) }]))
+  clip(extents, { offset: 0, length: end })
+
+/** Returns the offset of the first byte after an extent. */
+export const endOf = ({ offset, length }: Extent): number => offset + length
+
+/** Returns the non-empty parts of extents that lie within a range. */
+export function clip(extents: readonly Extent[], range: Extent): readonly Extent[] {
+  const clipped: Extent[] = []
+  for (const extent of extents) {
+    const offset = Math.max(extent.offset, range.offset)
+    const length = Math.min(endOf(extent), endOf(range)) - offset
+    if (length > 0) clipped.push({ offset, length })
+  }
+  return clipped
+}

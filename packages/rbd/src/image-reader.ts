@@ -4,9 +4,11 @@
   An existing object hides the parent completely, even beyond the end of the object. A missing object is read from the parent,
   and ranges that no ancestor has allocated read as zeros.
 */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { toObjects } from '@cephwire/rados/layout'
 import { mapConcurrent, optionError } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados'
+import { DEFAULT_CONCURRENCY } from './bulk.js'
 import * as cls from './cls-rbd.js'
 import { objectName } from './header.js'
 import { existingObjects } from './object-map.js'
@@ -45,8 +47,8 @@ interface ReadPart<Whole> extends Part<Whole> {
 
 /** Maximum size of a read batch, in bytes and in extents. */
 const MAX_BATCH = { bytes: 4 * 1024 * 1024, parts: 128 } as const
-/** Read-ahead of an export: the maximum number of batches in flight. */
-const READ_AHEAD_BATCHES = 6
+/** Number of batches after which a reader yields to the event loop. Holes are produced without any I/O. */
+const BATCHES_PER_TURN = 64
 /** Maximum number of sparse reads in one OSD op. */
 const MAX_READS_PER_OP = 128
 
@@ -98,10 +100,14 @@ export class ImageReader {
    * buffer pool when the consumer requests the next batch.
    *
    * @param options.useObjectMap whether to load the object map, to skip objects that do not exist
+   * @param options.concurrency the read-ahead: the maximum number of batches in flight
    */
   async *readAll<Whole extends Extent>(
     extents: AsyncIterable<Whole> | Iterable<Whole>,
-    { useObjectMap = false }: { readonly useObjectMap?: boolean } = {}
+    {
+      useObjectMap = false,
+      concurrency = DEFAULT_CONCURRENCY
+    }: { readonly useObjectMap?: boolean; readonly concurrency?: number | undefined } = {}
   ): AsyncGenerator<readonly ReadPart<Whole>[], void, undefined> {
     if (useObjectMap) this.#mayExist = await existingObjects(this.#image, this.#options)
     const bufferPool: Uint8Array[] = []
@@ -114,9 +120,10 @@ export class ImageReader {
       await this.#fill(ranges)
       return [buffer, batch.map((part, i) => ({ pieces: piecesOf(ranges[i]!), ...part }))]
     }
-    for await (const [buffer, parts] of mapConcurrent(batchesOf(extents), read, READ_AHEAD_BATCHES)) {
+    let batches = 0
+    for await (const [buffer, parts] of mapConcurrent(batchesOf(extents), read, concurrency)) {
       yield parts
-      // Holes are produced without any op that would notice an abort.
+      if (++batches % BATCHES_PER_TURN === 0) await nextTurn()
       this.#options.signal?.throwIfAborted()
       bufferPool.push(buffer)
     }
@@ -177,8 +184,9 @@ export class ImageReader {
    * holes.
    */
   async #verifyExists(): Promise<void> {
-    if (this.#image.isCurrent?.() === true) return
     const { id } = this.#image.view
+    // A watch hears of a snapshot's removal only after the OSDs have begun to report its objects as missing.
+    if (this.#image.isCurrent?.() === true && (id === cls.HEAD || !this.#sawMissingObject)) return
     if (this.#sawMissingObject || id !== cls.HEAD) await verifyExists(this.#image, id, this.#options)
     if (this.#parent !== undefined) await (await this.#parent).#verifyExists()
   }
@@ -223,4 +231,16 @@ function piecesOf({ at, into, stored }: ReadRange): readonly Piece[] {
     done = offset + data.length
   }
   return [...pieces, at + into.length - done].filter(piece => piece !== 0)
+}
+
+/** Fills a buffer with the content of consecutive pieces, from byte `start` of the first piece on. */
+export function copyPieces(pieces: readonly Piece[], start: number, into: Uint8Array): void {
+  let at = -start
+  for (const piece of pieces) {
+    const end = at + (typeof piece === 'number' ? piece : piece.length)
+    const [from, to] = [Math.max(0, at), Math.min(end, into.length)]
+    if (from < to && typeof piece === 'number') into.fill(0, from, to)
+    else if (from < to && typeof piece !== 'number') into.set(piece.subarray(from - at, to - at), from)
+    at = end
+  }
 }

@@ -2,28 +2,32 @@
   Methods of Image: diffs, exports and imports
 */
 import { checkOptions } from '@cephwire/internal'
-import { checkDiffOptions, diffKinds, diffSince } from './diff-iterate.js'
+import { checkBulkOptions } from './bulk.js'
+import { checkDiffOptions, diffKinds, diffSince, listExtentsKinds } from './diff-iterate.js'
 import { checkExportOptions, exportDiff, exportDiffKinds, exportImage, exportKinds } from './export.js'
-import { opKinds } from './header.js'
 import { ImageAdmin } from './image-admin.js'
 import { handleOf } from './image-base.js'
 import { findSnapshot, imageAt } from './image-ctx.js'
 import { streamKinds } from './image-types.js'
+import { importDiff, importDiffKinds } from './import-diff.js'
+import { checkSource, withInput } from './input.js'
 import { destinationKinds, parseDestination, writeTo } from './output.js'
+import { checkSparseSize } from './sparse-writer.js'
 import type { Readable } from 'node:stream'
-import type { OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
-import type { DiffExtent, DiffOptions } from './diff-iterate.js'
+import type { DiffExtent, DiffOptions, ListExtentsOptions } from './diff-iterate.js'
 import type { ExportDiffOptions, ExportOptions } from './export.js'
 import type { ImageCtx } from './image-ctx.js'
 import type { StreamOptions } from './image-types.js'
+import type { ImportDiffOptions } from './import-diff.js'
+import type { Source } from './input.js'
 import type { Destination, DestinationOptions, Exported } from './output.js'
 
 /** Methods of an `Image`: diffs, exports and imports. */
 export abstract class ImageTransfer extends ImageAdmin {
   /** Iterates over the allocated extents in ascending order, including those of a clone's parents. All other bytes are zeros. */
-  listExtents(options: OpOptions = {}): AsyncGenerator<Extent, void, undefined> {
-    checkOptions(options, opKinds, 'image.listExtents')
+  listExtents(options: ListExtentsOptions = {}): AsyncGenerator<Extent, void, undefined> {
+    checkOptions(options, listExtentsKinds, 'image.listExtents')
     return handleOf(this).iterate('listExtents', options, async function* (state) {
       for await (const { offset, length, exists } of diffSince(imageAt(state), 0n, options)) {
         if (exists) yield { offset, length }
@@ -82,6 +86,27 @@ export abstract class ImageTransfer extends ImageAdmin {
     const { reuseChunks, ...rest } = options
     await handleOf(this).call('exportDiffTo', state =>
       writeTo(target, diffOf(state, rest), { signal: rest.signal, reuseChunks })
+    )
+  }
+
+  /**
+   * Applies a diff of `exportDiff()` or `rbd export-diff` to HEAD: resizes the image, writes the changes, and creates
+   * the diff's end snapshot, if it has one. Counterpart of `rbd import-diff`. The handle need not be writable.
+   *
+   * A failed import creates no snapshot, but may leave a part of the diff in HEAD. Importing the same diff again
+   * completes it. A source stream is destroyed at the end.
+   *
+   * @throws RadosError with EINVAL if the start snapshot does not exist; with EEXIST if the end snapshot exists; with
+   * ESTALE, before anything is written, if HEAD has changed since the diff's start and `force` is not set; with EBADMSG
+   * for a truncated stream; with EINVAL for a damaged one; with EROFS for a snapshot
+   * @throws errors of the file system and of the source
+   */
+  async importDiff(source: Source, options: ImportDiffOptions = {}): Promise<void> {
+    checkSource(source, 'image.importDiff')
+    checkBulkOptions(options, importDiffKinds, 'image.importDiff')
+    checkSparseSize(options, 'image.importDiff')
+    await handleOf(this).modify('importDiff', options, state =>
+      withInput(source, options.signal, input => importDiff(state, input, options))
     )
   }
 }

@@ -1,11 +1,14 @@
-import { cloneImage } from './clone.js'
-import { checkCreateOptions } from './create.js'
+import { checkCloneOptions, cloneImage } from './clone.js'
+import { copyImage, deepCopyImage, deepCopyKinds } from './copy.js'
 import { handleOf } from './image-base.js'
 import { atSnapshot, openImageCtx } from './image-ctx.js'
 import { ImageTransfer } from './image-transfer.js'
+import { checkCopyOptions, copyKinds } from './import.js'
 import { checkSnapshotRef, parseNewImageSpec } from './spec.js'
 import type { SnapshotRef } from '@cephwire/rados'
-import type { CreateOptions } from './create.js'
+import type { CloneOptions } from './clone.js'
+import type { DeepCopyOptions } from './copy.js'
+import type { CopyOptions } from './import.js'
 import type { NewImageSpec } from './spec.js'
 
 /**
@@ -29,18 +32,46 @@ export class Image extends ImageTransfer {
   }
 
   /**
-   * Creates a clone of this snapshot, such as `'vms/copy'`, and opens it. Implements `rbd_clone3()` with clone format 2.
+   * Creates a clone of this snapshot, such as `'vms/copy'`, and opens it. Implements `rbd_clone3()`.
    *
    * @param options features, object size and striping default to the parent's
-   * @throws RadosError as `Rbd#create()`; with EINVAL if this handle is not a snapshot; with ENOSYS without the feature layering
+   * @throws RadosError as `Rbd#create()`; with EINVAL if this handle is not a snapshot, or if a format 1 clone's snapshot
+   * is not protected; with EXDEV for a format 1 clone in another namespace; with ENOSYS without the feature layering
    */
-  async clone(child: NewImageSpec, options: CreateOptions = {}): Promise<Image> {
+  async clone(child: NewImageSpec, options: CloneOptions = {}): Promise<Image> {
     const ref = parseNewImageSpec(handleOf(this).client, child, 'image.clone')
-    checkCreateOptions(options, 'image.clone')
+    checkCloneOptions(options, 'image.clone')
     const { signal, timeout } = options
     return handleOf(this).call('clone', async state => {
       const location = await cloneImage(state, ref, options)
       return new Image(handleOf(this).client, await openImageCtx(state.rados, location, { signal, timeout }))
     })
+  }
+
+  /**
+   * Copies the content and the metadata of this snapshot or HEAD to a new image, and opens it. The copy has no snapshots
+   * and no parent. A failed copy is removed. Implements `rbd_copy4()`.
+   *
+   * @param options features, object size and striping default to those of this image
+   * @throws RadosError as `Rbd#create()`
+   */
+  async copy(destination: NewImageSpec, options: CopyOptions = {}): Promise<Image> {
+    const { client } = handleOf(this)
+    const ref = parseNewImageSpec(client, destination, 'image.copy')
+    checkCopyOptions(options, copyKinds, 'image.copy')
+    return handleOf(this).call('copy', async state => new Image(client, await copyImage(state, ref, options)))
+  }
+
+  /**
+   * Copies the image like `copy()`, with its user snapshots and their protection. For a snapshot, later snapshots are
+   * left out. The copy of a clone is a clone of the same parent, unless `flatten` is set. Implements `rbd_deep_copy()`.
+   *
+   * @throws RadosError as `Rbd#create()` and `Image#clone()`
+   */
+  async deepCopy(destination: NewImageSpec, options: DeepCopyOptions = {}): Promise<Image> {
+    const { client } = handleOf(this)
+    const ref = parseNewImageSpec(client, destination, 'image.deepCopy')
+    checkCopyOptions(options, deepCopyKinds, 'image.deepCopy')
+    return handleOf(this).call('deepCopy', async state => new Image(client, await deepCopyImage(state, ref, options)))
   }
 }

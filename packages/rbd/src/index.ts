@@ -1,6 +1,19 @@
 /** RBD images: read, export, create, snapshot and clone them without librbd. */
 export { Rbd } from './rbd.js'
-export type { ListedImage, ListOptions, TrashedImage } from './rbd.js'
+export type { InitPoolOptions, ListedImage } from './rbd.js'
+export type {
+  ListOptions,
+  Trash,
+  TrashedImage,
+  TrashedImageSpec,
+  TrashMoveOptions,
+  TrashPurgeOptions,
+  TrashRemoveOptions,
+  TrashRestoreOptions
+} from './trash.js'
+export type { Config, ConfigOption, ConfigScope } from './config.js'
+export type { CloneOptions } from './clone.js'
+export type { ListChildrenOptions, PurgeSnapshotsOptions, RemoveSnapshotOptions } from './image-snapshots.js'
 export { Image } from './image.js'
 export type { ImageProperties } from './image-base.js'
 export type { OpenOptions } from './image-handle.js'
@@ -23,8 +36,18 @@ export type { CreateSnapshotOptions } from './operations.js'
 export type { QuiesceMode } from './quiesce.js'
 export type { CreateOptions } from './create.js'
 export type { ExportDiffOptions, ExportOptions } from './export.js'
+export type { CopyOptions, ImportOptions } from './import.js'
+export type { ImportDiffOptions } from './import-diff.js'
+export type { DeepCopyOptions } from './copy.js'
+export type { Source } from './input.js'
+export type { SparseOptions } from './sparse-writer.js'
+export { mergeDiff } from './merge-diff.js'
+export type { MergeDiffOptions } from './merge-diff.js'
 export type { Destination, DestinationOptions } from './output.js'
-export type { DiffExtent, DiffOptions } from './diff-iterate.js'
+export type { DiffExtent, DiffOptions, ListExtentsOptions } from './diff-iterate.js'
+export type { GroupImage, Groups, GroupSnapshot, GroupSpec } from './groups.js'
+export type { BreakLockOptions, ImageLockOptions } from './advisory-locks.js'
+export type { NamespacedSnapshot, SnapshotNamespace } from './snapshot-namespaces.js'
 export type { ImageInfo } from './info.js'
 export type { LinkedImage } from './linked-images.js'
 export type { Mirroring } from './mirroring.js'

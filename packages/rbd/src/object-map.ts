@@ -3,6 +3,7 @@
 
   A map has two bits per object, most significant bits first. HEAD and each snapshot have their map in a separate object.
 */
+import { crc32c, Reader } from '@cephwire/codec'
 import { u64, versioned } from '@cephwire/codec/struct'
 import { isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
@@ -12,7 +13,6 @@ import { headerOid } from './header.js'
 import type { Codec } from '@cephwire/codec'
 import type { OpOptions } from '@cephwire/rados'
 import type { ImageAt, SnapshotView } from './header.js'
-import type { ObjectChanges } from './snap-set-diff.js'
 
 export const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
 
@@ -20,7 +20,22 @@ export const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as
 export interface ObjectMap {
   readonly count: number
   readonly states: Uint8Array
+  /** Number of the first object in `states`, if only a part of the map was loaded. Default: 0. */
+  readonly start?: number
 }
+
+/** A range of object numbers. `end` is exclusive. */
+export interface ObjectSpan {
+  readonly start: number
+  readonly end: number
+}
+
+/** Size of the encoded header of a map, which precedes the states. */
+const MAP_HEADER_BYTES = 18
+/** Size of the fields between the states and their checksums: the footer's length, the header's checksum and a count. */
+const FOOTER_FIELDS_BYTES = 12
+/** Number of state bytes that one checksum covers. */
+const BLOCK_BYTES = 4096
 
 const vectorHead = versioned({ v: 1, compat: 1 }, { count: u64 })
 
@@ -40,22 +55,61 @@ export const loadMapQuery: cls.Query<ObjectMap> = {
 }
 
 /** Returns the state of an object in an object map. Objects beyond the end of the map do not exist. */
-export const stateOf = ({ count, states }: ObjectMap, object: number): number =>
-  object < count ? (states[object >> 2]! >> (6 - 2 * (object & 3))) & 3 : ObjectState.None
+export const stateOf = ({ count, states, start = 0 }: ObjectMap, object: number): number =>
+  object < count ? (states[(object - start) >> 2]! >> (6 - 2 * (object & 3))) & 3 : ObjectState.None
 
 /** Returns the name of the RADOS object that holds the object map of an image or a snapshot. */
 export const objectMapOid = (id: string, snapshot = cls.HEAD): string =>
   `rbd_object_map.${id}${snapshot === cls.HEAD ? '' : `.${snapshot.toString(16).padStart(16, '0')}`}`
 
-/** Loads the object maps of the given snapshots. Returns undefined if any map is missing or invalid. */
-async function loadMaps(
+/**
+ * Reads the blocks of a map that cover some objects, and verifies their checksums.
+ *
+ * @returns undefined if that is most of the map, or if the map does not have exactly `count` valid entries
+ */
+async function readBlocks(
+  pool: ImageAt['pool'],
+  oid: string,
+  { count, start, end }: ObjectSpan & { readonly count: number },
+  options: OpOptions
+): Promise<ObjectMap | undefined> {
+  const bytes = Math.ceil(count / 4)
+  const first = Math.floor(start / 4 / BLOCK_BYTES)
+  const blocks = Math.ceil(Math.min(end, count) / 4 / BLOCK_BYTES) - first
+  if (blocks <= 0 || 2 * blocks * BLOCK_BYTES > bytes) return undefined
+  const offset = first * BLOCK_BYTES
+  const length = Math.min(blocks * BLOCK_BYTES, bytes - offset)
+  const { results } = await pool
+    .readOp(oid)
+    .read({ length: MAP_HEADER_BYTES })
+    .read({ offset: MAP_HEADER_BYTES + offset, length })
+    .read({ offset: MAP_HEADER_BYTES + bytes + FOOTER_FIELDS_BYTES + 4 * first, length: 4 * blocks })
+    .run(options)
+  const [head, states, checksums] = results
+  if (checksums.length < 4 * blocks || new Reader(head.subarray(-8)).u64() !== BigInt(count)) return undefined
+  for (let i = 0; i < blocks; i++) {
+    const block = states.subarray(i * BLOCK_BYTES, (i + 1) * BLOCK_BYTES)
+    if (crc32c(0, block) !== checksums.readUInt32LE(4 * i)) return undefined
+  }
+  return { count, states, start: 4 * offset }
+}
+
+/**
+ * Loads the object maps of the given snapshots. Returns undefined if any map is missing or invalid.
+ *
+ * @param objects the objects whose states are needed. Default: all
+ */
+export async function loadMaps(
   { pool, header: { id, layout } }: Pick<ImageAt, 'pool' | 'header'>,
   views: readonly SnapshotView[],
-  options: OpOptions
+  options: OpOptions,
+  objects?: ObjectSpan
 ): Promise<readonly ObjectMap[] | undefined> {
   const load = async (view: SnapshotView): Promise<ObjectMap | undefined> => {
-    const [map] = await cls.read(pool, objectMapOid(id, view.id), [loadMapQuery], options)
     const count = countObjects(layout, view.size)
+    const part = objects && (await readBlocks(pool, objectMapOid(id, view.id), { ...objects, count }, options))
+    if (part !== undefined) return part
+    const [map] = await cls.read(pool, objectMapOid(id, view.id), [loadMapQuery], options)
     return map.count < count ? undefined : { ...map, count }
   }
   try {
@@ -87,42 +141,4 @@ export async function existingObjects(image: ImageAt, options: OpOptions): Promi
   const hasMap = image.header.features.has('object-map') && image.view.id !== cls.HEAD
   const map = hasMap ? (await loadMaps(image, [image.view], options))?.[0] : undefined
   return object => map === undefined || stateOf(map, object) !== ObjectState.None
-}
-
-/**
- * Returns a fast-diff lookup, which derives the changes of whole objects from the object maps without querying the
- * objects.
- *
- * @param from ID of the start snapshot; 0 to compare with an empty image
- * @param trust.fastDiff whether to trust the clean state. A rollback restores the snapshot's map unchanged, which marks
- *   objects as clean that the rollback has modified: src/librbd/object_map/SnapshotRollbackRequest.cc
- * @returns undefined if the maps are unusable. The lookup itself returns undefined for an object that must be queried
- */
-export async function changesByMaps(
-  image: ImageAt,
-  from: bigint,
-  trust: { readonly fastDiff: boolean },
-  options: OpOptions
-): Promise<((object: number) => ObjectChanges | undefined) | undefined> {
-  const { pool, header, view } = image
-  if (!header.features.has('fast-diff')) return undefined
-  const isFromStart = from === 0n
-  const between = isFromStart ? [] : header.snapshots.filter(({ id }) => id >= from && id < view.id)
-  const maps = await loadMaps(image, [...between, view], options)
-  if (maps === undefined) return undefined
-  if (!isFromStart && view.id === cls.HEAD) {
-    // If a snapshot was created since the image was opened, HEAD's map no longer records the changes before that
-    // snapshot.
-    const [{ snaps }] = await cls.read(pool, headerOid(header.id), [cls.getSnapContext()], options)
-    if (snaps[0] !== header.snapshots.at(-1)?.id) return undefined
-  }
-  const all = [{ offset: 0, length: header.layout.objectSize }]
-  return object => {
-    const states = maps.map(map => stateOf(map, object))
-    const existed = !isFromStart && states[0] !== ObjectState.None
-    const exists = states.at(-1) !== ObjectState.None
-    const isSame = existed ? states.slice(1).every(state => state === ObjectState.ExistsClean) : !exists
-    if (isSame) return exists && !trust.fastDiff ? undefined : { data: [], zeros: [] }
-    return exists ? { data: all, zeros: [] } : { data: [], zeros: all }
-  }
 }

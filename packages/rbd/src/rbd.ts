@@ -1,23 +1,33 @@
-import { decode, utimeToMillis } from '@cephwire/codec'
-import { blob, byteString, map, record } from '@cephwire/codec/struct'
 import { checkInstance, checkOptions } from '@cephwire/internal'
-import { ignoreErrno } from '@cephwire/rados'
-import { contextOf, runCall, runIteration } from './call.js'
+import { bulkKinds, checkBulkOptions } from './bulk.js'
+import { contextOf, poolContextOf, runCall, runIteration } from './call.js'
+import { TrashSource, TrashState } from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
-import { checkCreateOptions, createImage, hasFormat1 } from './create.js'
-import { imageError, isMissing } from './errors.js'
+import { Config } from './config.js'
+import { checkCreateOptions, createImage } from './create.js'
+import { DIRECTORY_OID, entriesOf, format1Names, idOf, listedName, openDirectory, renameImage } from './directory.js'
+import { Groups } from './groups.js'
 import { opKinds } from './header.js'
 import { Image } from './image.js'
 import { atSnapshot, openImageCtx } from './image-ctx.js'
 import { openKinds, startWatching } from './image-handle.js'
+import { checkImportOptions, importImage } from './import.js'
+import { checkSource, withInput } from './input.js'
 import { findName } from './linked-images.js'
-import { checkSize, parseImageSpec, parseNewImageSpec, parsePoolRef } from './spec.js'
+import * as pools from './pools.js'
+import { removeImage } from './remove.js'
+import { checkName, checkSize, parseImageName, parseImageSpec, parseNewImageSpec, parsePoolRef } from './spec.js'
+import { listKinds, Trash } from './trash.js'
+import { trashEntries } from './trash-entries.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
-import type { RbdOpTrace } from './call.js'
+import type { BulkOptions } from './bulk.js'
 import type { CreateOptions } from './create.js'
 import type { OpenOptions } from './image-handle.js'
-import type { ImageSpec, NewImageSpec, ParsedPool } from './spec.js'
+import type { ImportOptions } from './import.js'
+import type { Source } from './input.js'
+import type { ImageSpec, NewImageSpec } from './spec.js'
+import type { ListOptions } from './trash.js'
 
 /** An entry of `Rbd#list()`. */
 export interface ListedImage {
@@ -26,28 +36,13 @@ export interface ListedImage {
   readonly id: string
 }
 
-/** An image in the trash. */
-export interface TrashedImage extends ListedImage {
-  /** Reason why the image was moved to the trash: `rbd_trash_image_source_t`. */
-  readonly source: 'user' | 'mirroring' | 'migration' | 'removing' | 'user-parent' | 'unknown'
-  readonly deletionTime: Date
-  /** Time before which the image cannot be removed from the trash without force. */
-  readonly defermentEndTime: Date
+/** Options of `Rbd#initPool()`. */
+export interface InitPoolOptions extends OpOptions {
+  /** Whether to use a pool that another application uses already. Default: false. */
+  readonly force?: boolean | undefined
 }
 
-/** Options of `Rbd#list()` and `Rbd#listTrash()`. */
-export interface ListOptions extends OpOptions {
-  /** Namespace to list. Default: the namespace of a `Pool`, otherwise the default namespace. */
-  readonly namespace?: string | undefined
-}
-
-const listKinds = { ...opKinds, namespace: 'string' } as const satisfies OptionKinds<ListOptions>
-
-/** Data of the object `rbd_directory`: a tmap whose keys are the names of the format 1 images. */
-const oldDirectory = record({ header: blob, images: map(byteString, blob) })
-
-/** Names of the trash sources, indexed by `TrashImageSource`. */
-const SOURCES = ['user', 'mirroring', 'migration', 'removing', 'user-parent'] as const
+const initPoolKinds = { ...opKinds, force: 'boolean' } as const satisfies OptionKinds<InitPoolOptions>
 
 /**
  * Lists, opens and creates the RBD images of a cluster. An `Rbd` and its images need not be closed: close the `Rados`,
@@ -56,6 +51,12 @@ const SOURCES = ['user', 'mirroring', 'migration', 'removing', 'user-parent'] as
  * The option `timeout` applies to each op of a call. An invalid argument or option causes a TypeError or a RangeError.
  */
 export class Rbd {
+  /** Groups of images, and their snapshots. */
+  readonly groups: Groups
+  /** The trash of each pool and namespace, as `rbd trash` handles it. */
+  readonly trash: Trash
+  /** Ceph's `rbd_*` options, as `rbd config` handles them. */
+  readonly config: Config
   readonly #rados: Rados
 
   /**
@@ -65,6 +66,9 @@ export class Rbd {
   constructor(rados: Rados) {
     checkInstance(rados, 'openPool', 'a Rados, from connect() of @cephwire/rados', 'new Rbd')
     this.#rados = rados
+    this.trash = new Trash(rados)
+    this.config = new Config(rados)
+    this.groups = new Groups(rados)
   }
 
   /**
@@ -74,11 +78,9 @@ export class Rbd {
    */
   async listNamespaces(pool: PoolRef, options: OpOptions = {}): Promise<readonly string[]> {
     checkOptions(options, opKinds, 'rbd.listNamespaces')
-    const ref = parsePoolRef(this.#rados, pool, '', 'rbd.listNamespaces')
-    return runCall(this.#rados, this.#context('listNamespaces', ref), async rados => {
+    return this.#callOnPool('listNamespaces', pool, '', options, async (_, pool) => {
       const names: string[] = []
-      const directory = await openPool(rados, ref, options)
-      for await (const name of entriesOf(directory, 'rbd_namespace', cls.listNamespaces, name => name, options)) {
+      for await (const name of entriesOf(pool, pools.NAMESPACES_OID, cls.listNamespaces, name => name, options)) {
         names.push(name)
       }
       return names
@@ -86,54 +88,110 @@ export class Rbd {
   }
 
   /**
-   * Iterates over the images of a pool, sorted by name. Images of format 1 come first. Implements `rbd_list2()`.
+   * Creates an RBD namespace, which isolates its images from those of other namespaces. Implements `rbd_namespace_create()`.
+   *
+   * @throws RadosError with EEXIST
+   * @throws PoolNotFoundError
+   */
+  async createNamespace(pool: PoolRef, name: string, options: OpOptions = {}): Promise<void> {
+    checkName(name, 'rbd.createNamespace')
+    checkOptions(options, opKinds, 'rbd.createNamespace')
+    await this.#callOnPool('createNamespace', pool, name, options, (_, pool) => pools.createNamespace(pool, options))
+  }
+
+  /**
+   * Removes an empty RBD namespace. Implements `rbd_namespace_remove()`.
+   *
+   * @throws RadosError with ENOENT; with EBUSY if it contains images, also in its trash
+   * @throws PoolNotFoundError
+   */
+  async removeNamespace(pool: PoolRef, name: string, options: OpOptions = {}): Promise<void> {
+    checkName(name, 'rbd.removeNamespace')
+    checkOptions(options, opKinds, 'rbd.removeNamespace')
+    await this.#callOnPool('removeNamespace', pool, name, options, (_, pool) => pools.removeNamespace(pool, options))
+  }
+
+  /**
+   * Prepares a pool for images: enables the application `rbd`, and checks that the pool can hold image data. Idempotent.
+   * Implements `rbd_pool_init()`.
+   *
+   * @throws RadosError with EPERM if another application uses the pool; with EINVAL if it has pool snapshots
+   * @throws PoolNotFoundError
+   */
+  async initPool(pool: PoolRef, options: InitPoolOptions = {}): Promise<void> {
+    checkOptions(options, initPoolKinds, 'rbd.initPool')
+    const { force = false, ...op } = options
+    await this.#callOnPool('initPool', pool, '', op, (rados, pool) => pools.initPool(rados, pool, force, op))
+  }
+
+  #callOnPool<T>(
+    operation: string,
+    pool: PoolRef,
+    namespace: string,
+    options: OpOptions,
+    work: (rados: Rados, pool: Pool) => Promise<T>
+  ): Promise<T> {
+    const ref = parsePoolRef(this.#rados, pool, namespace, `rbd.${operation}`)
+    const context = poolContextOf(this.#rados, operation, ref)
+    return runCall(this.#rados, context, async rados => work(rados, await openDirectory(rados, ref, options)))
+  }
+
+  /**
+   * Iterates over the images of a pool, sorted by name. Images of format 1 come first, and images whose removal was
+   * interrupted come last. Implements `rbd_list2()`.
    *
    * @throws PoolNotFoundError
    */
   list(pool: PoolRef, options: ListOptions = {}): AsyncGenerator<ListedImage, void, undefined> {
-    return this.#list('list', pool, options, async function* (directory, op) {
+    checkOptions(options, listKinds, 'rbd.list')
+    const { namespace, ...op } = options
+    const ref = parsePoolRef(this.#rados, pool, namespace, 'rbd.list')
+    return runIteration(this.#rados, poolContextOf(this.#rados, 'list', ref), op.signal, async function* (rados) {
+      const directory = await openDirectory(rados, ref, op)
       for (const name of await format1Names(directory, op)) yield { name, id: '' }
-      for await (const [name, id] of entriesOf(directory, 'rbd_directory', cls.listImages, ([name]) => name, op)) {
+      for await (const [name, id] of entriesOf(directory, DIRECTORY_OID, cls.listImages, ([name]) => name, op)) {
         yield { name, id }
+      }
+      for await (const [id, { name, source, state }] of trashEntries(directory, op)) {
+        if (source !== TrashSource.Removing) continue
+        if (state !== TrashState.Moving || (await listedName(directory, id, op)) === undefined) yield { name, id }
       }
     })
   }
 
   /**
-   * Iterates over the images in the trash of a pool. Implements `rbd_trash_list()`.
+   * Removes an image, such as `'vms/web'`, with its data, or completes a removal that was interrupted. Implements `rbd_remove()`.
    *
+   * With `rbd_move_to_trash_on_remove`, the image is moved to the trash instead, for
+   * `rbd_move_to_trash_on_remove_expire_seconds`. With `rbd_move_parent_to_trash_on_remove`, an image whose removed
+   * snapshots still have clones waits in the trash for the last of them to go.
+   *
+   * @throws RadosError with ENOENT; with ENOTEMPTY if the image has snapshots; with EBUSY if a client has it open; with
+   * EMLINK if it belongs to a group; with ENOTSUP for an image that is mirrored or that only librbd can modify
    * @throws PoolNotFoundError
    */
-  listTrash(pool: PoolRef, options: ListOptions = {}): AsyncGenerator<TrashedImage, void, undefined> {
-    return this.#list('listTrash', pool, options, async function* (directory, op) {
-      for await (const [id, entry] of entriesOf(directory, 'rbd_trash', cls.listTrash, ([id]) => id, op)) {
-        yield {
-          id,
-          name: entry.name,
-          source: SOURCES[entry.source] ?? 'unknown',
-          deletionTime: new Date(utimeToMillis(entry.deleted)),
-          defermentEndTime: new Date(utimeToMillis(entry.until))
-        }
-      }
-    })
+  async remove(image: NewImageSpec, options: BulkOptions = {}): Promise<void> {
+    const ref = parseImageName(this.#rados, image, 'rbd.remove')
+    checkBulkOptions(options, bulkKinds, 'rbd.remove')
+    const remove = async (rados: Rados): Promise<void> =>
+      removeImage(rados, await openDirectory(rados, ref, options), ref.name, options)
+    await runCall(this.#rados, () => contextOf(this.#rados, 'remove', ref), remove)
   }
 
-  #list<T>(
-    operation: string,
-    pool: PoolRef,
-    options: ListOptions,
-    entries: (directory: Pool, options: OpOptions) => AsyncIterable<T>
-  ): AsyncGenerator<T, void, undefined> {
-    checkOptions(options, listKinds, `rbd.${operation}`)
-    const { namespace, ...op } = options
-    const ref = parsePoolRef(this.#rados, pool, namespace, `rbd.${operation}`)
-    return runIteration(this.#rados, this.#context(operation, ref), op.signal, async function* (rados) {
-      yield* entries(await openPool(rados, ref, op), op)
-    })
-  }
-
-  #context(operation: string, { poolLabel, namespace }: ParsedPool): () => RbdOpTrace {
-    return () => ({ client: this.#rados, operation, pool: poolLabel, namespace })
+  /**
+   * Renames an image within its pool and namespace. Open handles stay valid, and keep the old `name`. Implements `rbd_rename()`.
+   *
+   * @param name the new name, without pool and namespace
+   * @throws RadosError with ENOENT; with EEXIST
+   * @throws PoolNotFoundError
+   */
+  async rename(image: NewImageSpec, name: string, options: OpOptions = {}): Promise<void> {
+    const ref = parseImageName(this.#rados, image, 'rbd.rename')
+    checkName(name, 'rbd.rename')
+    checkOptions(options, opKinds, 'rbd.rename')
+    const rename = async (rados: Rados): Promise<void> =>
+      renameImage(rados, await openDirectory(rados, ref, options), ref.name, name, options)
+    await runCall(this.#rados, () => contextOf(this.#rados, 'rename', ref), rename)
   }
 
   /**
@@ -149,7 +207,7 @@ export class Rbd {
     const options = { signal: openOptions.signal, timeout: openOptions.timeout }
     const ref = parseImageSpec(this.#rados, image, 'rbd.open')
     const open = async (rados: Rados): Promise<Image> => {
-      const directory = await openPool(rados, ref, options)
+      const directory = await openDirectory(rados, ref, options)
       const id = ref.isId ? ref.name : await idOf(directory, ref.name, options)
       const name = ref.isId ? ((await findName(directory, id, options))?.name ?? id) : ref.name
       const state = await openImageCtx(rados, { pool: directory.id, namespace: ref.namespace, id, name }, options)
@@ -178,35 +236,21 @@ export class Rbd {
     }
     return runCall(this.#rados, () => contextOf(this.#rados, 'create', ref), create)
   }
-}
 
-const openPool = async (rados: Rados, { pool, namespace }: ParsedPool, options: OpOptions): Promise<Pool> =>
-  (await rados.openPool(pool, options)).with({ namespace })
-
-async function* entriesOf<T>(
-  pool: Pool,
-  oid: string,
-  query: (after: string) => cls.Query<Iterable<T>>,
-  keyOf: (entry: T) => string,
-  options: OpOptions
-): AsyncGenerator<T, void, undefined> {
-  try {
-    yield* cls.pages(pool, oid, query, keyOf, options)
-  } catch (error) {
-    // The directory object does not exist until its first entry is added.
-    if (!isMissing(error)) throw error
+  /**
+   * Creates an image from the output of `Image#export()` or `rbd export`, and opens it. Blocks of zeros become holes.
+   * A failed import removes the image. A source stream is destroyed at the end. Counterpart of `rbd import`.
+   *
+   * @param options with format 2, features, object size and striping default to those of the exported image
+   * @throws RadosError as `create()`; for format 2, with EBADMSG for a truncated stream and EINVAL for a damaged one
+   * @throws errors of the file system and of the source
+   */
+  async import(image: NewImageSpec, source: Source, options: ImportOptions = {}): Promise<Image> {
+    const ref = parseNewImageSpec(this.#rados, image, 'rbd.import')
+    checkSource(source, 'rbd.import')
+    checkImportOptions(options, 'rbd.import')
+    const create = async (rados: Rados): Promise<Image> =>
+      new Image(this.#rados, await withInput(source, options.signal, input => importImage(rados, ref, input, options)))
+    return runCall(this.#rados, () => contextOf(this.#rados, 'import', ref), create)
   }
-}
-
-async function format1Names(pool: Pool, options: OpOptions): Promise<Iterable<string>> {
-  const bytes = await ignoreErrno('ENOENT', pool.read('rbd_directory', options))
-  return bytes === undefined || bytes.length === 0 ? [] : decode(oldDirectory, bytes).images.keys()
-}
-
-async function idOf(pool: Pool, name: string, options: OpOptions): Promise<string> {
-  const oid = `rbd_id.${name}`
-  const found = await ignoreErrno('ENOENT', cls.read(pool, oid, [cls.getId()], options))
-  if (found !== undefined) return found[0]
-  if (!(await hasFormat1(pool, name, options))) throw imageError('ENOENT', pool, oid, 'No such image')
-  throw imageError('ENOTSUP', pool, oid, 'The image has the deprecated format 1: convert it with rbd migration prepare')
 }

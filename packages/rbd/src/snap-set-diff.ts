@@ -24,7 +24,7 @@ const whole = (size: number, from = 0): readonly Extent[] =>
  */
 export function objectChanges({ seq, clones }: SnapSet, from: bigint, to: bigint): ObjectChanges {
   // A clone without snapshot IDs cannot be placed in the history, so the whole object counts as changed.
-  if (clones.some(({ id, snapshots }) => id !== undefined && snapshots.length === 0)) {
+  if (clones.some(isUnplaced)) {
     return { data: whole(Math.max(...clones.map(({ size }) => size))), zeros: [] }
   }
   const later = clones.filter(clone => lastOf(clone) >= from)
@@ -46,12 +46,17 @@ export function objectChanges({ seq, clones }: SnapSet, from: bigint, to: bigint
 }
 
 /** Widens the changes of an object to the whole object, as `rbd diff --whole-object` does. */
-export function wholeObject(changes: ObjectChanges, { seq, clones }: SnapSet, to: bigint, size: number): ObjectChanges {
+export function wholeObject(changes: ObjectChanges, snapSet: SnapSet, to: bigint, size: number): ObjectChanges {
   if (changes.data.length + changes.zeros.length === 0) return changes
-  const exists = clones.some(clone => firstOf(clone, seq) <= to && to <= lastOf(clone))
-  return exists ? { data: whole(size), zeros: [] } : { data: [], zeros: whole(size) }
+  return existsAt(snapSet, to) ? { data: whole(size), zeros: [] } : { data: [], zeros: whole(size) }
 }
 
+/** Returns whether an object exists at a snapshot or at HEAD. A clone without snapshot IDs may cover any snapshot. */
+export const existsAt = ({ seq, clones }: SnapSet, at: bigint): boolean =>
+  clones.some(clone => isUnplaced(clone) || (firstOf(clone, seq) <= at && at <= lastOf(clone)))
+
+const isUnplaced = ({ id, snapshots }: Clone): boolean => id !== undefined && snapshots.length === 0
+
 /** Returns the first snapshot ID that a clone covers. The head object covers all IDs after the snapset's `seq`. */
-const firstOf = ({ id, snapshots }: Clone, seq: bigint): bigint => (id === undefined ? seq + 1n : snapshots[0]!)
-const lastOf = ({ id, snapshots }: Clone): bigint => (id === undefined ? HEAD : snapshots.at(-1)!)
+export const firstOf = ({ id, snapshots }: Clone, seq: bigint): bigint => (id === undefined ? seq + 1n : snapshots[0]!)
+export const lastOf = ({ id, snapshots }: Clone): bigint => (id === undefined ? HEAD : snapshots.at(-1)!)

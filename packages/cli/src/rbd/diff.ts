@@ -1,5 +1,4 @@
-import { withErrorPrefix } from '../tool-error.js'
-import { printResult, openImage } from './context.js'
+import { printResult, openImage, withRbdErrorPrefix } from './context.js'
 import { textTable } from './text.js'
 import type { RbdContext } from './context.js'
 
@@ -7,7 +6,8 @@ import type { RbdContext } from './context.js'
 export async function diff(context: RbdContext): Promise<void> {
   const { flags, op } = context
   const image = await openImage(context)
-  const options = { ...op, from: flags.fromSnap, wholeObject: flags.wholeObject, fastDiff: flags.wholeObject }
+  // Unlike rbd, this does not trust the clean state of the object maps, which is wrong after a rollback.
+  const options = { ...op, from: flags.fromSnap || undefined, wholeObject: flags.wholeObject }
   const listed = (async () => {
     const found: { readonly offset: number; readonly length: number; readonly exists: string }[] = []
     for await (const { offset, length, exists } of image.diff(options)) {
@@ -15,7 +15,7 @@ export async function diff(context: RbdContext): Promise<void> {
     }
     return found
   })()
-  const extents = await withErrorPrefix('rbd: diff error', listed)
+  const extents = await withRbdErrorPrefix('rbd: diff error', listed)
   const rows = extents.map(({ offset, length, exists }) => [
     String(offset),
     String(length),

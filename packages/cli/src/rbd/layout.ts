@@ -1,17 +1,38 @@
+import { UsageError } from '../errors.js'
 import { invalidArgumentError } from './target.js'
-import type { CreateOptions, Feature } from '@cephwire/rbd'
+import type { CreateOptions, Feature, QuiesceMode } from '@cephwire/rbd'
 import type { RbdFlags } from './arguments.js'
+
+const FEATURE_NAMES: readonly string[] = [
+  'layering',
+  'striping',
+  'exclusive-lock',
+  'object-map',
+  'fast-diff',
+  'deep-flatten',
+  'journaling',
+  'data-pool',
+  'operations',
+  'migrating',
+  'non-primary',
+  'dirty-cache'
+] satisfies Feature[]
+export const isFeature = (name: string): name is Feature => FEATURE_NAMES.includes(name)
+
+/** Creates the error for a flag whose value cannot be parsed, which makes `rbd` exit with 1. */
+export const invalidValueError = (flag: string): UsageError =>
+  new UsageError(`rbd: the argument for option '${flag}' is invalid`)
 
 const UNITS = 'BKMGTPE'
 
 /**
  * Parses a size such as `10G` into bytes. A number without a suffix is in `unit`, by default MiB.
- * @throws ToolError for an invalid size
+ * @throws UsageError for an invalid size
  */
 export function bytesOf(text: string, flag: string, unit = 'M'): number {
   const [, digits, given] = /^(\d+)(?:([BKMGTPE])i?B?)?$/i.exec(text) ?? []
   const bytes = Number(digits) * 1024 ** UNITS.indexOf((given ?? unit).toUpperCase())
-  if (!Number.isSafeInteger(bytes)) throw invalidArgumentError(`the argument for option '${flag}' is invalid`)
+  if (!Number.isSafeInteger(bytes)) throw invalidValueError(flag)
   return bytes
 }
 
@@ -20,20 +41,42 @@ export function sizeOf({ size }: RbdFlags): number {
   return bytesOf(size, '--size')
 }
 
-/** Returns the layout and features of a new image, as selected by the flags. */
+/** Returns the value of `--sparse-size` in bytes, if it is given. */
+export const sparseSizeOf = ({ sparseSize }: RbdFlags): number | undefined =>
+  sparseSize === undefined ? undefined : bytesOf(sparseSize, '--sparse-size', 'B')
+
+/** Returns the object size for `--order` or `--object-size`. The latter is rounded to a power of two. */
+function objectSizeOf({ order, objectSize }: RbdFlags): number | undefined {
+  const isValid = (bytes: number): boolean => bytes >= 2 ** 12 && bytes <= 2 ** 25
+  if (order !== undefined) {
+    if (!/^\d+$/.test(order) || !isValid(2 ** Number(order))) throw invalidValueError('--order')
+    return 2 ** Number(order)
+  }
+  if (objectSize === undefined) return undefined
+  return 2 ** Math.round(Math.log2(bytesOf(objectSize, '--object-size', 'B')))
+}
+
+/**
+ * Returns the layout and features of a new image, as selected by the flags.
+ * @throws UsageError for an invalid value; ToolError for an incomplete stripe
+ */
 export function layoutOf(flags: RbdFlags): CreateOptions {
-  const { objectSize, stripeUnit, stripeCount, dataPool, imageFeature } = flags
+  const { stripeUnit, stripeCount, dataPool, imageFeature, imageShared } = flags
+  const features = imageFeature?.split(',')
+  if (features !== undefined && !features.every(isFeature)) throw invalidValueError('--image-feature')
+  if (!/^\d+$/.test(stripeCount ?? '1')) throw invalidValueError('--stripe-count')
   if ((stripeUnit === undefined) !== (stripeCount === undefined)) {
     throw invalidArgumentError('must specify both (or neither) of stripe-unit and stripe-count')
   }
-  const order = flags.order === undefined ? undefined : 2 ** Number(flags.order)
-  return {
-    dataPool,
-    objectSize: order ?? (objectSize === undefined ? undefined : bytesOf(objectSize, '--object-size', 'B')),
-    stripe:
-      stripeUnit === undefined
-        ? undefined
-        : { unit: bytesOf(stripeUnit, '--stripe-unit', 'B'), count: Number(stripeCount) },
-    features: imageFeature?.split(',') as readonly Feature[] | undefined
+  const unit = stripeUnit === undefined ? undefined : bytesOf(stripeUnit, '--stripe-unit', 'B')
+  const stripe = unit === undefined ? undefined : { unit, count: Number(stripeCount) }
+  return { dataPool, objectSize: objectSizeOf(flags), stripe, features, shared: imageShared }
+}
+
+/** Returns the handling of quiesce hooks that the flags select. */
+export function quiesceModeOf({ skipQuiesce, ignoreQuiesceError }: RbdFlags): QuiesceMode {
+  if (skipQuiesce && ignoreQuiesceError) {
+    throw invalidArgumentError('ignore-quiesce-error cannot be used together with skip-quiesce')
   }
+  return skipQuiesce ? 'skip' : ignoreQuiesceError ? 'ignore-error' : 'required'
 }

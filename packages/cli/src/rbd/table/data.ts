@@ -1,7 +1,8 @@
-import { formatFlags, snapshotFlags } from '../command.js'
+import { destinationFlags, formatFlags, imageFlags, layoutFlags, snapshotFlags } from '../command.js'
 import { diff } from '../diff.js'
 import { exportDiff, exportImage } from '../export.js'
-import { image, path } from '../operands.js'
+import { copyImage, deepCopyImage, importDiff, importImage, mergeDiffs } from '../import.js'
+import { destination, image, importedImage, path, value } from '../operands.js'
 import type { Commands } from '../command.js'
 
 export const dataCommands: Commands = {
@@ -16,10 +17,64 @@ export const dataCommands: Commands = {
   'export-diff': {
     args: 'IMAGE[@SNAP] FILE',
     summary: 'Write an incremental diff of an image to a file',
-    details: "The command import-diff of Ceph's rbd applies it. Without --from-snap, the diff has all data.",
+    details: 'The command import-diff applies it. Without --from-snap, the diff has all data.',
     operands: [image({ snap: 'optional' }), path],
     flags: [...snapshotFlags, 'path', 'fromSnap', 'wholeObject', 'noProgress'],
     run: exportDiff
+  },
+  import: {
+    args: 'FILE [DEST]',
+    summary: 'Create an image from a file',
+    details: 'Zeros become holes. The image is named after the file by default, and is removed if the import fails.',
+    operands: [path, importedImage],
+    flags: [
+      'path',
+      'pool',
+      'image',
+      ...destinationFlags,
+      ...layoutFlags,
+      'imageFormat',
+      'exportFormat',
+      'sparseSize',
+      'noProgress'
+    ],
+    run: importImage
+  },
+  'import-diff': {
+    args: 'FILE IMAGE',
+    summary: 'Apply an incremental diff to an image',
+    details:
+      'The snapshot at which the diff ends is created last. An image that has changed since the start of the diff is ' +
+      'refused. An interrupted import can be run again.',
+    operands: [path, image()],
+    flags: ['path', ...imageFlags, 'force', 'sparseSize', 'noProgress'],
+    flagHelp: { force: 'Apply the diff even if the image has changed since its start' },
+    run: importDiff
+  },
+  'merge-diff': {
+    args: 'DIFF1 DIFF2 FILE',
+    summary: 'Merge two consecutive diffs into one',
+    details: 'DIFF2 must start at the snapshot at which DIFF1 ends. DIFF1 can be - for stdin. Needs no cluster.',
+    operands: [value('first diff'), value('second diff'), path],
+    flags: ['path', 'noProgress'],
+    runLocally: mergeDiffs
+  },
+  copy: {
+    args: 'IMAGE[@SNAP] DEST',
+    summary: 'Copy the content of an image to a new image',
+    aliases: ['cp'],
+    operands: [image({ snap: 'optional' }), destination()],
+    flags: [...snapshotFlags, ...destinationFlags, ...layoutFlags, 'sparseSize', 'noProgress'],
+    run: copyImage
+  },
+  'deep copy': {
+    args: 'IMAGE[@SNAP] DEST',
+    summary: 'Copy an image with its snapshots',
+    details: 'The copy of a clone is a clone of the same parent, unless --flatten is given.',
+    aliases: ['deep cp'],
+    operands: [image({ snap: 'optional' }), destination()],
+    flags: [...snapshotFlags, ...destinationFlags, ...layoutFlags, 'flatten', 'noProgress'],
+    run: deepCopyImage
   },
   diff: {
     args: 'IMAGE[@SNAP]',

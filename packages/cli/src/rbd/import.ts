@@ -1,0 +1,115 @@
+import { stat } from 'node:fs/promises'
+import { Errno, errnoText } from '@cephwire/codec'
+import { mergeDiff } from '@cephwire/rbd'
+import { printData } from '../rados/context.js'
+import { ToolError, withErrorPrefix } from '../tool-error.js'
+import { openHead, openImage, openPool, withRbdErrorPrefix } from './context.js'
+import { layoutOf, sparseSizeOf } from './layout.js'
+import { progressOf, withProgress } from './progress.js'
+import { imageSpecOf } from './target.js'
+import type { Source } from '@cephwire/rbd'
+import type { LocalCommand } from './command.js'
+import type { RbdContext } from './context.js'
+
+/** Runs `rbd import FILE [IMAGE]`, which creates an image from a file or stdin in export format 1 or 2. */
+export async function importImage(context: RbdContext): Promise<void> {
+  const { rbd, target, flags, path, op } = context
+  const format = flags.exportFormat === '2' ? 2 : 1
+  const options = { ...layoutOf(flags), sparseSize: sparseSizeOf(flags), format, ...op } as const
+  await openPool(context)
+  const prefix = 'rbd: import failed'
+  const { source, size } = await sourceOf(context, path, prefix)
+  const { show, until } = progressOf(context, 'Importing image', size)
+  const importing = rbd.import(imageSpecOf(target), source, { ...options, progress: show })
+  await until(withRbdErrorPrefix(prefix, importing).catch(withTruncationAsEdom))
+}
+
+/** Runs `rbd import-diff FILE IMAGE`, which applies a diff to HEAD and creates its end snapshot. */
+export async function importDiff(context: RbdContext): Promise<void> {
+  const { flags, path, op } = context
+  const options = { sparseSize: sparseSizeOf(flags), force: flags.force, ...op }
+  const image = await openHead(context)
+  const prefix = 'rbd: import-diff failed'
+  const { source, size } = await sourceOf(context, path, prefix)
+  const { show, until } = progressOf(context, 'Importing image diff', size)
+  await until(
+    withRbdErrorPrefix(prefix, image.importDiff(source, { ...options, progress: show })).catch(withSnapshotLine)
+  )
+}
+
+/** Runs `rbd merge-diff FIRST SECOND FILE`, which merges two consecutive diffs. It needs no cluster. */
+export async function mergeDiffs(context: Parameters<LocalCommand['runLocally']>[0]): Promise<void> {
+  const { io, op, path, values } = context
+  const [first = '', second = ''] = values
+  const { show, until } = progressOf(context, 'Merging image diff')
+  const destination = path === '-' ? (chunk: Uint8Array): Promise<void> => printData(io, chunk) : path
+  const merging = mergeDiff(first === '-' ? io.stdin : first, second, destination, {
+    ...op,
+    progress: show,
+    reuseChunks: true
+  })
+  try {
+    await until(withErrorPrefix('', merging))
+  } catch (error) {
+    if (!(error instanceof ToolError)) throw error
+    const { code, message, path: file } = error.cause as NodeJS.ErrnoException
+    const isInput = file === first || file === second
+    const reason =
+      file === undefined
+        ? `cephwire: ${message}`
+        : `rbd: error ${isInput ? 'opening' : 'create'} ${isInput ? file : path}`
+    const exitCode = code === 'EBADMSG' ? Errno.EDOM : error.exitCode
+    throw new ToolError(`${reason}\nrbd: merge-diff error`, { cause: error.cause, exitCode })
+  }
+}
+
+/** Runs `rbd copy IMAGE[@SNAP] DEST`, which copies the content of an image without its snapshots. */
+export async function copyImage(context: RbdContext): Promise<void> {
+  const { destination, flags } = context
+  const options = { ...layoutOf(flags), sparseSize: sparseSizeOf(flags) }
+  const image = await openImage(context)
+  await openPool({ ...context, target: destination })
+  await withProgress(context, { label: 'Image copy', errorPrefix: 'rbd: copy failed' }, more =>
+    image.copy(imageSpecOf(destination), { ...options, ...more })
+  )
+}
+
+/** Runs `rbd deep copy IMAGE[@SNAP] DEST`, which copies an image with its snapshots. */
+export async function deepCopyImage(context: RbdContext): Promise<void> {
+  const { destination, flags } = context
+  const options = { ...layoutOf(flags), flatten: flags.flatten }
+  const image = await openImage(context)
+  await openPool({ ...context, target: destination })
+  await withProgress(context, { label: 'Image deep copy', errorPrefix: 'rbd: deep copy failed' }, more =>
+    image.deepCopy(imageSpecOf(destination), { ...options, ...more })
+  )
+}
+
+/**
+ * Returns the source for a FILE argument, and its size in bytes or 0.
+ * @throws ToolError if the file does not exist or is a directory
+ */
+async function sourceOf({ io }: RbdContext, path: string, prefix: string): Promise<{ source: Source; size: number }> {
+  if (path === '-') return { source: io.stdin, size: 0 }
+  const stats = await withErrorPrefix(`rbd: error opening ${path}\n${prefix}`, stat(path))
+  if (!stats.isDirectory()) return { source: path, size: stats.size }
+  const exitCode = Errno.EISDIR
+  throw new ToolError(`rbd: cannot import a directory\n${prefix}: (${exitCode}) ${errnoText(exitCode)}`, { exitCode })
+}
+
+/** Rethrows an error of `rbd import`, which reports a truncated stream as EDOM. */
+function withTruncationAsEdom(error: unknown): never {
+  if (!(error instanceof ToolError) || error.exitCode !== Errno.EBADMSG) throw error
+  const message = error.message.replace(/\(\d+\) [^:]*$/, `(${Errno.EDOM}) ${errnoText(Errno.EDOM)}`)
+  throw new ToolError(message, { cause: error.cause, exitCode: Errno.EDOM })
+}
+
+/** Rethrows an error of `rbd import-diff`, with the line that `rbd` prints for a wrong start or end snapshot. */
+function withSnapshotLine(error: unknown): never {
+  if (!(error instanceof ToolError)) throw error
+  const { cause, exitCode, message } = error
+  const [, line] =
+    /: The ((?:start|end) snapshot '.*' (?:does not exist in the image|already exists))/s.exec(String(cause)) ?? []
+  if (line === undefined) throw error
+  throw new ToolError(`${line}, aborting\n${message.slice(message.lastIndexOf('\n') + 1)}`, { cause, exitCode })
+}

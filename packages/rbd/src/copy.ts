@@ -1,0 +1,132 @@
+/*
+  Copies of an image, with or without its snapshots     src/librbd/internal.cc copy(), src/librbd/api/Image.cc deep_copy()
+*/
+import { DEFAULT_CONCURRENCY } from './bulk.js'
+import { cloneImage, INTERNAL_METADATA_PREFIX } from './clone.js'
+import { SnapshotKind } from './cls-rbd.js'
+import { createImage } from './create.js'
+import { diffSince, ownExtents } from './diff-iterate.js'
+import { withSubject } from './errors.js'
+import { toRead } from './export.js'
+import { endOf } from './extents.js'
+import { flatten } from './flatten.js'
+import { readMetadata } from './header.js'
+import { checkReadable, findSnapshot, imageAt, openParent } from './image-ctx.js'
+import { copyPieces, ImageReader } from './image-reader.js'
+import { resizeTo } from './import-diff.js'
+import { copyKinds, inheritLayout, populate } from './import.js'
+import { createSnapshot, protectSnapshot } from './operations.js'
+import { withSparseWriter } from './sparse-writer.js'
+import { formatSpec } from './spec.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { CreateOptions } from './create.js'
+import type { DiffExtent } from './diff-iterate.js'
+import type { ImageAt, SnapshotState, SnapshotView } from './header.js'
+import type { ImageCtx, ImageLocation } from './image-ctx.js'
+import type { CopyOptions } from './import.js'
+import type { OwnedImage } from './maintenance.js'
+import type { ParsedImage } from './spec.js'
+
+/** Options of `Image#deepCopy()`. */
+export interface DeepCopyOptions extends CopyOptions {
+  /** Whether the copy of a clone includes the parent's data, instead of being a clone of that parent. Default: false. */
+  readonly flatten?: boolean | undefined
+}
+
+export const deepCopyKinds = { ...copyKinds, flatten: 'boolean' } as const satisfies OptionKinds<DeepCopyOptions>
+
+/** Copies the content, layout and metadata of HEAD or of one snapshot to a new image without a parent. */
+export const copyImage = (source: ImageCtx, spec: ParsedImage, options: CopyOptions): Promise<ImageCtx> =>
+  copyViews(source, spec, [], { ...options, flatten: true })
+
+/** Copies an image with its user snapshots, up to the selected one. */
+export function deepCopyImage(source: ImageCtx, spec: ParsedImage, options: DeepCopyOptions): Promise<ImageCtx> {
+  const snapshots = source.header.snapshots.filter(({ id, kind }) => kind === SnapshotKind.User && id <= source.view.id)
+  return copyViews(source, spec, snapshots, options)
+}
+
+/** Copies the given snapshots and then the selected view, each as a diff from its predecessor. */
+async function copyViews(
+  source: ImageCtx,
+  spec: ParsedImage,
+  snapshots: readonly SnapshotState[],
+  options: DeepCopyOptions
+): Promise<ImageCtx> {
+  const { signal, timeout, concurrency, progress } = options
+  const op = { signal, timeout }
+  checkReadable(source)
+  const views: readonly SnapshotView[] = [...snapshots, source.view]
+  const oldest = views[0]!
+  const isClone = options.flatten !== true && oldest.overlap > 0
+  const entries = await readMetadata(source.pool, source.header.id, op)
+  const metadata = entries.filter(([key]) => !key.startsWith(INTERNAL_METADATA_PREFIX))
+  const location = await createCopy(source, spec, isClone ? undefined : oldest.size, options)
+  return populate(source.rados, location, { ...op, metadata }, async copy => {
+    // Shrinking cuts the overlap, and growing does not restore it.
+    if (isClone) await resizeTo(copy, oldest.overlap, options)
+    for (const [i, view] of views.entries()) {
+      const image = imageAt({ ...source, view })
+      await resizeTo(copy, view.size, options)
+      const changes = isClone && i === 0 ? ownExtents(image, op) : diffSince(image, views[i - 1]?.id ?? 0n, op)
+      const share = (done: number): void => progress?.((i + done) / views.length)
+      await copyExtents(image, changes, copy, { ...options, progress: share, isEmpty: i === 0 && !isClone })
+      // The source was flattened after its previous snapshot, which kept the parent.
+      if (view.overlap === 0 && copy.owner.lease.image.view.overlap > 0) await flatten(copy, { ...op, concurrency })
+      const snapshot = snapshots[i]
+      if (snapshot === undefined) continue
+      await createSnapshot(copy, snapshot.name, { ...op, quiesce: 'skip' })
+      if (snapshot.protected) await protectSnapshot(copy, snapshot.name, op)
+    }
+    progress?.(1)
+  })
+}
+
+/** Creates an empty image of the given size or, without a size, another clone of the source's parent. */
+async function createCopy(
+  source: ImageCtx,
+  spec: ParsedImage,
+  size: number | undefined,
+  given: CopyOptions
+): Promise<ImageLocation> {
+  const { order, layout, featureBits } = source.header
+  const options: CreateOptions = inheritLayout({ order, featureBits: Number(featureBits), ...layout }, given)
+  try {
+    if (size !== undefined) return await createImage(source.rados, spec, size, options)
+    const parent = await openParent(source, { signal: given.signal, timeout: given.timeout })
+    // An unprotected snapshot can have clones of format 2 only.
+    return await cloneImage(
+      parent,
+      spec,
+      findSnapshot(parent, parent.view.id).protected ? options : { ...options, format: 2 }
+    )
+  } catch (error) {
+    throw withSubject(error, formatSpec(spec.poolLabel, spec.namespace, spec.name))
+  }
+}
+
+/** Makes the given extents of the copy equal to those of the source. */
+function copyExtents(
+  source: ImageAt,
+  changes: AsyncIterable<DiffExtent>,
+  copy: OwnedImage,
+  options: CopyOptions & { readonly isEmpty: boolean }
+): Promise<void> {
+  const { signal, timeout, concurrency = DEFAULT_CONCURRENCY, progress } = options
+  // Reads and writes share the concurrency.
+  const half = { concurrency: Math.ceil(concurrency / 2) }
+  return withSparseWriter(copy, { ...options, ...half }, async writer => {
+    for await (const parts of new ImageReader(source, { signal, timeout }).readAll(toRead(changes), half)) {
+      for (const { of, pieces, ...part } of parts) {
+        if (!of.change.exists) await writer.zero(of.change)
+        else if (pieces.every(piece => typeof piece === 'number')) await writer.zero(part)
+        else {
+          await writer.write(part, (into, offset) => {
+            copyPieces(pieces, offset - part.offset, into)
+            return into.length
+          })
+        }
+      }
+      progress?.(endOf(parts.at(-1)!) / source.view.size)
+    }
+  })
+}

@@ -1,0 +1,152 @@
+/*
+  Verification that a diff fits the image to which it is applied
+
+  A diff gives the right result only if HEAD has the content of its start snapshot. `rbd import-diff` does not check that.
+  An interrupted import has changed HEAD too, but must be able to run again. So each byte of HEAD may have either the value
+  of the start snapshot or the one that the diff writes. Nothing is written until all changed bytes have been compared.
+*/
+import { DEFAULT_CONCURRENCY } from './bulk.js'
+import { diffSince } from './diff-iterate.js'
+import { imageError } from './errors.js'
+import { clip, endOf } from './extents.js'
+import { headerOid } from './header.js'
+import { copyPieces, ImageReader } from './image-reader.js'
+import { MAX_CHUNK_BYTES } from './sparse-writer.js'
+import type { OpOptions } from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
+import type { BulkOptions } from './bulk.js'
+import type { DiffReader, DiffRecord } from './diff-format.js'
+import type { ImageAt, SnapshotState } from './header.js'
+
+/** A record of a diff, or a part of it, that was read but not applied. Without `data`, it zeroes its range. */
+export interface HeldRecord extends Extent {
+  readonly data: Buffer | undefined
+}
+
+/** The part of a diff that the verification has consumed, and that remains to be applied before its other records. */
+export interface Consumed {
+  readonly held: readonly HeldRecord[]
+  /** The rest of a record whose data is next in the input. */
+  readonly rest: DiffRecord | undefined
+}
+
+/** Memory in bytes that is charged for each held record, in addition to its data. */
+const RECORD_OVERHEAD_BYTES = 256
+/** Number of bytes by which the held records may grow before those that HEAD has already are dropped. */
+const PRUNE_BYTES = 16 * 1024 * 1024
+
+const costOf = ({ data }: HeldRecord): number => (data?.length ?? 0) + RECORD_OVERHEAD_BYTES
+
+/**
+ * Verifies that HEAD differs from the start of a diff by nothing but a part of that diff.
+ *
+ * @param from the start snapshot; undefined for a diff from an empty image
+ * @throws RadosError with ESTALE
+ */
+export async function verifyBase(
+  head: ImageAt,
+  from: SnapshotState | undefined,
+  diff: DiffReader,
+  { concurrency = DEFAULT_CONCURRENCY, signal, timeout }: BulkOptions
+): Promise<Consumed> {
+  const options = { signal, timeout }
+  const changed = (): Error => {
+    const what =
+      from === undefined
+        ? 'The diff starts from an empty image, but the image has other data. Use a new image, or force the import'
+        : `The image has changed since snapshot ${from.name}, at which the diff starts. Roll it back, or force the import`
+    return imageError('ESTALE', head.pool, headerOid(head.header.id), what)
+  }
+  if (head.view.size < Math.min(from?.size ?? 0, diff.size)) throw changed()
+
+  // An interrupted import lacks at most the chunks that were in flight.
+  const maxMissing = (Math.max(concurrency, DEFAULT_CONCURRENCY) + 2) * MAX_CHUNK_BYTES
+  let held: HeldRecord[] = []
+  let cost = 0
+  let rest: DiffRecord | undefined
+  let position = 0
+  /** Reads the diff until `held` has all its records within a range. */
+  async function consume(range: Extent): Promise<void> {
+    while ((rest ??= await diff.next()) !== undefined && rest.offset < endOf(range)) {
+      const { offset, length: left, hasData }: DiffRecord = rest
+      if (offset < position) throw changed()
+      const length = hasData ? Math.min(left, MAX_CHUNK_BYTES) : left
+      const record = { offset, length, data: hasData ? await diff.input.read(length) : undefined }
+      position = offset + length
+      rest = length < left ? { offset: position, length: left - length, hasData } : undefined
+      held.push(record)
+      if ((cost += costOf(record)) < maxMissing + PRUNE_BYTES) continue
+      held = await withoutApplied(head, held, range.offset, options)
+      cost = held.reduce((sum, each) => sum + costOf(each), 0)
+      if (cost > maxMissing) throw changed()
+    }
+  }
+
+  const changes = diffSince(head, from?.id ?? 0n, { ...options, includeParent: false })
+  for await (const batch of contentOf(head, changes, options)) {
+    const before: Content[] = []
+    if (from !== undefined)
+      for await (const some of contentOf({ ...head, view: from }, batch, options)) before.push(...some)
+    for (const [i, part] of batch.entries()) {
+      const base = before[i]?.data ?? Buffer.alloc(part.length)
+      if (part.data.equals(base)) continue
+      await consume(part)
+      const result = applyTo(base, part, held, diff.size)
+      if (!part.data.equals(result) && part.data.some((byte, at) => byte !== base[at] && byte !== result[at]))
+        throw changed()
+    }
+  }
+  return { held, rest }
+}
+
+interface Content extends Extent {
+  readonly data: Buffer
+}
+
+/** Yields the content of extents in batches. Large extents are split. */
+async function* contentOf(
+  image: ImageAt,
+  extents: AsyncIterable<Extent> | Iterable<Extent>,
+  options: OpOptions
+): AsyncGenerator<readonly Content[], void, undefined> {
+  for await (const parts of new ImageReader(image, options).readAll(extents, { concurrency: 2 })) {
+    yield parts.map(({ offset, length, pieces }) => {
+      const data = Buffer.allocUnsafe(length)
+      copyPieces(pieces, 0, data)
+      return { offset, length, data }
+    })
+  }
+}
+
+/** Returns the content that a range has once the records are applied and the image is cut at `size`. */
+function applyTo(base: Buffer, range: Extent, records: readonly HeldRecord[], size: number): Buffer {
+  const result = Buffer.from(base)
+  const first = records.findLastIndex(record => endOf(record) <= range.offset) + 1
+  for (const record of [...records.slice(first), { offset: size, length: Infinity, data: undefined }]) {
+    for (const { offset, length } of clip([record], range)) {
+      const at = offset - range.offset
+      if (record.data === undefined) result.fill(0, at, at + length)
+      else record.data.copy(result, at, offset - record.offset, offset - record.offset + length)
+    }
+  }
+  return result
+}
+
+/** Drops the records that end at or before `end` and whose data HEAD has already. */
+async function withoutApplied(
+  head: ImageAt,
+  records: readonly HeldRecord[],
+  end: number,
+  options: OpOptions
+): Promise<HeldRecord[]> {
+  const candidates = records.filter(record => record.data !== undefined && endOf(record) <= end)
+  const applied = new Set<HeldRecord>()
+  let index = 0
+  for await (const batch of contentOf(head, candidates, options)) {
+    for (const { data } of batch) {
+      const record = candidates[index++]!
+      if (data.equals(record.data!)) applied.add(record)
+    }
+  }
+  return records.filter(record => !applied.has(record))
+}

@@ -1,0 +1,82 @@
+/*
+  Diffs by object maps                       src/librbd/object_map/DiffRequest.cc
+*/
+import * as cls from './cls-rbd.js'
+import { headerOid } from './header.js'
+import { loadMaps, ObjectState, stateOf } from './object-map.js'
+import type { OpOptions } from '@cephwire/rados'
+import type { ImageAt } from './header.js'
+import type { ObjectMap, ObjectSpan } from './object-map.js'
+import type { ObjectChanges } from './snap-set-diff.js'
+
+/** The changes of objects between two snapshots, as far as their object maps show them. */
+export interface MapDiff {
+  /** Returns the first object from `start` on that may have changed, or `end` if there is none before it. */
+  next(start: number, end: number): number
+  /** Returns the changes of a whole object; undefined if the object must be queried. */
+  changesOf(object: number): ObjectChanges | undefined
+}
+
+export const UNCHANGED: ObjectChanges = { data: [], zeros: [] }
+
+/**
+ * Loads the object maps for a diff. Returns undefined if the image has no usable maps.
+ *
+ * @param from ID of the start snapshot; 0 to compare with an empty image
+ * @param options.fastDiff whether to trust the clean state. librbd's rollback restores the snapshot's map unchanged,
+ *   which marks objects as clean that the rollback has modified: src/librbd/object_map/SnapshotRollbackRequest.cc
+ */
+export async function loadMapDiff(
+  image: ImageAt,
+  from: bigint,
+  objects: ObjectSpan,
+  { fastDiff, ...options }: OpOptions & { readonly fastDiff: boolean }
+): Promise<MapDiff | undefined> {
+  const { pool, header, view } = image
+  if (!header.features.has('object-map')) return undefined
+  const isFromStart = from === 0n
+  const between = isFromStart ? [] : header.snapshots.filter(({ id }) => id >= from && id < view.id)
+  const maps = await loadMaps(image, [...between, view], options, objects)
+  if (maps === undefined) return undefined
+  if (!isFromStart && view.id === cls.HEAD) {
+    // If a snapshot was created since the image was opened, HEAD's map no longer records the changes before that
+    // snapshot.
+    const [{ snaps }] = await cls.read(pool, headerOid(header.id), [cls.getSnapContext()], options)
+    if (snaps[0] !== header.snapshots.at(-1)?.id) return undefined
+  }
+  const [first, last, later] = [maps[0]!, maps.at(-1)!, maps.slice(1)]
+  const hasCleanState = header.features.has('fast-diff')
+  const all = [{ offset: 0, length: header.layout.objectSize }]
+  const [written, removed] = [
+    { data: all, zeros: [] },
+    { data: [], zeros: all }
+  ]
+
+  function changesOf(object: number): ObjectChanges | undefined {
+    const existed = !isFromStart && stateOf(first, object) !== ObjectState.None
+    const exists = stateOf(last, object) !== ObjectState.None
+    if (!existed && !exists) return UNCHANGED
+    if (!hasCleanState) return undefined
+    if (!exists) return removed
+    if (!existed || later.some(map => stateOf(map, object) !== ObjectState.ExistsClean)) return written
+    return fastDiff ? UNCHANGED : undefined
+  }
+
+  function next(start: number, end: number): number {
+    let object = start
+    while (object < end) {
+      if (isEmptyByte(first, object) && isEmptyByte(last, object)) object = (object | 3) + 1
+      else if (changesOf(object) === UNCHANGED) object++
+      else return object
+    }
+    return end
+  }
+
+  return { next, changesOf }
+}
+
+/** Returns whether none of the four objects exists whose states share a byte with that of `object`. */
+function isEmptyByte({ states, start = 0 }: ObjectMap, object: number): boolean {
+  const at = (object - start) >> 2
+  return at >= states.length || states[at] === 0
+}

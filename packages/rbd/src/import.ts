@@ -1,0 +1,175 @@
+/*
+  Imports into a new image                   src/tools/rbd/action/Import.cc
+
+  An import that fails or is aborted removes its image. A killed process leaves it incomplete.
+*/
+import { bulkKinds, checkBulkOptions } from './bulk.js'
+import * as cls from './cls-rbd.js'
+import { checkCreateOptions, createImage, createKinds } from './create.js'
+import { checkEnd, readDiff, readImageHeader } from './diff-format.js'
+import { FEATURES, headerOid } from './header.js'
+import { openImageCtx, refreshImageCtx } from './image-ctx.js'
+import { applyRecords, checkSnapshots, resizeTo } from './import-diff.js'
+import { streamError } from './input.js'
+import { withOwner } from './maintenance.js'
+import { createSnapshot, protectSnapshot } from './operations.js'
+import { removeImageById } from './remove.js'
+import { purgeSnapshots, unprotectSnapshot } from './snapshots.js'
+import { checkSparseSize, withSparseWriter } from './sparse-writer.js'
+import { outOfRange } from './spec.js'
+import type { OptionKind, OptionKinds } from '@cephwire/internal'
+import type { OpOptions, Rados } from '@cephwire/rados'
+import type { BulkOptions } from './bulk.js'
+import type { CreateOptions } from './create.js'
+import type { ImageHeader } from './diff-format.js'
+import type { Feature } from './header.js'
+import type { ImageCtx, ImageLocation } from './image-ctx.js'
+import type { Input } from './input.js'
+import type { OwnedImage } from './maintenance.js'
+import type { SparseOptions } from './sparse-writer.js'
+import type { ParsedImage } from './spec.js'
+
+/** Options of `Image#copy()`. */
+export interface CopyOptions extends CreateOptions, BulkOptions, SparseOptions {}
+
+/** Options of `Rbd#import()`. */
+export interface ImportOptions extends CopyOptions {
+  /** Export format of the source: 1 for the raw content, 2 for an export with snapshots and metadata. Default: 1. */
+  readonly format?: 1 | 2 | undefined
+}
+
+export const copyKinds = {
+  ...createKinds,
+  ...bulkKinds,
+  sparseSize: 'size'
+} as const satisfies OptionKinds<CopyOptions>
+const importKinds = { ...copyKinds, format: 'number' } as const satisfies OptionKinds<ImportOptions>
+
+/** Features that describe the state of one image, and are not passed on to its copies. */
+const STATE_FEATURES: readonly Feature[] = ['operations', 'migrating', 'non-primary', 'dirty-cache']
+
+/** Returns those options that `createImage()` takes. */
+const createOptionsOf = (options: CopyOptions): CreateOptions =>
+  Object.fromEntries(Object.entries(options).filter(([name]) => name in createKinds))
+
+/**
+ * Validates options that include `CopyOptions`.
+ * @throws TypeError; RangeError
+ */
+export function checkCopyOptions(
+  options: CopyOptions,
+  kinds: Readonly<Record<string, OptionKind>>,
+  method: string
+): void {
+  checkBulkOptions(options, kinds, method)
+  checkCreateOptions(createOptionsOf(options), method)
+  checkSparseSize(options, method)
+}
+
+/**
+ * Validates the options of `Rbd#import()`.
+ * @throws TypeError; RangeError
+ */
+export function checkImportOptions(options: ImportOptions, method: string): void {
+  checkCopyOptions(options, importKinds, method)
+  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
+}
+
+/** Returns the options for creating the copy of an image. The caller's options take precedence over its layout. */
+export function inheritLayout(
+  { order, featureBits, stripeUnit, stripeCount }: Omit<ImageHeader, 'metadata' | 'diffs'>,
+  options: CopyOptions
+): CreateOptions {
+  const { objectSize = order === undefined ? undefined : 2 ** order } = options
+  let { stripe, features } = options
+  if (stripeUnit !== undefined && stripeCount !== undefined) {
+    stripe ??= { unit: Math.min(stripeUnit, objectSize ?? Infinity), count: stripeCount }
+  }
+  if (features === undefined && featureBits !== undefined) {
+    if (featureBits >= 2 ** FEATURES.length) {
+      throw streamError('ENOTSUP', `The source has unknown features: 0x${featureBits.toString(16)}`)
+    }
+    features = FEATURES.filter((name, bit) => (featureBits & (1 << bit)) !== 0 && !STATE_FEATURES.includes(name))
+  }
+  return { ...createOptionsOf(options), objectSize, stripe, features }
+}
+
+/** Fills an image that was just created, and returns its final state. Removes the image if that fails. */
+export async function populate(
+  rados: Rados,
+  location: ImageLocation,
+  { signal, timeout, metadata = [] }: OpOptions & { readonly metadata?: Iterable<readonly [string, Uint8Array]> },
+  fill: (image: OwnedImage) => Promise<void>
+): Promise<ImageCtx> {
+  // Without the signal, so that an abort leaves no image.
+  const image = await openImageCtx(rados, location, { timeout })
+  try {
+    for (const entry of metadata) {
+      const op = image.pool.writeOp(headerOid(location.id))
+      await cls.addUpdates(op, cls.setMetadata(new Map([entry]))).run({ signal, timeout })
+    }
+    await withOwner(image, { signal, timeout }, fill)
+  } catch (error) {
+    await removeIncomplete(image, { timeout }).catch(() => undefined)
+    throw error
+  }
+  return refreshImageCtx(image, { timeout })
+}
+
+async function removeIncomplete(given: ImageCtx, options: OpOptions): Promise<void> {
+  const image = await refreshImageCtx(given, options)
+  const { rados, pool, name, header } = image
+  for (const { id, protected: isProtected } of header.snapshots)
+    if (isProtected) await unprotectSnapshot(image, id, options)
+  if (header.snapshots.length > 0) await purgeSnapshots(image, options)
+  await removeImageById({ rados, pool, id: header.id, name }, options)
+}
+
+/** Creates an image from an export of format 1 or 2. */
+export const importImage = (rados: Rados, spec: ParsedImage, input: Input, options: ImportOptions): Promise<ImageCtx> =>
+  (options.format === 2 ? importFormat2 : importContent)(rados, spec, input, options)
+
+async function importContent(rados: Rados, spec: ParsedImage, input: Input, options: CopyOptions): Promise<ImageCtx> {
+  const { size } = input
+  const { progress } = options
+  const location = await createImage(rados, spec, size ?? 0, createOptionsOf(options))
+  return populate(rados, location, options, async image => {
+    let capacity = 0
+    const fromStream = async (into: Buffer): Promise<number> => {
+      const filled = await input.readUpTo(into)
+      if (input.position > capacity) await resizeTo(image, (capacity = Math.max(4 * capacity, input.position)), options)
+      return filled
+    }
+    const fromFile = async (into: Buffer): Promise<number> => {
+      await input.readInto(into)
+      progress?.(input.position / size!)
+      return into.length
+    }
+    const end = await withSparseWriter(image, { ...options, isEmpty: true }, writer =>
+      writer.write({ offset: 0, length: size ?? Infinity }, size === undefined ? fromStream : fromFile)
+    )
+    await resizeTo(image, end, options)
+    progress?.(1)
+  })
+}
+
+async function importFormat2(rados: Rados, spec: ParsedImage, input: Input, options: CopyOptions): Promise<ImageCtx> {
+  const { signal, timeout, progress } = options
+  const op = { signal, timeout }
+  const { metadata, diffs, ...layout } = await readImageHeader(input)
+  let diff = await readDiff(input, 2)
+  const location = await createImage(rados, spec, diff.size, inheritLayout(layout, options))
+  return populate(rados, location, { ...op, metadata }, async image => {
+    for (let i = 0; i < diffs; i++) {
+      if (i > 0) diff = await readDiff(input, 2)
+      checkSnapshots(image.owner.lease.image, diff)
+      const share = (done: number): void => progress?.(input.size === undefined ? (i + done) / diffs : done)
+      await applyRecords(image, diff, { ...options, progress: share })
+      if (diff.to === undefined) continue
+      await createSnapshot(image, diff.to, { ...op, quiesce: 'skip' })
+      if (diff.isProtected) await protectSnapshot(image, diff.to, op)
+    }
+    await checkEnd(input)
+    progress?.(1)
+  })
+}

@@ -1,0 +1,158 @@
+/*
+  Sources of an import: a file or a stream
+*/
+import { open } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
+import { Errno } from '@cephwire/codec'
+import { RadosError } from '@cephwire/rados'
+import { invalidArgument } from './spec.js'
+import { waitFor } from './wait.js'
+import type { FileHandle } from 'node:fs/promises'
+
+/**
+ * Source of an import: the path or `file:` URL of a file, or an async iterable of chunks, such as a Readable or a web
+ * ReadableStream. A chunk is no longer used once the next one is requested.
+ */
+export type Source = string | URL | AsyncIterable<Uint8Array>
+
+/** Size of the buffer for short reads from a file. Longer reads go directly to their destination. */
+const FILE_BUFFER_BYTES = 256 * 1024
+
+const NO_OBJECT = { pool: '', oid: '' }
+
+/** Creates the error for a stream that is truncated, damaged or unsuitable. */
+export const streamError = (errno: keyof typeof Errno, what: string): RadosError =>
+  new RadosError(Errno[errno], NO_OBJECT, what)
+
+export const isPath = (source: Source): source is string | URL => typeof source === 'string' || source instanceof URL
+
+/**
+ * Validates the source of an import.
+ * @throws TypeError, also for a URL with another scheme
+ */
+export function checkSource(source: Source, method: string): void {
+  if (source instanceof URL) fileURLToPath(source)
+  else if (typeof source !== 'string' && !(Symbol.asyncIterator in Object(source))) {
+    throw invalidArgument(method, 'expected a path or a readable stream. For a Buffer, use Readable.from()')
+  }
+}
+
+/** Opens a source for the duration of `work`. A stream is destroyed afterwards. */
+export async function withInput<T>(
+  source: Source,
+  signal: AbortSignal | undefined,
+  work: (input: Input) => Promise<T>
+): Promise<T> {
+  if (isPath(source)) return withFile(await open(source), signal, work)
+  const chunks = source[Symbol.asyncIterator]()
+  // A Readable has no listener for its errors until its first chunk is requested.
+  let first: Promise<IteratorResult<Uint8Array>> | undefined = chunks.next()
+  first.catch(() => undefined)
+  const next = async (): Promise<Uint8Array | undefined> => {
+    const requested = first ?? chunks.next()
+    first = undefined
+    const result = await requested
+    if (result.done === true) return undefined
+    if (result.value instanceof Uint8Array) return result.value
+    throw Object.assign(new TypeError('The source must yield Buffers or Uint8Arrays'), { code: 'ERR_INVALID_ARG_TYPE' })
+  }
+  try {
+    return await work(new Input(next, undefined, signal))
+  } finally {
+    // Not awaited: return() waits for a pending next(), which a stalled source never settles.
+    chunks.return?.().catch(() => undefined)
+    ;(source as { destroy?: () => void }).destroy?.()
+  }
+}
+
+async function withFile<T>(
+  file: FileHandle,
+  signal: AbortSignal | undefined,
+  work: (input: Input) => Promise<T>
+): Promise<T> {
+  try {
+    const stats = await file.stat()
+    // Reading a directory fails with EISDIR, before anything is created.
+    if (stats.isDirectory()) await file.read()
+    const buffer = Buffer.allocUnsafeSlow(FILE_BUFFER_BYTES)
+    const next = async (rest: Uint8Array): Promise<Uint8Array | undefined> => {
+      const into = rest.length >= buffer.length ? rest : buffer
+      const { bytesRead } = await file.read(into, 0, into.length, null)
+      return bytesRead === 0 ? undefined : into.subarray(0, bytesRead)
+    }
+    // Files in /proc report a size of 0.
+    return await work(new Input(next, stats.isFile() && stats.size > 0 ? stats.size : undefined, signal))
+  } finally {
+    // close() waits for a pending read, which a stalled FIFO never completes.
+    const closed = file.close()
+    if (signal?.aborted === true) closed.catch(() => undefined)
+    else await closed
+  }
+}
+
+/** Sequential reader of a source. It holds one chunk at a time. */
+export class Input {
+  /** Size of a regular file in bytes; undefined for streams, pipes and devices. */
+  readonly size: number | undefined
+  /** Returns the next chunk, which may have been read directly into `rest`; undefined at the end. */
+  readonly #next: (rest: Uint8Array) => Promise<Uint8Array | undefined>
+  readonly #signal: AbortSignal | undefined
+  #chunk: Uint8Array | undefined = new Uint8Array(0)
+  #position = 0
+
+  constructor(
+    next: (rest: Uint8Array) => Promise<Uint8Array | undefined>,
+    size: number | undefined,
+    signal: AbortSignal | undefined
+  ) {
+    this.#next = next
+    this.size = size
+    this.#signal = signal
+  }
+
+  /** Number of bytes consumed. */
+  get position(): number {
+    return this.#position
+  }
+
+  /** Fills a buffer, and returns the number of bytes read. The buffer is filled partly only at the end of the source. */
+  async readUpTo(into: Uint8Array): Promise<number> {
+    this.#signal?.throwIfAborted()
+    let filled = 0
+    while (filled < into.length && this.#chunk !== undefined) {
+      if (this.#chunk.length === 0) {
+        this.#chunk = await waitFor(this.#next(into.subarray(filled)), { signal: this.#signal }, NO_OBJECT)
+        continue
+      }
+      const part = this.#chunk.subarray(0, into.length - filled)
+      const isInPlace = part.buffer === into.buffer && part.byteOffset === into.byteOffset + filled
+      if (!isInPlace) into.set(part, filled)
+      filled += part.length
+      this.#chunk = this.#chunk.subarray(part.length)
+    }
+    this.#position += filled
+    return filled
+  }
+
+  /**
+   * Fills a buffer completely.
+   * @throws RadosError with EBADMSG if the source ends first
+   */
+  async readInto(into: Uint8Array): Promise<void> {
+    if ((await this.readUpTo(into)) === into.length) return
+    throw streamError('EBADMSG', `The stream is truncated: it ends after ${this.#position} bytes`)
+  }
+
+  /** Returns the next `length` bytes in a new buffer. The caller limits the length. */
+  async read(length: number): Promise<Buffer> {
+    const bytes = Buffer.allocUnsafe(length)
+    await this.readInto(bytes)
+    return bytes
+  }
+
+  /** Discards the next `length` bytes. */
+  async skip(length: number): Promise<void> {
+    const scratch = Buffer.allocUnsafe(Math.min(length, FILE_BUFFER_BYTES))
+    for (let left = length; left > 0; left -= scratch.length) await this.readInto(scratch.subarray(0, left))
+  }
+}

@@ -1,0 +1,142 @@
+/*
+  Pipelined writes of an import or a copy, which leave holes for zeros
+*/
+import { DEFAULT_CONCURRENCY } from './bulk.js'
+import { endOf } from './extents.js'
+import { writeImage, zeroImage } from './image-writer.js'
+import { isZero } from './output.js'
+import { outOfRange } from './spec.js'
+import { settleAll } from './wait.js'
+import type { OpOptions } from '@cephwire/rados'
+import type { Extent } from '@cephwire/rados/layout'
+import type { BulkOptions } from './bulk.js'
+import type { OwnedImage } from './maintenance.js'
+
+/** Option of imports and copies. */
+export interface SparseOptions {
+  /** Size in bytes of the blocks that become holes if they are all zeros. Default: 4 KiB. */
+  readonly sparseSize?: number | undefined
+}
+
+const DEFAULT_SPARSE_BYTES = 4096
+/** Maximum size of one write buffer, in bytes. */
+export const MAX_CHUNK_BYTES = 4 * 1024 * 1024
+
+/** Throws a RangeError for a `sparseSize` of 0. */
+export function checkSparseSize({ sparseSize }: SparseOptions, method: string): void {
+  if (sparseSize === 0) throw outOfRange(method, 'option sparseSize: expected at least 1')
+}
+
+type WriterOptions = BulkOptions &
+  SparseOptions & {
+    /** Whether the ranges to write read as zeros already, so that zeros need no op. */
+    readonly isEmpty?: boolean
+  }
+
+/** Runs `work` with a writer, and waits for all its writes, also after a failure. */
+export async function withSparseWriter<T>(
+  image: OwnedImage,
+  options: WriterOptions,
+  work: (writer: SparseWriter) => Promise<T>
+): Promise<T> {
+  const writer = new SparseWriter(image, options)
+  let result: T
+  try {
+    result = await work(writer)
+  } catch (error) {
+    await writer.drain().catch(() => undefined)
+    throw error
+  }
+  await writer.drain()
+  return result
+}
+
+/**
+ * Writes ranges in chunks of at most one object. A chunk starts only when all chunks have completed but the last
+ * `concurrency`, which bounds the memory, and the gaps that an interrupted import leaves.
+ */
+export class SparseWriter {
+  readonly #image: OwnedImage
+  readonly #options: WriterOptions
+  readonly #opOptions: OpOptions
+  readonly #chunkBytes: number
+  readonly #spareBuffers: Buffer[] = []
+  /** Oldest first. */
+  readonly #inFlight: Promise<unknown>[] = []
+  /** End of the previous chunk. */
+  #end = 0
+
+  constructor(image: OwnedImage, options: WriterOptions) {
+    this.#image = image
+    this.#options = options
+    this.#opOptions = { signal: options.signal, timeout: options.timeout }
+    this.#chunkBytes = Math.min(MAX_CHUNK_BYTES, image.header.layout.objectSize)
+  }
+
+  /**
+   * Starts the writes of a range.
+   *
+   * @param fill fills the buffer with the bytes at an image offset, and returns their number. Fewer end the range
+   * @returns the offset after the last byte
+   */
+  async write(range: Extent, fill: (into: Buffer, offset: number) => Promise<number> | number): Promise<number> {
+    let { offset } = range
+    for (let isFull = true; isFull && offset < endOf(range);) {
+      const length = Math.min(endOf(range) - offset, this.#chunkBytes - (offset % this.#chunkBytes))
+      await this.#admit({ offset, length })
+      const buffer = this.#spareBuffers.pop() ?? Buffer.allocUnsafeSlow(this.#chunkBytes)
+      const filled = await fill(buffer.subarray(0, length), offset)
+      const writes = this.#writeRuns(offset, buffer.subarray(0, filled))
+      if (writes.length === 0) this.#spareBuffers.push(buffer)
+      else this.#add(settleAll(writes).then(() => this.#spareBuffers.push(buffer)))
+      offset += filled
+      isFull = filled === length
+    }
+    return offset
+  }
+
+  /** Starts to zero a range. */
+  async zero(range: Extent): Promise<void> {
+    if (this.#options.isEmpty === true) return
+    await this.#admit(range)
+    this.#add(zeroImage(this.#image, range, this.#opOptions))
+  }
+
+  /** Waits for all writes, and throws the first error. */
+  drain(): Promise<void> {
+    return settleAll(this.#inFlight.splice(0))
+  }
+
+  async #admit(range: Extent): Promise<void> {
+    const { signal, concurrency = DEFAULT_CONCURRENCY } = this.#options
+    signal?.throwIfAborted()
+    // A range that may overlap an earlier one must land after it.
+    if (range.offset < this.#end) await this.drain()
+    else if (this.#inFlight.length >= concurrency) await this.#inFlight.shift()
+    this.#end = endOf(range)
+  }
+
+  #add(write: Promise<unknown>): void {
+    // The error is thrown when the write is the oldest.
+    write.catch(() => undefined)
+    this.#inFlight.push(write)
+  }
+
+  /** Starts an op for each run of data blocks, and for each run of zero blocks that needs one. */
+  #writeRuns(offset: number, data: Buffer): readonly Promise<void>[] {
+    const { sparseSize = DEFAULT_SPARSE_BYTES, isEmpty = false } = this.#options
+    const blockEnd = (at: number): number => Math.min(data.length, at + sparseSize - ((offset + at) % sparseSize))
+    const isZeroAt = (at: number): boolean => data[at] === 0 && isZero(data.subarray(at, blockEnd(at)))
+    const isAllZero = isZero(data)
+    const writes: Promise<void>[] = []
+    for (let start = 0, end; start < data.length; start = end) {
+      const isHole = isAllZero || isZeroAt(start)
+      end = isAllZero ? data.length : blockEnd(start)
+      while (end < data.length && isZeroAt(end) === isHole) end = blockEnd(end)
+      if (!isHole) writes.push(writeImage(this.#image, offset + start, data.subarray(start, end), this.#opOptions))
+      else if (!isEmpty)
+        writes.push(zeroImage(this.#image, { offset: offset + start, length: end - start }, this.#opOptions))
+    }
+    return writes
+  }
+}
