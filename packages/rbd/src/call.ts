@@ -7,7 +7,7 @@ import { createTracer } from '@cephwire/internal'
 import { withSubject } from './errors.js'
 import { formatSpec } from './spec.js'
 import type { Rados } from '@cephwire/rados'
-import type { ParsedImage } from './spec.js'
+import type { ParsedImage, ParsedPool } from './spec.js'
 
 /** Context of the events on the tracing channel `ceph:rbd:op`. */
 export interface RbdOpTrace {
@@ -37,6 +37,11 @@ export function contextOf(client: Rados, operation: string, image: ParsedImage):
   const { poolLabel: pool, namespace, name, snapshot } = image
   return { client, operation, pool, namespace, image: formatSpec(pool, namespace, name, snapshot) }
 }
+
+/** Returns a function that creates the trace context of a call on a pool or namespace. */
+export const poolContextOf =
+  (client: Rados, operation: string, { poolLabel, namespace }: Omit<ParsedPool, 'pool'>) =>
+  (): RbdOpTrace => ({ client, operation, pool: poolLabel, namespace })
 
 const subjectOf = ({ pool, namespace, image }: RbdOpTrace): string =>
   image ?? `pool ${pool}${namespace === '' ? '' : `, namespace ${namespace}`}`

@@ -1,38 +1,131 @@
 /*
-  Clones of format 2                         src/librbd/image/CloneRequest.cc
+  Creation of clones                         src/librbd/image/CloneRequest.cc, AttachChildRequest.cc
 */
+import * as lifecycle from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
-import { createImage } from './create.js'
+import { checkCreateOptions, createImage, createKinds } from './create.js'
 import { imageError, withSubject } from './errors.js'
 import { headerOid, readHeader, checkWritable } from './header.js'
-import { formatSpec } from './spec.js'
-import type { CreateOptions } from './create.js'
+import { checkReadable } from './image-ctx.js'
+import { CHILDREN_OID, latestOsdmap } from './linked-images.js'
+import { CLONE_CHILD } from './remove.js'
+import { formatSpec, outOfRange } from './spec.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+import type { CreateOptions, Origin, Undo } from './create.js'
+import type { NamedImage } from './directory.js'
 import type { ImageLocation, ImageCtx } from './image-ctx.js'
+import type { ParentSnapshot } from './linked-images.js'
+import type { Settings } from './settings.js'
 import type { ParsedImage } from './spec.js'
 
+/** Options of `Image#clone()`. */
+export interface CloneOptions extends CreateOptions {
+  /**
+   * Clone format. Format 1 needs a protected snapshot in the same namespace. Format 2 needs neither, but clients before
+   * Mimic can use neither the clone nor its parent. Default: `rbd_default_clone_format`, which normally means 2 if the
+   * cluster's `require_min_compat_client` is Mimic or later, and otherwise 1. A new cluster has Luminous.
+   */
+  readonly format?: 1 | 2 | undefined
+}
+
+const cloneKinds = { ...createKinds, format: 'number' } as const satisfies OptionKinds<CloneOptions>
+
+/** Number of the first release that supports format 2 clones. */
+const MIMIC = 13
+/** Key prefix of librbd's internal image metadata, which is not copied to clones. */
+export const INTERNAL_METADATA_PREFIX = '.rbd'
+
+/**
+ * Validates the options of `Image#clone()`.
+ * @throws TypeError; RangeError
+ */
+export function checkCloneOptions(options: CloneOptions, method: string): void {
+  checkCreateOptions(options, method, cloneKinds)
+  if (![1, 2].includes(options.format ?? 1)) throw outOfRange(method, 'option format: expected 1 or 2')
+}
+
 /** Creates a clone of a snapshot. Features, object size and striping default to the parent's. */
-export async function cloneImage(
-  { rados, pool, header: { id }, view: { id: snapshot } }: ImageCtx,
-  child: ParsedImage,
-  options: CreateOptions
-): Promise<ImageLocation> {
+export async function cloneImage(image: ImageCtx, child: ParsedImage, given: CloneOptions): Promise<ImageLocation> {
+  const {
+    rados,
+    pool,
+    header: { id },
+    view: { id: snapshot }
+  } = image
+  const options = { signal: given.signal, timeout: given.timeout }
   const oid = headerOid(id)
   if (snapshot === cls.HEAD) {
     throw imageError('EINVAL', pool, oid, 'Only a snapshot can be cloned: use image.at(snapshot).clone()')
   }
-  const parent = await readHeader(pool, id, { signal: options.signal, timeout: options.timeout })
-  checkWritable(pool, parent)
-  const found = parent.snapshots.find(({ id, kind }) => id === snapshot && kind === cls.SnapshotKind.User)
+  const header = await readHeader(pool, id, options)
+  checkReadable({ ...image, header })
+  checkWritable(pool, header)
+  const found = header.snapshots.find(({ id, kind }) => id === snapshot && kind !== cls.SnapshotKind.Trash)
   if (found === undefined) throw imageError('ENOENT', pool, oid, 'No such snapshot')
-  const { stripeUnit: unit, stripeCount: count } = parent.layout
-  const { objectSize = parent.layout.objectSize, stripe = { unit, count }, features = [...parent.features] } = options
-  if (!parent.features.has('layering') || !features.includes('layering')) {
+  const { stripeUnit: unit, stripeCount: count } = header.layout
+  const { objectSize = header.layout.objectSize, stripe = { unit, count }, features = [...header.features] } = given
+  if (!header.features.has('layering') || !features.includes('layering')) {
     throw imageError('ENOSYS', pool, oid, 'A clone and its parent need the feature layering')
   }
-  const origin = { pool, namespace: pool.namespace, id, snapshot }
+
+  const parent = { rados, pool, id, snapshot }
+  let { format } = given
+  const origin: Origin = {
+    async check(childPool, settings) {
+      format ??= await defaultFormat(rados, childPool, settings, options)
+      if (format === 2) return
+      if (childPool.namespace !== pool.namespace) {
+        throw imageError('EXDEV', pool, oid, 'A clone in another namespace needs clone format 2')
+      }
+      if (!found.protected) throw unprotectedError(parent)
+    },
+    async attach(clone, undo) {
+      const spec = { pool: pool.id, namespace: pool.namespace, image: id, snapshot }
+      const op = cls.addUpdates(
+        clone.pool.writeOp(headerOid(clone.id)),
+        cls.attachParent({ parent: spec, overlap: BigInt(found.size), reattach: false }),
+        ...(format === 2 ? [cls.setOperations({ features: CLONE_CHILD, mask: CLONE_CHILD })] : [])
+      )
+      // The clone names its parent first, since the record of a clone that does not counts as stale.
+      await op.run(options)
+      await (format === 2 ? recordFormat2 : recordFormat1)(parent, clone, undo, options)
+      for await (const [key, value] of cls.pages(pool, oid, cls.listMetadata, ([key]) => key, options)) {
+        if (key.startsWith(INTERNAL_METADATA_PREFIX)) continue
+        await lifecycle.call(clone.pool, headerOid(clone.id), cls.setMetadata(new Map([[key, value]])), options)
+      }
+    }
+  }
   try {
-    return await createImage(rados, child, found.size, { ...options, objectSize, stripe, features }, origin)
+    return await createImage(rados, child, found.size, { ...given, objectSize, stripe, features }, origin)
   } catch (error) {
     throw withSubject(error, formatSpec(child.poolLabel, child.namespace, child.name))
   }
+}
+
+async function defaultFormat(rados: Rados, pool: Pool, settings: Settings, options: OpOptions): Promise<1 | 2> {
+  const format = settings.get('rbd_default_clone_format')
+  if (format !== 'auto') return format === '1' ? 1 : 2
+  // librbd also looks at the features in use, but the monitors allow none that are newer than this release.
+  return (await latestOsdmap(rados, pool, options)).requireMinCompatClient < MIMIC ? 1 : 2
+}
+
+const unprotectedError = ({ pool, id }: ParentSnapshot): Error =>
+  imageError('EINVAL', pool, headerOid(id), 'The parent snapshot must be protected, unless the clone format is 2')
+
+async function recordFormat2(parent: ParentSnapshot, clone: NamedImage, undo: Undo, options: OpOptions): Promise<void> {
+  const { pool, id, snapshot } = parent
+  const record = { snapshot, child: { pool: clone.pool.id, image: clone.id, namespace: clone.pool.namespace } }
+  undo.push(() => lifecycle.call(pool, headerOid(id), cls.detachChild(record), {}))
+  await lifecycle.call(pool, headerOid(id), cls.attachChild(record), options)
+}
+
+async function recordFormat1(parent: ParentSnapshot, clone: NamedImage, undo: Undo, options: OpOptions): Promise<void> {
+  const { pool, id, snapshot } = parent
+  const record = { pool: pool.id, image: id, snapshot, child: clone.id }
+  undo.push(() => lifecycle.call(clone.pool, CHILDREN_OID, lifecycle.removeFormat1Child(record), {}))
+  await lifecycle.call(clone.pool, CHILDREN_OID, lifecycle.addFormat1Child(record), options)
+  // An unprotect that began before the record was added may have missed it.
+  const [status] = await cls.read(pool, headerOid(id), [cls.getProtection(snapshot)], options)
+  if (status !== lifecycle.Protection.Protected) throw unprotectedError(parent)
 }

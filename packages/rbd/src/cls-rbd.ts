@@ -64,7 +64,7 @@ const snapshotInfo = versioned(HEADER, {
 })
 
 /** Entry of an image in the RBD trash: `cls::rbd::TrashImageSpec`. */
-const trashedImage = versioned(
+export const trashedImage = versioned(
   { v: 2, compat: 1 },
   { source: u8, name: byteString, deleted: utimeCodec, until: utimeCodec, state: u8 }
 )

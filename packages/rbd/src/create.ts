@@ -1,155 +1,163 @@
 /*
   Creation of images and clones              src/librbd/image/CreateRequest.cc, CloneRequest.cc
 */
-import { randomBytes } from 'node:crypto'
-import { encode } from '@cephwire/codec'
-import { string } from '@cephwire/codec/struct'
 import { checkOptions } from '@cephwire/internal'
-import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
+import { DirectoryState } from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
+import { createIdObject, DIRECTORY_OID, generateId, hasFormat1, openDirectory, removeIdObject } from './directory.js'
 import { imageError, isMissing } from './errors.js'
 import { bitsOf, WRITABLE_FEATURES, FEATURES, headerOid, opKinds } from './header.js'
 import { objectMapOid } from './object-map.js'
+import { validatePool } from './pools.js'
+import { readSettings } from './settings.js'
 import { invalidArgument, outOfRange, parsePoolRef } from './spec.js'
-import type { OptionKinds } from '@cephwire/internal'
+import type { OptionKind, OptionKinds } from '@cephwire/internal'
 import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
+import type { Layout } from '@cephwire/rados/layout'
+import type { NamedImage } from './directory.js'
 import type { Feature } from './header.js'
 import type { ImageLocation } from './image-ctx.js'
+import type { Settings } from './settings.js'
 import type { ParsedImage } from './spec.js'
 
-/** Options of `Rbd#create()` and `Image#clone()`. */
+/**
+ * Options of `Rbd#create()` and `Image#clone()`. As in librbd, the defaults are Ceph's options `rbd_default_*`: from the
+ * pool's metadata, the client's `config`, CEPH_ARGS, ceph.conf or the monitors, in this order.
+ */
 export interface CreateOptions extends OpOptions {
-  /** Object size in bytes, a power of two from 4 KiB to 32 MiB. Default: 4 MiB. */
+  /** Object size in bytes, a power of two from 4 KiB to 32 MiB. Default: by `rbd_default_order`, normally 4 MiB. */
   readonly objectSize?: number | undefined
-  /** Stripe unit in bytes, which must divide the object size, and stripe count. Default: the object size, and 1. */
+  /**
+   * Stripe unit in bytes, which must divide the object size, and stripe count. Default: `rbd_default_stripe_unit` and
+   * `rbd_default_stripe_count`, normally the object size and 1.
+   */
   readonly stripe?: { readonly unit: number; readonly count: number } | undefined
-  /** Separate pool for the data objects, which use the image's namespace. Default: the image's pool. */
+  /**
+   * Pool for the data objects, which use the image's namespace. Default: `rbd_default_data_pool`, normally the image's
+   * pool.
+   */
   readonly dataPool?: PoolRef | undefined
   /**
-   * Image features. Default: layering, exclusive-lock, object-map and deep-flatten. As with `rbd`, object-map implies
-   * fast-diff, and the options `stripe` and `dataPool` imply striping and data-pool.
+   * Image features. Default: `rbd_default_features`, normally layering, exclusive-lock, object-map and deep-flatten. As
+   * with `rbd`, object-map implies fast-diff, and the options `stripe` and `dataPool` imply striping and data-pool.
    */
   readonly features?: readonly Feature[] | undefined
+  /**
+   * Whether to leave out the features that allow only one writer at a time: exclusive-lock and those that need it.
+   * Default: false.
+   */
+  readonly shared?: boolean | undefined
 }
 
-const createKinds = {
+export const createKinds = {
   ...opKinds,
   objectSize: 'size',
   stripe: { unit: 'size', count: 'size' },
   dataPool: 'any',
-  features: 'object'
+  features: 'object',
+  shared: 'boolean'
 } as const satisfies OptionKinds<CreateOptions>
 
+/** Features that a caller can select. The other features are implied by these and by the layout. */
+const SELECTABLE_FEATURES = ['layering', 'exclusive-lock', 'object-map', 'deep-flatten'] as const
+/** Features that allow only one writer at a time: RBD_FEATURES_SINGLE_CLIENT. */
+const SINGLE_CLIENT_FEATURES: readonly Feature[] = ['exclusive-lock', 'object-map', 'fast-diff', 'journaling']
+/** Smallest stripe unit in bytes that librbd accepts. */
+const MIN_STRIPE_UNIT_BYTES = 512
+
+const isValidOrder = (order: number): boolean => Number.isInteger(order) && order >= 12 && order <= 25
+
 /**
- * Validates the options of `Rbd#create()` and `Image#clone()`.
+ * Validates options that include `CreateOptions`.
  * @throws TypeError; RangeError
  */
-export function checkCreateOptions(options: CreateOptions, method: string): void {
-  checkOptions(options, createKinds, method)
-  const { objectSize = DEFAULT_OBJECT_SIZE_BYTES, features = DEFAULT_FEATURES } = options
-  const order = Math.log2(objectSize)
-  if (!Number.isInteger(order) || order < 12 || order > 25) {
+export function checkCreateOptions(
+  options: CreateOptions,
+  method: string,
+  kinds: Readonly<Record<string, OptionKind>> = createKinds
+): void {
+  checkOptions(options, kinds, method)
+  const { objectSize, features = [], shared = false } = options
+  if (objectSize !== undefined && !isValidOrder(Math.log2(objectSize))) {
     throw outOfRange(method, `option objectSize: expected a power of two from 4 KiB to 32 MiB, not ${objectSize}`)
   }
   if (!Array.isArray(options.features ?? [])) throw invalidArgument(method, 'option features: expected an array')
   for (const feature of features) {
     if (!FEATURES.includes(feature)) throw invalidArgument(method, `option features: unknown feature ${feature}`)
   }
-  if (features.includes('object-map') && !features.includes('exclusive-lock')) {
+  if (!shared && features.includes('object-map') && !features.includes('exclusive-lock')) {
     throw invalidArgument(method, 'option features: object-map needs exclusive-lock')
   }
 }
 
-/** The parent snapshot from which a clone is created. */
-interface Origin {
-  /** Pool of the parent image, set to the parent's namespace. */
-  readonly pool: Pool
-  readonly namespace: string
-  readonly id: string
-  readonly snapshot: bigint
+/** Steps that undo a creation, oldest first. Each affects only the new image, whether or not its op was executed. */
+export type Undo = (() => Promise<unknown>)[]
+
+/** Additional steps of a creation, which make the new image a clone. */
+export interface Origin {
+  /** Checks the request against the destination pool and its settings, before anything is created. */
+  check(pool: Pool, settings: Settings): Promise<void>
+  attach(image: NamedImage, undo: Undo): Promise<void>
 }
 
-/**
- * Features that a caller can select, all enabled by default. The other features are implied by these and by the layout.
- */
-const DEFAULT_FEATURES = ['layering', 'exclusive-lock', 'object-map', 'deep-flatten'] as const
-/** State of a namespace's image directory in which images can be created: DIRECTORY_STATE_READY. */
-const READY = 0
-/** Key prefix of librbd's internal image metadata, which is not copied to clones. */
-const INTERNAL_METADATA_PREFIX = '.rbd'
-const DEFAULT_OBJECT_SIZE_BYTES = 2 ** 22
-/** Operation feature bit of a format 2 clone: RBD_OPERATION_FEATURE_CLONE_CHILD. */
-const CLONE_CHILD = 2n
-
-const divides = (unit: number, of: number): boolean => Number.isInteger(unit) && unit > 0 && of % unit === 0
-
-/**
- * Creates the directory entry, ID object, header and object map of an image. Rolls back on failure.
- *
- * @param origin the parent snapshot of a clone
- */
+/** Creates the directory entry, ID object, header and object map of an image. Rolls back on failure. */
 export async function createImage(
   rados: Rados,
-  { pool: requested, namespace, name }: ParsedImage,
+  ref: ParsedImage,
   size: number,
-  { objectSize = DEFAULT_OBJECT_SIZE_BYTES, stripe, dataPool, features = DEFAULT_FEATURES, ...options }: CreateOptions,
+  given: CreateOptions,
   origin?: Origin
 ): Promise<ImageLocation> {
+  const { namespace, name } = ref
+  const options = { signal: given.signal, timeout: given.timeout }
   const method = origin === undefined ? 'rbd.create' : 'image.clone'
-  const dataRef = dataPool === undefined ? undefined : parsePoolRef(rados, dataPool, namespace, method)
-  const { unit, count } = stripe ?? { unit: objectSize, count: 1 }
-  if (!divides(unit, objectSize) || !(count >= 1)) {
-    throw outOfRange(
-      method,
-      `option stripe: ${count} stripes of ${unit} bytes do not fit objects of ${objectSize} bytes`
-    )
+  const dataRef = given.dataPool === undefined ? undefined : parsePoolRef(rados, given.dataPool, namespace, method).pool
+  const pool = await openDirectory(rados, ref, options)
+  const settings = await readSettings({ rados, pool }, options)
+  await origin?.check(pool, settings)
+  if (settings.number('rbd_default_format') !== 2) {
+    throw imageError('ENOTSUP', pool, name, 'rbd_default_format asks for the deprecated image format 1')
   }
-  const pool = (await rados.openPool(requested, options)).with({ namespace })
-  const invalid = (what: string): Error => imageError('EINVAL', pool, name, what)
-  const order = Math.log2(objectSize)
-  const all = featuresOf(pool, name, features)
-  if (unit !== objectSize || count !== 1) all.add('striping')
-  const store = dataRef === undefined ? pool : await rados.openPool(dataRef.pool, options)
-  if (store.alignment > 1) throw invalid(`Pool ${store.name} is erasure-coded, and needs allow_ec_overwrites`)
-  if ((await store.listSnapshots(options)).length > 0)
-    throw invalid(`Pool ${store.name} has pool snapshots, which rule out image snapshots`)
+  const layout = layoutOf(pool, given, settings, method)
+  const features = featuresOf(pool, given, settings)
+  const { objectSize, stripeUnit, stripeCount } = layout
+  if (stripeUnit !== objectSize || stripeCount !== 1) features.add('striping')
+  const dataPool = dataRef ?? settings.get('rbd_default_data_pool')
+  const store = dataPool === '' ? pool : await rados.openPool(dataPool, options)
+  if (settings.isEnabled('rbd_validate_pool')) await validatePool(rados, store, options)
   const data = store.id === pool.id ? undefined : store.id
-  if (data !== undefined) all.add('data-pool')
+  if (data !== undefined) features.add('data-pool')
   if (await hasFormat1(pool, name, options)) throw imageError('EEXIST', pool, name, 'The image already exists')
 
-  const id = `${rados.mon.globalId.toString(16)}${randomBytes(4).toString('hex')}`.slice(-14)
+  const id = generateId(rados)
+  const image = { rados, pool, id, name }
   const header = headerOid(id)
   const prefix = data === undefined ? `rbd_data.${id}` : `rbd_data.${pool.id}.${id}`
   const run = (oid: string, ...updates: readonly cls.Update[]): Promise<unknown> =>
     cls.addUpdates(pool.writeOp(oid), ...updates).run(options)
-  // Each rollback step affects only this image, whether or not its op was executed. The caller's signal does not abort
-  // it.
-  const undo: (() => Promise<unknown>)[] = []
+  // The caller's signal does not abort these steps.
+  const undo: Undo = []
   try {
-    undo.push(() => cls.addUpdates(pool.writeOp('rbd_directory'), cls.removeImage({ name, id })).run())
-    const checks = namespace === '' ? [] : [cls.assertDirectory(READY)]
-    await run('rbd_directory', ...checks, cls.addImage({ name, id })).catch((error: unknown) => {
+    undo.push(() => cls.addUpdates(pool.writeOp(DIRECTORY_OID), cls.removeImage({ name, id })).run())
+    const checks = namespace === '' ? [] : [cls.assertDirectory(DirectoryState.Ready)]
+    await run(DIRECTORY_OID, ...checks, cls.addImage({ name, id })).catch((error: unknown) => {
       throw isMissing(error) ? imageError('ENOENT', pool, name, `No such namespace: ${namespace}`) : error
     })
-    undo.push(() => pool.writeOp(`rbd_id.${name}`).compareExtent(encode(string, id)).remove().run())
-    await cls.addUpdates(pool.writeOp(`rbd_id.${name}`).create({ exclusive: true }), cls.setId(id)).run(options)
+    undo.push(() => removeIdObject(image, {}))
+    await createIdObject(image, options)
     undo.push(() => pool.remove(header))
-    const init = { size: BigInt(size), order, features: bitsOf(all), prefix, dataPool: data ?? -1n }
+    const order = Math.log2(objectSize)
+    const init = { size: BigInt(size), order, features: bitsOf(features), prefix, dataPool: data ?? -1n }
     await cls.addUpdates(pool.writeOp(header).create({ exclusive: true }), cls.create(init)).run(options)
-    if (all.has('striping')) await run(header, cls.setStripe({ unit: BigInt(unit), count: BigInt(count) }))
-    if (all.has('object-map')) {
+    if (features.has('striping'))
+      await run(header, cls.setStripe({ unit: BigInt(stripeUnit), count: BigInt(stripeCount) }))
+    if (features.has('object-map')) {
       undo.push(() => pool.remove(objectMapOid(id)))
-      const objects = BigInt(countObjects({ objectSize, stripeUnit: unit, stripeCount: count }, size))
-      await run(objectMapOid(id), cls.resizeMap({ objects, state: 0 }))
+      await run(objectMapOid(id), cls.resizeMap({ objects: BigInt(countObjects(layout, size)), state: 0 }))
     }
-    if (origin !== undefined) {
-      await attach(origin, { pool: pool.id, image: id, namespace }, header, size, run, undo)
-      const metadata = cls.pages(origin.pool, headerOid(origin.id), cls.listMetadata, ([key]) => key, options)
-      for await (const [key, value] of metadata) {
-        if (!key.startsWith(INTERNAL_METADATA_PREFIX)) await run(header, cls.setMetadata(new Map([[key, value]])))
-      }
-    }
+    await origin?.attach(image, undo)
     return { pool: pool.id, namespace, id, name }
   } catch (error) {
     for (const step of undo.reverse()) await step().catch(() => undefined)
@@ -158,40 +166,44 @@ export async function createImage(
   }
 }
 
-function featuresOf(pool: Pool, name: string, requested: readonly Feature[]): Set<Feature> {
-  for (const feature of requested) {
-    if (!WRITABLE_FEATURES.includes(feature))
-      throw imageError('ENOTSUP', pool, name, `The feature ${feature} needs librbd`)
+/**
+ * Returns the layout of a new image.
+ * @throws RangeError for an invalid option `stripe`; RadosError with EDOM or EINVAL for invalid defaults
+ */
+function layoutOf(pool: Pool, given: CreateOptions, settings: Settings, method: string): Layout {
+  const objectSize = given.objectSize ?? 2 ** settings.number('rbd_default_order')
+  if (!isValidOrder(Math.log2(objectSize))) {
+    throw imageError('EDOM', pool, DIRECTORY_OID, 'rbd_default_order must be from 12 to 25')
   }
-  const all = new Set<Feature>(DEFAULT_FEATURES.filter(feature => requested.includes(feature)))
-  return all.has('object-map') ? all.add('fast-diff') : all
-}
-
-/** Returns whether a format 1 image with this name exists. */
-export async function hasFormat1(pool: Pool, name: string, options: OpOptions): Promise<boolean> {
-  return (await ignoreErrno('ENOENT', pool.stat(`${name}.rbd`, options))) !== undefined
+  const { unit, count } = given.stripe ?? {
+    unit: settings.number('rbd_default_stripe_unit'),
+    count: settings.number('rbd_default_stripe_count')
+  }
+  if (given.stripe === undefined && unit === 0 && count === 0)
+    return { objectSize, stripeUnit: objectSize, stripeCount: 1 }
+  if (unit >= MIN_STRIPE_UNIT_BYTES && objectSize % unit === 0 && count >= 1) {
+    return { objectSize, stripeUnit: unit, stripeCount: count }
+  }
+  const why = `${count} stripes of ${unit} bytes do not fit objects of ${objectSize} bytes`
+  if (given.stripe !== undefined) throw outOfRange(method, `option stripe: ${why}`)
+  throw imageError('EINVAL', pool, DIRECTORY_OID, `rbd_default_stripe_count and rbd_default_stripe_unit: ${why}`)
 }
 
 /**
- * Links a clone and its parent. The parent records the child first, so that the snapshot cannot be removed while it is
- * needed.
+ * Returns the features of a new image, apart from those that its layout implies.
+ * @throws RadosError with ENOTSUP for a feature that needs librbd; with EINVAL for invalid defaults
  */
-async function attach(
-  { pool, id: parent, namespace, snapshot }: Origin,
-  child: { readonly pool: bigint; readonly image: string; readonly namespace: string },
-  header: string,
-  size: number,
-  run: (oid: string, ...updates: readonly cls.Update[]) => Promise<unknown>,
-  undo: (() => Promise<unknown>)[]
-): Promise<void> {
-  const updateParent = (update: cls.Update): Promise<unknown> =>
-    cls.addUpdates(pool.writeOp(headerOid(parent)), update).run()
-  undo.push(() => updateParent(cls.detachChild({ snapshot, child })))
-  await updateParent(cls.attachChild({ snapshot, child }))
-  const spec = { pool: pool.id, namespace, image: parent, snapshot }
-  await run(
-    header,
-    cls.attachParent({ parent: spec, overlap: BigInt(size), reattach: false }),
-    cls.setOperations({ features: CLONE_CHILD, mask: CLONE_CHILD })
-  )
+function featuresOf(pool: Pool, { features, shared = false }: CreateOptions, settings: Settings): Set<Feature> {
+  const all = features ?? FEATURES.filter((_, bit) => ((settings.number('rbd_default_features') >> bit) & 1) === 1)
+  const requested = all.filter(feature => !shared || !SINGLE_CLIENT_FEATURES.includes(feature))
+  const origin = features === undefined ? ' of rbd_default_features' : ''
+  const unsupported = requested.find(feature => !WRITABLE_FEATURES.includes(feature))
+  if (unsupported !== undefined) {
+    throw imageError('ENOTSUP', pool, DIRECTORY_OID, `The feature ${unsupported}${origin} needs librbd`)
+  }
+  if (requested.includes('object-map') && !requested.includes('exclusive-lock')) {
+    throw imageError('EINVAL', pool, DIRECTORY_OID, `The feature object-map${origin} needs exclusive-lock`)
+  }
+  const selected = new Set<Feature>(SELECTABLE_FEATURES.filter(feature => requested.includes(feature)))
+  return selected.has('object-map') ? selected.add('fast-diff') : selected
 }

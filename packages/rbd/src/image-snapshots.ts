@@ -2,18 +2,44 @@
   Methods of Image: snapshots, parents and children
 */
 import { checkOptions } from '@cephwire/internal'
+import { bulkKinds, checkBulkOptions } from './bulk.js'
 import * as cls from './cls-rbd.js'
 import { opKinds } from './header.js'
 import { handleOf, toSnapshot } from './image-base.js'
 import { findSnapshot, openParent } from './image-ctx.js'
 import { ImageIo } from './image-io.js'
 import { childrenOf, linkedImage } from './linked-images.js'
+import { assertHead } from './maintenance.js'
 import { createSnapshot, protectSnapshot, snapshotKinds } from './operations.js'
-import { checkName, checkSnapshotRef } from './spec.js'
+import { removeSnapshot } from './remove.js'
+import * as snapshots from './snapshots.js'
+import { checkName, checkSnapshotRef, invalidArgument, outOfRange } from './spec.js'
+import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
+import type { BulkOptions } from './bulk.js'
 import type { ParentImage, Snapshot } from './image-types.js'
 import type { LinkedImage } from './linked-images.js'
+import type { OpenImage } from './maintenance.js'
 import type { CreateSnapshotOptions } from './operations.js'
+
+/** Options of `Image#removeSnapshot()`. `concurrency` and `progress` apply to the flattening of clones. */
+export interface RemoveSnapshotOptions extends BulkOptions {
+  /** Whether to flatten the clones of the snapshot and to unprotect it first. Default: false. */
+  readonly force?: boolean | undefined
+}
+
+/** Options of `Image#purgeSnapshots()`. */
+export type PurgeSnapshotsOptions = Omit<BulkOptions, 'concurrency'>
+
+/** Options of `Image#listChildren()`. */
+export interface ListChildrenOptions extends OpOptions {
+  /** Whether to include the clones of the clones, at any depth. Default: false. */
+  readonly descendants?: boolean | undefined
+}
+
+const removeKinds = { ...bulkKinds, force: 'boolean' } as const satisfies OptionKinds<RemoveSnapshotOptions>
+const purgeKinds = { ...opKinds, progress: 'function' } as const satisfies OptionKinds<PurgeSnapshotsOptions>
+const childrenKinds = { ...opKinds, descendants: 'boolean' } as const satisfies OptionKinds<ListChildrenOptions>
 
 /** Methods of an `Image`: snapshots, parents and children. */
 export abstract class ImageSnapshots extends ImageIo {
@@ -55,6 +81,72 @@ export abstract class ImageSnapshots extends ImageIo {
   }
 
   /**
+   * Removes the protection of a snapshot. Implements `rbd_snap_unprotect()`.
+   *
+   * @throws RadosError with ENOENT; with EINVAL if it is not protected; with EBUSY if it has format 1 clones; with EROFS
+   * if this handle is a snapshot
+   */
+  async unprotectSnapshot(snapshot: SnapshotRef, options: OpOptions = {}): Promise<void> {
+    checkSnapshotRef(snapshot, 'image.unprotectSnapshot')
+    checkOptions(options, opKinds, 'image.unprotectSnapshot')
+    await modifyHead(this, 'unprotectSnapshot', options, state => snapshots.unprotectSnapshot(state, snapshot, options))
+  }
+
+  /**
+   * Removes a user snapshot by name, or a snapshot of any namespace by ID. The OSDs free its space in the background. A
+   * snapshot with format 2 clones loses its name, and keeps its data until the last of them is flattened or removed.
+   * Implements `rbd_snap_remove2()` and `rbd_snap_remove_by_id()`.
+   *
+   * @throws RadosError with ENOENT; with EBUSY if it is protected; with EROFS if this handle is a snapshot; with ENOTSUP
+   * for an image that only librbd can modify
+   */
+  async removeSnapshot(snapshot: SnapshotRef, options: RemoveSnapshotOptions = {}): Promise<void> {
+    checkSnapshotRef(snapshot, 'image.removeSnapshot')
+    checkBulkOptions(options, removeKinds, 'image.removeSnapshot')
+    const remove = options.force === true ? snapshots.forceRemoveSnapshot : removeSnapshot
+    await modifyHead(this, 'removeSnapshot', options, state => remove(state, snapshot, options))
+  }
+
+  /**
+   * Removes all user snapshots that are not protected, as `rbd snap purge` does.
+   *
+   * @returns the protected snapshots, which are left
+   * @throws RadosError as `removeSnapshot()`
+   */
+  async purgeSnapshots(options: PurgeSnapshotsOptions = {}): Promise<readonly Snapshot[]> {
+    checkOptions(options, purgeKinds, 'image.purgeSnapshots')
+    const kept = await modifyHead(this, 'purgeSnapshots', options, state => snapshots.purgeSnapshots(state, options))
+    return kept.map(toSnapshot)
+  }
+
+  /**
+   * Renames a snapshot. Implements `rbd_snap_rename()`.
+   *
+   * @throws RadosError with ENOENT; with EEXIST; with EROFS if this handle is a snapshot
+   */
+  async renameSnapshot(snapshot: SnapshotRef, name: string, options: OpOptions = {}): Promise<void> {
+    checkSnapshotRef(snapshot, 'image.renameSnapshot')
+    checkName(name, 'image.renameSnapshot')
+    checkOptions(options, opKinds, 'image.renameSnapshot')
+    await modifyHead(this, 'renameSnapshot', options, state => snapshots.renameSnapshot(state, snapshot, name, options))
+  }
+
+  /**
+   * Limits the number of snapshots, beyond which `createSnapshot()` fails with EDQUOT. Implements `rbd_snap_set_limit()`.
+   *
+   * @param limit `Infinity` removes the limit
+   * @throws RadosError with ERANGE if the image has more snapshots; with EROFS if this handle is a snapshot
+   */
+  async setSnapshotLimit(limit: number, options: OpOptions = {}): Promise<void> {
+    if (typeof limit !== 'number') throw invalidArgument('image.setSnapshotLimit', 'expected the limit as a number')
+    if (limit !== Infinity && !(Number.isSafeInteger(limit) && limit >= 0)) {
+      throw outOfRange('image.setSnapshotLimit', 'expected a whole number of at least 0, or Infinity')
+    }
+    checkOptions(options, opKinds, 'image.setSnapshotLimit')
+    await modifyHead(this, 'setSnapshotLimit', options, state => snapshots.setSnapshotLimit(state, limit, options))
+  }
+
+  /**
    * Returns the parent of a clone with its names resolved, or undefined for other images. Implements
    * `rbd_get_parent()`.
    */
@@ -69,13 +161,28 @@ export abstract class ImageSnapshots extends ImageIo {
     })
   }
 
-  /** Returns the clones of this snapshot, or of all snapshots of this image. Implements `rbd_list_children3()`. */
-  async listChildren(options: OpOptions = {}): Promise<readonly LinkedImage[]> {
-    checkOptions(options, opKinds, 'image.listChildren')
+  /**
+   * Returns the clones of this snapshot, or of all snapshots of this image, sorted by pool, namespace and name. Implements
+   * `rbd_list_children3()` and `rbd_list_descendants()`.
+   */
+  async listChildren(options: ListChildrenOptions = {}): Promise<readonly LinkedImage[]> {
+    checkOptions(options, childrenKinds, 'image.listChildren')
     return handleOf(this).call('listChildren', ({ rados, pool, header, view }) => {
       options.signal?.throwIfAborted()
-      const snapshots = header.snapshots.filter(({ id }) => view.id === cls.HEAD || id === view.id)
-      return childrenOf(rados, { pool, namespace: pool.namespace, id: header.id }, snapshots, options)
+      const selected = header.snapshots.filter(({ id }) => view.id === cls.HEAD || id === view.id)
+      return childrenOf({ rados, pool, id: header.id }, selected, options)
     })
   }
 }
+
+/** Runs a call that changes the snapshots of an image, which the handle of a snapshot must not do. */
+const modifyHead = <T>(
+  image: ImageSnapshots,
+  operation: string,
+  options: OpOptions,
+  modify: (state: OpenImage) => Promise<T>
+): Promise<T> =>
+  handleOf(image).modify(operation, options, state => {
+    assertHead(state)
+    return modify(state)
+  })

@@ -1,5 +1,7 @@
 import { utimeToMillis } from '@cephwire/codec'
+import { NO_LIMIT } from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
+import { GROUP_DIRECTORY } from './group-members.js'
 import { headerOid } from './header.js'
 import { mirroringOf } from './mirroring.js'
 import type { OpOptions, Rados } from '@cephwire/rados'
@@ -19,7 +21,7 @@ export interface ImageInfo {
   readonly snapshotCount: number
   /** Maximum number of snapshots; undefined for no limit. */
   readonly snapshotLimit: number | undefined
-  /** Group that the image belongs to, if any. */
+  /** Group that the image belongs to, if any. It is in the namespace of the image. */
   readonly group: { readonly pool: string; readonly name: string } | undefined
   /** Mirroring state; undefined if the image is not mirrored. */
   readonly mirroring: Mirroring | undefined
@@ -29,7 +31,6 @@ export interface ImageInfo {
 const OP_FEATURES = ['clone-parent', 'clone-child', 'group', 'snap-trash'] as const
 /** Names of the image flags, indexed by bit number: RBD_FLAG_* in src/include/rbd/features.h. */
 const FLAGS = ['object map invalid', 'fast diff invalid'] as const
-const NO_LIMIT = 2n ** 64n - 1n
 
 const named = (bits: bigint, names: readonly string[]): readonly string[] =>
   names.filter((_, bit) => (bits & (1n << BigInt(bit))) !== 0n)
@@ -59,17 +60,18 @@ export async function infoOf({ rados, pool, header, view }: ImageCtx, options: O
     flags: named(flags, FLAGS),
     snapshotCount: snapshots.length,
     snapshotLimit: limit === NO_LIMIT ? undefined : Number(limit),
-    group: group.pool < 0n ? undefined : await groupOf(rados, group, options),
+    group: group.pool < 0n ? undefined : await groupOf(rados, pool.namespace, group, options),
     mirroring: await mirroringOf(pool, id, options)
   }
 }
 
 async function groupOf(
   rados: Rados,
+  namespace: string,
   { pool: id, group }: { readonly pool: bigint; readonly group: string },
   options?: OpOptions
 ): Promise<ImageInfo['group']> {
-  const pool = await rados.openPool(id, options)
-  const [name] = await cls.read(pool, 'rbd_group_directory', [cls.getName(group)], options)
+  const pool = (await rados.openPool(id, options)).with({ namespace })
+  const [name] = await cls.read(pool, GROUP_DIRECTORY, [cls.getName(group)], options)
   return { pool: pool.name, name }
 }

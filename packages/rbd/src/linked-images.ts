@@ -1,7 +1,18 @@
-import { ignoreErrno, PoolNotFoundError } from '@cephwire/rados'
+/*
+  Parents and children of images             src/librbd/api/Image.cc list_descendants()
+
+  A format 2 clone is recorded in the header of its parent, a format 1 clone in the object `rbd_children` of its own pool.
+*/
+import { ignoreErrno, isErrno, RadosClosedError } from '@cephwire/rados'
+import { TrashSource } from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
-import { headerOid } from './header.js'
+import { listedName, lookUp } from './directory.js'
+import { ignoreMissingPool } from './errors.js'
+import { headerOid, readHeader } from './header.js'
+import { findEntry } from './trash-entries.js'
+import { waitFor } from './wait.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+import type { SnapshotState } from './header.js'
 
 /** The parent or a child of an image: `rbd_linked_image_spec_t`. */
 export interface LinkedImage {
@@ -15,6 +26,9 @@ export interface LinkedImage {
   readonly inTrash: boolean
 }
 
+/** Object that lists the format 1 clones in a pool and namespace, by parent. */
+export const CHILDREN_OID = 'rbd_children'
+
 /**
  * Looks up the name of an image by its ID, in the directory and then in the trash. Returns undefined if it is in
  * neither.
@@ -22,66 +36,120 @@ export interface LinkedImage {
 export async function findName(
   pool: Pool,
   id: string,
-  options?: OpOptions
+  options: OpOptions = {}
 ): Promise<Pick<LinkedImage, 'name' | 'inTrash'> | undefined> {
-  const listed = await ignoreErrno('ENOENT', cls.read(pool, 'rbd_directory', [cls.getName(id)], options))
-  if (listed !== undefined) return { name: listed[0], inTrash: false }
-  const trashed = await ignoreErrno('ENOENT', cls.read(pool, 'rbd_trash', [cls.getTrashed(id)], options))
-  return trashed && { name: trashed[0].name, inTrash: true }
+  const name = await listedName(pool, id, options)
+  if (name !== undefined) return { name, inTrash: false }
+  const entry = await findEntry(pool, id, options)
+  return entry && { name: entry.name, inTrash: entry.source !== TrashSource.Removing }
 }
 
-/** Resolves to undefined on PoolNotFoundError, since the pool of a parent or a clone may have been deleted. */
-const ignoreMissingPool = <T>(work: Promise<T>): Promise<T | undefined> =>
-  work.catch((error: unknown) => {
-    if (!(error instanceof PoolNotFoundError)) throw error
-    return undefined
-  })
+export type ImageIds = Pick<LinkedImage, 'poolId' | 'namespace' | 'id'>
 
-type ImageIds = Pick<LinkedImage, 'poolId' | 'namespace' | 'id'>
-
-export async function linkedImage(
+/** Opens the pool and namespace of an image. Returns undefined if the pool was deleted. */
+export const poolOf = async (
   rados: Rados,
-  { poolId, namespace, id }: ImageIds,
+  { poolId, namespace }: Omit<ImageIds, 'id'>,
   options?: OpOptions
-): Promise<LinkedImage> {
-  const pool = (await ignoreMissingPool(rados.openPool(poolId, options)))?.with({ namespace })
+): Promise<Pool | undefined> => (await ignoreMissingPool(rados.openPool(poolId, options)))?.with({ namespace })
+
+export async function linkedImage(rados: Rados, ids: ImageIds, options?: OpOptions): Promise<LinkedImage> {
+  const { poolId, namespace, id } = ids
+  const pool = await poolOf(rados, ids, options)
   const found = pool && (await findName(pool, id, options))
   return { poolId, pool: pool?.name ?? '', namespace, id, name: '', inTrash: false, ...found }
 }
 
-/** Returns the clones of the given snapshots, sorted by pool, namespace and name. */
-export async function childrenOf(
-  rados: Rados,
-  { pool, namespace, id }: { readonly pool: Pool; readonly namespace: string; readonly id: string },
-  snapshots: readonly { readonly id: bigint; readonly protected: boolean }[],
-  options: OpOptions = {}
-): Promise<readonly LinkedImage[]> {
+/** A snapshot that may have clones. */
+export interface ParentSnapshot {
+  readonly rados: Rados
+  /** Pool of the image header, set to the image's namespace. */
+  readonly pool: Pool
+  readonly id: string
+  readonly snapshot: bigint
+}
+
+/** Returns the format 2 clones of a snapshot. */
+export async function format2Children({ pool, id, snapshot }: ParentSnapshot, options: OpOptions): Promise<ImageIds[]> {
+  const children = (await lookUp(pool, headerOid(id), cls.listChildren(snapshot), options)) ?? []
+  return children.map(({ pool: poolId, image: id, namespace }) => ({ poolId, id, namespace }))
+}
+
+/** Returns the format 1 clones of a snapshot, from all pools in the newest osdmap. */
+export async function format1Children(parent: ParentSnapshot, options: OpOptions): Promise<ImageIds[]> {
+  const { rados, pool, id, snapshot } = parent
+  const { namespace } = pool
+  const query = cls.listFormat1Children({ pool: pool.id, image: id, snapshot })
   const found: ImageIds[] = []
-  for (const snapshot of snapshots) {
-    const reading = cls.read(pool, headerOid(id), [cls.listChildren(snapshot.id)], options)
-    const [children = []] = (await ignoreErrno('ENOENT', reading)) ?? []
-    found.push(...children.map(({ pool: poolId, image: id, namespace }) => ({ poolId, id, namespace })))
+  for (const [poolId, { tierOf }] of (await latestOsdmap(rados, pool, options)).pools) {
+    const other = tierOf < 0n ? await poolOf(rados, { poolId, namespace }, options) : undefined
+    const ids = other && (await ignoreMissingPool(lookUp(other, CHILDREN_OID, query, options)))
+    for (const id of ids ?? []) found.push({ poolId, namespace, id })
   }
-  // Format 1 clones are recorded only in their own pools, and only protected snapshots can have them.
-  const mayHaveOld = snapshots.filter(snapshot => snapshot.protected)
-  for (const poolId of mayHaveOld.length === 0 ? [] : await poolIds(rados, options)) {
-    const other = (await ignoreMissingPool(rados.openPool(poolId, options)))?.with({ namespace })
-    for (const snapshot of other === undefined ? [] : mayHaveOld) {
-      const query = cls.listFormat1Children({ pool: pool.id, image: id, snapshot: snapshot.id })
-      const [ids = []] =
-        (await ignoreMissingPool(ignoreErrno('ENOENT', cls.read(other!, 'rbd_children', [query], options)))) ?? []
-      found.push(...ids.map(id => ({ poolId, namespace, id })))
+  return found
+}
+
+/**
+ * Returns whether a recorded clone no longer depends on a snapshot: its pool or its header is gone, or a flatten was
+ * interrupted before it removed the record. A clone names its parent before it is recorded, so a new one is not stale.
+ */
+export async function isStaleChild(parent: ParentSnapshot, child: ImageIds, options: OpOptions): Promise<boolean> {
+  const pool = await poolOf(parent.rados, child, options)
+  try {
+    const named = pool && (await lookUp(pool, headerOid(child.id), cls.getParent(), options))
+    return named?.image !== parent.id || named.snapshot !== parent.snapshot
+  } catch (error) {
+    if (isErrno(error, 'EPERM')) return false
+    throw error
+  }
+}
+
+/** Returns the clones of the given snapshots, and optionally their clones in turn, sorted by pool, namespace and name. */
+export async function childrenOf(
+  image: Omit<ParentSnapshot, 'snapshot'>,
+  snapshots: readonly SnapshotState[],
+  { descendants = false, ...options }: OpOptions & { readonly descendants?: boolean | undefined }
+): Promise<readonly LinkedImage[]> {
+  const { rados } = image
+  const found = new Map<string, ImageIds>()
+  const visit = async (image: Omit<ParentSnapshot, 'snapshot'>, snapshots: readonly SnapshotState[]): Promise<void> => {
+    for (const snapshot of snapshots) {
+      const parent = { ...image, snapshot: snapshot.id }
+      // Only protected snapshots can have format 1 clones.
+      const old = snapshot.protected ? await format1Children(parent, options) : []
+      for (const child of [...old, ...(await format2Children(parent, options))]) {
+        const key = [child.poolId, child.namespace, child.id].join('/')
+        if (found.has(key)) continue
+        found.set(key, child)
+        const pool = descendants ? await poolOf(rados, child, options) : undefined
+        const header = pool && (await ignoreErrno('ENOENT', readHeader(pool, child.id, options)))
+        if (header !== undefined) await visit({ rados, pool: pool!, id: child.id }, header.snapshots)
+      }
     }
   }
-  const images = await Promise.all(found.map(ids => linkedImage(rados, ids, options)))
+  await visit(image, snapshots)
+  const images = await Promise.all([...found.values()].map(ids => linkedImage(rados, ids, options)))
   const keyOf = ({ pool, namespace, name, id }: LinkedImage): string => [pool, namespace, name, id].join('\0')
   return images.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
 }
 
-/** Returns the IDs of all pools except cache tiers. */
-async function poolIds({ mon }: Rados, { signal }: OpOptions): Promise<readonly bigint[]> {
-  for await (const { map } of mon.watch.osdmap({ onetime: true, signal })) {
-    return [...map.pools].flatMap(([id, { tierOf }]) => (tierOf < 0n ? [id] : []))
+/** The fields of an osdmap that clones depend on. */
+interface Osdmap {
+  readonly pools: Iterable<readonly [bigint, { readonly tierOf: bigint }]>
+  readonly requireMinCompatClient: number
+}
+
+/**
+ * Fetches the newest osdmap from the monitors.
+ * @param pool the pool to name in a timeout error
+ */
+export async function latestOsdmap({ mon }: Rados, pool: Pool, { signal, timeout }: OpOptions): Promise<Osdmap> {
+  const { newest } = await mon.getVersion('osdmap', { signal, timeout })
+  const ref = { pool: pool.name, oid: '' }
+  const updates = mon.watch.osdmap({ signal })
+  const read = async (): Promise<Osdmap> => {
+    for await (const { map } of updates) if (map.epoch >= newest) return map
+    throw signal?.reason ?? new RadosClosedError(ref)
   }
-  return []
+  return waitFor(read(), { timeout }, ref).finally(() => updates[Symbol.asyncDispose]())
 }

@@ -4,6 +4,7 @@
   Each is a single op, or a sequence of ops that can be interrupted at any point without losing data.
 */
 import { isErrno, RadosError } from '@cephwire/rados'
+import { Protection } from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
 import { addSnapshotTo } from './cls-io.js'
 import { imageError } from './errors.js'
@@ -12,7 +13,7 @@ import { findSnapshot } from './image-ctx.js'
 import { assertHead, runMaintenance, withoutLock } from './maintenance.js'
 import { objectMapOid } from './object-map.js'
 import { requests, USER_NAMESPACE } from './owner-requests.js'
-import { quiesceModes, whileQuiesced } from './quiesce.js'
+import { defaultQuiesceMode, quiesceModes, whileQuiesced } from './quiesce.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { SnapshotState } from './header.js'
@@ -20,15 +21,12 @@ import type { Held, OpenImage } from './maintenance.js'
 import type { OwnerRequest } from './owner-requests.js'
 import type { QuiesceMode } from './quiesce.js'
 
-/** Protection status of a protected snapshot: RBD_PROTECTION_STATUS_PROTECTED. */
-const PROTECTED = 2
-
 /** Options of `Image#createSnapshot()`. */
 export interface CreateSnapshotOptions extends OpOptions {
   /**
    * Handling of the quiesce hooks of clients that have the image open, such as `rbd-nbd --quiesce`. With `required`, a hook that
    * fails or takes more than 50 s fails the snapshot. `ignore-error` takes the snapshot anyway, and `skip` runs no hooks.
-   * Default: `required`.
+   * Default: `rbd_default_snapshot_quiesce_mode`, normally `required`.
    */
   readonly quiesce?: QuiesceMode | undefined
 }
@@ -46,7 +44,7 @@ export async function createSnapshot(
   given: CreateSnapshotOptions
 ): Promise<SnapshotState> {
   assertHead(image)
-  const { quiesce = 'required', ...options } = given
+  const { quiesce: mode, ...options } = given
   const { rados, pool } = image
   const { id } = image.header
   // Checked first, so that no file system is frozen for a snapshot that would fail.
@@ -55,6 +53,7 @@ export async function createSnapshot(
   if (header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) {
     throw imageError('EEXIST', pool, headerOid(id), `Snapshot ${name} already exists`)
   }
+  const quiesce = mode ?? (await defaultQuiesceMode({ rados, pool, id }, options))
   const taken = await whileQuiesced({ rados, pool, id }, quiesce, options, assertQuiesced => {
     const request: OwnerRequest = requestId => {
       assertQuiesced()
@@ -134,7 +133,7 @@ export function protectSnapshot(image: OpenImage, snapshot: SnapshotRef, options
       throw imageError('EINVAL', pool, headerOid(id), `Snapshot ${name} is not a user snapshot`)
     }
     if (found.protected) throw imageError('EBUSY', pool, headerOid(id), `Snapshot ${name} is protected`)
-    const status = cls.setProtection({ snapshot: found.id, status: PROTECTED })
+    const status = cls.setProtection({ snapshot: found.id, status: Protection.Protected })
     await cls.addUpdates(access.headerOp(), status).run(access.options)
   })
 }

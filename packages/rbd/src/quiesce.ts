@@ -10,6 +10,7 @@ import { encode } from '@cephwire/codec'
 import { RadosError } from '@cephwire/rados'
 import { imageError } from './errors.js'
 import { headerOid } from './header.js'
+import { readSettings } from './settings.js'
 import { NOT_SUPPORTED, NOTIFY_TIMEOUT_MS, NotifyOp, quiesceMessage, resultOf } from './watch-notify.js'
 import type { NotifyResult, OpOptions, Pool } from '@cephwire/rados'
 import type { LockedImage } from './exclusive-lock.js'
@@ -18,6 +19,12 @@ import type { LockedImage } from './exclusive-lock.js'
 export const quiesceModes = ['required', 'ignore-error', 'skip'] as const
 /** Handling of quiesce hooks: see `CreateSnapshotOptions`. */
 export type QuiesceMode = (typeof quiesceModes)[number]
+
+/** Returns the value of rbd_default_snapshot_quiesce_mode for a pool, or for the image with the given ID. */
+export const defaultQuiesceMode = async (
+  scope: Parameters<typeof readSettings>[0],
+  options: OpOptions
+): Promise<QuiesceMode> => (await readSettings(scope, options)).get('rbd_default_snapshot_quiesce_mode') as QuiesceMode
 
 /** Maximum number of quiesce notifications to send: the default of rbd_quiesce_notification_attempts. */
 const MAX_ATTEMPTS = 10

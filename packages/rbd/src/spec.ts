@@ -6,7 +6,7 @@ import { Pool } from '@cephwire/rados'
 import type { OptionKinds } from '@cephwire/internal'
 import type { PoolRef, Rados, SnapshotRef } from '@cephwire/rados'
 
-/** Name of an image to create: the string `'pool/[namespace/]image'`, or an object with these parts. */
+/** Name of an image to create, rename or remove: the string `'pool/[namespace/]image'`, or an object with these parts. */
 export type NewImageSpec =
   | string
   | {
@@ -111,6 +111,17 @@ export function parseNewImageSpec(rados: Rados, spec: NewImageSpec, method: stri
   const image = parseImageSpec(rados, spec, method)
   if (image.isId || image.snapshot !== undefined) throw invalidArgument(method, 'a new image takes no id or snapshot')
   checkName(image.name, method)
+  return image
+}
+
+/**
+ * Parses the spec of an existing image that is addressed by its name.
+ * @throws TypeError if it is malformed, or has an ID or a snapshot
+ */
+export function parseImageName(rados: Rados, spec: NewImageSpec, method: string): ParsedImage {
+  const image = parseImageSpec(rados, spec, method)
+  if (image.isId || image.snapshot !== undefined)
+    throw invalidArgument(method, 'expected an image by name, without a snapshot')
   return image
 }
 

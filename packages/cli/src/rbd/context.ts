@@ -1,6 +1,6 @@
 import { Errno, errnoText, stringifyJson } from '@cephwire/codec'
-import { isErrno } from '@cephwire/rados'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
+import { isErrno, RadosError } from '@cephwire/rados'
+import { errnoOf, reasonOf, ToolError, withErrorPrefix } from '../tool-error.js'
 import { print } from '../rados/context.js'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { Image, Rbd } from '@cephwire/rbd'
@@ -59,24 +59,53 @@ export async function openHead(context: RbdContext, options: Parameters<Rbd['ope
 const isInvalidArgument = (error: unknown): boolean =>
   ['ERR_INVALID_ARG_VALUE', 'ERR_OUT_OF_RANGE'].includes((error as { readonly code?: string }).code ?? '')
 
+/** Returns the library's explanation of an error, unless it adds nothing to the text of the errno. */
+function explanationOf(error: unknown): string | undefined {
+  const { message } = error as Error
+  if (isInvalidArgument(error)) return message.replace(/^[\w.]+\(\): /, '')
+  // Subclasses have their own hints.
+  if ((error as object).constructor !== RadosError || isErrno(error, 'ENOENT', 'EEXIST')) return undefined
+  const { code, errno } = error as RadosError
+  const text = message.slice(`${code}: `.length)
+  return text.startsWith(`${errnoText(errno)} (`) ? undefined : text
+}
+
 /**
- * Awaits an RBD call, and rethrows its error in the format of `rbd`. Maps invalid arguments to EINVAL, and appends the
- * reason to ENOTSUP, which the errno alone does not explain.
+ * Awaits an RBD call, and rethrows its error in the format of `rbd`, with EINVAL for an invalid argument. The library's
+ * explanation comes first, on its own line, where `rbd` has the log of librbd.
+ *
+ * @param what prefix of the message, or a function that selects it by the error
  */
-export async function withRbdErrorPrefix<T>(what: string, work: Promise<T>): Promise<T> {
+export async function withRbdErrorPrefix<T>(what: string | ((error: unknown) => string), work: Promise<T>): Promise<T> {
   try {
-    return await withErrorPrefix(what, work)
+    return await work
+  } catch (cause) {
+    const exitCode = isInvalidArgument(cause) ? Errno.EINVAL : errnoOf(cause)
+    if (exitCode === undefined) throw cause
+    const line = `${typeof what === 'string' ? what : what(cause)}: ${reasonOf(cause, exitCode)}`
+    const explanation = explanationOf(cause)
+    throw new ToolError(explanation === undefined ? line : `cephwire: ${explanation}\n${line}`, { cause, exitCode })
+  }
+}
+
+/** Like withRbdErrorPrefix(), but prints the given messages instead for their errnos, such as `EBUSY`. */
+export async function withMessages<T>(
+  prefix: string,
+  messages: { readonly [Name in keyof typeof Errno]?: string },
+  work: Promise<T>
+): Promise<T> {
+  try {
+    return await withRbdErrorPrefix(prefix, work)
   } catch (error) {
-    if (isInvalidArgument(error)) {
-      throw new ToolError(`${what}: (${Errno.EINVAL}) ${errnoText(Errno.EINVAL)}`, {
-        cause: error,
-        exitCode: Errno.EINVAL
-      })
-    }
-    const { cause } = error as { readonly cause?: { readonly code?: string; readonly message: string } }
-    if (cause?.code !== 'ENOTSUP') throw error
-    const { message, exitCode } = error as ToolError
-    throw new ToolError(`${message}: ${cause.message.replace(/^ENOTSUP: /, '')}`, { cause, exitCode })
+    if (!(error instanceof ToolError) || !(error.cause instanceof RadosError)) throw error
+    const { cause, exitCode } = error
+    const message = messages[cause.code as keyof typeof Errno]
+    if (message === undefined) throw error
+    const explanation = explanationOf(cause)
+    throw new ToolError(explanation === undefined ? message : `cephwire: ${explanation}\n${message}`, {
+      cause,
+      exitCode
+    })
   }
 }
 
@@ -107,7 +136,7 @@ export function withSummaryLine<T>(line: string, work: Promise<T>): Promise<T> {
     const last = `${line}: (${exitCode}) ${errnoText(exitCode)}`
     throw new ToolError(`${message}\n${last}`, { cause: error, exitCode })
   })
-  return withErrorPrefix(line, ended)
+  return withRbdErrorPrefix(line, ended)
 }
 
 /** Prints a command's result as JSON with `--format json`, and as text otherwise. */

@@ -1,16 +1,16 @@
 import { formatEntityAddr } from '@cephwire/codec'
-import { withErrorPrefix } from '../tool-error.js'
+import { PoolNotFoundError } from '@cephwire/rados'
 import { formatBytes } from '../terminal/units.js'
-import { printResult, withRbdErrorPrefix, openHead, openImage, snapshotOf } from './context.js'
+import { printResult, withRbdErrorPrefix, openHead, openImage } from './context.js'
 import { specOf } from './list.js'
-import { formatTime, textTable } from './text.js'
+import { formatTime } from './text.js'
 import type { RbdContext } from './context.js'
 
 /** Runs `rbd info IMAGE[@SNAP]`, which prints the size, layout, features and parent of an image. */
 export async function info(context: RbdContext): Promise<void> {
-  const { rados, target, op } = context
+  const { target, op } = context
   const image = await openImage(context)
-  const details = await withErrorPrefix('rbd: info', image.getInfo(op))
+  const details = await withRbdErrorPrefix('rbd: info', image.getInfo(op))
   const { dataPoolId, features, stripe, objectSize } = image
   const parent = await withRbdErrorPrefix('rbd: info', image.getParent(op))
   const snap = image.snapshots.find(({ name }) => name === target.snap)
@@ -21,8 +21,8 @@ export async function info(context: RbdContext): Promise<void> {
     )
   )
   const order = Math.log2(objectSize)
-  const dataPoolName = dataPoolId === undefined ? undefined : (await rados.openPool(dataPoolId, op)).name
-  const group = details.group && `${details.group.pool}/${details.group.name}`
+  const dataPoolName = dataPoolId === undefined ? undefined : await dataPoolNameOf(context, dataPoolId)
+  const group = details.group && specOf({ ...details.group, namespace: target.namespace })
   const isStriped = features.has('striping')
   const journal = features.has('journaling') ? image.id : undefined
   const { mirroring } = details
@@ -98,10 +98,19 @@ export async function info(context: RbdContext): Promise<void> {
   await printResult(context, json, text)
 }
 
+async function dataPoolNameOf({ rados, op }: RbdContext, id: bigint): Promise<string> {
+  try {
+    return (await rados.openPool(id, op)).name
+  } catch (error) {
+    if (!(error instanceof PoolNotFoundError)) throw error
+    return `<missing data pool ${id}>`
+  }
+}
+
 /** Runs `rbd status IMAGE`, which lists the watchers: the clients that have the image open. */
 export async function status(context: RbdContext): Promise<void> {
   const image = await openHead(context)
-  const watchers = (await withErrorPrefix('rbd: show status failed', image.listWatchers(context.op))).map(
+  const watchers = (await withRbdErrorPrefix('rbd: show status failed', image.listWatchers(context.op))).map(
     ({ addr, client, cookie }) => {
       return { address: formatEntityAddr(addr), client, cookie }
     }
@@ -113,46 +122,5 @@ export async function status(context: RbdContext): Promise<void> {
     context,
     () => ({ watchers }),
     () => (lines.length === 0 ? 'Watchers: none\n' : `Watchers:\n${lines.join('')}`)
-  )
-}
-
-/** Runs `rbd snap ls IMAGE`, which lists the snapshots of an image. */
-export async function listSnapshots(context: RbdContext): Promise<void> {
-  const { snapshots } = await openHead(context)
-  const columns = [['SNAPID', '>'], ['NAME'], ['SIZE', '>'], ['PROTECTED'], ['TIMESTAMP']] as const
-  const rows = snapshots.map(({ id, name, size, protected: isProtected, time }) => [
-    String(id),
-    name,
-    formatBytes(size),
-    isProtected ? 'yes' : '',
-    formatTime(time)
-  ])
-  const json = snapshots.map(({ id, name, size, protected: isProtected, time }) => {
-    return { id, name, size, protected: String(isProtected), timestamp: formatTime(time) }
-  })
-  await printResult(
-    context,
-    () => json,
-    () => textTable(columns, rows)
-  )
-}
-
-/** Runs `rbd children IMAGE[@SNAP]`, which lists clones. Clones in the trash are listed only with `--all`. */
-export async function children(context: RbdContext): Promise<void> {
-  const { target, flags, op } = context
-  const image = snapshotOf(await openHead(context), target.snap, 'rbd: snapshot does not exist.')
-  const all = await withErrorPrefix('rbd: listing children failed', image.listChildren(op))
-  const shown = all.filter(({ inTrash }) => flags.all === true || !inTrash)
-  const json = shown.map(({ pool, namespace, name, id, inTrash: trash }) => {
-    return { pool, pool_namespace: namespace, image: name, ...(flags.all === true ? { id, trash } : {}) }
-  })
-  const lines = shown.map(child => {
-    if (child.name === '') return `(child missing ${child.pool || child.poolId}/${child.id})\n`
-    return `${specOf(child)}${child.inTrash ? ` (trash ${child.id})` : ''}\n`
-  })
-  await printResult(
-    context,
-    () => json,
-    () => lines.join('')
   )
 }

@@ -74,9 +74,9 @@ export function layoutOf(flags: RbdFlags): CreateOptions {
 }
 
 /** Returns the handling of quiesce hooks that the flags select. */
-export function quiesceModeOf({ skipQuiesce, ignoreQuiesceError }: RbdFlags): QuiesceMode {
+export function quiesceModeOf({ skipQuiesce, ignoreQuiesceError }: RbdFlags): QuiesceMode | undefined {
   if (skipQuiesce && ignoreQuiesceError) {
     throw invalidArgumentError('ignore-quiesce-error cannot be used together with skip-quiesce')
   }
-  return skipQuiesce ? 'skip' : ignoreQuiesceError ? 'ignore-error' : 'required'
+  return skipQuiesce ? 'skip' : ignoreQuiesceError ? 'ignore-error' : undefined
 }

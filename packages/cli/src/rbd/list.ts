@@ -1,10 +1,9 @@
 import { forEachConcurrent } from '@cephwire/internal'
-import { ToolError, withErrorPrefix } from '../tool-error.js'
+import { ToolError } from '../tool-error.js'
 import { printStderr } from '../io.js'
 import { formatBytes } from '../terminal/units.js'
 import { printResult, withSummaryLine, withRbdErrorPrefix, isMissing, openPool } from './context.js'
 import { formatTime, textTable } from './text.js'
-import type { Pool } from '@cephwire/rados'
 import type { Image, ListedImage, TrashedImage } from '@cephwire/rbd'
 import type { RbdContext } from './context.js'
 
@@ -20,9 +19,9 @@ export const list = (context: RbdContext): Promise<void> =>
 
 async function listImages(context: RbdContext): Promise<void> {
   const { rbd, target, flags, op } = context
-  const pool = await openPool(context)
+  await openPool(context)
   const images = await all(rbd.list(target.pool, { ...op, namespace: target.namespace }))
-  if (flags.long === true) return listLong(context, pool, images)
+  if (flags.long === true) return listLong(context, images)
   const names = images.map(({ name }) => name)
   await printResult(
     context,
@@ -41,8 +40,8 @@ interface Row {
   readonly lock?: 'exclusive' | 'shared' | undefined
 }
 
-async function listLong(context: RbdContext, pool: Pool, images: readonly ListedImage[]): Promise<void> {
-  const rows = (await forEachImage(context, images, image => rowsOf(pool, image, context.op))).flat()
+async function listLong(context: RbdContext, images: readonly ListedImage[]): Promise<void> {
+  const rows = (await forEachImage(context, images, image => rowsOf(image, context.op))).flat()
   const json = rows.map(({ name, snap, id, size, parent, lock }) => ({
     image: name,
     id,
@@ -70,9 +69,9 @@ async function listLong(context: RbdContext, pool: Pool, images: readonly Listed
   )
 }
 
-async function rowsOf(pool: Pool, image: Image, op: RbdContext['op']): Promise<readonly Row[]> {
+async function rowsOf(image: Image, op: RbdContext['op']): Promise<readonly Row[]> {
   const { name, id } = image
-  const { lockers, exclusive } = await pool.listLockers(`rbd_header.${id}`, 'rbd_lock', op)
+  const { lockers, exclusive } = await image.listLockers(op)
   const lock = lockers.length === 0 ? undefined : exclusive ? 'exclusive' : 'shared'
   const snapshots = image.snapshots.map(async (snap): Promise<Row> => {
     return { name, snap, id, size: snap.size, parent: await parentOf(image.at(snap.id), op) }
@@ -140,9 +139,11 @@ async function withListed<T>(
 export async function listTrash(context: RbdContext): Promise<void> {
   const { rbd, target, flags, op } = context
   await openPool(context)
-  const listed = all(rbd.listTrash(target.pool, { ...op, namespace: target.namespace }))
-  const trashed = await withErrorPrefix('rbd: trash list', listed)
-  const images = trashed.filter(({ source }) => flags.all === true || source === 'user')
+  const listed = all(rbd.trash.list(target.pool, { ...op, namespace: target.namespace }))
+  const trashed = await withRbdErrorPrefix('rbd: trash list', listed)
+  const images = trashed.filter(
+    ({ source }) => (flags.all === true && source !== 'removing') || source.startsWith('user')
+  )
   if (flags.long !== true) {
     return printResult(
       context,
@@ -175,7 +176,7 @@ const sourceText = (source: TrashedImage['source']): string => source.replace('-
 export async function listNamespaces(context: RbdContext): Promise<void> {
   const { rbd, target, op } = context
   await openPool(context)
-  const listed = await withErrorPrefix('rbd: failed to list namespaces', rbd.listNamespaces(target.pool, op))
+  const listed = await withRbdErrorPrefix('rbd: failed to list namespaces', rbd.listNamespaces(target.pool, op))
   const names = [...listed].sort()
   await printResult(
     context,

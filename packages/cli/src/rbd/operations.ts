@@ -1,8 +1,7 @@
 import { Errno } from '@cephwire/codec'
 import { ToolError } from '../tool-error.js'
-import { withRbdErrorPrefix, openHead, openPool, snapshotOf } from './context.js'
-import { layoutOf, sizeOf } from './layout.js'
-import { imageSpecOf, invalidArgumentError } from './target.js'
+import { withRbdErrorPrefix, openHead, openPool } from './context.js'
+import { layoutOf, quiesceModeOf, sizeOf } from './layout.js'
 import type { RbdContext } from './context.js'
 
 /** Runs `rbd create IMAGE --size SIZE`, which creates a format 2 image. */
@@ -17,22 +16,9 @@ export async function create(context: RbdContext): Promise<void> {
   )
 }
 
-/** Runs `rbd resize IMAGE --size SIZE`, which grows an image. Shrinking is rejected with EINVAL. */
-export async function resize(context: RbdContext): Promise<void> {
-  const size = sizeOf(context.flags)
-  const image = await openHead(context)
-  const exitCode = Errno.EINVAL
-  if (size === image.size) throw new ToolError('rbd: new size is equal to original size ', { exitCode })
-  if (size < image.size) throw new ToolError('rbd: cephwire does not shrink images', { exitCode })
-  await withRbdErrorPrefix('rbd: resize error', image.resize(size, context.op))
-}
-
 /** Runs `rbd snap create IMAGE@SNAP`, which takes a snapshot of an image. */
 export async function createSnapshot(context: RbdContext): Promise<void> {
-  const { skipQuiesce, ignoreQuiesceError } = context.flags
-  if (skipQuiesce && ignoreQuiesceError)
-    throw invalidArgumentError('ignore-quiesce-error cannot be used together with skip-quiesce')
-  const quiesce = skipQuiesce ? 'skip' : ignoreQuiesceError ? 'ignore-error' : 'required'
+  const quiesce = quiesceModeOf(context.flags)
   const image = await openHead(context)
   await withRbdErrorPrefix(
     'rbd: failed to create snapshot',
@@ -48,13 +34,4 @@ export async function protectSnapshot(context: RbdContext): Promise<void> {
     throw new ToolError('rbd: snap is already protected', { exitCode: Errno.EBUSY })
   }
   await withRbdErrorPrefix('rbd: protecting snap failed', image.protectSnapshot(snap, context.op))
-}
-
-/** Runs `rbd clone IMAGE@SNAP CLONE`, which creates a copy-on-write clone of a snapshot. */
-export async function clone(context: RbdContext): Promise<void> {
-  const { target, destination, flags, op } = context
-  await openPool({ ...context, target: destination })
-  const none = 'rbd: clone error: (2) No such file or directory'
-  const snapshot = snapshotOf(await openHead(context), target.snap, none)
-  await withRbdErrorPrefix('rbd: clone error', snapshot.clone(imageSpecOf(destination), { ...layoutOf(flags), ...op }))
 }

@@ -10,7 +10,8 @@ import { closeRados, timeoutOf } from '../rados/context.js'
 import { printToolHelp } from '../tool.js'
 import { rbdTool } from './arguments.js'
 import { rbdTable } from './commands.js'
-import { defaultPoolOf, refuseIgnoredDefaults } from './defaults.js'
+import { withRbdErrorPrefix } from './context.js'
+import { bytesOf, invalidValueError, layoutOf } from './layout.js'
 import { readOperands } from './operands.js'
 import { emptyTarget, invalidArgumentError } from './target.js'
 import type { MonClient } from '@cephwire/mon-client'
@@ -34,7 +35,6 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
   if (unavailable !== undefined) throw new UsageError(unavailable)
   const { name, command, operands } = findCommand(rbdTable, args)
   checkFlags(name, command, flags)
-  refuseIgnoredDefaults(line, command.flags)
   const validatesNames = !line.overrides.some(
     ({ option, value }) => option === 'rbd_validate_names' && ['false', '0'].includes(value)
   )
@@ -51,13 +51,20 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
   const execute = async (mon: MonClient): Promise<number> => {
     const rados = await connect({ mon, timeout })
     try {
+      const rbd = new Rbd(rados)
+      const defaultPool = (): Promise<string> =>
+        withRbdErrorPrefix(
+          'rbd: error reading rbd_default_pool',
+          rbd.config.resolve('rbd_default_pool', { ...op, timeout })
+        )
       const withPool = async (spec: Target): Promise<Target> => ({
         ...spec,
-        pool: spec.pool || (await defaultPoolOf(mon, line, { ...op, timeout }))
+        pool: spec.pool || (await defaultPool())
       })
-      const target = await withPool(given.target)
+      const target = given.target === emptyTarget ? emptyTarget : await withPool(given.target)
       const destination = given.destination === emptyTarget ? emptyTarget : await withPool(given.destination)
-      await command.run({ ...given, rados, rbd: new Rbd(rados), target, destination, flags, io, op })
+      const running = command.run({ ...given, rados, rbd, target, destination, flags, io, op })
+      await withRbdErrorPrefix(`rbd: ${name} failed`, running)
       return ExitCode.Ok
     } catch (error) {
       if (io.signal.aborted || !(error instanceof ToolError)) throw error
@@ -68,7 +75,23 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
     }
   }
   // After ^C, a modification is completed or rolled back, which needs the client.
-  return withClient(line, io, execute, { keepOpenOnInterrupt: true })
+  const exitCode = await withClient(line, io, execute, { keepOpenOnInterrupt: true })
+  for (const warning of deprecationWarnings(name, flags)) await printStderr(io, warning)
+  return exitCode
+}
+
+/** Returns the warnings that `rbd` prints after a command with deprecated flags. */
+function deprecationWarnings(commandName: string, flags: RbdFlags): readonly string[] {
+  const isImport = commandName === 'import'
+  const deprecated = [
+    [isImport && flags.image !== undefined, '--image', '--dest'],
+    [flags.newFormat === true, '--new-format', '--image-format 2'],
+    [flags.order !== undefined, '--order', '--object-size'],
+    [isImport && flags.pool !== undefined, '-p [ --pool ]', '--dest-pool']
+  ] as const
+  return deprecated.flatMap(([isUsed, flag, successor]) =>
+    isUsed ? [`rbd: ${flag} is deprecated, use ${successor}`] : []
+  )
 }
 
 /**
@@ -87,13 +110,14 @@ function checkFlags(commandName: string, command: Commands[string], flags: RbdFl
   if (flags.imageFormat === '1') {
     throw new UsageError('rbd: image format 1 is deprecated and not supported by cephwire; use --image-format 2')
   }
-  if ((flags.imageFormat ?? '2') !== '2')
-    throw new UsageError("rbd: the argument for option '--image-format' is invalid")
+  if ((flags.imageFormat ?? '2') !== '2') throw invalidValueError('--image-format')
+  if (flags.size !== undefined) bytesOf(flags.size, '--size')
+  layoutOf(flags)
   const spellings: Readonly<Record<string, readonly string[]>> = rbdTool.valueFlags
   for (const [name, values] of Object.entries(rbdTool.choices)) {
     const value = flags[name as keyof typeof rbdTool.choices]
     if (value !== undefined && !(values as readonly string[]).includes(value)) {
-      throw new UsageError(`rbd: the argument for option '${spellings[name]!.at(-1)!}' is invalid`)
+      throw invalidValueError(spellings[name]!.at(-1)!)
     }
   }
 }

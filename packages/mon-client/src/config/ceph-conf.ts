@@ -62,6 +62,11 @@ export class CephConf {
     return found && { value: found.value, line: found.line }
   }
 
+  /** Returns the normalized names of the options that a section sets. */
+  options(section: string): Iterable<string> {
+    return this.#sections.get(section)?.keys() ?? []
+  }
+
   /** Returns the unexpanded value of an option from the first of `sections` that sets it. */
   lookup(sections: readonly string[], option: string): ConfValue | undefined {
     const name = normalizeOptionName(option)

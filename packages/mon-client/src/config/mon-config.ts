@@ -1,3 +1,4 @@
+import { RBD_PREFIX } from './resolve-config.js'
 import { MON, resolveSettings } from './settings.js'
 import type { Update, WatchBuffer } from '../watch/watcher.js'
 import type { ResolvedConfig } from './resolve-config.js'
@@ -52,6 +53,8 @@ export class MonConfig implements WatchBuffer<Options, never> {
       const names = Object.keys(this.#local[group])
       this.#merge(`${group}.`, names, [this.config[group], this.#local[group], settings[group]], sources)
     }
+    const rbdOptions = Object.fromEntries([...options].filter(([name]) => name.startsWith(RBD_PREFIX)))
+    Object.assign(this.config, { rbdOptions: { ...rbdOptions, ...this.#local.rbdOptions } })
     return true
   }
 

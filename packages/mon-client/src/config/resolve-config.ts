@@ -22,6 +22,9 @@ import type { Variables } from './values.js'
 
 export type AuthMethod = 'cephx' | 'none'
 
+/** Prefix of the names of librbd's options. */
+export const RBD_PREFIX = 'rbd_'
+
 /** Effective client configuration, merged from the options, the environment, ceph.conf and the defaults. */
 export interface ResolvedConfig extends MonClientSettings {
   readonly entity: ConfigEntity
@@ -36,6 +39,11 @@ export interface ResolvedConfig extends MonClientSettings {
   readonly authMethods: readonly AuthMethod[]
   /** Whether options from the monitors' configuration database are applied. False with `no_mon_config`. */
   readonly monConfig: boolean
+  /**
+   * The `rbd_*` options that are set, by name, for `@cephwire/rbd`. In `MonClient#config` they include those of the
+   * monitors' configuration database, which have the lowest precedence.
+   */
+  readonly rbdOptions: Readonly<Record<string, string>>
   /** Source of each value, by setting: `{ monitors: '/etc/ceph/ceph.conf:3 [global]', key: 'CEPH_ARGS' }`. */
   readonly sources: Readonly<Record<string, string>>
   /** Configuration warnings to show to the user. They never contain a secret. */
@@ -78,6 +86,7 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
     fsid: fsid?.value === NIL_UUID ? undefined : fsid?.value,
     authMethods: auth.value,
     monConfig: !isTrue(values.get('no_mon_config')?.value),
+    rbdOptions: values.withPrefix(RBD_PREFIX),
     sources: Object.assign(settings.sources, {
       entity: entity.source,
       cluster: cluster.source,

@@ -121,6 +121,13 @@ export class ConfigValues {
     return { ...found, value }
   }
 
+  /** Returns the expanded values of all options whose names begin with `prefix`, including empty values. */
+  withPrefix(prefix: string): Record<string, string> {
+    const inFile = this.#sections.flatMap(section => [...(this.#conf?.options(section) ?? [])])
+    const names = [...inFile, ...this.#overrides.keys()].filter(name => name.startsWith(prefix))
+    return Object.fromEntries(names.map(name => [name, this.get(name)?.value ?? '']))
+  }
+
   expand(text: string): string {
     return expandMeta(text, this.#meta)
   }

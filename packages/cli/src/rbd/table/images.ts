@@ -1,9 +1,11 @@
-import { formatFlags, imageFlags, layoutFlags, poolFlags, snapshotFlags } from '../command.js'
+import { resize } from '../blocks.js'
+import { destinationFlags, formatFlags, imageFlags, layoutFlags, poolFlags, snapshotFlags } from '../command.js'
 import { diskUsage } from '../disk-usage.js'
 import { info, status } from '../info.js'
 import { list } from '../list.js'
-import { image, pool } from '../operands.js'
-import { create, resize } from '../operations.js'
+import { destination, image, pool } from '../operands.js'
+import { create } from '../operations.js'
+import { remove, rename } from '../removal.js'
 import type { Commands } from '../command.js'
 
 export const imageCommands: Commands = {
@@ -43,15 +45,31 @@ export const imageCommands: Commands = {
     args: 'IMAGE --size SIZE',
     summary: 'Create an image',
     operands: [image({ validation: 'all' })],
-    flags: [...imageFlags, 'size', 'imageFormat', ...layoutFlags, 'noProgress'],
+    flags: [...imageFlags, 'size', 'imageFormat', 'newFormat', ...layoutFlags, 'noProgress'],
     run: create
+  },
+  rm: {
+    args: 'IMAGE',
+    summary: 'Remove an image',
+    details: 'With the option rbd_move_to_trash_on_remove, the image is moved to the trash instead.',
+    aliases: ['remove'],
+    operands: [image()],
+    flags: [...imageFlags, 'noProgress'],
+    run: remove
+  },
+  mv: {
+    args: 'IMAGE NEW',
+    summary: 'Rename an image within its pool and namespace',
+    aliases: ['rename'],
+    operands: [image(), destination({ inheritsPool: true })],
+    flags: [...imageFlags, ...destinationFlags],
+    run: rename
   },
   resize: {
     args: 'IMAGE --size SIZE',
-    summary: 'Grow an image',
-    details: 'Shrinking is not implemented.',
+    summary: 'Grow or shrink an image',
     operands: [image()],
-    flags: [...imageFlags, 'size', 'noProgress'],
+    flags: [...imageFlags, 'size', 'allowShrink', 'noProgress'],
     run: resize
   }
 }

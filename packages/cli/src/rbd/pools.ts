@@ -1,0 +1,61 @@
+/*
+  Pools and namespaces                       src/tools/rbd/action/Pool.cc, Namespace.cc
+*/
+import { isErrno } from '@cephwire/rados'
+import { printStderr } from '../io.js'
+import { ToolError } from '../tool-error.js'
+import { openPool, withMessages, withRbdErrorPrefix } from './context.js'
+import { pool } from './operands.js'
+import { invalidArgumentError } from './target.js'
+import type { RbdContext } from './context.js'
+import type { Operand } from './operands.js'
+
+/** Runs `rbd pool init [POOL]`. Like `rbd`, it prints the cluster's refusal and exits with 0, which scripts rely on. */
+export async function initPool(context: RbdContext): Promise<void> {
+  const { rbd, target, flags, io, op } = context
+  await openPool(context)
+  const messages = { EPERM: 'rbd: pool already registered to a different application.' }
+  try {
+    await withMessages(
+      'rbd: error registered application',
+      messages,
+      rbd.initPool(target.pool, { ...op, force: flags.force })
+    )
+  } catch (error) {
+    const isRefusal = error instanceof ToolError && isErrno(error.cause, 'EPERM', 'EACCES', 'EINVAL')
+    if (!isRefusal) throw error
+    await printStderr(io, error.message)
+  }
+}
+
+/** Reads `[POOL/]NAMESPACE` into `target`, as `pool()` does, but requires the namespace. */
+export const namespace: Operand = input => {
+  const operands = pool({ isStrict: true })(input)
+  if (operands.target?.namespace === '') throw invalidArgumentError('namespace name was not specified')
+  return operands
+}
+
+const openDefaultNamespace = (context: RbdContext): Promise<unknown> =>
+  openPool({ ...context, target: { ...context.target, namespace: '' } })
+
+/** Runs `rbd namespace create POOL/NAMESPACE`. */
+export async function createNamespace(context: RbdContext): Promise<void> {
+  const { rbd, target, op } = context
+  await openDefaultNamespace(context)
+  await withRbdErrorPrefix('rbd: failed to created namespace', rbd.createNamespace(target.pool, target.namespace, op))
+}
+
+/** Runs `rbd namespace rm POOL/NAMESPACE`. */
+export async function removeNamespace(context: RbdContext): Promise<void> {
+  const { rbd, target, op } = context
+  await openDefaultNamespace(context)
+  const messages = {
+    EBUSY: 'rbd: namespace contains images which must be deleted first.',
+    ENOENT: 'rbd: namespace does not exist.'
+  }
+  await withMessages(
+    'rbd: failed to remove namespace',
+    messages,
+    rbd.removeNamespace(target.pool, target.namespace, op)
+  )
+}

@@ -1,0 +1,238 @@
+/*
+  Options of librbd at global, pool and image level        src/librbd/api/Config.cc, PoolMetadata.cc
+*/
+import { checkOptions } from '@cephwire/internal'
+import { RadosError } from '@cephwire/rados'
+import { contextOf, poolContextOf, runCall } from './call.js'
+import * as admin from './cls-admin.js'
+import * as lifecycle from './cls-lifecycle.js'
+import * as cls from './cls-rbd.js'
+import { idOf, openDirectory } from './directory.js'
+import { imageError } from './errors.js'
+import { opKinds } from './header.js'
+import { openImageCtx } from './image-ctx.js'
+import { removeMetadata, setMetadata } from './metadata.js'
+import { canOverride, isOptionName, OPTIONS } from './option-table.js'
+import { askMonitors } from './pools.js'
+import { checkOverride, OVERRIDE_PREFIX, POOL_INFO_OID, readSettings, Settings } from './settings.js'
+import { invalidArgument, parseImageName, parsePoolRef } from './spec.js'
+import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
+import type { ImageCtx } from './image-ctx.js'
+import type { OptionName } from './option-table.js'
+import type { NewImageSpec } from './spec.js'
+
+/**
+ * The level at which an option is set: a section of the monitors' configuration database (`'global'`, `'client'` or
+ * `'client.ID'`), a pool, or an image.
+ */
+export type ConfigScope = { readonly entity: string } | { readonly pool: PoolRef } | { readonly image: NewImageSpec }
+
+/** An entry of `Config#list()`: `rbd_config_option_t`. */
+export interface ConfigOption {
+  readonly name: string
+  readonly value: string
+  /**
+   * Origin of the value. For a pool or an image: `image`, `pool`, or `config` for this client's configuration and the
+   * defaults. For an entity: the section of the configuration database.
+   */
+  readonly source: string
+}
+
+/** Storage of the options at one level. */
+interface Level {
+  list(): Promise<readonly ConfigOption[]>
+  /** The `source` of the options that are set at this level. */
+  readonly source: string
+  set(name: OptionName, value: string): Promise<void>
+  remove(name: OptionName): Promise<void>
+}
+
+const scopeKinds = { entity: 'string', pool: 'any', image: 'any' } as const
+
+/**
+ * The `rbd_*` options of Ceph, as `rbd config` shows and changes them. See `Rbd#config`.
+ *
+ * All methods throw a TypeError for the name of an option that Ceph 20.2 does not have.
+ */
+export class Config {
+  readonly #rados: Rados
+
+  /** @internal use Rbd#config */
+  constructor(rados: Rados) {
+    this.#rados = rados
+  }
+
+  /**
+   * Returns options sorted by name: for an entity those in the configuration database that apply to it, and for a pool or
+   * an image all that it can override, with their effective values. Implements `rbd_config_pool_list()` and
+   * `rbd_config_image_list()`.
+   */
+  async list(scope: ConfigScope, options: OpOptions = {}): Promise<readonly ConfigOption[]> {
+    return this.#call('list', scope, options, level => level.list())
+  }
+
+  /** Returns the value of an option if it is set at exactly this level, and otherwise undefined. */
+  async get(scope: ConfigScope, name: string, options: OpOptions = {}): Promise<string | undefined> {
+    checkOptionName(name, 'get')
+    const all = await this.#call('get', scope, options, async level =>
+      (await level.list()).filter(({ source }) => source === level.source)
+    )
+    return all.find(option => option.name === name)?.value
+  }
+
+  /**
+   * Sets an option at one level.
+   *
+   * @throws RadosError with EINVAL for an invalid value, or an option that this level cannot override
+   */
+  async set(
+    scope: ConfigScope,
+    name: string,
+    value: string | number | boolean,
+    options: OpOptions = {}
+  ): Promise<void> {
+    checkOptionName(name, 'set')
+    if (!['string', 'number', 'boolean'].includes(typeof value)) {
+      throw invalidArgument('rbd.config.set', 'expected the value as a string, a number or a boolean')
+    }
+    await this.#call('set', scope, options, level => level.set(name, String(value)))
+  }
+
+  /**
+   * Removes an option from one level.
+   *
+   * @throws RadosError with ENOENT if a pool or an image does not set the option
+   */
+  async remove(scope: ConfigScope, name: string, options: OpOptions = {}): Promise<void> {
+    checkOptionName(name, 'remove')
+    await this.#call('remove', scope, options, level => level.remove(name))
+  }
+
+  /**
+   * Returns the value of an option for this client, apart from pools and images: from its own options, CEPH_ARGS,
+   * ceph.conf, the configuration database or the default, in this order. An example is `rbd_default_pool`.
+   *
+   * @throws RadosError with EINVAL for an invalid value
+   */
+  async resolve(name: string, options: OpOptions = {}): Promise<string> {
+    checkOptionName(name, 'resolve')
+    checkOptions(options, opKinds, 'rbd.config.resolve')
+    return runCall(this.#rados, poolContextOf(this.#rados, 'config.resolve', NO_POOL), async rados => {
+      options.signal?.throwIfAborted()
+      // A monitor sends the configuration database before its reply to any request.
+      if (rados.mon.config.monConfig) await rados.mon.getVersion('osdmap', options)
+      return new Settings(rados).get(name)
+    })
+  }
+
+  #call<T>(operation: string, scope: ConfigScope, options: OpOptions, work: (level: Level) => Promise<T>): Promise<T> {
+    const client = this.#rados
+    const [method, traced] = [`rbd.config.${operation}`, `config.${operation}`]
+    if (typeof scope !== 'object' || Object.keys(scope ?? {}).length !== 1) {
+      throw invalidArgument(method, 'expected a scope as { entity }, { pool } or { image }')
+    }
+    checkOptions(scope, scopeKinds, method)
+    checkOptions(options, opKinds, method)
+    if ('entity' in scope) {
+      if (!/^(global$|client$|client\.)/.test(scope.entity))
+        throw invalidArgument(method, 'expected global, client or client.ID')
+      return runCall(client, poolContextOf(client, traced, NO_POOL), rados =>
+        work(entityLevel(rados, scope.entity, options))
+      )
+    }
+    if ('pool' in scope) {
+      const ref = parsePoolRef(client, scope.pool, '', method)
+      return runCall(client, poolContextOf(client, traced, ref), async rados =>
+        work(poolLevel(rados, await openDirectory(rados, ref, options), options))
+      )
+    }
+    const ref = parseImageName(client, scope.image, method)
+    return runCall(
+      client,
+      () => contextOf(client, traced, ref),
+      async rados => {
+        const { namespace, name } = ref
+        const pool = await openDirectory(rados, ref, options)
+        const id = await idOf(pool, name, options)
+        return work(imageLevel(await openImageCtx(rados, { pool: pool.id, namespace, id, name }, options), options))
+      }
+    )
+  }
+}
+
+const NO_POOL = { poolLabel: '', namespace: '' } as const
+
+function checkOptionName(name: string, operation: string): asserts name is OptionName {
+  if (typeof name === 'string' && isOptionName(name)) return
+  throw invalidArgument(`rbd.config.${operation}`, `unknown option ${String(name)}`)
+}
+
+/** An entry of `ceph config dump`. */
+interface Dumped {
+  readonly section: string
+  readonly name: string
+  readonly value: string
+}
+
+function entityLevel({ mon }: Rados, who: string, options: OpOptions): Level {
+  // In ascending precedence.
+  const sections = who === 'global' ? [who] : ['global', 'client', who]
+  return {
+    source: who,
+    async list() {
+      const reply = await askMonitors('', mon.command({ prefix: 'config dump', format: 'json' }, options))
+      const dumped = (reply.json() as unknown as readonly Dumped[]).filter(({ name }) => name.startsWith('rbd_'))
+      const ranked = sections.flatMap(source => dumped.filter(({ section }) => section === source))
+      const byName = new Map(ranked.map(({ name, value, section }) => [name, { name, value, source: section }]))
+      return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+    },
+    set: async (name, value) =>
+      void (await askMonitors('', mon.command({ prefix: 'config set', who, name, value }, options))),
+    remove: async name => void (await askMonitors('', mon.command({ prefix: 'config rm', who, name }, options)))
+  }
+}
+
+/** Lists the options that a level can override. Overrides are shown as they were given, other values as Ceph prints them. */
+function listSettings(settings: Settings, level: 'pool' | 'image'): readonly ConfigOption[] {
+  return Object.keys(OPTIONS).flatMap(name => {
+    if (!canOverride(level, name)) return []
+    const { value, source } = settings.raw(name)
+    return [{ name, value: source === 'config' ? (OPTIONS[name].normalize(value) ?? value) : value, source }]
+  })
+}
+
+function poolLevel(rados: Rados, pool: Pool, options: OpOptions): Level {
+  const change = async (update: cls.Update): Promise<void> => {
+    await lifecycle.call(pool, POOL_INFO_OID, update, options)
+    // A change of this option makes librbd's open images read the overrides again. Most clients' caps do not allow it.
+    const timestamp = String(Math.floor(Date.now() / 1000))
+    await entityLevel(rados, 'global', { timeout: options.timeout })
+      .set('rbd_config_pool_override_update_timestamp', timestamp)
+      .catch((error: unknown) => {
+        if (!(error instanceof RadosError)) throw error
+      })
+  }
+  return {
+    source: 'pool',
+    list: async () => listSettings(await readSettings({ rados, pool }, options), 'pool'),
+    async set(name, value) {
+      checkOverride(pool, 'pool', OVERRIDE_PREFIX + name, value)
+      await change(cls.setMetadata(new Map([[OVERRIDE_PREFIX + name, Buffer.from(value)]])))
+    },
+    async remove(name) {
+      const { source } = (await readSettings({ rados, pool }, options)).raw(name)
+      if (source !== 'pool') throw imageError('ENOENT', pool, POOL_INFO_OID, `The pool does not set ${name}`)
+      await change(admin.removeMetadata(OVERRIDE_PREFIX + name))
+    }
+  }
+}
+
+function imageLevel(image: ImageCtx, options: OpOptions): Level {
+  const { rados, pool, header } = image
+  return {
+    source: 'image',
+    list: async () => listSettings(await readSettings({ rados, pool, id: header.id }, options), 'image'),
+    set: (name, value) => setMetadata(image, OVERRIDE_PREFIX + name, Buffer.from(value), options),
+    remove: name => removeMetadata(image, OVERRIDE_PREFIX + name, options)
+  }
+}

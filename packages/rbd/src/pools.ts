@@ -1,0 +1,107 @@
+/*
+  Pools and namespaces for images            src/librbd/api/Pool.cc, Namespace.cc, src/librbd/image/ValidatePoolRequest.cc
+*/
+import { ignoreErrno, isErrno, RadosError } from '@cephwire/rados'
+import * as lifecycle from './cls-lifecycle.js'
+import { DirectoryState } from './cls-lifecycle.js'
+import * as cls from './cls-rbd.js'
+import { DIRECTORY_OID, lookUp } from './directory.js'
+import { imageError } from './errors.js'
+import { POOL_INFO_OID, readSettings } from './settings.js'
+import { TRASH_OID } from './trash-entries.js'
+import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+
+/** Object in the default namespace that lists the other namespaces. */
+export const NAMESPACES_OID = 'rbd_namespace'
+/** Content of `rbd_info` in a pool that has been validated. */
+const VALIDATED = 'overwrite validated'
+/** Objects that a namespace may have when it has no images. */
+const NAMESPACE_OIDS = ['rbd_children', 'rbd_group_directory', POOL_INFO_OID, 'rbd_mirroring', 'rbd_task', TRASH_OID]
+
+/** Awaits a request to the monitors, and converts a refusal to a RadosError with the monitor's errno and reason. */
+export async function askMonitors<T>(pool: string, request: Promise<T>): Promise<T> {
+  try {
+    return await request
+  } catch (cause) {
+    const { errno, status } = cause as { readonly errno?: unknown; readonly status?: unknown }
+    if (typeof errno !== 'number' || typeof status !== 'string') throw cause
+    throw new RadosError(Math.abs(errno), { pool, oid: '' }, status, { cause })
+  }
+}
+
+/**
+ * Checks once that a pool can hold image data, and marks it as validated. The check switches the pool to self-managed
+ * snapshots, so that no pool snapshot can rule out image snapshots later.
+ *
+ * @throws RadosError with EINVAL if the pool has pool snapshots, or is erasure-coded without overwrites
+ */
+export async function validatePool({ mon }: Rados, given: Pool, options: OpOptions): Promise<void> {
+  const pool = given.with({ namespace: '' })
+  const invalid = (why: string): Error => imageError('EINVAL', pool, POOL_INFO_OID, `Pool ${pool.name} ${why}`)
+  if ((await ignoreErrno('ENOENT', pool.read(POOL_INFO_OID, options)))?.toString() === VALIDATED) return
+  if (pool.alignment > 1) throw invalid('is erasure-coded, and needs allow_ec_overwrites')
+  const { snapid } = await mon.pools.createSelfManagedSnapshot(pool.id, options).catch((error: unknown) => {
+    const isRefused = (error as { readonly code?: unknown }).code === 'EINVAL'
+    throw isRefused ? invalid('has pool snapshots, which rule out image snapshots') : error
+  })
+  await mon.pools.removeSelfManagedSnapshot(pool.id, snapid, { timeout: options.timeout })
+  await pool.writeFull(POOL_INFO_OID, VALIDATED, options)
+}
+
+/**
+ * Prepares a pool for images.
+ * @throws RadosError with EPERM if another application uses the pool and `force` is not set
+ */
+export async function initPool(rados: Rados, pool: Pool, force: boolean, options: OpOptions): Promise<void> {
+  const command = { prefix: 'osd pool application enable', pool: pool.name, app: 'rbd' } as const
+  await askMonitors(pool.name, rados.mon.command(force ? { ...command, yes_i_really_mean_it: true } : command, options))
+  await pool.writeOp(TRASH_OID).create().run(options)
+  if ((await readSettings({ rados, pool }, options)).isEnabled('rbd_validate_pool'))
+    await validatePool(rados, pool, options)
+}
+
+/**
+ * Creates the namespace that `pool` is set to, or completes a creation that was interrupted.
+ * @throws RadosError with EEXIST
+ */
+export async function createNamespace(pool: Pool, options: OpOptions): Promise<void> {
+  try {
+    await lifecycle.call(pool.with({ namespace: '' }), NAMESPACES_OID, lifecycle.addNamespace(pool.namespace), options)
+  } catch (error) {
+    if (!isErrno(error, 'EEXIST')) throw error
+    const isComplete = (await ignoreErrno('ENOENT', pool.stat(DIRECTORY_OID, options))) !== undefined
+    if (isComplete) throw imageError('EEXIST', pool, NAMESPACES_OID, 'The namespace already exists')
+  }
+  await pool.writeOp(TRASH_OID).create().run(options)
+  await lifecycle.call(pool, DIRECTORY_OID, lifecycle.setDirectoryState(DirectoryState.Ready), options)
+}
+
+/**
+ * Removes the namespace that `pool` is set to.
+ * @throws RadosError with ENOENT; with EBUSY if it has images, also in the trash; with ENOTSUP if it is mirrored
+ */
+export async function removeNamespace(pool: Pool, { signal, timeout }: OpOptions): Promise<void> {
+  const busy = (): Error => imageError('EBUSY', pool, DIRECTORY_OID, 'The namespace contains images')
+  const hasTrash = async (options: OpOptions): Promise<boolean> =>
+    ((await lookUp(pool, TRASH_OID, cls.listTrash(''), options))?.size ?? 0) > 0
+  if (await hasTrash({ signal, timeout })) throw busy()
+  const options = { timeout }
+  if (((await lookUp(pool, 'rbd_mirroring', lifecycle.getMirrorMode(), options)) ?? 0) !== 0) {
+    throw imageError('ENOTSUP', pool, DIRECTORY_OID, 'The namespace is mirrored: run rbd mirror pool disable first')
+  }
+  // No image can be created without the directory.
+  const disable = cls.addUpdates(pool.writeOp(DIRECTORY_OID), lifecycle.setDirectoryState(DirectoryState.AddDisabled))
+  await ignoreErrno('ENOENT', disable.remove().run(options)).catch((error: unknown) => {
+    throw isErrno(error, 'EBUSY') ? busy() : error
+  })
+  // The last image may have been moved to the trash meanwhile.
+  if (await hasTrash(options)) {
+    await lifecycle.call(pool, DIRECTORY_OID, lifecycle.setDirectoryState(DirectoryState.Ready), options)
+    throw busy()
+  }
+  for (const oid of NAMESPACE_OIDS) await ignoreErrno('ENOENT', pool.remove(oid, options))
+  const unlist = lifecycle.removeNamespace(pool.namespace)
+  await lifecycle.call(pool.with({ namespace: '' }), NAMESPACES_OID, unlist, options).catch((error: unknown) => {
+    throw isErrno(error, 'ENOENT') ? imageError('ENOENT', pool, NAMESPACES_OID, 'No such namespace') : error
+  })
+}

@@ -1,0 +1,320 @@
+/*
+  The RBD trash                              src/librbd/api/Trash.cc
+*/
+import { utimeToMillis } from '@cephwire/codec'
+import { checkOptions } from '@cephwire/internal'
+import { ignoreErrno, isErrno } from '@cephwire/rados'
+import { bulkKinds, checkBulkOptions } from './bulk.js'
+import { contextOf, poolContextOf, runCall, runIteration } from './call.js'
+import { TrashSource, TrashState } from './cls-lifecycle.js'
+import { diffSince } from './diff-iterate.js'
+import { listedId, notFoundError, openDirectory } from './directory.js'
+import { imageError, withSubject } from './errors.js'
+import { opKinds } from './header.js'
+import { imageAt, openImageCtx } from './image-ctx.js'
+import { askMonitors } from './pools.js'
+import { moveToTrash, removeTrashed } from './remove.js'
+import {
+  checkName,
+  formatSpec,
+  invalidArgument,
+  outOfRange,
+  parseImageName,
+  parseImageSpec,
+  parsePoolRef
+} from './spec.js'
+import * as entries from './trash-entries.js'
+import type { OptionKinds } from '@cephwire/internal'
+import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
+import type { BulkOptions } from './bulk.js'
+import type { TrashEntry } from './cls-lifecycle.js'
+import type { NewImageSpec, ParsedImage } from './spec.js'
+
+/** An image in the trash: `rbd_trash_image_info_t`. */
+export interface TrashedImage {
+  readonly id: string
+  /** Name that the image had before. Several images in the trash can have the same name. */
+  readonly name: string
+  /** Reason why the image was moved to the trash: `rbd_trash_image_source_t`. */
+  readonly source: 'user' | 'mirroring' | 'migration' | 'removing' | 'user-parent' | 'unknown'
+  readonly deletionTime: Date
+  /** Time before which the image cannot be removed from the trash without force. */
+  readonly defermentEndTime: Date
+}
+
+/** Pool, namespace and ID of an image in the trash. */
+export interface TrashedImageSpec {
+  readonly pool: PoolRef
+  /** RBD namespace. Default: the namespace of a `Pool`, otherwise the default namespace. */
+  readonly namespace?: string | undefined
+  readonly id: string
+}
+
+/** Options of `Rbd#list()` and `Trash#list()`. */
+export interface ListOptions extends OpOptions {
+  /** Namespace to use. Default: the namespace of a `Pool`, otherwise the default namespace. */
+  readonly namespace?: string | undefined
+}
+
+/** Options of `Trash#move()`. */
+export interface TrashMoveOptions extends OpOptions {
+  /** End of the deferment, before which the image is neither purged nor removed without `force`. Default: now. */
+  readonly expiresAt?: Date | undefined
+}
+
+/** Options of `Trash#restore()`. */
+export interface TrashRestoreOptions extends OpOptions {
+  /** Name of the restored image. Default: its former name. */
+  readonly name?: string | undefined
+}
+
+/** Options of `Trash#remove()`. */
+export interface TrashRemoveOptions extends BulkOptions {
+  /** Whether to remove an image whose deferment has not ended. Default: false. */
+  readonly force?: boolean | undefined
+}
+
+/** Options of `Trash#purge()`. */
+export interface TrashPurgeOptions extends BulkOptions, ListOptions {
+  /** Time by which the deferment of an image must have ended. Default: now. */
+  readonly expiredBefore?: Date | undefined
+  /**
+   * Pool usage from 0 to 1. At or below it, nothing is removed. Above it, the expired images are removed, and as many
+   * others as it takes to reach it, those that expire first being the first, **regardless of their deferment**.
+   */
+  readonly threshold?: number | undefined
+}
+
+export const listKinds = { ...opKinds, namespace: 'string' } as const satisfies OptionKinds<ListOptions>
+const moveKinds = { ...opKinds, expiresAt: 'any' } as const satisfies OptionKinds<TrashMoveOptions>
+const restoreKinds = { ...opKinds, name: 'string' } as const satisfies OptionKinds<TrashRestoreOptions>
+const removeKinds = { ...bulkKinds, force: 'boolean' } as const satisfies OptionKinds<TrashRemoveOptions>
+const purgeKinds = {
+  ...bulkKinds,
+  ...listKinds,
+  expiredBefore: 'any',
+  threshold: 'number'
+} as const satisfies OptionKinds<TrashPurgeOptions>
+
+/** Names of the trash sources, indexed by `TrashImageSource`. */
+const SOURCES = ['user', 'mirroring', 'migration', 'removing', 'user-parent'] as const
+const PURGEABLE_SOURCES: readonly number[] = [TrashSource.User, TrashSource.UserParent]
+const RESTORABLE_SOURCES: readonly number[] = [...PURGEABLE_SOURCES, TrashSource.Mirroring]
+
+/** The trash, where images wait to be restored or removed. They keep their data, snapshots and clones. See `Rbd#trash`. */
+export class Trash {
+  readonly #rados: Rados
+
+  /** @internal use Rbd#trash */
+  constructor(rados: Rados) {
+    this.#rados = rados
+  }
+
+  /**
+   * Iterates over the images in the trash of a pool, sorted by ID. Implements `rbd_trash_list()`, but also yields the
+   * images whose removal was interrupted, with the source `removing`.
+   *
+   * @throws PoolNotFoundError
+   */
+  list(pool: PoolRef, options: ListOptions = {}): AsyncGenerator<TrashedImage, void, undefined> {
+    checkOptions(options, listKinds, 'rbd.trash.list')
+    const { namespace, ...op } = options
+    const ref = parsePoolRef(this.#rados, pool, namespace, 'rbd.trash.list')
+    return runIteration(this.#rados, poolContextOf(this.#rados, 'trash.list', ref), op.signal, async function* (rados) {
+      for await (const [id, entry] of entries.trashEntries(await openDirectory(rados, ref, op), op))
+        yield describe(id, entry)
+    })
+  }
+
+  /**
+   * Moves an image, such as `'vms/web'`, to the trash, which frees its name. Implements `rbd_trash_move()`.
+   *
+   * @returns the entry, whose `id` the other methods take
+   * @throws RadosError with ENOENT; with EMLINK if the image belongs to a group; with EBUSY if another client keeps the
+   * exclusive lock; with ENOTSUP for an image that only librbd can modify
+   */
+  async move(image: NewImageSpec, options: TrashMoveOptions = {}): Promise<TrashedImage> {
+    const ref = parseImageName(this.#rados, image, 'rbd.trash.move')
+    checkOptions(options, moveKinds, 'rbd.trash.move')
+    const { expiresAt, ...op } = options
+    const until = millisOf(expiresAt, 'expiresAt', 'rbd.trash.move')
+    const { name } = ref
+    return this.#call('move', ref, op, async (rados, pool) => {
+      const id = await listedId(pool, name, op)
+      if (id !== undefined) return describe(id, await moveToTrash({ rados, pool, id, name }, until, op))
+      for await (const [id, entry] of entries.trashEntries(pool, op)) {
+        if (entry.name !== name || entry.source !== TrashSource.User || entry.state !== TrashState.Moving) continue
+        await entries.finishMove({ rados, pool, id, name }, op)
+        return describe(id, entry)
+      }
+      throw await notFoundError(pool, name, op)
+    })
+  }
+
+  /**
+   * Moves an image out of the trash. Implements `rbd_trash_restore()`.
+   *
+   * @throws RadosError with ENOENT; with EEXIST if the name is taken; with EBUSY if the image is being removed; with
+   * EINVAL if a migration or a removal has moved it to the trash
+   */
+  async restore(image: TrashedImageSpec, options: TrashRestoreOptions = {}): Promise<void> {
+    const ref = this.#parse(image, 'rbd.trash.restore')
+    checkOptions(options, restoreKinds, 'rbd.trash.restore')
+    const { name, ...op } = options
+    if (name !== undefined) checkName(name, 'rbd.trash.restore')
+    await this.#call('restore', ref, op, async (rados, pool) => {
+      const entry = await entries.getEntry(pool, ref.name, op)
+      if (!RESTORABLE_SOURCES.includes(entry.source)) {
+        throw imageError(
+          'EINVAL',
+          pool,
+          entries.TRASH_OID,
+          `An image with the source ${SOURCES[entry.source]} cannot be restored`
+        )
+      }
+      await entries.restoreEntry({ rados, pool, id: ref.name, name: name ?? entry.name }, entry, {
+        timeout: op.timeout
+      })
+    })
+  }
+
+  /**
+   * Removes an image from the trash, with its data. Implements `rbd_trash_remove()`.
+   *
+   * @throws RadosError with EPERM before the end of the deferment; with EUCLEAN if the move to the trash was
+   * interrupted; otherwise as `Rbd#remove()`
+   */
+  async remove(image: TrashedImageSpec, options: TrashRemoveOptions = {}): Promise<void> {
+    const ref = this.#parse(image, 'rbd.trash.remove')
+    checkBulkOptions(options, removeKinds, 'rbd.trash.remove')
+    const { force = false, ...bulk } = options
+    await this.#call('remove', ref, bulk, async (rados, pool) => {
+      const entry = await entries.getEntry(pool, ref.name, { signal: bulk.signal, timeout: bulk.timeout })
+      if (!force && !entries.hasExpired(entry)) {
+        const until = describe(ref.name, entry).defermentEndTime.toISOString()
+        throw imageError('EPERM', pool, entries.TRASH_OID, `The image is protected until ${until}`)
+      }
+      await removeTrashed({ rados, pool, id: ref.name, name: entry.name }, entry, bulk)
+    })
+  }
+
+  /**
+   * Removes the expired images that users have moved to the trash, clones before their parents. Implements
+   * `rbd_trash_purge()`.
+   *
+   * @throws RadosError with ENOTEMPTY, EBUSY, EMLINK or EUCLEAN, after all other images have been removed, if an image is
+   * still in use. The message names the image
+   */
+  async purge(pool: PoolRef, options: TrashPurgeOptions = {}): Promise<void> {
+    checkBulkOptions(options, purgeKinds, 'rbd.trash.purge')
+    const { namespace, expiredBefore, threshold, ...bulk } = options
+    const time = millisOf(expiredBefore, 'expiredBefore', 'rbd.trash.purge')
+    if ((threshold ?? 0) > 1) throw outOfRange('rbd.trash.purge', 'option threshold: expected a number from 0 to 1')
+    const ref = parsePoolRef(this.#rados, pool, namespace, 'rbd.trash.purge')
+    const op = { signal: bulk.signal, timeout: bulk.timeout }
+    await runCall(this.#rados, poolContextOf(this.#rados, 'trash.purge', ref), async rados => {
+      const directory = await openDirectory(rados, ref, op)
+      const all: (readonly [string, TrashEntry])[] = []
+      for await (const pair of entries.trashEntries(directory, op))
+        if (PURGEABLE_SOURCES.includes(pair[1].source)) all.push(pair)
+      const excess = threshold === undefined ? [] : await selectExcess(rados, directory, all, threshold, op)
+      if (threshold !== undefined && excess.length === 0) return
+      const expired = all.filter(([, entry]) => entries.hasExpired(entry, time))
+      await removeAll(rados, directory, new Map([...expired, ...excess]), bulk)
+    })
+  }
+
+  #parse(image: TrashedImageSpec, method: string): ParsedImage {
+    const ref = typeof image === 'object' ? parseImageSpec(this.#rados, image, method) : undefined
+    if (ref?.isId !== true || ref.snapshot !== undefined)
+      throw invalidArgument(method, 'expected an image as { pool, id }')
+    return ref
+  }
+
+  #call<T>(
+    method: string,
+    ref: ParsedImage,
+    options: OpOptions,
+    work: (rados: Rados, pool: Pool) => Promise<T>
+  ): Promise<T> {
+    const context = (): ReturnType<typeof contextOf> => contextOf(this.#rados, `trash.${method}`, ref)
+    return runCall(this.#rados, context, async rados => work(rados, await openDirectory(rados, ref, options)))
+  }
+}
+
+const describe = (id: string, { name, source, deleted, until }: TrashEntry): TrashedImage => ({
+  id,
+  name,
+  source: SOURCES[source] ?? 'unknown',
+  deletionTime: new Date(utimeToMillis(deleted)),
+  defermentEndTime: new Date(utimeToMillis(until))
+})
+
+/** Validates an option that is a Date, and returns its milliseconds since the epoch. */
+function millisOf(date: Date | undefined, option: string, method: string): number | undefined {
+  if (date === undefined) return undefined
+  if (!(date instanceof Date)) throw invalidArgument(method, `option ${option}: expected a Date`)
+  if (!(date.getTime() >= 0)) throw outOfRange(method, `option ${option}: expected a valid date since 1970`)
+  return date.getTime()
+}
+
+/** Removes images from the trash, in as many passes as make progress, since a parent has to wait for its clones. */
+async function removeAll(rados: Rados, pool: Pool, doomed: Map<string, TrashEntry>, bulk: BulkOptions): Promise<void> {
+  const { progress, ...options } = bulk
+  const total = doomed.size
+  while (doomed.size > 0) {
+    const count = doomed.size
+    let obstacle: unknown
+    for (const [id, listed] of doomed) {
+      try {
+        // The entry is gone if the image was removed with its last clone. It differs if the image was restored and moved again.
+        const entry = await entries.findEntry(pool, id, { signal: options.signal, timeout: options.timeout })
+        const isSame = entry !== undefined && utimeToMillis(entry.until) === utimeToMillis(listed.until)
+        if (isSame) await removeTrashed({ rados, pool, id, name: entry.name }, entry, options)
+        doomed.delete(id)
+        progress?.(1 - doomed.size / total)
+      } catch (error) {
+        withSubject(error, formatSpec(pool.name, pool.namespace, listed.name))
+        if (!isErrno(error, 'ENOTEMPTY', 'EBUSY', 'EMLINK', 'EUCLEAN')) throw error
+        obstacle ??= error
+      }
+    }
+    if (doomed.size === count) throw obstacle
+  }
+}
+
+/** The fields of `ceph df` that a purge by threshold uses. */
+interface PoolUsage {
+  readonly name: string
+  readonly stats: { readonly percent_used: number; readonly bytes_used: number; readonly max_avail: number }
+}
+
+/** Selects the images whose removal lowers the usage of their data pools to the threshold, by the end of their deferment. */
+async function selectExcess(
+  rados: Rados,
+  pool: Pool,
+  all: readonly (readonly [string, TrashEntry])[],
+  threshold: number,
+  options: OpOptions
+): Promise<(readonly [string, TrashEntry])[]> {
+  const reply = await askMonitors(pool.name, rados.mon.command({ prefix: 'df', format: 'json' }, options))
+  const { pools } = reply.json() as unknown as { readonly pools: readonly PoolUsage[] }
+  const excessBytes = new Map(
+    pools.map(({ name, stats }) => [
+      name,
+      (Number(stats.max_avail) + Number(stats.bytes_used)) * (stats.percent_used - threshold)
+    ])
+  )
+  const selected: (readonly [string, TrashEntry])[] = []
+  for (const [id, entry] of all.toSorted(([, a], [, b]) => utimeToMillis(a.until) - utimeToMillis(b.until))) {
+    const location = { pool: pool.id, namespace: pool.namespace, id, name: entry.name }
+    const image = await ignoreErrno('ENOENT', openImageCtx(rados, location, options))
+    let excess = image?.hasDataPool === true ? (excessBytes.get(image.data.name) ?? 0) : 0
+    if (image === undefined || excess <= 0) continue
+    const extents = diffSince(imageAt(image), 0n, { ...options, wholeObject: true, includeParent: false })
+    for await (const { length, exists } of extents) if (exists) excess -= length
+    excessBytes.set(image.data.name, excess)
+    selected.push([id, entry])
+  }
+  return selected
+}
