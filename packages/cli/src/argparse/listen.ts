@@ -28,3 +28,6 @@ export function listenAddress(
     port: chosen === undefined ? undefined : Number(chosen)
   }
 }
+
+/** Returns whether only the local host can reach an IP address. */
+export const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.')

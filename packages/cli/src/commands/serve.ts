@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { isIPv6 } from 'node:net'
 import { createHandler, observe } from '@cephwire/observe'
-import { listenAddress } from '../argparse/listen.js'
+import { isLoopback, listenAddress } from '../argparse/listen.js'
 import { parseOwnFlags } from '../argparse/own-flags.js'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
@@ -45,8 +45,4 @@ export async function serveCommand(line: CommandLine, io: Io): Promise<number> {
     }
     return ExitCode.Ok
   })
-}
-
-function isLoopback(address: string): boolean {
-  return address === '::1' || address.startsWith('127.')
 }

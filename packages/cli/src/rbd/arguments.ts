@@ -33,6 +33,15 @@ export const rbdTool = {
     expiresAt: ['--expires-at'],
     expiredBefore: ['--expired-before'],
     threshold: ['--threshold'],
+    ioType: ['--io-type'],
+    ioSize: ['--io-size'],
+    ioThreads: ['--io-threads'],
+    ioTotal: ['--io-total'],
+    ioPattern: ['--io-pattern'],
+    rwMixRead: ['--rw-mix-read'],
+    patternByte: ['--pattern-byte'],
+    socket: ['--socket'],
+    listen: ['--listen'],
     shared: ['--shared'],
     group: ['--group'],
     groupPool: ['--group-pool'],
@@ -50,15 +59,22 @@ export const rbdTool = {
     noProgress: ['--no-progress'],
     skipQuiesce: ['--skip-quiesce'],
     ignoreQuiesceError: ['--ignore-quiesce-error'],
+    newFormat: ['--new-format'],
     imageShared: ['--image-shared'],
     allowShrink: ['--allow-shrink'],
     force: ['--force'],
     flatten: ['--flatten'],
     descendants: ['--descendants'],
+    writable: ['--writable'],
     help: ['-h', '--help'],
     version: ['-v', '--version']
   },
-  choices: { format: ['plain', 'json'], exportFormat: ['1', '2'] },
+  choices: {
+    format: ['plain', 'json'],
+    exportFormat: ['1', '2'],
+    ioType: ['read', 'write', 'readwrite', 'rw'],
+    ioPattern: ['seq', 'full-seq', 'rand']
+  },
   unimplemented: {
     commands: [
       'device',
@@ -102,8 +118,19 @@ export type RbdLine = ToolLine<RbdFlags>
 
 const longOf = (flag: string): string => (flag === '-p' ? '--pool' : flag)
 
+const valueSpellings: readonly string[] = Object.values(rbdTool.valueFlags).flat()
+
+/** Separates short flags from their values, as in `-s10G`. */
+function splitShortFlags(argv: readonly string[]): readonly string[] {
+  const end = argv.includes('--') ? argv.indexOf('--') : argv.length
+  return argv.flatMap((arg, i) => {
+    const isJoined = i < end && /^-[ps][^=]/.test(arg) && !valueSpellings.includes(argv[i - 1] ?? '')
+    return isJoined ? [arg.slice(0, 2), arg.slice(2)] : [arg]
+  })
+}
+
 /**
  * Parses an `rbd` command line.
  * @throws UsageError, or ConfigError for a configuration option without a value
  */
-export const parseRbdLine = (argv: readonly string[]): Promise<RbdLine> => parseToolLine(rbdTool, argv)
+export const parseRbdLine = (argv: readonly string[]): Promise<RbdLine> => parseToolLine(rbdTool, splitShortFlags(argv))

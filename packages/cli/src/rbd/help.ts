@@ -39,6 +39,16 @@ const flags: ToolFlagHelp<RbdFlags> = {
   expiresAt: { value: 'TIME', help: 'Protect the image from removal until this time' },
   expiredBefore: { value: 'TIME', help: 'Remove only images that expired before this time' },
   threshold: { value: 'RATIO', help: 'Remove images until the usage of the pool is below this ratio' },
+  ioType: { help: 'Kind of I/O; rw is short for readwrite' },
+  ioSize: { value: 'SIZE', help: 'Size of each I/O. Default: 4K' },
+  ioThreads: { value: 'N', help: 'Number of I/Os in flight. Default: 16' },
+  ioTotal: { value: 'SIZE', help: 'Total size of all I/Os. Default: 1G' },
+  ioPattern: { help: 'Order of the offsets. Default: seq' },
+  rwMixRead: { value: 'PERCENT', help: 'Share of reads for readwrite. Default: 50' },
+  patternByte: { value: 'BYTE', help: 'Byte to write: 0 to 255, rand (the default), or rand-str for random data' },
+  socket: { value: 'PATH', help: 'Listen on a new Unix socket' },
+  listen: { value: '[HOST:]PORT', help: 'Listen on a TCP port. Default host: 127.0.0.1' },
+  writable: { help: 'Allow clients to write' },
   shared: { value: 'TAG', help: 'Take a shared lock with this tag' },
   group: { value: 'GROUP', help: 'Name of the group, instead of the argument' },
   groupPool: { value: 'POOL', help: 'Pool of the group' },
@@ -46,6 +56,7 @@ const flags: ToolFlagHelp<RbdFlags> = {
   imagePool: { value: 'POOL', help: 'Pool of the image' },
   imageNamespace: { value: 'NAME', help: 'Namespace of the image' },
   destGroup: { value: 'GROUP', help: 'New name of the group, instead of the argument' },
+  newFormat: { help: 'Same as --image-format 2' },
   imageShared: { help: 'Leave out the features that allow only one writer at a time' },
   allowShrink: { help: 'Allow a smaller size, which discards the data beyond it' },
   force: { help: 'Proceed even if a safety check fails' },
@@ -70,7 +81,9 @@ export const rbdHelp: ToolHelp = {
   placeholders: {
     IMAGE: '[POOL/[NAMESPACE/]]NAME',
     CLONE: '[POOL/[NAMESPACE/]]NAME of the new image',
-    FILE: 'Path of the output file; - for stdout'
+    GROUP: '[POOL/[NAMESPACE/]]NAME',
+    DEST: '[POOL/[NAMESPACE/]]NAME of the new image',
+    FILE: 'Path of a file; - for stdin or stdout'
   },
   flags
 }

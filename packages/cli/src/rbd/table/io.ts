@@ -1,3 +1,34 @@
+import { bench, benchImage, benchWrite } from '../bench.js'
+import { imageFlags, snapshotFlags } from '../command.js'
+import { serve, servedImage } from '../serve.js'
 import type { Commands } from '../command.js'
 
-export const ioCommands: Commands = {}
+const benchFlags = [...imageFlags, 'ioSize', 'ioThreads', 'ioTotal', 'ioPattern', 'rwMixRead', 'patternByte'] as const
+
+export const ioCommands: Commands = {
+  serve: {
+    args: 'IMAGE[@SNAP]',
+    summary: 'Serve an image over NBD, to QEMU, nbdcopy or the kernel',
+    details:
+      'Needs --socket or --listen. Prints the URI of the export, and runs until it is interrupted. NBD has no ' +
+      'authentication. The changes since each earlier snapshot are the metadata context qemu:dirty-bitmap:SNAP.',
+    operands: [servedImage],
+    flags: [...snapshotFlags, 'socket', 'listen', 'writable'],
+    run: serve
+  },
+  bench: {
+    args: 'IMAGE[@SNAP]',
+    summary: 'Measure the rate of reads or writes',
+    details: 'Needs --io-type. Writes destroy the data of the image.',
+    operands: [benchImage],
+    flags: [...benchFlags, 'ioType'],
+    run: bench
+  },
+  'bench-write': {
+    args: 'IMAGE',
+    summary: 'Run bench --io-type write (deprecated)',
+    operands: [input => benchImage({ ...input, flags: { ...input.flags, ioType: 'write' } })],
+    flags: benchFlags,
+    run: benchWrite
+  }
+}

@@ -1,0 +1,186 @@
+/*
+  `rbd bench`                                src/tools/rbd/action/Bench.cc
+*/
+import { randomBytes, randomInt } from 'node:crypto'
+import { Errno, errnoText } from '@cephwire/codec'
+import { UsageError } from '../errors.js'
+import { printStderr } from '../io.js'
+import { formatDouble } from '../rados/bench-report.js'
+import { print } from '../rados/context.js'
+import { formatBytes } from '../terminal/units.js'
+import { ToolError } from '../tool-error.js'
+import { withRbdErrorPrefix } from './context.js'
+import { bytesOf } from './layout.js'
+import { image } from './operands.js'
+import { invalidArgumentError } from './target.js'
+import { withWatchedImage } from './watched-image.js'
+import type { Image } from '@cephwire/rbd'
+import type { RbdFlags } from './arguments.js'
+import type { RbdContext } from './context.js'
+import type { Operand } from './operands.js'
+
+/** Number of progress lines over which the rates are averaged. */
+const WINDOW_LINES = 5
+const patternNames = { rand: 'random', seq: 'sequential', 'full-seq': 'full sequential' } as const
+
+export interface Workload {
+  readonly type: 'read' | 'write' | 'readwrite'
+  /** Size of each I/O in bytes. */
+  readonly size: number
+  /** Number of I/Os in flight. */
+  readonly threads: number
+  readonly totalBytes: number
+  readonly pattern: keyof typeof patternNames
+  readonly readPercent: number
+  /** Content of the writes: a byte value, `rand` for one random value, or `rand-str` for random bytes. */
+  readonly fill: number | 'rand' | 'rand-str'
+}
+
+/** Reads the image spec of `bench`, and validates the workload before any connection is made. */
+export const benchImage: Operand = input => {
+  const workload = workloadOf(input.flags)
+  const operands = image({ snap: workload.type === 'read' ? 'optional' : undefined })(input)
+  if (workload.size === 0) throw invalidArgumentError('--io-size should be greater than zero.')
+  if (workload.threads === 0) throw invalidArgumentError('--io-threads should be greater than zero.')
+  if (workload.readPercent > 100) throw invalidArgumentError('--rw-mix-read should not be larger than 100.')
+  return operands
+}
+
+function workloadOf(flags: RbdFlags): Workload {
+  const { ioType, ioSize = '4K', ioThreads = '16', ioTotal = '1G', ioPattern = 'seq' } = flags
+  const { rwMixRead = '50', patternByte = 'rand' } = flags
+  if (ioType === undefined) throw invalidArgumentError('--io-type must be specified.')
+  const type = (ioType === 'rw' ? 'readwrite' : ioType) as Workload['type']
+  const isRandom = patternByte === 'rand' || patternByte === 'rand-str'
+  if (!isRandom && !(/^\d+$/.test(patternByte) && Number(patternByte) <= 255)) {
+    throw new UsageError("rbd: the argument for option '--pattern-byte' is invalid")
+  }
+  return {
+    type,
+    size: bytesOf(ioSize, '--io-size', 'B'),
+    threads: countOf(ioThreads, '--io-threads'),
+    totalBytes: bytesOf(ioTotal, '--io-total', 'B'),
+    pattern: ioPattern as Workload['pattern'],
+    readPercent: { read: 100, write: 0, readwrite: countOf(rwMixRead, '--rw-mix-read') }[type],
+    fill: isRandom ? patternByte : Number(patternByte)
+  }
+}
+
+function countOf(text: string, flag: string): number {
+  if (/^\d+$/.test(text) && Number(text) < 2 ** 32) return Number(text)
+  throw new UsageError(`rbd: the argument ('${text}') for option '${flag}' is invalid`)
+}
+
+/**
+ * Returns the block that the I/O with a given number accesses. With `seq`, each thread has its own stretch of the
+ * image, and the blocks that remain come last. With `full-seq`, all threads advance through the image together.
+ */
+export function blockOf(
+  { pattern, threads }: Pick<Workload, 'pattern' | 'threads'>,
+  number: number,
+  blocks: number
+): number {
+  if (pattern === 'rand') return Number(randomBytes(8).readBigUInt64LE() % BigInt(blocks))
+  const position = number % blocks
+  const stretch = Math.floor(blocks / threads)
+  if (pattern === 'full-seq' || position >= stretch * threads) return position
+  return (position % threads) * stretch + Math.floor(position / threads)
+}
+
+/** Runs `bench`. ^C ends it early with its summary, as in `rbd`. */
+export async function bench(context: RbdContext): Promise<void> {
+  const workload = workloadOf(context.flags)
+  const { type, size, threads, totalBytes, pattern, readPercent } = workload
+  const failed = (message: string): ToolError =>
+    new ToolError(`rbd: ${message}\nbench failed: (${Errno.EINVAL}) ${errnoText(Errno.EINVAL)}`, {
+      exitCode: Errno.EINVAL
+    })
+  await withWatchedImage(context, { writable: type !== 'read' }, async image => {
+    if (size > image.size)
+      throw failed(`io-size ${formatBytes(size)} larger than image size ${formatBytes(image.size)}`)
+    if (size >= 2 ** 32) throw failed('io-size should be less than 4G')
+    const mix = type === 'readwrite' ? ` read:write=${readPercent}:${100 - readPercent}` : ''
+    const settings = `io_size ${size} io_threads ${threads} bytes ${totalBytes} pattern ${patternNames[pattern]}`
+    await print(context.io, `bench  type ${type}${mix} ${settings}\n  SEC       OPS   OPS/SEC   BYTES/SEC\n`)
+    const report = new Report(size)
+    await runWorkload(context, image, workload, report)
+    if (type !== 'read') await withRbdErrorPrefix('rbd: failed to flush at the end', image.flush())
+    await print(context.io, report.summary(type))
+  })
+}
+
+/** Runs the deprecated `bench-write`. */
+export async function benchWrite(context: RbdContext): Promise<void> {
+  await printStderr(context.io, 'rbd: bench-write is deprecated, use rbd bench --io-type write ...')
+  await bench({ ...context, flags: { ...context.flags, ioType: 'write' } })
+}
+
+async function runWorkload({ io }: RbdContext, image: Image, workload: Workload, report: Report): Promise<void> {
+  const { type, size, threads, totalBytes, readPercent, fill } = workload
+  const blocks = Math.floor(image.size / size)
+  const count = Math.ceil(totalBytes / size)
+  const length = type === 'read' ? 0 : size
+  const data = fill === 'rand-str' ? randomBytes(length) : Buffer.alloc(length, fill === 'rand' ? randomInt(256) : fill)
+  const errors: unknown[] = []
+  let started = 0
+
+  async function runThread(): Promise<void> {
+    let into: Buffer | undefined
+    while (started < count && errors.length === 0 && !io.signal.aborted) {
+      const offset = blockOf(workload, started++, blocks) * size
+      const isRead = randomInt(100) < readPercent
+      if (isRead) await withRbdErrorPrefix('read error', image.read({ offset, into: (into ??= Buffer.alloc(size)) }))
+      else await withRbdErrorPrefix('write error', image.write(data, { offset }))
+      const line = report.complete(isRead)
+      if (line !== undefined) await print(io, line)
+    }
+  }
+
+  const start = (): Promise<unknown> => runThread().catch((error: unknown) => errors.push(error))
+  await Promise.all(Array.from({ length: Math.min(threads, count) }, start))
+  if (errors.length > 0) throw errors[0]
+}
+
+/** Counts the completed I/Os, and formats the progress lines and the summary. */
+class Report {
+  readonly #size: number
+  readonly #start = performance.now()
+  /** Time and count at the last progress lines, oldest first. */
+  readonly #samples = [{ seconds: 0, ops: 0 }]
+  #reads = 0
+  #writes = 0
+
+  constructor(size: number) {
+    this.#size = size
+  }
+
+  get #seconds(): number {
+    return (performance.now() - this.#start) / 1000
+  }
+
+  /** Counts an I/O. Returns a progress line if it is the first of a new second. */
+  complete(isRead: boolean): string | undefined {
+    if (isRead) this.#reads++
+    else this.#writes++
+    const seconds = this.#seconds
+    if (Math.floor(seconds) === Math.floor(this.#samples.at(-1)!.seconds)) return undefined
+    const ops = this.#reads + this.#writes
+    const oldest = this.#samples[0]!
+    if (this.#samples.push({ seconds, ops }) > WINDOW_LINES) this.#samples.shift()
+    const rate = (ops - oldest.ops) / (seconds - oldest.seconds)
+    const cells = [String(ops), formatDouble(rate), this.#bytes(rate)].map(cell => cell.padStart(10))
+    return `${String(Math.floor(seconds)).padStart(5)}${cells.join('')}/s\n`
+  }
+
+  summary(type: Workload['type']): string {
+    const seconds = this.#seconds
+    const line = (kind: string, ops: number): string =>
+      `${kind}ops: ${ops}   ${kind}ops/sec: ${formatDouble(ops / seconds)}   ${kind}bytes/sec: ${this.#bytes(ops / seconds)}/s\n`
+    const total = `elapsed: ${Math.floor(seconds)}   ${line('', this.#reads + this.#writes)}`
+    return type === 'readwrite' ? total + line('read_', this.#reads) + line('write_', this.#writes) : total
+  }
+
+  #bytes(ops: number): string {
+    return formatBytes(Math.floor(ops * this.#size))
+  }
+}

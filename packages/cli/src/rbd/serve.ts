@@ -1,0 +1,64 @@
+/*
+  `rbd serve`, which Ceph's `rbd` does not have
+*/
+import { once } from 'node:events'
+import { isLoopback, listenAddress } from '../argparse/listen.js'
+import { UsageError } from '../errors.js'
+import { printStderr } from '../io.js'
+import { print } from '../rados/context.js'
+import { withRbdErrorPrefix } from './context.js'
+import { image } from './operands.js'
+import { invalidArgumentError } from './target.js'
+import { withWatchedImage } from './watched-image.js'
+import type { ServeNbdOptions } from '@cephwire/rbd/nbd'
+import type { RbdFlags } from './arguments.js'
+import type { RbdContext } from './context.js'
+import type { Operand } from './operands.js'
+
+/** Minimum interval between two reports of the same error. A failing cluster fails each request of a client. */
+const REPEAT_INTERVAL_MS = 10_000
+
+/** Reads the image spec of `serve`, and validates the address before any connection is made. */
+export const servedImage: Operand = input => {
+  const operands = image({ snap: 'optional' })(input)
+  endpointOf(input.flags)
+  if (input.flags.writable === true && operands.target?.snap !== undefined) {
+    throw invalidArgumentError('a snapshot cannot be served with --writable')
+  }
+  return operands
+}
+
+function endpointOf({ socket = '', listen = '' }: RbdFlags): ServeNbdOptions {
+  if ((socket === '') === (listen === '')) {
+    throw new UsageError('rbd: serve needs either --socket PATH or --listen [HOST:]PORT')
+  }
+  return socket === '' ? listenAddress('rbd serve', { listen }) : { path: socket }
+}
+
+/** Runs `serve`, which prints the URI of the export and serves it until SIGINT or SIGTERM. */
+export async function serve(context: RbdContext): Promise<void> {
+  const { flags, io } = context
+  const writable = flags.writable === true
+  const { serveNbd } = await import('@cephwire/rbd/nbd')
+  let last = { message: '', time: 0 }
+  const onError = ({ message }: Error): void => {
+    const time = performance.now()
+    if (message === last.message && time - last.time < REPEAT_INTERVAL_MS) return
+    last = { message, time }
+    printStderr(io, `rbd: ${message}`).catch(() => undefined)
+  }
+  await withWatchedImage(context, { writable }, async image => {
+    const listening = serveNbd(image, { ...endpointOf(flags), writable, onError })
+    const server = await withRbdErrorPrefix(`rbd: cannot listen on ${flags.socket ?? flags.listen!}`, listening)
+    try {
+      if (typeof server.address !== 'string' && !isLoopback(server.address.address)) {
+        const access = writable ? 'read and write' : 'read'
+        await printStderr(io, `Warning: anyone who can reach this address can ${access} the image`)
+      }
+      await print(io, `${server.uri}\n`)
+      if (!io.signal.aborted) await once(io.signal, 'abort')
+    } finally {
+      await server.close()
+    }
+  })
+}

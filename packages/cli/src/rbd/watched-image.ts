@@ -1,0 +1,30 @@
+import { isErrno } from '@cephwire/rados'
+import { openImage, withRbdErrorPrefix } from './context.js'
+import type { Image } from '@cephwire/rbd'
+import type { RbdContext } from './context.js'
+
+/**
+ * Opens the target image or snapshot with a watch on its header, calls `use`, and closes the image. A client with
+ * read-only caps may not watch, and gets a read-only handle without a watch.
+ */
+export async function withWatchedImage(
+  context: RbdContext,
+  { writable }: { readonly writable: boolean },
+  use: (image: Image) => Promise<void>
+): Promise<void> {
+  const { rbd, target, op } = context
+  const unwatched = await openImage(context)
+  const spec = { pool: target.pool, namespace: target.namespace, id: unwatched.id, snapshot: target.snap }
+  const opened = rbd.open(spec, { ...op, writable, watch: true }).catch((error: unknown) => {
+    if (writable || !isErrno(error, 'EPERM')) throw error
+    return unwatched
+  })
+  const image = await withRbdErrorPrefix(`rbd: error opening image ${unwatched.name}`, opened)
+  try {
+    await use(image)
+  } catch (error) {
+    await image.close().catch(() => undefined)
+    throw error
+  }
+  await withRbdErrorPrefix(`rbd: error closing image ${image.name}`, image.close())
+}
