@@ -92,6 +92,7 @@ export class TestOsd implements AsyncDisposable {
     state.osdmap.osdUp(this.id, [this.addr])
     this.#unsubscribe = state.onChange('osdmap', () => {
       for (const connection of this.connections) this.#sendMaps(connection, state.osdmap.epoch - 1)
+      this.#context.watches.removeBlocklisted(addr => this.#isBlocklisted(addr))
     })
   }
 
@@ -147,16 +148,16 @@ export class TestOsd implements AsyncDisposable {
   }
 
   #execute(op: MOSDOp, { tid, data }: Message, connection: Connection): ReturnType<typeof executeOp> {
-    const { state } = this.#context
     const { peer } = connection
     const addr: EntityAddr = { ...(peer.addrs[0] ?? connection.selfAddr), type: 'any' }
     const client: Client = { globalId: peer.name.num, addr, connection }
-    const { blocklist } = state.osdmap
-    const isBlocklisted = [addr, { ...addr, port: 0, nonce: 0 }].some(candidate =>
-      blocklist.has(formatEntityAddr(candidate))
-    )
-    const errno = isBlocklisted ? Errno.ESHUTDOWN : this.#lacksSpace(op) ? Errno.ENOSPC : this.faults.errno
+    const errno = this.#isBlocklisted(addr) ? Errno.ESHUTDOWN : this.#lacksSpace(op) ? Errno.ENOSPC : this.faults.errno
     return executeOp(this.#context, { op, tid, data, client, errno })
+  }
+
+  #isBlocklisted(addr: EntityAddr): boolean {
+    const { blocklist } = this.#context.state.osdmap
+    return [addr, { ...addr, port: 0, nonce: 0 }].some(candidate => blocklist.has(formatEntityAddr(candidate)))
   }
 
   #sendMaps(connection: Connection, peerEpoch: number): void {

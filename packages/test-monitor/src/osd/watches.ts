@@ -108,6 +108,13 @@ export class Watches {
     for (const watch of this.#byObject.get(object) ?? []) this.#disconnect(object, watch)
   }
 
+  /** Unregisters the watches of blocklisted clients. */
+  removeBlocklisted(isBlocklisted: (addr: EntityAddr) => boolean): void {
+    for (const [object, watches] of this.#byObject) {
+      for (const watch of watches) if (isBlocklisted(watch.addr)) this.#unregister(object, watch)
+    }
+  }
+
   stop(): void {
     for (const watches of this.#byObject.values()) for (const { cancelExpiry } of watches) cancelExpiry()
     for (const { cancelTimeout } of this.#notifies.values()) cancelTimeout()

@@ -49,11 +49,11 @@ for (const release of releasesUnderTest()) {
       await rbd('import - member', Buffer.alloc(100_000, 'content'))
       await rbd('group create team')
       await rbd('group image add team member')
+      expect(await client.rbd(['rm', 'member'])).to.include({ code: 31 })
       await rbd('group snap create team@first')
       await rbd('group rename team crew')
       expect(await rbd('group image ls crew')).to.match(/^rbd\/member ?\n$/)
       expect(await rbd('group snap ls crew')).to.include('first')
-      expect(await client.rbd(['rm', 'member'])).to.include({ code: 31 })
       await rbd('snap create member@before')
       await rbd('bench --io-type write --io-size 4K --io-total 4K --io-threads 1 member')
       const diff = JSON.parse(await rbd('diff --from-snap before --format json member')) as { length: number }[]
