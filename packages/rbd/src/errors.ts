@@ -1,9 +1,16 @@
 import { Errno } from '@cephwire/codec'
-import { isErrno, RadosError } from '@cephwire/rados'
+import { isErrno, PoolNotFoundError, RadosError } from '@cephwire/rados'
 import type { Pool } from '@cephwire/rados'
 
 /** Returns whether the error reports a missing object. A missing pool does not match. */
 export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
+
+/** Resolves to undefined on PoolNotFoundError, since a pool that an image refers to may have been deleted. */
+export const ignoreMissingPool = <T>(work: Promise<T>): Promise<T | undefined> =>
+  work.catch((error: unknown) => {
+    if (!(error instanceof PoolNotFoundError)) throw error
+    return undefined
+  })
 
 /** Creates a RadosError with the errno that librbd reports in the same situation. */
 export const imageError = (errno: keyof typeof Errno, pool: Pool, oid: string, what: string): RadosError =>

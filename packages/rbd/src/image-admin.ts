@@ -1,15 +1,42 @@
 /*
   Methods of Image: metadata, features, advisory locks and object maps
 */
+import { toBytes } from '@cephwire/codec'
 import { checkOptions, fromBytes } from '@cephwire/internal'
+import { breakLock, breakLockKinds, imageLockKinds, lock } from './advisory-locks.js'
+import { bulkKinds, checkBulkOptions } from './bulk.js'
+import { LOCK_NAME } from './exclusive-lock.js'
+import { checkFeatureNames, updateFeatures } from './features.js'
 import { headerOid, opKinds, readMetadata } from './header.js'
 import { handleOf } from './image-base.js'
 import { ImageSnapshots } from './image-snapshots.js'
 import { checkEncodingOptions, encodingKinds } from './image-types.js'
 import { infoOf } from './info.js'
-import type { Decoded, Encoding, EncodingName, ListedWatcher, OpOptions } from '@cephwire/rados'
+import { getMetadata, removeMetadata, setMetadata } from './metadata.js'
+import { checkObjectMap, rebuildObjectMap } from './object-map-scan.js'
+import { listAllSnapshots } from './snapshot-namespaces.js'
+import { invalidArgument } from './spec.js'
+import type {
+  BytesLike,
+  Decoded,
+  Encoding,
+  EncodingName,
+  ListedWatcher,
+  Locker,
+  LockInfo,
+  OpOptions
+} from '@cephwire/rados'
+import type { BreakLockOptions, ImageLockOptions } from './advisory-locks.js'
+import type { BulkOptions } from './bulk.js'
+import type { Feature } from './header.js'
 import type { ListMetadataOptions } from './image-types.js'
 import type { ImageInfo } from './info.js'
+import type { NamespacedSnapshot } from './snapshot-namespaces.js'
+
+/** Throws a TypeError unless the value is a string that is not empty. */
+function checkText(value: unknown, what: string, method: string): void {
+  if (typeof value !== 'string' || value === '') throw invalidArgument(method, `expected ${what} that is not empty`)
+}
 
 /** Methods of an `Image`: metadata, features, advisory locks and object maps. */
 export abstract class ImageAdmin extends ImageSnapshots {
@@ -26,6 +53,161 @@ export abstract class ImageAdmin extends ImageSnapshots {
       const entries = await readMetadata(pool, this.id, op)
       return new Map(entries.map(([key, value]) => [key, fromBytes(value, encoding) as Decoded<E>]))
     })
+  }
+
+  /**
+   * Returns the value of a metadata key. Implements `rbd_metadata_get()`.
+   *
+   * @throws RadosError with ENOENT
+   */
+  async getMetadata<E extends Encoding = undefined>(
+    key: string,
+    options: ListMetadataOptions<E> | EncodingName<E> = {}
+  ): Promise<Decoded<E>> {
+    checkText(key, 'a key', 'image.getMetadata')
+    const { encoding, ...op } = checkEncodingOptions<ListMetadataOptions<E>>(
+      options,
+      encodingKinds,
+      'image.getMetadata'
+    )
+    return handleOf(this).call(
+      'getMetadata',
+      async state => fromBytes(await getMetadata(state, key, op), encoding) as Decoded<E>
+    )
+  }
+
+  /**
+   * Sets the value of a metadata key. A key such as `conf_rbd_cache` overrides a configuration option for this image.
+   * Implements `rbd_metadata_set()`.
+   *
+   * @throws RadosError with EINVAL for an unknown option or an invalid value of an option; with EROFS on a snapshot
+   */
+  async setMetadata(key: string, value: BytesLike, options: OpOptions = {}): Promise<void> {
+    checkText(key, 'a key', 'image.setMetadata')
+    const bytes = Uint8Array.from(toBytes(value))
+    checkOptions(options, opKinds, 'image.setMetadata')
+    await handleOf(this).call('setMetadata', state => setMetadata(state, key, bytes, options))
+  }
+
+  /**
+   * Removes a metadata key. Implements `rbd_metadata_remove()`.
+   *
+   * @throws RadosError with ENOENT; with EROFS on a snapshot
+   */
+  async removeMetadata(key: string, options: OpOptions = {}): Promise<void> {
+    checkText(key, 'a key', 'image.removeMetadata')
+    checkOptions(options, opKinds, 'image.removeMetadata')
+    await handleOf(this).call('removeMetadata', state => removeMetadata(state, key, options))
+  }
+
+  /**
+   * Enables `exclusive-lock`, or `object-map` together with `fast-diff`. New object maps are invalid until
+   * `rebuildObjectMap()` is called on the image and on each snapshot. Implements `rbd_update_features()`.
+   *
+   * @throws RadosError with EINVAL for a feature that is already enabled, is fixed at creation, or lacks `exclusive-lock`;
+   *   with ENOTSUP for `journaling`
+   */
+  async enableFeatures(features: readonly Feature[], options: OpOptions = {}): Promise<void> {
+    checkFeatureNames(features, 'image.enableFeatures')
+    checkOptions(options, opKinds, 'image.enableFeatures')
+    await handleOf(this).modify('enableFeatures', options, state =>
+      updateFeatures(state, features, { ...options, enable: true })
+    )
+  }
+
+  /**
+   * Disables `exclusive-lock`, `object-map` together with `fast-diff`, or `deep-flatten`, which cannot be enabled again.
+   * Implements `rbd_update_features()`.
+   *
+   * @throws RadosError with EINVAL for a feature that is already disabled, is fixed at creation, or is needed by another
+   */
+  async disableFeatures(features: readonly Feature[], options: OpOptions = {}): Promise<void> {
+    checkFeatureNames(features, 'image.disableFeatures')
+    checkOptions(options, opKinds, 'image.disableFeatures')
+    await handleOf(this).modify('disableFeatures', options, state =>
+      updateFeatures(state, features, { ...options, enable: false })
+    )
+  }
+
+  /**
+   * Compares the object map of the image or snapshot with its objects, with one op per object, and flags a wrong map as
+   * invalid. Writers of the image wait meanwhile. Counterpart of `rbd object-map check`.
+   *
+   * @returns whether the map is valid
+   * @throws RadosError with EINVAL without the feature `object-map`
+   */
+  async checkObjectMap(options: BulkOptions = {}): Promise<boolean> {
+    checkBulkOptions(options, bulkKinds, 'image.checkObjectMap')
+    return handleOf(this).call('checkObjectMap', state => checkObjectMap(state, options))
+  }
+
+  /**
+   * Rebuilds the object map of the image or snapshot, with one op per object, and flags it as valid. Implements
+   * `rbd_rebuild_object_map()`.
+   *
+   * @throws RadosError with EINVAL without the feature `object-map`
+   */
+  async rebuildObjectMap(options: BulkOptions = {}): Promise<void> {
+    checkBulkOptions(options, bulkKinds, 'image.rebuildObjectMap')
+    await handleOf(this).call('rebuildObjectMap', state => rebuildObjectMap(state, options))
+  }
+
+  /** Returns the holders of advisory locks, or the owner of the exclusive lock. Implements `rbd_list_lockers()`. */
+  async listLockers(options: OpOptions = {}): Promise<LockInfo> {
+    checkOptions(options, opKinds, 'image.listLockers')
+    return handleOf(this).call('listLockers', ({ pool }) => pool.listLockers(headerOid(this.id), LOCK_NAME, options))
+  }
+
+  /**
+   * Acquires an advisory lock, which outlives this client. If the image has the feature `exclusive-lock`, all changes
+   * fail with EROFS until the lock is removed, also those of this client. Implements `rbd_lock_exclusive()` and
+   * `rbd_lock_shared()`.
+   *
+   * @param cookie name of the lock within this client: the lock ID of `rbd lock add`
+   * @throws RadosError with EBUSY if the image is locked; with EEXIST if this client already holds this lock
+   */
+  async lock(cookie: string, options: ImageLockOptions = {}): Promise<void> {
+    checkText(cookie, 'a cookie', 'image.lock')
+    checkOptions(options, imageLockKinds, 'image.lock')
+    await handleOf(this).call('lock', state => lock(state, cookie, options))
+  }
+
+  /**
+   * Releases an advisory lock of this client. Implements `rbd_unlock()`.
+   *
+   * @throws RadosError with ENOENT if this client does not hold the lock
+   */
+  async unlock(cookie: string, options: OpOptions = {}): Promise<void> {
+    checkText(cookie, 'a cookie', 'image.unlock')
+    checkOptions(options, opKinds, 'image.unlock')
+    await handleOf(this).call('unlock', state =>
+      breakLock(state, { client: state.rados.mon.globalId, cookie }, { ...options, blocklist: false })
+    )
+  }
+
+  /**
+   * Blocklists the holder of a lock, then removes its lock. The blocklist affects all I/O of that client, for an hour by
+   * default. This client never blocklists itself. Implements `rbd_break_lock()`.
+   *
+   * @param locker an entry of `listLockers()`
+   * @throws RadosError with ENOENT if there is no such lock
+   */
+  async breakLock(locker: Pick<Locker, 'client' | 'cookie'>, options: BreakLockOptions = {}): Promise<void> {
+    const { client, cookie } = (locker as Partial<Locker> | undefined) ?? {}
+    if (typeof client !== 'bigint' || typeof cookie !== 'string') {
+      throw invalidArgument('image.breakLock', 'expected a locker as { client, cookie }')
+    }
+    checkOptions(options, breakLockKinds, 'image.breakLock')
+    await handleOf(this).call('breakLock', state => breakLock(state, { client, cookie }, options))
+  }
+
+  /**
+   * Returns the snapshots of all namespaces, oldest first, as `rbd snap ls --all` does. The property `snapshots` has only
+   * those of users.
+   */
+  async listAllSnapshots(options: OpOptions = {}): Promise<readonly NamespacedSnapshot[]> {
+    checkOptions(options, opKinds, 'image.listAllSnapshots')
+    return handleOf(this).call('listAllSnapshots', state => listAllSnapshots(state, options))
   }
 
   /** Returns the fields of `rbd info` that are not properties: timestamps, flags, group and mirroring. */

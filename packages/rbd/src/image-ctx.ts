@@ -1,9 +1,8 @@
 /*
   State of an open image: its pools, its header as last read, and the selected snapshot or HEAD. As in librbd's ImageCtx.
 */
-import { PoolNotFoundError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
-import { imageError, withSubject } from './errors.js'
+import { ignoreMissingPool, imageError, withSubject } from './errors.js'
 import { headerOid, readHeader } from './header.js'
 import { formatSpec } from './spec.js'
 import type { OpOptions, Pool, Rados, SnapshotRef } from '@cephwire/rados'
@@ -25,8 +24,10 @@ export interface ImageCtx {
   readonly rados: Rados
   /** Pool of the image header, set to the image's namespace. */
   readonly pool: Pool
-  /** Pool of the data objects, set to the image's namespace. */
+  /** Pool of the data objects, set to the image's namespace. Any use throws ENODEV unless `hasDataPool`. */
   readonly data: Pool
+  /** False if the separate data pool has been deleted. Such an image can be described and removed, but not read. */
+  readonly hasDataPool: boolean
   readonly name: string
   /** Name of the image in error messages: its spec, or `parent of` followed by the spec of a clone. */
   readonly spec: string
@@ -41,21 +42,37 @@ export async function openImageCtx(rados: Rados, location: ImageLocation, option
   const { namespace, id, name } = location
   const pool = (await rados.openPool(location.pool, options)).with({ namespace })
   const header = await readHeader(pool, id, options)
-  const data = header.dataPool < 0n ? pool : await openDataPool(rados, pool, header, options)
-  return { rados, pool, data, name, spec: formatSpec(pool.name, namespace, name), header, view: header.head, cache: {} }
+  const found = header.dataPool < 0n ? pool : await ignoreMissingPool(rados.openPool(header.dataPool, options))
+  const data = found?.with({ namespace }) ?? deletedDataPool(pool, header)
+  const spec = formatSpec(pool.name, namespace, name)
+  return { rados, pool, data, hasDataPool: found !== undefined, name, spec, header, view: header.head, cache: {} }
 }
 
+const noDataPoolError = (pool: Pool, { id, dataPool }: Header): Error =>
+  imageError('ENODEV', pool, headerOid(id), `The image's data pool (id ${dataPool}) has been deleted`)
+
+/** Returns a stand-in for a deleted data pool. Any use of it throws ENODEV, as I/O does in librbd. */
+const deletedDataPool = (pool: Pool, header: Header): Pool =>
+  new Proxy({} as Pool, {
+    get() {
+      throw noDataPoolError(pool, header)
+    }
+  })
+
+const UNREADABLE_REASONS = [
+  ['migrating', 'it is being migrated, and part of its data is still in the source'],
+  ['dirty-cache', 'its newest data is in the dirty cache of another host']
+] as const
+
 /**
- * Opens the separate data pool of an image.
- * @throws RadosError with ENODEV if the pool was deleted. librbd opens such an image, but fails its I/O with ENODEV
+ * Checks that the data objects hold all data of an image.
+ * @throws RadosError with ENODEV if the data pool has been deleted; with ENOTSUP if only librbd can read the image
  */
-async function openDataPool(rados: Rados, pool: Pool, { id, dataPool }: Header, options?: OpOptions): Promise<Pool> {
-  try {
-    return (await rados.openPool(dataPool, options)).with({ namespace: pool.namespace })
-  } catch (error) {
-    if (!(error instanceof PoolNotFoundError)) throw error
-    throw imageError('ENODEV', pool, headerOid(id), `The image's data pool (id ${dataPool}) has been deleted`)
-  }
+export function checkReadable({ pool, header, hasDataPool }: ImageCtx): void {
+  if (!hasDataPool) throw noDataPoolError(pool, header)
+  const [, reason] = UNREADABLE_REASONS.find(([feature]) => header.features.has(feature)) ?? []
+  if (reason === undefined) return
+  throw imageError('ENOTSUP', pool, headerOid(header.id), `The image cannot be read: ${reason}`)
 }
 
 /**
@@ -101,7 +118,7 @@ export const bindImageCtx = (state: ImageCtx, rados: Rados): ImageCtx => ({
   ...state,
   rados,
   pool: rados.bind(state.pool),
-  data: rados.bind(state.data)
+  data: state.hasDataPool ? rados.bind(state.data) : state.data
 })
 
 /** Opens the parent of a clone by ID, since the parent image or its snapshot may be in the trash. */
@@ -120,8 +137,10 @@ export async function openParent(state: ImageCtx, options?: OpOptions): Promise<
 /**
  * Returns the view of an image that one read, diff or export uses. Its parent is opened lazily, with that call's
  * signal.
+ * @throws the errors of checkReadable()
  */
 export function imageAt(state: ImageCtx): ImageAt {
+  checkReadable(state)
   let parent: Promise<ImageAt> | undefined
   return { ...state, openParent: options => (parent ??= openParent(state, options).then(imageAt)) }
 }

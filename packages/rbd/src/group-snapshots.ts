@@ -1,0 +1,175 @@
+/*
+  Snapshots of groups                        src/librbd/api/Group.cc
+
+  A group snapshot is a record in the group's header, and one snapshot in each image. The images' snapshots are taken while this
+  client holds all their exclusive locks, which makes them crash-consistent. The record is incomplete until all exist.
+*/
+import { encode } from '@cephwire/codec'
+import { ignoreErrno } from '@cephwire/rados'
+import * as admin from './cls-admin.js'
+import * as cls from './cls-rbd.js'
+import { generateId } from './directory.js'
+import { ignoreMissingPool, imageError } from './errors.js'
+import { groupOid, listEntries, updateGroup } from './group-members.js'
+import { checkWritable } from './header.js'
+import { checkReadable, findSnapshot, openImageCtx } from './image-ctx.js'
+import { linkedImage } from './linked-images.js'
+import { withExclusiveLock } from './maintenance.js'
+import { takeSnapshot } from './operations.js'
+import { whileQuiesced } from './quiesce.js'
+import { removeSnapshot } from './remove.js'
+import { Settings } from './settings.js'
+import { rollback } from './rollback.js'
+import { settleAll } from './wait.js'
+import type { OpOptions } from '@cephwire/rados'
+import type { BulkOptions } from './bulk.js'
+import type { MemberSpec, SnapshotRecord } from './cls-admin.js'
+import type { Group } from './group-members.js'
+import type { ImageCtx } from './image-ctx.js'
+import type { Held } from './maintenance.js'
+import type { QuiesceMode } from './quiesce.js'
+
+/** Returns the name that the snapshots of a group snapshot have in the images. */
+export const imageSnapshotName = (group: Group, { id }: SnapshotRecord): string =>
+  `.group.${group.pool.id.toString(16)}_${group.id}_${id}`
+
+/** Returns the snapshot records of a group, oldest first if the OSD has recorded their order, otherwise by ID. */
+export async function listRecords(group: Group, options: OpOptions): Promise<readonly SnapshotRecord[]> {
+  const records = await listEntries(group, admin.listRecords, options)
+  const order = new Map<string, bigint>()
+  const readOrder = async (): Promise<void> => {
+    const entries = cls.pages(group.pool, groupOid(group), admin.listRecordOrder, ([id]) => id, options)
+    for await (const [id, position] of entries) order.set(id, position)
+  }
+  if (records.length > 1) await ignoreErrno('ENOTSUP', readOrder())
+  if (!records.every(({ id }) => order.has(id))) return records
+  return records.toSorted((a, b) => Number(order.get(a.id)! - order.get(b.id)!))
+}
+
+/**
+ * Looks up a group snapshot by name.
+ * @throws RadosError with ENOENT
+ */
+export async function findRecord(group: Group, name: string, options: OpOptions): Promise<SnapshotRecord> {
+  const record = (await listEntries(group, admin.listRecords, options)).find(record => record.name === name)
+  if (record === undefined) throw imageError('ENOENT', group.pool, groupOid(group), `No such snapshot: ${name}`)
+  return record
+}
+
+async function openMember({ rados, pool }: Group, { poolId, id }: MemberSpec, options: OpOptions): Promise<ImageCtx> {
+  const { namespace } = pool
+  const { name } = await linkedImage(rados, { poolId, namespace, id }, options)
+  return openImageCtx(rados, { pool: poolId, namespace, id, name: name || id }, options)
+}
+
+/** Opens the images of a group, and checks that all can be changed before any is. */
+async function openMembers(group: Group, members: readonly MemberSpec[], options: OpOptions): Promise<ImageCtx[]> {
+  const images = await Promise.all(members.map(member => openMember(group, member, options)))
+  for (const image of images) {
+    checkWritable(image.pool, image.header)
+    checkReadable(image)
+  }
+  return images
+}
+
+/** Enters a scope for each image in turn, and runs `work` inside all of them with the values that they provide. */
+function nested<Value, T>(
+  images: readonly ImageCtx[],
+  enter: (image: ImageCtx, inner: (value: Value) => Promise<T>) => Promise<T>,
+  work: (values: readonly Value[]) => Promise<T>,
+  values: readonly Value[] = []
+): Promise<T> {
+  const image = images[values.length]
+  return image === undefined ? work(values) : enter(image, value => nested(images, enter, work, [...values, value]))
+}
+
+/** Creates a group snapshot. After an error, it removes what it has created. */
+export async function createGroupSnapshot(
+  group: Group,
+  name: string,
+  { quiesce: mode, ...options }: OpOptions & { readonly quiesce: QuiesceMode | undefined }
+): Promise<SnapshotRecord> {
+  const { rados, pool } = group
+  const { timeout } = options
+  // As in librbd, only the client's own setting counts for a group.
+  const quiesce = mode ?? (new Settings(rados).get('rbd_default_snapshot_quiesce_mode') as QuiesceMode)
+  const members = (await listEntries(group, admin.listMembers, options)).map(({ image }) => image)
+  const images = await openMembers(group, members, options)
+  const started: SnapshotRecord = {
+    id: generateId(rados),
+    name,
+    state: admin.RecordState.Incomplete,
+    images: members.map(({ poolId, id }) => ({ poolId, id, snapshotId: cls.HEAD }))
+  }
+  const value = { pool: pool.id, group: group.id, snapshot: started.id }
+  const kind = encode(admin.snapshotNamespace, { namespace: { type: 'group', value } })
+  const takeAll = async (helds: readonly Held[]): Promise<SnapshotRecord> => {
+    const taking = helds.map(held => takeSnapshot(held, imageSnapshotName(group, started), kind))
+    await settleAll(taking)
+    const taken = await Promise.all(taking)
+    const snapshots = started.images.map((image, i) => ({ ...image, snapshotId: taken[i]!.id }))
+    return { ...started, state: admin.RecordState.Complete, images: snapshots }
+  }
+  await updateGroup(group, admin.setRecord(started), { timeout })
+  try {
+    const complete = await nested<() => void, SnapshotRecord>(
+      images,
+      (image, inner) => whileQuiesced({ rados, pool: image.pool, id: image.header.id }, quiesce, options, inner),
+      assertions =>
+        nested<Held, SnapshotRecord>(
+          images,
+          (image, inner) => withExclusiveLock(image, options, inner),
+          helds => {
+            for (const assertQuiesced of assertions) assertQuiesced()
+            return takeAll(helds)
+          }
+        )
+    )
+    await updateGroup(group, admin.setRecord(complete), { timeout })
+    return complete
+  } catch (error) {
+    // If this fails too, the record stays, and can be removed later.
+    await removeGroupSnapshot(group, started, { timeout }).catch(() => undefined)
+    throw error
+  }
+}
+
+/** Removes the snapshots of the images, then the record. Images and snapshots that are already gone are skipped. */
+export async function removeGroupSnapshot(group: Group, record: SnapshotRecord, options: OpOptions): Promise<void> {
+  const name = imageSnapshotName(group, record)
+  for (const member of record.images) {
+    const image = await ignoreMissingPool(ignoreErrno('ENOENT', openMember(group, member, options)))
+    // An incomplete record has no snapshot IDs.
+    const found = image?.header.snapshots.find(each => each.kind === cls.SnapshotKind.Group && each.name === name)
+    if (found !== undefined) await ignoreErrno('ENOENT', removeSnapshot(image!, found.id, options))
+  }
+  await updateGroup(group, admin.removeRecord(record.id), options)
+}
+
+/**
+ * Rolls all images of a group back, while this client holds all their exclusive locks.
+ * @throws RadosError with EINVAL if the snapshot is incomplete or has other images than the group has now
+ */
+export async function rollbackGroup(group: Group, record: SnapshotRecord, options: BulkOptions): Promise<void> {
+  const { signal, timeout, progress } = options
+  const invalid = (why: string): Error => imageError('EINVAL', group.pool, groupOid(group), why)
+  if (record.state !== admin.RecordState.Complete) throw invalid(`Snapshot ${record.name} is incomplete`)
+  const members = await listEntries(group, admin.listMembers, { signal, timeout })
+  const attached = members.filter(({ state }) => state === admin.MemberState.Attached).map(({ image }) => image)
+  const keyOf = (images: readonly MemberSpec[]): string => images.map(({ poolId, id }) => `${poolId}/${id}`).join()
+  if (keyOf(attached) !== keyOf(record.images)) {
+    throw invalid(`The images of the group have changed since snapshot ${record.name}`)
+  }
+  await nested<Held, void>(
+    await openMembers(group, record.images, { signal, timeout }),
+    // Requesting the lock would change the disk of a running machine.
+    (image, inner) => withExclusiveLock(image, { signal, timeout, tryOnly: true }, inner),
+    async helds => {
+      const snapshots = helds.map(({ image }, i) => findSnapshot(image, record.images[i]!.snapshotId))
+      for (const [i, { image }] of helds.entries()) {
+        const report = (fraction: number): void => progress?.((i + fraction) / helds.length)
+        await rollback(image, snapshots[i]!.id, { ...options, progress: report })
+      }
+    }
+  )
+}

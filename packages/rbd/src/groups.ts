@@ -1,0 +1,304 @@
+/*
+  Public API of groups                       src/librbd/api/Group.cc
+*/
+import { checkOptions } from '@cephwire/internal'
+import { ignoreErrno } from '@cephwire/rados'
+import { bulkKinds, checkBulkOptions } from './bulk.js'
+import { contextOf, runCall } from './call.js'
+import * as admin from './cls-admin.js'
+import * as cls from './cls-rbd.js'
+import { imageError } from './errors.js'
+import * as members from './group-members.js'
+import * as snapshots from './group-snapshots.js'
+import { opKinds } from './header.js'
+import { linkedImage } from './linked-images.js'
+import { snapshotKinds } from './operations.js'
+import { checkName, invalidArgument, parseImageSpec, parseNewImageSpec, parsePoolRef } from './spec.js'
+import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
+import type { BulkOptions } from './bulk.js'
+import type { Group } from './group-members.js'
+import type { LinkedImage } from './linked-images.js'
+import type { CreateSnapshotOptions } from './operations.js'
+import type { ImageSpec, NewImageSpec, ParsedImage } from './spec.js'
+
+/** Group spec: the string `'pool/[namespace/]group'`, or an object with these parts. */
+export type GroupSpec = NewImageSpec
+
+/** An image of a group: `rbd_group_image_info_t`. */
+export interface GroupImage extends LinkedImage {
+  /** `incomplete` if adding or removing the image was interrupted. Repeating either call completes it. */
+  readonly state: 'attached' | 'incomplete'
+}
+
+/** A snapshot of a group: `rbd_group_snap_info2_t`. */
+export interface GroupSnapshot {
+  readonly id: string
+  readonly name: string
+  /** `incomplete` if its creation is in progress or was interrupted. Such a snapshot can only be removed. */
+  readonly state: 'complete' | 'incomplete'
+  /** Name of the snapshot in each image. */
+  readonly imageSnapshotName: string
+  /** The images, each with the ID of its snapshot, which `image.at()` accepts. */
+  readonly images: readonly (LinkedImage & { readonly snapshotId: bigint })[]
+}
+
+/**
+ * Groups of images, whose snapshots are taken at one moment: `rbd.groups`. The images may be in any pool, but must be in
+ * the namespace of the group. Each method throws a RadosError with ENOENT if the group does not exist.
+ */
+export class Groups {
+  readonly #rados: Rados
+
+  /** @internal use Rbd#groups */
+  constructor(rados: Rados) {
+    this.#rados = rados
+  }
+
+  /**
+   * Returns the names of the groups of a pool, in sorted order. Implements `rbd_group_list()`.
+   *
+   * @param options.namespace default: the namespace of a `Pool`, otherwise the default namespace
+   */
+  async list(
+    pool: PoolRef,
+    options: OpOptions & { readonly namespace?: string | undefined } = {}
+  ): Promise<readonly string[]> {
+    checkOptions(options, { ...opKinds, namespace: 'string' }, 'rbd.groups.list')
+    const { namespace: given, ...op } = options
+    const { pool: ref, poolLabel, namespace } = parsePoolRef(this.#rados, pool, given, 'rbd.groups.list')
+    const context = { client: this.#rados, operation: 'groups.list', pool: poolLabel, namespace }
+    const names: string[] = []
+    const read = async (rados: Rados): Promise<void> => {
+      const directory = (await rados.openPool(ref, op)).with({ namespace })
+      const entries = cls.pages(directory, members.GROUP_DIRECTORY, admin.listGroups, ([name]) => name, op)
+      for await (const [name] of entries) names.push(name)
+    }
+    const list = (rados: Rados): Promise<readonly string[]> => ignoreErrno('ENOENT', read(rados)).then(() => names)
+    return runCall(this.#rados, () => context, list)
+  }
+
+  /**
+   * Creates an empty group, such as `'vms/web'`. Implements `rbd_group_create()`.
+   *
+   * @throws RadosError with EEXIST; with ENOENT for a missing namespace
+   */
+  async create(group: GroupSpec, options: OpOptions = {}): Promise<void> {
+    checkOptions(options, opKinds, 'rbd.groups.create')
+    await this.#inPool('create', group, options, (rados, pool, name) => members.createGroup(rados, pool, name, options))
+  }
+
+  /** Removes a group and its snapshots. The images stay. Implements `rbd_group_remove()`. */
+  async remove(group: GroupSpec, options: OpOptions = {}): Promise<void> {
+    checkOptions(options, opKinds, 'rbd.groups.remove')
+    await this.#inGroup('remove', group, options, async (found, name) => {
+      const { pool, id } = found
+      for (const record of await members.listEntries(found, admin.listRecords, options)) {
+        await snapshots.removeGroupSnapshot(found, record, options)
+      }
+      for (const { image } of await members.listEntries(found, admin.listMembers, options)) {
+        await members.removeMember(found, image, options)
+      }
+      await ignoreErrno('ENOENT', pool.remove(members.groupOid(found), options))
+      await cls.addUpdates(pool.writeOp(members.GROUP_DIRECTORY), admin.removeGroup({ name, id })).run(options)
+    })
+  }
+
+  /**
+   * Renames a group within its pool and namespace. Implements `rbd_group_rename()`.
+   *
+   * @throws RadosError with EEXIST
+   */
+  async rename(group: GroupSpec, newName: string, options: OpOptions = {}): Promise<void> {
+    checkName(newName, 'rbd.groups.rename')
+    checkOptions(options, opKinds, 'rbd.groups.rename')
+    await this.#inGroup('rename', group, options, ({ pool, id }, from) =>
+      cls.addUpdates(pool.writeOp(members.GROUP_DIRECTORY), admin.renameGroup({ from, to: newName, id })).run(options)
+    )
+  }
+
+  /** Returns the ID of a group. Implements `rbd_group_get_id()`. */
+  async getId(group: GroupSpec, options: OpOptions = {}): Promise<string> {
+    checkOptions(options, opKinds, 'rbd.groups.getId')
+    return this.#inGroup('getId', group, options, ({ id }) => Promise.resolve(id))
+  }
+
+  /**
+   * Adds an image to a group. An image in a group cannot be removed. Implements `rbd_group_image_add()`.
+   *
+   * @throws RadosError with EEXIST if the image is in another group; with EINVAL if it is in another namespace
+   */
+  async addImage(group: GroupSpec, image: ImageSpec, options: OpOptions = {}): Promise<void> {
+    checkOptions(options, opKinds, 'rbd.groups.addImage')
+    const ref = this.#parseImage(image, 'rbd.groups.addImage')
+    await this.#inGroup('addImage', group, options, async found => {
+      const { pool, id } = await locate(found, ref, options)
+      await members.addMember(found, pool, id, options)
+    })
+  }
+
+  /**
+   * Removes an image from a group. The image keeps its part of the group's snapshots. Has no effect on an image that is
+   * in no group. Implements `rbd_group_image_remove()`.
+   *
+   * @throws RadosError with EBADF if the image is in another group
+   */
+  async removeImage(group: GroupSpec, image: ImageSpec, options: OpOptions = {}): Promise<void> {
+    checkOptions(options, opKinds, 'rbd.groups.removeImage')
+    const ref = this.#parseImage(image, 'rbd.groups.removeImage')
+    await this.#inGroup('removeImage', group, options, async found => {
+      const { pool, id } = await locate(found, ref, options)
+      if (await members.removeMember(found, { poolId: pool.id, id }, options)) return
+      throw imageError('EBADF', pool, members.groupOid(found), 'The image is in another group')
+    })
+  }
+
+  /** Returns the images of a group, sorted by pool ID and name. Implements `rbd_group_image_list()`. */
+  async listImages(group: GroupSpec, options: OpOptions = {}): Promise<readonly GroupImage[]> {
+    checkOptions(options, opKinds, 'rbd.groups.listImages')
+    return this.#inGroup('listImages', group, options, async found => {
+      const images = (await members.listEntries(found, admin.listMembers, options)).map(
+        ({ image, state }) =>
+          ({ ...image, state: state === admin.MemberState.Attached ? 'attached' : 'incomplete' }) as const
+      )
+      return withNames(found, images, options)
+    })
+  }
+
+  /**
+   * Takes a snapshot of all images at one moment, and returns it. All images are quiesced, and their exclusive locks are
+   * held together. Writers of an image without exclusive-lock are not stopped. Implements `rbd_group_snap_create2()`.
+   *
+   * @throws RadosError with EEXIST; with EROFS if a client keeps the exclusive lock of an image
+   */
+  async createSnapshot(group: GroupSpec, name: string, options: CreateSnapshotOptions = {}): Promise<GroupSnapshot> {
+    checkName(name, 'rbd.groups.createSnapshot')
+    checkOptions(options, snapshotKinds, 'rbd.groups.createSnapshot')
+    const { signal, timeout, quiesce } = options
+    return this.#inGroup('createSnapshot', group, options, async found =>
+      describe(found, await snapshots.createGroupSnapshot(found, name, { signal, timeout, quiesce }), { timeout })
+    )
+  }
+
+  /**
+   * Returns the snapshots of a group, oldest first. OSDs before Tentacle may not record the order, and then the snapshots
+   * are sorted by ID. Implements `rbd_group_snap_list2()`.
+   */
+  async listSnapshots(group: GroupSpec, options: OpOptions = {}): Promise<readonly GroupSnapshot[]> {
+    checkOptions(options, opKinds, 'rbd.groups.listSnapshots')
+    return this.#inGroup('listSnapshots', group, options, async found =>
+      Promise.all((await snapshots.listRecords(found, options)).map(record => describe(found, record, options)))
+    )
+  }
+
+  /**
+   * Removes a group snapshot from the group and its images. Implements `rbd_group_snap_remove()`.
+   *
+   * @throws RadosError with ENOENT
+   */
+  async removeSnapshot(group: GroupSpec, name: string, options: OpOptions = {}): Promise<void> {
+    checkName(name, 'rbd.groups.removeSnapshot')
+    checkOptions(options, opKinds, 'rbd.groups.removeSnapshot')
+    await this.#inGroup('removeSnapshot', group, options, async found =>
+      snapshots.removeGroupSnapshot(found, await snapshots.findRecord(found, name, options), options)
+    )
+  }
+
+  /**
+   * Renames a group snapshot. Implements `rbd_group_snap_rename()`.
+   *
+   * @throws RadosError with ENOENT; with EEXIST
+   */
+  async renameSnapshot(group: GroupSpec, name: string, newName: string, options: OpOptions = {}): Promise<void> {
+    for (const each of [name, newName]) checkName(each, 'rbd.groups.renameSnapshot')
+    checkOptions(options, opKinds, 'rbd.groups.renameSnapshot')
+    await this.#inGroup('renameSnapshot', group, options, async found => {
+      const record = await snapshots.findRecord(found, name, options)
+      if (name === newName) throw imageError('EEXIST', found.pool, members.groupOid(found), 'The name is unchanged')
+      await members.updateGroup(found, admin.setRecord({ ...record, name: newName }), options)
+    })
+  }
+
+  /**
+   * Rolls all images back to a group snapshot. If it is interrupted, call it again. Implements
+   * `rbd_group_snap_rollback()`, which however takes the exclusive locks from running clients.
+   *
+   * @throws RadosError with ENOENT; with EINVAL if the snapshot is incomplete, or the group has other images now; with
+   *   EROFS if a live client owns the exclusive lock of an image
+   */
+  async rollback(group: GroupSpec, name: string, options: BulkOptions = {}): Promise<void> {
+    checkName(name, 'rbd.groups.rollback')
+    checkBulkOptions(options, bulkKinds, 'rbd.groups.rollback')
+    const { signal, timeout } = options
+    await this.#inGroup('rollback', group, options, async found =>
+      snapshots.rollbackGroup(found, await snapshots.findRecord(found, name, { signal, timeout }), options)
+    )
+  }
+
+  #parseImage(image: ImageSpec, method: string): ParsedImage {
+    const ref = parseImageSpec(this.#rados, image, method)
+    if (ref.snapshot !== undefined) throw invalidArgument(method, 'expected an image, not a snapshot')
+    return ref
+  }
+
+  #inPool<T>(
+    method: string,
+    group: GroupSpec,
+    { signal, timeout }: OpOptions,
+    work: (rados: Rados, pool: Pool, name: string) => Promise<T>
+  ): Promise<T> {
+    const ref = parseNewImageSpec(this.#rados, group, `rbd.groups.${method}`)
+    const { namespace, name } = ref
+    return runCall(
+      this.#rados,
+      () => contextOf(this.#rados, `groups.${method}`, ref),
+      async rados => work(rados, (await rados.openPool(ref.pool, { signal, timeout })).with({ namespace }), name)
+    )
+  }
+
+  #inGroup<T>(
+    method: string,
+    group: GroupSpec,
+    { signal, timeout }: OpOptions,
+    work: (group: Group, name: string) => Promise<T>
+  ): Promise<T> {
+    return this.#inPool(method, group, { signal, timeout }, async (rados, pool, name) =>
+      work(await members.findGroup(rados, pool, name, { signal, timeout }), name)
+    )
+  }
+}
+
+/** Returns the pool and the ID of an image that is to join or leave a group. */
+async function locate(group: Group, image: ParsedImage, options: OpOptions): Promise<{ pool: Pool; id: string }> {
+  const { namespace, name } = image
+  const oid = members.groupOid(group)
+  if (namespace !== group.pool.namespace) {
+    throw imageError('EINVAL', group.pool, oid, 'The group and the image must be in the same namespace')
+  }
+  const pool = (await group.rados.openPool(image.pool, options)).with({ namespace })
+  if (image.isId) return { pool, id: name }
+  const found = await ignoreErrno('ENOENT', cls.read(pool, 'rbd_directory', [admin.getIdByName(name)], options))
+  if (found === undefined) throw imageError('ENOENT', group.pool, oid, `No such image: ${name}`)
+  return { pool, id: found[0] }
+}
+
+/** Adds the names to the images of a group, and sorts them by pool ID and name. */
+async function withNames<T extends admin.MemberSpec>(
+  { rados, pool: { namespace } }: Group,
+  images: readonly T[],
+  options: OpOptions
+): Promise<readonly (T & LinkedImage)[]> {
+  const named = await Promise.all(
+    images.map(async image => ({ ...image, ...(await linkedImage(rados, { ...image, namespace }, options)) }))
+  )
+  return named.sort((a, b) => Number(a.poolId - b.poolId) || (a.name < b.name ? -1 : 1))
+}
+
+async function describe(group: Group, record: admin.SnapshotRecord, options: OpOptions): Promise<GroupSnapshot> {
+  return {
+    id: record.id,
+    name: record.name,
+    state: record.state === admin.RecordState.Complete ? 'complete' : 'incomplete',
+    imageSnapshotName: snapshots.imageSnapshotName(group, record),
+    images: await withNames(group, record.images, options)
+  }
+}

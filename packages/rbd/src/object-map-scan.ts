@@ -1,0 +1,128 @@
+/*
+  Check and rebuild of an object map         src/librbd/operation/ObjectMapIterate.cc, RebuildObjectMapRequest.cc
+*/
+import { ignoreErrno } from '@cephwire/rados'
+import { countObjects } from '@cephwire/rados/layout'
+import { forEachObject } from './bulk.js'
+import { saveMap } from './cls-admin.js'
+import { setFlags } from './cls-io.js'
+import * as cls from './cls-rbd.js'
+import { imageError, isMissing } from './errors.js'
+import { invalidateMap } from './head-map.js'
+import { headerOid, objectName } from './header.js'
+import { checkReadable, findSnapshot } from './image-ctx.js'
+import { runMaintenance, withExclusiveLock, withoutLock } from './maintenance.js'
+import { loadMaps, objectMapOid, ObjectState, stateOf } from './object-map.js'
+import { requests } from './owner-requests.js'
+import { firstOf, lastOf } from './snap-set-diff.js'
+import type { SnapSet } from '@cephwire/rados'
+import type { BulkOptions } from './bulk.js'
+import type { Header, SnapshotView } from './header.js'
+import type { HeaderAccess, OpenImage } from './maintenance.js'
+import type { ObjectMap } from './object-map.js'
+
+/** RBD_FLAG_OBJECT_MAP_INVALID and RBD_FLAG_FAST_DIFF_INVALID. */
+export const INVALID_MAP_FLAGS = 3n
+
+/** Returns the ID of the snapshot that precedes a snapshot or HEAD, if there is one. */
+const previousOf = ({ snapshots }: Header, snapshot: bigint): bigint | undefined =>
+  snapshots.findLast(({ id }) => id < snapshot)?.id
+
+/** Derives the state of an object at a snapshot or HEAD from its clones. */
+function actualState(header: Header, snapshot: bigint, snapSet: SnapSet | undefined): number {
+  if (snapSet === undefined) return ObjectState.None
+  const { seq, clones } = snapSet
+  const clone = clones.find(clone => firstOf(clone, seq) <= snapshot && snapshot <= lastOf(clone))
+  if (clone === undefined) return ObjectState.None
+  const previous = previousOf(header, snapshot)
+  const isClean = header.features.has('fast-diff') && previous !== undefined && firstOf(clone, seq) <= previous
+  return isClean ? ObjectState.ExistsClean : ObjectState.Exists
+}
+
+/**
+ * Returns the snapshot or HEAD whose map is scanned.
+ * @throws RadosError with EINVAL if the image has no object map; with ENOENT if the snapshot has been removed
+ */
+function viewOf({ image, header }: HeaderAccess, snapshot: bigint): SnapshotView {
+  checkReadable(image)
+  if (!header.features.has('object-map')) {
+    throw imageError('EINVAL', image.pool, headerOid(header.id), 'The image does not have the feature object-map')
+  }
+  return snapshot === cls.HEAD ? header.head : findSnapshot(image, snapshot)
+}
+
+/** Builds the object map of a snapshot or HEAD by querying every object. */
+async function scan({ image, header }: HeaderAccess, view: SnapshotView, options: BulkOptions): Promise<ObjectMap> {
+  const { signal, timeout } = options
+  const count = countObjects(header.layout, view.size)
+  const states = new Uint8Array(Math.ceil(count / 4))
+  await forEachObject({ end: count }, options, async object => {
+    const snapSet = await ignoreErrno('ENOENT', image.data.listClones(objectName(header, object), { signal, timeout }))
+    states[object >> 2]! |= actualState(header, view.id, snapSet) << (6 - 2 * (object & 3))
+  })
+  return { count, states }
+}
+
+/**
+ * Scans until the result is current. Without the lock, the preceding snapshot can be removed meanwhile, which changes the
+ * objects that count as clean.
+ */
+async function stableScan(access: HeaderAccess, snapshot: bigint, options: BulkOptions): Promise<ObjectMap> {
+  for (;;) {
+    const previous = previousOf(access.header, snapshot)
+    const map = await scan(access, viewOf(access, snapshot), options)
+    await access.refresh()
+    viewOf(access, snapshot)
+    if (previousOf(access.header, snapshot) === previous) return map
+  }
+}
+
+/** Returns whether writers can change the map: that of HEAD, and by copy-up those of a clone's snapshots. */
+const needsLock = ({ view }: OpenImage): boolean => view.id === cls.HEAD || view.overlap > 0
+
+/** Replaces the object map of the selected snapshot or HEAD with the result of a scan, and flags it as valid. */
+export async function rebuildObjectMap(image: OpenImage, options: BulkOptions): Promise<void> {
+  const { pool } = image
+  const snapshot = image.view.id
+  const oid = objectMapOid(image.header.id, snapshot)
+  const steps = async (access: HeaderAccess): Promise<void> => {
+    const { count, states } = await stableScan(access, snapshot, options)
+    const op = snapshot === cls.HEAD ? access.objectMapOp() : pool.writeOp(oid)
+    await cls.addUpdates(op, saveMap(count, states)).run(access.options)
+    try {
+      await cls.addUpdates(access.headerOp(), setFlags(0n, INVALID_MAP_FLAGS, snapshot)).run(access.options)
+    } catch (error) {
+      // The snapshot was removed after the scan.
+      if (isMissing(error)) await ignoreErrno('ENOENT', pool.remove(oid, access.options))
+      throw error
+    }
+  }
+  // A lock owner rebuilds only the map of HEAD.
+  if (snapshot === cls.HEAD) await runMaintenance(image, requests.rebuildObjectMap(), options, steps)
+  else await (needsLock(image) ? withExclusiveLock : withoutLock)(image, options, steps)
+}
+
+/** Compares the object map of the selected snapshot or HEAD with a scan, and flags it as invalid if it is wrong. */
+export function checkObjectMap(image: OpenImage, options: BulkOptions): Promise<boolean> {
+  const snapshot = image.view.id
+  const steps = async (access: HeaderAccess): Promise<boolean> => {
+    const view = viewOf(access, snapshot)
+    const [flags] = await cls.read(image.pool, headerOid(image.header.id), [cls.getFlags(snapshot)], access.options)
+    if (flags !== 0n) return false
+    const actual = await stableScan(access, snapshot, options)
+    const [stored] = (await loadMaps(access.image, [view], access.options)) ?? []
+    if (stored !== undefined && agrees(stored, actual)) return true
+    await cls.addUpdates(access.headerOp(), invalidateMap(access.header, snapshot)).run(access.options)
+    return false
+  }
+  return (needsLock(image) ? withExclusiveLock : withoutLock)(image, options, steps)
+}
+
+/** Returns whether a stored map is correct. It may name objects that do not exist, since it is written before them. */
+function agrees(stored: ObjectMap, actual: ObjectMap): boolean {
+  for (let object = 0; object < actual.count; object++) {
+    const [claimed, state] = [stateOf(stored, object), stateOf(actual, object)]
+    if (claimed !== state && (state !== ObjectState.None || claimed === ObjectState.Pending)) return false
+  }
+  return true
+}

@@ -1,0 +1,97 @@
+/*
+  Snapshots of all namespaces                src/librbd/api/Snapshot.cc
+*/
+import { ignoreErrno } from '@cephwire/rados'
+import * as admin from './cls-admin.js'
+import * as cls from './cls-rbd.js'
+import { ignoreMissingPool } from './errors.js'
+import { GROUP_DIRECTORY, listEntries } from './group-members.js'
+import { headerOid, readHeader } from './header.js'
+import type { OpOptions } from '@cephwire/rados'
+import type { ImageCtx } from './image-ctx.js'
+import type { Snapshot } from './image-types.js'
+
+/** Names of the snapshot namespaces, indexed by `SnapshotNamespaceType`. */
+const TYPES = ['user', 'group', 'trash', 'mirror'] as const
+/** Names of the states of a mirror snapshot, indexed by `MirrorSnapshotState`. */
+const MIRROR_STATES = ['primary', 'primary-demoted', 'non-primary', 'non-primary-demoted'] as const
+
+/** Origin of a snapshot: a user, a group snapshot, a removal that waits for clones (`trash`), or mirroring. */
+export type SnapshotNamespace =
+  | { readonly type: 'user' | 'unknown' }
+  | {
+      readonly type: 'group'
+      /** Names of the group's pool, the group and its snapshot. Each is empty if it no longer exists. */
+      readonly pool: string
+      readonly group: string
+      readonly snapshot: string
+    }
+  | {
+      readonly type: 'trash'
+      readonly originalName: string
+      readonly originalType: 'user' | 'group' | 'trash' | 'mirror' | 'unknown'
+    }
+  | {
+      readonly type: 'mirror'
+      readonly state: 'primary' | 'primary-demoted' | 'non-primary' | 'non-primary-demoted' | 'unknown'
+      readonly complete: boolean
+      readonly peerUuids: readonly string[]
+      /** Source of a non-primary snapshot, and the number of the last object that was copied from it. */
+      readonly primaryMirrorUuid: string
+      readonly primarySnapshotId: bigint
+      readonly lastCopiedObject: number
+    }
+
+/** An entry of `Image#listAllSnapshots()`. */
+export interface NamespacedSnapshot extends Snapshot {
+  readonly namespace: SnapshotNamespace
+}
+
+/** Reads the snapshots of all namespaces, oldest first. A snapshot that is removed meanwhile is left out. */
+export async function listAllSnapshots(image: ImageCtx, options: OpOptions): Promise<readonly NamespacedSnapshot[]> {
+  const { pool, header } = image
+  const found: NamespacedSnapshot[] = []
+  for (const snapshot of (await readHeader(pool, header.id, options)).snapshots) {
+    const { id, name, size, time } = snapshot
+    const reading = cls.read(pool, headerOid(header.id), [admin.getSnapshotNamespace(id)], options)
+    const [stored] = (await ignoreErrno('ENOENT', reading)) ?? []
+    if (stored === undefined) continue
+    const namespace = await describe(image, stored.kind.namespace, options)
+    found.push({ id, name, size, time, protected: snapshot.protected, namespace })
+  }
+  return found
+}
+
+async function describe(
+  image: ImageCtx,
+  stored: admin.StoredNamespace,
+  options: OpOptions
+): Promise<SnapshotNamespace> {
+  switch (stored.type) {
+    case 'user':
+      return { type: 'user' }
+    case 'trash':
+      return { type: 'trash', ...stored.value, originalType: TYPES[stored.value.originalType] ?? 'unknown' }
+    case 'mirror': {
+      const { state, lastCopiedObject } = stored.value
+      return {
+        type: 'mirror',
+        ...stored.value,
+        state: MIRROR_STATES[state] ?? 'unknown',
+        lastCopiedObject: Number(lastCopiedObject)
+      }
+    }
+    case 'group': {
+      const { rados } = image
+      const { pool: poolId, group: id, snapshot } = stored.value
+      const pool = (await ignoreMissingPool(rados.openPool(poolId, options)))?.with({ namespace: image.pool.namespace })
+      if (pool === undefined) return { type: 'group', pool: '', group: '', snapshot: '' }
+      const [group = ''] =
+        (await ignoreErrno('ENOENT', cls.read(pool, GROUP_DIRECTORY, [cls.getName(id)], options))) ?? []
+      const records = await listEntries({ rados, pool, id }, admin.listRecords, options)
+      return { type: 'group', pool: pool.name, group, snapshot: records.find(({ id }) => id === snapshot)?.name ?? '' }
+    }
+    default:
+      return { type: 'unknown' }
+  }
+}
