@@ -185,7 +185,7 @@ export class ImageHandle {
 
   async close(options: OpOptions): Promise<void> {
     const owner = this.#owner
-    if (owner === undefined) return
+    if (owner === undefined) return options.signal?.throwIfAborted()
     const isFirst = this.#closed === undefined
     this.#closed ??= Promise.allSettled(this.#calls).then(() => owner.close())
     try {

@@ -5,6 +5,7 @@ import { toBytes } from '@cephwire/codec'
 import { checkOptions, fromBytes } from '@cephwire/internal'
 import { bulkKinds, checkBulkOptions } from './bulk.js'
 import { exportContent } from './export.js'
+import { flatten } from './flatten.js'
 import { headerOid, opKinds } from './header.js'
 import { handleOf, ImageBase } from './image-base.js'
 import { imageAt } from './image-ctx.js'
@@ -143,6 +144,17 @@ export abstract class ImageIo extends ImageBase {
     checkSize(size, 'image.resize')
     checkBulkOptions(options, resizeKinds, 'image.resize')
     await handleOf(this).modify('resize', options, state => resize(state, size, options))
+  }
+
+  /**
+   * Copies the data that a clone inherits into the clone, and detaches it from its parent. Without the feature
+   * `deep-flatten`, the existing snapshots of the clone keep the parent. Implements `rbd_flatten()`.
+   *
+   * @throws RadosError with EINVAL if the image has no parent; with EROFS, EBUSY or ENOTSUP as `resize()`
+   */
+  async flatten(options: BulkOptions = {}): Promise<void> {
+    checkBulkOptions(options, bulkKinds, 'image.flatten')
+    await handleOf(this).modify('flatten', options, state => flatten(state, options))
   }
 
   /**

@@ -129,11 +129,11 @@ export class ImageOwner {
           await (this.#preparing ??= this.#prepare(rados).finally(() => (this.#preparing = undefined)))
         }
         if (isAbandoned()) return
+        const writer = new ObjectWriter(this.#context!, rados)
         try {
-          const writer = new ObjectWriter(this.#context!, rados)
           return await settleAll([work(writer), this.#updateMtime(rados)])
         } catch (error) {
-          if (!isErrno(error, 'ESTALE') || this.#isPrepared()) throw error
+          if (!isErrno(error, 'ESTALE') || writesAlike(writer.header, this.lease.image.header)) throw error
         }
       }
     }
@@ -148,7 +148,8 @@ export class ImageOwner {
 
   #isPrepared(): boolean {
     const { isValid, image } = this.lease
-    return isValid && this.#context !== undefined && writesAlike(this.#context.image.header, image.header)
+    const mayWrite = isValid && (this.#isLockReady || !image.header.features.has('exclusive-lock'))
+    return mayWrite && this.#context !== undefined && writesAlike(this.#context.image.header, image.header)
   }
 
   async #prepare(rados: Rados): Promise<void> {

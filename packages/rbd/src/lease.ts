@@ -136,6 +136,7 @@ export class Lease {
     return () => {
       this.ended.throwIfAborted()
       if (!this.isValid) return (this.#hold ??= this.ensure({ timeout: 0 }).finally(() => (this.#hold = undefined)))
+      this.#renewEarly()
       if (writesAlike(header, this.image.header)) return undefined
       throw new RadosError(Errno.ESTALE, this.ref, 'Another client has changed the image meanwhile')
     }

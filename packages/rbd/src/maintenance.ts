@@ -108,7 +108,7 @@ export function runMaintenance<T>(
     return async () => {
       const attempt = await askOwner(image.pool, watch, request, id, options)
       if (attempt === 'done') options.progress?.(1)
-      return ({ done: 'stop', unsupported: 'request', begun: 'progress', unanswered: 'retry' } as const)[attempt]
+      return ({ done: 'stop', unsupported: 'request', progressing: 'progress', unanswered: 'retry' } as const)[attempt]
     }
   }
   return runLocked(image, options, onBusy, steps)

@@ -87,9 +87,9 @@ const RESTART = -85
 
 /**
  * Outcome of one attempt to have the owner run a request: it is done; the owner leaves such requests to the requester;
- * the owner has begun it without a result so far; or no owner has taken it.
+ * the owner has reported progress, but no result so far; or neither has arrived.
  */
-export type Attempt = 'done' | 'unsupported' | 'begun' | 'unanswered'
+export type Attempt = 'done' | 'unsupported' | 'progressing' | 'unanswered'
 
 /**
  * Sends a request to the lock owner, and waits for its result. An owner recognises a repeated request by its ID.
@@ -118,15 +118,18 @@ export async function askOwner(
     const reply = replies.find(({ payload }) => payload.length > 0)
     if (reply === undefined) return 'unanswered'
     if (resultOf(reply.payload) < 0) return outcomeOf(resultOf(reply.payload))
-    for (let deadline = performance.now() + REQUEST_TIMEOUT_MS; ;) {
+    const patience = Math.min(timeout === undefined || timeout === 0 ? Infinity : timeout, REQUEST_TIMEOUT_MS)
+    let attempt: Attempt = 'unanswered'
+    for (let deadline = performance.now() + patience; ;) {
       const event = await events.next(deadline - performance.now(), signal)
       // The result may have been lost in a gap, and a new owner does not know the request.
-      if (event === undefined || event.op === 'gap' || event.op === NotifyOp.AcquiredLock) return 'begun'
+      if (event === undefined || event.op === 'gap' || event.op === NotifyOp.AcquiredLock) return attempt
       const complete = event.op === NotifyOp.AsyncComplete ? tryDecode(completeMessage, event.payload) : undefined
       if (complete !== undefined && isOurs(complete.id)) return outcomeOf(complete.result)
       const report = event.op === NotifyOp.AsyncProgress ? tryDecode(progressMessage, event.payload) : undefined
       if (report === undefined || !isOurs(report.id)) continue
-      deadline = performance.now() + REQUEST_TIMEOUT_MS
+      deadline = performance.now() + patience
+      attempt = 'progressing'
       if (report.total > 0n) progress?.(Math.min(1, Number(report.done) / Number(report.total)))
     }
   } finally {

@@ -1,3 +1,30 @@
+import { flatten, rollback, sparsify } from '../blocks.js'
+import { imageFlags, snapshotFlags } from '../command.js'
+import { image } from '../operands.js'
 import type { Commands } from '../command.js'
 
-export const blockCommands: Commands = {}
+export const blockCommands: Commands = {
+  flatten: {
+    args: 'IMAGE',
+    summary: "Copy the parent's data into a clone, and detach it",
+    operands: [image()],
+    flags: [...imageFlags, 'noProgress'],
+    run: flatten
+  },
+  sparsify: {
+    args: 'IMAGE',
+    summary: 'Free the blocks of an image that contain only zeros',
+    operands: [image()],
+    flags: [...imageFlags, 'sparseSize', 'noProgress'],
+    run: sparsify
+  },
+  'snap rollback': {
+    args: 'IMAGE@SNAP',
+    summary: 'Restore the content of a snapshot',
+    details: 'Fails with EROFS if another client owns the exclusive lock. If it is interrupted, run it again.',
+    aliases: ['snap revert'],
+    operands: [image({ snap: 'required' })],
+    flags: [...snapshotFlags, 'noProgress'],
+    run: rollback
+  }
+}

@@ -1,0 +1,41 @@
+/*
+  Flattening of a clone                      src/librbd/operation/FlattenRequest.cc
+
+    copy up each object → remove the link to the parent → remove the parent's link to the clone
+
+  librbd takes the last two steps in the other order, so that a crash between them lets the parent be removed under a clone
+  that still names it. This order leaves at worst a stale child in the parent.
+*/
+import { countObjects } from '@cephwire/rados/layout'
+import { forEachObject } from './bulk.js'
+import * as cls from './cls-rbd.js'
+import { detachParent } from './cls-io.js'
+import { imageError } from './errors.js'
+import { headerOid } from './header.js'
+import { assertHead, runMaintenance } from './maintenance.js'
+import { requests } from './owner-requests.js'
+import { detachChild, readParentLink } from './remove.js'
+import type { BulkOptions } from './bulk.js'
+import type { OpenImage } from './maintenance.js'
+
+/**
+ * Copies the data that a clone inherits from its parent into the clone, and unlinks the two.
+ * @throws RadosError with EINVAL if the image has no parent
+ */
+export async function flatten(image: OpenImage, options: BulkOptions): Promise<void> {
+  assertHead(image)
+  await runMaintenance(image, requests.flatten(), options, async held => {
+    const { pool, header } = held.image
+    const { id, layout, head, features, snapshots } = header
+    // The header names the parent for as long as a snapshot needs it, and the overlap of a clone can be 0.
+    const [overlap] = await cls.read(pool, headerOid(id), [cls.getParentOverlap(cls.HEAD)], held.options)
+    if (overlap === undefined) throw imageError('EINVAL', pool, headerOid(id), 'The image has no parent')
+    const writer = await held.writer()
+    await forEachObject({ end: countObjects(layout, head.overlap) }, options, object => writer.copyUp(object))
+    const link = await readParentLink(held.image, held.options)
+    await cls.addUpdates(held.headerOp(), detachParent).run(held.options)
+    // Without deep-flatten, the snapshots keep the parent until the last of them is removed.
+    const isDetached = features.has('deep-flatten') || snapshots.length === 0
+    if (link !== undefined && isDetached) await detachChild(held.image, link, held.options)
+  })
+}

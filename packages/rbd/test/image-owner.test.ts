@@ -1,0 +1,216 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { encode } from '@cephwire/codec'
+import { s32, versioned } from '@cephwire/codec/struct'
+import { LockLostError } from '@cephwire/rados'
+import { expect } from 'chai'
+import { rejectionOf } from './support/failures.js'
+import { KiB, useFixture } from './support/fixture.js'
+import type { CreateOptions, Image } from '@cephwire/rbd'
+import type { Client } from './support/fixture.js'
+
+const textOf = (image: Image, length = 5): Promise<string> => image.read({ length, encoding: 'utf8' })
+
+describe('the watch, the exclusive lock and the lease of an image', () => {
+  const f = useFixture()
+  const realNow = Date.now
+  afterEach(() => void (Date.now = realNow))
+
+  /** Moves the wall clock ahead of the monotonic clock, as a suspend of the machine does. */
+  const suspend = (): void => void (Date.now = () => realNow() + 25_000)
+
+  async function create(options: CreateOptions = {}): Promise<{ image: Image; header: string; other: Client }> {
+    const { id } = await f.rbd.create('rbd/disk', 64 * KiB, { objectSize: 4 * KiB, ...options })
+    return {
+      image: await f.rbd.open('rbd/disk', { writable: true }),
+      header: `rbd_header.${id}`,
+      other: await f.connect()
+    }
+  }
+
+  const lockersOf = async (header: string): Promise<bigint[]> =>
+    (await f.pool.listLockers(header, 'rbd_lock')).lockers.map(({ client }) => client)
+
+  /** Breaks the exclusive lock without a blocklist entry or a notification, as it looks after the entry has expired. */
+  async function breakLock({ pool }: Client, header: string): Promise<void> {
+    await pool.breakLock(header, 'rbd_lock', (await pool.listLockers(header, 'rbd_lock')).lockers[0]!)
+  }
+
+  /** Takes the lock as a live owner that answers each request with `result`, and returns the opcodes that it receives. */
+  async function ownLock({ pool }: Client, header: string, result: (op: number) => number): Promise<number[]> {
+    const watch = pool.watch(header)
+    await watch.ready()
+    await pool.lock(header, 'rbd_lock', { cookie: `auto ${watch.cookie}`, tag: 'internal', duration: 0 })
+    const ops: number[] = []
+    const serve = async (): Promise<void> => {
+      for await (const event of watch) {
+        if (event.kind !== 'notify') continue
+        ops.push(event.payload.readUInt32LE(6))
+        await event.reply(encode(versioned({ v: 1, compat: 1 }, { result: s32 }), { result: result(ops.at(-1)!) }))
+      }
+    }
+    serve().catch(() => undefined)
+    return ops
+  }
+
+  it('a writable handle locks at its first write, and close() drains its writes, unlocks and unwatches', async () => {
+    const { image, header } = await create()
+    expect(await lockersOf(header)).to.deep.equal([])
+    await image.write('first')
+    expect(await lockersOf(header)).to.deep.equal([f.rados.mon.globalId])
+    await Promise.all([image.write('again'), image.close(), image.close()])
+    expect([await lockersOf(header), await f.pool.listWatchers(header)]).to.deep.equal([[], []])
+    expect(await rejectionOf(image.write('x'))).to.include({ code: 'EBADF' })
+    expect(await textOf(await f.rbd.open('rbd/disk'))).to.equal('again')
+  })
+
+  it('rados.close() completes a write that still has to acquire the lock, and then releases the lock', async () => {
+    const { header, other } = await create()
+    const image = await other.rbd.open('rbd/disk', { writable: true })
+    suspend()
+    await Promise.all([image.write('later'), other.rados.close()])
+    expect([await lockersOf(header), await textOf(await f.rbd.open('rbd/disk'))]).to.deep.equal([[], 'later'])
+  })
+
+  it('two clients that write at once hand the lock back and forth, and lose no write', async () => {
+    const { image, other } = await create()
+    const second = await other.rbd.open('rbd/disk', { writable: true })
+    const writeAll = async (writer: Image, letter: string, first: number): Promise<void> => {
+      for (let offset = first; offset < 16; offset += 2) await writer.write(letter, { offset })
+    }
+    await Promise.all([writeAll(image, 'a', 0), writeAll(second, 'b', 1)])
+    expect(await textOf(image, 16)).to.equal('ab'.repeat(8))
+  })
+
+  for (const features of [undefined, ['layering'] as const]) {
+    it(`a writer ${features ? 'without' : 'with'} exclusive-lock follows the snapshot and the resize of another client`, async () => {
+      const { image, other } = await create({ features })
+      await image.write('first')
+      const theirs = await other.rbd.open('rbd/disk')
+      await theirs.createSnapshot('s')
+      await theirs.resize(128 * KiB)
+      expect([image.size, image.snapshots.length]).to.deep.equal([128 * KiB, 1])
+      await image.write('later')
+      expect([await textOf(theirs.at('s')), await textOf(theirs)]).to.deep.equal(['first', 'later'])
+    })
+  }
+
+  it('a write after a suspend fails with LockLostError if the lock was broken, and so does all further I/O', async () => {
+    const { image, header, other } = await create()
+    await image.write('first')
+    await breakLock(other, header)
+    suspend()
+    expect(await rejectionOf(image.write('later'))).to.be.instanceOf(LockLostError)
+    expect(await rejectionOf(image.read())).to.be.instanceOf(LockLostError)
+    expect(await textOf(await other.rbd.open('rbd/disk'))).to.equal('first')
+    await image.close()
+  })
+
+  it('a write that was in flight during a suspend is not resent if the lock was broken', async () => {
+    const { image, header, other } = await create()
+    await image.write('first')
+    await breakLock(other, header)
+    const [osd] = f.cluster.osds
+    osd!.faults = { silent: true }
+    let onSubmit: () => void
+    const submitted = new Promise<void>(resolve => subscribe('tracing:ceph:rados:op:end', (onSubmit = () => resolve())))
+    const writing = rejectionOf(image.write('later'))
+    await submitted
+    unsubscribe('tracing:ceph:rados:op:end', onSubmit!)
+    suspend()
+    await osd!.stop()
+    osd!.faults = {}
+    await osd!.start()
+    expect(await writing)
+      .to.be.instanceOf(LockLostError)
+      .and.include({ mayHaveExecuted: true })
+    expect(await textOf(await other.rbd.open('rbd/disk'))).to.equal('first')
+  })
+
+  it('a write after a suspend uses the snapshot context of a snapshot whose notification it has missed', async () => {
+    const { image, header, other } = await create({ features: [] })
+    await image.write('first')
+    const { snapid } = await other.rados.mon.pools.createSelfManagedSnapshot(other.pool.id)
+    const id = Buffer.from(BigUint64Array.of(snapid).buffer)
+    const input = Buffer.concat([Buffer.from('0100000073', 'hex'), id, Buffer.from('01010400000000000000', 'hex')])
+    await other.pool.exec(header, 'rbd', 'snapshot_add', input, { writes: true })
+    suspend()
+    await image.write('later')
+    expect([await textOf(image.at('s')), await textOf(image)]).to.deep.equal(['first', 'later'])
+  })
+
+  it('a write that has timed out keeps a snapshot from being taken until its outcome is known', async () => {
+    const { image } = await create()
+    await image.write('first')
+    const [osd] = f.cluster.osds
+    osd!.faults = { silent: true }
+    expect(await rejectionOf(image.write('later', { timeout: 1 }))).to.include({ mayHaveExecuted: true })
+    const snapshot = image.createSnapshot('s', { quiesce: 'skip' })
+    await osd!.stop()
+    osd!.faults = {}
+    await osd!.start()
+    await Promise.all([snapshot, image.flush()])
+    expect(await textOf(image.at('s'))).to.equal('later')
+  })
+
+  it('destroy() rejects the calls in flight with ECANCELED, and releases the lock', async () => {
+    const { image, header } = await create()
+    await image.write('first')
+    const writing = rejectionOf(image.write('later'))
+    await image.destroy()
+    expect(await writing).to.include({ code: 'ECANCELED' })
+    expect(await rejectionOf(image.read())).to.include({ code: 'EBADF' })
+    await (await f.rbd.open('rbd/disk')).resize(128 * KiB)
+    expect(await lockersOf(header)).to.deep.equal([])
+  })
+
+  it('resize() rejects with the errno that the lock owner returns for the request', async () => {
+    const { image, header, other } = await create()
+    const ops = await ownLock(other, header, () => -28)
+    expect(await rejectionOf(image.resize(128 * KiB))).to.include({ code: 'ENOSPC' })
+    expect(ops).to.deep.equal([7])
+  })
+
+  it('resize() and write() reject with EROFS if the lock owner neither serves requests nor releases the lock', async () => {
+    const { image, header, other } = await create()
+    const ops = await ownLock(other, header, op => (op === 2 ? -30 : -95))
+    expect(await rejectionOf(image.resize(128 * KiB))).to.include({ code: 'EROFS' })
+    expect(await rejectionOf(image.write('x'))).to.include({ code: 'EROFS' })
+    expect(ops).to.deep.equal([7, 2, 2])
+  })
+
+  it('resize() rejects with EBUSY if the lock owner does not release the lock within the timeout', async () => {
+    const { image, header, other } = await create()
+    await ownLock(other, header, op => (op === 2 ? 0 : -95))
+    expect(await rejectionOf(image.resize(128 * KiB, { timeout: 1000 }))).to.include({ code: 'EBUSY' })
+  })
+
+  it('rollback() rejects with EROFS instead of taking the lock from a live writer', async () => {
+    const { image, header, other } = await create()
+    await image.createSnapshot('s')
+    await image.write('first')
+    expect(await rejectionOf((await other.rbd.open('rbd/disk')).rollback('s'))).to.include({ code: 'EROFS' })
+    expect(await lockersOf(header)).to.deep.equal([f.rados.mon.globalId])
+  })
+
+  it('an advisory lock blocks changes with EROFS only if the image has the feature exclusive-lock', async () => {
+    const { image, header, other } = await create()
+    const plain = await f.rbd.create('rbd/plain', KiB, { features: [] })
+    for (const oid of [header, `rbd_header.${plain.id}`]) await other.pool.lock(oid, 'rbd_lock', { duration: 0 })
+    expect(await rejectionOf(image.createSnapshot('s'))).to.include({ code: 'EROFS' })
+    await plain.createSnapshot('s')
+    await plain.resize(2 * KiB)
+  })
+
+  it('a read through a watching handle needs no check for a removal, and fails once the snapshot is removed', async () => {
+    const { image } = await create()
+    await image.write('first')
+    await image.createSnapshot('s')
+    const snapshot = await f.rbd.open('rbd/disk@s', { watch: true })
+    const real = f.cluster.objectClasses.get('rbd.snapshot_get')!
+    let checks = 0
+    f.cluster.objectClasses.set('rbd.snapshot_get', (...args) => (checks++, real(...args)))
+    expect([await textOf(snapshot), checks]).to.deep.equal(['first', 0])
+    await image.removeSnapshot('s')
+    expect(await rejectionOf(snapshot.read())).to.include({ code: 'ENOENT' })
+  })
+})
