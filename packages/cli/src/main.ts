@@ -1,5 +1,6 @@
-import { createReadStream, fstatSync, writeFileSync } from 'node:fs'
+import { createReadStream, fstatSync, readFileSync, writeFileSync } from 'node:fs'
 import { Writable } from 'node:stream'
+import { decodeByteString } from '@cephwire/codec'
 import { run } from './run.js'
 import type { Readable } from 'node:stream'
 import type { Io } from './io.js'
@@ -77,5 +78,22 @@ class ProcessIo implements Io {
   }
 }
 
+/**
+ * Returns the arguments of the program. Node replaces bytes that are not UTF-8, but an image may have such a name, so
+ * for `rbd` they are recovered where the system allows it.
+ */
+function programArguments(): readonly string[] {
+  const args = process.argv.slice(2)
+  if (process.platform !== 'linux' || !args.includes('rbd') || !args.some(arg => arg.includes('\uFFFD'))) return args
+  try {
+    const raw = decodeByteString(readFileSync('/proc/self/cmdline'))
+      .split('\0')
+      .slice(-args.length - 1, -1)
+    return args.map((arg, i) => (arg.includes('\uFFFD') ? (raw[i] ?? arg) : arg))
+  } catch {
+    return args
+  }
+}
+
 // No `await`: the bundle is CommonJS.
-void run(process.argv.slice(2), new ProcessIo()).then(exitCode => process.exit(exitCode))
+void run(programArguments(), new ProcessIo()).then(exitCode => process.exit(exitCode))

@@ -30,7 +30,7 @@ export async function withErrorPrefix<T>(prefix: string, work: Promise<T>): Prom
 }
 
 /** Returns the positive Linux errno of an error, or undefined if it has none. */
-function errnoOf(error: unknown): number | undefined {
+export function errnoOf(error: unknown): number | undefined {
   const { errno, code } = error as Readonly<Record<'errno' | 'code', unknown>>
   if (typeof errno !== 'number') return undefined
   // Node's errors carry the host's errno, which may differ from Linux, so their code is looked up.
@@ -38,7 +38,7 @@ function errnoOf(error: unknown): number | undefined {
 }
 
 /** Formats an errno as `(2) No such file or directory`, followed by the error's hint if it has one. */
-function reasonOf(error: unknown, errno: number): string {
+export function reasonOf(error: unknown, errno: number): string {
   // RadosTimeoutError and StriperFormatError name the probable cause.
   const { hint } = error as { readonly hint?: unknown }
   const text = `(${errno}) ${errnoText(errno)}`

@@ -5,6 +5,8 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/too
 import { expect } from 'chai'
 import { isManagerCommand } from '../../src/own-commands.js'
 import { brokenOutput, fakeIo } from '../support/io.js'
+import { withoutExplanations } from '../support/rbd.js'
+import { describeAdminCommands } from './rbd-admin.js'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 /** Commands that Ceph's `rbd` runs to set up the images. */
@@ -75,6 +77,7 @@ const lines = [
   'info odd/snapshot-copy',
   'ls odd',
   'snap ls odd/snapshot-copy',
+  'snap ls odd/snapshot-copy --all --format json',
   'snap ls disk',
   'snap ls disk --format json',
   'snap ls striped',
@@ -117,6 +120,11 @@ const changes = [
   'resize POOL/a --size 12M --no-progress',
   'resize POOL/a --size 12M --no-progress',
   'resize POOL/none --size 12M --no-progress',
+  'resize POOL/a --size 11M --no-progress',
+  'resize POOL/a --size 11M --allow-shrink --no-progress',
+  'sparsify POOL/a --sparse-size 3K --no-progress',
+  'flatten POOL/a --no-progress',
+  'snap rollback POOL/a@none --no-progress',
   'snap create POOL/a@s --no-progress',
   'snap create POOL/a@s --no-progress',
   'snap create POOL/a --no-progress',
@@ -186,7 +194,7 @@ for (const release of releasesUnderTest()) {
         const words = (pool: string): string[] => line.replaceAll('POOL', pool).split(' ')
         const io = fakeIo()
         const code = await run(['rbd', '-c', cluster.conf, ...words('ours')], io)
-        ours.push([line, code, io.stdout.text(), io.stderr.text()].join('\n'))
+        ours.push([line, code, io.stdout.text(), withoutExplanations(io.stderr.text())].join('\n'))
         const real = await cluster.rbd([...words('them'), '--rbd-default-clone-format', '2'], { timeout: 60_000 })
         theirs.push([line, real.code, real.stdout.toString(), real.stderr].join('\n').replaceAll('them', 'ours'))
       }
@@ -197,6 +205,8 @@ for (const release of releasesUnderTest()) {
       }
       expect(await featuresIn('ours')).to.deep.equal(await featuresIn('them'))
     })
+
+    describeAdminCommands(release, () => cluster, ['ours', 'them'])
 
     for (const [program, line, exitCode] of [
       ['rbd', 'export disk -', 32],
@@ -220,7 +230,8 @@ for (const release of releasesUnderTest()) {
 
     for (const [line, reason] of [
       ['info odd/old', 'format 1'],
-      ['info odd/moved', 'being migrated'],
+      ['export odd/moved -', 'being migrated'],
+      ['export odd/child -', 'being migrated'],
       ['du odd/moved', 'being migrated'],
       ['resize odd/snapshot-copy --size 2M', 'non-primary'],
       ['snap create odd/journal-copy@s', 'journaling'],
@@ -238,11 +249,8 @@ for (const release of releasesUnderTest()) {
     it('rbd ls -l reports the images that it cannot open, and lists the rest', async () => {
       const io = fakeIo()
       expect(await run(['rbd', '-c', cluster.conf, 'ls', '-l', 'odd'], io)).to.equal(0)
-      expect(io.stdout.text()).to.include('journaled@s').and.include('snapshot-copy')
-      expect(io.stderr.text())
-        .to.match(/old: .*format 1/)
-        .and.match(/moved: .*migrated/)
-        .and.match(/child: .*migrated/)
+      expect(io.stdout.text()).to.include('journaled@s').and.include('snapshot-copy').and.include('moved@s')
+      expect(io.stderr.text()).to.match(/format 1.*\nrbd: error opening old: /)
     })
 
     it('rbd snap create completes a snapshot in progress when interrupted by ^C', async () => {
@@ -271,7 +279,7 @@ for (const release of releasesUnderTest()) {
           run(['rbd', '-c', cluster.conf, ...words], io),
           cluster.rbd(words, { timeout: 60_000 })
         ])
-        const ours = { code, stdout: comparable(io.stdout.bytes()), stderr: io.stderr.text() }
+        const ours = { code, stdout: comparable(io.stdout.bytes()), stderr: withoutExplanations(io.stderr.text()) }
         expect(ours).to.deep.equal({ code: real.code, stdout: comparable(real.stdout), stderr: real.stderr })
       })
     }

@@ -1,0 +1,44 @@
+import { UsageError } from '../errors.js'
+import { printStderr } from '../io.js'
+import { openHead, openImage, withRbdErrorPrefix } from './context.js'
+import { isFeature } from './layout.js'
+import { withProgress } from './progress.js'
+import { invalidArgumentError } from './target.js'
+import type { RbdContext } from './context.js'
+import type { Operand } from './operands.js'
+
+/** Reads the remaining arguments, each a comma-separated list of features, into `values`. */
+export const featureNames: Operand = Object.assign<Operand, Pick<Operand, 'isVariadic'>>(
+  ({ next }) => {
+    const values: string[] = []
+    for (let given = next(); given !== undefined; given = next()) values.push(...given.split(','))
+    if (values.length === 0) throw invalidArgumentError('at least one feature name must be specified')
+    if (!values.every(isFeature)) throw new UsageError('rbd: the argument for option is invalid')
+    return { values }
+  },
+  { isVariadic: true }
+)
+
+/** Returns the handler of `rbd feature enable` or `rbd feature disable`. */
+export const updateFeatures =
+  (method: 'enableFeatures' | 'disableFeatures') =>
+  async (context: RbdContext): Promise<void> => {
+    const image = await openHead(context)
+    const updating = image[method](context.values.filter(isFeature), context.op)
+    await withRbdErrorPrefix('rbd: failed to update image features', updating)
+  }
+
+/** Runs `rbd object-map check IMAGE[@SNAP]`. As in `rbd`, an invalid map does not change the exit code. */
+export async function checkObjectMap(context: RbdContext): Promise<void> {
+  const image = await openImage(context)
+  const texts = { label: 'Object Map Check', errorPrefix: 'rbd: checking object map failed' }
+  if (await withProgress(context, texts, options => image.checkObjectMap(options))) return
+  await printStderr(context.io, `cephwire: the object map of ${image.spec} is invalid: run rbd object-map rebuild`)
+}
+
+/** Runs `rbd object-map rebuild IMAGE[@SNAP]`. */
+export async function rebuildObjectMap(context: RbdContext): Promise<void> {
+  const image = await openImage(context)
+  const texts = { label: 'Object Map Rebuild', errorPrefix: 'rbd: rebuilding object map failed' }
+  await withProgress(context, texts, options => image.rebuildObjectMap(options))
+}
