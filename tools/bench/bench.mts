@@ -16,7 +16,8 @@ const usage = `npm run bench -- [options]
   --checkout DIR   measure the built packages of another checkout
   --beside DIR     compare with the built packages of another checkout, and not with Ceph's programs
 
-Needs Ceph, a C compiler and librados: apt install ceph-mon ceph-mgr ceph-osd ceph-common gcc librados-dev`
+Needs Ceph, a C compiler and librados: apt install ceph-mon ceph-mgr ceph-osd ceph-common gcc librados-dev
+The NBD rows also need: apt install qemu-utils qemu-block-extra libnbd-bin fio`
 
 const { values } = parseArgs({
   options: {

@@ -26,7 +26,7 @@ export async function makeDirectory(checkout: string): Promise<string> {
   symlinkSync(resolve(checkout, 'node_modules'), join(directory, 'node_modules'))
   // Each checkout has the programs for its own API.
   const programs = resolve(checkout, 'tools/programs/bench')
-  for (const name of ['client', 'import']) {
+  for (const name of ['client', 'import', 'nbd']) {
     writeFileSync(join(directory, `${name}.mjs`), blankTypes(readFileSync(join(programs, `${name}.mts`), 'utf8')))
   }
   const source = join(import.meta.dirname, 'librados.c')
@@ -81,7 +81,9 @@ export async function measure(
           figures.map(([ours, theirs]) => [ours[figure]!, theirs[figure]!])
         )
         const other =
-          beside === undefined || work.isOwnBaseline ? work.other.replace(/^\.\/(\S+).*/, '$1') : 'other checkout'
+          beside === undefined || work.isOwnBaseline
+            ? (work.otherName ?? work.other.replace(/^\.\/(\S+).*/, '$1'))
+            : 'other checkout'
         results.push({ name, figure, other, ...compared })
         console.error(`${name}: ${compared.ratio[0].toFixed(2)}`)
       }

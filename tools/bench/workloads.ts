@@ -8,6 +8,8 @@ export interface Workload {
   /** Command line, run in the directory of makeDirectory() with CEPH_CONF set. */
   readonly ours: string
   readonly other: string
+  /** Name of the baseline in the table. Default: its command line. */
+  readonly otherName?: string
   /** Whether `other` is a variant of our program, which stays the baseline when two checkouts are compared. */
   readonly isOwnBaseline?: true
 }
@@ -36,6 +38,14 @@ const traced = (options: string, name: string): Workload => ({
   ours: `node client.mjs ${options} --traced`,
   other: `node client.mjs ${options}`,
   isOwnBaseline: true
+})
+
+/** Creates a workload for an NBD client, served by `cephwire rbd serve` and by qemu-nbd with librbd. */
+const nbd = (work: 'copy' | 'random', rows: Workload['rows']): Workload => ({
+  rows,
+  ours: `node nbd.mjs cephwire ${work}`,
+  other: `node nbd.mjs qemu-nbd ${work}`,
+  otherName: 'qemu-nbd'
 })
 
 export const groups: readonly Group[] = [
@@ -95,6 +105,14 @@ export const groups: readonly Group[] = [
         ours: 'node node_modules/cephwire/bin/cephwire.cjs rados lspools',
         other: 'rados lspools'
       }
+    ]
+  },
+  {
+    init: { monitors: 1, mgr: true, osds: 1, settings: { memstore_device_bytes: '8589934592' } },
+    prepare: 'osd pool create bench 16',
+    works: [
+      nbd('copy', { 'NBD: nbdcopy of 512 MiB': 'time' }),
+      nbd('random', { 'NBD: random reads of 4 KiB, 16 at a time': 'rate' })
     ]
   }
 ]
