@@ -17,7 +17,8 @@ const usage = `npm run bench -- [options]
   --beside DIR     compare with the built packages of another checkout, and not with Ceph's programs
 
 Needs Ceph, a C compiler and librados: apt install ceph-mon ceph-mgr ceph-osd ceph-common gcc librados-dev
-The NBD rows also need: apt install qemu-utils qemu-block-extra libnbd-bin fio`
+The NBD rows also need: apt install qemu-utils qemu-block-extra libnbd-bin fio
+The rbd rows also need GNU time, and 8 GiB in the temporary directory: apt install time`
 
 const { values } = parseArgs({
   options: {

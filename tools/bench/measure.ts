@@ -26,7 +26,7 @@ export async function makeDirectory(checkout: string): Promise<string> {
   symlinkSync(resolve(checkout, 'node_modules'), join(directory, 'node_modules'))
   // Each checkout has the programs for its own API.
   const programs = resolve(checkout, 'tools/programs/bench')
-  for (const name of ['client', 'import', 'nbd']) {
+  for (const name of ['client', 'import', 'nbd', 'rbd']) {
     writeFileSync(join(directory, `${name}.mjs`), blankTypes(readFileSync(join(programs, `${name}.mts`), 'utf8')))
   }
   const source = join(import.meta.dirname, 'librados.c')

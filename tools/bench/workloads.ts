@@ -48,6 +48,16 @@ const nbd = (work: 'copy' | 'random', rows: Workload['rows']): Workload => ({
   otherName: 'qemu-nbd'
 })
 
+/** Creates a workload for a command of `cephwire rbd` and of Ceph's `rbd`. */
+const rbd = (work: string, rows: Workload['rows']): Workload => ({
+  rows,
+  ours: `node rbd.mjs cephwire ${work}`,
+  other: `node rbd.mjs rbd ${work}`,
+  otherName: 'rbd'
+})
+
+const transfer = (work: string, name: string): Workload => rbd(work, { [name]: 'time', [`${name}, memory`]: 'memory' })
+
 export const groups: readonly Group[] = [
   {
     init: { monitors: 1 },
@@ -113,6 +123,24 @@ export const groups: readonly Group[] = [
     works: [
       nbd('copy', { 'NBD: nbdcopy of 512 MiB': 'time' }),
       nbd('random', { 'NBD: random reads of 4 KiB, 16 at a time': 'rate' })
+    ]
+  },
+  {
+    init: {
+      monitors: 1,
+      mgr: true,
+      osds: 1,
+      settings: { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 33) }
+    },
+    prepare: 'osd pool create bench 16',
+    works: [
+      rbd('du', { '`rbd du` of 100 TiB, CPU time': 'cpu', '`rbd du` of 100 TiB, memory': 'memory' }),
+      rbd('diff', { '`rbd diff --whole-object` of 100 TiB, CPU time': 'cpu' }),
+      transfer('export', '`rbd export` of 1 GiB to /dev/null'),
+      rbd('export-to-pipe', { '`rbd export` of 1 GiB to a pipe': 'time' }),
+      transfer('import', '`rbd import` of 1 GiB'),
+      transfer('import-full-diff', '`rbd import-diff` of 1 GiB'),
+      transfer('import-diff', '`rbd import-diff` of 4,096 writes of 64 KiB')
     ]
   }
 ]

@@ -1,0 +1,155 @@
+import { createReadStream } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { expect } from 'chai'
+import { failOnce, rejectionOf } from './support/failures.js'
+import { KiB, useFixture } from './support/fixture.js'
+import { collect, fill, historyOf, streamOf, useDirectory } from './support/transfer.js'
+import type { Image } from '@cephwire/rbd'
+
+const OBJECT = 8 * KiB
+
+describe('Imports and copies', () => {
+  const f = useFixture()
+  const pathOf = useDirectory()
+
+  /** Applies writes, discards, resizes and metadata to an image, with the snapshots `a` (protected), `b` and `c`. */
+  async function live(image: Image): Promise<Image> {
+    await image.setMetadata('color', 'blue')
+    await fill(f.rbd, image.spec, [100, 2 * OBJECT, 1], [4 * OBJECT, OBJECT, 0])
+    await image.createSnapshot('a')
+    await image.protectSnapshot('a')
+    await image.resize(6 * OBJECT + 5, { allowShrink: true })
+    await image.resize(12 * OBJECT)
+    await fill(f.rbd, image.spec, [0, OBJECT, 0], [11 * OBJECT, 9, 2])
+    await image.createSnapshot('b')
+    await image.resize(5 * OBJECT + 1, { allowShrink: true })
+    await image.createSnapshot('c')
+    await fill(f.rbd, image.spec, [OBJECT + 1, 10, 3])
+    return image
+  }
+  const plain = async (): Promise<Image> =>
+    live(await f.rbd.create('rbd/source', 9 * OBJECT, { objectSize: OBJECT, stripe: { unit: 2 * KiB, count: 3 } }))
+  async function clone(features?: readonly ['layering']): Promise<Image> {
+    const parent = await f.rbd.create('rbd/parent', 9 * OBJECT, { objectSize: OBJECT })
+    await fill(f.rbd, parent.spec, [0, 9 * OBJECT, 7])
+    await parent.createSnapshot('base')
+    return live(await parent.at('base').clone('rbd/source', { format: 2, features }))
+  }
+  const layoutOf = async (image: Image): Promise<unknown> => [
+    image.objectSize,
+    image.stripe,
+    image.features,
+    await image.listMetadata('utf8')
+  ]
+  const leftovers = async (): Promise<string[]> => (await f.listObjects('vms')).filter(oid => oid.includes('.'))
+
+  it('rbd.import() of a file or a stream writes no block of zeros, and the image has the exact size', async () => {
+    const content = Buffer.alloc(21 * OBJECT + 3)
+      .fill(1, OBJECT, OBJECT + 10)
+      .fill(2, 9 * OBJECT, 11 * OBJECT)
+    await writeFile(pathOf('disk'), content)
+    for (const [name, source] of Object.entries({ file: pathOf('disk'), stream: streamOf(content) })) {
+      const image = await f.rbd.import(`vms/${name}`, source, { objectSize: OBJECT })
+      expect((await image.read()).equals(content), name).to.equal(true)
+      expect((await collect(image.listExtents())).map(({ length }) => length)).to.deep.equal([4 * KiB, OBJECT, OBJECT])
+    }
+    expect(await f.rbd.import('vms/empty', Readable.from([]))).to.include({ size: 0 })
+  })
+
+  it('rbd.import() of format 2 restores snapshots, protection, layout and metadata, and options override the layout', async () => {
+    const source = await plain()
+    const restored = await f.rbd.import('vms/restored', source.export({ format: 2 }), { format: 2 })
+    expect([await historyOf(restored), await layoutOf(restored)]).to.deep.equal([
+      await historyOf(source),
+      await layoutOf(source)
+    ])
+    const other = await f.rbd.import('vms/other', source.export({ format: 2 }), {
+      format: 2,
+      objectSize: 4 * KiB,
+      features: ['layering']
+    })
+    expect([other.objectSize, other.features.has('object-map')]).to.deep.equal([4 * KiB, false])
+    expect(await historyOf(other)).to.deep.equal(await historyOf(source))
+  })
+
+  it('rbd.import() of format 2 skips a record of a later release', async () => {
+    const source = await plain()
+    const bytes = await buffer(source.export({ format: 2 }))
+    const extended = Buffer.concat([bytes.subarray(0, 13), Buffer.from('X\x02\0\0\0\0\0\0\0ab'), bytes.subarray(13)])
+    expect(await historyOf(await f.rbd.import('vms/restored', streamOf(extended), { format: 2 }))).to.deep.equal(
+      await historyOf(source)
+    )
+  })
+
+  it('rbd.import() leaves no image after a truncated stream, an error of the source or an abort', async () => {
+    const bytes = await buffer((await plain()).export({ format: 2 }))
+    const truncated = f.rbd.import('vms/a', streamOf(bytes.subarray(0, -1)), { format: 2 })
+    expect(await rejectionOf(truncated)).to.include({ code: 'EBADMSG' })
+    expect(await rejectionOf(f.rbd.import('vms/b', createReadStream(pathOf('none'))))).to.include({ code: 'ENOENT' })
+    expect(await rejectionOf(f.rbd.import('vms/c', pathOf()))).to.include({ code: 'EISDIR' })
+    expect(await rejectionOf(f.rbd.import('vms/d', Readable.from(['text'])))).to.be.instanceOf(TypeError)
+    const stop = new AbortController()
+    const options = {
+      format: 2,
+      signal: stop.signal,
+      progress: (done: number) => void (done > 0.5 && stop.abort('enough'))
+    } as const
+    expect(await rejectionOf(f.rbd.import('vms/e', streamOf(bytes), options))).to.equal('enough')
+    expect([await collect(f.rbd.list('vms')), await leftovers()]).to.deep.equal([[], []])
+  })
+
+  it('rbd.import() and image.copy() fail with EEXIST and keep the image that has the name', async () => {
+    const source = await plain()
+    const before = await historyOf(source)
+    expect(await rejectionOf(f.rbd.import(source.spec, streamOf(Buffer.from('x'))))).to.include({ code: 'EEXIST' })
+    expect(await rejectionOf(source.copy(source.spec))).to.include({ code: 'EEXIST' })
+    expect(await historyOf(source)).to.deep.equal(before)
+  })
+
+  it("image.copy() of a clone's snapshot has its content and metadata, but no parent and no snapshots", async () => {
+    const source = await clone()
+    const copy = await source.at('b').copy('vms/copy')
+    expect(await historyOf(copy)).to.deep.equal([await source.at('b').read('base64')])
+    expect([copy.parent, await copy.listMetadata('utf8')]).to.deep.equal([undefined, new Map([['color', 'blue']])])
+  })
+
+  it('image.deepCopy() copies snapshots, protection, layout and metadata, up to the selected snapshot', async () => {
+    const source = await plain()
+    const copy = await source.deepCopy('vms/copy')
+    const history = await historyOf(source)
+    expect([await historyOf(copy), await layoutOf(copy)]).to.deep.equal([history, await layoutOf(source)])
+    expect(await historyOf(await source.at('b').deepCopy('vms/part'))).to.deep.equal([
+      ...history.slice(0, 2),
+      await source.at('b').read('base64')
+    ])
+  })
+
+  for (const features of [undefined, ['layering'] as const]) {
+    it(`image.deepCopy() of a clone ${features ? 'without' : 'with'} an object map keeps its parent, unless flatten is set`, async () => {
+      const source = await clone(features)
+      const history = await historyOf(source)
+      for (const [i, options] of [{}, { objectSize: 4 * OBJECT }, { flatten: true }].entries()) {
+        const copy = await source.deepCopy(`vms/copy${i}`, options)
+        expect(await historyOf(copy), `copy ${i}`).to.deep.equal(history)
+        expect(copy.parent, `copy ${i}`).to.deep.equal('flatten' in options ? undefined : source.parent)
+      }
+    })
+  }
+
+  it('image.deepCopy() of a flattened clone whose snapshots keep the parent has no parent at HEAD either', async () => {
+    const source = await clone(['layering'])
+    await source.flatten()
+    const copy = await source.deepCopy('vms/copy')
+    expect([await historyOf(copy), copy.parent]).to.deep.equal([await historyOf(source), undefined])
+  })
+
+  it('a failed image.deepCopy() leaves no image and no child of the parent', async () => {
+    const source = await clone()
+    failOnce(f.cluster, 'rbd.set_protection_status')
+    expect(await rejectionOf(source.deepCopy('vms/copy'))).to.include({ code: 'EIO' })
+    expect(await leftovers()).to.deep.equal([])
+    expect(await (await f.rbd.open('rbd/parent@base')).listChildren()).to.have.lengthOf(1)
+  })
+})
