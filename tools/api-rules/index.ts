@@ -43,8 +43,8 @@ export interface ApiRulesOptions<Subject> {
 const VERBS =
   `ack add append apply assert blocklist break call cancel check clear clone close command compare connect copy create
   decode delete destroy diff disable discard enable end exec execute exists export fail fetch find flatten flush follow get grow has
-  import is iterate join kill list load lock log move next notify observe open operate pause ping protect query read rebalance refresh
-  register release remove rename renew report reset resize resolve restart resume return rollback run send serve set start stat
+  import init is iterate join kill list load lock log merge move next notify observe open operate pause ping protect purge query read rebalance rebuild refresh
+  register release remove rename renew report reset resize resolve restart restore resume return rollback run send serve set sparsify start stat
   stop subscribe tell truncate unlock unprotect unset unwatch update verify wait watch write zero`.split(/\s+/)
 
 const startsWithVerb = (name: string): boolean => VERBS.includes(/^[a-z]*/.exec(name)![0])

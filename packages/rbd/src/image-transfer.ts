@@ -25,7 +25,10 @@ import type { Destination, DestinationOptions, Exported } from './output.js'
 
 /** Methods of an `Image`: diffs, exports and imports. */
 export abstract class ImageTransfer extends ImageAdmin {
-  /** Iterates over the allocated extents in ascending order, including those of a clone's parents. All other bytes are zeros. */
+  /**
+   * Iterates over the allocated extents in ascending order, including those of a clone's parents. All other bytes are
+   * zeros. With object maps, only the objects that exist are queried.
+   */
   listExtents(options: ListExtentsOptions = {}): AsyncGenerator<Extent, void, undefined> {
     checkOptions(options, listExtentsKinds, 'image.listExtents')
     return handleOf(this).iterate('listExtents', options, async function* (state) {

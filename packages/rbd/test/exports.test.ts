@@ -4,8 +4,8 @@ import { describeExamples } from '@cephwire/tools/examples'
 import { expect } from 'chai'
 
 describe('@cephwire/rbd', () => {
-  it('@cephwire/rbd exports exactly Image, Rbd and stringifyJson', () => {
-    expect(Object.keys(rbd).sort()).to.deep.equal(['Image', 'Rbd', 'stringifyJson'])
+  it('@cephwire/rbd exports exactly Image, Rbd, mergeDiff and stringifyJson', () => {
+    expect(Object.keys(rbd).sort()).to.deep.equal(['Image', 'Rbd', 'mergeDiff', 'stringifyJson'])
   })
 
   it('@cephwire/rbd/nbd exports exactly serveNbd', () => {
@@ -13,5 +13,5 @@ describe('@cephwire/rbd', () => {
   })
 })
 
-// test/real/images.test.ts runs the backup examples, since they need real OSDs.
+// backup-recipe.test.ts and real/images.test.ts run the backup examples.
 describeExamples(import.meta.url)

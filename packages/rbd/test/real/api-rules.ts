@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
@@ -15,6 +16,9 @@ import type { Image, Rbd, RbdOpTrace } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
 
 const SIZE = 2 ** 20
+
+/** Returns a diff without snapshots and data, to an image of size 0. */
+const emptyDiff = (): Readable => Readable.from([Buffer.from('rbd diff v1\ns\0\0\0\0\0\0\0\0e')])
 
 const rejectionOf = (promise: Promise<unknown>): Promise<unknown> =>
   promise.then(
@@ -29,8 +33,12 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
     let rbd: Rbd
     /** The image under test: a clone with the snapshots `007` and `monday`, metadata, and `hello` at offset 10. */
     let image: Image
+    /** A writable handle to another image, which has the snapshot `s`. */
+    let writable: Image
     let count = 0
     const unique = (): string => `new${count++}`
+    const createPlain = (): Promise<Image> => rbd.create(`other/api/${unique()}`, SIZE, { features: ['deep-flatten'] })
+    const createLocked = (): Promise<Image> => createPlain().then(image => image.lock('mine').then(() => image))
     const discard = (): void => undefined
 
     before(async () => {
@@ -46,12 +54,19 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       await image.createSnapshot('007')
       await image.createSnapshot('monday')
       await cluster.rbd(['image-meta', 'set', image.spec, 'color', 'blue'])
+      await rbd.create('other/api/written', SIZE)
+      writable = await rbd.open('other/api/written', { writable: true })
+      await writable.createSnapshot('s')
     })
+    after(() => (writable as Image | undefined)?.close())
 
     itFollowsTheApiRules({
       name: 'the module',
       subject: () => api,
-      members: { stringifyJson: { call: ({ stringifyJson }) => stringifyJson(image.snapshots), options: 'none' } }
+      members: {
+        stringifyJson: { call: ({ stringifyJson }) => stringifyJson(image.snapshots), options: 'none' },
+        mergeDiff: { call: ({ mergeDiff }, options) => mergeDiff(emptyDiff(), emptyDiff(), discard, options) }
+      }
     })
 
     itFollowsTheApiRules<Rbd>({
@@ -59,11 +74,39 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       subject: () => rbd,
       members: {
         list: { call: (rbd, options) => rbd.list('other', options), refused: ['ENOENT', rbd => rbd.list('none')] },
-        listTrash: { call: (rbd, options) => rbd.listTrash('other', options) },
+        trash: 'property',
+        config: 'property',
+        initPool: {
+          call: (rbd, options) => rbd.initPool('other', options),
+          refused: ['ENOENT', rbd => rbd.initPool('none')]
+        },
+        createNamespace: {
+          call: (rbd, options) => rbd.createNamespace('other', unique(), options),
+          refused: ['EEXIST', rbd => rbd.createNamespace('other', 'api')]
+        },
+        removeNamespace: {
+          call: (rbd, options) =>
+            rbd.createNamespace('other', `n${++count}`).then(() => rbd.removeNamespace('other', `n${count}`, options)),
+          refused: ['EBUSY', rbd => rbd.removeNamespace('other', 'api')]
+        },
+        remove: {
+          call: async (rbd, options) => rbd.remove((await rbd.create(`other/api/${unique()}`, SIZE)).spec, options),
+          refused: ['ENOTEMPTY', rbd => rbd.remove(image.spec)]
+        },
+        rename: {
+          call: async (rbd, options) =>
+            rbd.rename((await rbd.create(`other/api/${unique()}`, SIZE)).spec, unique(), options),
+          refused: ['EEXIST', rbd => rbd.rename(image.spec, 'base')]
+        },
+        groups: 'property',
         listNamespaces: { call: (rbd, options) => rbd.listNamespaces('other', options) },
         open: {
           call: (rbd, options) => rbd.open(image.spec, options),
           refused: ['ENOENT', rbd => rbd.open('other/none')]
+        },
+        import: {
+          call: (rbd, options) => rbd.import(`other/api/${unique()}`, emptyDiff(), options),
+          refused: ['EEXIST', rbd => rbd.import(image.spec, emptyDiff())]
         },
         create: {
           call: (rbd, options) => rbd.create(`other/api/${unique()}`, SIZE, options),
@@ -74,6 +117,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
 
     itFollowsTheApiRules<Image>({
       name: 'Image',
+      cephNames: ['deepCopy'],
       subject: () => image,
       members: {
         name: 'property',
@@ -88,11 +132,67 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         dataPoolId: 'property',
         parent: 'property',
         snapshots: 'property',
+        writable: 'property',
+        close: { call: (image, options) => image.close(options) },
+        destroy: { call: image => image.destroy(), options: 'none' },
+        write: {
+          call: (_, options) => writable.write('x', options),
+          refused: ['EROFS', image => image.write('x')]
+        },
+        discard: {
+          call: (_, options) => writable.discard({ length: 1, ...options }),
+          refused: ['EINVAL', () => writable.discard({ length: SIZE + 1 })]
+        },
+        writeZeroes: { call: (_, options) => writable.writeZeroes({ length: 1, ...options }) },
+        flush: { call: (_, options) => writable.flush(options) },
+        createWriteStream: { call: (_, options) => writable.createWriteStream(options) },
+        sparsify: { call: (_, options) => writable.sparsify(options) },
+        rollback: {
+          call: (_, options) => writable.rollback('s', options),
+          refused: ['ENOENT', image => image.rollback('none')]
+        },
+        flatten: {
+          call: async (image, options) =>
+            (await image.at('monday').clone(`other/api/${unique()}`, { format: 2 })).flatten(options),
+          refused: ['EINVAL', () => writable.flatten()]
+        },
         toJSON: { call: image => image.toJSON(), options: 'none' },
         at: { call: image => image.at('monday'), options: 'none', refused: ['ENOENT', image => image.at('none')] },
         refresh: { call: (image, options) => image.refresh(options) },
         listSnapshots: { call: (image, options) => image.listSnapshots(options) },
         listMetadata: { call: (image, options) => image.listMetadata(options), bytes: true },
+        getMetadata: {
+          call: (image, options) => image.getMetadata('color', options),
+          bytes: true,
+          refused: ['ENOENT', image => image.getMetadata('none')]
+        },
+        setMetadata: { call: (image, options) => image.setMetadata('color', 'blue', options) },
+        removeMetadata: {
+          call: (_, options) => writable.setMetadata('key', 'value').then(() => writable.removeMetadata('key', options))
+        },
+        enableFeatures: {
+          call: async (_, options) => (await createPlain()).enableFeatures(['exclusive-lock'], options),
+          refused: ['EINVAL', image => image.enableFeatures(['layering'])]
+        },
+        disableFeatures: {
+          call: async (_, options) => (await createPlain()).disableFeatures(['deep-flatten'], options)
+        },
+        checkObjectMap: {
+          call: (_, options) => writable.checkObjectMap(options),
+          refused: ['EINVAL', image => image.checkObjectMap()]
+        },
+        rebuildObjectMap: { call: (_, options) => writable.rebuildObjectMap(options) },
+        listLockers: { call: (image, options) => image.listLockers(options) },
+        lock: { call: async (_, options) => (await createPlain()).lock('mine', options) },
+        unlock: {
+          call: async (_, options) => (await createLocked()).unlock('mine', options),
+          refused: ['ENOENT', image => image.unlock('none')]
+        },
+        breakLock: {
+          call: async (_, options) =>
+            (await createLocked()).breakLock({ client: rados.mon.globalId, cookie: 'mine' }, options)
+        },
+        listAllSnapshots: { call: (image, options) => image.listAllSnapshots(options) },
         getInfo: { call: (image, options) => image.getInfo(options) },
         getParent: { call: (image, options) => image.getParent(options) },
         listChildren: { call: (image, options) => image.listChildren(options) },
@@ -108,6 +208,29 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
         protectSnapshot: {
           call: (image, options) => image.protectSnapshot(image.snapshots[0]!.id, options),
           refused: ['ENOENT', image => image.protectSnapshot('none')]
+        },
+        unprotectSnapshot: {
+          call: async (image, options) => {
+            if (!image.snapshots[0]!.protected) await image.protectSnapshot('007')
+            return image.unprotectSnapshot('007', options)
+          },
+          refused: ['EINVAL', image => image.unprotectSnapshot('monday')]
+        },
+        renameSnapshot: {
+          call: async (image, options) =>
+            image.renameSnapshot((await image.createSnapshot(unique())).id, unique(), options),
+          refused: ['EEXIST', image => image.renameSnapshot('007', 'monday')]
+        },
+        removeSnapshot: {
+          call: async (image, options) => image.removeSnapshot((await image.createSnapshot(unique())).id, options),
+          refused: ['ENOENT', image => image.removeSnapshot('none')]
+        },
+        purgeSnapshots: {
+          call: async (_, options) => (await rbd.create(`other/api/${unique()}`, SIZE)).purgeSnapshots(options)
+        },
+        setSnapshotLimit: {
+          call: (image, options) => image.setSnapshotLimit(Infinity, options),
+          refused: ['ERANGE', image => image.setSnapshotLimit(1)]
         },
         clone: {
           call: (image, options) => image.at('monday').clone(`other/api/${unique()}`, options),
@@ -129,6 +252,18 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
             return chunks
           },
           bytes: true
+        },
+        importDiff: {
+          call: async (_, options) => (await rbd.create(`other/api/${unique()}`, 0)).importDiff(emptyDiff(), options),
+          refused: ['EROFS', image => image.at('monday').importDiff(emptyDiff())]
+        },
+        copy: {
+          call: (image, options) => image.copy(`other/api/${unique()}`, options),
+          refused: ['EEXIST', image => image.copy(image.spec)]
+        },
+        deepCopy: {
+          call: (image, options) => image.at('007').deepCopy(`other/api/${unique()}`, { flatten: true, ...options }),
+          refused: ['EEXIST', image => image.deepCopy(image.spec)]
         },
         exportDiffTo: { call: (image, options) => image.exportDiffTo(discard, options) }
       }

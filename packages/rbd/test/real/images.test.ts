@@ -293,31 +293,24 @@ for (const release of releasesUnderTest()) {
       for (const at of ['', '@s0']) expectSame(await contentOf(`imported${at}`), await contentOf(`encrypted${at}`), at)
     })
 
-    it("`rbd import-diff` restores every snapshot from the files of the README's backup program", async () => {
-      const { code, stderr } = await runExample('02-backup', 'other', directory)
-      expect(code, stderr).to.equal(0)
-      const images = made.filter(({ pool, snapshots }) => pool === 1 && snapshots.length > 0)
-      expect(images).to.have.lengthOf.above(0)
-      for (const { name, snapshots } of images) {
-        const restored = `rbd/restored-${name}`
-        await theirs('create', restored, '--size', '1')
-        const folder = join(directory, `${name}.${(await rbd.open(`other/${name}`)).id}`)
-        const files = (await readdir(folder)).sort()
-        expect(files).to.have.lengthOf(snapshots.length)
-        for (const file of files) await restore(await readFile(join(folder, file)), restored)
-        for (const at of snapshots) {
-          expectSame(await contentOf(`${restored}@${at}`), await contentOf(`other/${name}@${at}`), `${name}@${at}`)
-        }
+    it("`rbd import-diff` restores each night from the files of the README's backup program", async () => {
+      await cluster.ceph(['osd', 'pool', 'create', 'nightly', '1'])
+      const image = await rbd.create('nightly/disk', 2 ** 23)
+      const nights: Buffer[] = []
+      for (const total of ['1M', '2M']) {
+        await fill('nightly/disk', total)
+        nights.push(await image.read())
+        const { code, stderr } = await runExample('02-backup', 'backup', 'nightly', directory)
+        expect(code, stderr).to.equal(0)
       }
-    })
-
-    it("the README's backup program fails if the base snapshot of the last backup has been removed", async () => {
-      await theirs('create', 'other/broken', '--size', '1')
-      await theirs('snap', 'create', 'other/broken@monday')
-      expect((await runExample('02-backup', 'other', directory)).stdout).to.match(/^\S+broken\S+\.diff\n$/)
-      await theirs('snap', 'create', 'other/broken@tuesday')
-      await theirs('snap', 'rm', 'other/broken@monday')
-      expect(await runExample('02-backup', 'other', directory)).to.include({ code: 1, stdout: '' })
+      await theirs('create', 'restored-nightly', '--size', '1')
+      const folder = join(directory, `disk.${image.id}`)
+      const files = (await readdir(folder)).sort()
+      expect(files).to.have.lengthOf(nights.length)
+      for (const [i, file] of files.entries()) {
+        await restore(await readFile(join(folder, file)), 'restored-nightly')
+        expectSame(await contentOf('restored-nightly'), nights[i]!, file)
+      }
     })
 
     it('the S3 recipe uploads full and incremental backups, and the Kubernetes recipe reports a grown volume', async () => {
@@ -386,11 +379,21 @@ for (const release of releasesUnderTest()) {
       await expectGone(image.listExtents().next())
     })
 
+    it('create() follows the rbd_default_data_pool that `rbd config pool set` has set to an erasure-coded pool', async () => {
+      await theirs('config', 'pool', 'set', 'rbd', 'rbd_default_data_pool', 'coded')
+      try {
+        expect((await rbd.create('rbd/defaulted', 1)).dataPoolId).to.equal((await rados!.openPool('coded')).id)
+      } finally {
+        await rbd.config.remove({ pool: 'rbd' }, 'rbd_default_data_pool')
+      }
+      await rbd.remove('rbd/defaulted')
+    })
+
     it('listExtents() of a clone fails if the clone is flattened and its parent removed during the iteration', async () => {
       await theirs('create', 'base', '--size', '4')
       await fill('base', '1M')
       await theirs('snap', 'create', 'base@s')
-      const clone = await (await rbd.open('rbd/base')).at('s').clone('rbd/flat')
+      const clone = await (await rbd.open('rbd/base')).at('s').clone('rbd/flat', { format: 2 })
       const extents = clone.listExtents()
       await extents.next()
       for (const line of ['flatten flat', 'snap rm base@s', 'rm base']) await theirs(...line.split(' '))

@@ -1,0 +1,102 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { Readable } from 'node:stream'
+import { run } from '@cephwire/cli'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { expect } from 'chai'
+import { temporaryDirectory } from '../support/files.js'
+import { fakeIo } from '../support/io.js'
+import { withoutExplanations } from '../support/rbd.js'
+import type { TestCluster } from '@cephwire/test-monitor'
+
+describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
+  const file = temporaryDirectory()
+  let cluster: TestCluster
+  let conf: string
+
+  /** Runs a command. An argument that starts with `./` names a temporary file. */
+  async function rbd(
+    line: string,
+    input: string | Uint8Array = ''
+  ): Promise<{ code: number; stdout: string; stderr: string }> {
+    const io = fakeIo()
+    const args = line.split(' ').map(arg => (arg.startsWith('./') ? file(arg.slice(2)) : arg))
+    const code = await run(['rbd', '-c', conf, ...args], { ...io, stdin: Readable.from([Buffer.from(input)]) })
+    return { code, stdout: io.stdout.text(), stderr: io.stderr.text() }
+  }
+  async function succeed(line: string, input?: string | Uint8Array): Promise<string> {
+    const { code, stdout, stderr } = await rbd(line, input)
+    expect([code, stderr], line).to.deep.equal([0, ''])
+    return stdout
+  }
+  async function failure(line: string, input?: string | Uint8Array): Promise<unknown> {
+    const { code, stderr } = await rbd(line, input)
+    return [code, withoutExplanations(stderr)]
+  }
+
+  before(async () => {
+    cluster = await createTestMonitor({ osds: 1 })
+    cluster.state.osdmap.addPool('rbd', { pgNum: 1 })
+    conf = await cluster.writeConf(dirname(file('x')))
+    writeFileSync(file('disk'), 'monday')
+    await succeed('import ./disk --order 12')
+    await succeed('snap create disk@a')
+    await succeed('import - other', 'friday!')
+    await succeed('export-diff other ./other.diff')
+    await succeed('import-diff ./other.diff disk --force')
+    await succeed('snap create disk@b')
+    await succeed('export-diff disk@a ./a.diff')
+    await succeed('export-diff disk@b ./b.diff --from-snap a')
+  })
+  after(() => cluster.close())
+
+  it('import-diff applies the output of merge-diff', async () => {
+    await succeed('merge-diff - ./b.diff ./merged.diff', readFileSync(file('a.diff')))
+    await succeed('create merged --size 1')
+    await succeed('import-diff ./merged.diff merged')
+    expect(await succeed('export merged@b -')).to.equal('friday!')
+  })
+
+  it('cp copies one snapshot, and deep cp and import --export-format 2 copy all', async () => {
+    await succeed('cp disk@a flat')
+    await succeed('deep cp disk deep')
+    await succeed('export disk ./disk.v2 --export-format 2')
+    await succeed('import ./disk.v2 --dest imported --export-format 2')
+    for (const spec of ['flat', 'deep@a', 'imported@a'])
+      expect(await succeed(`export ${spec} -`), spec).to.equal('monday')
+  })
+
+  it('import-diff fails with the messages and exit codes of rbd, and explains the refusal of a changed image', async () => {
+    expect(await failure('import-diff ./b.diff other')).to.deep.equal([
+      22,
+      "start snapshot 'a' does not exist in the image, aborting\nrbd: import-diff failed: (22) Invalid argument\n"
+    ])
+    expect(await failure('import-diff ./b.diff disk')).to.deep.equal([
+      17,
+      "end snapshot 'b' already exists, aborting\nrbd: import-diff failed: (17) File exists\n"
+    ])
+    expect(await failure('import-diff - disk', 'rbd diff')).to.deep.equal([
+      74,
+      'rbd: import-diff failed: (74) Bad message\n'
+    ])
+    const { code, stderr } = await rbd('import-diff ./a.diff other')
+    expect(code).to.equal(116)
+    expect(stderr).to.include('force the import')
+  })
+
+  it('import and merge-diff fail with the messages and exit codes of rbd', async () => {
+    expect(await failure(`import ${dirname(file('x'))} folder`)).to.deep.equal([
+      21,
+      'rbd: cannot import a directory\nrbd: import failed: (21) Is a directory\n'
+    ])
+    expect(await failure('import - cut --export-format 2', 'rbd image v2\n')).to.deep.equal([
+      33,
+      'rbd: import failed: (33) Numerical argument out of domain\n'
+    ])
+    expect(await failure('merge-diff ./a.diff ./none -')).to.deep.equal([
+      2,
+      `rbd: error opening ${file('none')}\nrbd: merge-diff error\n`
+    ])
+    expect(await failure('merge-diff ./b.diff ./a.diff -')).to.deep.equal([22, 'rbd: merge-diff error\n'])
+  })
+})

@@ -1,0 +1,52 @@
+import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { runProgram } from '@cephwire/tools/examples'
+import { expect } from 'chai'
+import { KiB, useFixture } from './support/fixture.js'
+import { collect, fill, useDirectory } from './support/transfer.js'
+import type { RunningProgram } from '@cephwire/tools/examples'
+
+describe("The README's backup program", function () {
+  this.timeout(180_000)
+  const f = useFixture()
+  const pathOf = useDirectory()
+
+  async function run(...args: readonly string[]): RunningProgram['ended'] {
+    const program = await readFile(new URL('../examples/02-backup.ts', import.meta.url), 'utf8')
+    return runProgram(program, { args, env: { CEPH_CONF: await f.cluster.writeConf(pathOf()), KEEP: '2' } }).ended
+  }
+
+  it('the backup program keeps two restore points, restores them, and reports a damaged backup and a missing base', async () => {
+    const image = await f.rbd.create('vms/disk', 64 * KiB, { objectSize: 8 * KiB })
+    await image.createSnapshot('mine')
+    const folder = pathOf('backup', `disk.${image.id}`)
+    const nights: string[] = []
+    for (const night of [1, 2, 3]) {
+      await fill(f.rbd, image.spec, [night * 5000, 9000, night])
+      nights.push(await image.read('base64'))
+      expect(await run('backup', 'vms', pathOf('backup'))).to.include({ code: 0, stdout: `${folder}: ok\n` })
+    }
+    const files = (await readdir(folder)).sort()
+    expect(files.map(file => file.slice(-4))).to.deep.equal(['full', 'diff'])
+    const snapshots = await image.listSnapshots()
+    expect(snapshots.map(({ name }) => name.slice(0, 7))).to.deep.equal(['mine', 'backup-'])
+    expect(await run('verify', 'vms', pathOf('backup'))).to.include({ code: 0 })
+
+    expect(await run('restore', 'rbd/restored', folder)).to.include({ code: 0 })
+    const restored = await f.rbd.open('rbd/restored')
+    expect(await Promise.all(restored.snapshots.map(({ id }) => restored.at(id).read('base64')))).to.deep.equal(
+      nights.slice(1)
+    )
+
+    const diff = await readFile(`${folder}/${files[1]}`)
+    await writeFile(`${folder}/${files[1]}`, diff.fill(9, diff.length - 2, diff.length - 1))
+    expect(await run('verify', 'vms', pathOf('backup'))).to.include({
+      code: 1,
+      stderr: 'disk: Error: The backup differs from its snapshot\n'
+    })
+    expect(await collect(f.rbd.list('vms'))).to.have.lengthOf(1)
+
+    await image.removeSnapshot(snapshots[1]!.id)
+    expect(await run('backup', 'vms', pathOf('backup'))).to.include({ code: 1, stdout: '' })
+    expect((await readdir(folder)).sort()).to.deep.equal(files)
+  })
+})
