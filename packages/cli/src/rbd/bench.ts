@@ -46,6 +46,9 @@ export const benchImage: Operand = input => {
   return operands
 }
 
+/** Reads the image spec of `bench-write`. */
+export const benchWriteImage: Operand = input => benchImage({ ...input, flags: { ...input.flags, ioType: 'write' } })
+
 function workloadOf(flags: RbdFlags): Workload {
   const { ioType, ioSize = '4K', ioThreads = '16', ioTotal = '1G', ioPattern = 'seq' } = flags
   const { rwMixRead = '50', patternByte = 'rand' } = flags

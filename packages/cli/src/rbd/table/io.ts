@@ -1,4 +1,4 @@
-import { bench, benchImage, benchWrite } from '../bench.js'
+import { bench, benchImage, benchWrite, benchWriteImage } from '../bench.js'
 import { imageFlags, snapshotFlags } from '../command.js'
 import { serve, servedImage } from '../serve.js'
 import type { Commands } from '../command.js'
@@ -27,7 +27,7 @@ export const ioCommands: Commands = {
   'bench-write': {
     args: 'IMAGE',
     summary: 'Run bench --io-type write (deprecated)',
-    operands: [input => benchImage({ ...input, flags: { ...input.flags, ioType: 'write' } })],
+    operands: [benchWriteImage],
     flags: benchFlags,
     run: benchWrite
   }
