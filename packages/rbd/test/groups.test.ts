@@ -1,6 +1,8 @@
+import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
 import { expect } from 'chai'
 import { failOnce, rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
+import type { Groups } from '@cephwire/rbd'
 
 const GROUP = 'rbd/vm'
 const IMAGES = ['rbd/system', 'vms/data'] as const
@@ -26,6 +28,38 @@ describe('rbd.groups', () => {
     for (const spec of IMAGES) {
       await f.rbd.create(spec, 16 * KiB, { objectSize: 4 * KiB })
       await f.rbd.groups.addImage(GROUP, spec)
+    }
+  })
+
+  async function withSnapshot(groups: Groups): Promise<Groups> {
+    if ((await snapshotNames()).length === 0) await groups.createSnapshot(GROUP, 's')
+    return groups
+  }
+
+  itFollowsTheApiRules<Groups>({
+    name: 'Groups',
+    subject: () => f.rbd.groups,
+    members: {
+      list: { call: (groups, options) => groups.list('rbd', options) },
+      create: { call: (groups, options) => groups.create('rbd/new', options) },
+      remove: { call: (groups, options) => groups.remove(GROUP, options) },
+      rename: { call: (groups, options) => groups.rename(GROUP, 'new', options) },
+      getId: {
+        call: (groups, options) => groups.getId(GROUP, options),
+        refused: ['ENOENT', groups => groups.getId('rbd/none')]
+      },
+      addImage: { call: (groups, options) => groups.addImage(GROUP, IMAGES[0], options) },
+      removeImage: { call: (groups, options) => groups.removeImage(GROUP, IMAGES[0], options) },
+      listImages: { call: (groups, options) => groups.listImages(GROUP, options) },
+      createSnapshot: { call: (groups, options) => groups.createSnapshot(GROUP, 'new', options) },
+      listSnapshots: { call: (groups, options) => groups.listSnapshots(GROUP, options) },
+      removeSnapshot: {
+        call: async (groups, options) => (await withSnapshot(groups)).removeSnapshot(GROUP, 's', options)
+      },
+      renameSnapshot: {
+        call: async (groups, options) => (await withSnapshot(groups)).renameSnapshot(GROUP, 's', 't', options)
+      },
+      rollback: { call: async (groups, options) => (await withSnapshot(groups)).rollback(GROUP, 's', options) }
     }
   })
 

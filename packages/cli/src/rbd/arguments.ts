@@ -60,6 +60,7 @@ export const rbdTool = {
     skipQuiesce: ['--skip-quiesce'],
     ignoreQuiesceError: ['--ignore-quiesce-error'],
     newFormat: ['--new-format'],
+    thickProvision: ['--thick-provision'],
     imageShared: ['--image-shared'],
     allowShrink: ['--allow-shrink'],
     force: ['--force'],
@@ -99,8 +100,7 @@ export const rbdTool = {
       '--journal-pool',
       '--journal-splay-width',
       '--merge-snapshots',
-      '--mirror-image-mode',
-      '--thick-provision'
+      '--mirror-image-mode'
     ],
     formats: ['xml']
   },

@@ -1,8 +1,7 @@
 import { forEachConcurrent } from '@cephwire/internal'
 import { printStderr } from '../io.js'
-import { withErrorPrefix } from '../tool-error.js'
 import { formatBytes } from '../terminal/units.js'
-import { printResult, withSummaryLine, notFoundError, openHead, openPool } from './context.js'
+import { printResult, withSummaryLine, notFoundError, openHead, openPool, withRbdErrorPrefix } from './context.js'
 import { forEachImage } from './list.js'
 import { invalidArgumentError } from './target.js'
 import { textTable } from './text.js'
@@ -37,7 +36,9 @@ export async function diskUsage(context: RbdContext): Promise<void> {
         throw notFoundError(`specified image ${target.image} is not found.`)
       }
       if (target.image !== undefined) return usageOfAll(context, [await openHead(context)])
-      return usageOfAll(context, await forEachImage(context, images, image => Promise.resolve(image)))
+      // An empty read fails for an image that cannot be read, which is then reported and left out.
+      const ifReadable = (image: Image): Promise<Image> => image.read({ ...op, length: 0 }).then(() => image)
+      return usageOfAll(context, await forEachImage(context, images, ifReadable))
     })()
   )
   const used = rows.reduce((sum, row) => sum + row.used_size, 0)
@@ -88,7 +89,7 @@ async function usageOf({ target, flags, op }: RbdContext, image: Image): Promise
       for await (const { length, exists } of view.diff({ ...op, ...options })) if (exists) used += length
       return used
     })()
-    const used = await withErrorPrefix('rbd: failed to iterate diffs', counted)
+    const used = await withRbdErrorPrefix('rbd: failed to iterate diffs', counted)
     const identity = { name, id, snapshot: snap?.name, snapshot_id: snap?.id }
     rows.push({ ...identity, provisioned_size: view.size, used_size: used })
   }

@@ -57,6 +57,7 @@ const flags: ToolFlagHelp<RbdFlags> = {
   imageNamespace: { value: 'NAME', help: 'Namespace of the image' },
   destGroup: { value: 'GROUP', help: 'New name of the group, instead of the argument' },
   newFormat: { help: 'Same as --image-format 2' },
+  thickProvision: { help: 'Allocate all space by writing zeros' },
   imageShared: { help: 'Leave out the features that allow only one writer at a time' },
   allowShrink: { help: 'Allow a smaller size, which discards the data beyond it' },
   force: { help: 'Proceed even if a safety check fails' },
@@ -67,8 +68,7 @@ const flags: ToolFlagHelp<RbdFlags> = {
 export const rbdHelp: ToolHelp = {
   table: rbdTable,
   introduction: [
-    "Inspects, exports, creates, grows, snapshots, protects and clones block images, like Ceph's rbd. It does not " +
-      'write data into images, map them or remove them.'
+    "Manages block images, their snapshots and their data, like Ceph's rbd. It does not map, mirror, migrate or encrypt them."
   ],
   groups,
   notes: [

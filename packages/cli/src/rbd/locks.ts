@@ -3,6 +3,7 @@ import { isErrno } from '@cephwire/rados'
 import { ToolError } from '../tool-error.js'
 import { openHead, printResult, withRbdErrorPrefix } from './context.js'
 import { textTable } from './text.js'
+import { withWatch } from './watched-image.js'
 import type { RbdContext } from './context.js'
 
 /** Runs `rbd lock ls IMAGE`, which lists the advisory locks or the exclusive lock of an image. */
@@ -42,14 +43,14 @@ export async function addLock(context: RbdContext): Promise<void> {
 }
 
 /** Runs `rbd lock rm IMAGE ID LOCKER`, which blocklists the holder of a lock and removes the lock. */
-export async function removeLock(context: RbdContext): Promise<void> {
-  const [cookie = '', locker = ''] = context.values
-  const image = await openHead(context)
-  const prefix = 'rbd: releasing lock failed'
-  const [, id] = /^client\.(\d+)$/.exec(locker) ?? []
-  if (id === undefined) {
-    const message = `cephwire: expected a locker such as client.4123\n${prefix}: (22) Invalid argument`
-    throw new ToolError(message, { exitCode: Errno.EINVAL })
-  }
-  await withRbdErrorPrefix(prefix, image.breakLock({ client: BigInt(id), cookie }, context.op))
-}
+export const removeLock = (context: RbdContext): Promise<void> =>
+  withWatch(context, async image => {
+    const [cookie = '', locker = ''] = context.values
+    const prefix = 'rbd: releasing lock failed'
+    const [, id] = /^client\.(\d+)$/.exec(locker) ?? []
+    if (id === undefined) {
+      const message = `cephwire: expected a locker such as client.4123\n${prefix}: (22) Invalid argument`
+      throw new ToolError(message, { exitCode: Errno.EINVAL })
+    }
+    await withRbdErrorPrefix(prefix, image.breakLock({ client: BigInt(id), cookie }, context.op))
+  })

@@ -1,7 +1,11 @@
 import { Errno } from '@cephwire/codec'
+import { forEachConcurrent } from '@cephwire/internal'
 import { ToolError } from '../tool-error.js'
 import { withRbdErrorPrefix, openHead, openPool } from './context.js'
 import { layoutOf, quiesceModeOf, sizeOf } from './layout.js'
+import { withProgress } from './progress.js'
+import { withWatchedImage } from './watched-image.js'
+import type { Image } from '@cephwire/rbd'
 import type { RbdContext } from './context.js'
 
 /** Runs `rbd create IMAGE --size SIZE`, which creates a format 2 image. */
@@ -14,6 +18,33 @@ export async function create(context: RbdContext): Promise<void> {
     'rbd: create error',
     rbd.create({ pool, namespace, name: image }, size, { ...layout, ...op })
   )
+  if (flags.thickProvision === true)
+    await withWatchedImage(context, { writable: true }, image => allocate(context, image))
+}
+
+/** Size in bytes of each write of `--thick-provision`. */
+const THICK_WRITE_BYTES = 4 * 2 ** 20
+/** Maximum number of those writes in flight. */
+const THICK_CONCURRENCY = 10
+
+/** Fills a new image with zeros, so that all its objects are allocated. */
+async function allocate(context: RbdContext, image: Image): Promise<void> {
+  const { size } = image
+  const zeros = Buffer.alloc(THICK_WRITE_BYTES)
+  const texts = {
+    label: 'Thick provisioning',
+    errorPrefix: 'rbd: image created but error encountered during thick provisioning'
+  }
+  await withProgress(context, texts, ({ signal, progress }) => {
+    function* offsets(): Generator<number> {
+      for (let offset = 0; offset < size; offset += zeros.length) {
+        progress(offset / size)
+        yield offset
+      }
+    }
+    const write = (offset: number): Promise<void> => image.write(zeros.subarray(0, size - offset), { offset, signal })
+    return forEachConcurrent(offsets(), write, THICK_CONCURRENCY)
+  })
 }
 
 /** Runs `rbd snap create IMAGE@SNAP`, which takes a snapshot of an image. */

@@ -2,7 +2,6 @@
   Changes of snapshots, and clones           src/tools/rbd/action/Snap.cc, Clone.cc, Children.cc
 */
 import { Errno } from '@cephwire/codec'
-import { UsageError } from '../errors.js'
 import { print } from '../rados/context.js'
 import { ToolError } from '../tool-error.js'
 import { notFoundError, openHead, openPool, printResult, withMessages, withRbdErrorPrefix } from './context.js'
@@ -10,27 +9,22 @@ import { layoutOf } from './layout.js'
 import { specOf } from './list.js'
 import { progressOf } from './progress.js'
 import { imageSpecOf, invalidArgumentError } from './target.js'
+import { withWatch } from './watched-image.js'
 import type { Image } from '@cephwire/rbd'
 import type { RbdContext } from './context.js'
 
 /**
  * Parses the value of a flag as an unsigned 64-bit integer.
- * @throws UsageError
+ * @throws ToolError
  */
 function u64Of(text: string, flag: string): bigint {
   if (/^\+?\d+$/.test(text) && BigInt(text) < 2n ** 64n) return BigInt(text)
-  throw new UsageError(`rbd: the argument ('${text}') for option '${flag}' is invalid`)
+  throw new ToolError(`rbd: the argument ('${text}') for option '${flag}' is invalid`)
 }
 
 /** Returns the snapshot that the spec or `--snap-id` selects. */
 const snapshotRefOf = ({ target, flags }: RbdContext): string | bigint | undefined =>
   flags.snapId === undefined ? target.snap : u64Of(flags.snapId, '--snap-id')
-
-/** Calls `use` with the target image, opened with a watch as `rbd` opens it for a change, which needs write caps. */
-async function withWatch(context: RbdContext, use: (image: Image) => Promise<void>): Promise<void> {
-  const image = await openHead(context, { watch: true })
-  await use(image).finally(() => image.close())
-}
 
 /** Runs `rbd snap rm IMAGE@SNAP`, which removes a snapshot. */
 export async function removeSnapshot(context: RbdContext): Promise<void> {

@@ -1,5 +1,5 @@
 import { isErrno } from '@cephwire/rados'
-import { openImage, withRbdErrorPrefix } from './context.js'
+import { openHead, openImage, withRbdErrorPrefix } from './context.js'
 import type { Image } from '@cephwire/rbd'
 import type { RbdContext } from './context.js'
 
@@ -27,4 +27,10 @@ export async function withWatchedImage(
     throw error
   }
   await withRbdErrorPrefix(`rbd: error closing image ${image.name}`, image.close())
+}
+
+/** Calls `use` with the target image, opened with a watch as `rbd` opens it for a change, which needs write caps. */
+export async function withWatch(context: RbdContext, use: (image: Image) => Promise<void>): Promise<void> {
+  const image = await openHead(context, { watch: true })
+  await use(image).finally(() => image.close())
 }

@@ -10,6 +10,7 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/too
 import { expect } from 'chai'
 import { describeApiRules } from './api-rules.js'
 import { withQuiesceClient } from './support/quiesce-client.js'
+import { describeWrites } from './writes.js'
 import type { Rados } from '@cephwire/rados'
 import type { CreateOptions } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/tools/ceph'
@@ -70,6 +71,7 @@ for (const release of releasesUnderTest()) {
       }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
       for (const pool of ['rbd', 'other']) await cluster.ceph(['osd', 'pool', 'create', pool, '8'])
+      await cluster.ceph(['osd', 'set-require-min-compat-client', 'mimic'])
       rados = await connect({ conf: cluster.conf })
       rbd = new Rbd(rados)
     })
@@ -183,7 +185,7 @@ for (const release of releasesUnderTest()) {
       expect(await theirs('ls')).to.equal('ours0\nours1\nours3\ntheirs0\ntheirs1\ntheirs3\n')
     })
 
-    it('createSnapshot() and resize() acquire the exclusive lock from a librbd writer, which continues afterwards', async () => {
+    it('createSnapshot() and resize() are run by a librbd writer that owns the exclusive lock, which continues afterwards', async () => {
       await rbd.create('rbd/busy', 8 * 2 ** 20)
       const { evaluate, end } = await writerOf('busy')
       const image = await rbd.open('rbd/busy')
@@ -205,7 +207,7 @@ for (const release of releasesUnderTest()) {
       expect(changed).to.have.lengthOf(2)
     })
 
-    it('createSnapshot() acquires the exclusive lock from a librbd client that writes continuously', async () => {
+    it('createSnapshot() succeeds while a librbd client writes continuously', async () => {
       const image = await rbd.create('rbd/restless', 2 ** 20)
       const { evaluate, end } = await writerOf('restless')
       const untilTwoSnapshots = 'iter(lambda: len(list(image.list_snaps())) < 2, False)'
@@ -346,15 +348,13 @@ for (const release of releasesUnderTest()) {
     })
 
     it('create() rejects a data pool that is erasure-coded without overwrites, or has pool snapshots', async () => {
-      // This pool cannot go active with one OSD, but an empty image needs no data objects.
+      // This pool cannot go active with one OSD.
       await cluster.ceph(['osd', 'pool', 'create', 'coded', '1', '1', 'erasure'])
       try {
-        const create = (name: string): Promise<unknown> => rbd.create(`rbd/${name}`, 1, { dataPool: 'coded' })
+        const create = (dataPool: string): Promise<unknown> => rbd.create('rbd/refused', 1, { dataPool })
         expect((await rejectionOf(create('coded'))).message).to.include('allow_ec_overwrites')
-        await cluster.ceph(['osd', 'pool', 'set', 'coded', 'allow_ec_overwrites', 'true'])
-        await create('coded')
-        await (await rados!.openPool('coded')).createSnapshot('s')
-        expect((await rejectionOf(create('late'))).message).to.include('pool snapshots')
+        await (await rados!.createPool('snapped')).createSnapshot('s')
+        expect((await rejectionOf(create('snapped'))).message).to.include('pool snapshots')
       } finally {
         // rbd looks for clones in all pools, and would wait for this one.
         await cluster.ceph(['osd', 'pool', 'rm', 'coded', 'coded', '--yes-i-really-really-mean-it'])
@@ -476,7 +476,8 @@ for (const release of releasesUnderTest()) {
     it('resize() does not blocklist a lock owner that has just closed the image', async () => {
       const image = await rbd.create('rbd/left', 2 ** 20)
       const before = await blocklist()
-      beforeNext('listWatchers', (await writerOf('left')).end)
+      const { end } = await writerOf('left')
+      beforeNext('lock', () => Promise.resolve(beforeNext('listWatchers', end)))
       await image.resize(2 ** 21)
       expect(await blocklist()).to.equal(before)
     })
@@ -509,8 +510,12 @@ for (const release of releasesUnderTest()) {
     it('a snapshot keeps its content when writing its object map fails', async () => {
       const image = await rbd.create('rbd/cut', 2 ** 20)
       const { evaluate, end } = await writerOf('cut')
+      // With the lock, this client takes the snapshot itself.
+      const owner = await rbd.open('rbd/cut', { writable: true })
+      await owner.write('first')
       beforeNext('writeFull', () => Promise.reject(new Error('cut off')))
-      await rejectionOf(image.createSnapshot('s'))
+      await rejectionOf(owner.createSnapshot('s'))
+      await owner.close()
       await evaluate(`image.write(b'later', 0)`)
       await end()
       await image.refresh()
@@ -527,6 +532,7 @@ for (const release of releasesUnderTest()) {
       expect(await rejectionOf(image.resize(2 ** 25))).to.include({ code: 'ENOTSUP' })
     })
 
+    describeWrites(() => ({ cluster, rados: rados! }))
     describeApiRules(() => ({ cluster, rados: rados! }))
 
     describe('unsupported images', () => {
@@ -578,19 +584,19 @@ for (const release of releasesUnderTest()) {
         })
       }
 
-      it('modifying a migration source fails with ENOTSUP, and neither source nor target can be opened', async () => {
-        const id = await expectNoChanges('moving', 'migrated', () => script('migration prepare moving other/moved'))
-        await expectRefusal(rbd.open({ pool: 'rbd', id }), 'migrated')
-        await expectRefusal(rbd.open('other/moved'), 'migrated')
+      it('modifying a migration source fails with ENOTSUP, and neither source nor target can be read', async () => {
+        const id = await expectNoChanges('moving', 'migrating', () => script('migration prepare moving other/moved'))
+        await expectRefusal((await rbd.open({ pool: 'rbd', id })).read(), 'migrated')
+        await expectRefusal((await rbd.open('other/moved')).read(), 'migrated')
       })
 
-      it('opening or modifying an image with a dirty cache fails with ENOTSUP', async () => {
+      it('reading or modifying an image with a dirty cache fails with ENOTSUP', async () => {
         // librbd's persistent write-back cache plugin sets this feature bit.
         const input = encode(record({ features: u64, mask: u64 }), { features: 2048n, mask: 2048n })
         await expectNoChanges('dirty', 'cache', (pool, header) =>
           pool.exec(header, 'rbd', 'set_features', input, { writes: true })
         )
-        await expectRefusal(rbd.open('rbd/dirty'), 'cache')
+        await expectRefusal((await rbd.open('rbd/dirty')).read(), 'cache')
       })
 
       it('a format 1 image is listed and reserves its name, but opening it fails with ENOTSUP', async () => {

@@ -45,7 +45,7 @@ export const imageCommands: Commands = {
     args: 'IMAGE --size SIZE',
     summary: 'Create an image',
     operands: [image({ validation: 'all' })],
-    flags: [...imageFlags, 'size', 'imageFormat', 'newFormat', ...layoutFlags, 'noProgress'],
+    flags: [...imageFlags, 'size', 'imageFormat', 'newFormat', ...layoutFlags, 'thickProvision', 'noProgress'],
     run: create
   },
   rm: {

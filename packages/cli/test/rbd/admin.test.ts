@@ -1,0 +1,130 @@
+import { PassThrough } from 'node:stream'
+import { run } from '@cephwire/cli'
+import { connect } from '@cephwire/rados'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { expect } from 'chai'
+import { temporaryDirectory } from '../support/files.js'
+import { fakeIo } from '../support/io.js'
+import { until } from '../support/until.js'
+import type { TestCluster } from '@cephwire/test-monitor'
+
+describe('cephwire rbd: arguments, errors and administration', () => {
+  const file = temporaryDirectory()
+  let cluster: TestCluster
+  let conf: string
+
+  async function rbd(line: string): Promise<{ code: number; stdout: string; stderr: string }> {
+    const io = fakeIo()
+    const code = await run(['rbd', '-c', conf, ...line.split(' ')], io)
+    return { code, stdout: io.stdout.bytes().toString('latin1'), stderr: io.stderr.text() }
+  }
+
+  /** Runs commands that must succeed, and returns the output of the last. */
+  async function script(...lines: readonly string[]): Promise<string> {
+    let output = ''
+    for (const line of lines) {
+      const { code, stdout, stderr } = await rbd(line)
+      expect(code, `${line}: ${stderr}`).to.equal(0)
+      output = stdout
+    }
+    return output
+  }
+
+  before(async () => {
+    cluster = await createTestMonitor({ osds: 1 })
+    for (const name of ['rbd', 'vms', 'names', 'orphans', 'data']) cluster.state.osdmap.addPool(name, { pgNum: 1 })
+    conf = await cluster.writeConf(file('cluster'))
+  })
+  after(() => cluster.destroy())
+
+  for (const [line, code, message] of [
+    ['clone a@s', 22, 'destination image name was not specified'],
+    ['cp a b@s', 22, "destination snapshot name specified for a command that doesn't use it"],
+    ['import-diff file', 22, 'image name was not specified'],
+    ['image-meta set a key', 22, 'metadata value was not specified'],
+    ['lock rm a id', 22, 'locker was not specified'],
+    ['lock rm a id locker more', 1, 'too many arguments'],
+    ['feature enable a', 22, 'at least one feature name must be specified'],
+    ['feature enable a layering junk', 1, 'the argument for option is invalid'],
+    ['create a/b/c/d -s 1', 22, "invalid spec 'a/b/c/d'"],
+    ['create a -s big', 1, "the argument for option '--size' is invalid"],
+    ['create a -s 1 --order 26', 1, "the argument for option '--order' is invalid"],
+    ['group snap create g', 22, 'snapshot name was not specified'],
+    ['group image add rbd/a/g rbd/b/i', 22, 'group and image namespace must match.'],
+    ['snap limit', 1, 'snap limit needs a subcommand: snap limit set, snap limit clear']
+  ] as const) {
+    it(`"rbd ${line}" exits with ${code} and names the fault`, async () => {
+      expect(await rbd(line)).to.deep.equal({ code, stdout: '', stderr: `rbd: ${message}\n` })
+    })
+  }
+
+  it('rbd help COMMAND prints the page of a command of three words, also for an alias', async () => {
+    expect(await script('help group snap remove')).to.match(/^usage: cephwire rbd group snap rm GROUP@SNAP/)
+  })
+
+  it('rbd clone takes its destination from flags, and its object size from --order', async () => {
+    await script('create base -s1M', 'snap create base@s', 'snap protect base@s')
+    const { stderr } = await rbd('clone base@s --dest-pool vms --dest child --order 23')
+    expect(stderr).to.equal('rbd: --order is deprecated, use --object-size\n')
+    expect(await script('info vms/child'))
+      .to.include('order 23')
+      .and.include('parent: rbd/base@s')
+  })
+
+  it("an error of the library is explained on a line before the message of Ceph's rbd", async () => {
+    await script('create plain -s 1 --image-feature layering')
+    expect(await rbd('feature enable plain object-map')).to.include({
+      code: 22,
+      stderr:
+        'cephwire: The feature object-map needs exclusive-lock (rbd/plain)\n' +
+        'rbd: failed to update image features: (22) Invalid argument\n'
+    })
+  })
+
+  it('rbd snap ls --all shows a removed snapshot that a clone still needs', async () => {
+    await script('create parent -s 1', 'snap create parent@s', 'clone parent@s kid --rbd-default-clone-format 2')
+    expect(await script('snap rm parent@s', 'snap ls parent')).to.equal('')
+    expect(await script('snap ls parent --all')).to.match(/NAMESPACE *\n.* trash \(user s\)\n$/)
+  })
+
+  it('rbd ls prints a name that is not UTF-8 as its bytes, and rbd rm accepts it', async () => {
+    expect(await script('create names/caf\udce9 -s 1', 'ls names')).to.equal('café\n')
+    expect(await script('ls -l names')).to.include('\ncafé ')
+    expect(await script('rm names/caf\udce9', 'ls names')).to.equal('')
+  })
+
+  it('an image whose data pool was deleted is listed, described and removed, but not exported', async () => {
+    await script('create orphans/a -s 1 --data-pool data')
+    const rados = await connect({ conf })
+    await rados.deletePool('data').finally(() => rados.close())
+    expect(await script('ls -l orphans')).to.match(/\na +1 MiB/)
+    expect(await script('info orphans/a')).to.match(/data_pool: <missing data pool \d+>/)
+    expect((await rbd('du -p orphans')).stderr).to.match(/has been deleted.*\nrbd: error opening a: \(19\)/)
+    const { code, stderr } = await rbd('export orphans/a -')
+    expect([code, stderr.includes('has been deleted')]).to.deep.equal([19, true])
+    expect(await script('rm orphans/a', 'ls orphans')).to.equal('')
+  })
+
+  it('rbd create --thick-provision allocates the whole image', async () => {
+    expect(await script('create thick -s 100K --object-size 64K --thick-provision', 'du thick --exact')).to.match(
+      /100 KiB +100 KiB/
+    )
+  })
+
+  it('rbd lock rm removes the lock that rbd lock ls shows', async () => {
+    const listed = await script('create locked -s 1', 'lock add locked backup', 'lock ls locked --format json')
+    const [{ id, locker }] = JSON.parse(listed) as [{ id: string; locker: string }]
+    expect(await script(`lock rm locked ${id} ${locker}`, 'lock ls locked')).to.equal('')
+  })
+
+  it('rbd watch prints notifications until a line is entered', async () => {
+    await script('create watched -s 1 --image-feature layering')
+    const io = { ...fakeIo(), stdin: new PassThrough() }
+    const watching = run(['rbd', '-c', conf, 'watch', 'watched'], io)
+    await until('the watch', () => io.stdout.text() === 'press enter to exit...\n')
+    await script('image-meta set watched key value')
+    io.stdin.end('\n')
+    expect(await watching).to.equal(0)
+    expect(io.stdout.text()).to.match(/\nwatched received notification: notify_id=\d+, .*, notify_op=HeaderUpdate\n$/)
+  })
+})
