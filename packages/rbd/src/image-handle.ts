@@ -32,7 +32,7 @@ export interface OpenOptions extends OpOptions {
   readonly writable?: boolean | undefined
   /**
    * Whether a read-only handle watches the header. Its properties then follow the changes of other clients, its reads
-   * need fewer ops, and it must be closed. A watched image cannot be removed. Default: false, but implied by `writable`.
+   * need fewer ops, and it must be closed. A watched image cannot be removed, and a watch needs write caps. Default: false, but implied by `writable`.
    */
   readonly watch?: boolean | undefined
 }
@@ -198,12 +198,11 @@ export class ImageHandle {
 
   async destroy(): Promise<void> {
     if (this.#owner === undefined) return
-    const reason = new RadosError(Errno.ECANCELED, this.#ref, 'The image handle was destroyed', {
-      mayHaveExecuted: this.#owner.hasWritesInFlight
-    })
+    const reason = (mayHaveExecuted: boolean): RadosError =>
+      new RadosError(Errno.ECANCELED, this.#ref, 'The image handle was destroyed', { mayHaveExecuted })
     this.#closed ??= Promise.resolve()
-    this.#destroyed.abort(reason)
-    await this.#owner.destroy(reason)
+    this.#destroyed.abort(reason(this.#owner.hasWritesInFlight))
+    await this.#owner.destroy(reason(false))
   }
 
   get #ref(): { readonly pool: string; readonly oid: string } {

@@ -9,7 +9,7 @@
   EOPNOTSUPP, which makes librbd acquire the lock and do the work itself. Any other error would fail a quiesce.
 */
 import { encode, Errno } from '@cephwire/codec'
-import { ignoreErrno, isErrno, RadosError } from '@cephwire/rados'
+import { ignoreErrno, isErrno, PoolFullError, RadosError } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { setModifyTimestamp } from './cls-io.js'
 import { imageError } from './errors.js'
@@ -173,9 +173,11 @@ export class ImageOwner {
 
   #trackWrite<T>(work: Promise<T>): Promise<T> {
     work.catch((error: unknown) => {
-      // After ESTALE the write is repeated. A destroyed handle has ended the lease already.
-      if (!(error instanceof RadosError && error.mayHaveExecuted) || isErrno(error, 'ESTALE')) return
+      // After ESTALE the write is repeated, and a write that a full pool has refused is not executed later.
+      const isKnown = isErrno(error, 'ESTALE') || error instanceof PoolFullError
+      if (isKnown || !(error instanceof RadosError && error.mayHaveExecuted)) return
       this.#hasUnknownOutcome = true
+      for (const lock of [this.#lock, this.#mapLock]) lock?.abandon()
       this.lease.end(error)
       // Without a watch, the next client that needs the lock blocklists this one.
       void this.watch.close()
@@ -330,7 +332,7 @@ export class ImageOwner {
     if (lock === undefined) return
     this.#lock = this.#context = undefined
     this.#isLockReady = false
-    if (this.#hasUnknownOutcome) return [lock, this.#mapLock].forEach(each => each?.abandon())
+    if (this.#hasUnknownOutcome) return
     // A lost lock has either failed a change already, or was lost after the last one.
     await this.#unlockMap({ timeout }).finally(() => ignoreErrno('ENOLCK', lock.release({ timeout })))
     await this.#announce(this.#control, NotifyOp.ReleasedLock, { timeout }).catch(() => undefined)

@@ -222,6 +222,17 @@ describe('writing to images', () => {
     expect(await rejectionOf(clone.sparsify({ sparseSize: 5000 }))).to.include({ code: 'EINVAL' })
   })
 
+  it('sparsify() cuts off trailing zeros itself if the class method cannot read, as in an erasure-coded pool', async () => {
+    const image = await create()
+    const content = Buffer.alloc(SIZE).fill(1, 0, 5000)
+    await image.write(content)
+    f.cluster.objectClasses.delete('rbd.sparsify')
+    await image.sparsify()
+    const [oid, ...others] = await dataObjectsOf(image)
+    expect([(await f.pool.stat(oid!)).size, others]).to.deep.equal([8 * KiB, []])
+    await expectContent(image, content)
+  })
+
   it('flatten() without deep-flatten leaves the parent to the snapshots of the clone', async () => {
     const { clone, content } = await createClone({ features: ['layering'] })
     await clone.createSnapshot('s')

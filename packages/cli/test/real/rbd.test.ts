@@ -193,7 +193,7 @@ for (const release of releasesUnderTest()) {
       for (const line of changes) {
         const words = (pool: string): string[] => line.replaceAll('POOL', pool).split(' ')
         const io = fakeIo()
-        const code = await run(['rbd', '-c', cluster.conf, ...words('ours')], io)
+        const code = await run(['rbd', '-c', cluster.conf, ...words('ours'), '--rbd-default-clone-format', '2'], io)
         ours.push([line, code, io.stdout.text(), withoutExplanations(io.stderr.text())].join('\n'))
         const real = await cluster.rbd([...words('them'), '--rbd-default-clone-format', '2'], { timeout: 60_000 })
         theirs.push([line, real.code, real.stdout.toString(), real.stderr].join('\n').replaceAll('them', 'ours'))
