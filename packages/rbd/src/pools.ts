@@ -38,8 +38,8 @@ export async function askMonitors<T>(pool: string, request: Promise<T>): Promise
 export async function validatePool({ mon }: Rados, given: Pool, options: OpOptions): Promise<void> {
   const pool = given.with({ namespace: '' })
   const invalid = (why: string): Error => imageError('EINVAL', pool, POOL_INFO_OID, `Pool ${pool.name} ${why}`)
-  if ((await ignoreErrno('ENOENT', pool.read(POOL_INFO_OID, options)))?.toString() === VALIDATED) return
   if (pool.alignment > 1) throw invalid('is erasure-coded, and needs allow_ec_overwrites')
+  if ((await ignoreErrno('ENOENT', pool.read(POOL_INFO_OID, options)))?.toString() === VALIDATED) return
   const { snapid } = await mon.pools.createSelfManagedSnapshot(pool.id, options).catch((error: unknown) => {
     const isRefused = (error as { readonly code?: unknown }).code === 'EINVAL'
     throw isRefused ? invalid('has pool snapshots, which rule out image snapshots') : error

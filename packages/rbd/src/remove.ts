@@ -7,13 +7,13 @@
 
   The two depend on each other: the removal of a clone releases its parent's snapshot, which may release the parent.
 */
-import { ignoreErrno, isErrno, RadosError } from '@cephwire/rados'
+import { ignoreErrno, isErrno } from '@cephwire/rados'
 import { countObjects } from '@cephwire/rados/layout'
 import { forEachObject } from './bulk.js'
 import * as lifecycle from './cls-lifecycle.js'
 import { TrashSource, TrashState } from './cls-lifecycle.js'
 import * as cls from './cls-rbd.js'
-import { listedId, lookUp, notFoundError } from './directory.js'
+import { findId, listedId, listedName, lookUp, notFoundError, removeIdObject } from './directory.js'
 import { ignoreMissingPool, imageError, isMissing } from './errors.js'
 import { invalidateMap } from './head-map.js'
 import { headerOid, objectName, readHeader } from './header.js'
@@ -195,8 +195,8 @@ export async function detachChild(
   const record = cls.detachChild({ snapshot, child: { pool: pool.id, namespace: pool.namespace, image: header.id } })
   await ignoreErrno('ENOENT', lifecycle.call(found.pool, headerOid(found.id), record, options))
   await releaseParent(found, snapshot, options).catch((error: unknown) => {
-    // The caps of a clone's user often allow only reading the parent. Its owner can remove what is left.
-    if (!(error instanceof RadosError)) throw error
+    // The parent may be in use, and the caps of a clone's user often allow only reading it. Its owner can remove what is left.
+    if (!isErrno(error, 'EPERM', 'EBUSY', 'EROFS', 'ENOTSUP', 'ENOENT', 'ENOTEMPTY', 'EMLINK', 'EUCLEAN')) throw error
   })
 }
 
@@ -298,11 +298,20 @@ export async function removeImage(rados: Rados, directory: Pool, name: string, b
   for await (const [id, entry] of trash.trashEntries(pool, options)) {
     if (entry.name !== name) continue
     const image = { rados, pool, id, name }
+    if (entry.source === TrashSource.Removing && entry.state === TrashState.Restoring) {
+      await trash.restoreEntry(image, entry, options)
+      return removeImageById(image, bulk)
+    }
     const isMoving = entry.state === TrashState.Moving
     if (isMoving) await trash.finishMove(image, options)
     const moved = isMoving ? { ...entry, state: TrashState.Normal } : entry
     if (entry.source === TrashSource.Removing) return removeTrashed(image, moved, bulk)
     if (isMoving) return
+  }
+  // An interrupted rename leaves an ID object, which keeps the name from being used even after the image is gone.
+  const left = await findId(pool, name, options)
+  if (left !== undefined && (await lookUp(pool, headerOid(left), cls.getSnapContext(), options)) === undefined) {
+    return removeIdObject({ rados, pool, id: left, name }, options)
   }
   throw await notFoundError(pool, name, options)
 }
@@ -353,6 +362,11 @@ export async function removeTrashed(given: NamedImage, { state }: TrashEntry, bu
   }
   if (state === TrashState.Restoring)
     throw imageError('EBUSY', image.pool, trash.TRASH_OID, 'The image is being restored')
+  // librbd completes the entry even if it has failed to remove the name.
+  const listed = await listedName(image.pool, image.id, { signal: bulk.signal, timeout: bulk.timeout })
+  if (listed !== undefined) {
+    throw imageError('EUCLEAN', image.pool, trash.TRASH_OID, `The image is still in the directory, as ${listed}`)
+  }
   await withRemovalLock(image, bulk, async held => {
     if (held !== undefined && !(await prepareRemoval(held))) throw hasClonesError(image)
     await deleteImage(image, held, bulk)

@@ -2,8 +2,8 @@
   Removal, renaming and the trash            src/tools/rbd/action/Remove.cc, Rename.cc, Trash.cc
 */
 import { isErrno } from '@cephwire/rados'
-import { UsageError } from '../errors.js'
 import { print } from '../rados/context.js'
+import { ToolError } from '../tool-error.js'
 import { openPool, withMessages, withRbdErrorPrefix } from './context.js'
 import { formatLocalUtime, parseDate } from './dates.js'
 import { specOf } from './list.js'
@@ -116,7 +116,7 @@ export async function purgeTrash(context: RbdContext): Promise<void> {
   } = context
   const threshold = flags.threshold === undefined ? undefined : Number(flags.threshold || NaN)
   if (Number.isNaN(threshold))
-    throw new UsageError(`rbd: the argument ('${flags.threshold!}') for option '--threshold' is invalid`)
+    throw new ToolError(`rbd: the argument ('${flags.threshold!}') for option '--threshold' is invalid`)
   if (threshold !== undefined && flags.expiredBefore !== undefined) {
     // `rbd` ignores the date.
     throw invalidArgumentError('--expired-before cannot be used together with --threshold')

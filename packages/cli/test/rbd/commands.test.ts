@@ -170,16 +170,6 @@ describe('cephwire rbd without Ceph', () => {
     ['info disk --none', 1, "rbd: unrecognised option '--none'"],
     ['info disk -p', 1, "rbd: the required argument for option '--pool' is missing"],
     [
-      'create a -s 1 --rbd-default-features 1',
-      1,
-      'rbd: cephwire does not support rbd_default_features: use --image-feature'
-    ],
-    [
-      'clone a@s b --rbd_default_data_pool=ec',
-      1,
-      'rbd: cephwire does not support rbd_default_data_pool: use --data-pool'
-    ],
-    [
       'create a -s 1 --image-format 1',
       1,
       'rbd: image format 1 is deprecated and not supported by cephwire; use --image-format 2'

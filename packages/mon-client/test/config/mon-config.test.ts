@@ -25,6 +25,16 @@ const database = {
 }
 
 describe('MonConfig', () => {
+  it('rbdOptions has the rbd_* options of the client and of the latest database, and those of the client win', async () => {
+    const config = { 'rbd-default-order': '20', rbd_default_data_pool: '' }
+    const pushed = { rbd_default_order: '16', rbd_default_data_pool: 'ec', rbd_cache: 'false', osd_max_backfills: '3' }
+    expect((await configOf({ config }, { rbd_default_pool: 'old' }, pushed)).rbdOptions).to.deep.equal({
+      rbd_default_order: '20',
+      rbd_default_data_pool: '',
+      rbd_cache: 'false'
+    })
+  })
+
   it('overrides defaults with options from the configuration database', async () => {
     const { commandTimeout, clientMsMode, hunting, keepalive, sources } = await configOf({}, database)
     expect({ commandTimeout, clientMsMode, keepalive }).to.deep.equal({

@@ -1,0 +1,29 @@
+import { expect } from 'chai'
+import { formatLocalUtime, parseCommonDate } from '../../src/rbd/dates.js'
+
+describe('dates of rbd trash', () => {
+  const now = new Date(2030, 0, 15, 12)
+
+  for (const [text, expected] of [
+    ['3600 sec', new Date(2030, 0, 15, 13)],
+    ['now + 2 hours', new Date(2030, 0, 15, 14)],
+    ['1 week 30 minutes', new Date(2030, 0, 22, 12, 30)],
+    ['2 days ago', new Date(2030, 0, 13, 12)],
+    ['2031-02-03', new Date(2031, 1, 3)],
+    ['2031-02-03 04:05:06Z', new Date(Date.UTC(2031, 1, 3, 4, 5, 6))],
+    ['@86400', new Date(86_400_000)]
+  ] as const) {
+    it(`parseCommonDate() reads "${text}" as GNU date does`, () => {
+      expect(parseCommonDate(text, now)).to.deep.equal(expected)
+    })
+  }
+
+  it('parseCommonDate() returns undefined for other forms and for a day that does not exist', () => {
+    for (const text of ['', 'next friday', '1 hour later', '2031-02-30'])
+      expect(parseCommonDate(text, now), text).to.equal(undefined)
+  })
+
+  it('formatLocalUtime() prints the local time with microseconds and the zone', () => {
+    expect(formatLocalUtime(now)).to.match(/^2030-01-15T12:00:00\.000000[+-]\d{4}$/)
+  })
+})

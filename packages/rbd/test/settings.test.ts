@@ -1,0 +1,139 @@
+import { appendFile, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { itFollowsTheApiRules } from '@cephwire/tools/api-rules'
+import { expect } from 'chai'
+import { rejectionOf } from './support/failures.js'
+import { KiB, useFixture } from './support/fixture.js'
+import type { Config, CreateOptions, Image } from '@cephwire/rbd'
+
+describe('the rbd_* options of Ceph', () => {
+  const f = useFixture()
+  const pool = { pool: 'rbd' }
+  let count = 0
+
+  /** Creates an image with a client that has the given options. */
+  const createWith = async (config: Record<string, string>, options?: CreateOptions): Promise<Image> =>
+    (await f.connect({ config })).rbd.create(`rbd/i${count++}`, KiB, options)
+
+  it("create() takes its own option, then the pool's, the client's, that of ceph.conf and that of the monitors", async () => {
+    const directory = await mkdtemp(join(tmpdir(), 'cephwire-settings-'))
+    try {
+      const conf = await f.cluster.writeConf(directory)
+      const orderOf = async (config = {}, options?: CreateOptions): Promise<number> =>
+        Math.log2((await (await f.connect({ conf, config })).rbd.create(`rbd/i${count++}`, KiB, options)).objectSize)
+      expect(await orderOf()).to.equal(22)
+      await f.rbd.config.set({ entity: 'client' }, 'rbd_default_order', 13)
+      expect(await orderOf()).to.equal(13)
+      await appendFile(conf, '[client]\nrbd default order = 14\n')
+      expect([await orderOf(), await orderOf({ rbd_default_order: '15' })]).to.deep.equal([14, 15])
+      await f.rbd.config.set(pool, 'rbd_default_order', 16)
+      expect([await orderOf({ rbd_default_order: '15' }), await orderOf({}, { objectSize: 2 ** 17 })]).to.deep.equal([
+        16, 17
+      ])
+    } finally {
+      await rm(directory, { recursive: true })
+    }
+  })
+
+  it('create() follows the defaults for features, striping and the data pool', async () => {
+    const image = await createWith({
+      rbd_default_features: 'layering, exclusive-lock',
+      rbd_default_stripe_unit: '64K',
+      rbd_default_stripe_count: '4',
+      rbd_default_data_pool: 'data'
+    })
+    expect([...image.features]).to.deep.equal(['layering', 'striping', 'exclusive-lock', 'data-pool'])
+    expect([image.stripe, image.dataPoolId]).to.deep.equal([
+      { unit: 64 * KiB, count: 4 },
+      (await f.rados.openPool('data')).id
+    ])
+    expect([...(await createWith({ rbd_default_features: '61' }, { shared: true })).features]).to.deep.equal([
+      'layering',
+      'deep-flatten'
+    ])
+    expect((await createWith({ rbd_default_data_pool: 'data' }, { dataPool: 'rbd' })).dataPoolId).to.equal(undefined)
+  })
+
+  for (const [option, value, code] of [
+    ['rbd_default_features', 'layering,none', 'EINVAL'],
+    ['rbd_default_features', 'exclusive-lock,journaling', 'ENOTSUP'],
+    ['rbd_default_features', '8', 'EINVAL'],
+    ['rbd_default_order', '11', 'EDOM'],
+    ['rbd_default_stripe_count', '4', 'EINVAL'],
+    ['rbd_default_format', '1', 'ENOTSUP']
+  ] as const) {
+    it(`create() with ${option} = ${value} fails with ${code} and names the option`, async () => {
+      expect(await rejectionOf(createWith({ [option]: value })))
+        .to.include({ code })
+        .and.property('message')
+        .includes(option)
+    })
+  }
+
+  it('create() refuses a pool with pool snapshots, unless the pool has been validated before', async () => {
+    await f.pool.createSnapshot('s')
+    expect(await rejectionOf(createWith({}))).to.include({ code: 'EINVAL' })
+    await f.pool.writeFull('rbd_info', 'overwrite validated')
+    await createWith({})
+  })
+
+  it('clone() uses format 1, which needs a protected snapshot, until the cluster requires clients of Mimic', async () => {
+    const parent = await createWith({})
+    await parent.createSnapshot('s')
+    const isFormat2 = async (): Promise<boolean> =>
+      (await (await parent.at('s').clone(`rbd/i${count++}`)).getInfo()).opFeatures.includes('clone-child')
+    expect(await rejectionOf(isFormat2())).to.include({ code: 'EINVAL' })
+    await parent.protectSnapshot('s')
+    expect(await isFormat2()).to.equal(false)
+    await f.rbd.createNamespace('rbd', 'n')
+    expect(await rejectionOf(parent.at('s').clone('rbd/n/a'))).to.include({ code: 'EXDEV' })
+    await f.rados.mon.command('osd set-require-min-compat-client mimic')
+    expect(await isFormat2()).to.equal(true)
+    await f.rbd.config.set(pool, 'rbd_default_clone_format', 1)
+    expect(await isFormat2()).to.equal(false)
+  })
+
+  it("config.list() of an image shows the image's value before the pool's, and get() only its own", async () => {
+    const image = { image: (await createWith({})).spec }
+    const listed = async (): Promise<unknown> =>
+      (await f.rbd.config.list(image)).find(({ name }) => name === 'rbd_cache')
+    expect(await listed()).to.include({ value: 'true', source: 'config' })
+    await f.rbd.config.set(pool, 'rbd_cache', 0)
+    expect(await listed()).to.include({ value: '0', source: 'pool' })
+    expect(await f.rbd.config.get(image, 'rbd_cache')).to.equal(undefined)
+    await f.rbd.config.set(image, 'rbd_cache', true)
+    expect(await listed()).to.include({ value: 'true', source: 'image' })
+    expect(await rejectionOf(f.rbd.config.set(image, 'rbd_default_order', 20))).to.include({ code: 'EINVAL' })
+    expect(await rejectionOf(f.rbd.config.get(image, 'rbd_none'))).to.be.instanceOf(TypeError)
+  })
+
+  it('config.list() of an entity shows the value of the most specific section', async () => {
+    await f.rbd.config.set({ entity: 'global' }, 'rbd_cache', false)
+    await f.rbd.config.set({ entity: 'client.a' }, 'rbd_cache', true)
+    const sourceFor = async (entity: string): Promise<unknown> =>
+      (await f.rbd.config.list({ entity })).find(({ name }) => name === 'rbd_cache')?.source
+    expect([await sourceFor('client.a'), await sourceFor('client.b')]).to.deep.equal(['client.a', 'global'])
+  })
+
+  itFollowsTheApiRules<Config>({
+    name: 'Config',
+    subject: () => f.rbd.config,
+    members: {
+      list: {
+        call: (config, options) => config.list(pool, options),
+        refused: ['ENOENT', config => config.list({ image: 'rbd/none' })]
+      },
+      get: { call: (config, options) => config.get({ entity: 'global' }, 'rbd_cache', options) },
+      set: {
+        call: (config, options) => config.set(pool, 'rbd_cache', true, options),
+        refused: ['EINVAL', config => config.set(pool, 'rbd_cache', 'yes')]
+      },
+      remove: {
+        call: (config, options) => config.remove({ entity: 'global' }, 'rbd_cache', options),
+        refused: ['ENOENT', config => config.remove(pool, 'rbd_cache')]
+      },
+      resolve: { call: (config, options) => config.resolve('rbd_default_pool', options) }
+    }
+  })
+})
