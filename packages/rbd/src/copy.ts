@@ -19,6 +19,7 @@ import { createSnapshot, protectSnapshot } from './operations.js'
 import { withSparseWriter } from './sparse-writer.js'
 import { formatSpec } from './spec.js'
 import type { OptionKinds } from '@cephwire/internal'
+import type { OpOptions } from '@cephwire/rados'
 import type { CreateOptions } from './create.js'
 import type { DiffExtent } from './diff-iterate.js'
 import type { ImageAt, SnapshotState, SnapshotView } from './header.js'
@@ -66,8 +67,14 @@ async function copyViews(
     if (isClone) await resizeTo(copy, oldest.overlap, options)
     for (const [i, view] of views.entries()) {
       const image = imageAt({ ...source, view })
+      // The source was shrunk, and may have grown again. What it has beyond the overlap is copied anew.
+      const isCut = view.overlap > 0 && view.overlap < copy.owner.lease.image.view.overlap
+      if (isCut) await resizeTo(copy, view.overlap, options)
       await resizeTo(copy, view.size, options)
-      const changes = isClone && i === 0 ? ownExtents(image, op) : diffSince(image, views[i - 1]?.id ?? 0n, op)
+      const changes =
+        isClone && i === 0
+          ? ownExtents(image, op)
+          : changesUpTo(image, views[i - 1]?.id ?? 0n, isCut ? view.overlap : view.size, op)
       const share = (done: number): void => progress?.((i + done) / views.length)
       await copyExtents(image, changes, copy, { ...options, progress: share, isEmpty: i === 0 && !isClone })
       // The source was flattened after its previous snapshot, which kept the parent.
@@ -79,6 +86,12 @@ async function copyViews(
     }
     progress?.(1)
   })
+}
+
+/** Yields the changes since a snapshot below offset `end`, and all data from there on. */
+async function* changesUpTo(image: ImageAt, from: bigint, end: number, options: OpOptions): AsyncGenerator<DiffExtent> {
+  yield* diffSince(image, from, { ...options, length: end })
+  if (end < image.view.size) yield* diffSince(image, 0n, { ...options, offset: end })
 }
 
 /** Creates an empty image of the given size or, without a size, another clone of the source's parent. */

@@ -95,6 +95,8 @@ interface SetChanges {
 
 /** Maximum number of objects whose snapshots are listed concurrently during a diff. */
 const MAX_CONCURRENT_OBJECTS = 64
+/** Number of objects that pass through the iterators of a diff together, which saves most of their overhead. */
+const OBJECTS_PER_BATCH = 16
 /** Number of entries of an object map that are scanned before the diff yields to the event loop. */
 const ENTRIES_PER_TURN = 2 ** 17
 /** Number of objects that are examined before the diff yields to the event loop. */
@@ -152,12 +154,16 @@ async function* changesIn(
   if (range === undefined) return
   const [overlap] = includeParent && from === 0n ? clip([range], { offset: 0, length: image.view.overlap }) : []
   if (overlap === undefined) {
-    for await (const { changed, zeros } of ownChanges(image, range, comparison)) yield sorted(changed, zeros)
+    for await (const sets of ownChanges(image, range, comparison)) {
+      const extents: DiffExtent[] = []
+      for (const { changed, zeros } of sets) for (const extent of sorted(changed, zeros)) extents.push(extent)
+      yield extents
+    }
     return
   }
 
   const parent = changesIn(await image.openParent(options), overlap, comparison)
-  const own = ownChanges(image, range, comparison)
+  const own = singly(ownChanges(image, range, comparison))
   /** Extents of the parent that were fetched and are not yet behind the current object set. */
   let inherited: readonly Extent[] = []
   let hasMore = true
@@ -183,6 +189,10 @@ async function* changesIn(
     } else yield sorted(union(seen), [])
     if (sets % OBJECTS_PER_TURN === 0) await nextTurn()
   }
+}
+
+async function* singly<T>(batches: AsyncIterable<readonly T[]>): AsyncGenerator<T, undefined, undefined> {
+  for await (const batch of batches) yield* batch
 }
 
 /** Returns the part of `range` that lies in the same object set as `offset`. */
@@ -211,7 +221,7 @@ async function* ownChanges(
   image: ImageAt,
   range: Extent,
   comparison: Comparison
-): AsyncGenerator<SetChanges, undefined, undefined> {
+): AsyncGenerator<readonly SetChanges[], void, undefined> {
   const { from, unit, fastDiff, options } = comparison
   const { layout } = image.header
   const { stripeCount } = layout
@@ -222,7 +232,9 @@ async function* ownChanges(
   const isSingle = end - start === 1 && unit === 'byte' && !fastDiff
   const maps = isSingle ? undefined : await loadMapDiff(image, from, { start, end }, { ...options, fastDiff })
 
-  async function* candidates(): AsyncGenerator<Extent> {
+  const setsPerBatch = Math.max(1, Math.floor(OBJECTS_PER_BATCH / stripeCount))
+  async function* candidates(): AsyncGenerator<readonly Extent[]> {
+    let batch: Extent[] = []
     for (let object = start; object < end; await nextTurn()) {
       const limit = Math.min(end, object + ENTRIES_PER_TURN)
       for (let examined = 0; object < limit && examined < OBJECTS_PER_TURN; examined += stripeCount) {
@@ -230,13 +242,21 @@ async function* ownChanges(
         object = maps?.next(object, limit) ?? object
         if (object === limit) break
         const set = Math.floor(object / stripeCount)
-        yield objectSetAt(layout, set * period, range)
         object = (set + 1) * stripeCount
+        if (batch.push(objectSetAt(layout, set * period, range)) < setsPerBatch) continue
+        yield batch
+        batch = []
       }
     }
+    yield batch
   }
-  const concurrency = Math.max(1, Math.floor(MAX_CONCURRENT_OBJECTS / stripeCount))
-  yield* mapConcurrent(candidates(), set => changesOfSet(image, set, maps, comparison), concurrency)
+  const examine = (sets: readonly Extent[]): Promise<SetChanges[]> =>
+    Promise.all(sets.map(set => changesOfSet(image, set, maps, comparison)))
+  yield* mapConcurrent(
+    candidates(),
+    examine,
+    Math.max(1, Math.floor(MAX_CONCURRENT_OBJECTS / stripeCount / setsPerBatch))
+  )
 }
 
 /** Returns the changes in a range that lies within one object set. */

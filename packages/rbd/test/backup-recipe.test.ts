@@ -1,19 +1,45 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
-import { runProgram } from '@cephwire/tools/examples'
 import { expect } from 'chai'
+import { failOnce, rejectionOf } from './support/failures.js'
 import { KiB, useFixture } from './support/fixture.js'
 import { collect, fill, useDirectory } from './support/transfer.js'
-import type { RunningProgram } from '@cephwire/tools/examples'
 
 describe("The README's backup program", function () {
   this.timeout(180_000)
   const f = useFixture()
   const pathOf = useDirectory()
 
-  async function run(...args: readonly string[]): RunningProgram['ended'] {
-    const program = await readFile(new URL('../examples/02-backup.ts', import.meta.url), 'utf8')
-    return runProgram(program, { args, env: { CEPH_CONF: await f.cluster.writeConf(pathOf()), KEEP: '2' } }).ended
+  let runs = 0
+
+  /** Runs the program in this process, which is faster than starting one. */
+  async function run(...args: readonly string[]): Promise<{ code: unknown; stdout: string; stderr: string }> {
+    const { argv, env } = process
+    const { log, error } = console
+    const output = { stdout: '', stderr: '' }
+    process.env = { ...env, CEPH_CONF: await f.cluster.writeConf(pathOf()), KEEP: '2' }
+    process.argv = ['node', 'backup.mts', ...args]
+    console.log = (line: string) => void (output.stdout += `${line}\n`)
+    console.error = (line: string) => void (output.stderr += `${line}\n`)
+    try {
+      // A new query evaluates the module again. The TypeScript loader looks at the end of the URL.
+      await import(new URL(`../examples/02-backup.ts?${++runs}.ts`, import.meta.url).href)
+      return { code: process.exitCode ?? 0, ...output }
+    } finally {
+      Object.assign(process, { argv, env, exitCode: undefined })
+      Object.assign(console, { log, error })
+    }
   }
+
+  it("the backup program spares a user's snapshot with a similar name, and an image whose removal was interrupted", async () => {
+    const image = await f.rbd.create('vms/disk', 0)
+    await image.createSnapshot('backup-before-upgrade')
+    await f.rbd.create('vms/gone', 8 * KiB)
+    failOnce(f.cluster, 'rbd.trash_state_set')
+    await rejectionOf(f.rbd.remove('vms/gone'))
+    await run('backup', 'vms', pathOf('backup'))
+    await f.rbd.remove('vms/gone')
+    expect((await image.listSnapshots())[0]).to.include({ name: 'backup-before-upgrade' })
+  })
 
   it('the backup program keeps two restore points, restores them, and reports a damaged backup and a missing base', async () => {
     const image = await f.rbd.create('vms/disk', 64 * KiB, { objectSize: 8 * KiB })

@@ -134,6 +134,7 @@ describe('Imports and copies', () => {
         const copy = await source.deepCopy(`vms/copy${i}`, options)
         expect(await historyOf(copy), `copy ${i}`).to.deep.equal(history)
         expect(copy.parent, `copy ${i}`).to.deep.equal('flatten' in options ? undefined : source.parent)
+        expect(copy.at('b').parent, `copy ${i}`).to.deep.equal('flatten' in options ? undefined : source.at('b').parent)
       }
     })
   }

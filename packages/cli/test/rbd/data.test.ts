@@ -39,7 +39,7 @@ describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
     cluster.state.osdmap.addPool('rbd', { pgNum: 1 })
     conf = await cluster.writeConf(dirname(file('x')))
     writeFileSync(file('disk'), 'monday')
-    await succeed('import ./disk --order 12')
+    await succeed('import ./disk --object-size 4K')
     await succeed('snap create disk@a')
     await succeed('import - other', 'friday!')
     await succeed('export-diff other ./other.diff')
