@@ -35,6 +35,18 @@ describe('NBD requests', () => {
     expect((await simple.read(data.length)).equals(data)).to.equal(true)
   })
 
+  it('pipelined NBD reads that reuse buffers each return their own bytes', async () => {
+    const { connect, device } = await start({ size: 2 * MiB })
+    device.bytes.set(randomBytes(2 * MiB))
+    const client = await connect().negotiate()
+    const offsets = Array.from({ length: 40 }, (_, i) => i)
+    client.send(...offsets.map(offset => ({ type: CMD.read, cookie: BigInt(offset), offset, length: MiB })))
+    for (let left = offsets.length; left > 0; left--) {
+      const { cookie, data } = await client.reply()
+      expect(data!.equals(device.bytes.subarray(Number(cookie), Number(cookie) + MiB))).to.equal(true)
+    }
+  })
+
   it('NBD flush, trim and write-zeroes reach the device, and NO_HOLE writes allocated zeros', async () => {
     const { connect, device } = await start({ size: 6 * MiB })
     device.bytes.fill(1)

@@ -5,7 +5,6 @@
   therefore stalls only itself, and holds a bounded amount of memory and no op of the cluster.
 */
 import { isError } from '@cephwire/codec'
-import { acquireBuffer, markReleasable, releaseBuffer } from '@cephwire/internal'
 import { blockStatus, MAX_DESCRIPTORS } from './block-status.js'
 import {
   Cmd,
@@ -20,6 +19,7 @@ import {
   NbdProtocolError,
   REQUEST_HEADER_BYTES
 } from './protocol.js'
+import { ReadBuffers } from './read-buffers.js'
 import type { Extent } from '@cephwire/rados/layout'
 import type { Channel } from './channel.js'
 import type { Export, Negotiated } from './handshake.js'
@@ -69,6 +69,7 @@ export class Transmission {
   /** Requests that the device has not completed yet. */
   readonly #running = new Set<Promise<Reply>>()
   readonly #inFlight = { requests: 0, bytes: 0 }
+  readonly #readBuffers = new ReadBuffers()
   #onRelease: (() => void) | undefined
   #isDraining = false
 
@@ -123,9 +124,8 @@ export class Transmission {
     const reply = await running
     this.#running.delete(running)
     await this.#init.channel.send(reply)
-    // A destroyed socket can report a write as done while the system still reads its buffer.
-    if (!this.#init.signal.aborted) releaseBuffer(reply.at(-1)!)
-    this.#inFlight.requests--
+    this.#readBuffers.release(reply.at(-1)!)
+    if (--this.#inFlight.requests === 0) this.#readBuffers.trim()
     this.#inFlight.bytes -= bytes
     this.#onRelease?.()
   }
@@ -180,9 +180,8 @@ export class Transmission {
     const { device } = exported
     const range = { offset, length }
     if (type === Cmd.Read) {
-      const data = acquireBuffer(length)
+      const data = this.#readBuffers.acquire(length)
       await device.read(data, offset, signal)
-      markReleasable(data)
       return negotiated.structuredReplies ? encodeDataReply(request, data) : [encodeSimpleReply(cookie), data]
     }
     if (type === Cmd.BlockStatus) {

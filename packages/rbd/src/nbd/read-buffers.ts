@@ -1,0 +1,32 @@
+/** Minimum size of a pooled buffer. Smaller buffers are cheaper to allocate than to pool. */
+const MIN_POOLED_BYTES = 64 * 1024
+
+/**
+ * The buffer pool for the reads of one connection. Bulk readers repeat one length, so it keeps only buffers of the
+ * latest length, and never more than were in flight at once. The process-wide pool is too small for these reads.
+ */
+export class ReadBuffers {
+  #length = 0
+  readonly #free: Uint8Array[] = []
+  readonly #pooled = new WeakSet<Uint8Array>()
+
+  /** Returns `length` bytes of uninitialized memory. */
+  acquire(length: number): Uint8Array {
+    if (length < MIN_POOLED_BYTES) return Buffer.allocUnsafe(length)
+    if (length !== this.#length) this.#free.length = 0
+    this.#length = length
+    const buffer = this.#free.pop() ?? Buffer.allocUnsafeSlow(length)
+    this.#pooled.add(buffer)
+    return buffer
+  }
+
+  /** Returns a buffer to the pool. Ignores a buffer that `acquire()` did not return. */
+  release(buffer: Uint8Array): void {
+    if (buffer.length === this.#length && this.#pooled.delete(buffer)) this.#free.push(buffer)
+  }
+
+  /** Drops all free buffers but one, for a connection that is idle. */
+  trim(): void {
+    this.#free.splice(1)
+  }
+}
