@@ -243,5 +243,19 @@ export const promises = [
     name: 'layers',
     promised: 'Lint rejects import cycles, and imports from a higher or a sibling layer',
     proofs: [of('tools', ['reliability/boundaries.test.ts'])]
+  },
+  {
+    id: 'A30',
+    name: 'block images',
+    promised:
+      'In random lives of images, with librbd as a second writer and our process killed, librbd reads the right bytes',
+    env: { CEPHWIRE_MODEL_LIVES: '10' },
+    proofs: [of('rbd', ['test/model/model.test.ts', 'test/real/model.test.ts'])]
+  },
+  {
+    id: 'A31',
+    name: 'mutation tests of block images',
+    promised: 'The model test of A30 detects each injected bug within 20 lives',
+    proofs: [of('tools', ['reliability/image-mutants.test.ts'])]
   }
 ]

@@ -10,7 +10,7 @@ import { addSnapshotTo } from './cls-io.js'
 import { imageError } from './errors.js'
 import { headerOid, opKinds, readHeader, readSnapshot, checkWritable } from './header.js'
 import { findSnapshot } from './image-ctx.js'
-import { assertHead, runMaintenance, withoutLock } from './maintenance.js'
+import { assertHead, notifyHeaderUpdate, runMaintenance, withoutLock } from './maintenance.js'
 import { objectMapOid } from './object-map.js'
 import { requests, USER_NAMESPACE } from './owner-requests.js'
 import { defaultQuiesceMode, quiesceModes, whileQuiesced } from './quiesce.js'
@@ -51,6 +51,8 @@ export async function createSnapshot(
   const header = await readHeader(pool, id, options)
   checkWritable(pool, header)
   if (header.snapshots.some(each => each.kind === cls.SnapshotKind.User && each.name === name)) {
+    // The snapshot's creator may have died before it notified the watchers, whose writes would then modify the snapshot.
+    if (!header.features.has('exclusive-lock')) await notifyHeaderUpdate(image, options).catch(() => undefined)
     throw imageError('EEXIST', pool, headerOid(id), `Snapshot ${name} already exists`)
   }
   const quiesce = mode ?? (await defaultQuiesceMode({ rados, pool, id }, options))

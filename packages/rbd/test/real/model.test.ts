@@ -1,0 +1,92 @@
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
+import { connect } from '@cephwire/rados'
+import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tools/ceph'
+import { measured } from '@cephwire/tools/measured'
+import { DATA_POOL } from '../model/generator.js'
+import { Librbd } from '../model/librbd.js'
+import { live, prepareCluster } from '../model/life.js'
+import type { Rados } from '@cephwire/rados'
+import type { Cluster } from '@cephwire/tools/ceph'
+import type { Victim } from '../model/client.js'
+import type { Counts } from '../model/life.js'
+import type { Action } from '../model/model.js'
+import type { WorkerReply, WorkerRequest } from '../model/worker.js'
+
+const firstSeed = Number(process.env['CEPHWIRE_MODEL_SEED'] ?? 1)
+const LIVES = Number(process.env['CEPHWIRE_MODEL_LIVES'] ?? 1)
+
+/** Starts our process. */
+async function spawnWorker(conf: string): Promise<Victim> {
+  const execArgv = ['--conditions=@cephwire/source', '--import=@cephwire/tools/typescript']
+  const child = fork(new URL('../model/worker.ts', import.meta.url), [conf], { execArgv })
+  const exited = once(child, 'exit')
+  const next = async (isKilled = false): Promise<WorkerReply> => {
+    const [reply] = (await Promise.race([once(child, 'message'), exited.then(() => [])])) as [WorkerReply?]
+    if (reply?.error !== undefined)
+      throw Object.assign(new Error(String(reply.error.stack)), { code: reply.error.code })
+    if (reply === undefined && !(isKilled && child.signalCode === 'SIGKILL')) throw new Error('Our process has ended')
+    return reply ?? {}
+  }
+  return {
+    addr: (await next()).addr!,
+    async run(job, sendLimit) {
+      child.send({ job, sendLimit } satisfies WorkerRequest)
+      return (await next(sendLimit !== undefined)).sends
+    },
+    async destroy() {
+      child.kill('SIGKILL')
+      await exited
+    }
+  }
+}
+
+/** Returns whether librbd's own check can fail after librbd has run an action. */
+function librbdFlags(action: Action): boolean {
+  return action.type === 'rollback'
+}
+
+for (const release of releasesUnderTest()) {
+  describeWithCeph(`The model of images (${release})`, { release, programs: ['ceph-mon', 'ceph-osd'] }, () => {
+    let cluster: Cluster | undefined
+    let rados: Rados | undefined
+    let librbd: Librbd | undefined
+    const counts: Counts = new Map()
+
+    before(async () => {
+      const settings = {
+        // memstore corrupts the data of snapshots.
+        osd_objectstore: 'bluestore',
+        bluestore_block_size: String(2 ** 32),
+        // mClock benchmarks the disk at start-up, and both it and the default sleep delay snap trimming.
+        osd_op_queue: 'wpq',
+        osd_snap_trim_sleep: '0.001'
+      }
+      cluster = await startCluster({ release, monitors: 1, osds: 3, settings })
+      librbd = new Librbd(cluster)
+      rados = await connect({ conf: cluster.conf })
+      const { mon } = rados
+      const profile = ['k=2', 'm=1', 'crush-failure-domain=osd']
+      await mon.command({ prefix: 'osd erasure-code-profile set', name: 'small', profile })
+      const erasure = { pool_type: 'erasure', erasure_code_profile: 'small' } as const
+      await mon.command({ prefix: 'osd pool create', pool: DATA_POOL, pg_num: 2, ...erasure })
+      await mon.command({ prefix: 'osd pool set', pool: DATA_POOL, var: 'allow_ec_overwrites', val: 'true' })
+      for (const pool of ['rbd', 'vms']) await mon.command({ prefix: 'osd pool create', pool, pg_num: 2 })
+      await prepareCluster(rados)
+    })
+    after(async () => {
+      await librbd?.destroy()
+      await rados?.destroy()
+      await cluster?.stop()
+      measured(`${counts.get('steps')} steps, ${counts.get('races')} races, ${counts.get('kills')} kills`)
+    })
+
+    for (let seed = firstSeed; seed < firstSeed + LIVES; seed++) {
+      it(`images that we and librbd change at random equal the model after each step and each SIGKILL (seed ${seed})`, async () => {
+        const spawn = (): Promise<Victim> => spawnWorker(cluster!.conf)
+        const world = { rados: rados!, peer: librbd!, peerFlags: librbdFlags, spawn, trimTimeout: 60_000 }
+        await live(world, { seed, steps: 24, killRate: 0.2 }, counts)
+      }).timeout(600_000)
+    }
+  })
+}

@@ -1,0 +1,83 @@
+import { measured } from '@cephwire/tools/measured'
+import { expect } from 'chai'
+import { expectCodeOnce, runMutant } from './run-mutant.js'
+import type { Mutant } from './run-mutant.js'
+
+/** Number of lives within which the model test has to detect a mutant. */
+const LIVES = 20
+/** First two lines of the model test's report of a failed life: its seed, and the finding. */
+const FAILED_LIFE = /^SEED=(\d+)\n(.*)/
+
+interface ImageMutant extends Mutant {
+  /** The finding that the model test has to report. */
+  readonly finding: RegExp
+}
+
+const mutant = (
+  what: string,
+  file: string,
+  [code, instead]: readonly [string, string],
+  finding: RegExp
+): ImageMutant => {
+  return {
+    what,
+    file: `rbd/src/${file}`,
+    code,
+    instead,
+    finding,
+    tests: ['test/model/model.test.ts', 'equal the model']
+  }
+}
+
+const WRONG_BYTE = / has \d+ at offset \d+/
+const WRONG_MAP = /The object map of \S+ is invalid/
+
+const mutants: readonly ImageMutant[] = [
+  mutant(
+    'a write has no snapshot context',
+    'object-writer.ts',
+    ['image.data.with({ snapContext, beforeSend })', 'image.data.with({ beforeSend })'],
+    new RegExp(`${WRONG_BYTE.source}|${WRONG_MAP.source}|torn`)
+  ),
+  mutant(
+    "a clone's first write does not copy up",
+    'object-writer.ts',
+    ['cls.addUpdates(op, sparseCopyup(inherited))).run', 'op).run'],
+    WRONG_BYTE
+  ),
+  mutant(
+    'a shrink keeps the tail of the last objects',
+    'resize.ts',
+    ['kept < layout.objectSize &&', 'kept === 0 &&'],
+    WRONG_BYTE
+  ),
+  mutant(
+    'a new snapshot leaves the objects dirty',
+    'operations.ts',
+    ["if (features.has('fast-diff')) await", 'if (false) await'],
+    WRONG_MAP
+  ),
+  mutant(
+    'the removal of a snapshot does not release its ID',
+    'remove.ts',
+    ['rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options)', 'Promise.resolve()'],
+    /no object is left/
+  )
+]
+
+describe('Mutation tests of block images', function () {
+  this.timeout(600_000).slow(60_000)
+
+  it('the code of each mutant occurs once in the source', () => mutants.forEach(expectCodeOnce))
+
+  for (const each of mutants) {
+    it(`the model test detects within ${LIVES} lives that ${each.what}`, () => {
+      const [, , failure] = runMutant(each, { CEPHWIRE_MODEL_SEED: '1', CEPHWIRE_MODEL_LIVES: String(LIVES) })
+      // Any other failure, such as a module that does not load, is not a finding of the model test.
+      expect(failure).to.match(FAILED_LIFE)
+      expect(FAILED_LIFE.exec(failure!)![2]).to.match(each.finding)
+    })
+  }
+
+  after(() => measured(`${mutants.length} mutants`))
+})
