@@ -48,6 +48,8 @@ export interface ObjectRange {
   readonly end: number
   /** Returns whether an object needs the task. Default: all do. */
   readonly filter?: ((object: number) => boolean) | undefined
+  /** Returns whether to leave out the remaining objects. It is called right before each task. */
+  readonly isStopped?: (() => boolean) | undefined
 }
 
 /**
@@ -55,12 +57,12 @@ export interface ObjectRange {
  * and waits for those in flight.
  */
 export async function forEachObject(
-  { start = 0, end, filter }: ObjectRange,
+  { start = 0, end, filter, isStopped = () => false }: ObjectRange,
   { concurrency = DEFAULT_CONCURRENCY, progress, signal }: BulkOptions,
   task: (object: number) => Promise<unknown>
 ): Promise<void> {
   async function* objects(): AsyncGenerator<number> {
-    for (let object = start; object < end; object++) {
+    for (let object = start; object < end && !isStopped(); object++) {
       if ((object - start + 1) % OBJECTS_PER_TURN === 0) await nextTurn()
       signal?.throwIfAborted()
       if (filter?.(object) === false) continue
@@ -68,6 +70,6 @@ export async function forEachObject(
       progress?.((object - start) / (end - start))
     }
   }
-  await forEachConcurrent(objects(), task, concurrency)
+  await forEachConcurrent(objects(), object => (isStopped() ? Promise.resolve() : task(object)), concurrency)
   progress?.(1)
 }

@@ -1,6 +1,7 @@
 /*
   State of an open image: its pools, its header as last read, and the selected snapshot or HEAD. As in librbd's ImageCtx.
 */
+import { isErrno } from '@cephwire/rados'
 import * as cls from './cls-rbd.js'
 import { ignoreMissingPool, imageError, withSubject } from './errors.js'
 import { headerOid, readHeader } from './header.js'
@@ -132,6 +133,21 @@ export async function openParent(state: ImageCtx, options?: OpOptions): Promise<
     throw withSubject(error, spec)
   }
   return { ...bindImageCtx(cache.parent, rados), spec }
+}
+
+/**
+ * Runs a read, and runs it again with the parents opened anew if one of them is missing. No watch reports that a parent was
+ * flattened, after which its own parent can be removed.
+ */
+export async function withCurrentParents<T>(state: ImageCtx, read: (image: ImageAt) => Promise<T>): Promise<T> {
+  const wasCached = state.cache.parent !== undefined
+  try {
+    return await read(imageAt(state))
+  } catch (error) {
+    if (!wasCached || !isErrno(error, 'ENOENT')) throw error
+    delete state.cache.parent
+    return read(imageAt(state))
+  }
 }
 
 /**

@@ -7,7 +7,7 @@ import { runCall, runIteration } from './call.js'
 import * as cls from './cls-rbd.js'
 import { imageError } from './errors.js'
 import { checkWritable, headerOid, opKinds } from './header.js'
-import { atSnapshot, bindImageCtx, checkReadable, imageAt, refreshImageCtx } from './image-ctx.js'
+import { atSnapshot, bindImageCtx, checkReadable, refreshImageCtx, withCurrentParents } from './image-ctx.js'
 import { ImageOwner } from './image-owner.js'
 import { assertHead } from './maintenance.js'
 import { streamOf } from './output.js'
@@ -149,14 +149,14 @@ export class ImageHandle {
     const read = async (state: ImageCtx): Promise<T> => {
       options.signal?.throwIfAborted()
       const lease = this.#owner?.lease
-      if (lease === undefined) return work(imageAt(state), options)
+      if (lease === undefined) return withCurrentParents(state, image => work(image, options))
       await lease.ensure(options)
       const current = bindImageCtx(this.state, state.rados)
       // A trashed snapshot loses its data once it has no clones.
       const isTrashed = 'kind' in current.view && current.view.kind === cls.SnapshotKind.Trash
       const isCurrent = (): boolean => !isTrashed && lease.isValid && lease.image.header === current.header
       const { signal = this.#destroyed.signal } = options
-      return work({ ...imageAt(current), isCurrent }, { signal, timeout: options.timeout })
+      return withCurrentParents(current, image => work({ ...image, isCurrent }, { signal, timeout: options.timeout }))
     }
     return this.call('read', read, range)
   }

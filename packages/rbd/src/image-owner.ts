@@ -162,6 +162,8 @@ export class ImageOwner {
   async #loadContext(rados: Rados, options: OpOptions): Promise<WriteContext> {
     const image = bindImageCtx(this.lease.image, rados)
     if (this.#context !== undefined && writesAlike(this.#context.image.header, image.header)) return this.#context
+    // The modifications of an operation that has timed out go on, unordered with those of a new context.
+    await waitFor(Promise.allSettled(this.#inFlight), options, this.lease.ref)
     const beforeSend = this.lease.guardFor(image.header)
     const guarded = this.#control.with({ beforeSend })
     const map = await HeadMap.load(image, options, {

@@ -13,6 +13,7 @@ import * as cls from './cls-rbd.js'
 import { objectName } from './header.js'
 import { existingObjects } from './object-map.js'
 import { verifyExists } from './verify-exists.js'
+import { settleAll } from './wait.js'
 import type { DataExtent, Encoding, OpOptions } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { ImageAt } from './header.js'
@@ -144,7 +145,8 @@ export class ImageReader {
     for (const [object, parts] of byObject) {
       while (parts.length > 0) reads.push(this.#fillFromObject(object, parts.splice(0, MAX_READS_PER_OP)))
     }
-    await Promise.all(reads)
+    // No read may write to its buffer after an error was thrown.
+    await (reads.length === 1 ? reads[0] : settleAll(reads))
   }
 
   /** Reads ranges of one object with sparse reads, or from the parent if the object does not exist. */

@@ -69,7 +69,7 @@ export function writeImage(image: OwnedImage, offset: number, data: Uint8Array, 
  * @throws RadosError with EINVAL if the range exceeds the image
  */
 export function zeroImage(image: OwnedImage, extent: Extent, options: OpOptions): Promise<void> {
-  return submit(image, extent, options, writer => {
+  return submit(image, extent, options, (writer, isAbandoned) => {
     const { layout, head } = writer.header
     const start = extent.offset
     // Beyond the end of the image there is nothing to keep, so its last objects can be removed or truncated.
@@ -81,10 +81,13 @@ export function zeroImage(image: OwnedImage, extent: Extent, options: OpOptions)
     const objects = {
       start: firstObjectOfSet(layout, start),
       end: countObjects(layout, start + extent.length),
-      filter: (object: number) => (writer.mayExist(object) || writer.isBacked(object)) && rangeIn(object).length > 0
+      filter: (object: number) => writer.mayHaveData(object) && rangeIn(object).length > 0,
+      // Once the caller has stopped waiting, a further object might already hold the data of its next write.
+      isStopped: isAbandoned
     }
-    const limits = { concurrency: MAX_CONCURRENT_DISCARDS, signal: options.signal }
-    return forEachObject(objects, limits, object => writer.zero(object, rangeIn(object)))
+    return forEachObject(objects, { concurrency: MAX_CONCURRENT_DISCARDS }, object =>
+      writer.zero(object, rangeIn(object))
+    )
   })
 }
 
@@ -108,19 +111,19 @@ async function submit(
   { rados, pool, header, owner }: OwnedImage,
   { offset, length }: Extent,
   options: OpOptions,
-  work: (writer: ObjectWriter) => Promise<void>
+  work: (writer: ObjectWriter, isAbandoned: () => boolean) => Promise<void>
 ): Promise<void> {
   options.signal?.throwIfAborted()
   owner.lease.ended.throwIfAborted()
   if (length === 0) return
   const oid = headerOid(header.id)
+  let isAbandoned = false
   const checked = (writer: ObjectWriter): Promise<void> => {
     const { size } = writer.header.head
-    if (offset + length <= size) return work(writer)
+    if (offset + length <= size) return work(writer, () => isAbandoned)
     const why = `${length} bytes at offset ${offset} exceed the image, which has ${size} bytes`
     return Promise.reject(imageError('EINVAL', pool, oid, why))
   }
-  let isAbandoned = false
   // A call of its own, since it can outlast the caller's.
   const written = rados.keepOpen(client => owner.write(client, () => isAbandoned, checked))
   try {

@@ -14,7 +14,7 @@ import { sparseCopyup, sparsify, updateMap } from './cls-io.js'
 import { upTo } from './extents.js'
 import { invalidateMap } from './head-map.js'
 import { headerOid, objectName } from './header.js'
-import { bindImageCtx, imageAt } from './image-ctx.js'
+import { bindImageCtx, withCurrentParents } from './image-ctx.js'
 import { ImageReader } from './image-reader.js'
 import { objectMapOid, ObjectState } from './object-map.js'
 import { isZero } from './output.js'
@@ -22,7 +22,7 @@ import { settleAll, waitFor } from './wait.js'
 import type { DataExtent, OpOptions, Pool, Rados, SendGuard, SnapSet, WriteOp } from '@cephwire/rados'
 import type { Extent } from '@cephwire/rados/layout'
 import type { HeadMap } from './head-map.js'
-import type { Header } from './header.js'
+import type { Header, ImageAt } from './header.js'
 import type { ImageCtx } from './image-ctx.js'
 
 /** State that all writers of an image share while the lock is held and the header does not change. */
@@ -68,6 +68,8 @@ interface Change {
   readonly addSteps: (op: WriteOp) => WriteOp
   /** Whether nothing of the earlier content remains. */
   readonly replacesAll: boolean
+  /** Whether the change is complete if the object is missing and has no parent below it. */
+  readonly allowsMissing?: boolean
 }
 
 /** Modifies the data objects of an image for one call. Modifications of the same object run in the order of their calls. */
@@ -92,6 +94,11 @@ export class ObjectWriter {
   /** Returns false if a valid object map says that the object does not exist. */
   mayExist(object: number): boolean {
     return this.#map.mayExist(object)
+  }
+
+  /** Returns whether an object may have data, of its own or of the parent, once its earlier modifications have run. */
+  mayHaveData(object: number): boolean {
+    return this.mayExist(object) || this.isBacked(object) || this.#context.turns.has(object)
   }
 
   /** Returns whether the parent shows through if the object does not exist. */
@@ -128,7 +135,7 @@ export class ObjectWriter {
         const op = touches ? given.create() : given
         return offset + length === objectSize ? op.truncate(offset) : op.zero({ offset, length })
       }
-      await ignoreErrno('ENOENT', this.#change(object, { addSteps, replacesAll }, passTurn))
+      await this.#change(object, { addSteps, replacesAll, allowsMissing: true }, passTurn)
     })
   }
 
@@ -159,7 +166,7 @@ export class ObjectWriter {
       const existed = clones.some(({ snapshots }) => snapshots.includes(snapshot))
       if (existed || hasHead) {
         await this.#map.mark(object, existed ? ObjectState.Exists : ObjectState.Pending)
-        await ignoreErrno('ENOENT', this.#data.rollback(this.#oid(object), snapshot, UNLIMITED))
+        await this.#data.rollback(this.#oid(object), snapshot, UNLIMITED)
       }
       if (!existed) await this.#map.mark(object, ObjectState.None)
     })
@@ -218,7 +225,7 @@ export class ObjectWriter {
   }
 
   /** Applies a change to an object, after a copy-up if it needs one. */
-  async #change(object: number, { addSteps, replacesAll }: Change, passTurn: () => void): Promise<void> {
+  async #change(object: number, { addSteps, replacesAll, allowsMissing }: Change, passTurn: () => void): Promise<void> {
     const { copiedUp } = this.#context
     const mayExist = this.mayExist(object)
     const marked = this.#map.mark(object, ObjectState.Exists)
@@ -229,7 +236,7 @@ export class ObjectWriter {
       const sent = addSteps(op).run(UNLIMITED)
       // If this op fails, a backed object still does not exist, and the next change has to find that out.
       if (!this.isBacked(object) || copiedUp.has(object)) passTurn()
-      await sent
+      await (allowsMissing === true ? ignoreErrno('ENOENT', sent) : sent)
     } else if (!mayExist || (await ignoreErrno('ENOENT', addSteps(op.assertExists()).run(UNLIMITED))) === undefined) {
       const inherited = await this.#readParent(object)
       const isShared = hasSnapshots && inherited.length > 0
@@ -279,10 +286,14 @@ export class ObjectWriter {
   }
 
   /** Returns the data other than zeros that the parent has for an object, by its offset in that object. */
-  async #readParent(object: number): Promise<readonly DataExtent[]> {
+  #readParent(object: number): Promise<readonly DataExtent[]> {
+    return withCurrentParents(bindImageCtx(this.#context.image, this.#rados), image => this.#inheritedBy(image, object))
+  }
+
+  async #inheritedBy(image: ImageAt, object: number): Promise<readonly DataExtent[]> {
     const { layout, head } = this.header
     const extents = upTo([...toImage(layout, object, { offset: 0, length: layout.objectSize })], head.overlap)
-    const parent = await imageAt(bindImageCtx(this.#context.image, this.#rados)).openParent(UNLIMITED)
+    const parent = await image.openParent(UNLIMITED)
     // The parent cannot be removed while this object lacks its data.
     const reader = new ImageReader({ ...parent, isCurrent: () => true }, UNLIMITED)
     const found: DataExtent[] = []
