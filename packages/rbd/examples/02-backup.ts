@@ -31,7 +31,7 @@ async function backUp(image: Image, folder: string): Promise<void> {
 
   // Retention: the cluster keeps the base of the next diff, and the oldest diffs are merged into the full backup.
   for (const old of image.snapshots)
-    if (old.name.startsWith('backup-') && old.id < id) await image.removeSnapshot(old.id)
+    if (/^backup-\d{4}-.+T.+\.\d{3}Z$/.test(old.name) && old.id < id) await image.removeSnapshot(old.id)
   let chain
   while ((chain = await chainOf(folder)).length > Math.max(1, KEEP)) {
     const [full = '', diff = ''] = chain.map(file => join(folder, file))
@@ -70,12 +70,13 @@ async function verify(image: Image, folder: string): Promise<void> {
 
 if (command === 'restore') await restore(await rbd.create(poolOrImage, 0), directory)
 else if (command === 'backup' || command === 'verify') {
-  for await (const { name, id } of rbd.list(poolOrImage)) {
+  for await (const { name } of rbd.list(poolOrImage)) {
     if (name.endsWith('.verifying')) continue
     try {
+      const image = await rbd.open({ pool: poolOrImage, name })
       // Another image may get the same name later, but not the same id.
-      const folder = join(directory, `${name}.${id}`)
-      await (command === 'backup' ? backUp : verify)(await rbd.open({ pool: poolOrImage, id }), folder)
+      const folder = join(directory, `${name}.${image.id}`)
+      await (command === 'backup' ? backUp : verify)(image, folder)
       console.log(`${folder}: ok`)
     } catch (error) {
       console.error(`${name}: ${String(error)}`)

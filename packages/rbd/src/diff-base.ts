@@ -82,7 +82,8 @@ export async function verifyBase(
     }
   }
 
-  const changes = diffSince(head, from?.id ?? 0n, { ...options, includeParent: false })
+  // Compared with an empty image, the data that a clone inherits is a change too.
+  const changes = diffSince(head, from?.id ?? 0n, options)
   for await (const batch of contentOf(head, changes, options)) {
     const before: Content[] = []
     if (from !== undefined)

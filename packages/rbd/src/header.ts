@@ -139,7 +139,11 @@ export async function readHeader(pool: Pool, id: string, options?: OpOptions): P
       }
     } catch (error) {
       // A snapshot was removed meanwhile: read the header again.
-      if (!isMissing(error) || attempt === MAX_HEADER_ATTEMPTS) throw error
+      if (!isMissing(error)) throw error
+      // Not ENOENT, from which a removal would conclude that the header is gone.
+      if (attempt === MAX_HEADER_ATTEMPTS) {
+        throw imageError('EAGAIN', pool, oid, 'Snapshots are being removed faster than the header can be read')
+      }
     }
   }
 }

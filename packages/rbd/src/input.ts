@@ -8,6 +8,7 @@ import { RadosError } from '@cephwire/rados'
 import { invalidArgument } from './spec.js'
 import { waitFor } from './wait.js'
 import type { FileHandle } from 'node:fs/promises'
+import type { Readable } from 'node:stream'
 
 /**
  * Source of an import: the path or `file:` URL of a file, or an async iterable of chunks, such as a Readable or a web
@@ -26,14 +27,19 @@ export const streamError = (errno: keyof typeof Errno, what: string): RadosError
 
 export const isPath = (source: Source): source is string | URL => typeof source === 'string' || source instanceof URL
 
+/** Streams and iterators that an import has ended. They would now read as empty. */
+const usedSources = new WeakSet<object>()
+
 /**
  * Validates the source of an import.
- * @throws TypeError, also for a URL with another scheme
+ * @throws TypeError, also for a URL with another scheme, and for a stream that has been consumed
  */
 export function checkSource(source: Source, method: string): void {
   if (source instanceof URL) fileURLToPath(source)
   else if (typeof source !== 'string' && !(Symbol.asyncIterator in Object(source))) {
     throw invalidArgument(method, 'expected a path or a readable stream. For a Buffer, use Readable.from()')
+  } else if (typeof source !== 'string' && (usedSources.has(source) || (source as Partial<Readable>).readableEnded)) {
+    throw invalidArgument(method, 'the stream has already been consumed: open a new one')
   }
 }
 
@@ -45,6 +51,8 @@ export async function withInput<T>(
 ): Promise<T> {
   if (isPath(source)) return withFile(await open(source), signal, work)
   const chunks = source[Symbol.asyncIterator]()
+  // Other iterables may start over.
+  if ('next' in source || 'pipe' in source || 'getReader' in source) usedSources.add(source)
   // A Readable has no listener for its errors until its first chunk is requested.
   let first: Promise<IteratorResult<Uint8Array>> | undefined = chunks.next()
   first.catch(() => undefined)

@@ -146,7 +146,8 @@ async function passOnChanges(access: HeaderAccess, id: bigint): Promise<void> {
     const map = await pool.exec(objectMapOid(header.id, id), 'rbd', 'object_map_load', '', options)
     if (flags === 0n) {
       const op = next === cls.HEAD ? access.objectMapOp() : pool.writeOp(objectMapOid(header.id, next))
-      return void (await cls.addUpdates(op, lifecycle.removeSnapshotFromMap(map)).run(options))
+      await cls.addUpdates(op, lifecycle.removeSnapshotFromMap(map)).run(options)
+      return
     }
   } catch (error) {
     // The map is deleted after its changes were passed on. EINVAL: one of the maps is damaged.
@@ -293,7 +294,8 @@ export async function removeImage(rados: Rados, directory: Pool, name: string, b
       return removeImageById(image, bulk, { keepsParent: settings.isEnabled('rbd_move_parent_to_trash_on_remove') })
     }
     const until = Date.now() + settings.number('rbd_move_to_trash_on_remove_expire_seconds') * 1000
-    return void (await moveToTrash(image, until, options))
+    await moveToTrash(image, until, options)
+    return
   }
   for await (const [id, entry] of trash.trashEntries(pool, options)) {
     if (entry.name !== name) continue
@@ -336,7 +338,8 @@ export function removeImageById(given: NamedImage, bulk: BulkOptions, { keepsPar
   return withRemovalLock(image, bulk, async held => {
     if (held !== undefined && !(await prepareRemoval(held))) {
       if (!keepsParent) throw hasClonesError(image)
-      return void (await trash.moveEntry(image, { source: TrashSource.UserParent }, options))
+      await trash.moveEntry(image, { source: TrashSource.UserParent }, options)
+      return
     }
     const entry = await trash.moveEntry(image, { source: TrashSource.Removing }, options)
     try {

@@ -90,11 +90,22 @@ export async function moveEntry(
 /** Latest time in milliseconds since the epoch that a `utime_t` can hold. */
 const MAX_UTIME_MS = (2 ** 32 - 1) * 1000
 
-/** Removes the name of an image whose trash entry is in the state Moving. */
+/**
+ * Removes the name of an image whose trash entry is in the state Moving.
+ * @throws RadosError with ENOENT if the image has been renamed since the entry was added. The entry is then removed
+ */
 export async function finishMove(image: NamedImage, options: OpOptions): Promise<void> {
   const { pool, id, name } = image
   await removeIdObject(image, options)
-  await ignoreErrno('ENOENT', lifecycle.call(pool, DIRECTORY_OID, cls.removeImage({ name, id }), options))
+  try {
+    await lifecycle.call(pool, DIRECTORY_OID, cls.removeImage({ name, id }), options)
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT', 'ESTALE')) throw error
+    if ((await listedName(pool, id, options)) !== undefined) {
+      await removeEntry(image, options)
+      throw imageError('ENOENT', pool, DIRECTORY_OID, 'No such image')
+    }
+  }
   await setState(image, { expected: TrashState.Moving, state: TrashState.Normal }, options)
 }
 

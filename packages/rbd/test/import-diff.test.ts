@@ -17,7 +17,7 @@ function u64(value: number | bigint): Buffer {
 }
 const text = (value: string): Buffer => Buffer.concat([u64(value.length).subarray(0, 4), Buffer.from(value, 'latin1')])
 /** Assembles a diff by hand. Strings are tags or data, and numbers are u64. */
-const assemble = (...parts: readonly (string | number | bigint | Buffer)[]): Buffer =>
+const assemble = (...parts: (string | number | bigint | Buffer)[]): Buffer =>
   Buffer.concat(
     ['rbd diff v1\n', ...parts].map(part =>
       typeof part === 'string' || Buffer.isBuffer(part) ? Buffer.from(part) : u64(part)
@@ -101,6 +101,12 @@ describe('Image#importDiff()', () => {
   it('a diff from an empty image is refused with ESTALE by an image that has other data', async () => {
     await fill(f.rbd, target.spec, [5 * OBJECT, 1, 9])
     expect(await rejectionOf(target.importDiff(streamOf(await diffOf(source))))).to.include({ code: 'ESTALE' })
+  })
+
+  it('a diff from an empty image is refused with ESTALE by a clone that inherits other data', async () => {
+    const clone = await source.at('a').clone('vms/clone', { format: 2 })
+    const other = assemble('t', text('c'), 's', clone.size, 'w', 0, 1, 'x', 'e')
+    expect(await rejectionOf(clone.importDiff(streamOf(other)))).to.include({ code: 'ESTALE' })
   })
 
   it('a diff that is cut at any byte fails with EBADMSG and leaves no snapshot, and the whole diff then completes it', async () => {

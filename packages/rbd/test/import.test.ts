@@ -45,6 +45,14 @@ describe('Imports and copies', () => {
   ]
   const leftovers = async (): Promise<string[]> => (await f.listObjects('vms')).filter(oid => oid.includes('.'))
 
+  it('import() refuses a stream that a failed import has consumed, instead of creating an empty image', async () => {
+    await f.rbd.create('rbd/taken', 0)
+    for (const source of [streamOf(Buffer.from('data')), Readable.toWeb(streamOf(Buffer.from('data')))]) {
+      expect(await rejectionOf(f.rbd.import('rbd/taken', source))).to.include({ code: 'EEXIST' })
+      expect(await rejectionOf(f.rbd.import('rbd/free', source))).to.include({ code: 'ERR_INVALID_ARG_VALUE' })
+    }
+  })
+
   it('rbd.import() of a file or a stream writes no block of zeros, and the image has the exact size', async () => {
     const content = Buffer.alloc(21 * OBJECT + 3)
       .fill(1, OBJECT, OBJECT + 10)

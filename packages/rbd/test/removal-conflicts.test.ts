@@ -1,0 +1,61 @@
+import { Errno } from '@cephwire/codec'
+import { CommandError } from '@cephwire/test-monitor'
+import { expect } from 'chai'
+import { failOnce, rejectionOf } from './support/failures.js'
+import { KiB, useFixture } from './support/fixture.js'
+import { collect, fill } from './support/transfer.js'
+import type { Image } from '@cephwire/rbd'
+
+describe('removals that meet other changes of an image', () => {
+  const f = useFixture()
+  let image: Image
+
+  beforeEach(async () => {
+    image = await f.rbd.create('rbd/a', 4 * KiB, { objectSize: 4 * KiB })
+    await fill(f.rbd, image.spec, [0, 1, 7])
+  })
+
+  async function expectIntact(name: string): Promise<void> {
+    expect(await collect(f.rbd.list('rbd'))).to.deep.equal([{ name, id: image.id }])
+    expect([...(await (await f.rbd.open(`rbd/${name}`)).read({ length: 1 }))]).to.deep.equal([7])
+  }
+
+  for (const [method, call] of Object.entries<() => Promise<unknown>>({
+    'remove()': () => f.rbd.remove('rbd/a'),
+    'trash.move()': () => f.rbd.trash.move('rbd/a')
+  })) {
+    it(`a repeated ${method} fails with ENOENT and spares an image that was renamed after the interruption`, async () => {
+      const idObject = await f.pool.read('rbd_id.a')
+      failOnce(f.cluster, 'rbd.dir_remove_image')
+      await rejectionOf(call())
+      // This is the state one step earlier, in which the image has both its name and an entry in the trash.
+      await f.pool.writeFull('rbd_id.a', idObject)
+      await f.rbd.rename('rbd/a', 'b')
+      expect(await rejectionOf(call())).to.include({ code: 'ENOENT' })
+      expect(await collect(f.rbd.trash.list('rbd'))).to.deep.equal([])
+      await expectIntact('b')
+    })
+  }
+
+  it('trash.purge() refuses an image that is still in the directory, and trash.restore() drops its entry', async () => {
+    // librbd completes the entry even if it has failed to remove the name.
+    f.cluster.objectClasses.set('rbd.dir_remove_image', () => ({}))
+    const idObject = await f.pool.read('rbd_id.a')
+    await f.rbd.trash.move('rbd/a')
+    await f.pool.writeFull('rbd_id.a', idObject)
+    expect(await rejectionOf(f.rbd.trash.purge('rbd'))).to.include({ code: 'EUCLEAN' })
+    await f.rbd.trash.restore({ pool: 'rbd', id: image.id })
+    await expectIntact('a')
+  })
+
+  it('remove() fails with EAGAIN if snapshots keep disappearing while it reads the header', async () => {
+    await image.createSnapshot('s')
+    const original = f.cluster.objectClasses.get('rbd.snapshot_get')!
+    f.cluster.objectClasses.set('rbd.snapshot_get', () => {
+      throw new CommandError(-Errno.ENOENT, '')
+    })
+    expect(await rejectionOf(f.rbd.remove('rbd/a'))).to.include({ code: 'EAGAIN' })
+    f.cluster.objectClasses.set('rbd.snapshot_get', original)
+    await expectIntact('a')
+  })
+})
