@@ -161,7 +161,8 @@ class RealCluster implements Cluster {
   }
 
   async rbd(args: readonly string[], options: RunOptions = {}): Promise<Finished> {
-    return await run(this.#home.command('rbd', ...args), options)
+    const words = args.map(word => word.replace(this.#home.host, this.#home.inner))
+    return await run(this.#home.command('rbd', ...words), options)
   }
 
   python(program: string): ChildProcessByStdio<Writable, Readable, null> {

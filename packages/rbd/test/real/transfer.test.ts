@@ -1,6 +1,5 @@
 import { once } from 'node:events'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { connect } from '@cephwire/rados'
@@ -88,10 +87,11 @@ for (const release of releasesUnderTest()) {
     }
 
     before(async () => {
-      directory = await mkdtemp(join(tmpdir(), 'cephwire-transfer-'))
       // BlueStore, because memstore corrupts the data of snapshots.
       const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(2 ** 32) }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 1, settings })
+      // The only directory that `rbd` shares with this process if it runs in a chroot.
+      directory = cluster.dir
       await cluster.ceph(['osd', 'pool', 'create', 'rbd', '4'])
       await librbd(generator)
       rados = await connect({ conf: cluster.conf })
@@ -99,7 +99,6 @@ for (const release of releasesUnderTest()) {
     })
     after(async () => {
       await rados?.close()
-      await rm(directory, { recursive: true, force: true })
       await cluster.stop()
     })
 
@@ -118,7 +117,7 @@ for (const release of releasesUnderTest()) {
     })
 
     it('importDiff() applies the diffs of `rbd export-diff`, and mergeDiff() equals `rbd merge-diff` byte for byte', async () => {
-      const [a, b, merged] = [join(directory, 'a'), join(directory, 'b'), join(directory, 'merged')]
+      const [a, b, merged] = [join(directory, 'a.diff'), join(directory, 'b.diff'), join(directory, 'merged.diff')]
       await Promise.all([theirs(`export-diff disk@a ${a}`), theirs(`export-diff disk@b --from-snap a ${b}`)])
       await theirs(`merge-diff ${a} ${b} ${merged}`)
       await mergeDiff(a, b, `${merged}.ours`)
