@@ -128,7 +128,7 @@ export class Config {
   #call<T>(operation: string, scope: ConfigScope, options: OpOptions, work: (level: Level) => Promise<T>): Promise<T> {
     const client = this.#rados
     const [method, traced] = [`rbd.config.${operation}`, `config.${operation}`]
-    if (typeof scope !== 'object' || Object.keys(scope ?? {}).length !== 1) {
+    if (Object.keys(Object(scope) as object).length !== 1) {
       throw invalidArgument(method, 'expected a scope as { entity }, { pool } or { image }')
     }
     checkOptions(scope, scopeKinds, method)
@@ -162,7 +162,7 @@ export class Config {
 
 const NO_POOL = { poolLabel: '', namespace: '' } as const
 
-function checkOptionName(name: string, operation: string): asserts name is OptionName {
+function checkOptionName(name: unknown, operation: string): asserts name is OptionName {
   if (typeof name === 'string' && isOptionName(name)) return
   throw invalidArgument(`rbd.config.${operation}`, `unknown option ${String(name)}`)
 }
@@ -181,14 +181,17 @@ function entityLevel({ mon }: Rados, who: string, options: OpOptions): Level {
     source: who,
     async list() {
       const reply = await askMonitors('', mon.command({ prefix: 'config dump', format: 'json' }, options))
-      const dumped = (reply.json() as unknown as readonly Dumped[]).filter(({ name }) => name.startsWith('rbd_'))
+      const dumped = reply.json<readonly Dumped[]>().filter(({ name }) => name.startsWith('rbd_'))
       const ranked = sections.flatMap(source => dumped.filter(({ section }) => section === source))
       const byName = new Map(ranked.map(({ name, value, section }) => [name, { name, value, source: section }]))
       return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
     },
-    set: async (name, value) =>
-      void (await askMonitors('', mon.command({ prefix: 'config set', who, name, value }, options))),
-    remove: async name => void (await askMonitors('', mon.command({ prefix: 'config rm', who, name }, options)))
+    async set(name, value) {
+      await askMonitors('', mon.command({ prefix: 'config set', who, name, value }, options))
+    },
+    async remove(name) {
+      await askMonitors('', mon.command({ prefix: 'config rm', who, name }, options))
+    }
   }
 }
 

@@ -286,7 +286,11 @@ async function removeAll(rados: Rados, pool: Pool, doomed: Map<string, TrashEntr
 /** The fields of `ceph df` that a purge by threshold uses. */
 interface PoolUsage {
   readonly name: string
-  readonly stats: { readonly percent_used: number; readonly bytes_used: number; readonly max_avail: number }
+  readonly stats: {
+    readonly percent_used: number
+    readonly bytes_used: number | bigint
+    readonly max_avail: number | bigint
+  }
 }
 
 /** Selects the images whose removal lowers the usage of their data pools to the threshold, by the end of their deferment. */
@@ -298,7 +302,7 @@ async function selectExcess(
   options: OpOptions
 ): Promise<(readonly [string, TrashEntry])[]> {
   const reply = await askMonitors(pool.name, rados.mon.command({ prefix: 'df', format: 'json' }, options))
-  const { pools } = reply.json() as unknown as { readonly pools: readonly PoolUsage[] }
+  const { pools } = reply.json<{ readonly pools: readonly PoolUsage[] }>()
   const excessBytes = new Map(
     pools.map(({ name, stats }) => [
       name,

@@ -269,7 +269,9 @@ describe('removal, renaming and the trash', () => {
     await interruptAtEachStep({
       prepare: () => createChain('clone'),
       call: () => f.rbd.remove('rbd/clone'),
-      check: async () => void expect([await leftovers(), await names(), await trashed()]).to.deep.equal([[], [], []])
+      async check() {
+        expect([await leftovers(), await names(), await trashed()]).to.deep.equal([[], [], []])
+      }
     })
   })
 

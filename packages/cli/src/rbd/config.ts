@@ -44,7 +44,8 @@ async function requestOf(
   const [name = '', value = ''] = values.slice(level === 'global' ? 1 : 0)
   if (name !== '') {
     await rbd.config.resolve(name, op).catch((error: unknown) => {
-      if (error instanceof TypeError) throw invalidArgumentError(`invalid config key: ${name}`)
+      if ((error as { readonly code?: unknown }).code === 'ERR_INVALID_ARG_VALUE')
+        throw invalidArgumentError(`invalid config key: ${name}`)
     })
   }
   if (level === 'global') return { scope: { entity: values[0]! }, name, value }

@@ -28,7 +28,7 @@ export function parseCommonDate(text: string, now = new Date()): Date | undefine
   const [, day, time = '00:00', zone = ''] = ISO_DATE.exec(text) ?? []
   if (day !== undefined) {
     // Date would roll a day such as February 30 over to the next month.
-    const isValid = new Date(day).toJSON()?.startsWith(day)
+    const isValid = new Date(day).getUTCDate() === Number(day.slice(-2))
     return isValid ? new Date(`${day}T${time}${zone}`) : undefined
   }
   const date = new Date(now)
