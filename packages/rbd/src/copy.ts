@@ -129,8 +129,8 @@ function copyExtents(
   const half = { concurrency: Math.ceil(concurrency / 2) }
   return withSparseWriter(copy, { ...options, ...half }, async writer => {
     for await (const parts of new ImageReader(source, { signal, timeout }).readAll(toRead(changes), half)) {
-      for (const { of, pieces, ...part } of parts) {
-        if (!of.change.exists) await writer.zero(of.change)
+      for (const { extent, pieces, ...part } of parts) {
+        if (!extent.change.exists) await writer.zero(extent.change)
         else if (pieces.every(piece => typeof piece === 'number')) await writer.zero(part)
         else {
           await writer.write(part, (into, offset) => {

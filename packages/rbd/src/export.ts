@@ -90,15 +90,16 @@ export async function* exportDiff(
   const changes = diffSince(image, from?.id ?? 0n, { ...options, wholeObject })
   // A large extent is read in parts. Its `w` record starts at the first non-zero part; if all parts are zero, it
   // becomes a `z`.
-  let current: DiffExtent | undefined
+  let changeWithHeader: DiffExtent | undefined
   for await (const parts of new ImageReader(image, options).readAll(toRead(changes), { concurrency })) {
     yield parts.flatMap(part => {
-      const { change } = part.of
-      if (change === current) return part.pieces
+      const { change } = part.extent
+      if (change === changeWithHeader) return part.pieces
       const fields = [number(change.offset), number(change.length)]
-      if (part.pieces.every(isZero)) return endOf(part) === endOf(part.of) ? [record(version, 'z', fields)] : []
-      current = change
-      return [record(version, 'w', fields, change.length), part.offset - change.offset, ...part.pieces]
+      if (part.pieces.every(isZero)) return endOf(part) === endOf(part.extent) ? [record(version, 'z', fields)] : []
+      changeWithHeader = change
+      const leadingZeros = part.offset - change.offset
+      return [record(version, 'w', fields, change.length), leadingZeros, ...part.pieces]
     })
     progress?.(endOf(parts.at(-1)!) / size)
   }
@@ -119,8 +120,8 @@ async function* exportFormat2(
   { progress, concurrency, ...options }: Omit<ExportOptions, 'format'>
 ): Exported {
   const { order, featureBits, layout, snapshots, head } = image.header
-  const taken = snapshots.filter(({ kind }) => kind === SnapshotKind.User)
-  const views = [...taken, head]
+  const userSnapshots = snapshots.filter(({ kind }) => kind === SnapshotKind.User)
+  const views = [...userSnapshots, head]
   const metadata = await readMetadata(image.pool, image.header.id, options)
   const numbers = { O: order, T: featureBits, U: layout.stripeUnit, C: layout.stripeCount }
   yield [
@@ -132,7 +133,12 @@ async function* exportFormat2(
     number(views.length)
   ]
   for (const [i, view] of views.entries()) {
-    const share = (done: number): void => progress?.((i + done) / views.length)
-    yield* exportDiff({ ...image, view }, taken[i - 1], { ...options, concurrency, progress: share }, 2)
+    const reportProgress = (done: number): void => progress?.((i + done) / views.length)
+    yield* exportDiff(
+      { ...image, view },
+      userSnapshots[i - 1],
+      { ...options, concurrency, progress: reportProgress },
+      2
+    )
   }
 }

@@ -3,6 +3,9 @@
 
   An existing object hides the parent completely, even beyond the end of the object. A missing object is read from the parent,
   and ranges that no ancestor has allocated read as zeros.
+
+  A long read splits each extent into parts of at most 4 MiB, and groups the parts into batches. The result for a part is a list
+  of pieces, each of which is data or a hole.
 */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { toObjects } from '@cephwire/rados/layout'
@@ -24,22 +27,22 @@ export type Piece = Uint8Array | number
 
 /** A range of the image to read, with its destination buffer. */
 interface ReadRange {
-  /** Offset of the range in the image. */
-  readonly at: number
+  readonly imageOffset: number
   /** Destination buffer, whose size is the length of the range. */
   readonly into: Uint8Array
   /** Output: the allocated extents that were read into the buffer, with their image offsets, in any order. */
   readonly stored: DataExtent[]
 }
 
-/** A range to read that lies within one object, with its offset in that object. */
+/** A range to read that lies within one object. */
 interface ObjectReadRange extends ReadRange {
-  readonly offset: number
+  readonly objectOffset: number
 }
 
 /** An extent, or a slice of it that fits into one read batch. */
 interface Part<Whole> extends Extent {
-  readonly of: Whole
+  /** The extent from which this part was cut. */
+  readonly extent: Whole
 }
 
 interface ReadPart<Whole> extends Part<Whole> {
@@ -92,7 +95,7 @@ export class ImageReader {
 
   /** Reads a range of the image into a zero-filled buffer. */
   async read(offset: number, into: Uint8Array): Promise<void> {
-    await this.#fill([{ at: offset, into, stored: [] }])
+    await this.#fill([{ imageOffset: offset, into, stored: [] }])
     await this.#verifyExists()
   }
 
@@ -100,7 +103,7 @@ export class ImageReader {
    * Reads extents in batches with read-ahead, and yields the batches in order. The buffer of a batch returns to a
    * buffer pool when the consumer requests the next batch.
    *
-   * @param options.useObjectMap whether to load the object map, to skip objects that do not exist
+   * @param options.useObjectMap whether to load the object map, to skip objects that do not exist (snapshots only)
    * @param options.concurrency the read-ahead: the maximum number of batches in flight
    */
   async *readAll<Whole extends Extent>(
@@ -116,7 +119,7 @@ export class ImageReader {
       const buffer = bufferPool.pop() ?? new Uint8Array(MAX_BATCH.bytes)
       let used = 0
       const ranges = batch.map(({ offset, length }): ReadRange => {
-        return { at: offset, into: buffer.subarray(used, (used += length)), stored: [] }
+        return { imageOffset: offset, into: buffer.subarray(used, (used += length)), stored: [] }
       })
       await this.#fill(ranges)
       return [buffer, batch.map((part, i) => ({ pieces: piecesOf(ranges[i]!), ...part }))]
@@ -134,11 +137,12 @@ export class ImageReader {
   /** Splits ranges by object, and reads all objects concurrently. */
   async #fill(ranges: readonly ReadRange[]): Promise<void> {
     const byObject = new Map<number, ObjectReadRange[]>()
-    for (const { at: start, into, stored } of ranges) {
+    for (const { imageOffset: start, into, stored } of ranges) {
       const extent = { offset: start, length: into.length }
-      for (const { object, offset, length, logicalOffset: at } of toObjects(this.#image.header.layout, extent)) {
+      for (const { object, offset, length, logicalOffset } of toObjects(this.#image.header.layout, extent)) {
+        const slice = into.subarray(logicalOffset - start, logicalOffset - start + length)
         if (!byObject.has(object)) byObject.set(object, [])
-        byObject.get(object)!.push({ offset, at, into: into.subarray(at - start, at - start + length), stored })
+        byObject.get(object)!.push({ objectOffset: offset, imageOffset: logicalOffset, into: slice, stored })
       }
     }
     const reads: Promise<void>[] = []
@@ -155,24 +159,27 @@ export class ImageReader {
     const { data, header, view } = this.#image
     const pool = view.id === cls.HEAD ? data : data.with({ snapshot: view.id })
     let op: SparseReads = pool.readOp(objectName(header, object))
-    for (const { offset, into } of parts) op = op.sparseRead({ offset, into })
+    for (const { objectOffset, into } of parts) op = op.sparseRead({ offset: objectOffset, into })
     const done = await ignoreErrno('ENOENT', op.run(this.#options))
     if (done === undefined) {
       this.#sawMissingObject = true
       return this.#fillFromParent(parts)
     }
-    for (const [i, { offset, at, stored }] of parts.entries()) {
-      for (const found of done.results[i]!) stored.push({ offset: at + found.offset - offset, data: found.data })
+    for (const [i, { objectOffset, imageOffset, stored }] of parts.entries()) {
+      for (const { offset, data } of done.results[i]!)
+        stored.push({ offset: imageOffset + offset - objectOffset, data })
     }
   }
 
   /** Reads ranges from the parent image, up to the parent overlap. */
   async #fillFromParent(parts: readonly ReadRange[]): Promise<void> {
     const { overlap } = this.#image.view
-    const seen = parts.filter(({ at }) => at < overlap)
-    if (seen.length === 0) return
+    const withinOverlap = parts
+      .filter(({ imageOffset }) => imageOffset < overlap)
+      .map(({ imageOffset, into, stored }) => ({ imageOffset, into: into.subarray(0, overlap - imageOffset), stored }))
+    if (withinOverlap.length === 0) return
     const parent = await (this.#parent ??= this.#openParent())
-    await parent.#fill(seen.map(({ at, into, stored }) => ({ at, into: into.subarray(0, overlap - at), stored })))
+    await parent.#fill(withinOverlap)
   }
 
   async #openParent(): Promise<ImageReader> {
@@ -181,10 +188,7 @@ export class ImageReader {
     return parent
   }
 
-  /**
-   * Verifies that the image and its parents were not removed during the read, in which case missing objects were not
-   * holes.
-   */
+  /** Checks that the image and its parents still exist after a read. A missing object is a hole only if they do. */
   async #verifyExists(): Promise<void> {
     const { id } = this.#image.view
     // A watch hears of a snapshot's removal only after the OSDs have begun to report its objects as missing.
@@ -206,9 +210,9 @@ async function* batchesOf<Whole extends Extent>(
 ): AsyncGenerator<readonly Part<Whole>[], void, undefined> {
   let batch: Part<Whole>[] = []
   let bytes = 0
-  for await (const of of extents) {
-    const end = of.offset + of.length
-    let { offset } = of
+  for await (const extent of extents) {
+    const end = extent.offset + extent.length
+    let { offset } = extent
     do {
       const length = Math.min(MAX_BATCH.bytes, end - offset)
       if (bytes + length > MAX_BATCH.bytes || batch.length === MAX_BATCH.parts) {
@@ -216,7 +220,7 @@ async function* batchesOf<Whole extends Extent>(
         batch = []
         bytes = 0
       }
-      batch.push({ offset, length, of })
+      batch.push({ offset, length, extent })
       bytes += length
       offset += length
     } while (offset < end)
@@ -225,14 +229,14 @@ async function* batchesOf<Whole extends Extent>(
 }
 
 /** Converts a completed read to alternating holes and data, in offset order. */
-function piecesOf({ at, into, stored }: ReadRange): readonly Piece[] {
+function piecesOf({ imageOffset, into, stored }: ReadRange): readonly Piece[] {
   const pieces: Piece[] = []
-  let done = at
+  let done = imageOffset
   for (const { offset, data } of stored.sort((a, b) => a.offset - b.offset)) {
     pieces.push(offset - done, data)
     done = offset + data.length
   }
-  return [...pieces, at + into.length - done].filter(piece => piece !== 0)
+  return [...pieces, imageOffset + into.length - done].filter(piece => piece !== 0)
 }
 
 /** Fills a buffer with the content of consecutive pieces, from byte `start` of the first piece on. */

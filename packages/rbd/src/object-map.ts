@@ -41,7 +41,7 @@ const vectorHead = versioned({ v: 1, compat: 1 }, { count: u64 })
 
 const objectMap: Pick<Codec<ObjectMap>, 'decode'> = {
   decode(r) {
-    r.u32()
+    r.u32() // length of the BitVector header
     const count = Number(vectorHead.decode(r).count)
     return { count, states: r.bytes(Math.ceil(count / 4)).slice() }
   }
@@ -115,6 +115,7 @@ export async function loadMaps(
   try {
     const queries = views.map(view => cls.getFlags(view.id))
     const flags = await cls.read(pool, headerOid(id), queries, options)
+    // The only flags are OBJECT_MAP_INVALID and FAST_DIFF_INVALID.
     if (flags.some(bits => bits !== 0n)) return undefined
     const maps = await Promise.all(views.map(load))
     return maps.every(map => map !== undefined) ? maps : undefined

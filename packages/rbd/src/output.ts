@@ -154,6 +154,7 @@ async function writeSparse(file: FileHandle, exported: Exported): Promise<void> 
       () => undefined
     )
   }
+  // Extends the file over a trailing hole.
   await file.truncate(at)
   await Promise.all([syncing, file.datasync()])
 }

@@ -15,7 +15,7 @@ import type { ImageAt } from './header.js'
 const REMOVING = 2
 
 /**
- * Verifies that an image or a snapshot has not been removed, so that objects found missing were really holes.
+ * Verifies that an image or a snapshot still exists. A missing object is a hole only if it does.
  *
  * @param snapshot snapshot ID, or HEAD
  * @throws RadosError with ENOENT
@@ -37,8 +37,9 @@ export async function verifyExists(
     if (trashed?.state !== REMOVING && (await read(oid, cls.getSize(cls.HEAD))) !== undefined) return
     throw removed('The image was removed after it was opened')
   }
-  const now = await read(oid, cls.getSnapshot(snapshot))
-  if (now !== undefined && (now.kind.kind !== cls.SnapshotKind.Trash || now.clones > 0)) return
+  const current = await read(oid, cls.getSnapshot(snapshot))
+  // A snapshot in the trash keeps its data for as long as it has clones.
+  if (current !== undefined && (current.kind.kind !== cls.SnapshotKind.Trash || current.clones > 0)) return
   const { name } = header.snapshots.find(({ id }) => id === snapshot)!
   throw removed(`Snapshot ${name} was removed after the image was opened`)
 }
