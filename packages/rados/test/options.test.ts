@@ -22,7 +22,7 @@ describe('Arguments in the style of node:fs', () => {
     const { pool } = await fixture.open()
     await pool.setOmap('a', [['k', 'v']])
     const calls: readonly (readonly [() => Promise<unknown>, string])[] = [
-      [() => pool.read('a', 'utf9' as never), "an encoding such as 'utf8'"],
+      [() => pool.read('a', 'utf9'), "an encoding such as 'utf8'"],
       [() => pool.getOmap('a', undefined as never), 'listOmap()'],
       [() => pool.removeOmap('a', undefined as never), 'clearOmap()'],
       [() => pool.setOmap('a', { k: 'v' } as never), 'Object.entries()'],
