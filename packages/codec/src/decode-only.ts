@@ -72,7 +72,7 @@ export interface FieldView {
   readonly name: string
   /** Byte offset from the start of the struct. */
   readonly offset: number
-  /** Size in bytes. */
+  /** Size of the field in bytes. */
   readonly length: number
   readonly value: number | bigint | Uint8Array
 }

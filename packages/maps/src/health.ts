@@ -72,6 +72,7 @@ export type HealthMuteJson = Json<typeof healthMuteCodec>
 /** Codec for the monitors' stored health mutes, keyed by health check code. */
 export const healthMutesCodec: Codec<ReadonlyMap<string, HealthMute>> = map(string, healthMuteCodec)
 
+/** Converts one health check to JSON as in `ceph health detail -f json`, without `muted`. */
 export const { json: healthCheckToJson } = healthCheckCodec
 /** Converts health checks to JSON, keyed by code, as in `ceph health detail -f json` but without `muted`. */
 export const { json: healthCheckMapToJson } = healthCheckMapCodec

@@ -279,8 +279,11 @@ export const mgrMapCodec = printed(
 )
 export type MgrMapJson = Json<typeof mgrMapCodec>
 
+/** Converts a manager module option to JSON as `ceph mgr dump -f json` prints it. */
 export const { json: mgrModuleOptionToJson } = mgrModuleOptionCodec
+/** Converts a manager module to JSON as `ceph mgr dump -f json` prints it. */
 export const { json: mgrModuleInfoToJson } = mgrModuleInfoCodec
+/** Converts a standby manager to JSON as `ceph mgr dump -f json` prints it. */
 export const { json: mgrStandbyInfoToJson } = mgrStandbyInfoCodec
 /**
  * Converts a MgrMap to JSON as `ceph mgr dump -f json` prints it, with the same keys and order. Implements
