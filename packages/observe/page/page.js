@@ -116,7 +116,7 @@ function usageCards({ usage, usageError, isUsageCurrent }) {
       `${percent(share)} used`,
       level === 'good' ? '' : level,
       bar([[share, level]]),
-      make('p', 'dim', `${bytes(usage.avail)} of ${bytes(usage.total)} available; ${count(usage.objects)} objects`)
+      make('p', 'dim', `${bytes(usage.avail)} of ${bytes(usage.total)} avail; ${count(usage.objects)} objects`)
     ),
     card(
       'Placement groups',

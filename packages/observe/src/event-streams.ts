@@ -1,4 +1,4 @@
-import { servedState } from './state.js'
+import { servedState } from './model.js'
 import type { ServerResponse } from 'node:http'
 import type { Observation } from './observe.js'
 

@@ -2,9 +2,8 @@ import { isIP } from 'node:net'
 import { isError } from '@cephwire/codec'
 import { checkInstance, checkOptions, optionError } from '@cephwire/internal'
 import { formatMetrics } from './metrics.js'
-import { staleReason } from './model.js'
+import { servedState, staleReason } from './model.js'
 import { loadPage } from './page.js'
-import { servedState } from './state.js'
 import { EventStreams } from './event-streams.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { OptionKinds } from '@cephwire/internal'
@@ -134,7 +133,7 @@ function isAllowedHost(host: string | undefined, names: ReadonlySet<string>): bo
   return names.has(name.toLowerCase()) || isIP(name.replace(/^\[|\]$/g, '')) !== 0
 }
 
-/** Returns why the server is not ready, or undefined. A lost session counts at once, before the model is stale. */
+/** Returns the reason why the server is not ready, or undefined. A lost session counts immediately, before the model is stale. */
 function notReadyReason(model: ClusterModel): string | undefined {
   return model.session.state === 'have_session' ? staleReason(model) : 'no monitor session'
 }
