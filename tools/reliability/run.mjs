@@ -1,13 +1,13 @@
 /**
- * Proves the promises of promises.mjs: all of them, or those named (`npm run reliability -- A05 A12`). Ends with a
- * table and `N passed, N failed`. `--write` keeps the results in docs/reliability.md. Installs nothing: a promise fails if
- * its tests lack something, and the table says what is missing.
+ * Runs the tests of all guarantees in guarantees.mjs, or of the named ones (`npm run reliability -- A05 A12`). Ends with a
+ * table and `N passed, N failed`. `--write` saves the results in docs/reliability.md. Installs nothing: a guarantee fails
+ * if its tests are skipped, and the table names what is missing.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { promises } from './promises.mjs'
+import { guarantees } from './guarantees.mjs'
 import { forbiddenSkips, sumResults } from '../results.mjs'
 import { emptyResults, mocha, node, root } from '../workspace.mjs'
 
@@ -15,8 +15,9 @@ const PAGE = join(root, 'docs/reliability.md')
 const MARK = /(?<=<!-- npm run reliability -- --write: begin -->\n).*(?=<!-- end -->)/s
 
 const { values, positionals } = parseArgs({ options: { write: { type: 'boolean' } }, allowPositionals: true })
-const unknown = positionals.filter(wanted => !promises.some(({ id }) => id === wanted))
-if (unknown.length > 0) stop(`There is no ${unknown.join(', ')}: there are ${promises.map(({ id }) => id).join(', ')}`)
+const unknown = positionals.filter(wanted => !guarantees.some(({ id }) => id === wanted))
+if (unknown.length > 0)
+  stop(`There is no ${unknown.join(', ')}: there are ${guarantees.map(({ id }) => id).join(', ')}`)
 if (!existsSync(mocha)) stop('node_modules is missing: run npm ci')
 
 function stop(why) {
@@ -25,16 +26,16 @@ function stop(why) {
   process.exit(1)
 }
 
-/** Runs the tests of a promise in full. */
+/** Runs the tests of a guarantee at full size. */
 async function prove({ id, proofs, env }) {
   const directory = emptyResults(`reliability/${id}`)
   const figures = join(directory, 'measured')
   const began = Date.now()
   const problems = []
   let tests = 0
-  for (const [i, { package: name, files, words }] of proofs.entries()) {
+  for (const [i, { package: name, files, grep }] of proofs.entries()) {
     const cwd = name === 'tools' ? name : `packages/${name}`
-    const args = [mocha, ...(words === undefined ? [] : ['--grep', words]), ...files]
+    const args = [mocha, ...(grep === undefined ? [] : ['--grep', grep]), ...files]
     const results = join(directory, String(i))
     const variables = { ...env, CEPHWIRE_TEST_RESULTS: results, CEPHWIRE_MEASURED: figures }
     const code = await node(args, { cwd: join(root, cwd), env: variables })
@@ -46,34 +47,34 @@ async function prove({ id, proofs, env }) {
   }
   const measured = existsSync(figures) ? readFileSync(figures, 'utf8').trimEnd().split('\n') : []
   const took = `${tests} tests in ${Math.round((Date.now() - began) / 1000)} s`
-  return { isKept: problems.length === 0, measured: [...problems, ...measured, took].join('; ') }
+  return { holds: problems.length === 0, measured: [...problems, ...measured, took].join('; ') }
 }
 
 const line = cells => `| ${cells.map(cell => cell.replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`
 
-/** Puts the results into the page. Those of promises that were not run stay. */
+/** Writes the results to the page, and keeps the rows of guarantees that were not run. */
 async function writePage(rows) {
   const { describeMachine } = await import('../bench/report.ts')
   const { format, resolveConfig } = await import('prettier')
   const page = readFileSync(PAGE, 'utf8')
   const commit = spawnSync('git', ['rev-parse', '--short', 'HEAD'], { cwd: root, encoding: 'utf8' }).stdout.trim()
   const run = `${new Date().toISOString().slice(0, 10)}, ${commit}`
-  const lines = promises.map(({ id, name, promised }) => {
+  const lines = guarantees.map(({ id, name, statement }) => {
     const row = rows.find(row => row[0] === id)
     const before = new RegExp(`^\\| ${id} .*$`, 'm').exec(page)?.[0]
     if (row !== undefined) return line([...row, run])
-    return before?.includes(promised) ? before : line([id, name, promised, '', 'not run', ''])
+    return before?.includes(statement) ? before : line([id, name, statement, '', 'not run', ''])
   })
-  const head = [['id', 'name', 'promised', 'measured', 'result', 'date, commit'], Array(6).fill('---')].map(line)
+  const head = [['id', 'name', 'guarantee', 'measured', 'result', 'date, commit'], Array(6).fill('---')].map(line)
   const text = page.replace(MARK, () => `\n${[...head, ...lines].join('\n')}\n\nMachine: ${describeMachine()}.\n\n`)
   writeFileSync(PAGE, await format(text, { ...(await resolveConfig(PAGE)), filepath: PAGE }))
 }
 
 const rows = []
-for (const promise of promises.filter(({ id }) => positionals.length === 0 || positionals.includes(id))) {
-  console.log(`\n${promise.id} ${promise.name}: ${promise.promised}`)
-  const { isKept, measured } = await prove(promise)
-  rows.push([promise.id, promise.name, promise.promised, measured, isKept ? 'passed' : 'failed'])
+for (const guarantee of guarantees.filter(({ id }) => positionals.length === 0 || positionals.includes(id))) {
+  console.log(`\n${guarantee.id} ${guarantee.name}: ${guarantee.statement}`)
+  const { holds, measured } = await prove(guarantee)
+  rows.push([guarantee.id, guarantee.name, guarantee.statement, measured, holds ? 'passed' : 'failed'])
 }
 console.log(`\n${rows.map(line).join('\n')}`)
 if (values.write) await writePage(rows)

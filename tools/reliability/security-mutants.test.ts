@@ -15,7 +15,7 @@ const cephx = (name: string, words: string): Mutant['tests'] => [`test/cephx/${n
 
 const checks: readonly Mutant[] = [
   check(
-    'the signature of a message on msgr1 that was removed',
+    'a missing msgr1 message signature',
     'messenger/src/v1/message.ts',
     ['if (signMessage !== undefined && signed !==', 'if (signMessage !== undefined && signed !== 0n && signed !=='],
     ['test/v1/authorizer.test.ts', 'signature was stripped']
@@ -33,7 +33,7 @@ const checks: readonly Mutant[] = [
     hostile('authentication', 'rejects .*invalid AUTH_SIGNATURE')
   ),
   check(
-    'the nonce of a server that was started again',
+    'the nonce of a restarted server',
     'messenger/src/handshake/client.ts',
     ['sameEntityAddr(each, addr)', 'sameEntityAddr({ ...each, nonce: addr.nonce }, addr)'],
     hostile('state-machine', 'rejects a SERVER_IDENT with|mismatched SERVER_IDENT')
@@ -45,13 +45,13 @@ const checks: readonly Mutant[] = [
     hostile('banner', 'msgr2.0 peer')
   ),
   check(
-    'the tag of a secure block',
+    'the GCM tag',
     'messenger/src/onwire/secure.ts',
     ['decipher.final()', 'void 0'],
     hostile('secure', 'any byte of the first block')
   ),
   check(
-    'a nonce that comes for the second time',
+    'nonce reuse',
     'messenger/src/onwire/secure.ts',
     ['if (this.#next[4] === this.#initial[4] &&', 'if (false &&'],
     ['test/onwire/secure.test.ts', 'GcmNonce']
@@ -87,7 +87,7 @@ const checks: readonly Mutant[] = [
     cephx('client-hostile', 'rejects global_id 0|a different global_id')
   ),
   check(
-    'the status of an answer that is complete otherwise',
+    'the status of an otherwise complete reply',
     'auth/src/cephx/client.ts',
     ['if (status !== 0)', 'if (false)'],
     cephx('client-hostile', 'a non-zero status')
@@ -105,7 +105,7 @@ const checks: readonly Mutant[] = [
     ['test/auth-server.test.ts', 'wrong key and an unknown entity|replayed from another connection']
   ),
   check(
-    'the code that authenticates what a key of type aes256k has sealed',
+    'the MAC of aes256k',
     'auth/src/crypto.ts',
     ['if (!timingSafeEqual(mac(', 'if (false && !timingSafeEqual(mac('],
     ['test/crypto.test.ts', 'rejects every flipped bit']
@@ -123,7 +123,7 @@ const checks: readonly Mutant[] = [
     ['test/kernel-parity/monmap.test.ts', 'whose monmap has epoch 0']
   ),
   check(
-    'the tid of an answer to tell',
+    'the tid of a tell reply',
     'mon-client/src/daemons/tell-daemon.ts',
     ['tid === TID && (', 'tid !== undefined && ('],
     ['test/daemons/tell-daemon.test.ts', 'ignores command replies with a different tid']
@@ -136,12 +136,12 @@ const checks: readonly Mutant[] = [
   )
 ]
 
-describe('A security check that is taken out', function () {
+describe('Mutation tests of security checks', function () {
   this.timeout(600_000).slow(60_000)
 
-  it('stands in the source once', () => checks.forEach(expectCodeOnce))
+  it('the code of each check occurs exactly once in its source file', () => checks.forEach(expectCodeOnce))
 
-  it('is not missed where it was put back', () => {
+  it('the selected tests pass without the mutation', () => {
     const [check] = checks
     const [passed, failed] = runMutant({ ...check!, instead: check!.code })
     expect(passed).to.be.greaterThan(0)
@@ -149,7 +149,7 @@ describe('A security check that is taken out', function () {
   })
 
   for (const check of checks) {
-    it(`is missed by a test: ${check.what}`, () => {
+    it(`a test fails without the check of ${check.what}`, () => {
       expect(runMutant(check)[1]).to.be.greaterThan(0)
     })
   }
