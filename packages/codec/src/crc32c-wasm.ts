@@ -26,22 +26,25 @@ const INPUT_OFFSET = TABLE_COUNT * 256 * 4
 const MEMORY_PAGES = 2
 
 const VECTOR_BYTES = 16
-/** Fold distances, in 16-byte vectors: each dropped vector is XORed into the vectors this far ahead. */
+/**
+ * Distances for CRC folding, in 16-byte SIMD vectors. Folding removes a leading vector by XORing it into the vectors at
+ * these distances, which leaves the CRC unchanged.
+ */
 const DISTANCES = [65, 155, 170, 195, 209] as const
 const MAX_DISTANCE = 209
 /** Number of vectors per iteration of the unrolled fold loop, which checks its bound once per iteration. */
 const VECTORS_PER_ROUND = 4
-/** Size in bytes of the tail that remains after folding: a whole number of loop iterations. */
+/** Size in bytes of the input that is left after CRC folding, rounded up to a whole number of loop iterations. */
 const TAIL_BYTES = 212 * VECTOR_BYTES
 /**
- * Memory offset of the previous chunk's last vectors. They follow the tail and its leftover bytes, and precede the
- * current chunk.
+ * Offset in WebAssembly memory of the vectors that CRC folding carries over from one chunk of input to the next. They
+ * are stored directly before the current chunk.
  */
 const CARRY_OFFSET = INPUT_OFFSET + TAIL_BYTES + VECTORS_PER_ROUND * VECTOR_BYTES
 const CHUNK_OFFSET = CARRY_OFFSET + TAIL_BYTES
-/** Chunk size in bytes for folding, chosen to roughly fit the L1 cache. */
+/** Size in bytes of the chunks in which a large input is checksummed, chosen to roughly fit the L1 cache. */
 const CHUNK_BYTES = 32 * 1024
-/** Minimum input size in bytes at which folding is faster than table lookups. */
+/** Minimum input size in bytes at which SIMD folding computes the CRC faster than table lookups. */
 const MIN_FOLD_BYTES = 6 * 1024
 
 const I32 = 0x7f
@@ -83,14 +86,15 @@ const get = (name: keyof typeof local): number[] => [op.get, local[name]]
 const set = (name: keyof typeof local): number[] => [op.set, local[name]]
 const constant = (value: number): number[] => [op.const, ...leb(value)]
 
-/** Emits the lookup `tables[table][byte i of word]`. The byte is shifted to give an offset into a table of u32. */
+/** Emits the WebAssembly code for the CRC table lookup `tables[table][byte i of word]`. */
 function lookup(table: number, i: number): number[] {
   const shifted = i === 0 ? [...constant(2), op.shl] : [...constant(8 * i - 2), op.shrU]
   return [...get('word'), ...shifted, ...constant(0xff << 2), op.and, op.load, 2, ...leb(table * 1024)]
 }
 
 /**
- * Emits the CRC contribution of the four input bytes at `offset`. The first four bytes are XORed with the CRC register.
+ * Emits the WebAssembly code that computes the CRC of the four input bytes at `offset`. At offset 0, the bytes are
+ * first XORed with the CRC register.
  */
 function fourBytes(offset: number): number[] {
   const word = [
@@ -134,8 +138,8 @@ function crcBody(): number[] {
 }
 
 /**
- * Emits the body of `fold`, which XORs the dropped vectors into each vector from `to` on. `from` is MAX_DISTANCE
- * vectors before `to`.
+ * Emits the body of the WebAssembly function `fold`, which XORs earlier input vectors into each vector from `to` on.
+ * `from` points MAX_DISTANCE vectors before `to`.
  */
 function foldBody(): number[] {
   const { to, from, end } = parameter

@@ -71,7 +71,10 @@ function loadWasm(): typeof crc32cPortable {
 }
 
 let wasm: typeof crc32cPortable | undefined
-/** Total size in bytes of the inputs so far that were large enough for WebAssembly. */
+/**
+ * Number of bytes checksummed in JavaScript so far that WebAssembly could have handled. Compared with
+ * WASM_WARMUP_BYTES.
+ */
 let bytesBeforeWasm = 0
 
 /**

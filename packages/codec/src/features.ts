@@ -121,8 +121,8 @@ export function featureNames(features: Features): string[] {
 }
 
 /**
- * Normalizes a peer's feature bits. One Ceph release sent ~0, so a set bit 63 stands for bits 0 to 32. Implements
- * `ceph_sanitize_features()`.
+ * Normalizes a peer's feature bits. One Ceph release advertised all 64 bits by mistake, so a mask with bit 63 set is
+ * replaced by bits 0 to 32. Implements `ceph_sanitize_features()`.
  */
 export function sanitizeFeatures(features: Features): Features {
   return (features & bit(63)) === 0n ? features : 0x1_ffff_ffffn

@@ -83,8 +83,8 @@ function scalar(value: unknown): string {
 }
 
 /**
- * Returns the value to serialize in place of `value`. Calls `toJSON()` without a key, so that {@link printable} values
- * keep their bigints.
+ * Returns the result of a value's `toJSON()` method, or the value itself if it has none. `toJSON()` is called without a
+ * key, which tells {@link printable} values to keep their bigints.
  */
 function serializable(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value

@@ -30,7 +30,7 @@ export interface Accessor<T> {
 
 /** Codec of a fixed-size struct. */
 export interface PackedCodec<F extends PackedFields> extends Codec<Packed<F>> {
-  /** Declaration of the struct. */
+  /** Field names and types with which the struct was declared. */
   readonly fields: F
   /** Size of the struct in bytes. */
   readonly span: number

@@ -35,7 +35,7 @@ describe('the npm tarball', () => {
 
   after(() => rmSync(folder, { recursive: true, force: true }))
 
-  it('the npm tarball has no dependencies, and bundles the layout libraries with their licences', () => {
+  it('the npm tarball has no dependencies, and bundles buffer-layout and binary-parser with their licences', () => {
     expect(require(join(folder, 'package/package.json'))).not.to.have.property('dependencies')
     const licences = readFileSync(join(folder, 'package/dist/LICENSES.txt'), 'utf8')
     expect(licences).to.include('binary-parser 2.3.0 (MIT)').and.include('buffer-layout 1.2.2 (MIT)')

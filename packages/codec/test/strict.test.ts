@@ -16,7 +16,7 @@ describe('strict decoding', () => {
   }
 
   for (const [name, codec] of Object.entries(declaredAsU32)) {
-    it(`only strict mode rejects a u64 field that ${name} misreads as a u32`, () => {
+    it(`${name} with a u32 declared for a u64 field throws in strict mode, and not otherwise`, () => {
       for (const structV of [1, 2]) {
         expect(decode(codec, withU64(structV))).to.include({ size: 5 })
         expect(() => decode(codec, withU64(structV), strict)).to.throw(

@@ -21,7 +21,7 @@ describe('memory use of structs', () => {
     expect(each).to.be.lessThan(200)
   })
 
-  it('a wire table compiles at most 256 versions, however many u16 versions a peer sends', () => {
+  it('a struct decoder caches at most 256 versions, even if a peer sends more distinct u16 versions', () => {
     const compiled: number[] = []
     const table = new Table({ a: u8 }, version => {
       compiled.push(version)

@@ -19,12 +19,18 @@ export function acquireBuffer(length: number): Uint8Array {
   return new Uint8Array(fit < 0 ? Buffer.allocUnsafeSlow(length).buffer : free.splice(fit, 1)[0]!, 0, length)
 }
 
-/** Declares that a buffer from `acquireBuffer()` holds a single message, so that its consumer may release it. */
+/**
+ * Allows a buffer from `acquireBuffer()` to be returned to the buffer pool later. Call it only if the buffer holds a
+ * single message.
+ */
 export function markReleasable({ buffer, length }: Uint8Array): void {
   if (length >= MIN_POOLED_BYTES && length <= MAX_POOLED_BYTES) releasable.add(buffer)
 }
 
-/** Returns the memory of a message to the pool; the caller must keep no view of it. Ignores memory that is not releasable. */
+/**
+ * Returns the buffer of a received message to the buffer pool. The caller must not keep a view of it. Does nothing
+ * unless `markReleasable()` was called for the buffer.
+ */
 export function releaseBuffer({ buffer }: Uint8Array): void {
   if (!releasable.delete(buffer)) return
   free.push(buffer)

@@ -69,8 +69,9 @@ interface AbortCallbacks {
 }
 
 /**
- * Property under which a signal stores its abort callbacks. In a WeakMap, the callbacks and all they reference (a whole
- * client) would survive every minor garbage collection.
+ * Symbol of the property in which an AbortSignal stores its abort callbacks. A property is used instead of a WeakMap,
+ * because V8 would keep the WeakMap's callbacks, and the client that they reference, alive until a major garbage
+ * collection.
  */
 const abortCallbacks = Symbol('waiting')
 
@@ -150,7 +151,8 @@ interface DeadlineInit {
 
 /**
  * Runs an operation with a signal that is aborted when the timeout expires or one of the caller's signals is aborted.
- * @throws the abort reason, which is more informative than the error that the abort causes in `run`
+ * @throws The timeout error or the caller's abort reason, instead of the secondary error that the abort causes in
+ *   `run`.
  */
 export async function withDeadline<T>(
   { clock, timeout, onTimeout, signals = [] }: DeadlineInit,

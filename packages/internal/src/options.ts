@@ -25,7 +25,10 @@ export type OptionKind =
   | readonly string[]
   | { readonly [option: string]: OptionKind }
 
-/** The kind of each option of a type. Declare a table with `satisfies`, so that the compiler reports a missing option. */
+/**
+ * Validation schema for the options type `T`: the accepted values of each option. Declare a schema with `satisfies
+ * OptionKinds<T>`, so that the compiler reports a missing option.
+ */
 export type OptionKinds<T> = { readonly [Name in keyof Required<T>]: OptionKind }
 
 type Kinds = Readonly<Record<string, OptionKind>>
@@ -98,8 +101,8 @@ export function wrongOption(options: unknown, kinds: Kinds): WrongOption | undef
 }
 
 /**
- * Names the type of an object that was passed by mistake and would validate as empty options, such as a Promise or a
- * Map.
+ * Returns the type name of a value that cannot be meant as an options object, such as a Promise or a Map, or undefined
+ * for other objects. Without this check such a value would pass as empty options.
  */
 function mistakenForOptions(value: object): string | undefined {
   if (matchesKind('signal', value)) return 'an AbortSignal: pass { signal }'

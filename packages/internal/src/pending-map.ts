@@ -1,11 +1,12 @@
-/** Number of deletions after which the Map is replaced. */
+/** Number of deletions after which PendingMap copies its entries into a fresh Map. */
 const REPLACE_AFTER_DELETIONS = 128
 
 /**
- * A Map for short-lived entries, such as requests in flight by tid. Iterates in insertion order.
+ * A Map for short-lived entries, such as in-flight requests by tid. Iterates in insertion order.
  *
- * V8 rehashes a Map into a new table now and then. The old tables are chained and keep their entries alive until the next major
- * garbage collection, which dominates memory at thousands of entries per second. Replacing the Map first breaks the chain.
+ * A plain Map with thousands of insertions and deletions per second uses a lot of memory: V8 keeps its outgrown hash
+ * tables, and their entries, until the next major garbage collection. PendingMap avoids this by regularly copying its
+ * entries into a fresh Map.
  */
 export class PendingMap<K, V> implements Iterable<readonly [K, V]> {
   #map = new Map<K, V>()
@@ -24,7 +25,8 @@ export class PendingMap<K, V> implements Iterable<readonly [K, V]> {
   }
 
   /**
-   * Adds or replaces an entry. Must not be called during iteration: the iterator would continue on the replaced Map.
+   * Adds or replaces an entry. Must not be called during iteration, because it may move the entries into a new
+   * underlying Map, which a running iterator would not see.
    */
   set(key: K, value: V): void {
     if (this.#deleted >= REPLACE_AFTER_DELETIONS && this.#deleted >= this.#map.size) {

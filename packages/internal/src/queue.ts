@@ -12,7 +12,7 @@ export class Queue<T> implements AsyncIterableIterator<T> {
   /** Error passed to `end()`. It rejects one call of `next()`; later calls report the end of the queue. */
   #error: Error | undefined
 
-  /** @param onDequeue called with each value as the consumer receives it */
+  /** Creates an empty queue. `onDequeue` is called with each value as the consumer receives it. */
   constructor(onDequeue?: (value: T) => void) {
     this.#onDequeue = onDequeue
   }

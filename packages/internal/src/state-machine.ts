@@ -26,8 +26,8 @@ export function createStateMachine<S extends string>(table: Transitions<S>, init
 }
 
 /**
- * Implementation of StateMachine. A class, because object literals with getters are slow to create: see
- * docs/performance.md.
+ * Implementation of StateMachine. It is a class because object literals with getters are slow to create
+ * (docs/performance.md).
  */
 class TableMachine<S extends string> implements StateMachine<S> {
   readonly #table: Transitions<S>

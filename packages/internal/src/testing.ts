@@ -4,8 +4,8 @@ import type { Clock } from './clock.js'
 /** A clock for tests whose time changes only through `advance()`. */
 export interface FakeClock extends Clock {
   /**
-   * Advances time by `millis` milliseconds. Fires due timers in order, and lets the continuations of each run before
-   * the next.
+   * Advances time by `millis` milliseconds and fires the due timers in order. Microtasks that one timer triggers run
+   * before the next timer fires.
    */
   advance(millis: number): Promise<void>
   /** Number of pending `sleep()` calls. */
@@ -45,9 +45,12 @@ interface Sleeper {
   readonly wake: () => void
 }
 
-/** Creates the clock behind both factories. `settle` resolves once all runnable tasks have run. */
+/**
+ * Creates the test clock that createFakeClock() and createVirtualClock() share. `settle` must resolve once all pending
+ * microtasks have run.
+ */
 function createClock(now: number, settle: () => Promise<void>): VirtualClock {
-  /** Pending timers by due time; FIFO among equal times. */
+  /** Pending timers, sorted by due time. Timers with the same due time are in creation order. */
   const sleepers: Sleeper[] = []
 
   /** Fires the next timer that is due by `end`. Returns false if there is none. */

@@ -1,9 +1,10 @@
 import { tracingChannel } from 'node:diagnostics_channel'
 
 /**
- * Runs a request and publishes its events. `context` is called only while the channel has a subscriber.
+ * Runs a request and publishes its start and end on a tracing channel. The `context` function is called only if the
+ * channel has a subscriber.
  *
- * @returns a promise that settles as the request does
+ * @returns A promise that settles with the result of the request.
  */
 export type Tracer<Context extends object> = <T>(context: () => Context, request: () => Promise<T>) => Promise<T>
 

@@ -56,7 +56,7 @@ describe('wrongOption()', () => {
     [null, 'options', 'expected an object, not null']
   ]
   for (const [options, option, message] of wrong) {
-    it(`wrongOption() reports ${option} as invalid in ${inspect(options, { depth: 1, breakLength: Infinity })}`, () => {
+    it(`wrongOption() reports the option ${option} as invalid, given ${inspect(options, { depth: 1, breakLength: Infinity })}`, () => {
       const found = wrongOption(options, kinds)
       expect(found).to.include({ option })
       expect(found!.message).to.include(message)

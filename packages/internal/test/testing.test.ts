@@ -74,7 +74,7 @@ describe('createVirtualClock()', () => {
     expect(clock.now()).to.equal(3_600_105.25)
   })
 
-  it('a virtual clock fires timers by due time, and FIFO among equal times', async () => {
+  it('a virtual clock fires timers in order of due time, and simultaneous timers in order of creation', async () => {
     const clock = createVirtualClock()
     const woken: string[] = []
     const sleep = (name: string, millis: number): Promise<unknown> => clock.sleep(millis).then(() => woken.push(name))

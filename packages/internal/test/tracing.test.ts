@@ -6,7 +6,7 @@ import { failure } from './failure.js'
 describe('createTracer()', () => {
   const trace = createTracer<{ oid: string }>('ceph:test')
 
-  it('a tracer without subscribers builds no context and returns the promise of the request', () => {
+  it("a tracer without subscribers does not create a trace context, and returns the request's own promise", () => {
     const promise = Promise.resolve(1)
     expect(
       trace(
@@ -16,7 +16,7 @@ describe('createTracer()', () => {
     ).to.equal(promise)
   })
 
-  it('a tracer publishes results and errors to a subscriber of a single event', async () => {
+  it('a tracer publishes results and errors even if only one event of its channel has a subscriber', async () => {
     const seen: unknown[] = []
     const listener = (context: unknown): void => void seen.push(context)
     const asyncEnd = 'tracing:ceph:test:asyncEnd'

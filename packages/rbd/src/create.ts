@@ -63,7 +63,7 @@ export function checkCreateOptions(options: CreateOptions, method: string): void
 
 /** The parent snapshot from which a clone is created. */
 interface Origin {
-  /** Pool of the parent image, set to the parent's namespace. */
+  /** I/O context (pool and namespace) of the parent image. */
   readonly pool: Pool
   readonly namespace: string
   readonly id: string

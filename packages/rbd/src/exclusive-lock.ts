@@ -37,7 +37,7 @@ export interface ExclusiveLock {
 /** Client, pool and ID of the image to lock. */
 export interface LockedImage {
   readonly rados: Rados
-  /** Pool of the image header, set to the image's namespace. */
+  /** I/O context (pool and namespace) of the image header. */
   readonly pool: Pool
   readonly id: string
 }

@@ -74,9 +74,9 @@ export interface Header {
 
 /** An image at one snapshot or at HEAD, with everything needed to read its data. */
 export interface ImageAt {
-  /** Pool of the image header, set to the image's namespace. */
+  /** I/O context (pool and namespace) of the image header. */
   readonly pool: Pool
-  /** Pool of the data objects, set to the image's namespace. */
+  /** I/O context (pool and namespace) of the data objects. */
   readonly data: Pool
   /** Image spec for error messages. */
   readonly spec: string
@@ -162,7 +162,10 @@ export async function readMetadata(pool: Pool, id: string, options: OpOptions): 
 const namesOf = (bits: bigint): ReadonlySet<Feature> =>
   new Set(FEATURES.filter((_, bit) => (bits & (1n << BigInt(bit))) !== 0n))
 
-/** Throws ENOTSUP if the image is migrating, has a dirty cache, or has unknown incompatible features (`needed`). */
+/**
+ * Throws ENOTSUP if the image is migrating or has a dirty cache, or if the feature mask `needed` has an incompatible
+ * feature that this package does not implement.
+ */
 function checkReadable(pool: Pool, id: string, needed: bigint, features: ReadonlySet<Feature>): void {
   const reason = Object.entries(UNREADABLE_REASONS).find(([feature]) => features.has(feature as Feature))?.[1]
   if (reason !== undefined) throw imageError('ENOTSUP', pool, headerOid(id), `The image cannot be read: ${reason}`)

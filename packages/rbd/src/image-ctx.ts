@@ -23,9 +23,9 @@ export interface ImageLocation {
  */
 export interface ImageCtx {
   readonly rados: Rados
-  /** Pool of the image header, set to the image's namespace. */
+  /** I/O context (pool and namespace) of the image header. */
   readonly pool: Pool
-  /** Pool of the data objects, set to the image's namespace. */
+  /** I/O context (pool and namespace) of the data objects. */
   readonly data: Pool
   readonly name: string
   /** Name of the image in error messages: its spec, or `parent of` followed by the spec of a clone. */

@@ -3,10 +3,10 @@
 */
 
 /**
- * Validates an argument that must be a wire type.
+ * Validates that an argument of a struct declaration is a field type, such as `u32` or `list(string)`.
  *
  * @param name Name of the argument or field in the error message.
- * @throws TypeError if `type` is not a wire type.
+ * @throws TypeError if `type` is not a {@link WireType}.
  */
 export function checkWireType(name: string, type: unknown): void {
   const { decode, json } = (type ?? {}) as { readonly decode?: unknown; readonly json?: unknown }
@@ -15,9 +15,9 @@ export function checkWireType(name: string, type: unknown): void {
 }
 
 /**
- * Validates the fields of a wire table.
+ * Validates the fields of a struct declaration.
  *
- * @throws TypeError if a field name is an integer, or a field is not a wire type.
+ * @throws TypeError if a field name is an integer, or a field is not a {@link WireType}.
  */
 export function checkFields(fields: Readonly<Record<string, unknown>>): void {
   for (const key in fields) {

@@ -13,7 +13,9 @@ export interface FromCodecOptions<T, J> {
   readonly json?: (value: T) => J
 }
 
-/** Turns a hand-written {@link Codec}, or one from `packed()`, into a wire type that can be a field of a table. */
+/**
+ * Adapts a hand-written encoder and decoder, or a `packed()` struct, for use as a field in `struct()` or `record()`.
+ */
 export function fromCodec<T, J = Json>(
   codec: Codec<T>,
   { zero, min = 1, json = toJson as (value: T) => J }: FromCodecOptions<T, J>

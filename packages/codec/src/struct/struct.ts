@@ -35,14 +35,14 @@ export interface StructEncoding {
 export interface VersionFor {
   /** Version for a newly constructed value. */
   readonly structV: number
-  /** Lowest struct_v that a decoded value may keep when it is re-encoded. `newest` is the highest. */
+  /** Lowest struct_v with which a decoded value may be re-encoded for this peer. */
   readonly oldest?: number
   readonly newest?: number
 }
 
 /** Version parameters of a versioned struct, as in ENCODE_START(v, compat, bl). */
 export interface StructHead<T> extends Partial<LegacyHeader> {
-  /** Newest struct_v that the wire table supports. */
+  /** Newest struct_v that the declaration supports. */
   readonly v: number
   /** struct_compat: the oldest decoder version that can read the struct. */
   readonly compat: number | ((structV: number) => number)

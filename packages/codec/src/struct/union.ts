@@ -11,11 +11,11 @@ import type { Bytes, Json, Value, WireType } from './wire-types.js'
 export type EnumMembers = Readonly<Record<string, number>>
 
 /**
- * Declares an enum whose values are the names of its members. Decoding any other number throws `CodecError`. The first member
- * is the value in a struct_v that does not have the field.
+ * Declares an enum whose values are the names of its members. Decoding any other number throws `CodecError`. In struct
+ * versions that lack the field, its value is the first member.
  *
- * @param type the integer on the wire, such as `u8` or `u32`
- * @throws TypeError if there are no members, or two have the same number
+ * @param type Integer type on the wire, such as `u8` or `u32`.
+ * @throws TypeError if there are no members, or two have the same number.
  */
 export function enumeration<M extends EnumMembers>(
   type: WireType<number>,

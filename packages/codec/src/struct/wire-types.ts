@@ -15,7 +15,10 @@ import type { CountLimit } from '../limits.js'
 import type { Reader } from '../reader.js'
 import type { Writer } from '../writer.js'
 
-/** A {@link Codec} with the metadata needed to serve as a field of a wire table. */
+/**
+ * Type of a struct field, such as `u32` or `list(string)`: an encoder and a decoder, plus a JSON converter, a minimum
+ * size and a default value.
+ */
 export interface WireType<T, J = unknown> extends Codec<T> {
   /** Converts a value to JSON as Ceph dumps it. 64-bit integers keep full precision: see {@link JsonInteger}. */
   readonly json: (value: T) => J
@@ -27,10 +30,10 @@ export interface WireType<T, J = unknown> extends Codec<T> {
   readonly compare?: ((a: T, b: T) => number) | undefined
 }
 
-/** The TypeScript type of a wire type's values. */
+/** TypeScript type of the values that `W` decodes: `Value<typeof u64>` is `bigint`. */
 export type Value<W extends { readonly zero: unknown }> = W['zero']
 
-/** The TypeScript type of a wire type's JSON form. */
+/** TypeScript type of the JSON dump of the values that `W` decodes. */
 export type Json<W extends { readonly json: (value: never) => unknown }> = ReturnType<W['json']>
 
 const identity = <T>(value: T): T => value
@@ -315,7 +318,7 @@ export function padded<T, J>(
   }
 }
 
-/** Overrides of a wire type's JSON form, default value and validation, for {@link like}. */
+/** Options of {@link like}: a different JSON form, default value or validation for an existing field type. */
 export interface TypeOverrides<T, J> {
   readonly json?: (value: T) => J
   readonly zero?: T

@@ -10,7 +10,10 @@ interface Span {
   readonly versionAt?: number
 }
 
-/** Unknown bytes to append to each struct. The length, 5, is not a multiple of any multi-byte integer size. */
+/**
+ * Bytes that are appended to each struct to simulate unknown fields. There are five, so that they cannot be mistaken
+ * for one integer.
+ */
 const APPENDED = Uint8Array.of(0xfe, 0xed, 0xfa, 0xce, 0xff)
 
 type Methods = Record<'versionedLegacy' | 'nested' | 'blob', (this: Reader, ...args: unknown[]) => unknown>

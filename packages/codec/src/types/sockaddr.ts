@@ -66,8 +66,8 @@ export function encodeSockaddr(w: Writer, family: number, addr: Sockaddr): void 
 }
 
 /**
- * Fields of an entity address that precede the sockaddr. They are passed to the decoder so that it allocates a single
- * object.
+ * Type and nonce of an entity address, which precede its sockaddr on the wire. The sockaddr decoder receives them so
+ * that it can create the whole address as one object.
  */
 interface AddrPrefix<T> {
   readonly type: T

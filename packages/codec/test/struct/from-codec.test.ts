@@ -12,7 +12,7 @@ describe('fromCodec()', () => {
   const port = fromCodec(portCodec, { zero: 3300, min: 2, json: port => `:${port}` })
   const listener = versioned({ v: 2, compat: 1 }, { port: since(2, port) })
 
-  it('fromCodec() turns a hand-written codec into a table field with JSON and a default value', () => {
+  it('fromCodec() makes a hand-written codec usable as a struct field, with JSON and a default value', () => {
     const bytes = fromHex('02 01 02000000 1a85')
     expect(encode(listener, { port: 6789 })).to.deep.equal(bytes)
     expect(listener.json(decode(listener, bytes))).to.deep.equal({ port: ':6789' })

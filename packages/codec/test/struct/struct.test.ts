@@ -65,7 +65,7 @@ describe('record()', () => {
     expect(point).to.deep.include({ min: 3, zero: { x: 0, farAway: 0 } })
   })
 
-  it('a wire table compiles each struct version lazily and only once', () => {
+  it('a struct declaration compiles the decoder for each version lazily and only once', () => {
     const versions: number[] = []
     const irregular = (version: number): undefined => void versions.push(version)
     const type = struct({ v: 2, compat: 1, irregular }, { a: u8, b: since(2, u8) })
@@ -153,7 +153,7 @@ describe('versioned()', () => {
     expect(decode(codec, fromHex('02 01 02000000 05 06'))).to.deep.equal({ a: 5 })
   })
 
-  it('versioned() applies per-field overrides for an irregular struct_v', () => {
+  it('versioned() uses the custom field decoders that are declared for an irregular struct_v', () => {
     const swapped: Irregular = version =>
       version > 1
         ? undefined
@@ -258,7 +258,7 @@ describe('wire types', () => {
     }
   })
 
-  it('optional(), nested(), padded() and trailing() handle the framing around a value', () => {
+  it('optional(), nested(), padded() and trailing() each encode and decode their value in the expected bytes', () => {
     expect(roundTrip(optional(u8), '01 05')).to.equal(5)
     expect(roundTrip(optional(u8), '00')).to.equal(undefined)
     expect(roundTrip(nested(u8), '01000000 05')).to.equal(5)

@@ -134,7 +134,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       }
     })
 
-    it('rbd.open() accepts a pool as a Pool with its namespace, a name or an ID, and never treats a string as an ID', async () => {
+    it('rbd.open() accepts a Pool object, a pool name or a pool ID, and never treats a string as an ID', async () => {
       const pool = (await rados.openPool('other')).with({ namespace: 'api' })
       for (const spec of [
         { pool, name: 'web' },
@@ -267,7 +267,7 @@ export function describeApiRules(fixture: () => { readonly cluster: Cluster; rea
       expect(Buffer.concat(copied).equals(expected)).to.equal(true)
     })
 
-    it('new Rbd() with a promise, and createReadStream() with a string as `end`, throw a TypeError', () => {
+    it('a wrong argument type causes a TypeError in new Rbd() and in createReadStream()', () => {
       expect(() => new api.Rbd(Promise.resolve(rados) as never)).to.throw(TypeError, 'expected a Rados')
       expect(() => image.createReadStream({ end: '3' as never })).to.throw(TypeError)
     })

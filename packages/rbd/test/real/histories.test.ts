@@ -152,7 +152,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('a diff misses the changes of a snapshot rollback only with fastDiff', async () => {
+    it('diff() reports the changes of a snapshot rollback, unless the option fastDiff is set', async () => {
       const image = await rbd.open('rbd/rolled@d')
       expect(await image.diff({ from: 'c', fastDiff: true }).next()).to.include({ done: true })
       expect(Buffer.concat(await image.exportDiff({ from: 'c' }).toArray()).includes('old')).to.equal(true)

@@ -320,7 +320,7 @@ for (const release of releasesUnderTest()) {
       expect(await runExample('02-backup', 'other', directory)).to.include({ code: 1, stdout: '' })
     })
 
-    it('the S3 recipe uploads full and incremental backups, and the Kubernetes recipe reports a grown volume', async () => {
+    it("the README's S3 backup example and its Kubernetes volume example both work on a real cluster", async () => {
       const rclone = 'case $1 in lsf) mkdir -p "$2"; ls "$2";; rcat) cat >"$2";; moveto) mv "$2" "$3";; esac'
       await writeFile(join(directory, 'rclone'), `#!/bin/sh\n${rclone}\n`, { mode: 0o755 })
       await theirs('create', 'other/volume', '--size', '8')
@@ -356,7 +356,7 @@ for (const release of releasesUnderTest()) {
       expect((await cluster.rbd(['import-diff', '-', 'cut'], { input })).code).to.not.equal(0)
     })
 
-    it('exportDiff() of HEAD includes changes that precede a snapshot created after the image was opened', async () => {
+    it('exportDiff() of HEAD is complete even if another client creates a snapshot after the image was opened', async () => {
       await theirs('create', 'later', '--size', '4')
       await fill('later', '1M')
       await theirs('snap', 'create', 'later@one')

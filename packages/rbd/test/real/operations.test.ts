@@ -361,7 +361,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('image operations need only `profile rbd` on one namespace, and reads only `profile rbd-read-only`', async () => {
+    it('the cap `profile rbd` on one namespace suffices to modify images, and `profile rbd-read-only` suffices to read them', async () => {
       const namespace = 'tenant'
       await script('namespace create rbd/tenant')
       await asUser('client.tenant', 'profile rbd pool=rbd namespace=tenant', async rbd => {
@@ -443,7 +443,7 @@ for (const release of releasesUnderTest()) {
       expect(await rejectionOf(image.createSnapshot('s', { quiesce: 'no' as never }))).to.be.instanceOf(TypeError)
     })
 
-    it('createSnapshot() waits for a slow quiesce hook, and renews the quiesce while acquiring the lock is slow', async () => {
+    it('createSnapshot() waits for a slow quiesce hook, and keeps clients quiesced while it waits for the exclusive lock', async () => {
       const image = await rbd.create('rbd/slow', 4096)
       // The hook outlasts one notification timeout, and the lock outlasts the 10 s after which librbd unquiesces by
       // itself.
@@ -492,7 +492,7 @@ for (const release of releasesUnderTest()) {
       expect(await blocklist()).to.equal(before)
     })
 
-    it('createSnapshot() completes a started snapshot after an abort, and keeps its header watch meanwhile', async () => {
+    it('createSnapshot() finishes a snapshot that has already started when its signal is aborted', async () => {
       const image = await rbd.create('rbd/aborted', 2 ** 20)
       const stop = new AbortController()
       let watchers = 0
