@@ -2,7 +2,7 @@ import { MonClientClosedError } from './errors.js'
 
 /**
  * Counts the public calls in flight, so that `close()` can wait for them. A call such as pool creation consists of
- * several requests, and all of them are sent even though the client already rejects new calls.
+ * several requests. Once the call has started, its remaining requests are sent even if the client is closing.
  */
 export class Calls {
   #inFlight = 0
@@ -29,8 +29,8 @@ export class Calls {
   }
 
   /**
-   * Counts a call until the matching `end()`. Hot paths use this pair, which saves the promise and the closure of `run()`.
-   *
+   * Counts a call as in flight until the matching `end()`. Hot paths use `begin()` and `end()` instead of `run()`,
+   * which allocates a promise and a closure.
    * @throws MonClientClosedError after `drain()`
    */
   begin(): void {

@@ -66,8 +66,8 @@ const MSGR2_ADVICE =
   ': the monitors are reachable on msgr1 but not on msgr2. Open their msgr2 port, or set msMode to legacy, which is unencrypted'
 
 /**
- * Returns the error for a connect timeout. Prefers attempts that failed by themselves to those that the timeout
- * aborted.
+ * Returns the error for a connect timeout. Errors of connection attempts that failed before the deadline take
+ * precedence over those of attempts that the timeout aborted.
  */
 function huntTimeoutError(
   before: readonly MonHuntAttempt[],

@@ -11,8 +11,9 @@ import type { CapsCheck } from './watch/caps.js'
 import type { Subscriptions } from './watch/subscriptions.js'
 
 /**
- * The services of a client that its operations may use. `Core` implements them, and each module picks the members that it
- * needs. The session lifecycle (open, dispatch, close) is not among them: only `Core` drives it.
+ * The internal components that the operations of a MonClient may use. `Core` implements this interface, and each module
+ * picks the members that it needs. Opening, dispatching and closing the session are left out, because only `Core` does
+ * that.
  */
 export interface ClientContext {
   readonly config: ResolvedConfig

@@ -10,7 +10,10 @@ export interface SessionInfo {
   readonly addr: string
   readonly protocol: Established['protocol']
   readonly conMode: ConMode
-  /** Round-trip time of the last acknowledged keepalive in milliseconds; undefined before the first. */
+  /**
+   * Round-trip time of the last acknowledged keepalive in milliseconds; undefined until a keepalive has been
+   * acknowledged.
+   */
   readonly roundTrip: number | undefined
 }
 
@@ -47,7 +50,7 @@ export interface RequestSentDiagnostics {
   /** The MonClient that sent the request. */
   readonly client: object
   readonly tid: bigint
-  /** The request without its arguments, such as `command osd pool create`. */
+  /** Name of the operation without its arguments, such as `command osd pool create`. */
   readonly operation: string
   /** Number of this transmission, starting at 1. */
   readonly attempt: number

@@ -6,7 +6,7 @@ import type { OptionKinds, WrongOption } from '@cephwire/internal'
 import type { Features } from '@cephwire/codec'
 import type { Clock, Dial, MessengerLimits } from '@cephwire/messenger'
 
-/** Connection modes, named as the values of the kernel client's `ms_mode`. `legacy` is msgr1. */
+/** Connection modes. The names are those of the kernel client's `ms_mode` mount option. `legacy` is msgr1. */
 export const MsMode = {
   Legacy: 'legacy',
   Crc: 'crc',
@@ -23,8 +23,8 @@ export interface HuntingOptions {
   /** Duration of one hunting round in milliseconds (mon_client_hunt_interval). Default: 3000. */
   readonly interval?: number
   /**
-   * Number of monitors that are tried in parallel; 0 for all (mon_client_hunt_parallel). In the hunt for the first
-   * session, the first monitor gets a head start. Default: 3.
+   * Number of monitors that are tried in parallel; 0 for all (mon_client_hunt_parallel). During `connect()`, one
+   * monitor is tried shortly before the others. Default: 3.
    */
   readonly parallel?: number
   /** Factor by which the interval grows after each round (mon_client_hunt_interval_backoff). Default: 1.5. */
@@ -38,7 +38,10 @@ export interface HuntingOptions {
    * 0.
    */
   readonly jitter?: number
-  /** Whether a round lasts its whole interval even if all its attempts have failed. Default: false. */
+  /**
+   * Whether a hunting round waits out its whole interval even if all its connection attempts have failed. Default:
+   * false.
+   */
   readonly wholeInterval?: boolean
 }
 
@@ -66,8 +69,8 @@ export interface KeepaliveOptions {
 }
 
 /**
- * Environment variables. The client reads CEPH_ARGS, CEPH_CONF and CEPH_KEYRING, and HOME, NODE_NAME and PID for
- * metavariables.
+ * Environment variables. The client reads CEPH_ARGS, CEPH_CONF and CEPH_KEYRING. It also reads HOME, NODE_NAME and PID
+ * to expand metavariables.
  */
 export type Environment = Readonly<Record<string, string | undefined>>
 
@@ -103,8 +106,8 @@ export interface MonClientOptions {
   readonly hunting?: HuntingOptions
   readonly keepalive?: KeepaliveOptions
   /**
-   * Rank of the only monitor to connect to, as long as the monmap has that rank. For tests and repairs. Default:
-   * mon_client_target_rank in ceph.conf, otherwise any monitor.
+   * Rank of the only monitor to connect to. Ignored while the monmap has no such rank. Intended for tests and repairs.
+   * Default: mon_client_target_rank in ceph.conf, otherwise any monitor.
    */
   readonly targetRank?: number
   /** Expected fsid of the cluster. Monitors with another fsid are rejected. */
@@ -124,8 +127,8 @@ export interface MonClientOptions {
   /** Signal that aborts `connect()`, or destroys the client once it is connected. */
   readonly signal?: AbortSignal
   /**
-   * Whether the session and its watchers keep the process alive, like `socket.ref()`. With false, only pending requests
-   * do. Has no effect on a custom `dial` or `clock`. Default: true.
+   * Whether the session and its watchers keep the process alive, like `socket.ref()`. If false, only pending requests
+   * keep the process alive. Has no effect on a custom `dial` or `clock`. Default: true.
    */
   readonly ref?: boolean
   /** Size limits for incoming messages. Default: the messenger's limits, except that replies may be up to 256 MiB. */

@@ -7,7 +7,7 @@ export class ProcessHold {
   #holders = 0
   #timer: NodeJS.Timeout | undefined
 
-  /** `enabled` is false for a client whose sockets and timers keep the process alive anyway. */
+  /** Creates the hold. Pass `enabled: false` for a client whose sockets and timers already keep the process alive. */
   constructor({ enabled }: { readonly enabled: boolean }) {
     this.#enabled = enabled
   }

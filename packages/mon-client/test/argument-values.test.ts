@@ -45,7 +45,7 @@ describe('Argument values in a command line for tell() or mgrCommand()', () => {
   })
 
   for (const target of ['mgr', 'osd.0', 'mds.a', '1.0']) {
-    it(`the timeout of tell('${target}') with a command line shows its prefix and no argument value`, async () => {
+    it(`the timeout error of tell('${target}') shows the command's prefix but none of its argument values`, async () => {
       const fake = await FakeClient.open()
       const outcome = { settled: false }
       const failing = rejection(fake.client.tell(target, LINE, { timeout: 100 }), MonTimeoutError)
@@ -57,14 +57,14 @@ describe('Argument values in a command line for tell() or mgrCommand()', () => {
     })
   }
 
-  it('a status text that quotes the command line is cut after the prefix', () => {
+  it("when a monitor's status text quotes the command line, the error omits everything after the command's prefix", () => {
     const { prefix, line } = withPgid(prepareCommand(LINE, undefined), '1.0')
     const reply = { r: -22, rs: `unknown command prefix ${LINE}` }
     const error = thrown(() => commandReplyOf(reply, new Uint8Array(0), prefix, line), MonCommandError)
     expect(error.status).to.equal('unknown command prefix config set …')
   })
 
-  it('a command line is sent in full, and is not treated as read-only because it starts with a read-only prefix', () => {
+  it('a command line that starts with a read-only prefix is sent in full and is not treated as read-only', () => {
     expect(prepareCommand(LINE, undefined).json).to.equal(`{"prefix":"${LINE}"}`)
     expect(commandRequest(FSID, 'osd dump').readOnly).to.equal(true)
     expect(commandRequest(FSID, 'osd dump SECRET')).to.include({ operation: 'command osd dump', readOnly: false })

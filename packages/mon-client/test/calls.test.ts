@@ -69,7 +69,7 @@ describe('Closing a client', () => {
   })
 
   for (const [name, [call, changes]] of Object.entries(calls)) {
-    it(`close() lets ${name}() in flight succeed, and rejects a new call`, async () => {
+    it(`close() lets a pending ${name}() call succeed, and rejects a new call`, async () => {
       const inFlight = call(client)
       const closed = client.close()
       const refused = rejection(call(client), MonClientClosedError)
@@ -79,7 +79,7 @@ describe('Closing a client', () => {
       expect((await world.left()).connections).to.equal(0)
     })
 
-    it(`destroy() rejects ${name}() in flight with mayHaveExecuted: ${changes}`, async () => {
+    it(`destroy() rejects a pending ${name}() call with mayHaveExecuted: ${changes}`, async () => {
       const errors: MonClientClosedError[] = []
       for (let delay = 0; errors.length === delay; delay++) {
         const attempt = await run(world.connect())
@@ -132,7 +132,7 @@ describe('Closing a client', () => {
   })
 
   for (const when of ['before', 'during'] as const) {
-    it(`close() destroys the client and rejects with the reason of a signal aborted ${when} the wait`, async () => {
+    it(`close() destroys the client and rejects with the abort reason if its signal is aborted ${when} the wait for pending calls`, async () => {
       const error = rejection(hang(), MonClientClosedError)
       const controller = new AbortController()
       const reason = new Error('no time left')

@@ -128,7 +128,7 @@ describe('MonClient', () => {
     expect((await one).status).to.equal('one')
   })
 
-  it('getVersion() matches a reply by its handle when an old monitor leaves the tid 0', async () => {
+  it('getVersion() matches a reply by its handle field when an old monitor sends tid 0 in the header', async () => {
     const versions = client.getVersion('osdmap')
     await settle()
     const reply = encodeMessage(monGetVersionReply, { handle: 1n, version: 2n ** 64n - 1n, oldestVersion: 3n })
@@ -178,7 +178,7 @@ describe('MonClient', () => {
     expect(client.session!.monitor).to.be.oneOf(Object.keys(rest))
   })
 
-  it("MonClient does not reconnect when the monmap has never listed its monitor's address", async () => {
+  it('MonClient keeps its session when no monmap has ever listed the address that it connected to', async () => {
     await client.destroy()
     monmap = monmapOf({ x: 9999 })
     connection().receive(monMapMessage(monmapOf({ x: 9999, y: 9998 }, 2)))

@@ -94,7 +94,7 @@ describe('A client that is aborted', function () {
   }
 
   for (const [name, scenario] of Object.entries(scenarios)) {
-    it(`an aborted client closes within 500 ms and leaks no timer or connection, at any point: ${name}`, async () => {
+    it(`a client that is aborted at any point closes within 500 ms and leaks no timer or connection (scenario: ${name})`, async () => {
       let ends = 0
       // Opening and closing a session covers most of the abort points.
       const step = EVERY_TURN ? 1 : name === 'idle' ? 4 : TURNS

@@ -70,15 +70,15 @@ describe('The codec libraries in a process with a default connection', () => {
     rmSync(directory, { recursive: true, force: true })
   })
 
-  it('buffer-layout decodes and encodes the banner', () => {
+  it('the messenger banner is decoded and encoded with the buffer-layout package', () => {
     expect(seen['whileConnecting']).to.have.members(bothWays(...BANNER))
   })
 
-  it('buffer-layout decodes and encodes the message header of a command', () => {
+  it('the message header of a command is decoded and encoded with the buffer-layout package', () => {
     expect(seen['forCommand']).to.have.members(bothWays(...MESSAGE_HEADER))
   })
 
-  it('binary-parser is not loaded until the decoder for recordings is imported', () => {
+  it('the binary-parser package is not loaded until the decoder for recorded sessions is imported', () => {
     expect(seen).to.include({ parserLoadedByClient: false, parserLoadedByRecorded: true })
   })
 })

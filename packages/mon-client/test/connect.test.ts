@@ -77,7 +77,7 @@ describe('A client after its key is rotated in the cluster', () => {
     })
   }
 
-  it('requests reject with EACCES while the keyring has the old key, and succeed once it has the new key', async () => {
+  it('after a key rotation, requests reject with EACCES until the keyring file has the new key', async () => {
     await open({ keyring: keyring() })
     const { adminKey } = cluster
     changeKey()
@@ -170,7 +170,7 @@ describe('connect() in a realm with its own Error class, as under Jest', () => {
 describe('Resource usage of connect()', () => {
   const temporary = temporaryDirectory()
 
-  it('connect() opens only one TCP connection with three monitors, and reads its files without the thread pool', async () => {
+  it('connect() opens only one TCP connection to a cluster of three monitors, and reads its files without using the libuv thread pool', async () => {
     const cluster = await createTestCluster({ monitors: 3 })
     writeFileSync(temporary('keyring'), cluster.keyring)
     writeFileSync(

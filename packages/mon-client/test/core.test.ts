@@ -52,7 +52,7 @@ describe('MonClient with fake monitors', () => {
     })()
 
   describe('with a target rank', () => {
-    it('a client with targetRank ends up on the monitor of that rank, whichever it reaches first', async () => {
+    it('a client with targetRank ends up on the monitor of that rank, whichever monitor it reaches first', async () => {
       for (const targetRank of [0, 1, 2]) {
         await open({ targetRank })
         expect(fake.client.session!.monitor).to.equal(['a', 'b', 'c'][targetRank])
@@ -69,7 +69,7 @@ describe('MonClient with fake monitors', () => {
       expect(fake.tried).to.deep.equal(['v2:3301'])
     })
 
-    it('a client with targetRank backs off while that monitor is down, and reconnects when it returns', async () => {
+    it('a client with targetRank backs off while the monitor of that rank is down, and reconnects when the monitor returns', async () => {
       await open({ targetRank: 1 })
       fake.reachable = port => port !== 3301
       fake.tried.length = 0
@@ -82,7 +82,7 @@ describe('MonClient with fake monitors', () => {
       expect(fake.client.session!.monitor).to.equal('b')
     })
 
-    it('a client with targetRank learns from other monitors that its unreachable rank has been reassigned', async () => {
+    it('a client with targetRank whose monitor is unreachable learns from other monitors that the rank has been reassigned', async () => {
       await open({ targetRank: 1 })
       fake.reachable = port => port !== 3301
       fake.monmap = monmapOf({ a: 3300, c: 3302 }, 2)
@@ -170,7 +170,7 @@ describe('MonClient with fake monitors', () => {
       return { ...encodeMessage(monGetVersionReply, { handle: tid!, version: 1n, oldestVersion: 1n }), tid: tid! }
     }
 
-    it('a watcher continues from a lower epoch with reset: true once the monitor has proved that it is not lagging', async () => {
+    it('after a cluster reset, a watcher continues from a lower epoch with reset: true once the client has ruled out a lagging monitor', async () => {
       await open()
       const watching = fake.client.watch.servicemap()
       await fake.receive(serviceMapOf(40))
@@ -205,7 +205,7 @@ describe('MonClient with fake monitors', () => {
       await watching.return!()
     })
 
-    it('a cluster reset is still detected after an earlier monitor merely lagged', async () => {
+    it('the client still detects a cluster reset after an earlier session with a monitor that was only lagging', async () => {
       const newest = monmapOf(MONITORS, 5)
       await open({}, newest)
       for (const [lagging, epoch] of [
@@ -236,7 +236,7 @@ describe('MonClient with fake monitors', () => {
     await watching.return!()
   })
 
-  it('a new monmap watcher immediately gets the cached monmap, also in raw form', async () => {
+  it('a new watch.monmap() or watch.raw() watcher immediately gets the cached monmap', async () => {
     await open()
     expect((await taken(fake.client.watch.monmap()))?.epoch).to.equal(1)
     const raw = await taken(fake.client.watch.raw('monmap'))
@@ -266,7 +266,7 @@ describe('MonClient with fake monitors', () => {
       expect(seen).to.deep.equal(['first 999', 'second 999', 'second 998'])
     })
 
-    it('onMessage() handlers get a map only while it has no watcher', async () => {
+    it('onMessage() handlers receive a map message only while no watcher is subscribed to that map', async () => {
       await open()
       const seen: number[] = []
       fake.client.onMessage(({ type }) => seen.push(type) > 0)
@@ -307,7 +307,7 @@ describe('MonClient with fake monitors', () => {
       expect(fake.connections).to.have.lengthOf(1)
     })
 
-    it('a statfs() timeout hints at missing caps, or at a missing pool if one was given', async () => {
+    it('the timeout error of statfs() suggests missing caps, or a missing pool if a pool was specified', async () => {
       await open()
       for (const [options, likely] of [
         [{}, /"mon r"$/],

@@ -40,7 +40,7 @@ describe('Diagnostics channels of MonClient', () => {
   const monitorOf = (connection: number): string =>
     Object.keys(MONITORS)[Number(fake.tried[connection]!.slice(3)) - 3300]!
 
-  it('ceph:mon:state and ceph:mon:hunt publish each hunt and session change, with the client', async () => {
+  it('the channels ceph:mon:state and ceph:mon:hunt publish each session change and each hunt, and identify the client', async () => {
     const cause = new Error('reset')
     await fake.lose(cause)
     await fake.client.close()
@@ -74,7 +74,7 @@ describe('Diagnostics channels of MonClient', () => {
     expect(attempt!.error.message).to.equal('Cannot connect: ECONNREFUSED')
   })
 
-  it("ceph:mon:request:sent and :end publish each transmission and outcome, without the command's arguments", async () => {
+  it("the channels ceph:mon:request:sent and ceph:mon:request:end publish each transmission and outcome, without the command's arguments", async () => {
     const [one, two] = [fake.client.command({ prefix: 'config-key get', key: 'secret' }), fake.client.command('fsid')]
     await fake.clock.advance(250)
     await fake.receive(ack(2n))
@@ -127,7 +127,7 @@ describe('Diagnostics channels of MonClient', () => {
 })
 
 describe('docs/diagnostics.md', () => {
-  it('docs/diagnostics.md lists every diagnostics channel of mon-client', () => {
+  it('docs/diagnostics.md lists every diagnostics channel that @cephwire/mon-client publishes on', () => {
     const text = readFileSync(new URL('../../../docs/diagnostics.md', import.meta.url), 'utf8')
     for (const channel of CHANNELS) expect(text).to.include(`\`${channel}\``)
   })

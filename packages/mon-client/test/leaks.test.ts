@@ -144,7 +144,7 @@ describe('Memory leaks of a client', function () {
     }
   })
 
-  it('memory usage stays flat when more commands than the limit wait for the command descriptions', async () => {
+  it('memory usage stays flat when the commands waiting for the command descriptions exceed the limit on pending requests', async () => {
     const fake = await FakeClient.open()
     fake.reachable = () => false
     await fake.lose()
@@ -222,7 +222,7 @@ describe('A process whose clients were closed', function () {
   })
   after(() => Promise.all(clusters.map(cluster => cluster.destroy())))
 
-  it('the process exits within a second after destroy() of a connected, a stalled and a hunting client', async () => {
+  it('the process exits within a second after destroy() is called on a connected client, a stalled client and a hunting client', async () => {
     const options = clusters.map(({ monHost, adminKey: key }) => ({ monHost, key, config: { no_config_file: 'true' } }))
     const flags = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--input-type=module']
     const child = spawn(process.execPath, [...flags, '-e', program(options)], {

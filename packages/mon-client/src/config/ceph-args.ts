@@ -138,7 +138,8 @@ async function parseFlag(arg: string): Promise<ParsedFlag | undefined> {
 }
 
 /**
- * Flags of `ceph`, `rados` and `rbd` that are tolerated in CEPH_ARGS, because a library shares it with these programs.
+ * Flags of the `ceph`, `rados` and `rbd` tools that are tolerated in CEPH_ARGS. The library reads the same environment
+ * variable as these tools.
  */
 const PROGRAM_FLAGS = [
   '--concise',

@@ -16,7 +16,7 @@ export class ConfScanner {
   readonly text: string
   readonly file: string
   pos = 0
-  /** Cached end of the last run of blanks, so that a long run is not rescanned from each of its positions. */
+  /** Offset at which the last scanned run of blanks ends. It is cached so that a long run is scanned only once. */
   #blanksEnd = 0
   #line = 1
   #lineCounted = 0

@@ -30,8 +30,8 @@ export interface Credentials {
 const RELOAD_INTERVAL_MS = 1000
 
 /**
- * Credentials that reload the key when the monitors reject it, because it may have been rotated in the cluster and in
- * its file. If the file is unreadable or the key is unchanged, the current key is kept.
+ * Credentials that reload the key when the monitors reject it. The key may have been rotated in the cluster, and the
+ * keyring or keyfile updated to match. If the file is unreadable or the key is unchanged, the current key is kept.
  */
 export class RenewedCredentials implements Credentials {
   readonly #read: () => Promise<Credentials>
@@ -129,8 +129,8 @@ function loadKey({ keySource }: Pick<ResolvedConfig, 'keySource'>, entity: AuthE
 }
 
 /**
- * Returns the entity's key from the first keyring that can be opened, whatever it contains, like
- * ceph_resolve_file_search().
+ * Returns the entity's key from the first keyring that can be opened. As in ceph_resolve_file_search(), later keyrings
+ * are not tried, even if the first lacks the entity.
  */
 function keyFromKeyrings(paths: readonly string[], entity: AuthEntity): CryptoKey {
   let accessError: ConfigError | undefined

@@ -1,8 +1,11 @@
 import { ConfigError } from '../errors.js'
 
-/** The location of the client's key. It never contains the key. */
+/** Describes where the client's secret key comes from. The object never contains the key itself. */
 export type KeySource =
-  /** An inline key. Only `loadCredentials()` can read the key, and only from this object, not from a copy. */
+  /**
+   * A key that was passed as a string. Only `loadCredentials()` can read the key, and it needs the original `KeySource`
+   * object, not a copy.
+   */
   | { readonly kind: 'key' }
   | { readonly kind: 'keyfile'; readonly path: string }
   /** A keyring search path. The first file that can be opened is used. */

@@ -20,12 +20,15 @@ const runtimeGroups = ['hunting', 'keepalive'] as const satisfies readonly (keyo
 export class MonConfig implements WatchBuffer<Options, never> {
   readonly config: ResolvedConfig
   readonly #local: ResolvedConfig
-  /** Always false: updates are applied immediately, so this buffer never has a waiting reader. */
+  /** Whether an update is waiting to be read. Always false, because MonConfig applies each update immediately. */
   readonly waiting = false
   /** Whether the configuration database has been applied. True from the start with `no_mon_config`. */
   isLoaded: boolean
 
-  /** @param local the locally resolved configuration that the client was started with */
+  /**
+   * Creates the live configuration of a client.
+   * @param local the locally resolved configuration that the client was started with
+   */
   constructor(local: ResolvedConfig) {
     this.#local = local
     this.isLoaded = !local.monConfig

@@ -40,10 +40,11 @@ export function keepSecure(overrides: readonly ConfigOverride[]): readonly Confi
 }
 
 /**
- * Selects the connection modes. For each group of daemons, the first rule that applies decides:
+ * Selects the connection modes of two groups of daemons: monitors and managers, and OSDs and MDS daemons. For each
+ * group, the first rule that applies decides:
  *
  * 1. an explicit `ms_mode = secure`;
- * 2. the group's own option, if it is explicit;
+ * 2. the group's own option (`ms_mon_client_mode` or `ms_client_mode`), if it is explicit;
  * 3. an explicit `ms_mode`, except that it does not weaken `ms_client_mode = secure`;
  * 4. an explicit `secure` for the other group;
  * 5. ceph.conf.

@@ -6,7 +6,10 @@ export type OptionType = 'boolean' | 'valued'
 /** Prefix that sets only the default of an option: `--default-log-to-stderr=false`. */
 export const DEFAULT_PREFIX = 'default_'
 
-/** Options of this client that Ceph does not list. `ms_mode` is a mount option of the kernel client. */
+/**
+ * Configuration options that this client accepts in addition to Ceph's. `ms_mode` is a mount option of the kernel
+ * client.
+ */
 const ownOptions: Readonly<Record<string, OptionType>> = { ms_mode: 'valued', no_mon_config: 'boolean' }
 
 /** Common options, which are recognized without loading the full option table. */

@@ -136,7 +136,7 @@ async function collectOverrides(options: MonClientOptions, env: Environment): Pr
 /** Settings that Ceph accepts only on the command line, because they select the ceph.conf and its sections. */
 const EARLY_OPTIONS: readonly string[] = ['cluster', 'conf', 'id', 'name']
 
-/** Resolves the entity name from `--name` and `--id`. An id replaces only the part after the type. */
+/** Resolves the entity name from `--name` and `--id`. `--id` replaces only the ID part of `TYPE.ID`. */
 function resolveEntity(overrides: readonly ConfigOverride[]): Sourced<ConfigEntity> {
   let entity: Sourced<ConfigEntity> = {
     value: parseConfigEntity(defaultMonClientOptions.name, 'default'),
@@ -197,7 +197,10 @@ function resolveKey(values: ConfigValues): WithPrecedence<KeySource> {
 
 const NO_KEYRING = { option: 'keyring', value: '', source: 'default', precedence: 0 } as const
 
-/** Selects the source of monitor addresses with the highest precedence. Within one source, options rank as in Ceph. */
+/**
+ * Selects the source of monitor addresses with the highest precedence. If one source sets several options, they rank as
+ * in Ceph: `mon_host_override` wins over `mon_host`.
+ */
 function resolveMonitorSource(
   values: ConfigValues,
   conf: CephConf | undefined,

@@ -31,9 +31,8 @@ export function splitList(text: string): string[] {
 }
 
 /**
- * Rejects a secret key in any option other than `key`, because other values appear in errors, `client.config` and DNS
- * queries.
- *
+ * Throws if an option other than `key` contains a secret key. The values of other options appear in errors,
+ * `client.config` and DNS queries, which would leak the key.
  * @throws ConfigError, whose message does not contain the value
  */
 export function rejectMisplacedKey(option: string, value: string, source: string): void {
@@ -46,7 +45,9 @@ export function rejectMisplacedKey(option: string, value: string, source: string
 
 const PATH_OPTIONS: readonly string[] = ['conf', 'keyfile', 'keyring']
 
-/** Defaults of the options that other options may reference even if ceph.conf does not set them. */
+/**
+ * Default values of the options that can be referenced as `$name` in other values, even if ceph.conf does not set them.
+ */
 const defaults: ReadonlyMap<string, string> = new Map([
   ['run_dir', '/var/run/ceph'],
   ['keyring', '/etc/ceph/$cluster.$name.keyring,/etc/ceph/$cluster.keyring,/etc/ceph/keyring,/etc/ceph/keyring.bin'],

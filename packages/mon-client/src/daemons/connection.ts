@@ -53,8 +53,8 @@ export class Daemons implements TellOwner {
   }
 
   /**
-   * Opens a connection for a single command. It uses its own nonce, so that concurrent commands to a daemon do not
-   * evict each other.
+   * Opens a connection for a single command, with a fresh nonce. A daemon allows one connection per client address, so
+   * concurrent commands with the same nonce would close each other's connections.
    */
   async connect(daemon: Daemon, credentials: DaemonCredentials, signal: AbortSignal): Promise<Connection> {
     const mode = daemonMode(this.#context.config, daemon.service)
@@ -112,7 +112,7 @@ export interface ConnectToOptions extends WaitOptions {
    * which requires a quorum.
    */
   readonly osdmap?: OSDMap | undefined
-  /** Whether `close()` aborts the attempt instead of waiting for it. Default: false. */
+  /** Whether `MonClient.close()` aborts the connection attempt instead of waiting for it. Default: false. */
   readonly background?: boolean | undefined
 }
 

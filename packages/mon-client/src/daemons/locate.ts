@@ -116,7 +116,10 @@ export class ActiveMgr {
   #located: MgrMap | undefined
   #ended: { readonly error: unknown } | undefined
 
-  /** @param name name of the expected manager, or an empty string for any */
+  /**
+   * Creates a tracker of the active manager.
+   * @param name name of the expected manager, or an empty string for any manager
+   */
   constructor(name: string) {
     this.#name = name
   }

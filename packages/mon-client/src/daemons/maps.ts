@@ -80,7 +80,10 @@ export class SharedFetch<T> {
   readonly #fetch: (signal: AbortSignal) => Promise<T>
   #inFlight: InFlightFetch<T> | undefined
 
-  /** @param fetch function that fetches the value; its signal is aborted when no caller is waiting any more */
+  /**
+   * Wraps a fetch function so that concurrent callers share one call of it.
+   * @param fetch function that fetches the value; its signal is aborted when no caller is waiting any more
+   */
   constructor(fetch: (signal: AbortSignal) => Promise<T>) {
     this.#fetch = fetch
   }

@@ -19,7 +19,7 @@ export interface DaemonCommand {
   /** Description of the command for error messages, such as `tell osd.0 version`. */
   readonly operation: string
   readonly prefix: string
-  /** The command line, if it is longer than `prefix`: see PreparedCommand. */
+  /** The full command line, if it contains more than `prefix`. It may contain secrets. */
   readonly line?: string | undefined
   /** Looks up the daemon's addresses. Called again for each attempt. */
   readonly locate: (signal: AbortSignal) => Promise<Daemon>
@@ -173,7 +173,10 @@ export const NO_MGR: TimeoutCause = { reason: 'no-mgr', hint: 'no manager is act
 
 /** Records the progress of a command to a daemon, so that a timeout can report its cause. */
 export class TellProgress {
-  /** Current stage of the command. `lost` means that it was sent, but the connection closed without a valid reply. */
+  /**
+   * Current stage of the command. `lost` means that the command was sent, but the connection closed without a valid
+   * reply.
+   */
   stage: 'locating' | 'authorizing' | 'connecting' | 'sent' | 'lost' = 'locating'
   /** Name of the daemon, such as `osd.3`. Empty until the daemon has been located. */
   daemon = ''

@@ -58,7 +58,7 @@ interface BlocklistOptions {
   readonly range?: boolean
 }
 
-/** A blocklist change as a command in both the current and the pre-Pacific spelling. */
+/** The two forms of one blocklist command: `osd blocklist`, and the pre-Pacific `osd blacklist`. */
 interface BlocklistCommands {
   /** The `osd blocklist` command of Pacific and later, which is tried first. */
   readonly blocklist: PreparedCommand

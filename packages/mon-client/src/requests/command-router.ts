@@ -9,7 +9,7 @@ import type { CommandTrace } from './command-trace.js'
 import type { Request } from './request.js'
 
 const DESCRIBE: MonCommand = 'get_command_descriptions'
-/** Matches a command line that was pasted from a shell together with the name of the tool. */
+/** Matches a command line that starts with the word `ceph`, as when it was pasted from a shell. */
 const LEADING_CEPH = /^\s*ceph(\s|$)/
 let words: Promise<typeof Words> | undefined
 
@@ -28,9 +28,12 @@ export class CommandRouter {
   #cached: { readonly session: unknown; readonly describe: (given: CommandInput) => ResolvedCommand } | undefined
   /** Validates a command against the last fetched descriptions, or rethrows the error of that fetch. */
   #fetched: ((command: CommandInput) => ResolvedCommand) | undefined
-  /** The request for the descriptions, from when it is sent until its reply is parsed. */
+  /** The pending request for the command descriptions; undefined once its reply has been parsed. */
   #fetching: Request<CommandReply> | undefined
-  /** Number of commands that wait for the descriptions. Later commands queue behind them to preserve the order. */
+  /**
+   * Number of commands that are waiting for the cluster's command descriptions. Later commands queue behind them to
+   * preserve the order.
+   */
   #queued = 0
 
   constructor(context: TellContext) {
@@ -52,8 +55,9 @@ export class CommandRouter {
   }
 
   /**
-   * Sends a command after the descriptions are available. `builtIn` is the JSON of a valid command that only waits for
-   * its turn.
+   * Sends a command once the cluster's command descriptions are available.
+   * @param builtIn the command's JSON, if it already matches a built-in signature and waits only to preserve the order
+   *   of the calls
    */
   async #runDescribed(
     given: CommandInput,
@@ -88,7 +92,10 @@ export class CommandRouter {
     return await requests.run({ ...commandRequest(monmaps.monmap.fsid, command, options), since })
   }
 
-  /** Validates a command against this session's cached descriptions. Returns undefined if they have to be fetched. */
+  /**
+   * Validates a command against the command descriptions cached for this session. Returns undefined if the descriptions
+   * have to be fetched first.
+   */
   #fromCache(given: CommandInput): ResolvedCommand | undefined {
     if (this.#cached === undefined || this.#cached.session !== this.#context.keeper.session) return undefined
     try {
@@ -100,8 +107,8 @@ export class CommandRouter {
   }
 
   /**
-   * Waits for fresh descriptions, subject to the command's timeout and signal. Commands resume in the order of the
-   * calls.
+   * Waits until the command descriptions have been fetched again, subject to the command's timeout and signal. Waiting
+   * commands resume in the order of the calls.
    */
   #afterFetch({ input, signal, timeout }: CommandOptions, describe: () => ResolvedCommand): Promise<ResolvedCommand> {
     const { requests, monmaps } = this.#context

@@ -9,11 +9,16 @@ export interface CommandTrace {
   /** The MonClient that runs the command. */
   readonly client: object
   /**
-   * Prefix of the command without its arguments, such as `osd pool create`. For text that does not start with a built-in
-   * prefix, it is the first word at `start`, and the whole prefix at `asyncEnd` if the cluster has recognized the command.
+   * Prefix of the command without its arguments, such as `osd pool create`.
+   *
+   * If a command line does not start with a built-in prefix, the `start` event has only its first word. The `asyncEnd`
+   * event has the whole prefix, provided that the cluster recognized the command.
    */
   operation: string
-  /** `mon`, `mgr` or the target of `tell()`. It changes to `mgr` when `command()` routes the command to the manager. */
+  /**
+   * Destination of the command: `mon`, `mgr` or the target of `tell()`. It changes to `mgr` when `command()` routes the
+   * command to the manager.
+   */
   target: string
   /** Length of the input in bytes. */
   readonly bytesSent: number
@@ -52,7 +57,10 @@ export function traceCommand(
   )
 }
 
-/** Runs a command and completes its trace context. `sentAsIs` is the command if it is sent without being parsed. */
+/**
+ * Runs a command and records its result in the trace context.
+ * @param sentAsIs the caller's command, if it is sent to the daemon without being parsed
+ */
 async function runTraced(
   context: CommandTrace,
   run: (context: CommandTrace) => Promise<CommandReply>,

@@ -45,8 +45,9 @@ export interface CommandReply<Result = unknown> {
   json<T = Result>(): T
 }
 
-/** Maximum sizes of a command's JSON and of its input. */
+/** Maximum size of a command's JSON in bytes. */
 const MAX_COMMAND_BYTES = 1024 * 1024
+/** Maximum size of the input data of a command in bytes. */
 const MAX_INPUT_BYTES = 64 * 1024 * 1024
 
 /** A validated command, serialized as JSON. */
@@ -54,7 +55,10 @@ export interface PreparedCommand {
   readonly json: string
   /** The prefix without argument values, safe for errors and diagnostics. */
   readonly prefix: string
-  /** The text that is sent as the prefix, if it is longer than `prefix`. It may contain secrets. */
+  /**
+   * The full text that is sent in the command's `prefix` field, if it contains more than the bare prefix. It may
+   * contain secrets.
+   */
   readonly line?: string | undefined
 }
 
@@ -86,7 +90,7 @@ export function prepareCommand(cmd: MonCommand, input: BytesLike | undefined): P
 export const isCommandLine = (cmd: unknown): cmd is string =>
   typeof cmd === 'string' && !cmd.trimStart().startsWith('{')
 
-/** Returns a command's prefix, which must be an own property because JSON.stringify() omits inherited ones. */
+/** Returns a command's `prefix`. It must be an own property, because JSON.stringify() omits inherited properties. */
 function prefixOf(command: unknown): string {
   const own = typeof command === 'object' && command !== null && Object.hasOwn(command, 'prefix')
   const prefix = own ? (command as { readonly prefix: unknown }).prefix : undefined

@@ -25,12 +25,15 @@ export interface GetConfigOptions extends WaitOptions {
   readonly deviceClass?: string | undefined
 }
 
-/** Timeout for each monitor except the last one to be tried. */
+/**
+ * Timeout of the attempt to fetch the configuration from one monitor. It does not apply to the last monitor to be
+ * tried.
+ */
 const ATTEMPT_TIMEOUT_MS = 3000
 
 /**
- * Fetches an entity's options on a separate connection, because the reply looks like an update of the `config`
- * subscription.
+ * Fetches an entity's options from the monitors' config database. Uses a separate connection, because on the main
+ * session the reply could not be distinguished from an update of the `config` subscription.
  */
 export async function getConfig(
   { requests, keeper, monmaps, sessionInit }: GetConfigContext,

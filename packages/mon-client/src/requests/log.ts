@@ -18,15 +18,17 @@ export interface ClusterLogOptions extends LogOptions, WaitOptions {}
 const ACK_TIMEOUT_MS = 2000
 /** Interval between two reads of the cluster log. */
 const POLL_INTERVAL_MS = 500
-/** Number of recent log entries that are searched. */
+/** Number of recent cluster log entries that the client searches to confirm that its entry was committed. */
 const SEARCHED_ENTRIES = 500
 /** Minimum number of recent entries that a monitor retains: mon_log_max_summary in Pacific. */
 const MIN_RETAINED_ENTRIES = 50
 
 /**
- * Writes to the cluster log, and waits until the entry is committed. MLogAck is unreliable: it may arrive for an entry
- * that an election has discarded, and it never arrives for a duplicate or from a Tentacle peon. So the client reads the
- * log and resends a missing entry, which monitors deduplicate.
+ * Writes to the cluster log, and waits until the entry is committed.
+ *
+ * MLogAck does not prove the commit. It may arrive for an entry that an election has discarded. It never arrives for a
+ * duplicate entry, or from a peon that runs Tentacle. The client therefore reads the log and resends the entry if it is
+ * missing. Monitors deduplicate resent entries.
  */
 export async function clusterLog(context: LogContext, text: string, options: ClusterLogOptions): Promise<void> {
   const { requests, keeper, clock, explainer } = context
@@ -71,8 +73,8 @@ export async function clusterLog(context: LogContext, text: string, options: Clu
 }
 
 /**
- * Returns whether an entry is in the cluster log; undefined if the client may not read the log or the entry may have
- * been trimmed.
+ * Returns whether an entry is in the cluster log. Returns undefined if that is unknown, because the client lacks
+ * permission to read the log or the entry may have been trimmed.
  */
 async function isLogged(
   { requests, monmaps }: LogContext,
@@ -106,7 +108,7 @@ interface ListedEntry {
   readonly seq: number
 }
 
-/** The sender that a log entry names. Monitors do not verify it. */
+/** Identity of the client that is recorded as the sender of a log entry. Monitors do not verify it. */
 export interface LogSender {
   readonly name: AuthEntity
   /** The global_id of the current session. */
@@ -176,9 +178,9 @@ export function logRequest(
 }
 
 /**
- * Returns the tid of the request that an MLogAck belongs to. The message has no tid, but carries the sequence number of
- * the last entry, and this client uses the tid as that number.
- * @throws CodecError
+ * Returns the tid of the request that an MLogAck belongs to. An MLogAck has no tid, only the sequence number of the
+ * last entry. This client uses the request's tid as that sequence number.
+ * @throws CodecError if the message is malformed
  */
 export function logAckTid(message: Message): bigint {
   return decodeFront(logAck, message).last

@@ -45,9 +45,11 @@ export function decodeMapVersions(reply: Message): MapVersions {
 }
 
 /**
- * Returns the tid of the request that an MMonGetVersionReply belongs to. It uses the handle, because old monitors leave
- * the header's tid 0. A reply that fails to decode is matched by its header's tid, and rejects that request.
- * @throws MonSessionError if the tid and the handle differ; CodecError for a malformed reply without a tid
+ * Returns the tid of the request that an MMonGetVersionReply belongs to. The tid is read from the reply's `handle`
+ * field, because old monitors send tid 0 in the header. If the reply cannot be decoded, the header's tid is returned,
+ * so that the matching request is rejected.
+ * @throws MonSessionError if the tid and the handle differ
+ * @throws CodecError for a malformed reply without a tid
  */
 export function versionHandleOf(message: Message): bigint {
   const { tid } = message
@@ -65,7 +67,10 @@ function handleOf(message: Message): bigint {
   }
 }
 
-/** Caps that MMonGetVersion requires for each map. Without them, and for other map names, monitors do not reply. */
+/**
+ * Caps that MMonGetVersion requires for each map. Monitors do not reply if the client lacks these caps or requests any
+ * other map name.
+ */
 const CAPS: Readonly<Record<VersionedMap, string>> = {
   monmap: 'mon r',
   osdmap: 'osd r',

@@ -28,7 +28,7 @@ export interface PoolOpResult {
 }
 
 /**
- * Reference to a pool: a string is always a name, even `'8'`; a number or bigint is an id; an object is a Pool of
+ * Reference to a pool. A string is always a name, even `'8'`. A number or bigint is an id. An object is a `Pool` from
  * @cephwire/rados.
  */
 export type PoolRef = string | number | bigint | { readonly id: number | bigint; readonly fsid?: string }
@@ -72,7 +72,10 @@ interface ListedPool {
   readonly options: { readonly target_size_bytes?: number }
 }
 
-/** Upper bound of the random `target_size_bytes` that marks a new pool. It is too small to affect the PG autoscaler. */
+/**
+ * Upper bound of the random `target_size_bytes` by which the client recognizes a pool that it has just created. The
+ * value is too small to affect the PG autoscaler.
+ */
 const MAX_MARKER_BYTES = 2 ** 30
 
 export async function createPool(context: PoolContext, name: string, given: CreatePoolOptions): Promise<PoolOpResult> {
@@ -101,7 +104,10 @@ export async function createPool(context: PoolContext, name: string, given: Crea
   })
 }
 
-/** For each snapshot command: the status prefix that reports a change, and the error if there was nothing to change. */
+/**
+ * How to interpret the reply to each pool snapshot command: the start of the status text if the command changed the
+ * pool, and the error to throw if it changed nothing.
+ */
 const snapChanges = {
   mksnap: { done: 'created ', errno: 'EEXIST', why: 'already exists' },
   rmsnap: { done: 'removed ', errno: 'ENOENT', why: 'does not exist' }
@@ -233,9 +239,9 @@ class Steps {
   }
 
   /**
-   * Returns whether the last change may have been executed twice: the client resends it after a lost session, and
-   * monitors forward it again after an election.
-   * @throws MonOutcomeUnknownError in that case with `resend: false`
+   * Returns whether the last modifying command may have been executed twice. That can happen when the client resends it
+   * after a lost session, or when monitors forward it again after an election.
+   * @throws MonOutcomeUnknownError instead of returning true, if `resend` is false
    */
   async mayBeRepeated(): Promise<boolean> {
     const isRepeated = this.attempts > 1 || (await this.#hasElected())

@@ -32,7 +32,8 @@ export async function getOsdMaps(
 type Verdict = ReturnType<OSDMapsCollector['take']>
 
 /**
- * Creates the request for the missing epochs. MOSDMap has no tid, so the collector recognizes the reply by its epochs.
+ * Creates the MMonGetOSDMap request for the epochs that the collector still lacks. The MOSDMap reply has no tid, so the
+ * collector recognizes it by its epochs.
  */
 function osdMapsRequest(operation: string, collector: OSDMapsCollector): BareRequest<Verdict> {
   let verdict: () => Verdict = () => 'wait'
@@ -115,7 +116,7 @@ class EpochRange {
     this.#next = Math.max(this.#next, lowest)
   }
 
-  /** Stores the maps that were missing, and returns their total size in bytes. */
+  /** Stores those of the given maps that have not been received yet, and returns their total size in bytes. */
   take(maps: ReadonlyMap<number, Uint8Array>): number {
     let bytes = 0
     for (const [epoch, map] of maps) {
@@ -170,9 +171,10 @@ export class OSDMapsCollector {
   }
 
   /**
-   * Stores the missing maps of an MOSDMap.
-   * @returns `done` if the monitor has no more maps of the range; `request` if `nextRange` has advanced and has to be
-   *   sent; `wait` if the reply, which starts with the first missing map, is still to come
+   * Stores the maps of an MOSDMap that the collector still lacks, and returns what the caller has to do next.
+   * @returns `done` if the monitor has no more maps in the range, `request` if `nextRange` has advanced and must be
+   *   sent, or `wait` if the reply to the last request has not arrived yet. That reply starts with the first missing
+   *   map.
    * @throws RangeError if the range exceeds the limit on maps or bytes
    */
   take(message: MOSDMap): 'done' | 'request' | 'wait' {

@@ -5,42 +5,64 @@
 */
 import { FrameTooLargeError } from '@cephwire/messenger'
 
-/** The fields of a pending request that poison request isolation uses. */
+/**
+ * The fields of a pending request that are needed to identify a poison request: a request that makes monitors drop the
+ * session.
+ */
 export interface Suspect {
   readonly tid: bigint
-  /** Clock time at which the request was sent on the current session; undefined if it has not been. */
+  /**
+   * Clock time at which the request was sent on the current session; undefined if it has not been sent on this session.
+   */
   readonly sentAt: number | undefined
-  /** Number of sessions that ended right after this request was sent alone. */
+  /** Number of sessions that ended shortly after this request was sent, while it was the only request in flight. */
   sessionsEnded: number
 }
 
-/** Time within which a monitor drops the session after it has received a poison request. */
+/**
+ * Time within which a monitor drops the session after it has received a request that it cannot decode (a poison
+ * request).
+ */
 const DROP_WINDOW_MS = 250
 /**
- * Time within which a session that has had replies must end to count against a request. It is longer than DROP_WINDOW_MS
- * because the monitor is known to work: a monitor without a quorum also drops sessions, but replies to nothing.
+ * Maximum time between sending a request and losing the session for the request to be blamed for the loss, if the
+ * session had already delivered replies.
+ *
+ * It is longer than DROP_WINDOW_MS because the replies rule out another cause: a monitor without a quorum also drops
+ * sessions, but never replies.
  */
 const DROP_WINDOW_AFTER_REPLY_MS = 3000
-/** Number of sessions without any reply after which the oldest request becomes a suspect. */
+/**
+ * Number of consecutive sessions lost without any reply after which the oldest pending request is suspected of making
+ * monitors drop the session.
+ */
 const MAX_SILENT_SESSIONS = 2
-/** Number of sessions that one request may end before it is rejected as a poison request. */
+/** Number of lost sessions that may be blamed on one request before that request is rejected instead of resent. */
 export const MAX_SESSIONS_ENDED = 4
 
-/** Finds the request that makes monitors drop the session, by sending the suspects alone. */
+/**
+ * Identifies a poison request, which makes monitors drop the session. Each suspected request is sent while no other
+ * request is in flight, so that a lost session can be attributed to it.
+ */
 export class PoisonIsolation {
   /** Number of consecutive sessions that ended with requests in flight and without a reply. */
   #silentSessions = 0
   #isolatesOldest = false
-  /** Whether the last admitted request is a suspect, which has to stay alone in flight. */
+  /**
+   * Whether the request sent last is suspected of making monitors drop the session. If so, later requests are held
+   * back.
+   */
   #lastWasSuspect = false
   #lastAdmittedAt = 0
 
   /**
-   * Decides whether the next request may be sent now. A suspect waits for the requests before it, and the requests after it
-   * wait for the suspect: until these have their replies, or for as long as a monitor needs to drop the session.
+   * Decides whether the next request may be sent now.
+   *
+   * A suspected poison request is sent in isolation: it waits for earlier requests, and later requests wait for it.
+   * Each wait ends when the replies have arrived, or after the time that a monitor needs to drop the session.
    *
    * @param inFlight number of requests that were sent on this session and have no reply yet
-   * @returns undefined to send the request now, otherwise the clock time until which it has to wait
+   * @returns undefined to send the request now, otherwise the clock time until which the request has to wait
    */
   admit(request: Suspect, inFlight: number, now: number): number | undefined {
     const isSuspect = this.#isolatesOldest || request.sessionsEnded > 0
@@ -52,7 +74,10 @@ export class PoisonIsolation {
     return undefined
   }
 
-  /** Chooses the suspects for a new session. Connection faults during the hunt point to the network and clear all requests. */
+  /**
+   * Decides which pending requests are sent in isolation on a new session. If connections dropped during the hunt, the
+   * network is the likely cause of the lost sessions, so every request's `sessionsEnded` is reset.
+   */
   sessionOpened(pending: readonly Suspect[], { hadConnectionFaults }: { readonly hadConnectionFaults: boolean }): void {
     this.#isolatesOldest = pending.length > 0 && this.#silentSessions >= MAX_SILENT_SESSIONS
     this.#lastWasSuspect = false
@@ -60,8 +85,8 @@ export class PoisonIsolation {
   }
 
   /**
-   * Records a lost session, and returns the requests that must not be resent: one that has ended `MAX_SESSIONS_ENDED`
-   * sessions, and one whose reply exceeds the frame size limit.
+   * Records a lost session, and returns the requests that must not be resent. A request must not be resent if it is
+   * blamed for `MAX_SESSIONS_ENDED` lost sessions, or if its reply exceeds the frame size limit.
    */
   sessionLost<T extends Suspect>(
     pending: readonly T[],

@@ -70,7 +70,10 @@ const createPoolOptions = { ...requestOptions, crushRule: 'size' } as const sati
 export function createPoolOps(context: PoolOpsContext): PoolOps {
   const { calls, requests, monmaps } = context
   const ops = poolRequests
-  /** Resolves the pool to its id first, so that a resent request cannot reach a new pool of the same name. */
+  /**
+   * Resolves a pool to its id and then sends the request. Using the id keeps a resent request from reaching a new pool
+   * of the same name.
+   */
   const withListedId = <T>(
     operation: string,
     pool: PoolRef,
@@ -82,7 +85,10 @@ export function createPoolOps(context: PoolOpsContext): PoolOps {
       steps.run(request(monmaps.monmap.fsid, (await steps.pool(ref)).pool_id))
     )
   }
-  /** Sends the request at once if the pool is given by its id. */
+  /**
+   * Sends a pool request that needs the pool's id. If the caller passed an id, the request is sent immediately, without
+   * a lookup.
+   */
   const withId = <T>(operation: string, pool: PoolRef, options: RequestOptions, request: RequestFor<T>): Promise<T> => {
     const ref = nameOrId(context, pool)
     if (typeof ref === 'string') return withListedId(operation, ref, options, request)
@@ -134,8 +140,8 @@ export interface SelfManagedSnapshot extends PoolOpResult {
 }
 
 /**
- * The fields of MPoolOp that callers set. The others keep their defaults, because an unknown value may make a monitor
- * abort.
+ * The fields of MPoolOp that callers set. All other fields keep their defaults, because an unknown value may crash a
+ * monitor.
  */
 type PoolOpInit = Pick<MPoolOp, 'fsid' | 'op' | 'pool'> & Partial<Pick<MPoolOp, 'snapid'>>
 

@@ -14,7 +14,7 @@ interface MonitorProbeInit {
   readonly pingAll: (timeout: number, signal: AbortSignal) => readonly Promise<unknown>[]
 }
 
-/** Timeout for the reply to a probe. */
+/** Timeout for the reply to a probe, the ping that diagnoses why a request is about to time out. */
 const PROBE_TIMEOUT_MS = 1000
 /** Minimum interval between probes. Requests whose deadlines are closer together share one probe. */
 const MIN_PROBE_INTERVAL_MS = 500
@@ -22,8 +22,8 @@ const MIN_PROBE_INTERVAL_MS = 500
 const RESULT_TTL_MS = 2 * PROBE_TIMEOUT_MS
 
 /**
- * Diagnoses timeouts. Shortly before a request's deadline it pings the session's monitor for its status, which needs
- * neither caps nor a quorum. Without a session it pings all monitors.
+ * Diagnoses request timeouts. Shortly before a request's deadline, it pings the session's monitor for its status. A
+ * ping needs neither caps nor a quorum. If there is no session, it pings all monitors.
  */
 export class MonitorProbe implements TimeoutExplainer {
   readonly #session: ProbeSession
@@ -55,7 +55,8 @@ export class MonitorProbe implements TimeoutExplainer {
   }
 
   /**
-   * Discards the probe result of the ended session, unless it shows a lost quorum, which may be why the session ended.
+   * Discards the last ping result when a session ends. A result that shows a lost quorum is kept, because it may
+   * explain why the session ended.
    */
   sessionEnded(): void {
     this.#pingedSession = false

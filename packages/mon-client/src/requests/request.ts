@@ -8,8 +8,9 @@ export interface RequestOptions {
   /** Timeout in milliseconds; 0 for no limit. Default: the client's `commandTimeout`. */
   readonly timeout?: number | undefined
   /**
-   * Whether to resend the request if the session is lost before the reply. With true, the default, it is executed at least
-   * once, possibly twice. With false it is executed at most once, and a lost session rejects it with MonOutcomeUnknownError.
+   * Whether to resend the request if the session is lost before the reply. If true, the request is executed at least
+   * once, possibly twice. If false, it is executed at most once, and a lost session rejects it with
+   * MonOutcomeUnknownError. Default: true.
    */
   readonly resend?: boolean | undefined
 }
@@ -27,7 +28,7 @@ export interface Request<T> extends RequestOptions {
   readonly onSent?: () => void
   /** Clock time from which the timeout counts, if the caller began to wait before this request. Default: now. */
   readonly since?: number
-  /** Bytes of the caller's input that the request retains until it settles. Default: 0. */
+  /** Size in bytes of the caller's input data, which stays in memory until the request settles. Default: 0. */
   readonly inputBytes?: number
   /** Message type of the reply. */
   readonly replyType: number
@@ -35,13 +36,21 @@ export interface Request<T> extends RequestOptions {
   readonly readOnly?: boolean
   /** Whether a read-only request is retransmitted at a constant interval. Default: the interval doubles each time. */
   readonly skipsBackoff?: boolean
-  /** Possible causes of a timeout, for the error. If undefined, the monitor is not probed before the deadline. */
+  /**
+   * Possible causes of a timeout, to report in the MonTimeoutError. If undefined, the client does not ping the monitor
+   * to diagnose a timeout.
+   */
   readonly timeoutHints?: TimeoutHints | undefined
-  /** Returns whether a message of `replyType` is the reply to this request. For replies that carry no tid. */
+  /**
+   * Returns whether a message of `replyType` is the reply to this request. Needed only for replies that carry no tid.
+   */
   readonly isReply?: (message: Message) => boolean
-  /** Shared request that this one depends on. A dependent is never sent: `Requests.release()` settles it through `decode`. */
+  /**
+   * Another request whose reply this request is waiting for. If set, this request is never sent. Instead,
+   * `Requests.release()` settles it by calling its `decode`.
+   */
   readonly waitsFor?: Request<unknown>
-  /** Whether the client made the request for itself, in which case it does not keep the process alive. */
+  /** Whether the request is internal to the client. An internal request does not keep the process alive. */
   readonly background?: boolean
   /** Decodes the reply. If it throws, the request rejects with that error. */
   readonly decode: (reply: Message) => T
@@ -61,7 +70,7 @@ export interface PendingRequest extends Suspect {
   /** Removes the listener from the caller's abort signal. */
   readonly unsubscribe: (() => void) | undefined
   readonly expireAt: number
-  /** Time at which the monitor is probed for the cause of the missing reply. */
+  /** Time at which the monitor is pinged to diagnose why the reply has not arrived. */
   probeAt: number
   /** Time of the next retransmission on the same session. */
   retransmitAt: number

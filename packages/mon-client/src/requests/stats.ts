@@ -30,8 +30,8 @@ export interface ClusterStats {
 const REPLY_BYTES = 56
 
 /**
- * Returns whether a message is a well-formed MStatfsReply. One of the wrong length is ignored, and the request stays
- * pending.
+ * Returns whether a message is a well-formed MStatfsReply. A reply of the wrong length is ignored, and the request
+ * stays pending.
  */
 export function isStatfsReply(message: Message): boolean {
   return message.type === statfsReply.type && message.front.length === REPLY_BYTES
@@ -142,7 +142,7 @@ export function poolStats(
   })
 }
 
-/** Adds zeros for pools that exist but that the manager has not reported yet, as librados does. */
+/** Adds all-zero statistics for pools that exist but that the manager has not reported yet, as librados does. */
 function withUnreported(
   reported: ReadonlyMap<string, PoolStats>,
   existing: readonly string[]

@@ -55,7 +55,7 @@ export interface SessionState {
   readonly monitor: string | undefined
   /** The failed connection attempts of the current hunt. */
   readonly attempts: readonly MonHuntAttempt[]
-  /** Result of the probe that preceded the timeout, if any. */
+  /** Result of pinging the monitors shortly before the timeout; undefined if there is no such result. */
   readonly probeResult: ProbeResult | undefined
 }
 
@@ -102,7 +102,7 @@ function explainHunt(
     : { reason: 'no-session', hint: `no monitor accepts a session${why}` }
 }
 
-/** Returns a monitor whose latest attempt failed because it rejected the key. */
+/** Finds a monitor that rejected the client's key in the latest connection attempt to that monitor. */
 function refusalOf(attempts: readonly MonHuntAttempt[]): { readonly addr: string; readonly error: Error } | undefined {
   const last = new Map(attempts.map(({ addr, error }) => [addr, error]))
   for (const [addr, error] of last) if (isAuthRejection(error)) return { addr, error }

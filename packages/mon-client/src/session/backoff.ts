@@ -7,25 +7,31 @@ const MIN_MULTIPLIER = 0.1
 /** Period after a dropped connection during which the network is considered unstable. */
 const UNSTABLE_PERIOD_MS = 30_000
 /**
- * Retry delay as a fraction of the time since a session last made progress. The client retries often during a short
- * outage (40 times in the first five seconds) and rarely during a long outage.
+ * Retry delay as a fraction of the outage's duration so far. The client therefore retries often early in an outage (40
+ * times in the first five seconds) and rarely in a long outage.
  */
 const OUTAGE_FRACTION = 1 / 10
-/** Number of consecutive short sessions with replies that are tolerated before reconnects are delayed. */
+/**
+ * Number of consecutive sessions that may deliver replies but end quickly before the client starts delaying its
+ * reconnects.
+ */
 const MAX_SHORT_SESSIONS = 20
 /**
- * Reconnect delay after too many short sessions with replies on a stable network, where the monitor must be closing
- * them.
+ * Reconnect delay once too many consecutive sessions have delivered replies but ended quickly. It applies while the
+ * network is stable, since the monitor itself must then be closing the sessions.
  */
 const FLAPPING_DELAY_MS = 50
 /**
- * Initial reconnect delay after two consecutive sessions without a reply; a single failure may be bad luck. Doubles
- * each time.
+ * Initial reconnect delay after two consecutive sessions have ended without a reply. The delay doubles with each
+ * further such session. A single failure causes no delay.
  */
 const NO_REPLY_DELAY_MS = 200
 /** Minimum delay before retrying a monitor whose connection dropped. */
 const MIN_RETRY_DELAY_MS = 25
-/** Minimum retry delay before the first session, when a host that closes the connection may not be a monitor at all. */
+/**
+ * Minimum delay before retrying a dropped connection if the client has never had a session. At that point, a host that
+ * closes the connection may not be a monitor at all.
+ */
 const MIN_INITIAL_RETRY_DELAY_MS = 250
 const MAX_RETRY_DELAY_MS = 500
 /** Maximum delay before retrying unreachable monitors, which bounds the time to notice their return. */
@@ -48,7 +54,10 @@ export class Backoff {
   #multiplier: number
   #openedAt: number | undefined
   #hadSession = false
-  /** Time of the last loss of a session that had delivered a reply or outlasted the hunt interval. */
+  /**
+   * Clock time at which the last working session was lost. A session counts as working if it delivered a reply or
+   * outlasted the hunt interval.
+   */
   #lastProgressAt: number
   #lastDropAt = -Infinity
   #shortSessions = 0
@@ -56,7 +65,10 @@ export class Backoff {
   #lastHadReplies = false
   #reconnectDelay = 0
 
-  /** @param decayInterval session time in milliseconds that undoes one round of backoff (mon_client_ping_interval) */
+  /**
+   * Creates the backoff state for hunting.
+   * @param decayInterval session time in milliseconds that undoes one round of backoff (mon_client_ping_interval)
+   */
   constructor(
     options: Readonly<Required<HuntingOptions>>,
     clock: Pick<Clock, 'now'>,
@@ -78,8 +90,8 @@ export class Backoff {
   }
 
   /**
-   * Delay in milliseconds before a new hunt: 0 unless sessions are flapping. A request that makes the monitor close the
-   * session is resent on the next session, which must not become a busy loop.
+   * Delay in milliseconds before a new hunt; 0 unless sessions are flapping. The delay prevents a busy loop when a
+   * request makes the monitor close the session and is resent on every new session.
    */
   get reconnectDelay(): number {
     return this.#withJitter(this.#reconnectDelay)
@@ -153,7 +165,7 @@ export class Backoff {
     return Math.max(this.#outageDuration, NO_REPLY_DELAY_MS)
   }
 
-  /** Milliseconds since a session last made progress. */
+  /** Duration of the current outage in milliseconds, counted from the loss of the last working session. */
   get #outageDuration(): number {
     return this.#clock.now() - this.#lastProgressAt
   }

@@ -17,12 +17,12 @@ import type { Connection, Message } from '@cephwire/messenger'
 /** Result of authentication on msgr1. */
 export interface LegacyAuthenticated {
   readonly globalId: bigint
-  /** Other messages received during authentication, in order. */
+  /** Messages other than MAuthReply that arrived during authentication, in order. */
   readonly early: readonly Message[]
 }
 
 export interface LegacyAuthOptions {
-  /** Maximum number of other messages accepted during authentication. */
+  /** Maximum number of messages other than MAuthReply that are accepted during authentication. */
   readonly maxEarly: number
   /** Epoch of the client's monmap, or 0 if it has no monmap. The monitor sends a newer monmap unsolicited. */
   readonly monmapEpoch: number

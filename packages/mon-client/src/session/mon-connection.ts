@@ -30,8 +30,9 @@ export interface MonSessionInit {
    */
   readonly otherNonce?: () => number
   /**
-   * Returns the host part of our address, once the first session has learned it. Every later connection presents that host,
-   * whatever its source address is, so one blocklist entry fences the client at every daemon: AsyncMessenger::learned_addr.
+   * Returns the host part of the client's address, once it has been learned from the first session. Every later
+   * connection presents that host regardless of its source address, so one blocklist entry fences the client at every
+   * daemon. See AsyncMessenger::learned_addr.
    */
   readonly learnedHost?: () => string | undefined
   /** Feature bits to advertise. Undefined means all supported features. */
@@ -42,7 +43,10 @@ export interface MonSessionInit {
   readonly fsid: string | undefined
   /** Epoch of the client's monmap. On msgr1, monitors send a newer monmap unsolicited. Default: 0. */
   readonly monmapEpoch?: number
-  /** Reports the progress of an attempt: the messenger's phases, then MAUTH on msgr1, then MONMAP. */
+  /**
+   * Called with each phase of a connection attempt: the messenger's handshake phases, then `MAUTH` on msgr1, then
+   * `MONMAP`.
+   */
   readonly onPhase?: ((phase: string) => void) | undefined
 }
 
@@ -51,7 +55,7 @@ export interface MonConnection extends DedicatedConnection {
   readonly method: AuthMethod
   readonly authenticator: MonAuthenticator
   readonly globalId: bigint
-  /** Other messages received during authentication, in order. */
+  /** Messages other than MAuthReply that arrived during authentication, in order. */
   readonly early: readonly Message[]
 }
 
@@ -123,7 +127,10 @@ async function reloadKey(
   return errno === -Errno.EACCES && (await credentials.renew?.(rejected, clock.now())) === true
 }
 
-/** Maximum number of other messages accepted during msgr1 authentication. Normally only a monmap arrives. */
+/**
+ * Maximum number of messages other than MAuthReply that are accepted during msgr1 authentication. Normally only a
+ * monmap arrives.
+ */
 const MAX_EARLY_MESSAGES = 64
 
 /** Authenticates a msgr1 connection. A msgr2 connection has already authenticated in its handshake. */

@@ -35,7 +35,10 @@ export class MonMapKeeper {
   /** Whether a cluster reset is suspected, in which case an older monmap is accepted. */
   #isResetSuspected = false
 
-  /** @param changed callback that receives each new monmap and the previous monmap */
+  /**
+   * Creates a tracker that has no monmap yet.
+   * @param changed callback that receives each new monmap and the previous monmap
+   */
   constructor(config: MonMapConfig, changed: (update: Update<MonMapUpdate>, before: MonMap | undefined) => void) {
     this.#config = config
     this.#changed = changed
@@ -61,7 +64,9 @@ export class MonMapKeeper {
     return this.#monmap === undefined ? [] : this.#targetsOf(this.#monmap)
   }
 
-  /** One address per monitor that the connection mode allows, regardless of `targetRank`. */
+  /**
+   * One address for each monitor, chosen according to the connection mode. `targetRank` does not restrict this list.
+   */
   get addresses(): readonly MonTarget[] {
     return targetsOf(monitorsOfMonMap(this.monmap), this.#config.msMode)
   }
@@ -91,7 +96,10 @@ export class MonMapKeeper {
     return nameInMonMap(this.monmap, target)
   }
 
-  /** Returns whether a session may stay at this address. An ineligible address is only used to fetch the monmap. */
+  /**
+   * Returns whether the client may keep a session with this monitor address. If not, the address is used only to fetch
+   * the monmap.
+   */
   isEligible(target: MonTarget): boolean {
     return this.#hasTargetRank(target) && !this.isDowngrade(target)
   }
@@ -133,8 +141,8 @@ export class MonMapKeeper {
   }
 
   /**
-   * Gives known monitors other than `targetRank` the lowest priority. They remain candidates because they may have a
-   * newer monmap.
+   * Assigns the lowest hunting priority to known monitors whose rank is not `targetRank`. These monitors are still
+   * tried, because they may have a newer monmap.
    */
   prioritize(targets: readonly MonTarget[]): readonly MonTarget[] {
     const { targetRank } = this.#config

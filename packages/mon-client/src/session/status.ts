@@ -22,7 +22,10 @@ export class StatusStream {
   readonly #readers = new Set<Queue<MonClientStatus>>()
   #last: MonClientStatus = { state: 'hunting' }
 
-  /** @param client the client to name in diagnostics channel events */
+  /**
+   * Creates the stream of a client's state changes.
+   * @param client the client to name in diagnostics channel events
+   */
   constructor(client: object) {
     this.#client = client
   }

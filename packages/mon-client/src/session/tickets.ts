@@ -33,7 +33,7 @@ interface RenewalState {
   demanded: readonly ServiceId[]
   /** Services whose tickets the next MAuth must request. */
   readonly wanted: Set<ServiceId>
-  /** Number of replies to on-demand ticket requests, by service. */
+  /** Number of replies received to on-demand ticket requests, for each service. */
   readonly replyCounts: Map<ServiceId, number>
   /** Earliest clock time for the next on-demand ticket request, in milliseconds. */
   nextDemand: number
@@ -56,7 +56,9 @@ export class TicketRenewal {
   #renewing: RenewalState | undefined
 
   /**
-   * @param monmap source of the monmap epoch to put in MAuth; a monitor with a newer monmap sends it along
+   * Creates the ticket renewal of a client.
+   * @param monmap source of the monmap epoch to put in MAuth. A monitor that has a newer monmap sends it with the
+   *   reply.
    * @param credentials credentials to reload if the monitor rejects the session's key
    */
   constructor(

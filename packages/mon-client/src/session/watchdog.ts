@@ -1,13 +1,22 @@
 import { setTimer } from '@cephwire/internal'
 import type { Clock, Connection } from '@cephwire/messenger'
 
-/** Inactivity with requests pending after which the monitor is probed with a keepalive. */
+/**
+ * Time without incoming traffic, while requests are pending, after which the client sends a keepalive to test the
+ * monitor.
+ */
 const PROBE_INTERVAL_MS = 750
-/** Upper bound of the probe interval, which doubles while the monitor acks keepalives but requests stay pending. */
+/**
+ * Maximum interval between the watchdog's keepalives. The interval doubles while the monitor acks them but requests
+ * stay pending.
+ */
 const MAX_PROBE_INTERVAL_MS = 6000
 /** Time allowed for the keepalive ack. The monitor's messenger acks even while the monitor itself is busy. */
 const ACK_TIMEOUT_MS = 750
-/** Message size from which the transmission time is added to the deadline, since no reply can arrive meanwhile. */
+/**
+ * Minimum message size for which the watchdog extends its deadline by the transmission time. No reply can arrive while
+ * the message is still being transmitted.
+ */
 const LARGE_MESSAGE_BYTES = 8192
 /** Lowest expected link throughput, in bytes per millisecond. */
 const MIN_BYTES_PER_MS = 16
@@ -33,7 +42,8 @@ export const FAILOVER_CANCELLED = new Error('The monitor replied, or its session
 
 /**
  * Detects a dead monitor whose TCP connection is still open, because its process was stopped or the network was
- * partitioned. Detection takes under two seconds, or as long as the request has already waited, up to eight seconds.
+ * partitioned. Detection normally takes under two seconds. For a request that has been pending for longer, it takes
+ * about as long as the request has already waited, up to eight seconds.
  *
  * The watchdog runs only while requests are pending. An idle session relies on the connection's keepalive and on
  * untilHung().
@@ -51,7 +61,10 @@ export class Watchdog {
     this.#owner = owner
   }
 
-  /** Starts watching the connection after a message of `bytes` bytes was sent that may get a reply. */
+  /**
+   * Records that a message which may get a reply was sent, and starts watching the connection.
+   * @param bytes size of the message
+   */
   sent(connection: WatchedConnection, bytes = 0): void {
     const now = this.#owner.clock.now()
     if (this.#connection !== connection) {

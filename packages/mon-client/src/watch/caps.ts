@@ -10,7 +10,8 @@ import type { Clock } from '@cephwire/messenger'
 import type { AnyWatcher } from './watcher.js'
 
 /**
- * The caps that a subscription requires, and a cheap command of the same monitor service that requires the same caps.
+ * The caps that a subscription requires, together with a cheap monitor command that requires the same caps and so can
+ * test for them.
  */
 interface SubscriptionCaps {
   readonly caps: string
@@ -90,14 +91,17 @@ export class CapsCheck {
     )
   }
 
-  /** Checks the caps immediately, for callers that have a fallback if the caps are missing. */
+  /**
+   * Checks immediately, without the usual delay, whether the client has the caps for its subscriptions. Intended for
+   * callers that have a fallback if the caps are missing.
+   */
   checkNow(): void {
     if (this.#session !== undefined) void this.#check(this.#session.signal)
   }
 
   /**
-   * Fails the watchers whose caps are missing. Monitors reply in order, so a permitted update arrives before the
-   * command's reply.
+   * Runs a test command for each subscription's caps, and fails the watchers whose caps are missing. Monitors reply in
+   * order, so the update of a permitted subscription arrives before the command's reply.
    */
   async #check(signal: AbortSignal): Promise<void> {
     const { awaitingReply } = this.#subscriptions

@@ -27,10 +27,9 @@ import type { MonSession } from '../session/mon-session.js'
 import type { MonMapKeeper } from '../session/monmap.js'
 import type { AnyWatcher, Feed } from './watcher.js'
 
-/**
- * Timeout of one attempt to open a dedicated session, and the range of the backoff between attempts (docs/limits.md).
- */
+/** Timeout of one attempt to open a watcher's own monitor session (docs/limits.md). */
 const CONNECT_TIMEOUT_MS = 10_000
+/** Bounds of the backoff between attempts to open a watcher's own monitor session (docs/limits.md). */
 const MIN_RETRY_DELAY_MS = 50
 const MAX_RETRY_DELAY_MS = 3000
 /** Number of consecutive non-retryable errors, such as a rejected key, after which the watcher fails. */
@@ -38,7 +37,7 @@ const MAX_PERMANENT_ERRORS = 3
 
 const RECONNECT = new MonSessionError('The watcher moves to a new session')
 
-/** The services of the client that dedicated subscriptions use. */
+/** The client functions needed by a subscription that runs on its own monitor session. */
 export interface DedicatedSessions {
   /**
    * Returns the current version of the monitor service behind a subscription. Uses the main session, and waits until
@@ -55,11 +54,17 @@ interface DedicatedEvents {
   replied(): void
   /** Called when the watcher needs no more updates. */
   satisfied(): void
-  /** Called when the cluster's version is below the watcher's position, which indicates a cluster reset. */
+  /**
+   * Called when the cluster's latest version is lower than the version that the watcher has reached, which indicates a
+   * cluster reset.
+   */
   detectedReset(): void
 }
 
-/** Feeds one watcher from its own monitor session, and reconnects until `close()` is called. */
+/**
+ * A subscription that runs on its own monitor session and delivers updates to a single watcher. It reconnects until
+ * `close()` is called.
+ */
 export class DedicatedSubscription {
   readonly #watcher: AnyWatcher
   readonly #feed: Feed<unknown>
@@ -109,7 +114,10 @@ export class DedicatedSubscription {
     }
   }
 
-  /** Sets the position of a new watcher, and resets a position that is ahead of the cluster. */
+  /**
+   * Compares the watcher's next version with the cluster's current version. Initializes a new watcher, and resets a
+   * watcher that is ahead of the cluster.
+   */
   #checkPosition(current: bigint): void {
     const watcher = this.#watcher
     const next = current + 1n
@@ -122,7 +130,7 @@ export class DedicatedSubscription {
     else if (watcher.wanted > 0n && watcher.wanted <= next) watcher.beginAt(watcher.wanted)
   }
 
-  /** Opens a session, subscribes, and feeds the watcher. Rejects when the session ends. */
+  /** Opens a session, subscribes, and delivers the updates to the watcher. Rejects when the session ends. */
   async #serve(signal: AbortSignal): Promise<never> {
     const { connection, messages } = await this.#sessions.open(signal)
     const { name } = this.#watcher
@@ -158,7 +166,10 @@ export class DedicatedSubscription {
     else if (!complete) throw new MonSessionError(`The monitor has sent an incomplete update of ${watcher.name}`)
   }
 
-  /** Resets the watcher and returns true if the message names a new default file system, which has its own epochs. */
+  /**
+   * Returns whether the message announces a new default file system. If so, the watcher is reset, because each file
+   * system has its own epochs.
+   */
   #changesDefaultFs(message: Message): boolean {
     const before = this.#defaultFscid
     this.#defaultFscid = defaultFscidOf(message) ?? before
@@ -167,7 +178,10 @@ export class DedicatedSubscription {
     return true
   }
 
-  /** Replaces the dedicated session with a new one. The watcher keeps its position. */
+  /**
+   * Replaces the watcher's own monitor session with a new session. The watcher resumes from the version that it had
+   * reached.
+   */
   reconnect(): void {
     this.#attempt?.abort(RECONNECT)
   }

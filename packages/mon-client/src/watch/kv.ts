@@ -35,7 +35,10 @@ export class KVBuffer implements WatchBuffer<KVUpdate, KVUpdate> {
   #begun: boolean
   #waiting: KVUpdate | undefined
 
-  /** `start` is the first version wanted, from which incrementals suffice, or 0 to begin with all keys. */
+  /**
+   * Creates an empty buffer of config-key updates.
+   * @param start first version wanted, in which case only changes are needed; or 0 to begin with all keys
+   */
   constructor(start: number) {
     this.#begun = start > 0
   }

@@ -25,9 +25,10 @@ const PRIO: Readonly<Record<LogLevel, number>> = {
 export const isLogName = (name: string): boolean => /^log-(debug|info|sec|warn|warning|err|error)$/i.test(name)
 
 /**
- * The subscription that every `watch.log()` uses; the level is filtered on the client. Monitors send nothing for a
- * version without an entry of the subscribed level, so with a higher level the watcher's position could fall behind the
- * trimmed log.
+ * Name of the subscription that every `watch.log()` uses. Entries are filtered by level on the client.
+ *
+ * Monitors send nothing for a log version that has no entry of the subscribed level. A watcher subscribed at a higher
+ * level could therefore fall so far behind that the monitors trim its next version.
  */
 export const ALL_LOG_ENTRIES = 'log-debug'
 
@@ -45,8 +46,9 @@ export interface WatchedLogEntry extends LogEntry {
   /**
    * Number of entries before this one that were dropped because more than `maxWaiting` were unread. Usually 0.
    *
-   * If the monitors have trimmed entries that the watcher has not received, it gets their warning "skipped log messages from
-   * A to B" regardless of its level and channel. `lost` is then B - A, a count of log versions with one entry or more each.
+   * If the monitors have trimmed entries that the watcher has not received, the watcher yields the monitors' warning
+   * "skipped log messages from A to B", regardless of its level and channel filters. `lost` is then B - A. That is a
+   * count of log versions, each of which has at least one entry.
    */
   readonly lost: number
 }

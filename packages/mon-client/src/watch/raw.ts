@@ -34,7 +34,7 @@ const byForm: readonly (readonly [isOne: (name: string) => boolean, feed: Feed<u
 ]
 
 /**
- * Returns the feed for a subscription name.
+ * Returns the `Feed` (message type and decoder) for a subscription name.
  * @throws TypeError for an unknown name, unless `type` specifies the message type
  */
 export function feedFor(name: string, type: number | undefined): Feed<unknown> {
@@ -46,7 +46,10 @@ export function feedFor(name: string, type: number | undefined): Feed<unknown> {
   throw invalidArgument('type', `Unknown subscription ${name}: specify its message type with the option "type"`)
 }
 
-/** Returns the feed for watch.raw(). Osdmap messages depend on the requested start, so a raw watcher cannot share them. */
+/**
+ * Returns the `Feed` (message type and decoder) for `watch.raw()`. A raw osdmap watcher cannot share a subscription,
+ * because the contents of MOSDMap messages depend on the requested start epoch.
+ */
 export function rawFeedFor(name: string, type: number | undefined): Feed<unknown> {
   const feed = feedFor(name, type)
   return name === 'osdmap' ? { ...feed, dedicated: true } : feed

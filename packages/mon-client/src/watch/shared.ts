@@ -10,35 +10,47 @@ import type { MonSubscribeItem } from '@cephwire/messages'
 import type { AnyWatcher, Feed, Update } from './watcher.js'
 
 /**
- * Subscriptions for which a onetime request may wait for a future version. For the others, such a request makes
- * monitors fail an assertion (check_subs in MgrMonitor and MonmapMonitor).
+ * Matches the subscriptions for which a onetime request may wait for a future version. For any other subscription, such
+ * a request makes the monitor fail an assertion (check_subs in MgrMonitor and MonmapMonitor).
  */
 const ONETIME_AT_ANY_VERSION = /^(osdmap|servicemap|fsmap|fsmap\.user)$/
 
 /**
- * Subscriptions that stay for the life of the session. Monitors never drop `mgrdigest` (MgrMonitor::send_digests), and
- * never send a session the same `config` twice (ConfigMonitor::maybe_send_config), so a later watcher needs the cached one.
+ * Matches the subscriptions that are never cancelled during a session. Monitors never drop `mgrdigest`
+ * (MgrMonitor::send_digests). They never send the same `config` twice on a session (ConfigMonitor::maybe_send_config),
+ * so later watchers need the cached update.
  */
 const PERMANENT = /^(mgrdigest|config)$/
 
 const mayBeOnetime = (name: string, start: bigint): boolean =>
   ONETIME_AT_ANY_VERSION.test(name) || (start === 0n && !PERMANENT.test(name))
 
-/** One subscription of the main session, and the watchers that it feeds. Without watchers it is idle. */
+/**
+ * A subscription on the client's main monitor session that delivers its updates to any number of watchers. It is idle
+ * while it has no watchers.
+ */
 export class SharedSubscription {
   readonly name: string
   readonly feed: Feed<unknown>
   readonly watchers = new Set<AnyWatcher>()
   /** The highest version that this subscription has received. */
   #have: bigint | undefined
-  /** The latest self-contained update, for new watchers. Valid only while the monitor would send any newer one. */
+  /**
+   * The latest complete snapshot, cached for new watchers. It is valid only while the subscription guarantees that the
+   * monitor sends every newer version.
+   */
   #cached: Update<unknown> | undefined
   /** The subscription as it is registered at the monitor; undefined if there is none. */
   #active: MonSubscribeItem | undefined
   #hasReply = false
-  /** Whether the current session's monitor has yet to confirm that it has the highest received version. */
+  /**
+   * Whether the client has a version from an earlier session that the current monitor has not yet been seen to have.
+   */
   #unconfirmed = false
-  /** Start version that overrides the watchers' positions until the next update, to detect a cluster reset. */
+  /**
+   * Version to subscribe from during cluster reset detection, instead of the version that the watchers need. Cleared by
+   * the next update.
+   */
   #probeStart: bigint | undefined
 
   constructor(name: string, feed: Feed<unknown>) {
@@ -71,8 +83,8 @@ export class SharedSubscription {
   }
 
   /**
-   * Returns the item that cancels the subscription. The protocol has no unsubscribe, so it is turned into a onetime
-   * subscription.
+   * Returns the MMonSubscribe item that cancels the subscription. The protocol has no unsubscribe message, so the item
+   * turns the subscription into a onetime subscription.
    */
   #takeCancellation(): MonSubscribeItem | undefined {
     if (PERMANENT.test(this.name)) return undefined
@@ -83,7 +95,7 @@ export class SharedSubscription {
     return { start: ONETIME_AT_ANY_VERSION.test(this.name) ? active.start : 0n, flags: SubscribeFlag.Onetime }
   }
 
-  /** Returns the smallest subscription that serves all watchers. */
+  /** Returns the MMonSubscribe item (start version and flags) that covers the needs of all watchers. */
   #needed(): MonSubscribeItem {
     const watchers = [...this.watchers]
     const lowest = watchers.map(({ wanted }) => wanted).reduce((a, b) => (a < b ? a : b))
@@ -136,8 +148,8 @@ export class SharedSubscription {
   // Cluster reset detection: see Core.#detectReset.
 
   /**
-   * Prepares a request for the last known version, to which any monitor that has it replies. Returns false if no probe
-   * is needed.
+   * Prepares to resubscribe from the last received version, as the first step of cluster reset detection. Any monitor
+   * that has that version replies. Returns false if this subscription needs no check.
    */
   probeLastVersion(): boolean {
     this.#unconfirmed &&= this.#active?.flags === 0 && [...this.watchers].some(({ begun }) => begun)
@@ -146,8 +158,8 @@ export class SharedSubscription {
   }
 
   /**
-   * Prepares a request for the latest version if the monitor has not confirmed the last known version, or if `force` is
-   * set.
+   * Prepares to subscribe to the monitor's latest version, as the second step of cluster reset detection. Does nothing
+   * if the monitor is known to have the last received version, unless `force` is set.
    */
   probeNewestVersion({ force }: { readonly force: boolean }): void {
     if (this.#unconfirmed || force) this.#probeStart = 0n

@@ -27,7 +27,10 @@ export interface SubscriptionsInit {
   readonly onAwaitingReply?: () => void
 }
 
-/** A watcher that waits for a barrier before it joins a shared subscription. */
+/**
+ * A watcher that is waiting to join a shared subscription. It joins when the monitor has replied to an MMonGetMap,
+ * which acts as an ordering barrier.
+ */
 interface Joiner {
   readonly watcher: AnyWatcher
   readonly feed: Feed<unknown>
@@ -40,9 +43,15 @@ export class Subscriptions {
   readonly #renewal: SubscriptionRenewal
   readonly #shared = new Map<string, SharedSubscription>()
   readonly #dedicated = new Map<AnyWatcher, DedicatedSubscription>()
-  /** Watchers grouped by the barrier that they wait for, oldest barrier first. */
+  /**
+   * Watchers that are waiting to join a subscription, grouped by the MMonGetMap (ordering barrier) whose reply they
+   * wait for. The oldest group comes first.
+   */
   #barriers: Joiner[][] = []
-  /** Watchers whose barrier will be sent on the next session. */
+  /**
+   * Watchers that are waiting to join a subscription, and whose ordering barrier (an MMonGetMap) will be sent on the
+   * next session.
+   */
   #deferred: Joiner[] = []
   readonly #awaitingReply = new Set<AnyWatcher>()
   #resets = 0
@@ -134,16 +143,21 @@ export class Subscriptions {
   }
 
   /**
-   * Delays watchers that want the latest version of a subscription that is already in use, because its cached update
-   * and those in flight may be stale. The barrier is an MMonGetMap, to which monitors reply in order and without
-   * requiring caps.
+   * Attaches watchers to a subscription that is already in use, after a round trip to the monitor. The watchers want
+   * the latest version, but the cached update and any updates in flight may be stale.
+   *
+   * The round trip is an MMonGetMap. It acts as an ordering barrier, because monitors reply to it in order, and it
+   * requires no caps.
    */
   #attachAfterBarrier(joiners: Joiner[]): void {
     if (this.#session.send(encodeMessage(monGetMap, {}))) this.#barriers.push(joiners)
     else this.#deferred = [...this.#deferred.filter(({ watcher }) => !watcher.done), ...joiners]
   }
 
-  /** Treats a received monmap as the reply to the oldest barrier, and attaches the watchers behind that barrier. */
+  /**
+   * Treats a received monmap as the reply to the oldest MMonGetMap that was sent as an ordering barrier. Attaches the
+   * watchers that were waiting for that reply.
+   */
   monMapReceived(): void {
     for (const joiner of this.#barriers.shift() ?? []) this.#attach(joiner)
   }
@@ -161,8 +175,8 @@ export class Subscriptions {
   }
 
   /**
-   * Sends an MMonSubscribe for each subscription whose watchers need something other than what the monitor has
-   * registered.
+   * Sends an MMonSubscribe for each subscription whose start version or flags differ from those registered at the
+   * monitor.
    */
   #sync(): void {
     if (this.#session.state !== 'have_session' || this.#ended) return
@@ -206,7 +220,7 @@ export class Subscriptions {
     this.#sync()
   }
 
-  /** Handles an MMonSubscribeAck. Returns false if none was expected. */
+  /** Handles an MMonSubscribeAck. Returns false if no ack was expected. */
   acknowledged(message: Message): boolean {
     return this.#renewal.acknowledged(message)
   }
@@ -229,8 +243,8 @@ export class Subscriptions {
   }
 
   /**
-   * Defers watchers that want the latest version. If they subscribed first, watchers with a position would skip
-   * versions.
+   * Postpones the watchers that want the latest version until the other watchers have resubscribed. Subscribing from
+   * the latest version first would make the other watchers skip versions.
    */
   #deferNewcomers({ watchers, feed }: SharedSubscription): void {
     const newcomers = [...watchers].filter(({ wanted }) => wanted === 0n)
@@ -241,7 +255,10 @@ export class Subscriptions {
     }
   }
 
-  /** Resends the subscriptions and barriers that have had no reply, after the monitor has dropped a message. */
+  /**
+   * Resends the MMonSubscribe and MMonGetMap requests that have had no reply. Called after the monitor has dropped a
+   * message.
+   */
   resendUnacknowledged(): void {
     this.#resend({ onlyWithoutReply: true })
     if (this.#barriers.length > 0) this.#attachAfterBarrier(this.#barriers.splice(0).flat())
@@ -263,8 +280,8 @@ export class Subscriptions {
   // Cluster reset detection: see Core.#detectReset.
 
   /**
-   * Requests the last known version of each subscription without an update in this session. Returns whether there is
-   * any.
+   * Requests the last received version again for each subscription that has had no update in this session. Returns
+   * whether there is any such subscription.
    */
   probeLastVersions(): boolean {
     const silent = [...this.#shared.values()].filter(subscription => subscription.probeLastVersion())
@@ -273,15 +290,16 @@ export class Subscriptions {
   }
 
   /**
-   * Requests the latest version of the unconfirmed subscriptions and of `others`. A lower version indicates a cluster
-   * reset.
+   * Requests the latest version of each subscription whose last received version the monitor has not resent. A reply
+   * with a lower version indicates a cluster reset.
+   * @param others names of further subscriptions to check in the same way
    */
   probeNewestVersions(...others: readonly string[]): void {
     for (const [name, subscription] of this.#shared) subscription.probeNewestVersion({ force: others.includes(name) })
     this.#sync()
   }
 
-  /** Resets all subscriptions but the one that has detected the reset. */
+  /** Handles a cluster reset by resetting all subscriptions except `detector`, which detected the reset. */
   #clusterWasReset(detector: SharedSubscription | DedicatedSubscription): void {
     if (this.#resetSinceLastSession) return
     this.#resetSinceLastSession = true

@@ -12,13 +12,13 @@ async function parse(text: string): Promise<{ set: readonly string[]; rest: stri
 }
 
 describe('splitCephArgs()', () => {
-  it('splits CEPH_ARGS at whitespace and does not interpret quotes', () => {
+  it('splitCephArgs() splits CEPH_ARGS at whitespace and does not interpret quotes', () => {
     expect(splitCephArgs('  -n  client.x\t--a="b c" ')).to.deep.equal(['-n', 'client.x', '--a="b', 'c"'])
   })
 })
 
 describe('parseCephArgs()', () => {
-  it('parses short and long options with the value after = or in the next argument', async () => {
+  it('parseCephArgs() parses short and long options with the value after = or in the next argument', async () => {
     expect((await parse('-c /a -c=/b --conf /c --conf=/d')).set).to.deep.equal([
       'conf=/a',
       'conf=/b',
@@ -46,14 +46,14 @@ describe('parseCephArgs()', () => {
     ])
   })
 
-  it('treats dashes and underscores alike in option names, but not in values', async () => {
+  it('parseCephArgs() treats dashes and underscores alike in option names, but not in values', async () => {
     expect((await parse('--rados-mon_op-timeout=5-m --debug-ms 1/5')).set).to.deep.equal([
       'rados_mon_op_timeout=5-m',
       'debug_ms=1/5'
     ])
   })
 
-  it('returns command words and command arguments unparsed in `rest`', async () => {
+  it('parseCephArgs() returns command words and command arguments unparsed in `rest`', async () => {
     for (const text of [
       'osd pool create foo --pg_num=8 --yes-i-really-mean-it',
       '-s -i in -o out -f json --format=json-pretty',
@@ -64,7 +64,7 @@ describe('parseCephArgs()', () => {
     }
   })
 
-  it('does not consume the command arguments of any release, except those that are also Ceph options', async () => {
+  it("parseCephArgs() leaves the arguments of every release's ceph commands unparsed, unless they are also Ceph configuration options", async () => {
     const folder = new URL('../../../commands/descriptions/', import.meta.url)
     const names = new Set<string>()
     for (const file of readdirSync(folder)) {
@@ -79,11 +79,11 @@ describe('parseCephArgs()', () => {
     expect(taken).to.have.members(['host', 'key'])
   })
 
-  it('stops parsing options at --', async () => {
+  it('parseCephArgs() stops parsing options at the "--" separator', async () => {
     expect(await parse('-n client.a -- -n client.b')).to.deep.equal({ set: ['name=client.a'], rest: '-- -n client.b' })
   })
 
-  it('accepts a boolean option without a value', async () => {
+  it('parseCephArgs() accepts a boolean option without a value', async () => {
     expect((await parse('--log-to-stderr status --no-err-to-stderr')).set).to.deep.equal([
       'log_to_stderr=true',
       'err_to_stderr=false'
@@ -95,13 +95,13 @@ describe('parseCephArgs()', () => {
     ])
   })
 
-  it('rejects with ConfigError when an option has no value', async () => {
+  it('parseCephArgs() rejects with ConfigError when an option has no value', async () => {
     const error = await rejection(parse('status --keyring'))
     expect(error).to.be.instanceOf(ConfigError)
     expect(error.message).to.include('Option --keyring needs a value (command line)')
   })
 
-  it('recognizes an option by its full name, not by a prefix', async () => {
+  it('parseCephArgs() recognizes an option by its full name, not by a prefix', async () => {
     const text = '--ms_mod secure --osd-nothing=1 --rbd_cach --no-ms-tcp-delay'
     expect(await parse(text)).to.deep.equal({ set: [], rest: text })
     expect(await parse('--rbd-cache status --fuse-debug --ms_mode secure --tmp-dir /t')).to.deep.equal({
@@ -110,12 +110,12 @@ describe('parseCephArgs()', () => {
     })
   })
 
-  it('labels each override with the value of the `source` option', async () => {
+  it('parseCephArgs() labels each override with the value of the `source` option', async () => {
     const { overrides } = await parseCephArgs(['--fsid=1'], { source: 'CEPH_ARGS' })
     expect(overrides).to.deep.equal([{ option: 'fsid', value: '1', source: 'CEPH_ARGS' }])
   })
 
-  it('does not treat Object.prototype properties as options', async () => {
+  it('parseCephArgs() does not treat Object.prototype properties as options', async () => {
     expect(await parse('--__proto__=1 --constructor toString')).to.deep.equal({
       set: [],
       rest: '--__proto__=1 --constructor toString'
@@ -136,14 +136,14 @@ describeWithTool('ceph-conf', 'ceph-conf(8) with the same arguments', run => {
     ['--log-to-stderr', 'log_to_stderr']
   ]
   for (const [text, option] of cases) {
-    it(`parses ${text} to the same ${option} as ceph-conf`, async () => {
+    it(`parseCephArgs() and ceph-conf derive the same ${option} from ${text}`, async () => {
       const { stdout } = run(['-c', '/dev/null', ...splitCephArgs(text), '--show-config-value', option])
       const ours = (await parseCephArgs(splitCephArgs(text))).overrides.findLast(override => override.option === option)
       expect(ours?.value).to.equal(stdout.trim())
     })
   }
 
-  it('recognizes every option listed by ceph-conf --show-config', async () => {
+  it('parseCephArgs() recognizes every option listed by ceph-conf --show-config', async () => {
     const names = [...run(['-c', '/dev/null', '--show-config']).stdout.matchAll(/^(\w+) =/gm)].map(([, name]) => name!)
     expect(names.length).to.be.greaterThan(1000)
     expect((await parse(names.map(name => `--${name}=1`).join(' '))).rest).to.equal('')

@@ -35,7 +35,7 @@ describe('parseCephConf()', () => {
     })
   }
 
-  it('treats spaces, dashes and underscores alike in option names', () => {
+  it('parseCephConf() treats spaces, dashes and underscores alike in option names', () => {
     const conf = parseCephConf('[global]\nmon  host = 1\nauth-client required = 2\nlog\tfile = 3\n', 'f')
     expect(conf.get('global', 'mon_host')?.value).to.equal('1')
     expect(conf.get('global', 'mon-host')?.value).to.equal('1')
@@ -44,19 +44,19 @@ describe('parseCephConf()', () => {
     expect(normalizeOptionName('  Mon - host ')).to.equal('Mon___host')
   })
 
-  it('prefers mon_host to mon-host in either order, since Ceph ignores the dashed spelling', () => {
+  it('parseCephConf() prefers mon_host to mon-host in either order, since Ceph ignores the dashed spelling', () => {
     for (const text of ['[global]\nmon-host=1\nmon_host=2\n', '[global]\nmon_host=2\nmon-host=1\n']) {
       expect(parseCephConf(text, 'f').get('global', 'mon_host')?.value).to.equal('2')
     }
   })
 
-  it('reports the section and line number of a value', () => {
+  it('parseCephConf() reports the section and line number of a value', () => {
     const conf = parseCephConf('# c\r\n[global]\r\nj=1 \\\r\n 2\r\n\r\nk=1\r\n', 'f')
     expect(conf.lookup(sectionsOf('client.x'), 'k')).to.deep.equal({ value: '1', line: 6, section: 'global' })
     expect(conf.sections).to.deep.equal(['global'])
   })
 
-  it('reports the file, line and column of a syntax error', () => {
+  it('parseCephConf() reports the file, line and column of a syntax error', () => {
     const { message, file, line, column, code } = failure('[global]\nk = 1\n  nonsense here\n')
     expect({ file, line, column, code }).to.deep.equal({
       file: '/etc/ceph/ceph.conf',
@@ -67,29 +67,29 @@ describe('parseCephConf()', () => {
     expect(message).to.equal('Expected "key = value" or "[section]" (/etc/ceph/ceph.conf:3, column 1)')
   })
 
-  it('reports an unterminated quote at the column of the opening quote', () => {
+  it('parseCephConf() reports an unterminated quote at the column of the opening quote', () => {
     const { line, column } = failure('[global]\nk = "a;b"\n')
     expect({ line, column }).to.deep.equal({ line: 2, column: 5 })
   })
 
-  it('rejects a file that contains a NUL byte', () => {
+  it('parseCephConf() rejects a file that contains a NUL byte', () => {
     expect(failure('[global]\nk=a\0b\n').line).to.equal(2)
   })
 
-  it('omits the text of an invalid line from the error, since it may contain a key', () => {
+  it('parseCephConf() omits the text of an invalid line from the error, since it may contain a key', () => {
     for (const text of ['[global]\nkey = "AQSECRET', '[global]\nkey "AQSECRET"\n', '[global]\nkey = "x" AQSECRET\n']) {
       expect(failure(text).message).not.to.contain('SECRET')
     }
   })
 
-  it('is not vulnerable to prototype pollution through section or option names', () => {
+  it('parseCephConf() is not vulnerable to prototype pollution through section or option names', () => {
     const conf = parseCephConf('[__proto__]\npolluted=1\n[global]\n__proto__=1\nconstructor=2\n', 'f')
     expect(({} as { polluted?: unknown }).polluted).to.equal(undefined)
     expect(conf.get('global', '__proto__')?.value).to.equal('1')
     expect(conf.get('global', 'toString')).to.equal(undefined)
   })
 
-  it('parses pathological 1 MiB files in linear time', () => {
+  it('parseCephConf() parses pathological 1 MiB files in linear time', () => {
     const mib = 1024 * 1024
     for (const text of [
       `[global]\nk=${'a'.repeat(mib - 20)}\n`,

@@ -44,7 +44,7 @@ describe('loadCredentials()', () => {
     return error
   }
 
-  it('uses the first keyring that exists in the search path', async () => {
+  it('loadCredentials() uses the first keyring that exists in the search path', async () => {
     const paths = [temporary('none'), write('first', section('client.admin', KEY)), write('second', 'nonsense')]
     const { key, methods, entity } = await load(keyring(...paths))
     expect(key!.toBase64()).to.equal(KEY)
@@ -52,7 +52,7 @@ describe('loadCredentials()', () => {
     expect(entity).to.include({ id: 'admin' })
   })
 
-  it('skips a keyring that cannot be opened, and reports it if no other keyring exists', async () => {
+  it('loadCredentials() skips a keyring that cannot be opened, and reports it if no other keyring exists', async () => {
     // Root can open any file, so use a path that fails with ENOTDIR.
     const closed = `${write('file', '')}/keyring`
     const { key } = await load(keyring(closed, write('open', section('client.admin', KEY))))
@@ -60,26 +60,26 @@ describe('loadCredentials()', () => {
     expect(await failure(keyring(closed, temporary('none')))).to.include({ file: closed })
   })
 
-  it('stops at the first existing keyring even if it lacks the entity, and lists its entities in the error', async () => {
+  it("loadCredentials() stops at the first existing keyring even if it lacks the client's entity, and lists that keyring's entities in the error", async () => {
     const first = write('lacks', section('client.other', OTHER))
     const error = await failure(keyring(first, write('has', section('client.admin', KEY))))
     expect(error.message).to.include('client.admin').and.include(first).and.include('client.other')
   })
 
-  it('explains the mix-up when a keyring is passed as keyfile or a keyfile as keyring', async () => {
+  it('loadCredentials() explains the mix-up when a keyring is passed as keyfile or a keyfile as keyring', async () => {
     const keyfile = await failure({ kind: 'keyfile', path: write('keyring', section('client.admin', KEY)) })
     expect(keyfile.message).to.include('Expected a bare key but found a keyring: pass this path as the keyring option')
     const alone = await failure(keyring(write('keyfile', KEY)))
     expect(alone.message).to.include('Expected a keyring but found a bare key: pass this path as the keyfile option')
   })
 
-  it('does not leak a key that was passed instead of a path', async () => {
+  it('loadCredentials() does not leak a key that was passed instead of a path', async () => {
     for (const source of [keyring(KEY), { kind: 'keyfile', path: KEY } as const]) {
       expect((await failure(source)).message).to.include('takes a path, not the key or the text of a keyring')
     }
   })
 
-  it('lists the searched paths when no keyring exists', async () => {
+  it('loadCredentials() lists the searched paths when no keyring exists', async () => {
     const error = await failure(keyring(temporary('x'), temporary('y')))
     expect(error).to.be.instanceOf(KeyringError)
     expect(error.message).to.include(temporary('x')).and.include(temporary('y'))
@@ -91,28 +91,28 @@ describe('loadCredentials()', () => {
     ['a key outside any section', `key = ${KEY}\n`, 1],
     ['an unknown key type', section('client.admin', `CQ${KEY.slice(2)}`), 2]
   ] as const) {
-    it(`reports the file and line of ${what} in a keyring`, async () => {
+    it(`loadCredentials() reports the file and line of ${what} in a keyring`, async () => {
       const error = await failure(keyring(write('malformed', text)))
       expect(error).to.be.instanceOf(KeyringError)
       expect(error).to.include({ line, file: temporary('malformed') })
     })
   }
 
-  it('reads a keyfile and ignores whitespace around the key', async () => {
+  it('loadCredentials() reads a keyfile and ignores whitespace around the key', async () => {
     const path = write('keyfile', `\n  ${KEY}\n\n`)
     expect((await load({ kind: 'keyfile', path })).key!.toBase64()).to.equal(KEY)
     expect((await failure({ kind: 'keyfile', path: write('empty', '\n') })).message).to.include('empty')
     expect(await failure({ kind: 'keyfile', path: temporary('missing') })).to.be.instanceOf(ConfigError)
   })
 
-  it('accepts an inline key and hides it from util.inspect()', async () => {
+  it('loadCredentials() accepts an inline key and hides it from util.inspect()', async () => {
     const credentials = await load(inlineKey(KEY))
     expect(credentials.key!.toBase64()).to.equal(KEY)
     expect(inspect(credentials, { depth: 9, showHidden: true })).not.to.include(KEY)
     expect(await failure(inlineKey('AQ=='))).to.be.instanceOf(KeyringError)
   })
 
-  it('rejects a directory, a FIFO or an oversized file as keyring without blocking', async function () {
+  it('loadCredentials() rejects a directory, a FIFO or an oversized file as keyring without blocking', async function () {
     mkdirSync(temporary('directory'))
     expect((await failure(keyring(temporary('directory')))).message).to.include('is a directory')
     expect((await failure(keyring(write('large', ' '.repeat(1024 * 1024 + 1))))).message).to.include('larger than')
@@ -120,19 +120,19 @@ describe('loadCredentials()', () => {
     expect((await failure(keyring(temporary('fifo')))).message).to.include('not a regular file')
   })
 
-  it('falls back to auth method none only if it is configured explicitly', async () => {
+  it('loadCredentials() falls back to the auth method "none" only if that method is configured explicitly', async () => {
     const none = keyring(temporary('none'))
     expect(await rejection(load(none))).to.be.instanceOf(KeyringError)
     expect(await load(none, ['cephx', 'none'], 'ceph.conf')).to.deep.include({ key: undefined, methods: ['none'] })
     expect(await load(none, ['none'], 'ceph.conf')).to.deep.include({ key: undefined, methods: ['none'] })
   })
 
-  it('does not fall back to auth method none when the keyring is malformed', async () => {
+  it('loadCredentials() does not fall back to the auth method "none" when the keyring is malformed', async () => {
     const malformed = keyring(write('bad', section('client.admin', '!!!')))
     expect(await rejection(load(malformed, ['cephx', 'none'], 'ceph.conf'))).to.be.instanceOf(KeyringError)
   })
 
-  it('preserves the configured order of authentication methods', async () => {
+  it('loadCredentials() preserves the configured order of authentication methods', async () => {
     const { methods } = await load(inlineKey(KEY), ['none', 'cephx'], 'ceph.conf')
     expect(methods).to.deep.equal(['none', 'cephx'])
   })
@@ -157,20 +157,20 @@ describe('RenewedCredentials', () => {
     })
   })
 
-  it('reloads the key only after the monitors reject it', async () => {
+  it('RenewedCredentials reloads the key only after the monitors reject it', async () => {
     expect([credentials.key!.toBase64(), reads]).to.deep.equal([KEY, 0])
     expect(await credentials.renew(credentials.key, 0)).to.equal(true)
     expect([credentials.key!.toBase64(), reads]).to.deep.equal([OTHER, 1])
   })
 
-  it('reloads the key once for concurrent attempts that were rejected with the same key', async () => {
+  it('RenewedCredentials reloads the key once for concurrent attempts that were rejected with the same key', async () => {
     const { key } = credentials
     expect(await Promise.all([credentials.renew(key, 0), credentials.renew(key, 0)])).to.deep.equal([true, true])
     expect(await credentials.renew(key, 1)).to.equal(true)
     expect(reads).to.equal(1)
   })
 
-  it('keeps an unchanged key and reloads it at most once per second', async () => {
+  it('RenewedCredentials keeps the current key if the file is unchanged, and rereads the file at most once per second', async () => {
     file = () => of(KEY)
     const { key } = credentials
     const renewed = []
@@ -179,7 +179,7 @@ describe('RenewedCredentials', () => {
     expect([credentials.key, reads]).to.deep.equal([key, 2])
   })
 
-  it('keeps the current key when the keyring is unreadable or has no key', async () => {
+  it('RenewedCredentials keeps the current key when the keyring is unreadable or has no key', async () => {
     file = () => {
       throw new KeyringError('half written')
     }

@@ -22,12 +22,12 @@ describe('readCephConf()', () => {
     return temporary(name)
   }
 
-  it('reads a ceph.conf that starts with a byte order mark', () => {
+  it('readCephConf() reads a ceph.conf that starts with a byte order mark', () => {
     const path = write('bom.conf', '\ufeff[global]\nfsid = x\n')
     expect(readCephConf(path).get('global', 'fsid')).to.deep.equal({ value: 'x', line: 2 })
   })
 
-  it('throws a ConfigError that isMissing() recognizes when the file does not exist', () => {
+  it('readCephConf() throws a ConfigError that isMissing() recognizes when the file does not exist', () => {
     const error = failure(temporary('missing.conf'))
     expect(isMissing(error)).to.equal(true)
     expect(error.message).to.equal(
@@ -35,35 +35,35 @@ describe('readCephConf()', () => {
     )
   })
 
-  it('rejects a directory as ceph.conf', () => {
+  it('readCephConf() rejects a directory as ceph.conf', () => {
     mkdirSync(temporary('dir.conf'))
     expect(failure(temporary('dir.conf')).message).to.contain('is a directory')
   })
 
-  it('rejects a FIFO as ceph.conf without blocking', function () {
+  it('readCephConf() rejects a FIFO as ceph.conf without blocking', function () {
     if (spawnSync('mkfifo', [temporary('fifo.conf')]).status !== 0) this.skip()
     expect(failure(temporary('fifo.conf')).message).to.contain('not a regular file')
   })
 
-  it('rejects a symlink loop and does not treat it as a missing file', () => {
+  it('readCephConf() rejects a symlink loop and does not treat it as a missing file', () => {
     symlinkSync(temporary('loop.conf'), temporary('loop.conf'))
     const error = failure(temporary('loop.conf'))
     expect(error.message).to.contain('too many symbolic links')
     expect(isMissing(error)).to.equal(false)
   })
 
-  it('treats /dev/null as an empty ceph.conf', () => {
+  it('readCephConf() treats /dev/null as an empty ceph.conf', () => {
     expect(readCephConf('/dev/null').sections).to.deep.equal([])
   })
 
-  it('accepts a ceph.conf of exactly 1 MiB and rejects a larger file', () => {
+  it('readCephConf() accepts a ceph.conf of exactly 1 MiB and rejects a larger file', () => {
     const text = `[global]\nfsid = x\n#${'c'.repeat(MAX_CONF_BYTES - 20)}\n`
     expect(text.length).to.equal(MAX_CONF_BYTES)
     expect(readCephConf(write('max.conf', text)).sections).to.deep.equal(['global'])
     expect(failure(write('more.conf', `${text}\n`)).message).to.contain('larger than 1048576 bytes')
   })
 
-  it('reports the line that contains invalid UTF-8', () => {
+  it('readCephConf() reports the line that contains invalid UTF-8', () => {
     const path = write('latin1.conf', Buffer.from('[global]\nk = \u00fc\n', 'latin1'))
     expect(failure(path).line).to.equal(2)
     expect(failure(path).message).to.contain('Invalid UTF-8')

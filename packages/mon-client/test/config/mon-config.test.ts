@@ -25,7 +25,7 @@ const database = {
 }
 
 describe('MonConfig', () => {
-  it('overrides defaults with options from the configuration database', async () => {
+  it('MonConfig overrides defaults with options from the configuration database', async () => {
     const { commandTimeout, clientMsMode, hunting, keepalive, sources } = await configOf({}, database)
     expect({ commandTimeout, clientMsMode, keepalive }).to.deep.equal({
       commandTimeout: 7000,
@@ -36,7 +36,7 @@ describe('MonConfig', () => {
     expect(sources).to.include({ commandTimeout: 'mon', 'hunting.parallel': 'mon', 'hunting.backoff': 'default' })
   })
 
-  it('gives locally set options precedence over the configuration database', async () => {
+  it('MonConfig gives locally set options precedence over the configuration database', async () => {
     const given = { commandTimeout: 9, keepalive: { timeout: 8 }, config: { mon_client_hunt_parallel: '1' } }
     const { commandTimeout, hunting, keepalive, sources } = await configOf(given, database)
     expect({ commandTimeout, keepalive }).to.deep.equal({
@@ -47,12 +47,12 @@ describe('MonConfig', () => {
     expect(sources).to.include({ commandTimeout: 'options', 'keepalive.timeout': 'options' })
   })
 
-  it('ignores startup-only options and invalid values in the configuration database', async () => {
+  it('MonConfig ignores startup-only options and invalid values in the configuration database', async () => {
     const strange = { ms_mon_client_mode: 'crc', client_mount_timeout: '1', fsid: 'x', rados_mon_op_timeout: 'soon' }
     expect(await configOf({}, strange)).to.deep.equal(await configOf({}))
   })
 
-  it('keeps ms_client_mode = secure from the configuration database even if msMode or ms_mon_client_mode is crc', async () => {
+  it('MonConfig keeps ms_client_mode = secure from the configuration database even if msMode or ms_mon_client_mode is crc', async () => {
     for (const options of [{ config: { ms_mon_client_mode: 'crc' } }, { msMode: 'crc' } as const]) {
       expect(await configOf(options, database)).to.include({ msMode: 'crc', clientMsMode: 'secure' })
       expect(await configOf(options, database, {})).to.deep.equal(await configOf(options))
@@ -61,13 +61,13 @@ describe('MonConfig', () => {
     expect(await configOf({ msMode: 'secure' }, { ms_client_mode: 'crc' })).to.include({ clientMsMode: 'secure' })
   })
 
-  it('reverts to the defaults when options are removed from the configuration database', async () => {
+  it('MonConfig reverts to the defaults when options are removed from the configuration database', async () => {
     expect(await configOf({}, database, {})).to.deep.equal(await configOf({}))
   })
 })
 
 describe('MonClient#config', () => {
-  it('client.config reflects `config set` on the monitors, unless no_mon_config is set', async () => {
+  it('client.config reflects options set with `ceph config set`, unless no_mon_config is set', async () => {
     const cluster = await createTestCluster({ monitors: 1 })
     const { monHost, adminKey: key } = cluster
     const [client, other] = await Promise.all([

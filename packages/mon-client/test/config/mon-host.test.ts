@@ -66,11 +66,11 @@ const addresses: Readonly<Record<string, readonly string[]>> = {
 
 describe('parseMonHost() and resolveMonHost()', () => {
   for (const [text, expected] of Object.entries(addresses)) {
-    it(`derives the same monitors as Ceph from mon_host = ${text}`, async () =>
+    it(`parseMonHost() and resolveMonHost() derive the same monitors as Ceph from mon_host = ${text}`, async () =>
       expect(await monitors(text)).to.deep.equal(expected))
   }
 
-  it('fills in the default ports of an addrvec', async () => {
+  it('an addrvec in mon_host that omits its ports gets the default monitor ports', async () => {
     expect(await monitors('[v2:1.2.3.4,v1:1.2.3.4]')).to.deep.equal(['a [v2:1.2.3.4:3300/0,v1:1.2.3.4:6789/0]'])
   })
 })
@@ -106,14 +106,14 @@ describe('parseMonHost()', () => {
     ['fd00:0:0:0:0:0:0:1:4000', 1, 'must be in brackets']
   ]
   for (const [text, column, message] of syntaxErrors) {
-    it(`reports the column of the syntax error in mon_host ${JSON.stringify(text)}`, () => {
+    it(`parseMonHost() reports the column of the syntax error in mon_host ${JSON.stringify(text)}`, () => {
       const error = failure(text)
       expect(error.message).to.contain(message)
       expect({ column: error.column, option: error.option }).to.deep.equal({ column, option: 'mon_host' })
     })
   }
 
-  it('parses 10,000 mon_host entries within a second and rejects a value over 1 MiB', async () => {
+  it('parseMonHost() parses 10,000 mon_host entries within a second and rejects a value over 1 MiB', async () => {
     const many = Array.from({ length: 10_000 }, (_, i) => `10.0.${i >> 8}.${i & 255}`).join(',')
     const elapsed = ownTime()
     const { monitors } = await resolveMonHost(parseMonHost(many), { lookup })
@@ -123,7 +123,7 @@ describe('parseMonHost()', () => {
     expect(failure('1.2.3.4,'.repeat(200_000)).message).to.contain('longer than')
   })
 
-  it('rejects pathological mon_host values in linear time', () => {
+  it('parseMonHost() rejects pathological mon_host values in linear time', () => {
     const elapsed = ownTime()
     for (const text of [
       '['.repeat(500_000),
@@ -139,7 +139,7 @@ describe('parseMonHost()', () => {
 })
 
 describe('resolveMonHost()', () => {
-  it('expands a host name to all of its addresses and applies its port', async () => {
+  it('resolveMonHost() expands a host name to all of its addresses and applies its port', async () => {
     expect(await monitors('two:3300 one 10.0.0.9:3300')).to.deep.equal([
       'a v2:10.0.0.2:3300/0',
       'b v2:[fd00::2]:3300/0',
@@ -149,11 +149,11 @@ describe('resolveMonHost()', () => {
     ])
   })
 
-  it('applies a v1: or v2: prefix to a host name', async () => {
+  it('resolveMonHost() applies a v1: or v2: prefix to a host name', async () => {
     expect(await monitors('v1:one,v2:one:4000')).to.deep.equal(['a v1:10.0.0.1:6789/0', 'b v2:10.0.0.1:4000/0'])
   })
 
-  it('skips a host name that cannot be resolved and reports it in `errors`', async () => {
+  it('resolveMonHost() skips a host name that cannot be resolved and reports it in `errors`', async () => {
     const { monitors, errors } = await resolveMonHost(parseMonHost('nosuch.invalid,none,one:3300'), { lookup })
     expect(monitors.map(({ name }) => name)).to.deep.equal(['noname-a'])
     expect(errors.map(({ message }) => message)).to.deep.equal([
@@ -162,7 +162,7 @@ describe('resolveMonHost()', () => {
     ])
   })
 
-  it('rejects with a retryable DnsError when no host name can be resolved', async () => {
+  it('resolveMonHost() rejects with a retryable DnsError when no host name can be resolved', async () => {
     for (const [text, names] of [
       ['nosuch.invalid', ['nosuch.invalid']],
       ['nosuch.invalid,other', ['nosuch.invalid', 'other']]
@@ -174,13 +174,13 @@ describe('resolveMonHost()', () => {
     }
   })
 
-  it('looks up a repeated host name only once', async () => {
+  it('resolveMonHost() looks up a repeated host name only once', async () => {
     const queried: string[] = []
     await resolveMonHost(parseMonHost('one:1,one:2,two'), { lookup: name => (queried.push(name), lookup(name)) })
     expect(queried).to.deep.equal(['one', 'two'])
   })
 
-  it('rejects with the abort reason while a DNS lookup hangs', async () => {
+  it('resolveMonHost() rejects with the abort reason while a DNS lookup hangs', async () => {
     const controller = new AbortController()
     const resolving = resolveMonHost(parseMonHost('one'), {
       lookup: () => new Promise(() => undefined),

@@ -37,7 +37,7 @@ describe('Connection modes', () => {
   const temporary = temporaryDirectory()
 
   for (const [settings, msMode, clientMsMode] of cases) {
-    it(`selects ${msMode} for monitors and ${clientMsMode} for OSDs given ${JSON.stringify(settings)}`, async () => {
+    it(`the client selects ${msMode} for monitors and ${clientMsMode} for OSDs given ${JSON.stringify(settings)}`, async () => {
       const { cephArgs, file = '', ...options } = settings
       const conf = temporary('ceph.conf')
       writeFileSync(conf, `[global]\n${file}\n`)
@@ -45,7 +45,7 @@ describe('Connection modes', () => {
     })
   }
 
-  it('rejects an invalid ms_mode with ERR_CEPH_CONFIG', async () => {
+  it('the client rejects an invalid ms_mode with ERR_CEPH_CONFIG', async () => {
     const error = await rejection(resolveConfig({ conf: '/dev/null' }, { CEPH_ARGS: '--ms_mode secur' }))
     expect(error).to.include({ code: 'ERR_CEPH_CONFIG', option: 'ms_mode' })
   })

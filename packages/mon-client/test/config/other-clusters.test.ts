@@ -130,13 +130,13 @@ auth_client_required = `
     })
   }
 
-  it('prefers monHost to mon_host_override in ceph.conf', async () => {
+  it('resolveConfig() prefers monHost to mon_host_override in ceph.conf', async () => {
     writeFileSync(temporary('ceph.conf'), '[global]\nmon_host_override = file\n')
     const { monitorSource } = await resolveConfig({ conf: temporary('ceph.conf'), monHost: 'a' }, {})
     expect(monitorSource).to.deep.include({ text: 'a' })
   })
 
-  it('rejects a monmap file (-M) instead of falling back to the monitors in ceph.conf', async () => {
+  it('resolveConfig() rejects a monmap file (-M) instead of falling back to the monitors in ceph.conf', async () => {
     writeFileSync(temporary('ceph.conf'), '[global]\nmon_host = file\n')
     const error = await resolveConfig({ conf: temporary('ceph.conf') }, { CEPH_ARGS: '-M /map' }).catch(String)
     expect(error).to.include('A monmap file is not supported')

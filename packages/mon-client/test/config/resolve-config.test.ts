@@ -28,13 +28,13 @@ describe('resolveConfig()', () => {
   }
   const conf = '/dev/null'
 
-  it('falls back to defaults for an invalid rados_replica_read_policy or crush_location', async () => {
+  it('resolveConfig() falls back to defaults for an invalid rados_replica_read_policy or crush_location', async () => {
     const settings = { rados_replica_read_policy: 'of a later release', crush_location: 'nowhere' }
     const { replicaReadPolicy, crushLocation } = await resolveConfig({ conf, config: settings }, {})
     expect([replicaReadPolicy, crushLocation.map(([type]) => type)]).to.deep.equal(['default', ['host', 'root']])
   })
 
-  it('returns the defaults for an empty configuration', async () => {
+  it('resolveConfig() returns the defaults for an empty configuration', async () => {
     const config = await resolveConfig({ conf }, {})
     expect(config).to.deep.include({
       entity: { type: 'client', id: 'admin', name: 'client.admin' },
@@ -72,7 +72,7 @@ describe('resolveConfig()', () => {
     expect(new Set(Object.values(config.sources))).to.deep.equal(new Set(['default']))
   })
 
-  it('reads all settings from ceph.conf and records the line of each in `sources`', async () => {
+  it('resolveConfig() reads all settings from ceph.conf and records the line of each in `sources`', async () => {
     const file = write(
       'zone.conf',
       `[global]
@@ -114,7 +114,7 @@ mon host = 10.0.0.2
     })
   })
 
-  it('applies the precedence options > CEPH_ARGS > other environment variables > ceph.conf', async () => {
+  it('resolveConfig() applies the precedence options > CEPH_ARGS > other environment variables > ceph.conf', async () => {
     const file = write('order.conf', '[global]\nkeyring = /file\nmon host = 1.1.1.1\n')
     const env = { CEPH_CONF: file }
     const keyring = async (options: MonClientOptions, more: Environment = {}): Promise<unknown> => {
@@ -134,12 +134,12 @@ mon host = 10.0.0.2
     })
   })
 
-  it('accepts a keyring path that contains spaces, as Ceph does', async () => {
+  it('resolveConfig() accepts a keyring path that contains spaces, as Ceph does', async () => {
     const { keySource } = await resolveConfig({ conf, keyring: '/My Project/a=b.keyring, /other' }, {})
     expect(keySource).to.deep.include({ paths: ['/My Project/a=b.keyring', '/other'] })
   })
 
-  it('prefers key to keyfile, and keyfile to keyring, within one source', async () => {
+  it('resolveConfig() prefers key to keyfile, and keyfile to keyring, within one source', async () => {
     const both = write('both.conf', '[global]\nkeyring = /k\nkeyfile = /f\n')
     const all = write('all.conf', '[global]\nkeyring = /k\nkeyfile = /f\nkey = AQ==\n')
     expect((await resolveConfig({ conf: both }, {})).keySource).to.deep.equal({ kind: 'keyfile', path: '/f' })
@@ -148,7 +148,7 @@ mon host = 10.0.0.2
     expect((await resolveConfig({ conf: all, keyring: '/o' }, {})).keySource).to.deep.equal(keyring)
   })
 
-  it('rejects an unknown Ceph option in `config` or CEPH_ARGS and suggests a similar name', async () => {
+  it('resolveConfig() rejects an unknown Ceph option in `config` or CEPH_ARGS and suggests a similar name', async () => {
     const inConfig = await rejection(resolveConfig({ conf, config: { ms_clinet_mode: 'secure' } }, {}))
     expect(inConfig.message).to.equal('connect(): option config.ms_clinet_mode: unknown, did you mean ms_client_mode?')
     expect((await rejection(resolveConfig({ conf, config: { monHost: 'a' } }, {}))).message).to.include(
@@ -158,7 +158,7 @@ mon host = 10.0.0.2
     expect(inVariable.message).to.equal('Option ms_mod: unknown, did you mean ms_mode? (CEPH_ARGS)')
   })
 
-  it('rejects a connection mode in CEPH_ARGS that would have no effect', async () => {
+  it('resolveConfig() rejects a connection mode in CEPH_ARGS that would have no effect', async () => {
     const ignored = ['-ms-mode secure', 'ms_mode=secure', '"--ms-mode secure"', '-- --ms_client_mode=secure']
     for (const CEPH_ARGS of ignored) {
       expect((await rejection(resolveConfig({ conf }, { CEPH_ARGS }))).message).to.include('would have no effect')
@@ -167,16 +167,16 @@ mon host = 10.0.0.2
     expect(swallowed.message).to.include('--log-file needs a value')
   })
 
-  it('accepts unused Ceph options and flags of the Ceph tools in CEPH_ARGS', async () => {
+  it('resolveConfig() accepts unused Ceph options and flags of the Ceph tools in CEPH_ARGS', async () => {
     const CEPH_ARGS = '--rbd-cache --debug-ms 1 --default-log-to-stderr=false --format json -f json --id x'
     expect((await resolveConfig({ conf }, { CEPH_ARGS })).entity.name).to.equal('client.x')
   })
 
-  it('reads environment variables from the `env` option instead of process.env', async () => {
+  it('resolveConfig() reads environment variables from the `env` option instead of process.env', async () => {
     expect((await resolveConfig({ conf, env: { CEPH_ARGS: '--id x' } })).entity.name).to.equal('client.x')
   })
 
-  it('prefers --keyfile to --key in either order, as Ceph does', async () => {
+  it('resolveConfig() prefers --keyfile to --key in either order, as Ceph does', async () => {
     const kindOf = async (CEPH_ARGS: string): Promise<string> =>
       (await resolveConfig({ conf }, { CEPH_ARGS })).keySource.kind
     expect([await kindOf('--key AQ== --keyfile /f'), await kindOf('--keyfile /f --key AQ==')]).to.deep.equal([
@@ -185,12 +185,12 @@ mon host = 10.0.0.2
     ])
   })
 
-  it('reads 1 as true in boolean options', async () => {
+  it('resolveConfig() reads 1 as true in boolean options', async () => {
     const config = await resolveConfig({ conf }, { CEPH_ARGS: '--no-config-file=1 --no-mon-config=1' })
     expect(config).to.include({ confFile: undefined, monConfig: false })
   })
 
-  it('hides an inline key from util.inspect() and JSON.stringify()', async () => {
+  it('resolveConfig() hides an inline key from util.inspect() and JSON.stringify()', async () => {
     const config = await resolveConfig({ conf, key: 'AQSECRET==' }, {})
     expect(config.keySource).to.deep.equal({ kind: 'key' })
     expect(inspect(config, { depth: 9, showHidden: true, getters: true }) + JSON.stringify(config)).not.to.contain(
@@ -198,14 +198,14 @@ mon host = 10.0.0.2
     )
   })
 
-  it('warns that a key in CEPH_ARGS is visible to other processes', async () => {
+  it('resolveConfig() warns that a key in CEPH_ARGS is visible to other processes', async () => {
     const { warnings } = await resolveConfig({ conf }, { CEPH_ARGS: '--key AQSECRET==' })
     expect(warnings).to.deep.equal([
       'The key is given in CEPH_ARGS, where other processes can see it: use a keyring or a keyfile'
     ])
   })
 
-  it('reads the entity name from -n or --id in CEPH_ARGS', async () => {
+  it('resolveConfig() reads the entity name from -n or --id in CEPH_ARGS', async () => {
     const name = async (args: string): Promise<string> =>
       (await resolveConfig({ conf }, { CEPH_ARGS: args })).entity.name
     expect(await name('-n client.a --id b')).to.equal('client.b')
@@ -213,7 +213,7 @@ mon host = 10.0.0.2
     expect((await failure({ conf }, { CEPH_ARGS: '-n admin' })).message).to.contain('(CEPH_ARGS)')
   })
 
-  it('searches the ceph.conf paths in order, with $cluster expanded', async () => {
+  it('resolveConfig() searches the ceph.conf paths in order, with $cluster expanded', async () => {
     mkdirSync(temporary('.ceph'))
     const file = write('.ceph/blue.conf', '[global]\nmon host = 1.1.1.1\n')
     const env = { HOME: temporary('.').replace(/\/\.$/, '') }
@@ -224,14 +224,14 @@ mon host = 10.0.0.2
     expect((await resolveConfig({ config: { no_config_file: 'true' } }, env)).confFile).to.equal(undefined)
   })
 
-  it('rejects with ConfigError when an explicitly specified ceph.conf does not exist', async () => {
+  it('resolveConfig() rejects with ConfigError when an explicitly specified ceph.conf does not exist', async () => {
     const error = await failure({ conf: temporary('no.conf') })
     expect(error).to.be.instanceOf(ConfigError)
     expect(error.message).to.contain(`No such configuration file: ${temporary('no.conf')} (given by options)`)
     expect((await failure({}, { CEPH_CONF: temporary('no.conf') })).message).to.contain('(given by CEPH_CONF)')
   })
 
-  it('reports the option, file and line of an invalid value', async () => {
+  it('resolveConfig() reports the option, file and line of an invalid value', async () => {
     for (const line of [
       'fsid = x',
       'ms_mon_client_mode = fast',
@@ -245,7 +245,7 @@ mon host = 10.0.0.2
     expect((await failure({ config: { monmap: '/m' }, conf })).message).to.contain('A monmap file is not supported')
   })
 
-  it('does not normalize keyring paths, and rejects Object.prototype properties as option names', async () => {
+  it('resolveConfig() does not normalize keyring paths, and rejects Object.prototype properties as option names', async () => {
     const file = write('path.conf', '[global]\nkeyring = /x/$name/../../../etc/shadow\n')
     for (const name of ['__proto__', 'toString']) {
       const config = JSON.parse(`{"${name}":"x"}`) as Record<string, string>
@@ -260,7 +260,7 @@ describe('resolveMonitors()', () => {
   const temporary = temporaryDirectory()
   const dns = { lookup: noDns, resolveSrv: noDns, readResolvConf: () => Promise.resolve('') }
 
-  it('reads monitor addresses, priorities and weights from [mon.x] sections', async () => {
+  it('resolveMonitors() reads monitor addresses, priorities and weights from [mon.x] sections', async () => {
     const file = temporary('old.conf')
     writeFileSync(
       file,
@@ -275,7 +275,7 @@ describe('resolveMonitors()', () => {
     expect((await failure({ conf: file })).message).to.contain(`(${file}:3, mon_addr)`)
   })
 
-  it('explains which line to add to ceph.conf when no monitor is configured', async () => {
+  it('resolveMonitors() explains which line to add to ceph.conf when no monitor is configured', async () => {
     const file = temporary('empty.conf')
     writeFileSync(file, '[global]\n')
     const error: unknown = await resolveMonitors(await resolveConfig({ conf: file }, {}), dns).catch(
@@ -287,14 +287,14 @@ describe('resolveMonitors()', () => {
     )
   })
 
-  it('rejects with DnsError when an explicit mon_dns_srv_name has no records', async () => {
+  it('resolveMonitors() rejects with DnsError when an explicit mon_dns_srv_name has no records', async () => {
     const config = await resolveConfig({ conf: '/dev/null', config: { mon_dns_srv_name: 'mons_example.com' } }, {})
     const error: unknown = await resolveMonitors(config, dns).catch((error: unknown) => error)
     expect(error).to.be.instanceOf(DnsError)
     expect((error as DnsError).names).to.deep.equal(['_mons._tcp.example.com'])
   })
 
-  it('returns the monitors listed in mon_host', async () => {
+  it('resolveMonitors() returns the monitors listed in mon_host', async () => {
     const { monitors } = await resolveMonitors(
       await resolveConfig({ conf: '/dev/null', monHost: '10.0.0.1:3300' }, {}),
       dns
@@ -309,7 +309,7 @@ function noDns(): Promise<never> {
 
 describeWithTool('ceph-conf', 'ceph-conf(8) on the same keyring', run => {
   const temporary = temporaryDirectory()
-  it('resolves the same keyring paths as ceph-conf', async () => {
+  it('resolveConfig() resolves the same keyring paths as ceph-conf', async () => {
     const file = temporary('blue.conf')
     writeFileSync(file, '[client.x]\nkeyring = /k/$cluster.$name,/k/$type-$id\n')
     const cases: readonly (readonly [args: string, env: Record<string, string>])[] = [

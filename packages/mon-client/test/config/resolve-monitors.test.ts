@@ -36,7 +36,7 @@ function record(name: string, port: number, priority = 0, weight = 0): SrvRecord
 }
 
 describe('parseDnsSrvName()', () => {
-  it('splits mon_dns_srv_name into service and domain at the first underscore', () => {
+  it('parseDnsSrvName() splits mon_dns_srv_name into service and domain at the first underscore', () => {
     expect(parseDnsSrvName('ceph-mon')).to.deep.equal({ service: 'ceph-mon', domain: '' })
     expect(parseDnsSrvName('ceph-mon_example.com')).to.deep.equal({ service: 'ceph-mon', domain: 'example.com' })
     expect(parseDnsSrvName('a_b_c')).to.deep.equal({ service: 'a', domain: 'b_c' })
@@ -44,7 +44,7 @@ describe('parseDnsSrvName()', () => {
 })
 
 describe('searchDomains()', () => {
-  it('uses the last search or domain line of resolv.conf', () => {
+  it('searchDomains() uses the last search or domain line of resolv.conf', () => {
     expect(searchDomains('nameserver 1.1.1.1\ndomain a.org\nsearch b.org c.org. # x\r\n')).to.deep.equal([
       'b.org',
       'c.org'
@@ -55,7 +55,7 @@ describe('searchDomains()', () => {
 })
 
 describe('resolveDnsSrv()', () => {
-  it('copies priority, weight and name from SRV records and infers the protocol from the port', async () => {
+  it('resolveDnsSrv() copies priority, weight and name from SRV records and infers the protocol from the port', async () => {
     const options = dns(
       {
         '_ceph-mon._tcp.example.com': [
@@ -77,7 +77,7 @@ describe('resolveDnsSrv()', () => {
     expect(options.queried).to.deep.equal(['_ceph-mon._tcp.example.com'])
   })
 
-  it('queries each search domain of resolv.conf, then the bare service name', async () => {
+  it('resolveDnsSrv() queries each search domain of resolv.conf, then the bare service name', async () => {
     const records = { '_ceph-mon._tcp.b.org': [record('mon1.example.com', 3300)] }
     const found = dns(records, hosts, 'search a.org b.org c.org')
     expect((await resolveDnsSrv(undefined, found)).monitors.length).to.equal(1)
@@ -88,19 +88,19 @@ describe('resolveDnsSrv()', () => {
     expect(missing.queried).to.deep.equal(['_ceph-mon._tcp.a.org', '_ceph-mon._tcp'])
   })
 
-  it('queries the bare service name when resolv.conf is unreadable', async () => {
+  it('resolveDnsSrv() queries the bare service name when resolv.conf is unreadable', async () => {
     const options = dns({ '_ceph-mon._tcp': [record('mon1.example.com', 3300)] }, hosts)
     expect((await resolveDnsSrv('ceph-mon', options)).monitors.length).to.equal(1)
   })
 
-  it('skips an SRV target that cannot be resolved', async () => {
+  it('resolveDnsSrv() skips an SRV target that cannot be resolved', async () => {
     const records = { '_ceph-mon._tcp.x': [record('gone.example.com', 3300), record('mon1.example.com', 3300)] }
     const { monitors, errors } = await resolveDnsSrv('ceph-mon_x', dns(records, hosts))
     expect(monitors.map(({ name }) => name)).to.deep.equal(['mon1'])
     expect(errors.map(({ names }) => names)).to.deep.equal([['gone.example.com']])
   })
 
-  it('rejects with DnsError when no SRV target resolves or the target is "."', async () => {
+  it('resolveDnsSrv() rejects with DnsError when no SRV target resolves or the target is "."', async () => {
     const gone = dns({ '_ceph-mon._tcp.x': [record('gone.example.com', 3300)] }, hosts)
     const none = dns({ '_ceph-mon._tcp.x': [record('', 0)] }, hosts)
     for (const options of [gone, none]) {
@@ -108,7 +108,7 @@ describe('resolveDnsSrv()', () => {
     }
   })
 
-  it('rejects with the abort reason when the signal is already aborted', async () => {
+  it('resolveDnsSrv() rejects with the abort reason when the signal is already aborted', async () => {
     const signal = AbortSignal.abort(new Error('enough'))
     const error = await resolveDnsSrv('ceph-mon_x', { ...dns({}, hosts), signal }).catch((error: unknown) => error)
     expect((error as Error).message).to.equal('enough')

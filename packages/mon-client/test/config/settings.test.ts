@@ -16,14 +16,14 @@ const spans: Readonly<Record<string, number | undefined>> = {
 
 describe('parseTimespan()', () => {
   for (const [text, seconds] of Object.entries(spans)) {
-    it(`${seconds === undefined ? 'rejects' : 'parses'} the time span ${JSON.stringify(text)}`, () => {
+    it(`parseTimespan() ${seconds === undefined ? 'rejects' : 'parses'} the time span ${JSON.stringify(text)}`, () => {
       expect(parseTimespan(text)).to.equal(seconds === undefined ? undefined : seconds * 1000)
     })
   }
 })
 
 describe('parseDecimal()', () => {
-  it('parses decimal numbers and rejects hexadecimal, Infinity and other text', () => {
+  it('parseDecimal() parses decimal numbers and rejects hexadecimal, Infinity and other text', () => {
     expect(['3', '0.5', '1e2', ' 7 '].map(parseDecimal)).to.deep.equal([3, 0.5, 100, 7])
     expect(['', 'x', '0x10', 'Infinity', '1 2'].map(parseDecimal)).to.deep.equal(Array(5).fill(undefined))
   })

@@ -10,15 +10,15 @@ function expand(text: string, options: Readonly<Record<string, string>> = {}): s
 }
 
 describe('expandMeta()', () => {
-  it('keeps a metavariable with an unclosed brace, where Ceph drops the rest of the value', () => {
+  it('expandMeta() leaves a metavariable with an unclosed brace unexpanded, whereas Ceph drops the rest of the value', () => {
     expect(expand('a${id b')).to.equal('a${id b')
   })
 
-  it('does not expand the value of a built-in metavariable recursively', () => {
+  it('expandMeta() does not expand the value of a built-in metavariable recursively', () => {
     expect(expandMeta('$id', { variables: new Map([['id', '$id$x']]), option: () => 'y' })).to.equal('$id$x')
   })
 
-  it('expands nested references to a depth of eight', () => {
+  it('expandMeta() expands nested references to a depth of eight', () => {
     const options = Object.fromEntries(
       'a b c d e f g h i j'.split(' ').map((name, i, all) => [name, `${name}$${all[i + 1] ?? 'id'}`])
     )
@@ -26,17 +26,17 @@ describe('expandMeta()', () => {
     expect(expand('$a', options)).to.equal('abcdefgh$i')
   })
 
-  it('does not treat Object.prototype properties as metavariables', () => {
+  it('expandMeta() does not treat Object.prototype properties as metavariables', () => {
     expect(expand('$constructor ${__proto__}')).to.equal('$constructor ${__proto__}')
   })
 
-  it('throws ConfigError when the expanded value exceeds the length limit', () => {
+  it('expandMeta() throws ConfigError when the expanded value exceeds the length limit', () => {
     const many = (name: string): string => `$${name} `.repeat(100)
     const options = { a: many('b'), b: many('c'), c: many('d'), d: 'x'.repeat(100) }
     expect(() => expand('$a', options)).to.throw(ConfigError, `exceeds ${MAX_EXPANDED_LENGTH} characters`)
   })
 
-  it('throws ConfigError for an exponential number of references that expand to nothing', () => {
+  it('expandMeta() throws ConfigError for an exponential number of references that expand to nothing', () => {
     const many = (name: string): string => `$${name}`.repeat(1000)
     const options = { a: many('b'), b: many('c'), c: many('d'), d: many('e'), e: '' }
     expect(() => expand('$a', options)).to.throw(ConfigError)

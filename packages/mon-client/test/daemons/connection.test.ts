@@ -57,7 +57,7 @@ describe('connectToDaemon()', () => {
       ['crc', 'msgr2.1', ConMode.Crc],
       ['secure', 'msgr2.1', ConMode.Secure]
     ] as const) {
-      it(`authenticates to an OSD with a cephx service ticket (${msMode}, key type ${keyType})`, async () => {
+      it(`connectToDaemon() authenticates to an OSD with a cephx service ticket (${msMode}, key type ${keyType})`, async () => {
         const keyServer = new KeyServer({ keyType })
         const tickets = authenticated(keyType, keyServer)
         const sessions: AuthorizerSession[] = []
@@ -83,7 +83,7 @@ describe('connectToDaemon()', () => {
     }
   }
 
-  it('connects with auth method none in crc mode, and rejects with ConfigError if secure mode is required', async () => {
+  it('connectToDaemon() with the auth method "none" connects in crc mode, and rejects with ConfigError if secure mode is required', async () => {
     const osd = await start({ type: ServiceId.Osd })
     const daemon = { name: 'osd.0', service: ServiceId.Osd, addrs: [osd.addr] }
     const noTickets = { globalId: 4242n, tickets: undefined }
@@ -95,7 +95,7 @@ describe('connectToDaemon()', () => {
     expect(error.option).to.equal('ms_client_mode')
   })
 
-  it('rejects with ConfigError when the daemon has no address that the connection mode allows', async () => {
+  it('connectToDaemon() rejects with ConfigError when the daemon has no address that the connection mode allows', async () => {
     const v1 = parseEntityAddr('v1:10.0.0.1:6800/1')
     for (const [addrs, msMode] of [
       [[v1], 'secure'],
@@ -114,17 +114,17 @@ describe('daemonMode()', () => {
   const mode = (msMode: MsMode, clientMsMode: MsMode, service: ServiceId): DaemonMode =>
     daemonMode({ msMode, clientMsMode, clientMsModeOption: 'ms_client_mode' }, service)
 
-  it('returns ms_client_mode for OSDs and MDS daemons', () => {
+  it('daemonMode() returns ms_client_mode for OSDs and MDS daemons', () => {
     for (const service of [ServiceId.Osd, ServiceId.Mds]) {
       expect(mode('prefer-secure', 'crc', service)).to.deep.equal({ msMode: 'crc', option: 'ms_client_mode' })
     }
   })
 
-  it("returns the monitors' connection mode for managers", () => {
+  it("daemonMode() returns the monitors' connection mode for managers", () => {
     expect(mode('prefer-secure', 'prefer-crc', ServiceId.Mgr).msMode).to.equal('prefer-secure')
   })
 
-  it('uses msgr1 for OSDs when msMode is legacy, and throws if ms_client_mode is secure', () => {
+  it('daemonMode() uses msgr1 for OSDs when msMode is legacy, and throws if ms_client_mode is secure', () => {
     expect(mode('legacy', 'crc', ServiceId.Osd)).to.deep.equal({ msMode: 'legacy', option: 'msMode' })
     expect(thrown(() => mode('legacy', 'secure', ServiceId.Osd), ConfigError).option).to.equal('ms_client_mode')
   })
@@ -155,7 +155,7 @@ function owner(tickets: TicketStore | undefined, results: readonly (Ticket | boo
 const signal = new AbortController().signal
 
 describe('credentialsFor()', () => {
-  it('returns a valid cached ticket, or no tickets without cephx, without contacting the monitor', async () => {
+  it('credentialsFor() does not contact the monitor if a valid ticket is cached or cephx is disabled', async () => {
     const tickets = new TicketStore()
     tickets.add([ticket()])
     const withCephx = owner(tickets)
@@ -171,7 +171,7 @@ describe('credentialsFor()', () => {
     expect([withCephx.demanded, withoutCephx.demanded]).to.deep.equal([[], []])
   })
 
-  it('requests a new service ticket when the cached ticket is missing, expired or rejected', async () => {
+  it('credentialsFor() requests a new service ticket when the cached ticket is missing, expired or rejected', async () => {
     const refused = ticket()
     for (const [before, given] of [
       [undefined, undefined],
@@ -188,7 +188,7 @@ describe('credentialsFor()', () => {
     }
   })
 
-  it('rejects with TicketExpiredError when the monitor replies without a ticket', async () => {
+  it('credentialsFor() rejects with TicketExpiredError when the monitor replies without a ticket', async () => {
     const error = await rejection(
       credentialsFor(ServiceId.Osd, owner(new TicketStore(), [true]), undefined, signal),
       TicketExpiredError
@@ -196,7 +196,7 @@ describe('credentialsFor()', () => {
     expect(error.message).to.equal('No valid ticket for osd')
   })
 
-  it('retries the ticket request until a monitor session exists or the signal is aborted', async () => {
+  it('credentialsFor() retries the ticket request until a monitor session exists or the signal is aborted', async () => {
     const tickets = new TicketStore()
     const fresh = ticket()
     const client = owner(tickets, [false, false, fresh])

@@ -17,11 +17,11 @@ const addrs = [parseEntityAddr('v2:10.0.0.3:6800/77')]
 describe('osdIn()', () => {
   const map = createOsdMap({ fsid: FSID, epoch: 4, maxOsd: 3, osdState: [3, 1, 0], clientAddrs: [addrs, [], []] })
 
-  it('returns the addresses of an OSD that is up', () => {
+  it('osdIn() returns the addresses of an OSD that is up', () => {
     expect(osdIn(map, 0)).to.deep.equal({ name: 'osd.0', service: ServiceId.Osd, addrs })
   })
 
-  it('throws ENXIO for an OSD that is down and ENOENT for an OSD that does not exist', () => {
+  it('osdIn() throws ENXIO for an OSD that is down and ENOENT for an OSD that does not exist', () => {
     expect(thrown(() => osdIn(map, 1), TargetError)).to.include({
       code: 'ENXIO',
       errno: -6,
@@ -43,16 +43,16 @@ describe('osdIn()', () => {
 describe('activeMgrIn()', () => {
   const map = { available: true, activeName: 'x', activeAddrs: addrs } as unknown as MgrMap
 
-  it('returns the active manager, with or without its name', () => {
+  it('activeMgrIn() returns the active manager, whether or not its name is specified', () => {
     const mgr = { name: 'mgr.x', service: ServiceId.Mgr, addrs }
     expect([activeMgrIn(map), activeMgrIn(map, 'x')]).to.deep.equal([mgr, mgr])
   })
 
-  it('returns undefined while no manager is available', () => {
+  it('activeMgrIn() returns undefined while no manager is available', () => {
     expect(activeMgrIn({ ...map, available: false }, 'y')).to.equal(undefined)
   })
 
-  it('throws ENXIO when the named manager is not the active manager', () => {
+  it('activeMgrIn() throws ENXIO when the named manager is not the active manager', () => {
     expect(thrown(() => activeMgrIn(map, 'y'), TargetError)).to.include({ code: 'ENXIO', target: 'mgr.y' })
   })
 })
@@ -88,7 +88,7 @@ describe('mdsIn()', () => {
     ['7', 's'],
     ['s', 's']
   ] as const) {
-    it(`resolves the target mds.${spec} to mds.${name}`, () => {
+    it(`mdsIn() resolves the target mds.${spec} to mds.${name}`, () => {
       expect(mdsIn(map, spec)).to.deep.equal({ name: `mds.${name}`, service: ServiceId.Mds, addrs })
     })
   }
@@ -103,16 +103,16 @@ describe('mdsIn()', () => {
     ['two:0', 'ENOENT'],
     ['b', 'ENOENT']
   ] as const) {
-    it(`throws TargetError with ${code} for the target mds.${spec}`, () => {
+    it(`mdsIn() throws TargetError with ${code} for the target mds.${spec}`, () => {
       expect(thrown(() => mdsIn(map, spec), TargetError)).to.include({ code, target: `mds.${spec}` })
     })
   }
 
-  it('throws ENOENT for a bare MDS rank when there is no default file system', () => {
+  it('mdsIn() throws ENOENT for a bare MDS rank when there is no default file system', () => {
     expect(thrown(() => mdsIn({ ...map, legacyClientFscid: -1 }, '0'), TargetError).code).to.equal('ENOENT')
   })
 
-  it('escapes control characters in an MDS name and truncates it', () => {
+  it('mdsIn() escapes control characters in an MDS name and truncates it', () => {
     const odd = { ...map, standbyDaemons: new Map([[9n, mds(`\u0007${'x'.repeat(500)}`, 9n)]]) }
     expect(mdsIn(odd, '9').name).to.equal(`mds.\\u{7}${'x'.repeat(123)}…`)
   })
@@ -180,7 +180,7 @@ describe('ActiveMgr', () => {
   const withMgr = <T>(run: (mgr: ActiveMgr) => Promise<T>, name = ''): Promise<T> =>
     withActiveMgr(maps, name, controller.signal, run)
 
-  it('locate() waits until a mgrmap has an active manager', async () => {
+  it('ActiveMgr.locate() waits until a mgrmap has an active manager', async () => {
     const located = withMgr(mgr => mgr.locate(never))
     await maps.put(0n)
     await maps.put(7n)
@@ -188,7 +188,7 @@ describe('ActiveMgr', () => {
     expect(maps.ended).to.equal(true)
   })
 
-  it('applies mgrmap updates even while no locate() call is pending', async () => {
+  it('ActiveMgr applies mgrmap updates even while no locate() call is pending', async () => {
     const names = await withMgr(async mgr => {
       await maps.put(7n)
       const first = await mgr.locate(never)
@@ -200,7 +200,7 @@ describe('ActiveMgr', () => {
     expect(names).to.deep.equal(['mgr.m7', 'mgr.m8'])
   })
 
-  it('replaced() resolves once the located manager is no longer active, even if called afterwards', async () => {
+  it('ActiveMgr.replaced() resolves when the manager returned by locate() is no longer active, even if the failover preceded the call', async () => {
     await withMgr(async mgr => {
       await maps.put(7n)
       await mgr.locate(never)
@@ -228,7 +228,7 @@ describe('ActiveMgr', () => {
     })
   })
 
-  it('locate() rejects with ENXIO when a different manager than the named one is active', async () => {
+  it('ActiveMgr.locate() rejects with ENXIO when a different manager than the named one is active', async () => {
     const error = rejection(
       withMgr(mgr => mgr.locate(never), 'm8'),
       TargetError
@@ -237,7 +237,7 @@ describe('ActiveMgr', () => {
     expect(await error).to.include({ code: 'ENXIO', target: 'mgr.m8' })
   })
 
-  it('locate() rejects when the mgrmap stream ends, fails or is aborted', async () => {
+  it('ActiveMgr.locate() rejects when the mgrmap stream ends, fails or is aborted', async () => {
     const closed = rejection(
       withMgr(mgr => mgr.locate(never)),
       MonClientClosedError

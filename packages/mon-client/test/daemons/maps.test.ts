@@ -27,7 +27,7 @@ describe('DaemonMaps', () => {
   const deliver = (fetch: number, epoch: number): void =>
     opened[fetch]!.resolve({ value: { map: { epoch } }, done: false })
 
-  it('fetches the osdmap once for concurrent callers and caches it while its epoch is current', async () => {
+  it('DaemonMaps fetches the osdmap once for concurrent callers and caches it while its epoch is current', async () => {
     const both = [maps.osdMap(signal), maps.osdMap(signal)]
     await settle()
     expect(opened).to.have.lengthOf(1)
@@ -38,7 +38,7 @@ describe('DaemonMaps', () => {
     expect(opened).to.have.lengthOf(1)
   })
 
-  it('fetches the osdmap again when the shared fetch returns a stale epoch', async () => {
+  it('DaemonMaps fetches the osdmap again when the shared fetch returns a stale epoch', async () => {
     const before = maps.osdMap(signal)
     await settle()
     newest = 8n
@@ -52,7 +52,7 @@ describe('DaemonMaps', () => {
     expect(opened).to.have.lengthOf(2)
   })
 
-  it("fetches the osdmap again when the cluster's epoch goes backwards after a reset", async () => {
+  it("DaemonMaps fetches the osdmap again when the cluster's epoch goes backwards after a reset", async () => {
     const before = maps.osdMap(signal)
     await settle()
     deliver(0, 7)
@@ -79,7 +79,7 @@ describe('SharedFetch', () => {
     })
   })
 
-  it('shares one fetch among concurrent callers and starts a new fetch for a later caller', async () => {
+  it('SharedFetch shares one fetch among concurrent callers and starts a new fetch for a later caller', async () => {
     const both = [shared.get(never), shared.get(never)]
     expect(shared.inFlight).to.equal(true)
     fetches[0]!.resolve('first')
@@ -91,14 +91,14 @@ describe('SharedFetch', () => {
     expect(fetches).to.have.lengthOf(2)
   })
 
-  it('rejects all concurrent callers with the error of the shared fetch', async () => {
+  it('SharedFetch rejects all concurrent callers with the error of the shared fetch', async () => {
     const wrong = new Error('wrong')
     const both = [shared.get(never), shared.get(never)].map(result => rejection(result))
     fetches[0]!.reject(wrong)
     expect(await Promise.all(both)).to.deep.equal([wrong, wrong])
   })
 
-  it('aborts the shared fetch only when its last caller has aborted', async () => {
+  it('SharedFetch aborts the shared fetch only when its last caller has aborted', async () => {
     const [first, last] = [new AbortController(), new AbortController()]
     const errors = [first, last].map(({ signal }) => rejection(shared.get(signal)))
     const reasons = [new Error('first'), new Error('last')]

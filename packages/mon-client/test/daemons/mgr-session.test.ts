@@ -46,7 +46,7 @@ describe('Manager commands', () => {
     await cluster.destroy()
   })
 
-  it('sends a manager command in every input form directly to the manager, even with minimal mon caps', async () => {
+  it('command() sends a manager command directly to the manager, in whatever form it is passed, even with minimal mon caps', async () => {
     register('osd purge name=id,type=CephInt', ({ args }) => `purged osd.${args.number('id')}`)
     const few = await open({ mon: 'profile rbd', mgr: 'allow *' })
     const forms = [
@@ -64,13 +64,13 @@ describe('Manager commands', () => {
     })
   })
 
-  it('sends a command to the monitors when its description lacks the mgr flag', async () => {
+  it('the client sends a command to the monitors when its description lacks the mgr flag', async () => {
     cluster.commands.register({ signature: 'osd df', handler: () => ({ output: 'of a monitor' }) })
     const client = await open({ mon: 'allow r' })
     expect((await client.command({ prefix: 'osd df' })).text()).to.equal('of a monitor')
   })
 
-  it('shares one manager connection among all commands and closes it with the client', async () => {
+  it('the client uses one manager connection for all commands, and closes that connection when the client closes', async () => {
     register('osd df')
     register('osd echo', ({ input }) => Buffer.from(input).toString())
     const client = await open(all)
@@ -82,7 +82,7 @@ describe('Manager commands', () => {
     while (manager!.connections.length > 0) await new Promise(resolve => setImmediate(resolve))
   })
 
-  it('keeps the manager connection open while a command is pending and closes it after 10 s idle', async () => {
+  it('the client keeps the manager connection open while a command is pending, and closes it after 10 s of inactivity', async () => {
     let begin!: (answer: (text: string) => void) => void
     const begun = new Promise<(text: string) => void>(resolve => (begin = resolve))
     register('osd df', (_, times) => (times === 1 ? 'at once' : new Promise(begin)))
@@ -102,7 +102,7 @@ describe('Manager commands', () => {
     while (manager!.connections.length > 0) await turn()
   })
 
-  it('rejects with MonClientFullError when 16,384 manager commands are already pending', async () => {
+  it('a manager command rejects with MonClientFullError when 16,384 manager commands are already pending', async () => {
     const client = await open(all)
     await cluster.managers[0]!.stop()
     const end = new AbortController()
@@ -114,7 +114,7 @@ describe('Manager commands', () => {
     expect(new Set(await Promise.all(outcomes.slice(0, -1)))).to.deep.equal(new Set(['enough']))
   })
 
-  it('resends a command to the new manager after a failover, unless resend is false', async () => {
+  it('the client resends a command to the new manager after a failover, unless resend is false', async () => {
     const second = await cluster.addManager()
     let begun = (): void => undefined
     const both = new Promise<void>(resolve => (begun = resolve))
@@ -132,7 +132,7 @@ describe('Manager commands', () => {
     expect(second.connections).to.have.length(1)
   })
 
-  it('times out with reason no-mgr while no manager is active, and succeeds once a manager starts', async () => {
+  it('a manager command times out with reason "no-mgr" while no manager is active, and succeeds once a manager starts', async () => {
     register('osd df')
     const client = await open(all)
     await cluster.managers[0]!.stop()
@@ -144,7 +144,7 @@ describe('Manager commands', () => {
     expect((await waiting).text()).to.equal('done')
   })
 
-  it('routes manager commands through the monitors when the caps do not allow reading the mgrmap', async () => {
+  it('the client routes manager commands through the monitors when the caps do not allow reading the mgrmap', async () => {
     register('osd df')
     const client = await open({ mon: 'allow command "osd df"', mgr: 'allow *' })
     expect((await client.command('osd df')).text()).to.equal('done')
@@ -154,7 +154,7 @@ describe('Manager commands', () => {
     expect(cluster.managers[0]!.connections).to.have.length(0)
   })
 
-  it('rejects a pending manager command when its signal is aborted or the client is destroyed', async () => {
+  it('the client rejects a pending manager command when its signal is aborted or the client is destroyed', async () => {
     register('osd df', ({ signal }) => once(signal, 'abort'))
     const client = await open(all)
     const reason = new Error('enough')

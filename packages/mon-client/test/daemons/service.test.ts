@@ -50,7 +50,7 @@ describe('MonClient#registerService()', () => {
       return daemonStatus && Object.fromEntries(daemonStatus)
     })
 
-  it('sends the service metadata to the active manager and reports the status only when it changes', async () => {
+  it('registerService() sends the service metadata to the active manager and reports the status only when it changes', async () => {
     const mgr = await startMgr()
     setActiveMgr(cluster, mgr.addr, 7n)
     const metadata = { url: 'http://a', arch: 'mine' }
@@ -72,7 +72,7 @@ describe('MonClient#registerService()', () => {
     while (mgr.connections[0]!.state !== 'closed') await tick()
   })
 
-  it('waits for an active manager and registers the service again after a manager failover', async () => {
+  it('registerService() waits for an active manager and registers the service again after a manager failover', async () => {
     const service = await client.registerService({ service: 'gw', daemon: 'a', status: { x: '1' } })
     const error = await rejection(service.waitUntilReady({ timeout: 100 }), MonTimeoutError)
     expect(error).to.include({ reason: 'no-mgr', operation: 'registration of gw.a' })
@@ -85,7 +85,7 @@ describe('MonClient#registerService()', () => {
     expect(statuses(second)[0]).to.deep.equal({ x: '1' })
   })
 
-  it('skips the retry backoff when a new manager becomes active', async () => {
+  it('registerService() skips the retry backoff when a new manager becomes active', async () => {
     const clock = createFakeClock()
     const options = { monHost: cluster.monHost, config: { auth_client_required: 'none' }, clock }
     const other = await connect(options)
@@ -106,7 +106,7 @@ describe('MonClient#registerService()', () => {
     await other.close()
   })
 
-  it('registers the service again when the manager connection drops', async () => {
+  it('registerService() registers the service again when the manager connection drops', async () => {
     const mgr = await startMgr()
     setActiveMgr(cluster, mgr.addr, 7n)
     await (await client.registerService({ service: 'gw', daemon: 'a' })).waitUntilReady()
@@ -114,7 +114,7 @@ describe('MonClient#registerService()', () => {
     while (sent(mgr, mgrOpen.type).length < 2) await tick()
   })
 
-  it('sends MMgrClose when the client closes and waits at most one second for the reply', async () => {
+  it('a client with a registered service sends MMgrClose when it closes, and waits at most one second for the reply', async () => {
     for (const confirmsClose of [true, false]) {
       const mgr = await startMgr({ confirmsClose })
       setActiveMgr(cluster, mgr.addr, confirmsClose ? 7n : 8n)
@@ -130,7 +130,7 @@ describe('MonClient#registerService()', () => {
     }
   })
 
-  it('uses different nonces for other manager connections so that the service connection is not evicted', async () => {
+  it("the client uses different nonces for its other manager connections, so that the manager does not close a registered service's connection", async () => {
     const mgr = await startMgr()
     setActiveMgr(cluster, mgr.addr, 7n)
     await (await client.registerService({ service: 'gw', daemon: 'a' })).waitUntilReady()
@@ -141,7 +141,7 @@ describe('MonClient#registerService()', () => {
     await connection.close()
   })
 
-  it('rejects reserved or empty service names and a second service on the same client', async () => {
+  it('registerService() rejects reserved or empty service names and a second service on the same client', async () => {
     for (const [service, daemon] of [
       ['osd', 'a'],
       ['', 'a'],

@@ -17,7 +17,7 @@ describe('parseTellTarget()', () => {
     ['1.0', { type: 'pg', id: '1.0' }],
     ['12.1f', { type: 'pg', id: '12.1f' }]
   ] as const) {
-    it(`parses the tell target ${text} as type ${target.type}`, () => {
+    it(`parseTellTarget() parses the tell target ${text} as type ${target.type}`, () => {
       expect(parseTellTarget(text)).to.deep.equal(target)
     })
   }
@@ -34,14 +34,14 @@ describe('parseTellTarget()', () => {
     'osd.*',
     'mon.*'
   ]) {
-    it(`throws TypeError for the tell target ${JSON.stringify(text)}`, () => {
+    it(`parseTellTarget() throws TypeError for the tell target ${JSON.stringify(text)}`, () => {
       expect(thrown(() => parseTellTarget(text), TypeError).message).to.include(JSON.stringify(text))
     })
   }
 })
 
 describe('parseTellWildcard()', () => {
-  it('recognizes only mon.*, mgr.*, osd.* and mds.* as wildcards', () => {
+  it('parseTellWildcard() recognizes only mon.*, mgr.*, osd.* and mds.* as wildcards', () => {
     const all = ['mon.*', 'mgr.*', 'osd.*', 'mds.*', 'client.*', '*', 'osd.1*', 'osd.1', 'mgr'].map(parseTellWildcard)
     const known = all.slice(0, 4).map(wildcard => wildcard?.type)
     expect(known).to.deep.equal(['mon', 'mgr', 'osd', 'mds'])
@@ -52,13 +52,13 @@ describe('parseTellWildcard()', () => {
 describe('withPgid()', () => {
   const pgidOf = (json: string): string => withPgid({ json, prefix: 'query' }, '1.0').json
 
-  it('adds pgid to a JSON command without losing the precision of large integers', () => {
+  it('withPgid() adds pgid to a JSON command without losing the precision of large integers', () => {
     expect(pgidOf(' {"prefix":"query","n":18446744073709551615}')).to.equal(
       '{"pgid":"1.0","prefix":"query","n":18446744073709551615}'
     )
   })
 
-  it('keeps a matching pgid in the command and throws TypeError for a different pgid', () => {
+  it('withPgid() keeps a matching pgid in the command and throws TypeError for a different pgid', () => {
     const json = '{"prefix":"query","pgid":"1.0"}'
     expect(pgidOf(json)).to.equal(json)
     expect(thrown(() => pgidOf('{"prefix":"query","pgid":"2.0"}'), TypeError)).to.include({ option: 'pgid' })

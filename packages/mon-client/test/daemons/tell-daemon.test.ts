@@ -83,7 +83,7 @@ const failed = new MonSessionError('reset')
 const forbidden = new AuthMethodRejectedError({ method: 2, result: -13, service: 'osd' })
 
 describe('tellDaemon()', () => {
-  it('sends the command on a dedicated connection and closes it after the reply', async () => {
+  it('tellDaemon() sends the command on a dedicated connection and closes it after the reply', async () => {
     const other = received({ type: 41, front: new Uint8Array(0) })
     const script = new Script(replies(other, reply(3, 'fine', 'output')))
     const { code, status, output } = await script.tell()
@@ -98,22 +98,22 @@ describe('tellDaemon()', () => {
     expect(script.clock.sleepers).to.equal(0)
   })
 
-  it('accepts MMgrCommandReply as the reply to a tell command', async () => {
+  it('tellDaemon() accepts MMgrCommandReply as the reply to a tell command', async () => {
     expect((await new Script(replies(reply(0, 'ok', '', mgrCommandReply as never))).tell()).status).to.equal('ok')
   })
 
-  it('ignores command replies with a different tid', async () => {
+  it('tellDaemon() ignores command replies with a different tid', async () => {
     const foreign = [0n, 2n, 2n ** 64n - 1n].map(tid => reply(0, `to ${tid}`, '', commandReply, tid))
     expect((await new Script(replies(...foreign, reply(0, 'mine'))).tell()).status).to.equal('mine')
   })
 
-  it('rejects with MonCommandError, including the output, when the daemon returns an error', async () => {
+  it('tellDaemon() rejects with MonCommandError, including the output, when the daemon returns an error', async () => {
     const error = await rejection(new Script(replies(reply(-22, 'no', 'why'))).tell(), MonCommandError)
     expect(error).to.include({ code: 'EINVAL', status: 'no', prefix: 'version' })
     expect(Buffer.from(error.output).toString()).to.equal('why')
   })
 
-  it('does not retry after a CodecError, an AuthError or a TargetError', async () => {
+  it('tellDaemon() does not retry after a CodecError, an AuthError or a TargetError', async () => {
     const cut = received({ type: commandReply.type, front: new Uint8Array(3), tid: 1n })
     expect(await rejection(new Script(replies(cut)).tell())).to.be.instanceOf(CodecError)
     const error = new AuthError('no')
@@ -124,7 +124,7 @@ describe('tellDaemon()', () => {
     }
   })
 
-  it('retries once per second after a connection failure and looks up the daemon each time', async () => {
+  it('tellDaemon() retries once per second after a connection failure and looks up the daemon each time', async () => {
     const moved = new PeerMismatchError('another')
     const lost = (connection: FakeConnection): void => void settle().then(() => connection.destroy(failed))
     const ended = (connection: FakeConnection): void => void settle().then(() => connection.destroy())
@@ -146,7 +146,7 @@ describe('tellDaemon()', () => {
     expect(located).to.deep.equal(script.opened)
   })
 
-  it('retries when an OSD returns EAGAIN even with resend: false, but not when an MDS does', async () => {
+  it('tellDaemon() retries after EAGAIN from an OSD, even with resend: false, but not after EAGAIN from an MDS', async () => {
     const script = new Script(replies(reply(-11, 'not primary')), replies(reply(0, 'primary')))
     const result = script.tell({ resend: false })
     await script.clock.advance(1000)
@@ -156,14 +156,14 @@ describe('tellDaemon()', () => {
     expect(await rejection(mds.tell(), MonCommandError)).to.include({ code: 'EAGAIN' })
   })
 
-  it('rejects with MonOutcomeUnknownError when the connection drops after sending with resend: false', async () => {
+  it('tellDaemon() with resend: false rejects with MonOutcomeUnknownError when the connection drops after the command was sent', async () => {
     const script = new Script(failed, connection => void settle().then(() => connection.destroy(failed)))
     const error = rejection(script.tell({ resend: false }), MonOutcomeUnknownError)
     await script.clock.advance(1000)
     expect(await error).to.include({ operation: 'tell osd.0 version', cause: failed })
   })
 
-  it('does not resend a command whose reply failed its integrity check', async () => {
+  it('tellDaemon() does not resend a command whose reply failed its integrity check', async () => {
     const forged = new FrameIntegrityError('signature')
     const script = new Script(forged, connection => void settle().then(() => connection.destroy(forged)))
     const error = rejection(script.tell(), MonOutcomeUnknownError)
@@ -172,7 +172,7 @@ describe('tellDaemon()', () => {
     expect(script.opened, 'again where nothing was sent').to.deep.equal([0, 1000])
   })
 
-  it('reports a connection that the daemon closed as the timeout cause', async () => {
+  it('tellDaemon() reports a connection that the daemon closed as the timeout cause', async () => {
     const script = new Script(connection => void settle().then(() => connection.destroy()))
     const error = rejection(script.tell())
     await script.clock.advance(500)
@@ -185,7 +185,7 @@ describe('tellDaemon()', () => {
     await error
   })
 
-  it("truncates the daemon's status text and escapes control characters in the timeout hint", async () => {
+  it("tellDaemon() truncates the daemon's status text and escapes control characters in the timeout hint", async () => {
     const script = new Script(replies(reply(-11, `\u001b[2J${'x'.repeat(5000)}`)))
     const error = rejection(script.tell())
     await script.clock.advance(500)
@@ -197,7 +197,7 @@ describe('tellDaemon()', () => {
     await error
   })
 
-  it('retries once, immediately, with a new ticket when the daemon rejects the ticket', async () => {
+  it('tellDaemon() retries once, immediately, with a new ticket when the daemon rejects the ticket', async () => {
     const ticket = { service: ServiceId.Osd } as unknown as Ticket
     const script = new Script(forbidden, replies(reply(0)))
     script.tickets.add([ticket])
@@ -210,7 +210,7 @@ describe('tellDaemon()', () => {
     expect(await rejection(new Script(forbidden).tell()), 'without tickets').to.equal(forbidden)
   })
 
-  it('resends the command to the successor when the daemon is replaced before replying', async () => {
+  it('tellDaemon() resends the command to the successor when the daemon is replaced before replying', async () => {
     const replaced = deferred<undefined>()
     const script = new Script(() => undefined, replies(reply(0, 'of the next')))
     let first = true
@@ -228,7 +228,7 @@ describe('tellDaemon()', () => {
     expect((await result).status).to.equal('of the next')
   })
 
-  it('aborts the connection attempt when the daemon is replaced, and stops watching for failover afterwards', async () => {
+  it('tellDaemon() aborts the connection attempt when the daemon is replaced, and stops watching for failover afterwards', async () => {
     const replaced = deferred<undefined>()
     const signals: AbortSignal[] = []
     const script = new Script('silence', replies(reply(0, 'of the next')))
@@ -246,7 +246,7 @@ describe('tellDaemon()', () => {
     expect(signals.map(({ aborted }) => aborted)).to.deep.equal([true, true])
   })
 
-  it('rejects with the abort reason while waiting for the reply or for the next retry', async () => {
+  it('tellDaemon() rejects with the abort reason while waiting for the reply or for the next retry', async () => {
     const reason = new Error('enough')
     for (const [attempt, stage] of [
       [() => undefined, 'sent'],
@@ -267,11 +267,11 @@ describe('tellDaemon()', () => {
 describe('TellProgress', () => {
   const explain = () => ({ reason: 'caps', hint: 'no caps' }) as const
 
-  it("uses the monitor session's timeout cause while the daemon is still being located", () => {
+  it("a tell() timeout reports the state of the monitor session as its cause while the daemon's address is still being looked up", () => {
     expect(new TellProgress().timeoutDetails(explain)).to.deep.equal({ mayHaveExecuted: false, ...explain() })
   })
 
-  it('includes the last connection error in the hint for an unreachable daemon', () => {
+  it('a tell() timeout includes the last connection error in its hint when the daemon is unreachable', () => {
     const progress = new TellProgress()
     progress.daemon = 'osd.0'
     progress.stage = 'connecting'
@@ -286,7 +286,7 @@ describe('TellProgress', () => {
     expect(progress.timeoutDetails(explain).hint).to.equal(`osd.0 cannot be reached: ${'\\u{7}'.repeat(1024)}…`)
   })
 
-  it('reports reason slow when the daemon has received the command but not replied', () => {
+  it('a tell() timeout has reason "slow" when the daemon has received the command but not replied', () => {
     const progress = new TellProgress()
     Object.assign(progress, { daemon: 'osd.0', stage: 'sent', mayHaveExecuted: true })
     expect(progress.timeoutDetails(explain)).to.include({ mayHaveExecuted: true, reason: 'slow' })

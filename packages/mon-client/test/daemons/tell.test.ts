@@ -83,7 +83,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(error).to.include({ code: 'EINVAL', status: 'no', prefix: 'nosuch' })
   })
 
-  it('tell() with waitForAnswer outlasts its timeout while the OSD has the command, but not if the OSD is unreachable', async () => {
+  it('tell() with waitForAnswer does not time out once the OSD has received the command, but times out if the OSD is unreachable', async () => {
     const osd = await start({ type: ServiceId.Osd, respond: () => 'silence' })
     setOsds(osd.addr)
     // Time advances only once the command has reached the stage under test, so machine load cannot affect the result.
@@ -111,7 +111,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(await gone).to.include({ reason: 'unreachable' })
   })
 
-  it('tell() times out with reason slow for an unresponsive OSD and unreachable for a stopped OSD', async () => {
+  it('tell() times out with reason "slow" for an unresponsive OSD, and with reason "unreachable" for a stopped OSD', async () => {
     const osd = await start({ type: ServiceId.Osd, respond: () => 'silence' })
     setOsds(osd.addr)
     const silent = await rejection(client.tell('osd.0', 'version', { timeout: 300 }), MonTimeoutError)
@@ -138,7 +138,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(await rejection(client.tell('osd.0', 'version'))).to.include({ code: 'ERR_CEPH_MON_CLIENT_CLOSED' })
   })
 
-  it('manager commands time out with reason no-mgr until a manager becomes active', async () => {
+  it('manager commands time out with reason "no-mgr" until a manager becomes active', async () => {
     const error = await rejection(client.mgrCommand({ prefix: 'pg stat' }, { timeout: 200 }), MonTimeoutError)
     expect(error).to.include({ reason: 'no-mgr', mayHaveExecuted: false, operation: 'mgr command pg stat' })
     const mgr = await start({ type: ServiceId.Mgr })
@@ -150,7 +150,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(await client.listTellTargets('mgr.*')).to.deep.equal(['mgr.m7'])
   })
 
-  it('mgrCommand() sends MMgrCommand, or MCommand with a nil fsid to a pre-Octopus manager', async () => {
+  it('mgrCommand() sends MMgrCommand, but sends MCommand with a nil fsid if the manager predates Octopus', async () => {
     const [mgr, old] = [await start({ type: ServiceId.Mgr }), await start({ type: ServiceId.Mgr })]
     setMgr(mgr.addr, 7n)
     await client.mgrCommand('pg stat')

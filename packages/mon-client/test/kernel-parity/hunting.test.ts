@@ -37,7 +37,7 @@ describe('Kernel parity: hunting', () => {
     return peers.clock.now()
   }
 
-  it('fails over to another monitor and resends the pending command and subscriptions when the monitor dies', async () => {
+  it('the client fails over to another monitor and resends the pending command and subscriptions when the monitor dies', async () => {
     const client = await peers.connect(KERNEL)
     const seen: string[] = []
     const watch = async (name: string, maps: AsyncIterable<{ epoch: number }>): Promise<void> => {
@@ -75,7 +75,7 @@ describe('Kernel parity: hunting', () => {
     expect(seen).to.have.members(['osdmap 7', 'fsmap.user 8', 'mgrmap 9'])
   })
 
-  it('picks uniformly among all monitors but the current, or the current if it is alone (pick_new_mon; chi-square, p = 0.001)', () => {
+  it('the client picks its next monitor uniformly among the other monitors, and reuses the current one only if there is no other (kernel: pick_new_mon; chi-square, p = 0.001)', () => {
     const targets = ['a', 'b', 'c', 'd', 'e'].map(name => target(name))
     const random = seeded(42)
     const current = targets[2]!
@@ -93,7 +93,7 @@ describe('Kernel parity: hunting', () => {
     expect(tryOrder([], random, current.addr)).to.deep.equal([])
   })
 
-  it('reports a lost session once, however many monitors the hunt tries (reopen_session)', async () => {
+  it('the client reports a lost session once, however many monitors the hunt tries (kernel: reopen_session)', async () => {
     const client = await peers.connect(KERNEL)
     const states: string[] = []
     const following = (async () => {
@@ -111,7 +111,7 @@ describe('Kernel parity: hunting', () => {
     expect(states).to.deep.equal(['have_session', 'hunting', 'have_session', 'closed'])
   })
 
-  it('tries a monitor every 3 s in the first hunt, and after 6, 12, 24 and 30 s in later hunts (__schedule_delayed)', async () => {
+  it('with kernelHuntingOptions, the client tries a monitor every 3 s in the first hunt, and after 6, 12, 24 and 30 s in later hunts (kernel: __schedule_delayed)', async () => {
     const heal = peers.network.fault('stall')
     const connecting = peers.connecting(KERNEL)
     await advance(10_000)
@@ -126,7 +126,7 @@ describe('Kernel parity: hunting', () => {
     expect(dialTimes(lost)).to.deep.equal([0, 6000, 18_000, 42_000, 72_000, 102_000])
   })
 
-  it('stops hunting on an auth rejection, and halves the backoff per session and per healthy tick (finish_hunting)', async () => {
+  it('the client stops hunting on an auth rejection, and halves its backoff for each new session and each healthy keepalive interval (kernel: finish_hunting)', async () => {
     const refusing = await Peers.start({ auth: 'cephx' })
     const refusal = rejection(refusing.connecting({ ...KERNEL, key: WRONG_KEY }), AuthMethodRejectedError)
     expect(await refusing.clock.run(refusal)).to.include({ code: 'EACCES' })
@@ -160,7 +160,7 @@ describe('Kernel parity: hunting', () => {
     expect(dialTimes(lost)).to.deep.equal([0, 7500])
   })
 
-  it('reconnects at once after a reset in a session, but keeps the hunt schedule after a fault while hunting (mon_fault)', async () => {
+  it('the client reconnects immediately when an open session is reset, but keeps its retry schedule when a connection fails during a hunt (kernel: mon_fault)', async () => {
     await peers.connect(KERNEL)
     await advance(SHORT_SESSION_MS)
     const lost = loseSession()
@@ -175,7 +175,7 @@ describe('Kernel parity: hunting', () => {
     expect(dialTimes(refused)).to.deep.equal([0, 6000, 18_000])
   })
 
-  it("tries the remaining monitors immediately after a round fails with the default options, like Ceph's MonClient", async () => {
+  it("with the default options, the client tries the remaining monitors immediately after a hunting round fails, like Ceph's MonClient", async () => {
     await peers.connect({ hunting: { parallel: 1 } })
     await advance(SHORT_SESSION_MS)
     peers.network.fault('refuse')

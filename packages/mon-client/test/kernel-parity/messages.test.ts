@@ -30,7 +30,7 @@ describe('Kernel parity: messages', () => {
 
   const command = async (): Promise<string> => (await peers.clock.run(client.command('fsid'))).status
 
-  it('offers unhandled messages to onMessage() handlers, reports the rest as unknown and keeps the session (dispatch)', async () => {
+  it('the client passes unhandled messages to onMessage() handlers, reports unclaimed messages as unknown, and keeps the session (kernel: dispatch)', async () => {
     const offered: number[] = []
     peers.connection.sendRaw({ type: UNKNOWN_TYPE, front: Uint8Array.of(1, 2, 3) })
     expect(await command()).to.equal('answered')
@@ -54,7 +54,7 @@ describe('Kernel parity: messages', () => {
     expect(peers.dials).to.have.lengthOf(1)
   })
 
-  it('accepts 1 MiB replies and version replies with tid 0, and skips a 10 MiB unknown message (mon_alloc_msg)', async () => {
+  it('the client accepts 1 MiB replies and version replies with tid 0, and skips a 10 MiB unknown message (kernel: mon_alloc_msg)', async () => {
     const data = new Uint8Array(1024 * 1024).map((_, i) => i % 251)
     peers.on(monCommand.type, (message, connection) =>
       replyToCommand(message, connection, { rs: 'x'.repeat(1024 * 1024), data })

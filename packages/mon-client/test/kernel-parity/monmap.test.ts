@@ -60,7 +60,7 @@ describe('Kernel parity: monmap', () => {
     return following
   }
 
-  it('decodes a version 1 monmap and rejects truncation, trailing bytes and more than 255 monitors (ceph_monmap_decode)', async () => {
+  it('the client decodes a version 1 monmap and rejects truncation, trailing bytes and more than 255 monitors (kernel: ceph_monmap_decode)', async () => {
     await start({ protocol: 'msgr1' })
     const bytes = oldMonMap([0, 1, 2].map(n => inst(n)))
     expect(bytes).to.have.lengthOf(2 + 16 + 4 + 4 + 3 * 145 + 16)
@@ -95,7 +95,7 @@ describe('Kernel parity: monmap', () => {
     expect(() => decodeMonMap(message(Uint8Array.from([...bytes, 1])))).to.throw(MonSessionError, '1 bytes left over')
   })
 
-  it('compares monitor addresses by type, host, port and nonce (ceph_monmap_contains)', async () => {
+  it('the client compares monitor addresses by type, host, port and nonce (kernel: ceph_monmap_contains)', async () => {
     await start({})
     const addr = parseEntityAddr('v2:10.0.0.1:3300/5')
     const others = ['v1:10.0.0.1:3300/5', 'v2:10.0.0.2:3300/5', 'v2:10.0.0.1:3301/5', 'v2:10.0.0.1:3300/6']
@@ -119,7 +119,7 @@ describe('Kernel parity: monmap', () => {
     expect(await causes).to.deep.equal(['The monitor has another address'])
   })
 
-  it('ignores a monmap with another fsid, and leaves a monitor that sent one or was removed (ceph_monc_handle_map)', async () => {
+  it('the client ignores a monmap with another fsid, and disconnects from a monitor that sent such a monmap or was removed (kernel: ceph_monc_handle_map)', async () => {
     await start({})
     const client = await peers.connect(KERNEL)
     const causes = hunts(client)
@@ -160,7 +160,7 @@ describe('Kernel parity: monmap', () => {
     expect(await peers.clock.run(refused)).to.include({ expected: OTHER_FSID, actual: FSID })
   })
 
-  it('builds the initial monmap from mon_host with nonce 0, epoch 0 and noname-* names (build_initial_monmap)', async () => {
+  it('the client builds the initial monmap from mon_host with nonce 0, epoch 0 and noname-* names (kernel: build_initial_monmap)', async () => {
     await start({ protocol: 'msgr1' })
     const monitorSource = {
       kind: 'mon_host',
@@ -180,7 +180,7 @@ describe('Kernel parity: monmap', () => {
     expect(epochs()).to.deep.equal([0, 1])
   })
 
-  it('does not open a session with a monitor whose monmap has epoch 0, even if it replies first', async () => {
+  it('the client does not open a session with a monitor whose monmap has epoch 0, even if it replies first', async () => {
     await start({})
     let quickest: string | undefined
     peers.on(monSubscribe.type, (_, connection) => {

@@ -92,7 +92,7 @@ for (const release of releasesUnderTest()) {
     const monitorOf = (client: MonClient): Monitor =>
       cluster.monitors.find(({ name }) => name === client.session!.monitor)!
 
-    it("completes a pending command and three subscriptions on another monitor when the session's monitor is killed", async () => {
+    it("the client completes a pending command and three subscriptions on another monitor when the session's monitor is killed", async () => {
       const client = await open()
       const killed = monitorOf(client)
       killed.pause()
@@ -110,7 +110,7 @@ for (const release of releasesUnderTest()) {
       expect(client.session.monitor).not.to.equal(killed.name)
     })
 
-    it('decodes the version 1 monmap that a real monitor sends to a client without MONNAMES', async () => {
+    it('the client decodes the version 1 monmap that a real monitor sends to a client without MONNAMES', async () => {
       const client = await open({ msMode: 'legacy', features: WITHOUT_NAMES })
       const { value } = (await client.watch.raw('monmap', { onetime: true }).next()) as { value: { message: Message } }
       const { monmapBl } = decodeFront(monMap, value.message)
@@ -122,7 +122,7 @@ for (const release of releasesUnderTest()) {
       expect((await client.command('fsid')).text().trim()).to.equal(cluster.fsid)
     })
 
-    it('receives only the mdsmap of the named file system when subscribed to mdsmap.<fscid>', async () => {
+    it('the client receives only the mdsmap of the named file system when subscribed to mdsmap.<fscid>', async () => {
       const client = await open()
       await client.command({
         prefix: 'fs flag set',
@@ -158,7 +158,7 @@ for (const release of releasesUnderTest()) {
       expect(names).to.deep.equal(['beta', 'beta'])
     })
 
-    it('a real monitor sends MMonSubscribeAck with 86,400 s only to clients without MON_STATEFUL_SUB', async () => {
+    it('a real monitor sends MMonSubscribeAck, with an interval of 86,400 s, only to clients that lack the MON_STATEFUL_SUB feature', async () => {
       for (const features of [WITHOUT_STATEFUL_SUB, CEPH_FEATURES_ALL]) {
         const session = await openBare(cluster, { msMode: 'crc', features })
         const what = new Map([['osdmap', { start: 0n, flags: 0 }]])
@@ -232,7 +232,7 @@ for (const release of releasesUnderTest()) {
   })
 
   describeWithCeph(`Kernel parity: monitor removal (${release})`, { release }, () => {
-    it("moves to another monitor when the session's monitor is removed with `mon rm`", async () => {
+    it("the client moves to another monitor when the session's monitor is removed with `mon rm`", async () => {
       const cluster = await startCluster({ release, settings: FAST })
       const client = await connect({ conf: cluster.conf })
       try {

@@ -70,7 +70,7 @@ describe('Kernel parity: requests', () => {
     return [message, connection]
   }
 
-  it('retains no memory after 100,000 completed requests (ceph_mon_generic_request)', async () => {
+  it('the client retains no memory after 100,000 completed requests (kernel: ceph_mon_generic_request)', async () => {
     let pending = 0
     const requests = new Requests(
       { send: () => true },
@@ -97,7 +97,7 @@ describe('Kernel parity: requests', () => {
     expect(process.memoryUsage().heapUsed - before).to.be.lessThan(1024 * 1024)
   })
 
-  it('assigns tids from 1 and never reuses a tid after a reconnect (register_generic_request)', async () => {
+  it('the client assigns tids from 1 and never reuses a tid after a reconnect (kernel: register_generic_request)', async () => {
     peers.on(monCommand.type, replyToCommand)
     await run(client.command('fsid'))
     await run(client.command('fsid'))
@@ -109,7 +109,7 @@ describe('Kernel parity: requests', () => {
     expect([...tids(monCommand.type), ...tids(monGetVersion.type)]).to.deep.equal([1n, 2n, 3n, 4n])
   })
 
-  it("puts the request's tid in the message header (send_generic_request)", async () => {
+  it("the client puts the request's tid in the message header (kernel: send_generic_request)", async () => {
     void client.command({ prefix: 'fsid' }).catch(() => undefined)
     await peers.settle()
     const [{ tid, type, version, front }] = last(monCommand.type)
@@ -122,7 +122,7 @@ describe('Kernel parity: requests', () => {
     })
   })
 
-  it('ignores the reply to an aborted request and does not resend the request (finish_generic_request)', async () => {
+  it('the client ignores the reply to an aborted request and does not resend the request (kernel: finish_generic_request)', async () => {
     const abort = new AbortController()
     const cancelled = rejection(client.command('fsid', { signal: abort.signal }))
     const other = client.command('status')
@@ -140,7 +140,7 @@ describe('Kernel parity: requests', () => {
     await run(other)
   })
 
-  it('completes a request exactly once, despite a duplicate reply or a later close (complete_generic_request)', async () => {
+  it('the client completes a request exactly once, despite a duplicate reply or a later close (kernel: complete_generic_request)', async () => {
     const ends = await endsOf(async requests => {
       const result = requests.run(bare())
       expect(requests.handleReply(1n, replyTo(1n))).to.equal(true)
@@ -152,7 +152,7 @@ describe('Kernel parity: requests', () => {
     expect(ends).to.deep.equal([undefined])
   })
 
-  it('settles a request with whichever of reply and abort comes first in the same tick (cancel_generic_request)', async () => {
+  it('when a reply and an abort occur in the same tick, the earlier of the two settles the request (kernel: cancel_generic_request)', async () => {
     const reason = new Error('not wanted any more')
     for (const cancelledFirst of [true, false]) {
       const ends = await endsOf(async requests => {
@@ -167,7 +167,7 @@ describe('Kernel parity: requests', () => {
     }
   })
 
-  it('waits indefinitely for a reply with timeout 0, and rejects on a timeout or an abort (wait_generic_request)', async () => {
+  it('a request with timeout: 0 waits indefinitely, and other requests reject on a timeout or an abort (kernel: wait_generic_request)', async () => {
     const began = peers.clock.now()
     const patient = client.command('status', { timeout: 0 })
     const late = rejection(client.command('osd pause', { timeout: 1500 }), MonTimeoutError)
@@ -184,7 +184,7 @@ describe('Kernel parity: requests', () => {
     expect((await run(patient)).status).to.equal('at last')
   })
 
-  it('skips a reply with an unknown tid and still accepts the matching reply (get_generic_reply)', async () => {
+  it('the client skips a reply with an unknown tid and still accepts the matching reply (kernel: get_generic_reply)', async () => {
     const command = client.command('fsid')
     await peers.settle()
     const [message, connection] = last(monCommand.type)
@@ -196,7 +196,7 @@ describe('Kernel parity: requests', () => {
     expect(peers.dials).to.have.lengthOf(1)
   })
 
-  it('accepts only a 56-byte statfs reply and reports other sizes as unknown messages (handle_statfs_reply)', async () => {
+  it('the client accepts only a 56-byte statfs reply and reports other sizes as unknown messages (kernel: handle_statfs_reply)', async () => {
     const unknown: unknown[] = []
     const note = (message: unknown): void => void unknown.push(message)
     subscribe('ceph:mon:message:unknown', note)
@@ -223,7 +223,7 @@ describe('Kernel parity: requests', () => {
     expect(await run(requested)).to.deep.equal({ kb: 262_144, kbUsed: 701, kbAvail: 261_443, objects: 3 })
   })
 
-  it('encodes MStatfs as the paxos header, the fsid and an optional pool id (ceph_monc_do_statfs)', async () => {
+  it('the client encodes MStatfs as the paxos header, the fsid and an optional pool id (kernel: ceph_monc_do_statfs)', async () => {
     void client.statfs().catch(() => undefined)
     void client.statfs({ pool: 3n }).catch(() => undefined)
     await peers.settle()
@@ -233,7 +233,7 @@ describe('Kernel parity: requests', () => {
     expect(await run(silent)).to.include({ operation: 'statfs', mayHaveExecuted: false })
   })
 
-  it('matches a version reply by handle, accepting tid 0 but not a mismatched tid (handle_get_version_reply)', async () => {
+  it('the client matches MMonGetVersionReply by its handle, accepting tid 0 but not a mismatched tid (kernel: handle_get_version_reply)', async () => {
     const requested = [client.getVersion('osdmap'), client.getVersion('monmap'), client.getVersion('fsmap')]
     await peers.settle()
     const { connection } = peers
@@ -250,7 +250,7 @@ describe('Kernel parity: requests', () => {
     expect(peers.dials).to.have.lengthOf(1)
   })
 
-  it('encodes MMonGetVersion as handle and map name, and settles each call independently (__ceph_monc_get_version)', async () => {
+  it('the client encodes MMonGetVersion as handle and map name, and settles each call independently (kernel: __ceph_monc_get_version)', async () => {
     const requested = [client.getVersion('osdmap'), client.getVersion('mdsmap')]
     const unknown = rejection(client.getVersion('mgrmap' as 'fsmap', { timeout: 3000 }), MonTimeoutError)
     await peers.settle()
@@ -266,7 +266,7 @@ describe('Kernel parity: requests', () => {
     expect(await run(unknown)).to.include({ operation: 'version of mgrmap', timeout: 3000 })
   })
 
-  it('decodes the result code, status text and output of MMonCommandAck (handle_command_ack)', async () => {
+  it('the client decodes the result code, status text and output of MMonCommandAck (kernel: handle_command_ack)', async () => {
     const reply = client.command('fsid')
     const refused = rejection(client.command('osd dump'), MonCommandError)
     await peers.settle()
@@ -282,7 +282,7 @@ describe('Kernel parity: requests', () => {
     expect(hex(error.output)).to.equal('0001feff')
   })
 
-  it('blocklistAdd() falls back to `osd blacklist` and waits for the resulting osdmap (ceph_monc_blacklist_add)', async () => {
+  it('blocklistAdd() falls back to `osd blacklist` and waits for the resulting osdmap (kernel: ceph_monc_blacklist_add)', async () => {
     const commands: string[] = []
     peers.on(monCommand.type, (message, connection) => {
       const { cmd } = decodeFront(monCommand, message)
@@ -305,7 +305,7 @@ describe('Kernel parity: requests', () => {
     await run(adding)
   })
 
-  it('resends pending requests unchanged, in tid order, after the subscriptions (__resend_generic_request)', async () => {
+  it('the client resends pending requests unchanged, in tid order, after the subscriptions (kernel: __resend_generic_request)', async () => {
     const commands = [
       client.command(custom({ prefix: 'log', count: 2n ** 60n })),
       client.command('auth import', { input: Uint8Array.of(1, 2, 3) }),

@@ -30,7 +30,7 @@ describe('Kernel parity: sessions', () => {
 
   const hellos = (peers: Peers): MAuth[] => peers.inboxOf(auth.type).map(({ message }) => decodeFront(auth, message))
 
-  it('keeps at most one MAuth in flight, during msgr1 authentication and ticket renewal (__send_prepared_auth_request)', async () => {
+  it('the client keeps at most one MAuth in flight, during msgr1 authentication and ticket renewal (kernel: __send_prepared_auth_request)', async () => {
     const peers = await start({ auth: 'cephx', protocol: 'msgr1', ticketTtl: 20_000, names: ['a'] })
     const unanswered: [Message, ScriptedConnection][] = []
     peers.on(auth.type, (...each) => void unanswered.push(each))
@@ -51,7 +51,7 @@ describe('Kernel parity: sessions', () => {
     expect(peers.inboxOf(auth.type)).to.have.lengthOf(4)
   })
 
-  it('ignores a late auth reply from an abandoned monitor and keeps the global_id across sessions (__close_session)', async () => {
+  it('the client ignores a late auth reply from an abandoned monitor and keeps the global_id across sessions (kernel: __close_session)', async () => {
     const peers = await start({ auth: 'cephx', protocol: 'msgr1' })
     const late: [Message, ScriptedConnection][] = []
     peers.on(auth.type, (...each) => {
@@ -76,7 +76,7 @@ describe('Kernel parity: sessions', () => {
     expect(peers.connection.auth.globalIdStatus).to.equal('reclaim_ok')
   })
 
-  it('starts each msgr1 session with MAuth protocol 0, without a keepalive first, and resubscribes (__open_session)', async () => {
+  it('the client starts each msgr1 session by sending MAuth with protocol 0, not a keepalive, and then resubscribes (kernel: __open_session)', async () => {
     const peers = await start({ protocol: 'msgr1', names: ['a'] })
     const client = await peers.connect(KERNEL)
     // The config subscription needs no caps, so the client sends no caps check.
@@ -100,7 +100,7 @@ describe('Kernel parity: sessions', () => {
     await options.return!()
   })
 
-  it('connect() waits for the monmap and subscribes to the osdmap only on demand (ceph_monc_open_session)', async () => {
+  it('connect() waits for the monmap and subscribes to the osdmap only on demand (kernel: ceph_monc_open_session)', async () => {
     const peers = await start({})
     const requested: ScriptedConnection[] = []
     peers.on(monSubscribe.type, (_, connection) => void requested.push(connection))
@@ -125,7 +125,7 @@ describe('Kernel parity: sessions', () => {
     await osdmap.return!()
   })
 
-  it('sends keepalives every 10 s, fails over after 30 s without an ack and renews subscriptions at half their interval (delayed_work)', async () => {
+  it('the client sends keepalives every 10 s, fails over after 30 s without an ack and renews subscriptions at half their interval (kernel: delayed_work)', async () => {
     const peers = await start({})
     const client = await peers.connect(KERNEL)
     const first = peers.connection.monitor
@@ -150,7 +150,7 @@ describe('Kernel parity: sessions', () => {
     await watching.return!()
   })
 
-  it('starts in state hunting with global_id 0, and requests auth, mon, osd, mds and mgr tickets (ceph_monc_init)', async () => {
+  it('the client starts in the state "hunting" with global_id 0, and requests auth, mon, osd, mds and mgr tickets (kernel: ceph_monc_init)', async () => {
     const peers = await start({ auth: 'cephx' })
     const config = await resolveConfig(peers.options(KERNEL), {})
     const credentials = await loadCredentials(config)
@@ -185,7 +185,7 @@ describe('Kernel parity: sessions', () => {
     expect(peers.inboxOf(monCommand.type).map(({ message }) => message.tid)).to.deep.equal([1n])
   })
 
-  it('destroy() cancels all timers and settles every pending operation exactly once (ceph_monc_stop)', async () => {
+  it('destroy() cancels all timers and settles every pending operation exactly once (kernel: ceph_monc_stop)', async () => {
     for (const losing of [false, true]) {
       const peers = await start({})
       const client = await peers.connect(KERNEL)
@@ -222,7 +222,7 @@ describe('Kernel parity: sessions', () => {
     }
   })
 
-  it('resubscribes before resending requests after authentication, and reports a rejection within 1 s (handle_auth_reply)', async () => {
+  it('after authenticating, the client resubscribes before it resends requests; an auth rejection is reported within 1 s (kernel: handle_auth_reply)', async () => {
     const peers = await start({ auth: 'cephx', protocol: 'msgr1' })
     const client = await peers.connect(KERNEL)
     const opened: unknown[] = []
@@ -256,7 +256,7 @@ describe('Kernel parity: sessions', () => {
   })
 
   for (const protocol of ['msgr2', 'msgr1'] as const) {
-    it(`renews 20 s tickets every 15 s with MAuth on the open ${protocol} session (__validate_auth)`, async () => {
+    it(`the client renews tickets with a 20 s lifetime every 15 s, by sending MAuth on the open ${protocol} session (kernel: __validate_auth)`, async () => {
       const peers = await start({ auth: 'cephx', protocol, ticketTtl: 20_000 })
       const client = await peers.connect(KERNEL)
       const { connection } = peers
@@ -275,7 +275,7 @@ describe('Kernel parity: sessions', () => {
     })
   }
 
-  it('lets the transports of lost sessions be garbage collected (con_get, con_put)', async () => {
+  it('the client lets the transports of lost sessions be garbage collected (kernel: con_get, con_put)', async () => {
     const peers = await start({})
     const held: WeakRef<object>[] = []
     const client = await peers.connect({

@@ -31,14 +31,14 @@ describe('Kernel parity: subscriptions', () => {
   /** Returns the subscriptions sent on the current session, except for the initial onetime monmap request. */
   const requested = (): readonly string[][] => peers.subscribed.filter(([first]) => first !== 'monmap 0 once')
 
-  it('subscribes under the names monmap, osdmap and fsmap.user (ceph_sub_str)', async () => {
+  it('the client subscribes under the names monmap, osdmap and fsmap.user (kernel: ceph_sub_str)', async () => {
     const watches = [client.watch.monmap(), client.watch.osdmap(), client.watch.fsmapUser()]
     await nextSession()
     expect(requested()).to.deep.equal([['fsmap.user 0', 'monmap 2', 'osdmap 0']])
     for (const watch of watches) await watch.return!()
   })
 
-  it('sends only new subscriptions in MMonSubscribe, but all of them on a renewal or a new session (__send_subscribe)', async () => {
+  it('the client sends only new subscriptions in MMonSubscribe, but sends all subscriptions on a renewal or a new session (kernel: __send_subscribe)', async () => {
     const watching = [client.watch.osdmap({ start: 0x0102030405 }), client.watch.mgrmap({ onetime: true })]
     await peers.settle()
     const item = (name: string, start: string, flags: string): string =>
@@ -64,7 +64,7 @@ describe('Kernel parity: subscriptions', () => {
     for (const watch of watching) await watch.return!()
   })
 
-  it('renews subscriptions after half the acked interval, at least 10 s, and ignores unsolicited acks (handle_subscribe_ack)', async () => {
+  it('the client renews subscriptions after half the interval in MMonSubscribeAck but no sooner than 10 s, and ignores unsolicited acks (kernel: handle_subscribe_ack)', async () => {
     await nextSession()
     const began = peers.inboxOf(monSubscribe.type).at(-1)!.at
     const times = (): number[] => peers.inboxOf(monSubscribe.type).map(({ at }) => at - began)
@@ -97,7 +97,7 @@ describe('Kernel parity: subscriptions', () => {
     await watch.return!()
   })
 
-  it('sends a subscription only when its start epoch or onetime flag changes (__ceph_monc_want_map)', async () => {
+  it('the client sends a subscription only when its start epoch or onetime flag changes (kernel: __ceph_monc_want_map)', async () => {
     const watching: WatchIterator<unknown>[] = []
     for (const options of [{ start: 6, onetime: true }, { start: 6, onetime: true }, { start: 6 }, { start: 5 }]) {
       watching.push(client.watch.osdmap(options))
@@ -107,7 +107,7 @@ describe('Kernel parity: subscriptions', () => {
     for (const watch of watching) await watch.return!()
   })
 
-  it('shares one subscription among several watchers of the same map (ceph_monc_want_map)', async () => {
+  it('the client shares one subscription among several watchers of the same map (kernel: ceph_monc_want_map)', async () => {
     const watches: WatchIterator<EncodedMap>[] = [client.watch.mgrmap(), client.watch.mgrmap(), client.watch.monmap()]
     await peers.settle()
     expect(requested()).to.deep.equal([['mgrmap 0']])
@@ -120,7 +120,7 @@ describe('Kernel parity: subscriptions', () => {
     for (const watch of watches) await watch.return!()
   })
 
-  it('resubscribes from the epoch after the last map received and drops completed onetime subscriptions (__ceph_monc_got_map)', async () => {
+  it('the client resubscribes from the epoch after the last map received and drops completed onetime subscriptions (kernel: __ceph_monc_got_map)', async () => {
     const watching = [client.watch.osdmap({ onetime: true }), client.watch.mgrmap()]
     sendOSDMap(peers.connection, 7)
     sendMgrMap(peers.connection, 9)
@@ -131,7 +131,7 @@ describe('Kernel parity: subscriptions', () => {
     for (const watch of watching) await watch.return!()
   })
 
-  it('waitForMap() resolves without a request when a watcher has already received the epoch (ceph_monc_got_map)', async () => {
+  it('waitForMap() resolves without a request when a watcher has already received the epoch (kernel: ceph_monc_got_map)', async () => {
     const watch = client.watch.osdmap()
     await peers.settle()
     sendOSDMap(peers.connection, 7)
@@ -144,7 +144,7 @@ describe('Kernel parity: subscriptions', () => {
     await watch.return!()
   })
 
-  it('sends a new subscription immediately instead of on the next tick (ceph_monc_renew_subs)', async () => {
+  it('the client sends a new subscription immediately instead of on the next tick (kernel: ceph_monc_renew_subs)', async () => {
     await advance(1234)
     const watch = client.watch.mgrmap()
     await peers.settle()
@@ -152,7 +152,7 @@ describe('Kernel parity: subscriptions', () => {
     await watch.return!()
   })
 
-  it('waitForMap() waits until the epoch arrives, the timeout expires or the signal is aborted (ceph_monc_wait_osdmap)', async () => {
+  it('waitForMap() waits until the epoch arrives, the timeout expires or the signal is aborted (kernel: ceph_monc_wait_osdmap)', async () => {
     const late = rejection(client.waitForMap('osdmap', 8, { timeout: 2500 }), MonTimeoutError)
     const began = peers.clock.now()
     expect(await peers.clock.run(late)).to.include({ operation: 'osdmap of epoch 8', timeout: 2500, retryable: true })

@@ -90,7 +90,7 @@ for (const release of releasesUnderTest()) {
       await client.waitForMap('osdmap', osdmaps.at(-1)!.epoch, { timeout: 2000 })
     }
 
-    it('resumes all watches after the monitor store is restored from a backup', async () => {
+    it('the client resumes all watches after the monitor store is restored from a backup', async () => {
       const [monitor] = cluster.monitors
       const [store, backup] = [join(cluster.dir, 'mon.a'), join(cluster.dir, 'backup')]
       await monitor!.kill('SIGTERM')
@@ -104,7 +104,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('resumes all watches after the cluster is recreated with the same fsid', async () => {
+    it('the client resumes all watches after the cluster is recreated with the same fsid', async () => {
       await expectWatchesResume(() => cluster.recreateStores())
     })
   })

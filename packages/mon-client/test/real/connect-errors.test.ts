@@ -116,7 +116,7 @@ for (const release of releasesUnderTest()) {
       }
     }
 
-    it('connects to a cluster without authentication in every mode except secure', async () => {
+    it('the client connects to a cluster without authentication in every mode except secure', async () => {
       await withCluster({ auth: 'none' }, async cluster => {
         for (const msMode of ['legacy', 'crc', 'prefer-crc', 'prefer-secure'] as const) {
           const client = await connect({ conf: cluster.conf, msMode })
@@ -149,7 +149,7 @@ for (const release of releasesUnderTest()) {
 
     const keyTypes = release === 'tentacle' ? (['aes256k'] as const) : (['aes'] as const)
     for (const keyType of keyTypes) {
-      it(`authenticates with an ${keyType} key in every connection mode`, async () => {
+      it(`the client authenticates with an ${keyType} key in every connection mode`, async () => {
         await withCluster(release === 'tentacle' ? { keyType } : {}, async cluster => {
           expect(Buffer.from(cluster.adminKey, 'base64')[0]).to.equal(keyType === 'aes256k' ? 2 : 1)
           for (const msMode of ['legacy', 'crc', 'secure'] as const) {
@@ -162,7 +162,7 @@ for (const release of releasesUnderTest()) {
     }
 
     if (release === 'tentacle') {
-      it('connect() rejects with EACCES, like the ceph CLI, for an aes key when only aes256k is allowed', async () => {
+      it('connect() with an aes key rejects with EACCES, like the ceph CLI, when the cluster allows only aes256k keys', async () => {
         await withCluster({ keyType: 'aes' }, async cluster => {
           const error = await rejection(connect({ conf: cluster.conf }))
           expect(error).to.be.instanceOf(AuthMethodRejectedError)

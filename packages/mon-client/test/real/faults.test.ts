@@ -51,7 +51,7 @@ for (const release of releasesUnderTest()) {
       return Math.max(...millis)
     }
 
-    it('completes 100 commands from 10 callers while one in 30 socket operations of the monitor fails', async () => {
+    it('the client completes 100 commands from 10 callers while one in 30 socket operations of the monitor fails', async () => {
       await failEvery(30)
       try {
         expect(await slowest()).to.be.lessThan(patience(5000))
@@ -60,7 +60,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('completes a pending command within five seconds after the only monitor restarts', async () => {
+    it('the client completes a pending command within five seconds after the only monitor restarts', async () => {
       const [monitor] = cluster.monitors
       await monitor!.kill()
       const command = client.command('fsid', { timeout: 0 })
@@ -75,7 +75,7 @@ for (const release of releasesUnderTest()) {
       expect(millis).to.be.lessThan(patience(5000))
     })
 
-    it('resends a request and a subscription on the same session when the monitor has dropped them', async () => {
+    it('the client resends a request and a subscription on the same session when the monitor has dropped them', async () => {
       const { globalId } = client
       const lose = (value: boolean): Promise<unknown> =>
         cluster.monitors[0]!.admin('config set', { var: 'ms_blackhole_client', val: [String(value)] })
@@ -107,7 +107,7 @@ for (const release of releasesUnderTest()) {
       expect(written.length - new Set(written).size, 'written twice').to.equal(0)
     })
 
-    it('rejects a command with an oversized reply without resending it, and completes the other commands', async () => {
+    it('the client rejects a command with an oversized reply without resending it, and completes the other commands', async () => {
       const input = new Uint8Array(LARGE_VALUE_BYTES).fill(97)
       for (let i = 0; i < 5; i++) await client.command({ prefix: 'config-key set', key: `large/${i}` }, { input })
       const dump = rejection(client.command({ prefix: 'config-key dump', key: 'large/' }), MonOutcomeUnknownError)

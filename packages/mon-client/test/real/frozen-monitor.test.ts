@@ -30,7 +30,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     }
 
     for (const role of ['peon', 'leader'] as const) {
-      it(`fails over within three seconds when the ${role} is frozen, without resending a resend: false command`, async () => {
+      it(`the client fails over within three seconds when the ${role} is frozen, without resending a resend: false command`, async () => {
         const stopped = await monitorIn(role)
         client = await connect({ conf: cluster.conf, monHost: stopped.addrvec })
         stopped.pause()
@@ -57,7 +57,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     }
 
     for (const parallel of [3, 1]) {
-      it(`detects a frozen monitor by keepalive timeout and does not wait for it in the next hunt (parallel: ${parallel})`, async () => {
+      it(`the client detects a frozen monitor by keepalive timeout and does not wait for it in the next hunt (parallel: ${parallel})`, async () => {
         const stopped = await monitorIn('peon')
         const keepalive = { interval: 500, timeout: 2000 }
         client = await connect({ conf: cluster.conf, monHost: stopped.addrvec, keepalive, hunting: { parallel } })
@@ -91,7 +91,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     }
 
     for (const msMode of ['secure', 'legacy'] as const) {
-      it(`times out with reason no-quorum while the quorum is lost, and completes a waiting command once it returns (${msMode})`, async () => {
+      it(`a command times out with reason no-quorum while the quorum is lost, and a waiting command completes once the quorum returns (${msMode})`, async () => {
         const left = await monitorIn('leader')
         client = await connect({ conf: cluster.conf, monHost: left.addrvec, msMode })
         for (const monitor of cluster.monitors) if (monitor !== left) monitor.pause()

@@ -35,7 +35,7 @@ for (const release of releasesUnderTest()) {
     const monitorInUse = (): Monitor => cluster.monitors.find(({ name }) => name === client!.session!.monitor)!
 
     for (const msMode of ['legacy', 'secure'] as const) {
-      it(`connects within four seconds when one of three monitors is dead (${msMode})`, async () => {
+      it(`the client connects within four seconds when one of three monitors is dead (${msMode})`, async () => {
         await cluster.monitors[0]!.kill()
         // The remaining monitors accept no clients until they have elected a leader.
         await cluster.waitForQuorum(['b', 'c'])
@@ -45,7 +45,7 @@ for (const release of releasesUnderTest()) {
         expect(client.session!.monitor).to.be.oneOf(['b', 'c'])
       })
 
-      it(`connects within four seconds when one of three monitors is frozen by SIGSTOP (${msMode})`, async () => {
+      it(`the client connects within four seconds when one of three monitors is frozen by SIGSTOP (${msMode})`, async () => {
         cluster.monitors[2]!.pause()
         const started = performance.now()
         // Once the other monitors notice, they hold an election and accept no clients meanwhile.
@@ -55,7 +55,7 @@ for (const release of releasesUnderTest()) {
         expect(Math.min(done - started, done - (await elected))).to.be.lessThan(patience(4000))
       })
 
-      it(`completes all pending commands when the session's monitor is killed (${msMode})`, async () => {
+      it(`the client completes all pending commands when the session's monitor is killed (${msMode})`, async () => {
         client = await connect({ conf: cluster.conf, msMode })
         const { globalId } = client
         const states: MonClientStatus[] = []
@@ -84,7 +84,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('rejects a command with resend: false, but resends other commands, when the monitor is killed', async () => {
+    it('the client rejects a command with resend: false, but resends other commands, when the monitor is killed', async () => {
       client = await connect({ conf: cluster.conf })
       const killed = monitorInUse()
       killed.pause()
@@ -96,7 +96,7 @@ for (const release of releasesUnderTest()) {
       expect((await again).code).to.equal(0)
     })
 
-    it('reports the failed connection attempts in the timeout error when all monitors are dead', async () => {
+    it('the client reports the failed connection attempts in the timeout error when all monitors are dead', async () => {
       client = await connect({ conf: cluster.conf })
       await Promise.all(cluster.monitors.map(monitor => monitor.kill('SIGKILL')))
       while (client.state !== 'hunting') await sleep(5)
@@ -112,7 +112,7 @@ for (const release of releasesUnderTest()) {
   })
 
   describeWithCeph(`a client whose monitor is removed (${release})`, { release }, () => {
-    it("moves to another monitor when the session's monitor is removed from the monmap", async () => {
+    it("the client moves to another monitor when the session's monitor is removed from the monmap", async () => {
       const cluster = await startCluster({ release, settings: FAST })
       try {
         const client = await connect({ conf: cluster.conf })

@@ -42,7 +42,7 @@ for (const release of releasesUnderTest()) {
       await cluster.waitForQuorum()
     }
 
-    it('fails with EACCES after the key is rotated and recovers once the keyring file has the new key', async () => {
+    it('the client fails with EACCES after the key is rotated and recovers once the keyring file has the new key', async () => {
       const keyring = join(cluster.dir, 'app.keyring')
       writeFileSync(keyring, await changeKey())
       client = await connect({ conf: cluster.conf, name: NAME, keyring })

@@ -7,7 +7,7 @@ import type { MonClient } from '@cephwire/mon-client'
 
 for (const release of releasesUnderTest().filter(release => release === 'pacific')) {
   describeWithCeph(`monitor membership changes (${release})`, { release }, () => {
-    it('follows the monmap until every monitor listed in ceph.conf has been removed', async () => {
+    it('the client follows the monmap until every monitor listed in ceph.conf has been removed', async () => {
       const cluster = await startCluster({ release, settings: FAST_ELECTIONS })
       let client: MonClient | undefined
       try {

@@ -5,7 +5,7 @@ import { ceph, waitUntil } from './support/mds.js'
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`options in the configuration database (${release})`, { release }, () => {
-    it('applies options from `ceph config set` to running and new clients, and reverts them after `ceph config rm`', async () => {
+    it('the client applies options from `ceph config set` to running and new clients, and reverts them after `ceph config rm`', async () => {
       const cluster = await startCluster({ release, monitors: 1 })
       const client = await connect({ conf: cluster.conf, keepalive: { timeout: 20_000 } })
       const is = (timeout: number) => (): Promise<boolean> => Promise.resolve(client.config.commandTimeout === timeout)

@@ -24,7 +24,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     after(() => cluster.stop())
 
     for (const role of ['leader', 'peon'] as const) {
-      it(`completes 100 commands and resumes three subscriptions within 5 s of the new quorum after the ${role} is killed`, async () => {
+      it(`the client completes 100 commands and resumes three subscriptions within 5 s of the new quorum after the ${role} is killed`, async () => {
         const states = await Promise.all(cluster.monitors.map(monitor => monitor.status()))
         const monitor = cluster.monitors[states.findIndex(({ state }) => state === role)]!
         client = await connect({ conf: cluster.conf, monHost: monitor.addrvec })

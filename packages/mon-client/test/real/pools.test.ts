@@ -83,7 +83,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('pools.create() leaves no target_size_bytes marker on the pool', async () => {
+    it('pools.create() removes the temporary target_size_bytes value that it sets on the new pool', async () => {
       const pools = (await cluster.ceph(['osd', 'pool', 'ls', 'detail'])).stdout.toString()
       expect(pools).to.include("'pool0'").and.not.include('target_size_bytes')
     })

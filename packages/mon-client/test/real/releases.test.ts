@@ -6,7 +6,7 @@ import { UpdateRecorder } from './support/update-recorder.js'
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(`a client of three monitors (${release})`, { release }, () => {
-    it("keeps commands and subscriptions working across a failover when the session's monitor is killed", async () => {
+    it("the client keeps commands and subscriptions working across a failover when the session's monitor is killed", async () => {
       const cluster = await startCluster({ release, settings: FAST_ELECTIONS })
       try {
         const client = await connect({ conf: cluster.conf })

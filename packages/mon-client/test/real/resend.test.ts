@@ -51,7 +51,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     for (const msMode of ['secure', 'crc', 'legacy'] as const) {
       for (const resend of [true, false]) {
         const guarantee = resend ? 'at least once' : 'at most once'
-        it(`executes each command ${guarantee} under socket failures (${msMode}, resend: ${resend})`, async () => {
+        it(`the client executes each command ${guarantee} under socket failures (${msMode}, resend: ${resend})`, async () => {
           injector = new Injector(CLIENT_FAILS)
           client = await connect({ conf: cluster.conf, msMode, dial: injector.dial })
           await failEvery(MONITOR_FAILS)

@@ -35,7 +35,7 @@ for (const release of releasesUnderTest()) {
         })
         after(() => client.close())
 
-        it('opens a session with the requested protocol and connection mode, and receives the monmap', () => {
+        it('the client opens a session with the requested protocol and connection mode, and receives the monmap', () => {
           const { protocol, conMode } = client.session!
           expect({ protocol, conMode }).to.deep.equal(negotiated[msMode])
           expect(client.state).to.equal('have_session')
@@ -63,7 +63,7 @@ for (const release of releasesUnderTest()) {
           expect(missing).to.include({ errno: -2, code: 'ENOENT' })
         })
 
-        it('round-trips binary config-key values from 0 bytes to 64 KiB', async () => {
+        it('the client round-trips binary config-key values from 0 bytes to 64 KiB', async () => {
           for (const bytes of [new Uint8Array(0), Uint8Array.of(0, 255, 10, 13, 0), randomBytes(65_536)]) {
             const key = `test/${msMode}/${bytes.length}`
             await client.command({ prefix: 'config-key set', key }, { input: bytes })
@@ -72,7 +72,7 @@ for (const release of releasesUnderTest()) {
           }
         })
 
-        it('rejects a 1 MiB config-key value with EFBIG and keeps the session usable', async () => {
+        it('the client rejects a 1 MiB config-key value with EFBIG and keeps the session usable', async () => {
           const input = randomBytes(1024 * 1024)
           const error = await rejection(client.command({ prefix: 'config-key set', key: 'large' }, { input }))
           expect(error).to.include({ code: 'EFBIG' })
@@ -87,7 +87,7 @@ for (const release of releasesUnderTest()) {
           expect((await client.getVersion('monmap')).newest).to.equal(BigInt(client.monmap.epoch))
         })
 
-        it('runs 100 concurrent requests over one session', async () => {
+        it('the client runs 100 concurrent requests over one session', async () => {
           const { globalId } = client
           const replies = await Promise.all(
             Array.from({ length: 100 }, async (_, i) => {
@@ -137,7 +137,7 @@ for (const release of releasesUnderTest()) {
       await client.close()
     })
 
-    it('connects with only the monHost, key and fsid options and no ceph.conf', async () => {
+    it('the client connects with only the monHost, key and fsid options and no ceph.conf', async () => {
       const client = await connect({
         monHost: cluster.monHost,
         key: cluster.adminKey,
@@ -148,7 +148,7 @@ for (const release of releasesUnderTest()) {
       await client.close()
     })
 
-    it('executes the commands in flight before close() resolves', async () => {
+    it('the client executes the commands in flight before close() resolves', async () => {
       const client = await connect({ conf: cluster.conf })
       const calls = Array.from({ length: 20 }, (_, i) => client.command(`config-key set drained/${i} yes`))
       await client.close()
@@ -157,7 +157,7 @@ for (const release of releasesUnderTest()) {
       expect(Object.keys(JSON.parse(stdout.toString()) as object)).to.have.lengthOf(20)
     })
 
-    it('executes a command that was in flight on a lost session before one called during the hunt', async () => {
+    it('a command that was in flight when the session was lost is executed before a command that was issued during the reconnect', async () => {
       const wire = tap()
       const client = await connect({ conf: cluster.conf, dial: wire.dial })
       const set = (val: string): Promise<unknown> => client.command({ prefix: 'config-key set', key: 'order', val })
@@ -173,7 +173,7 @@ for (const release of releasesUnderTest()) {
       const monHost = (): string => cluster.monitors.map(({ v1 }) => `v1:${v1.host}:${v1.port}`).join()
       const getKey = { prefix: 'auth get-key', entity: 'client.admin' } as const
 
-      it('upgrades from msgr1 to encrypted msgr2 before the first command, and stays on msgr2 after a reconnect', async () => {
+      it('the client upgrades from msgr1 to encrypted msgr2 before the first command, and stays on msgr2 after a reconnect', async () => {
         const wire = tap()
         const client = await connect({ conf: cluster.conf, monHost: monHost(), dial: wire.dial })
         for (let session = 0; session < 2; session++) {
@@ -185,7 +185,7 @@ for (const release of releasesUnderTest()) {
         expect(wire.received().includes(cluster.adminKey)).to.equal(false)
       })
 
-      it('stays on unencrypted msgr1 when msMode is legacy', async () => {
+      it('the client stays on unencrypted msgr1 when msMode is legacy', async () => {
         const wire = tap()
         const client = await connect({ conf: cluster.conf, monHost: monHost(), msMode: 'legacy', dial: wire.dial })
         await client.command(getKey)
@@ -212,7 +212,7 @@ for (const release of releasesUnderTest()) {
       expect(states).to.deep.equal(['have_session', 'closed'])
     })
 
-    it('closes the client when its signal is aborted, and removes the abort listener on close()', async () => {
+    it('aborting the signal passed to connect() closes the client, and close() removes the abort listener', async () => {
       const controller = new AbortController()
       const listeners = new Set<unknown>()
       const { signal } = controller

@@ -125,7 +125,7 @@ for (const release of releasesUnderTest()) {
       ['secure', { protocol: 'msgr2.1', conMode: ConMode.Secure }]
     ] as const
     for (const [msMode, negotiated] of modes) {
-      it(`tell() returns the same output as ceph tell for every daemon type (${msMode})`, async () => {
+      it(`tell() returns the same output as "ceph tell" for every daemon type (${msMode})`, async () => {
         await withClient({ msMode }, async client => {
           for (const [target, , cmd] of cases) {
             const json = typeof cmd === 'string' ? { prefix: cmd, format: 'json' } : { ...cmd, format: 'json' }
@@ -171,7 +171,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('tell() to a nonexistent daemon fails with the errno that ceph tell exits with', async () => {
+    it('tell() to a nonexistent daemon fails with the same errno as `ceph tell`', async () => {
       await withClient({}, async client => {
         // For this target, ceph waits until another manager is active and then reports the same error.
         expect(await rejection(client.tell('mgr.y', 'version'), TargetError)).to.include({
@@ -235,7 +235,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('tell() rejects with ENXIO like ceph while an OSD is down, and succeeds once it is up', async () => {
+    it('tell() rejects with ENXIO while an OSD is down, as `ceph tell` does, and succeeds once the OSD is up', async () => {
       await ceph(cluster, 'osd', 'set', 'noup')
       await ceph(cluster, 'osd', 'down', '1')
       await withClient({}, async client => {

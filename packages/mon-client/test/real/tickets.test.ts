@@ -31,7 +31,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
     afterEach(() => client.close())
     after(() => cluster.stop())
 
-    it('renews tickets ten times on one session and keeps the global_id', async () => {
+    it('the client renews tickets ten times on one session and keeps the global_id', async () => {
       const { globalId } = client
       const renewals: unknown[] = []
       const renewed = (message: unknown): void => void renewals.push((message as { error: unknown }).error)
@@ -54,7 +54,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       expect(states.map(({ state }) => state)).to.deep.equal(['have_session', 'closed'])
     })
 
-    it('opens a new session when the tickets expired while the process was suspended', async () => {
+    it('the client opens a new session when the tickets expired while the process was suspended', async () => {
       const { globalId } = client
       await client.command('fsid')
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8500)
@@ -75,7 +75,7 @@ const releases = releasesUnderTest().filter(release => release === 'tentacle')
 
 for (const release of releases) {
   describeWithCeph(`service key rotation (${release})`, { release, programs: ['ceph-mon', 'ceph-mgr'] }, () => {
-    it('refetches tickets on the same session after "ceph auth wipe-rotating-service-keys"', async () => {
+    it('the client refetches tickets on the same session after "ceph auth wipe-rotating-service-keys"', async () => {
       const cluster = await startCluster({ release, monitors: 1, mgr: true })
       const client = await connect({ conf: cluster.conf })
       const renewals: unknown[] = []

@@ -59,7 +59,7 @@ for (const release of releasesUnderTest()) {
     }
 
     describe('with healthy monitors', () => {
-      it("times out with reason caps when the client's caps do not allow the request", async () => {
+      it(`a request times out with reason "caps" when the client's caps do not allow it`, async () => {
         const { stdout } = await cluster.ceph([
           'auth',
           'get-or-create-key',
@@ -83,7 +83,7 @@ for (const release of releasesUnderTest()) {
         await client.command('fsid')
       })
 
-      it('getVersion() times out with reason unknown-name for a map that the monitors do not know', async () => {
+      it('getVersion() times out with reason "unknown-name" for a map name that the monitors do not recognize', async () => {
         const client = await open()
         await expectExplained(client.getVersion('crushmap' as VersionedMap, { timeout: 1500 }), {
           reason: 'unknown-name',
@@ -92,7 +92,7 @@ for (const release of releasesUnderTest()) {
         })
       })
 
-      it('a manager command times out with reason no-mgr when no manager is running', async () => {
+      it('a manager command times out with reason "no-mgr" when no manager is running', async () => {
         const client = await open()
         const explained = {
           reason: 'no-mgr',
@@ -107,7 +107,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('times out with reason stalled and fails over when the monitor stays connected but drops all requests', async () => {
+    it('a request times out with reason stalled, and the client fails over, when the monitor stays connected but drops all requests', async () => {
       const client = await open({ keepalive: { interval: 200, timeout: 1000 } })
       const monitor = inUse(client)
       await monitor.admin('config set', { var: 'ms_blackhole_client', val: ['true'] })
@@ -127,7 +127,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('times out with reason no-quorum both before and after the monitor drops the session', async () => {
+    it('a request times out with reason "no-quorum" both before and after a monitor without a quorum drops the session', async () => {
       const client = await open()
       const survivor = inUse(client)
       const others = cluster.monitors.filter(monitor => monitor !== survivor)
@@ -151,7 +151,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('rejects with MonOutcomeUnknownError when the session is lost with resend: false', async () => {
+    it('the client rejects with MonOutcomeUnknownError when the session is lost with resend: false', async () => {
       const client = await open()
       const monitor = inUse(client)
       monitor.pause()
@@ -167,7 +167,7 @@ for (const release of releasesUnderTest()) {
       await cluster.waitForQuorum()
     })
 
-    it('times out with reason session-lost, then no-session, when no other monitor is reachable', async () => {
+    it('requests time out with reason "session-lost" and then "no-session" when the session is lost and no other monitor is reachable', async () => {
       const monitor = cluster.monitors[2]!
       const client = await open({ dial: only(monitor) })
       monitor.pause()
@@ -188,7 +188,7 @@ for (const release of releasesUnderTest()) {
       await cluster.waitForQuorum()
     })
 
-    it('fails only the watchers that lack caps, with EACCES naming the missing cap', async () => {
+    it('only the watchers whose subscription the caps do not allow fail, with an EACCES error that names the missing cap', async () => {
       const caps = ['mon', 'allow command "mon stat"']
       const { stdout } = await cluster.ceph(['auth', 'get-or-create-key', 'client.half', ...caps])
       const { watch } = await open({ name: 'client.half', key: stdout.toString().trim() })
@@ -205,7 +205,7 @@ for (const release of releasesUnderTest()) {
 
   if (release !== 'pacific') continue
   describeWithCeph(`monitors of another cluster at the same addresses (${release})`, { release }, () => {
-    it("times out with reason wrong-fsid when another cluster takes over the monitor's address", async () => {
+    it(`a request times out with reason "wrong-fsid" when another cluster takes over the monitor's address`, async () => {
       const cluster = await startCluster({ release, monitors: 1 })
       const client = await connect({ conf: cluster.conf, hunting: { interval: 300 } })
       const other = randomUUID()

@@ -61,7 +61,7 @@ for (const release of releasesUnderTest()) {
       expect((await logged).done).to.equal(false)
     })
 
-    it('receives no updates after unsubscribing, except the one message that ends the subscription', async () => {
+    it('the client receives no updates after unsubscribing, except the one message that ends the subscription', async () => {
       const watching = [client.watch.raw('kv:app/'), client.watch.raw('mgrmap')]
       for (const each of watching) {
         await each.next()

@@ -53,7 +53,7 @@ describe('MonClient#command()', () => {
     ])
   })
 
-  it('command() keeps the order of the calls when an earlier command waits for the descriptions', async () => {
+  it('command() keeps the order of the calls when an earlier command waits for the command descriptions', async () => {
     const later = { prefix: 'osd pool set', pool: 'k8s', var: 'size', val: '2' } as const
     for (const command of ['osd pool create k8s 128', later]) fake.client.command(command).catch(() => undefined)
     expect(sent()).to.deep.equal([DESCRIBE])
@@ -65,7 +65,7 @@ describe('MonClient#command()', () => {
     ])
   })
 
-  it('command() sends a queued built-in command even if the descriptions cannot be fetched', async () => {
+  it('command() sends a queued command with a built-in signature even if the command descriptions cannot be fetched', async () => {
     const line = rejection(fake.client.command('osd pool create k8s 128'))
     const fsid = fake.client.command('fsid')
     await fake.receive(ack(fake.sent(monCommand.type)[0]!.tid, 'access denied', -13))
@@ -74,7 +74,7 @@ describe('MonClient#command()', () => {
     expect((await fsid).text()).to.equal('done')
   })
 
-  it('a command in flight is resent before a command that was called during the hunt', async () => {
+  it('after a lost session, a command in flight is resent before a command that was issued during the reconnect', async () => {
     const set = (val: string): void =>
       void fake.client.command({ prefix: 'config-key set', key: 'k', val }).catch(() => undefined)
     set('first')
@@ -85,7 +85,7 @@ describe('MonClient#command()', () => {
     expect(sent().map(json => (JSON.parse(json!) as { val: string }).val)).to.deep.equal(['first', 'second'])
   })
 
-  it('command() fetches the descriptions once for command lines, and sends the same JSON as the ceph tool', async () => {
+  it('command() fetches the command descriptions once to parse command lines, and sends the same JSON as the ceph CLI', async () => {
     const created = fake.client.command('osd pool create k8s 128')
     await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
     await reply('done')
@@ -134,7 +134,7 @@ describe('MonClient#command()', () => {
     expect((await patient).text()).to.equal('done')
   })
 
-  it('a new command triggers an immediate retransmission of a lost request for the descriptions', async () => {
+  it('a new command makes the client immediately retransmit an unanswered get_command_descriptions request', async () => {
     const first = fake.client.command('osd pool create a 8', { timeout: 0 })
     await fake.clock.advance(8000)
     expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
@@ -146,7 +146,7 @@ describe('MonClient#command()', () => {
     await Promise.all([first, second])
   })
 
-  it('queued commands trigger one retransmission of the request for the descriptions, at half their timeout', async () => {
+  it('queued commands make the client retransmit get_command_descriptions once, after half of their timeout', async () => {
     fake.client.command('osd pool create a 8', { timeout: 0 }).catch(() => undefined)
     await fake.clock.advance(10)
     for (let i = 0; i < 10; i++) fake.client.command('fsid', { timeout: 500 }).catch(() => undefined)
@@ -158,7 +158,7 @@ describe('MonClient#command()', () => {
     expect(sent()).to.deep.equal([DESCRIBE, DESCRIBE])
   })
 
-  it('100 commands that are called without a session share one request for the descriptions', async () => {
+  it('100 commands that are issued without a session share one get_command_descriptions request', async () => {
     fake.reachable = () => false
     await fake.lose()
     const replies = Array.from({ length: 100 }, (_, i) => fake.client.command(`osd pool create k${i} 8`))
@@ -178,7 +178,7 @@ describe('MonClient#command()', () => {
     await loaded()
   })
 
-  it("command() rejects with the signal's reason while it waits for the descriptions", async () => {
+  it('command() rejects with the abort reason if its signal is aborted while it waits for the command descriptions', async () => {
     const abort = new AbortController()
     const given = rejection(fake.client.command('osd pool create k8s 128', { signal: abort.signal }), Error)
     await loaded()

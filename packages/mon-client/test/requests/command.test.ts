@@ -42,7 +42,7 @@ describe('prepareCommand()', () => {
     }
   })
 
-  it('prepareCommand() leaves strings unchanged that resemble its bigint placeholder', () => {
+  it('prepareCommand() does not alter string arguments that resemble its internal placeholder for bigints', () => {
     const value = { prefix: 'x', 'number:1': 'number:2', text: '"number_:3"', n: 4n }
     expect(json(value)).to.equal('{"prefix":"x","number:1":"number:2","text":"\\"number_:3\\"","n":4}')
   })

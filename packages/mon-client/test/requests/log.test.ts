@@ -95,7 +95,7 @@ describe('MonClient#log()', () => {
     await writing
   })
 
-  it('a log() timeout has mayHaveExecuted: true and hints at the caps "mon w"', async () => {
+  it('the timeout error of log() has mayHaveExecuted: true and suggests that the caps "mon w" may be missing', async () => {
     const error = rejection(fake.client.log('never acknowledged', { timeout: 3000 }), MonTimeoutError)
     await fake.clock.advance(3000)
     expect(await error).to.include({ mayHaveExecuted: true, reason: 'caps' })
@@ -182,7 +182,7 @@ describe('logRequest()', () => {
     expect(sent('x\n'.repeat(1000), 1n).entries).to.have.lengthOf(1000)
   })
 
-  it('logRequest() expects an MLogAck, and throws CodecError for a truncated one', () => {
+  it('the request from logRequest() expects an MLogAck, and throws CodecError if the MLogAck is truncated', () => {
     const request = logRequest(FSID, sender, 'x', stamp)
     expect(request).to.include({ operation: 'log', replyType: logAck.type })
     const ack = received(encodeMessage(logAck, { fsid: FSID, last: 7n, channel: '' }))

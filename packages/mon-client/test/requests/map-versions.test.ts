@@ -97,7 +97,7 @@ describe('waitForMap()', () => {
     await waiting
   })
 
-  it('waitForMap() uses a continuous subscription for the mgrmap, where a onetime one crashes monitors, and then cancels it', async () => {
+  it('waitForMap() uses a continuous mgrmap subscription and cancels it afterwards, because a onetime subscription would crash the monitor', async () => {
     const waiting = fake.client.waitForMap('mgrmap', 7)
     await fake.receive(mgrMapOf(7))
     await waiting

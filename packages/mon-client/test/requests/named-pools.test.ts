@@ -46,7 +46,7 @@ describe('Pools and their snapshots', () => {
     ['createSnapshot() in a missing pool', 'ENOENT', () => pools().createSnapshot(5, 'friday')]
   ] as const
   for (const [what, code, change] of noOps) {
-    it(`pools.${what} rejects with ${code} without sending a change`, async () => {
+    it(`pools.${what} rejects with ${code} without sending a modifying command`, async () => {
       const changing = rejection(change(), MonCommandError)
       await reply('osd pool ls', [data])
       expect(await changing).to.include({ code })
@@ -128,7 +128,7 @@ describe('Pools and their snapshots', () => {
   })
 
   for (const isOurs of [true, false]) {
-    it(`pools.create() ${isOurs ? 'succeeds if the new pool has its' : "rejects with EEXIST if the new pool has another client's"} marker`, async () => {
+    it(`pools.create() ${isOurs ? 'succeeds if the new pool has its' : "rejects with EEXIST if the new pool has another client's"} random target_size_bytes value`, async () => {
       const creating = pools()
         .create('new')
         .catch((error: unknown) => error)

@@ -131,7 +131,7 @@ describe('OSDMapsCollector', () => {
     expect(epochs(collector.result.incrementals)).to.equal('109..111 (3)')
   })
 
-  it('OSDMapsCollector does not finish on the stale newestMap of an earlier message', () => {
+  it('OSDMapsCollector does not treat its range as complete because of the stale newestMap field of an earlier MOSDMap', () => {
     const monitor = Object.assign(new Monitor(), { newest: 70 })
     const older = monitor.message(NONE, mapsOf(70, 70))
     monitor.newest = 72
@@ -151,7 +151,7 @@ describe('OSDMapsCollector', () => {
     expect(collector.nextRange).to.deep.equal({ fullFirst: 70, fullLast: 110, incFirst: 70, incLast: 110 })
   })
 
-  it('OSDMapsCollector does not finish on the empty reply to another range', () => {
+  it('OSDMapsCollector does not treat its range as complete after an empty reply to a request for another range', () => {
     const monitor = new Monitor()
     const [own, other] = [
       new OSDMapsCollector(FSID, { from: 2, to: 6 }),

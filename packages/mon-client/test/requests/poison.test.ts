@@ -92,7 +92,7 @@ describe('Poison request isolation', () => {
     ['whose reply is too large', tooLarge, 1]
   ] as const) {
     for (const poisonTid of [1n, 5n, 10n]) {
-      it(`a poison request ${name} fails alone as number ${poisonTid} of ten, and the other nine succeed`, async () => {
+      it(`when request ${poisonTid} of ten is a request ${name}, only that request fails and the other nine succeed`, async () => {
         const all = Array.from({ length: 10 }, (_, i) => harness.run({ operation: `command ${i + 1}` }))
         const outcomes = Promise.allSettled(all)
         await harness.play(tid => (tid === poisonTid ? ends(tid) : undefined))
@@ -107,7 +107,7 @@ describe('Poison request isolation', () => {
     }
   }
 
-  it('a request is not treated as poison when a monitor without a quorum drops each session after a second', async () => {
+  it('no request is blamed for lost sessions when a monitor without a quorum drops each session after a second', async () => {
     const waiting = harness.run()
     for (let i = 0; i < 60; i++) {
       harness.requests.sessionOpened()
@@ -118,7 +118,7 @@ describe('Poison request isolation', () => {
     expect(await waiting).to.equal('answer 1')
   })
 
-  it('a slow request that is sent in isolation does not block the other requests indefinitely', async () => {
+  it('a slow request that is suspected of killing sessions does not block the other requests indefinitely', async () => {
     const sent = new Set<bigint>()
     const never = Array.from({ length: 100 }, () => harness.run().catch(() => undefined))
     for (let i = 0; i < 2; i++) {
@@ -202,7 +202,7 @@ describe('Poison request isolation', () => {
     expect(await outcome).to.include({ cause: reset })
   })
 
-  it('a slow request is not treated as poison when each session lasts longer than three seconds', async () => {
+  it('a slow request is not blamed for lost sessions when each session lasts longer than three seconds', async () => {
     const slow = harness.run()
     for (let i = 0; i < 20; i++) {
       harness.requests.sessionOpened()
@@ -213,7 +213,7 @@ describe('Poison request isolation', () => {
     expect(await slow).to.equal('answer 1')
   })
 
-  it('no request is treated as poison on a network that randomly drops sessions and connection attempts', async () => {
+  it('no request is blamed for lost sessions on a network that randomly drops sessions and connection attempts', async () => {
     for (let seed = 1; seed <= 100; seed++) {
       const random = seeded(seed)
       const breaks = (): boolean => random() < 1 / 7
@@ -233,7 +233,7 @@ describe('Poison request isolation', () => {
 describe('A client with a command that makes every monitor drop the session', () => {
   const log = (text: string): Command<'log'> => ({ prefix: 'log', logtext: [text] })
 
-  it('a poison command rejects with MonOutcomeUnknownError, and nine other commands succeed, within three seconds', async () => {
+  it('a command that makes monitors drop the session rejects with MonOutcomeUnknownError, and nine other commands succeed within three seconds', async () => {
     const peers = await Peers.start()
     peers.on(monCommand.type, (message, connection) => {
       if (decodeFront(monCommand, message).cmd[0]!.includes('bad')) connection.drop()
@@ -256,7 +256,7 @@ describe('A client with a command that makes every monitor drop the session', ()
     await peers.stop()
   })
 
-  it('ten commands succeed within five seconds despite three poison commands ahead of them', async () => {
+  it('ten commands succeed within five seconds although three earlier commands make monitors drop the session', async () => {
     const peers = await Peers.start()
     peers.on(monCommand.type, (message, connection) => {
       if (decodeFront(monCommand, message).cmd[0]!.includes('bad')) connection.drop()

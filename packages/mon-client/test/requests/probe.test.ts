@@ -55,7 +55,7 @@ describe('MonitorProbe', () => {
     harness = new Harness()
   })
 
-  it("probe() pings the session's monitor only once for deadlines within 500 ms", () => {
+  it("MonitorProbe.probe() pings the session's monitor only once for requests whose deadlines are within 500 ms of each other", () => {
     for (let i = 0; i < 1000; i++) harness.explainer.probe()
     expect(harness.pings).to.deep.equal(['ping'])
     harness.now = 501
@@ -63,7 +63,7 @@ describe('MonitorProbe', () => {
     expect(harness.pings).to.deep.equal(['ping', 'ping'])
   })
 
-  it('handle() accepts a ping reply only after a probe was sent', () => {
+  it('MonitorProbe.handle() accepts a ping reply only after a ping was sent', () => {
     expect(harness.reply(pingReply('a', 'leader'))).to.equal(false)
     harness.explainer.probe()
     expect(harness.explain('a')).to.deep.include({ reason: 'stalled' })
@@ -71,7 +71,7 @@ describe('MonitorProbe', () => {
     expect(harness.explain('a')).to.deep.equal(noQuorum('a', 'probing'))
   })
 
-  it('sessionEnded() keeps a probe result that shows a lost quorum, and discards any other', () => {
+  it('MonitorProbe.sessionEnded() keeps a ping result that shows a lost quorum, and discards any other result', () => {
     harness.explainer.probe()
     harness.reply(pingReply('a', 'electing'))
     harness.explainer.sessionEnded()
@@ -87,7 +87,7 @@ describe('MonitorProbe', () => {
     }
   })
 
-  it('probe() pings all monitors when there is no session', async () => {
+  it('MonitorProbe.probe() pings all monitors when there is no session', async () => {
     harness.hasSession = false
     harness.replies = [new Error('refused'), null, pingReply('b', 'probing')]
     harness.explainer.probe()
@@ -105,7 +105,7 @@ describe('MonitorProbe', () => {
     expect(harness.explain(undefined)).to.deep.include({ reason: 'session-lost' })
   })
 
-  it('a probe result expires after two seconds', async () => {
+  it('MonitorProbe discards a ping result after two seconds', async () => {
     harness.hasSession = false
     harness.replies = [pingReply('a', 'probing')]
     harness.explainer.probe()
@@ -116,7 +116,7 @@ describe('MonitorProbe', () => {
     expect(harness.explain(undefined)).to.deep.include({ reason: 'session-lost' })
   })
 
-  it('a new probe aborts the pings of the previous one, and end() aborts the last', () => {
+  it('MonitorProbe aborts its pending pings when a new probe starts or end() is called', () => {
     harness.hasSession = false
     harness.explainer.probe()
     const first = harness.signal!
@@ -128,7 +128,7 @@ describe('MonitorProbe', () => {
     expect(harness.signal!.reason).to.be.instanceOf(MonClientClosedError)
   })
 
-  it('a recent monitor status stays valid during the next probe until a new reply arrives', () => {
+  it('MonitorProbe keeps a recent monitor status until the reply to the next ping arrives', () => {
     harness.explainer.probe()
     harness.reply(pingReply('a', 'leader'))
     harness.now = 1000

@@ -83,7 +83,7 @@ describe('Requests', () => {
     await Promise.all(waiting)
   })
 
-  it('a read-only request is retransmitted after five seconds on each new session, and its reply reports message loss', async () => {
+  it('a read-only request is retransmitted five seconds into a session even after several reconnects, and its reply triggers onMessageLoss', async () => {
     let losses = 0
     const owner = { explain: () => undefined, probe: () => undefined }
     const send = ({ tid }: { readonly tid?: bigint }): boolean => sent.push(tid!) > 0
@@ -202,7 +202,7 @@ describe('Requests', () => {
     expect(await one).to.equal('2')
   })
 
-  it('a request with timeout hints triggers a probe one second before its deadline, or halfway through a short timeout', async () => {
+  it('a request with timeoutHints makes the client ping the monitor one second before the deadline, or halfway through a short timeout', async () => {
     const errors = [
       run({ timeout: 10_000, timeoutHints: { caps: 'mon r' } }),
       run({ timeout: 200 }),
@@ -262,7 +262,7 @@ describe('Requests', () => {
     expect(requests.size).to.equal(0)
   })
 
-  it('expiring 2000 requests one after another does not iterate over the map entries each time', async () => {
+  it('Requests expires 2000 requests one after another without scanning all pending requests each time', async () => {
     const many = new Requests(
       { send: () => true },
       { explain: () => undefined, probe: () => undefined },
@@ -297,7 +297,7 @@ describe('Requests', () => {
     many.rejectAll(new MonClientClosedError())
   })
 
-  it('a read-only request is retransmitted with backoff, and a modifying request never on the same session', async () => {
+  it('a read-only request is retransmitted with backoff, but a modifying request is never retransmitted on the same session', async () => {
     const [read, command] = [run({ readOnly: true }), run()]
     await clock.advance(4999)
     expect(sent).to.deep.equal([1n, 2n])

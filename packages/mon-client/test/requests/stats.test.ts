@@ -33,7 +33,7 @@ describe('statfsRequest()', () => {
     expect(front).to.equal(`${'00'.repeat(8)}ffff${'00'.repeat(8)}${FSID.replaceAll('-', '')}00`)
   })
 
-  it('statfsRequest() is read-only and names the pool in its operation', () => {
+  it('statfsRequest() returns a read-only request whose operation name includes the pool', () => {
     expect(statfsRequest(FSID)).to.include({ operation: 'statfs', replyType: statfsReply.type, readOnly: true })
     expect(statfsRequest(FSID, 7n).operation).to.equal('statfs of pool 7')
   })
@@ -159,7 +159,7 @@ describe('poolStats()', () => {
   })
   after(() => cluster.destroy())
 
-  it('getPoolStats() returns zeros for a pool without a report, and omits a pool that does not exist', async () => {
+  it('getPoolStats() returns zeros for a pool that the manager has not reported yet, and omits a pool that does not exist', async () => {
     const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     const stats = await client.getPoolStats(['none', 'new'])
     expect([...stats.keys()]).to.deep.equal(['new'])
@@ -167,7 +167,7 @@ describe('poolStats()', () => {
     await client.close()
   })
 
-  it('getPoolStats() omits pools without a report if the client may not list pools', async () => {
+  it('getPoolStats() omits pools that the manager has not reported yet if the client lacks permission to list pools', async () => {
     const { keyText } = cluster.addEntity('client.pg', { caps: { mon: 'allow service pg r, allow service mon r' } })
     const client = await connect({ monHost: cluster.monHost, name: 'client.pg', key: keyText })
     expect(await client.getPoolStats(['new'])).to.deep.equal(new Map())

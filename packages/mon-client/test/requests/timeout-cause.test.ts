@@ -20,7 +20,7 @@ describe('explainTimeout()', () => {
     const explain = (hints: TimeoutHints, found?: ProbeResult): TimeoutCause | undefined =>
       explainTimeout(request(hints), { monitor: 'a', attempts: [], probeResult: found })
 
-    it('explainTimeout() returns undefined without a probe result or hints', () => {
+    it('explainTimeout() returns undefined when there is neither a ping result nor a timeout hint', () => {
       expect(explain({})).to.equal(undefined)
     })
 

@@ -12,11 +12,11 @@ const rounds = (backoff: Backoff, count: number): number[] =>
   })
 
 describe('Backoff', () => {
-  it('does not increase the hunt interval before the first session', () => {
+  it('Backoff does not increase the hunt interval before the first session', () => {
     expect(rounds(new Backoff(hunting, createFakeClock(), 10_000), 5)).to.deep.equal([3000, 3000, 3000, 3000, 3000])
   })
 
-  it('multiplies the hunt interval by 1.5 per round up to 10 times with the MonClient defaults', async () => {
+  it('Backoff multiplies the hunt interval by 1.5 per round, up to 10 times the base interval, with the MonClient defaults', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     backoff.sessionOpened()
@@ -25,7 +25,7 @@ describe('Backoff', () => {
     expect(rounds(backoff, 8)).to.deep.equal([4500, 6750, 10_125, 15_187.5, 22_781.25, 30_000, 30_000, 30_000])
   })
 
-  it("doubles the hunt interval per round up to 10 times with the kernel client's settings", async () => {
+  it("Backoff doubles the hunt interval per round, up to 10 times the base interval, with the kernel client's settings", async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(KERNEL, clock, 10_000)
     backoff.sessionOpened()
@@ -34,7 +34,7 @@ describe('Backoff', () => {
     expect(rounds(backoff, 6)).to.deep.equal([6000, 12_000, 24_000, 30_000, 30_000, 30_000])
   })
 
-  it('reduces the backoff by one step per session and one step per 10 s of session time', async () => {
+  it('Backoff undoes one round of backoff for each new session, and another for every 10 s that the session lasted', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(KERNEL, clock, 10_000)
     backoff.sessionOpened()
@@ -49,7 +49,7 @@ describe('Backoff', () => {
     expect(backoff.interval).to.equal(3000)
   })
 
-  it('delays reconnects exponentially while sessions flap and resets the delay after a stable session', async () => {
+  it('Backoff delays reconnects exponentially while sessions flap and resets the delay after a stable session', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     const delays = [backoff.reconnectDelay]
@@ -66,7 +66,7 @@ describe('Backoff', () => {
     expect(backoff.reconnectDelay).to.equal(0)
   })
 
-  it('delays a reconnect only after two consecutive sessions without a reply', () => {
+  it('Backoff delays a reconnect only after two consecutive sessions without a reply', () => {
     const backoff = new Backoff(hunting, createFakeClock(), 10_000)
     const delays = [true, true, false, true, false, false].map(hadReplies => {
       backoff.sessionOpened()
@@ -76,7 +76,7 @@ describe('Backoff', () => {
     expect(delays).to.deep.equal([0, 0, 0, 0, 0, 200])
   })
 
-  it('allows about 40 sessions in the first five seconds when both handshakes and sessions keep dropping', async () => {
+  it('Backoff allows about 40 sessions in the first five seconds when both handshakes and sessions keep dropping', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     let sessions = 0
@@ -88,7 +88,7 @@ describe('Backoff', () => {
     expect(sessions).to.be.within(35, 45)
   })
 
-  it('delays reconnects by 50 ms only after 20 consecutive short sessions that delivered replies', async () => {
+  it('Backoff delays reconnects by 50 ms only after 20 consecutive short sessions that delivered replies', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     for (let i = 1; i < 40; i++) {
@@ -102,7 +102,7 @@ describe('Backoff', () => {
     }
   })
 
-  it('retries a dropped connection after 25 to 500 ms, with ±50% jitter', async () => {
+  it('Backoff retries a dropped connection after 25 to 500 ms, with ±50% jitter', async () => {
     const delays = async (random: number): Promise<number[]> => {
       const clock = createFakeClock()
       const backoff = new Backoff(hunting, clock, 10_000, () => random)
@@ -119,7 +119,7 @@ describe('Backoff', () => {
     expect(await delays(0)).to.deep.equal([12.5, 12.5, 50, 200, 250, 250])
   })
 
-  it('retries dropped connections about 40 times in the first five seconds and twice per second afterwards', async () => {
+  it('Backoff retries dropped connections about 40 times in the first five seconds and twice per second afterwards', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     backoff.sessionOpened()
@@ -134,7 +134,7 @@ describe('Backoff', () => {
     expect(await tries(60_000)).to.be.within(119, 121)
   })
 
-  it('increases the hunt interval only after rounds in which a monitor timed out', () => {
+  it('Backoff increases the hunt interval only after rounds in which a monitor timed out', () => {
     const backoff = new Backoff(hunting, createFakeClock(), 10_000)
     backoff.sessionOpened()
     backoff.startInterval()
@@ -142,13 +142,13 @@ describe('Backoff', () => {
     expect(backoff.interval).to.equal(4500)
   })
 
-  it('applies fresh jitter in both directions to each hunt interval', () => {
+  it('Backoff applies fresh jitter in both directions to each hunt interval', () => {
     const random = [0, 0.5, 0.75]
     const backoff = new Backoff({ ...hunting, jitter: 0.5 }, createFakeClock(), 10_000, () => random.shift()!)
     expect(rounds(backoff, 3)).to.deep.equal([1500, 3000, 3750])
   })
 
-  it('keeps the hunt interval above zero when minMultiple is 0', () => {
+  it('Backoff keeps the hunt interval above zero when minMultiple is 0', () => {
     const backoff = new Backoff({ ...hunting, minMultiple: 0 }, createFakeClock(), 10_000)
     expect(rounds(backoff, 2)).to.deep.equal([300, 300])
   })

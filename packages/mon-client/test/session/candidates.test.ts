@@ -34,19 +34,19 @@ describe('Candidates', () => {
   })
   afterEach(() => expect(clock.sleepers).to.equal(0))
 
-  it("lists the monmap's monitors first, then the configured monitors that the monmap lacks", async () => {
+  it("Candidates lists the monmap's monitors first, then the configured monitors that the monmap lacks", async () => {
     configured = () => Promise.resolve([at('a'), at('c')])
     expect(shown(await candidates.next(signal))).to.deep.equal(['a msgr2', 'b msgr2', 'c msgr2'])
     targets = []
     expect(shown(await candidates.next(signal))).to.deep.equal(['a msgr2', 'c msgr2'])
   })
 
-  it('omits the msgr1 address of a monitor that supports msgr2', async () => {
+  it('Candidates omits the msgr1 address of a monitor that supports msgr2', async () => {
     configured = () => Promise.resolve([at('a'), at('a', 'legacy'), at('z', 'legacy')])
     expect(shown(await candidates.next(signal))).to.deep.equal(['a msgr2', 'b msgr2', 'z legacy'])
   })
 
-  it('waits at most 250 ms for DNS when a monmap is known, and uses the result once it arrives', async () => {
+  it('Candidates waits at most 250 ms for DNS when a monmap is known, and uses the result once it arrives', async () => {
     let resolve!: (targets: readonly MonTarget[]) => void
     let asked = 0
     configured = () => new Promise(answer => (asked++, (resolve = answer)))

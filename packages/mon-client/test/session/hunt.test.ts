@@ -74,7 +74,7 @@ const abcde: readonly MonTarget[] = ['a', 'b', 'c', 'd', 'e'].map(name => target
 const options = (init: object): HuntInit<string>['options'] => ({ ...defaultMonClientOptions.hunting, ...init })
 
 describe('hunt()', () => {
-  it('tries three monitors in parallel and resolves with the first session', async () => {
+  it('hunt() tries three monitors in parallel and resolves with the first session', async () => {
     const b = deferred<string>()
     const h: Hunt = new Hunt(
       () => abcde,
@@ -88,7 +88,7 @@ describe('hunt()', () => {
     expect(h.clock.sleepers).to.equal(0)
   })
 
-  it('tries all monitors at once with parallel: 0 and a single monitor with parallel: 1', async () => {
+  it('hunt() tries all monitors at once with parallel: 0 and a single monitor with parallel: 1', async () => {
     const all = new Hunt(() => abcde, silent, { options: options({ parallel: 0 }) })
     const one = new Hunt(() => abcde, silent, { options: options({ parallel: 1 }) })
     await all.clock.advance(0)
@@ -102,7 +102,7 @@ describe('hunt()', () => {
 
   const headStart = { headStart: 50, random: () => 0 }
 
-  it('tries no other monitor when the first monitor opens a session within its head start', async () => {
+  it('hunt() tries no other monitor when the first monitor opens a session within the headStart delay', async () => {
     const first = deferred<string>()
     const h = new Hunt(
       () => abcde,
@@ -117,7 +117,7 @@ describe('hunt()', () => {
     expect(h.clock.sleepers).to.equal(0)
   })
 
-  it("tries the other monitors when the first monitor's head start expires or its attempt fails", async () => {
+  it('hunt() tries the other monitors when the headStart delay expires or the first monitor fails', async () => {
     const slow = new Hunt(() => abcde, silent, headStart)
     await slow.clock.advance(100)
     expect(slow.opened.map(opened => opened.slice(1))).to.deep.equal(['@0', '@50', '@50'])
@@ -132,7 +132,7 @@ describe('hunt()', () => {
     expect(failing.opened.map(opened => opened.slice(1))).to.deep.equal(['@0', '@0', '@0'])
   })
 
-  it('moves on to untried monitors when a round times out, and discards sessions that open late', async () => {
+  it('hunt() moves on to untried monitors when a round times out, and discards sessions that open late', async () => {
     const late = deferred<string>()
     const h: Hunt = new Hunt(
       () => abcde,
@@ -151,7 +151,7 @@ describe('hunt()', () => {
     expect(h.clock.sleepers).to.equal(0)
   })
 
-  it('aborts the losing attempts and discards a session that opens despite the abort', async () => {
+  it('hunt() aborts the losing attempts and discards a session that opens despite the abort', async () => {
     const a = deferred<string>()
     const signals: AbortSignal[] = []
     const h: Hunt = new Hunt(
@@ -169,7 +169,7 @@ describe('hunt()', () => {
     expect(h.failures).to.deep.equal([])
   })
 
-  it('waits for the hunt interval between passes when all monitors refuse the connection', async () => {
+  it('hunt() waits for the hunt interval before trying the monitors again when all of them refuse the connection', async () => {
     const h: Hunt = new Hunt(
       () => abc,
       () => Promise.reject(fault())
@@ -182,7 +182,7 @@ describe('hunt()', () => {
     expect(h.clock.sleepers).to.equal(0)
   })
 
-  it('starts the next round of a pass immediately when a round fails early', async () => {
+  it('hunt() immediately tries the next group of monitors when all attempts of a round fail early', async () => {
     const h: Hunt = new Hunt(
       () => abcde,
       () => Promise.reject(fault()),
@@ -200,7 +200,7 @@ describe('hunt()', () => {
     ['MonClient', {}, [0, 4500, 11_250, 21_375, 36_562.5, 59_343.75, 89_343.75]],
     ['the kernel client', { parallel: 1, backoff: 2 }, [0, 6000, 18_000, 42_000, 72_000, 102_000, 132_000]]
   ] as const) {
-    it(`backs off the hunt interval after the first session with the settings of ${name}`, async () => {
+    it(`hunt() backs off the hunt interval after the first session with the settings of ${name}`, async () => {
       const clock = createFakeClock()
       const all = options(constants)
       const backoff = new Backoff(all, clock, 10_000)
@@ -213,7 +213,7 @@ describe('hunt()', () => {
     })
   }
 
-  it('starts the next round on time even if an attempt ignores its abort signal', async () => {
+  it('hunt() starts the next round on time even if an attempt ignores its abort signal', async () => {
     const h: Hunt = new Hunt(() => abc, silent)
     await h.clock.advance(3000)
     expect(h.failures).to.have.lengthOf(3)
@@ -223,7 +223,7 @@ describe('hunt()', () => {
     await rejection(h.result)
   })
 
-  it('does not mix monitor priorities or messenger protocols within a round', async () => {
+  it('hunt() does not mix monitor priorities or messenger protocols within a round', async () => {
     const targets = [target('a', { priority: 1 }), target('b'), target('c', { v1: true }), target('d', { priority: 1 })]
     const h: Hunt = new Hunt(() => targets, silent)
     await h.clock.advance(6000)
@@ -239,7 +239,7 @@ describe('hunt()', () => {
     await rejection(h.result)
   })
 
-  it('reloads the monitor list at the start of each pass', async () => {
+  it('hunt() reloads the monitor list each time it has tried all monitors', async () => {
     const maps = [[target('a')], [target('b')]]
     const h: Hunt = new Hunt(
       signal => {
@@ -253,7 +253,7 @@ describe('hunt()', () => {
     expect(h.opened).to.deep.equal(['a@0', 'b@3000'])
   })
 
-  it('delays the start of a hunt while sessions are flapping', async () => {
+  it('hunt() delays the start of a hunt while sessions are flapping', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(defaultMonClientOptions.hunting, clock, 10_000)
     for (let i = 0; i < 3; i++) {
@@ -274,7 +274,7 @@ describe('hunt()', () => {
   describe('when connections drop', () => {
     const times = ({ opened }: Hunt): number[] => opened.map(opened => Number(opened.split('@')[1]))
 
-    it('retries a single monitor that drops connections with delays of under a second', async () => {
+    it('hunt() retries a single monitor that drops connections with delays of under a second', async () => {
       const h: Hunt = new Hunt(
         () => [target('a')],
         () => (h.clock.now() < 60_000 ? Promise.reject(broken()) : Promise.resolve('a')),
@@ -288,7 +288,7 @@ describe('hunt()', () => {
       expect(await h.result).to.equal('a')
     })
 
-    it('retries a monitor that dropped the connection while the other monitors are unresponsive', async () => {
+    it('hunt() retries a monitor that dropped the connection while the other monitors are unresponsive', async () => {
       const h: Hunt = new Hunt(
         () => abc,
         (name, _signal, round) =>
@@ -300,7 +300,7 @@ describe('hunt()', () => {
       expect(h.clock.sleepers).to.equal(0)
     })
 
-    it('tries untried monitors before retrying a monitor that dropped the connection', async () => {
+    it('hunt() tries untried monitors before retrying a monitor that dropped the connection', async () => {
       const h: Hunt = new Hunt(
         () => abcde,
         name => (name === 'e' ? Promise.resolve('e') : Promise.reject(broken())),
@@ -311,7 +311,7 @@ describe('hunt()', () => {
       expect(new Set(h.opened).size).to.equal(h.opened.length)
     })
 
-    it('waits for the full hunt interval after a dropped connection when wholeInterval is set', async () => {
+    it('hunt() waits for the full hunt interval after a dropped connection when wholeInterval is set', async () => {
       const h: Hunt = new Hunt(
         () => [target('a')],
         () => Promise.reject(broken()),
@@ -323,7 +323,7 @@ describe('hunt()', () => {
       await rejection(h.result)
     })
 
-    it('retries an unreachable monitor at least every 4.5 s, however long the outage lasts', async () => {
+    it('hunt() retries an unreachable monitor at least every 4.5 s, however long the outage lasts', async () => {
       const backoff = new Backoff(defaultMonClientOptions.hunting, createFakeClock(), 10_000)
       backoff.sessionOpened()
       const h: Hunt = new Hunt(
@@ -342,7 +342,7 @@ describe('hunt()', () => {
   })
 
   describe('with failFast', () => {
-    it('rejects with the auth error after a one-second grace period for the other monitors', async () => {
+    it('hunt() rejects with the auth error after a one-second grace period for the other monitors', async () => {
       const h: Hunt = new Hunt(
         () => abc,
         name => (name === 'b' ? Promise.reject(refused()) : silent())
@@ -354,7 +354,7 @@ describe('hunt()', () => {
       expect(h.clock.sleepers).to.equal(0)
     })
 
-    it('resolves with a session that opens within the grace period after an auth rejection', async () => {
+    it('hunt() resolves with a session that opens within the grace period after an auth rejection', async () => {
       const c = deferred<string>()
       const h: Hunt = new Hunt(
         () => abc,
@@ -365,7 +365,7 @@ describe('hunt()', () => {
       expect(await h.result).to.equal('c')
     })
 
-    it('rejects with the auth error immediately when all other attempts have failed too', async () => {
+    it('hunt() rejects with the auth error immediately when all other attempts have failed too', async () => {
       const h: Hunt = new Hunt(
         () => abc,
         name => Promise.reject(name === 'a' ? refused() : fault())
@@ -375,7 +375,7 @@ describe('hunt()', () => {
     })
 
     for (const result of [-11, -16, -110]) {
-      it(`retries when a monitor returns the transient auth result ${result}`, async () => {
+      it(`hunt() retries when a monitor returns the transient auth result ${result}`, async () => {
         const h: Hunt = new Hunt(
           () => [target('a')],
           (_name, _signal, round) => (round === 0 ? Promise.reject(refused(result)) : Promise.resolve('a'))
@@ -385,7 +385,7 @@ describe('hunt()', () => {
       })
     }
 
-    it('rejects immediately when an attempt fails with ConfigError', async () => {
+    it('hunt() rejects immediately when an attempt fails with ConfigError', async () => {
       const error = new ConfigError('Secure mode needs cephx')
       const h: Hunt = new Hunt(
         () => abc,
@@ -394,7 +394,7 @@ describe('hunt()', () => {
       expect(await rejection(h.result)).to.equal(error)
     })
 
-    it('rejects with the original error when all monitors fail permanently in the same way', async () => {
+    it('hunt() rejects with the original error when all monitors fail permanently in the same way', async () => {
       for (const make of [
         () => new FsidMismatchError('a', 'b'),
         () => new BannerError('The peer does not speak msgr2'),
@@ -408,7 +408,7 @@ describe('hunt()', () => {
       }
     })
 
-    it('rejects with MonHuntError listing all attempts when the monitors fail permanently in different ways', async () => {
+    it('hunt() rejects with MonHuntError listing all attempts when the monitors fail permanently in different ways', async () => {
       const h: Hunt = new Hunt(
         () => abc,
         name => Promise.reject(name === 'a' ? new FsidMismatchError('a', 'b') : new BannerError('Strange'))
@@ -417,7 +417,7 @@ describe('hunt()', () => {
       expect(error.attempts).to.have.lengthOf(3)
     })
 
-    it('does not retry after a TypeError, which indicates a bug', async () => {
+    it('hunt() does not retry after a TypeError, which indicates a bug', async () => {
       const h: Hunt = new Hunt(
         () => [target('a')],
         () => Promise.reject(new TypeError('undefined is not a function'))
@@ -425,7 +425,7 @@ describe('hunt()', () => {
       expect(await rejection(h.result)).to.be.instanceOf(TypeError)
     })
 
-    it('rejects when the monitor list cannot be resolved or is empty', async () => {
+    it('hunt() rejects when the monitor list cannot be resolved or is empty', async () => {
       const h: Hunt = new Hunt(() => Promise.reject(new ConfigError('No monitors')), silent)
       expect(await rejection(h.result)).to.be.instanceOf(ConfigError)
       expect(await rejection(new Hunt(() => [], silent).result)).to.be.instanceOf(MonHuntError)
@@ -433,7 +433,7 @@ describe('hunt()', () => {
   })
 
   describe('without failFast', () => {
-    it('keeps hunting after auth, configuration and fsid errors when failFast is false', async () => {
+    it('hunt() keeps hunting after auth, configuration and fsid errors when failFast is false', async () => {
       const errors = [refused(), new ConfigError('x'), new FsidMismatchError('a', 'b'), new TypeError('x')]
       const h: Hunt = new Hunt(
         () => [target('a')],
@@ -444,7 +444,7 @@ describe('hunt()', () => {
       expect(await h.result).to.equal('at last')
     })
 
-    it('keeps hunting while the monitor list is unresolvable or empty when failFast is false', async () => {
+    it('hunt() keeps hunting while the monitor list is unresolvable or empty when failFast is false', async () => {
       let asked = 0
       const h: Hunt = new Hunt(
         () => (asked++ === 0 ? Promise.reject(new Error('ENOTFOUND')) : asked === 2 ? [] : [target('a')]),
@@ -460,7 +460,7 @@ describe('hunt()', () => {
     })
   })
 
-  it('connects to no monitor when aborted while the monitor list is being resolved', async () => {
+  it('hunt() connects to no monitor when aborted while the monitor list is being resolved', async () => {
     const targets = deferred<readonly MonTarget[]>()
     const h = new Hunt(() => targets.promise, silent)
     await h.clock.advance(0)
@@ -470,7 +470,7 @@ describe('hunt()', () => {
     expect([h.outcome, h.opened, h.clock.sleepers]).to.deep.equal(['Error: enough', [], 0])
   })
 
-  it('rejects with the abort reason at any stage of the hunt and leaks no timer', async () => {
+  it('hunt() rejects with the abort reason at any stage of the hunt and leaks no timer', async () => {
     const reason = new Error('enough')
     for (const when of [0, 1, 1500, 3000, 3001, 7000]) {
       const h: Hunt = new Hunt(
@@ -497,18 +497,18 @@ const connectionFault = (phase: string, code?: string): ConnectionFaultError =>
   )
 
 describe('isConnectionDrop()', () => {
-  it('classifies a fault after the TCP connect as a dropped connection', () => {
+  it('isConnectionDrop() classifies a fault after the TCP connect as a dropped connection', () => {
     for (const phase of ['BANNER_CONNECTING', 'AUTH_CONNECTING', 'READY'])
       expect(isConnectionDrop(connectionFault(phase))).to.equal(true)
     expect(isConnectionDrop(new MonSessionError('The connection was closed before the first monmap'))).to.equal(true)
   })
 
-  it('classifies EMFILE, ENFILE and ENOBUFS on the local host as a dropped connection', () => {
+  it('isConnectionDrop() classifies EMFILE, ENFILE and ENOBUFS on the local host as a dropped connection', () => {
     for (const code of ['EMFILE', 'ENFILE', 'ENOBUFS'])
       expect(isConnectionDrop(connectionFault('CONNECTING', code))).to.equal(true)
   })
 
-  it('does not classify ECONNREFUSED, a timeout or a rejection as a dropped connection', () => {
+  it('isConnectionDrop() does not classify ECONNREFUSED, a timeout or a rejection as a dropped connection', () => {
     for (const error of [
       connectionFault('CONNECTING', 'ECONNREFUSED'),
       new MonSessionError('No session within 3000 ms', { phase: 'AUTH_CONNECTING' }),

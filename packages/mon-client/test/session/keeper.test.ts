@@ -104,7 +104,7 @@ describe('SessionKeeper', () => {
     }
   }
 
-  it('opens a session, dispatches incoming messages and sends outgoing messages', async () => {
+  it('SessionKeeper opens a session, dispatches incoming messages and sends outgoing messages', async () => {
     expect(keeper.state).to.equal('hunting')
     expect(keeper.send({ type: 1, front: new Uint8Array(0) })).to.equal(false)
     await keeper.open(never)
@@ -116,7 +116,7 @@ describe('SessionKeeper', () => {
     expect(events).to.deep.equal(['opened a', 'message 2', 'message 2'])
   })
 
-  it('hunts immediately after losing the session, reusing the tickets and the fsid', async () => {
+  it('SessionKeeper hunts immediately after losing the session, reusing the tickets and the fsid', async () => {
     await keeper.open(never)
     connections[0]!.destroy(new Error('reset'))
     await settle()
@@ -126,7 +126,7 @@ describe('SessionKeeper', () => {
     expect(clock.now()).to.equal(0)
   })
 
-  it('reports a lost session both when the connection closes and when reopen() is called', async () => {
+  it('SessionKeeper reports a lost session both when the connection closes and when reopen() is called', async () => {
     await keeper.open(never)
     connections[0]!.destroy()
     await settle()
@@ -138,7 +138,7 @@ describe('SessionKeeper', () => {
     ])
   })
 
-  it('does not reconnect in a busy loop to a monitor that drops every session', async () => {
+  it('SessionKeeper does not reconnect in a busy loop to a monitor that drops every session', async () => {
     open = () => {
       setImmediate(() => connections.at(-1)!.destroy(new Error('dropped')))
       return Promise.resolve()
@@ -148,7 +148,7 @@ describe('SessionKeeper', () => {
     expect(opened.length).to.be.within(5, 9)
   })
 
-  it('tolerates seven undecodable messages and drops the session on the eighth', async () => {
+  it('SessionKeeper tolerates seven undecodable messages and drops the session on the eighth', async () => {
     onMessage = () => {
       throw new Error('does not decode')
     }
@@ -161,7 +161,7 @@ describe('SessionKeeper', () => {
     expect(events).to.deep.equal(['opened a', 'lost: does not decode', 'opened a'])
   })
 
-  it('fails over from a hung monitor that acks only keepalives, even with no request pending', async () => {
+  it('SessionKeeper fails over from a hung monitor that acks only keepalives, even with no request pending', async () => {
     known = [target('a'), target('b')]
     await keeper.open(never)
     const [first, other] = keeper.session!.target.name === 'a' ? ['a', 'b'] : ['b', 'a']
@@ -174,7 +174,7 @@ describe('SessionKeeper', () => {
     ])
   })
 
-  it('tries the monitors from the monmap and the configuration, with the lost monitor last', async () => {
+  it('SessionKeeper tries the monitors from the monmap and the configuration, and tries the monitor of the lost session last', async () => {
     known = [target('a'), target('b')]
     bootstrap = () => Promise.resolve([{ ...target('a'), name: 'noname-a' }, target('z')])
     await keeper.open(never)
@@ -187,7 +187,7 @@ describe('SessionKeeper', () => {
     expect(opened.at(-1)!.name).to.equal(first)
   })
 
-  it('hunts using the monmap when mon_host no longer resolves', async () => {
+  it('SessionKeeper hunts using the monmap when mon_host no longer resolves', async () => {
     known = [target('a')]
     await keeper.open(never)
     bootstrap = () => Promise.reject(new Error('ENOTFOUND'))
@@ -196,7 +196,7 @@ describe('SessionKeeper', () => {
     expect(keeper.state).to.equal('have_session')
   })
 
-  it('keeps hunting through a DNS outage when there is no monmap', async () => {
+  it('SessionKeeper keeps hunting through a DNS outage when there is no monmap', async () => {
     await keeper.open(never)
     bootstrap = () => Promise.reject(new Error('ENOTFOUND'))
     connections[0]!.destroy(new Error('reset'))
@@ -208,7 +208,7 @@ describe('SessionKeeper', () => {
     expect(keeper.state).to.equal('have_session')
   })
 
-  it('keeps only the last 16 failed attempts of a hunt', async () => {
+  it('SessionKeeper keeps only the last 16 failed attempts of a hunt', async () => {
     await keeper.open(never)
     open = () => Promise.reject(new Error('refused'))
     connections[0]!.destroy(new Error('reset'))
@@ -216,7 +216,7 @@ describe('SessionKeeper', () => {
     expect(keeper.attempts).to.have.lengthOf(16)
   })
 
-  it('close() resolves even if an attempt ignores its signal, and the late session is discarded', async () => {
+  it('SessionKeeper.close() resolves even if an attempt ignores its signal, and the late session is discarded', async () => {
     await keeper.open(never)
     let late: (() => void) | undefined
     open = () => new Promise(resolve => (late = resolve))
@@ -230,7 +230,7 @@ describe('SessionKeeper', () => {
     expect(connections[1]!.state).to.equal('closed')
   })
 
-  it('close() resolves while mon_host is being resolved', async () => {
+  it('SessionKeeper.close() resolves while mon_host is being resolved', async () => {
     await keeper.open(never)
     bootstrap = rejecting
     connections[0]!.destroy(new Error('reset'))
@@ -239,7 +239,7 @@ describe('SessionKeeper', () => {
     expect(keeper.state).to.equal('closed')
   })
 
-  it('retries at once after the first ineligible monitor and backs off after further ineligible monitors', async () => {
+  it('SessionKeeper reconnects immediately after the first monitor that isEligible() rejects, and backs off after further rejections', async () => {
     bootstrap = () => Promise.resolve([target('a'), target('b'), target('c')])
     isEligible = () => false
     const opening = keeper.open(never)
@@ -257,7 +257,7 @@ describe('SessionKeeper', () => {
     await opening
   })
 
-  it('open() rejects and closes the connection when the eligibility check throws', async () => {
+  it('SessionKeeper.open() rejects and closes the connection when isEligible() throws', async () => {
     isEligible = () => {
       throw new Error('a bug')
     }
@@ -265,7 +265,7 @@ describe('SessionKeeper', () => {
     expect(connections.map(({ state }) => state)).to.deep.equal(['closed'])
   })
 
-  it('retries the lost monitor first when it is the only monitor in the monmap', async () => {
+  it('SessionKeeper retries the lost monitor first when it is the only monitor in the monmap', async () => {
     bootstrap = () => Promise.resolve([{ ...target('z'), priority: 7 }])
     known = [target('a')]
     await keeper.open(never)
@@ -275,7 +275,7 @@ describe('SessionKeeper', () => {
     expect(opened.map(({ name }) => name)).to.deep.equal(['a'])
   })
 
-  it('records the handshake phase in which an attempt timed out', async () => {
+  it('SessionKeeper records the handshake phase in which an attempt timed out', async () => {
     await keeper.open(never)
     let attempt: ((phase: string) => void) | undefined
     open = (_target, signal) => rejecting(signal)
@@ -289,7 +289,7 @@ describe('SessionKeeper', () => {
     expect(error.message).to.equal('No session within 4500 ms, stalled in AUTH_CONNECTING')
   })
 
-  it('suggests checking the MTU when a handshake stalls before the first large reply', async () => {
+  it('SessionKeeper suggests checking the MTU when a handshake stalls before the first large reply', async () => {
     await keeper.open(never)
     let attempt: ((phase: string) => void) | undefined
     open = (_target, signal) => rejecting(signal)
@@ -304,7 +304,7 @@ describe('SessionKeeper', () => {
     )
   })
 
-  it('close() leaves no connection open, whichever microtask of a reconnect it interrupts', async () => {
+  it('SessionKeeper.close() leaves no connection open, whichever microtask of a reconnect it interrupts', async () => {
     for (let turns = 0; turns < 30; turns++) {
       connections = []
       const session = { keepalive: defaultMonClientOptions.keepalive, clock } as unknown as MonSessionInit
@@ -326,7 +326,7 @@ describe('SessionKeeper', () => {
     }
   })
 
-  it("closes and calls failed() when the owner's opened() callback throws", async () => {
+  it("SessionKeeper closes itself and calls its owner's failed() callback when the owner's opened() callback throws", async () => {
     const failures: unknown[] = []
     let sessions = 0
     const session = { keepalive: defaultMonClientOptions.keepalive, clock } as unknown as MonSessionInit
@@ -356,7 +356,7 @@ describe('SessionKeeper', () => {
     connections.forEach(connection => connection.destroy())
   })
 
-  it('open() rejects with the abort reason when its signal is aborted', async () => {
+  it('SessionKeeper.open() rejects with the abort reason when its signal is aborted', async () => {
     open = (_target, signal) => rejecting(signal)
     const controller = new AbortController()
     const opening = rejection(keeper.open(controller.signal))
@@ -365,7 +365,7 @@ describe('SessionKeeper', () => {
     expect(await opening).to.have.property('message', 'enough')
   })
 
-  it('fails over to another monitor when the session is unresponsive and requests are pending', async () => {
+  it('SessionKeeper fails over to another monitor when the session is unresponsive and requests are pending', async () => {
     known = ['a', 'b', 'c'].map(name => target(name))
     bootstrap = () => Promise.resolve(known)
     await keeper.open(never)
@@ -384,7 +384,7 @@ describe('SessionKeeper', () => {
     expect(after).not.to.equal(before)
   })
 
-  it('keeps an unresponsive session when there is no other monitor', async () => {
+  it('SessionKeeper keeps an unresponsive session when there is no other monitor', async () => {
     known = [target('a')]
     await keeper.open(never)
     connections[0]!.alive = false

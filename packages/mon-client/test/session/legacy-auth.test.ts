@@ -51,7 +51,7 @@ describe('authenticateLegacy()', () => {
   }
   const sent = (): MAuth[] => connection.sent.map(message => decodeFront(auth, received(message)))
 
-  it('completes the two MAuth round trips of cephx and returns the global_id', async () => {
+  it('authenticateLegacy() completes the two MAuth round trips of cephx and returns the global_id', async () => {
     const script = [reply({ resultBl: Uint8Array.of(8) }), reply({ resultBl: Uint8Array.of(9), globalId: 42n })]
     expect(await run(scripted(calls), ...script)).to.deep.equal({ globalId: 42n, early: [] })
     expect(calls).to.deep.equal(['more 8', 'done 9 as 42'])
@@ -61,24 +61,24 @@ describe('authenticateLegacy()', () => {
     ])
   })
 
-  it('completes after a single MAuthReply with auth method none', async () => {
+  it('authenticateLegacy() completes after a single MAuthReply with the auth method "none"', async () => {
     const { globalId } = await run(authNone({ entity }), reply({ protocol: AuthMethod.None, globalId: 5n }))
     expect(globalId).to.equal(5n)
     expect(connection.sent).to.have.lengthOf(1)
   })
 
-  it('returns other messages received during authentication, in order', async () => {
+  it('authenticateLegacy() returns other messages received during authentication, in order', async () => {
     const between = [other(4), other(62)]
     const { early } = await run(scripted(calls), between[0]!, reply(), between[1]!, reply())
     expect(early).to.deep.equal(between)
   })
 
-  it('rejects with AuthError when more than maxEarly other messages arrive', async () => {
+  it('authenticateLegacy() rejects with AuthError when more than maxEarly other messages arrive', async () => {
     const error = await rejection(run(scripted(calls), ...Array.from({ length: 6 }, () => other())))
     expect(error).to.be.instanceOf(AuthError)
   })
 
-  it('rejects when the monitor sends more than 256 KiB before authentication', async () => {
+  it('authenticateLegacy() rejects when the monitor sends more than 256 KiB before authentication', async () => {
     const large = received({ type: 4, front: new Uint8Array(200 * 1024) })
     const error = await rejection(run(scripted(calls), large, reply(), large, reply()))
     expect(error).to.be.instanceOf(AuthError)
@@ -86,7 +86,7 @@ describe('authenticateLegacy()', () => {
   })
 
   for (const result of [-1, -13, -95, -110]) {
-    it(`rejects with AuthMethodRejectedError when either MAuthReply has result ${result}`, async () => {
+    it(`authenticateLegacy() rejects with AuthMethodRejectedError when either MAuthReply has result ${result}`, async () => {
       for (const script of [[reply({ result })], [reply(), reply({ result })]]) {
         connection = new FakeConnection()
         const error = await rejection(run(scripted(calls), ...script))
@@ -96,7 +96,7 @@ describe('authenticateLegacy()', () => {
     })
   }
 
-  it('sets keyProven when the rejecting MAuthReply carries a payload', async () => {
+  it('authenticateLegacy() sets keyProven when the rejecting MAuthReply carries a payload', async () => {
     for (const [resultBl, keyProven] of [[new Uint8Array(0), false] as const, [Uint8Array.of(1), true] as const]) {
       connection = new FakeConnection()
       const error = await rejection(run(scripted(calls), reply(), reply({ result: -13, resultBl })))
@@ -105,13 +105,13 @@ describe('authenticateLegacy()', () => {
   })
 
   for (const result of [1, 0x7fffffff]) {
-    it(`rejects an MAuthReply with the positive result ${result}`, async () => {
+    it(`authenticateLegacy() rejects an MAuthReply with the positive result ${result}`, async () => {
       expect(await rejection(run(scripted(calls), reply({ result })))).to.be.instanceOf(AuthError)
     })
   }
 
   for (const protocol of [0, 1, 4, 0xffffffff]) {
-    it(`rejects an MAuthReply for the unrequested auth method ${protocol}`, async () => {
+    it(`authenticateLegacy() rejects an MAuthReply for the unrequested auth method ${protocol}`, async () => {
       const error = await rejection(run(scripted(calls), reply({ protocol })))
       expect(error).to.be.instanceOf(AuthError)
       expect(error.message).to.include(String(protocol))
@@ -119,7 +119,7 @@ describe('authenticateLegacy()', () => {
     })
   }
 
-  it('rejects an MAuthReply truncated at any byte', async () => {
+  it('authenticateLegacy() rejects an MAuthReply truncated at any byte', async () => {
     const { front, ...rest } = encodeMessage(authReply, {
       protocol: 2,
       result: 0,
@@ -134,7 +134,7 @@ describe('authenticateLegacy()', () => {
     }
   })
 
-  it('rejects when the connection closes during authentication', async () => {
+  it('authenticateLegacy() rejects when the connection closes during authentication', async () => {
     const closed = rejection(run(scripted(calls)))
     connection.destroy()
     expect(await closed).to.be.instanceOf(AuthError)

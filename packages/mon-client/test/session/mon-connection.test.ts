@@ -62,14 +62,14 @@ const accepted = (result = 0): Message =>
   )
 
 describe('openDedicatedConnection()', () => {
-  it('sends no message after the msgr2 handshake', async () => {
+  it('openDedicatedConnection() sends no message after the msgr2 handshake', async () => {
     const connection = new FakeConnection()
     const { methods, open } = monitor(connection)
     expect((await open()).connection).to.equal(connection)
     expect({ methods, sent: connection.sent }).to.deep.equal({ methods: ['cephx'], sent: [] })
   })
 
-  it('authenticates with MAuth on msgr1 and discards the unsolicited monmap', async () => {
+  it('openDedicatedConnection() authenticates with MAuth on msgr1 and discards the unsolicited monmap', async () => {
     const connection = new LegacyConnection()
     const wanted = received({ type: 98, front: new Uint8Array(0) })
     connection.receive(received({ type: 4, front: new Uint8Array(0) }), accepted(), wanted)
@@ -78,20 +78,20 @@ describe('openDedicatedConnection()', () => {
     expect(await messages.next()).to.deep.equal({ value: wanted, done: false })
   })
 
-  it('closes the msgr1 connection when authentication is rejected', async () => {
+  it('openDedicatedConnection() closes the msgr1 connection when authentication is rejected', async () => {
     const connection = new LegacyConnection()
     connection.receive(accepted(-13))
     expect(await rejection(monitor(connection).open())).to.be.instanceOf(AuthMethodRejectedError)
     expect(connection.state).to.equal('closed')
   })
 
-  it('falls back to the next auth method when the monitor does not support the first', async () => {
+  it('openDedicatedConnection() falls back to the next auth method when the monitor does not support the first', async () => {
     const { methods, open } = monitor(new FakeConnection(), method => (method === 'cephx' ? refusal(-95) : undefined))
     await open()
     expect(methods).to.deep.equal(['cephx', 'none'])
   })
 
-  it('does not fall back to another auth method after EACCES, and rejects when no method is left', async () => {
+  it('openDedicatedConnection() does not fall back to another auth method after EACCES, and rejects when no method is left', async () => {
     for (const [result, tried] of [
       [-13, ['cephx']],
       [-95, ['cephx', 'none']]
@@ -104,7 +104,7 @@ describe('openDedicatedConnection()', () => {
 })
 
 describe('destroyOnAbort()', () => {
-  it('leaves the connection open after the callback succeeds, even if the signal is aborted later', async () => {
+  it('destroyOnAbort() leaves the connection open after the callback succeeds, even if the signal is aborted later', async () => {
     const connection = new FakeConnection()
     const controller = new AbortController()
     expect(await destroyOnAbort(controller.signal, connection.asConnection, () => Promise.resolve(5))).to.equal(5)
@@ -112,7 +112,7 @@ describe('destroyOnAbort()', () => {
     expect(connection.state).to.equal('ready')
   })
 
-  it('destroys the connection when the callback rejects', async () => {
+  it('destroyOnAbort() destroys the connection when the callback rejects', async () => {
     const connection = new FakeConnection()
     const error = new Error('no')
     const run = destroyOnAbort(new AbortController().signal, connection.asConnection, () => Promise.reject(error))
@@ -120,7 +120,7 @@ describe('destroyOnAbort()', () => {
     expect(connection.state).to.equal('closed')
   })
 
-  it('destroys the connection when the signal is aborted before or during the callback', async () => {
+  it('destroyOnAbort() destroys the connection when the signal is aborted before or during the callback', async () => {
     const reason = new Error('enough')
     for (const early of [true, false]) {
       const connection = new FakeConnection()

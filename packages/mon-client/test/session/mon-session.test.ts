@@ -15,16 +15,16 @@ import type { MonSessionInit } from '../../src/session/mon-connection.js'
 import type { MonSession } from '../../src/session/mon-session.js'
 
 describe('decodeMonMap()', () => {
-  it('decodes the monmap in an MMonMap message', () => {
+  it('decodeMonMap() decodes the monmap in an MMonMap message', () => {
     const { fsid, epoch, ranks } = decodeMonMap(monMapMessage(monmapOf({ a: 1, b: 2 }, 9)))
     expect({ fsid, epoch, ranks }).to.deep.equal({ fsid: FSID, epoch: 9, ranks: ['a', 'b'] })
   })
 
-  it('throws MonSessionError for a monmap without monitors', () => {
+  it('decodeMonMap() throws MonSessionError for a monmap without monitors', () => {
     expect(() => decodeMonMap(monMapMessage(monmapOf({}, 9)))).to.throw(MonSessionError, 'no monitors')
   })
 
-  it('throws MonSessionError for a monmap truncated at any byte', () => {
+  it('decodeMonMap() throws MonSessionError for a monmap truncated at any byte', () => {
     const bytes = encode(monMapCodec, monmapOf({ a: 1 }))
     for (let length = 0; length < bytes.length; length++) {
       const message = received(encodeMessage(monMap, { monmapBl: bytes.subarray(0, length) }))
@@ -32,7 +32,7 @@ describe('decodeMonMap()', () => {
     }
   })
 
-  it('throws MonSessionError for a malformed MMonMap message', () => {
+  it('decodeMonMap() throws MonSessionError for a malformed MMonMap message', () => {
     expect(() => decodeMonMap(received({ type: monMap.type, front: Uint8Array.of(255, 255, 255, 255) }))).to.throw(
       MonSessionError
     )
@@ -82,7 +82,7 @@ describe('openMonSession()', () => {
   }
 
   for (const msMode of ['prefer-secure', 'crc', 'legacy'] as const satisfies readonly MsMode[]) {
-    it(`opens an authenticated session with a monmap and reports each handshake phase (${msMode})`, async () => {
+    it(`openMonSession() opens an authenticated session with a monmap and reports each handshake phase (${msMode})`, async () => {
       const tickets = new TicketStore()
       const session = await open({ msMode, fsid: cluster.fsid }, { tickets })
       expect(session.monmap).to.include({ fsid: cluster.fsid, epoch: cluster.state.monmap.epoch })
@@ -95,14 +95,14 @@ describe('openMonSession()', () => {
     })
   }
 
-  it('reclaims the global_id with the tickets of an earlier session', async () => {
+  it('openMonSession() reclaims the global_id with the tickets of an earlier session', async () => {
     const tickets = new TicketStore()
     const { globalId } = await open({}, { tickets })
     expect((await open({}, { tickets })).globalId).to.equal(globalId)
     expect((await open()).globalId).not.to.equal(globalId)
   })
 
-  it('authenticates as a new client when the monitor refuses to reclaim the global_id', async () => {
+  it('openMonSession() authenticates as a new client when the monitor refuses to reclaim the global_id', async () => {
     const tickets = new TicketStore()
     const { globalId } = await open({}, { tickets })
     cluster.monitor('a').faults.set({ refuseReclaim: true })
@@ -111,17 +111,17 @@ describe('openMonSession()', () => {
     expect(tickets.globalId).to.equal(again.globalId)
   })
 
-  it('rejects with FsidMismatchError when the monitor belongs to another cluster', async () => {
+  it('openMonSession() rejects with FsidMismatchError when the monitor belongs to another cluster', async () => {
     const error = await rejection(open({ fsid: FSID }), FsidMismatchError)
     expect(error).to.include({ expected: FSID, actual: cluster.fsid })
   })
 
-  it('accepts any fsid when no fsid is configured', async () => {
+  it('openMonSession() accepts any fsid when no fsid is configured', async () => {
     cluster.monitor('a').faults.set({ wrongFsid: FSID })
     expect((await open()).monmap.fsid).to.equal(FSID)
   })
 
-  it('waits in phase MONMAP until aborted when the monitor sends no monmap', async () => {
+  it('openMonSession() stays in the MONMAP phase until it is aborted if the monitor sends no monmap', async () => {
     cluster.monitor('a').faults.set({ silentTypes: [monSubscribe.type] })
     const controller = new AbortController()
     const reason = new Error('enough')
@@ -131,12 +131,12 @@ describe('openMonSession()', () => {
     expect(await opening).to.equal(reason)
   })
 
-  it('rejects with the abort reason when the signal is already aborted', async () => {
+  it('openMonSession() rejects with the abort reason when the signal is already aborted', async () => {
     const reason = new Error('enough')
     expect(await rejection(open({}, { signal: AbortSignal.abort(reason) }))).to.equal(reason)
   })
 
-  it('buffers messages that precede the first monmap and rejects after more than 64', async () => {
+  it('openMonSession() buffers messages that precede the first monmap and rejects after more than 64', async () => {
     cluster.monitor('a').faults.set({ unknownMessages: [998, 999] })
     expect((await open()).early.map(({ type }) => type)).to.include.members([998, 999])
     cluster.monitor('a').faults.set({ unknownMessages: Array.from({ length: 65 }, () => 999) })
@@ -144,7 +144,7 @@ describe('openMonSession()', () => {
     expect(error.message).to.equal('The monitor sent too many messages before its monmap')
   })
 
-  it('rejects with ConfigError when secure mode is required but the auth method is none', async () => {
+  it('openMonSession() rejects with ConfigError when secure mode is required but the auth method is "none"', async () => {
     const credentials = { entity: { type: 8, id: 'admin' }, key: undefined, methods: ['none'] } as const
     const error = await rejection(open({ msMode: 'secure', credentials }), ConfigError)
     expect(error.option).to.equal('msMode')
@@ -156,7 +156,7 @@ describe('openMonSession() with authentication disabled on the monitors', () => 
   before(async () => void (cluster = await createTestMonitor({ auth: 'none' })))
   after(() => cluster.destroy())
 
-  it('falls back from cephx to auth method none when the monitor does not support cephx', async () => {
+  it('openMonSession() falls back from cephx to the auth method "none" when the monitor does not support cephx', async () => {
     const addr = cluster.monitor('a').v2Addr
     const key = parseKey('AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ==')
     const init: MonSessionInit = {

@@ -47,13 +47,13 @@ describe('MonMapKeeper', () => {
     return keeper.follow(monMapMessage(then), target)?.message
   }
 
-  it('has epoch 0 and no targets before the first monmap', () => {
+  it('MonMapKeeper has epoch 0 and lists no monitors before the first monmap', () => {
     const keeper = keeperOf()
     expect([keeper.epoch, keeper.targets]).to.deep.equal([0, []])
     expect(thrown(() => keeper.monmap, MonSessionError).message).to.include('before the first session')
   })
 
-  it('accepts only newer monmaps and calls the listener for each', () => {
+  it('MonMapKeeper accepts only newer monmaps and calls the listener for each', () => {
     const keeper = keeperOf()
     for (const epoch of [3, 2, 3, 5]) keeper.sessionOpened(monMapMessage(monmapOf({ a: 1 }, epoch)))
     keeper.follow(monMapMessage(monmapOf({ a: 1 }, 4)), undefined)
@@ -72,7 +72,7 @@ describe('MonMapKeeper', () => {
       keeper = new MonMapKeeper(configOf('crc'), changed)
     })
 
-    it('accepts an older monmap once a cluster reset is suspected', () => {
+    it('MonMapKeeper accepts an older monmap once a cluster reset is suspected', () => {
       for (const epoch of [9, 3]) keeper.sessionOpened(monMapMessage(monmapOf({ a: 1 }, epoch)))
       expect([keeper.epoch, keeper.isOlder]).to.deep.equal([9, true])
       keeper.suspectReset()
@@ -82,7 +82,7 @@ describe('MonMapKeeper', () => {
       expect(keeper.epoch).to.equal(3)
     })
 
-    it('clears the suspicion of a cluster reset when a new session opens', () => {
+    it('MonMapKeeper clears the suspicion of a cluster reset when a new session opens', () => {
       keeper.sessionOpened(monMapMessage(monmapOf({ a: 1 }, 9)))
       keeper.suspectReset()
       keeper.sessionOpened(monMapMessage(monmapOf({ a: 1 }, 8)))
@@ -91,7 +91,7 @@ describe('MonMapKeeper', () => {
       expect(keeper.isOlder).to.equal(false)
     })
 
-    it('detects a cluster reset from a different creation time or a different monmap with the same epoch', () => {
+    it('MonMapKeeper detects a cluster reset from a different creation time or a different monmap with the same epoch', () => {
       const at = (epoch: number, created: number, lastChanged: number): Parameters<typeof keeper.sessionOpened>[0] =>
         monMapMessage({
           ...monmapOf({ a: 1 }, epoch),
@@ -103,7 +103,7 @@ describe('MonMapKeeper', () => {
     })
   })
 
-  it('returns FsidMismatchError for a monmap of another cluster and keeps the current monmap', () => {
+  it('MonMapKeeper returns FsidMismatchError for a monmap of another cluster and keeps the current monmap', () => {
     const keeper = keeperOf()
     keeper.sessionOpened(monMapMessage(monmapOf({ a: 1 }, 3)))
     const error = keeper.follow(monMapMessage(monmapOf({ a: 1 }, 9, OTHER)), undefined)
@@ -112,18 +112,18 @@ describe('MonMapKeeper', () => {
     expect(keeper.monmap).to.include({ fsid: FSID, epoch: 3 })
   })
 
-  it('throws for a monmap without monitors and keeps the current monmap', () => {
+  it('MonMapKeeper throws for a monmap without monitors and keeps the current monmap', () => {
     const keeper = keeperOf()
     keeper.sessionOpened(monMapMessage(monmapOf({ a: 1 }, 3)))
     expect(() => keeper.follow(monMapMessage(monmapOf({}, 4)), undefined)).to.throw(MonSessionError, 'no monitors')
     expect(keeper.epoch).to.equal(3)
   })
 
-  it('keeps the session when its monitor only changes rank in the monmap', () => {
+  it('MonMapKeeper keeps the session when its monitor only changes rank in the monmap', () => {
     expect(after(keeperOf(), monmapOf({ a: 1, b: 2 }, 1), monmapOf({ x: 5, a: 1 }, 2))).to.equal(undefined)
   })
 
-  it('drops the session when its monitor is removed from the monmap or changes its address', () => {
+  it('MonMapKeeper drops the session when its monitor is removed from the monmap or changes its address', () => {
     expect(after(keeperOf(), monmapOf({ a: 1, b: 2 }, 1), monmapOf({ b: 2 }, 2))).to.equal(
       'The monitor has left the monmap'
     )
@@ -132,7 +132,7 @@ describe('MonMapKeeper', () => {
     )
   })
 
-  it('keeps a session whose address was never in a monmap, as with port forwarding', () => {
+  it('MonMapKeeper keeps a session whose address was never in a monmap, as with port forwarding', () => {
     const keeper = keeperOf()
     keeper.sessionOpened(monMapMessage(monmapOf({ a: 1, b: 2 }, 1)))
     const target = { ...keeper.targets[0]!, addr: parseEntityAddr('v2:192.168.0.1:7000/0') }
@@ -142,7 +142,7 @@ describe('MonMapKeeper', () => {
   describe('when a monitor gains msgr2', () => {
     const [before, then] = [mapOf({ a: 'v1:6789', b: 'v1:6790' }, 1), mapOf({ a: 'v2:3300 v1:6789', b: 'v1:6790' }, 2)]
 
-    it('drops a msgr1 session when its monitor enables msgr2 and the mode allows msgr2', () => {
+    it('MonMapKeeper drops a msgr1 session when its monitor enables msgr2 and the mode allows msgr2', () => {
       for (const msMode of ['prefer-secure', 'prefer-crc'] as const) {
         const keeper = keeperOf(msMode)
         expect(after(keeper, before, then)).to.equal('The monitor now speaks msgr2')
@@ -150,11 +150,11 @@ describe('MonMapKeeper', () => {
       }
     })
 
-    it('keeps the msgr1 session in legacy mode when the monitor enables msgr2', () => {
+    it('MonMapKeeper keeps the msgr1 session in legacy mode when the monitor enables msgr2', () => {
       expect(after(keeperOf('legacy'), before, then)).to.equal(undefined)
     })
 
-    it('keeps the msgr1 session when a different monitor enables msgr2', () => {
+    it('MonMapKeeper keeps the msgr1 session when a different monitor enables msgr2', () => {
       expect(
         after(keeperOf(), mapOf({ b: 'v1:6790', a: 'v1:6789' }, 1), mapOf({ b: 'v1:6790', a: 'v2:3300' }, 2))
       ).to.equal(undefined)
@@ -162,7 +162,7 @@ describe('MonMapKeeper', () => {
   })
 
   describe('with a target rank', () => {
-    it('considers only the monitor with rank targetRank eligible', () => {
+    it('MonMapKeeper allows a session only with the monitor whose rank is targetRank', () => {
       const keeper = keeperOf('crc', 1)
       keeper.sessionOpened(monMapMessage(monmapOf({ a: 1, b: 2, c: 3 }, 1)))
       expect(names(keeper.targets)).to.deep.equal(['b'])
@@ -170,14 +170,14 @@ describe('MonMapKeeper', () => {
       expect(keeper.addresses.map(target => keeper.isEligible(target))).to.deep.equal([false, true, false])
     })
 
-    it('considers all monitors eligible while no monitor has rank targetRank', () => {
+    it('MonMapKeeper allows a session with any monitor while no monitor has the rank targetRank', () => {
       const keeper = keeperOf('crc', 7)
       keeper.sessionOpened(monMapMessage(monmapOf({ a: 1, b: 2, c: 3 }, 1)))
       expect(names(keeper.targets)).to.deep.equal(['a', 'b', 'c'])
       expect(keeper.addresses.every(target => keeper.isEligible(target))).to.equal(true)
     })
 
-    it('drops the session when another monitor takes over rank targetRank', () => {
+    it('MonMapKeeper drops the session when another monitor takes over rank targetRank', () => {
       const keeper = keeperOf('crc', 1)
       expect(after(keeper, monmapOf({ a: 1, b: 2, c: 3 }, 1), monmapOf({ a: 1, c: 3, b: 2 }, 2))).to.equal(
         'Another monitor has rank 1'
@@ -185,7 +185,7 @@ describe('MonMapKeeper', () => {
       expect(names(keeper.targets)).to.deep.equal(['c'])
     })
 
-    it('drops the session when a monitor with rank targetRank is added', () => {
+    it('MonMapKeeper drops the session when a monitor with rank targetRank is added', () => {
       expect(after(keeperOf('crc', 1), monmapOf({ a: 1 }, 1), monmapOf({ a: 1, b: 2 }, 2))).to.equal(
         'Another monitor has rank 1'
       )

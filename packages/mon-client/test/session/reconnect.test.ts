@@ -34,7 +34,7 @@ describe('A client whose mon_host has only msgr1 addresses', () => {
     expect(message).to.include('are reachable on msgr1 but not on msgr2').and.include('legacy')
   })
 
-  it('does not fall back to msgr1 when the msgr2 port is blocked after connecting', async () => {
+  it('the client does not fall back to msgr1 when the msgr2 port is blocked after connecting', async () => {
     const client = await world.clock.run(world.connect({ monHost, dial }))
     msgr2IsBlocked = true
     world.network.reset()
@@ -47,7 +47,7 @@ describe('A client whose mon_host has only msgr1 addresses', () => {
 describe('A client without cephx', () => {
   const config = { no_config_file: 'true', auth_client_required: 'none' }
 
-  it('obtains a new global_id when the monitor refuses to reclaim the old global_id', async () => {
+  it('the client obtains a new global_id when the monitor refuses to reclaim the old global_id', async () => {
     const world = await SmallWorld.start(1, { auth: 'none' })
     const client = await world.clock.run(world.connect({ config }))
     const { globalId } = client
@@ -60,7 +60,7 @@ describe('A client without cephx', () => {
   })
 
   for (const msMode of ['crc', 'legacy'] as const) {
-    it(`keeps its global_id and address across reconnects without cephx in mode ${msMode}`, async () => {
+    it(`the client keeps its global_id and address across reconnects without cephx in mode ${msMode}`, async () => {
       const world = await SmallWorld.start(3, { auth: 'none' })
       const client = await world.clock.run(world.connect({ msMode, config }))
       const { globalId, addr } = client

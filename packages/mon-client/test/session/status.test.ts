@@ -6,7 +6,7 @@ import type { MonClientStatus } from '../../src/diagnostics.js'
 const session = (monitor: string): MonClientStatus => ({ state: 'have_session', monitor, addr: '', globalId: 1n })
 
 describe('StatusStream', () => {
-  it('yields the current state and each change to every reader, and ends after closed', async () => {
+  it('StatusStream yields the current state and each change to every reader, and ends after the "closed" state', async () => {
     const stream = new StatusStream({})
     const read = async (): Promise<string[]> => {
       const seen: string[] = []
@@ -27,7 +27,7 @@ describe('StatusStream', () => {
     ])
   })
 
-  it('throws the abort reason when the signal is aborted before or during iteration', async () => {
+  it('StatusStream throws the abort reason when the signal is aborted before or during iteration', async () => {
     const controller = new AbortController()
     const { signal } = controller
     const stream = new StatusStream({})
@@ -39,7 +39,7 @@ describe('StatusStream', () => {
     expect(await rejection(stream.read(signal).next())).to.equal(signal.reason)
   })
 
-  it('yields only the closed state to a reader that starts after close', async () => {
+  it('StatusStream yields only the "closed" state to a reader that starts after the client has closed', async () => {
     const stream = new StatusStream({})
     stream.publish({ state: 'closed' })
     const iterator = stream.read()
@@ -49,7 +49,7 @@ describe('StatusStream', () => {
     ])
   })
 
-  it('drops the oldest state changes for a reader that falls behind', async () => {
+  it('StatusStream drops the oldest state changes for a reader that falls behind', async () => {
     const stream = new StatusStream({})
     const iterator = stream.read()
     await iterator.next()

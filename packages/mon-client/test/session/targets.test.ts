@@ -15,30 +15,30 @@ const monitors = [
 const tried = (msMode: Parameters<typeof targetsOf>[1]): string[] => targetsOf(monitors, msMode).map(formatTarget)
 
 describe('targetsOf()', () => {
-  it('selects only msgr1 addresses in mode legacy', () => {
+  it('targetsOf() selects only msgr1 addresses in "legacy" mode', () => {
     expect(tried('legacy')).to.deep.equal(['v1:10.0.0.1:6789/0', 'v1:10.0.0.2:6789/0'])
   })
 
   for (const msMode of ['crc', 'secure'] as const) {
-    it(`selects only msgr2 addresses in mode ${msMode}`, () => {
+    it(`targetsOf() selects only msgr2 addresses in mode ${msMode}`, () => {
       expect(tried(msMode)).to.deep.equal(['v2:10.0.0.1:3300/0', 'v2:10.0.0.3:3300/0'])
     })
   }
 
   for (const msMode of ['prefer-crc', 'prefer-secure'] as const) {
-    it(`selects msgr1 only for monitors without a msgr2 address in mode ${msMode}`, () => {
+    it(`targetsOf() selects msgr1 only for monitors without a msgr2 address in mode ${msMode}`, () => {
       expect(tried(msMode)).to.deep.equal(['v2:10.0.0.1:3300/0', 'v1:10.0.0.2:6789/0', 'v2:10.0.0.3:3300/0'])
     })
   }
 
-  it("preserves each monitor's name, priority and weight", () => {
+  it("targetsOf() preserves each monitor's name, priority and weight", () => {
     const [first] = targetsOf(monitors, 'secure')
     expect(first).to.deep.equal({ name: 'both', addr: both[0], priority: 1, weight: 2 })
   })
 })
 
 describe('monitorsOfMonMap()', () => {
-  it('returns the monitors of a monmap in rank order', () => {
+  it('monitorsOfMonMap() returns the monitors of a monmap in rank order', () => {
     const monmap = monmapOf({ a: 3300, b: 3301 })
     expect(monitorsOfMonMap(monmap).map(({ name }) => name)).to.deep.equal(['a', 'b'])
     expect(monitorsOfMonMap(createMonMap({ fsid: FSID, mons: [] }))).to.deep.equal([])
@@ -46,7 +46,7 @@ describe('monitorsOfMonMap()', () => {
 })
 
 describe('unionOfTargets()', () => {
-  it('keeps the first of two monitors with the same address', () => {
+  it('unionOfTargets() keeps the first of two monitors with the same address', () => {
     const [a, b, c] = [target('a'), target('b'), target('c')]
     expect(unionOfTargets([a, b], [{ ...b, name: 'noname-a' }, c])).to.deep.equal([a, b, c])
   })
@@ -65,14 +65,14 @@ function chiSquare(counts: readonly number[], weights: readonly number[]): numbe
 }
 
 describe('tryOrder()', () => {
-  it('returns each monitor exactly once, and an empty list for no monitors', () => {
+  it('tryOrder() returns each monitor exactly once, and an empty list for no monitors', () => {
     const targets = ['a', 'b', 'c', 'd', 'e'].map(name => target(name))
     const order = tryOrder(targets, seeded(1))
     expect([...order].sort((x, y) => (x.name < y.name ? -1 : 1))).to.deep.equal(targets)
     expect(tryOrder([], seeded(1))).to.deep.equal([])
   })
 
-  it('shuffles four monitors uniformly (chi-square, 23 degrees of freedom, p = 0.001)', () => {
+  it('tryOrder() shuffles four monitors uniformly (chi-square, 23 degrees of freedom, p = 0.001)', () => {
     const random = seeded(42)
     const counts = new Map<string, number>()
     for (let i = 0; i < 24_000; i++) {
@@ -93,7 +93,7 @@ describe('tryOrder()', () => {
     ).to.be.lessThan(49.73)
   })
 
-  it('picks the first monitor in proportion to its weight (chi-square, 2 degrees of freedom, p = 0.001)', () => {
+  it('tryOrder() picks the first monitor in proportion to its weight (chi-square, 2 degrees of freedom, p = 0.001)', () => {
     const random = seeded(7)
     const targets = [target('a', { weight: 10 }), target('b', { weight: 30 }), target('c', { weight: 60 })]
     const counts = [0, 0, 0]
@@ -101,7 +101,7 @@ describe('tryOrder()', () => {
     expect(chiSquare(counts, [10, 30, 60])).to.be.lessThan(13.82)
   })
 
-  it('puts monitors of weight 0 last, in random order', () => {
+  it('tryOrder() puts monitors of weight 0 last, in random order', () => {
     const random = seeded(9)
     const targets = [target('a'), target('b', { weight: 1 }), target('c'), target('d')]
     const orders = new Set(Array.from({ length: 200 }, () => names(tryOrder(targets, random))))
@@ -109,7 +109,7 @@ describe('tryOrder()', () => {
     expect(orders.size).to.equal(6)
   })
 
-  it('orders monitors by ascending priority regardless of weight', () => {
+  it('tryOrder() orders monitors by ascending priority regardless of weight', () => {
     const targets = [
       target('a', { priority: 10, weight: 100 }),
       target('b', { priority: 2 }),
@@ -119,7 +119,7 @@ describe('tryOrder()', () => {
     for (let seed = 0; seed < 50; seed++) expect(names(tryOrder(targets, seeded(seed)))).to.equal('dbac')
   })
 
-  it('orders msgr2 addresses before msgr1 addresses regardless of priority', () => {
+  it('tryOrder() orders msgr2 addresses before msgr1 addresses regardless of priority', () => {
     const targets = [
       target('a', { v1: true }),
       target('b', { priority: 65_535 }),
@@ -128,7 +128,7 @@ describe('tryOrder()', () => {
     expect(names(tryOrder(targets, seeded(3)))).to.equal('bac')
   })
 
-  it('puts the monitor to avoid last, but keeps it when it is the only monitor', () => {
+  it('tryOrder() puts the address passed as `avoid` last, but keeps it when it is the only monitor', () => {
     const targets = ['a', 'b', 'c'].map(name => target(name))
     for (let seed = 0; seed < 100; seed++) {
       expect(tryOrder(targets, seeded(seed), targets[1]!.addr).at(-1)!.name).to.equal('b')
@@ -136,7 +136,7 @@ describe('tryOrder()', () => {
     expect(names(tryOrder([targets[1]!], seeded(0), targets[1]!.addr))).to.equal('b')
   })
 
-  it('returns all monitors when the random number is 0 or just below 1', () => {
+  it('tryOrder() returns all monitors when the random number is 0 or just below 1', () => {
     const targets = ['a', 'b', 'c'].map(name => target(name, { weight: 1 }))
     for (const random of [() => 0, () => 1 - Number.EPSILON / 2]) {
       expect(tryOrder(targets, random)).to.have.members(targets)

@@ -88,7 +88,7 @@ describe('TicketRenewal', () => {
       })
     )
 
-  it('renews the tickets each time 3/4 of their lifetime has passed', async () => {
+  it('TicketRenewal renews the tickets each time 3/4 of their lifetime has passed', async () => {
     grant(40_000)
     opened()
     await clock.advance(29_999)
@@ -105,7 +105,7 @@ describe('TicketRenewal', () => {
     expect(published).to.deep.equal([{ error: undefined }, { error: undefined }])
   })
 
-  it("schedules each renewal at the ticket's exact due time, not on a one-second tick", async () => {
+  it("TicketRenewal schedules each renewal at the ticket's exact due time, not on a one-second tick", async () => {
     const renewed = (): void => tickets.add([ticket(ServiceId.Auth, clock.now() + 1050, clock.now() + 1400)])
     renewed()
     opened(renewed)
@@ -119,7 +119,7 @@ describe('TicketRenewal', () => {
     expect(expired).to.deep.equal([])
   })
 
-  it('reopens the session after a rejected renewal only if the keyring has a new key', async () => {
+  it('TicketRenewal reopens the session after a rejected renewal only if the keyring has a new key', async () => {
     for (const hasOther of [false, true]) {
       const refused: unknown[] = []
       const key = CryptoKey.generate(CryptoKeyType.Aes)
@@ -138,7 +138,7 @@ describe('TicketRenewal', () => {
     }
   })
 
-  it('sends no second MAuth while a renewal is in flight', async () => {
+  it('TicketRenewal sends no second MAuth while a renewal is in flight', async () => {
     grant(40_000)
     opened()
     await clock.advance(35_000)
@@ -146,7 +146,7 @@ describe('TicketRenewal', () => {
     expect(renewal.validate()).to.equal(false)
   })
 
-  it('resends an on-demand ticket request that gets no reply within 10 s', async () => {
+  it('TicketRenewal resends an on-demand ticket request that gets no reply within 10 s', async () => {
     grant(40_000)
     opened()
     const outcome = renewal.demand(ServiceId.Osd, never)
@@ -160,7 +160,7 @@ describe('TicketRenewal', () => {
     expect(await outcome).to.equal(true)
   })
 
-  it('renews at most once per second even if new tickets are already due', async () => {
+  it('TicketRenewal renews at most once per second even if new tickets are already due', async () => {
     grant(40_000)
     opened(() => tickets.add([ticket(ServiceId.Auth, 0, clock.now() + 40_000)]))
     await clock.advance(30_000)
@@ -171,7 +171,7 @@ describe('TicketRenewal', () => {
     expect(sent).to.have.lengthOf(11)
   })
 
-  it('keeps the session and retries when a ticket renewal is rejected', async () => {
+  it('TicketRenewal keeps the session and retries when a ticket renewal is rejected', async () => {
     grant(40_000)
     opened()
     await clock.advance(30_000)
@@ -185,7 +185,7 @@ describe('TicketRenewal', () => {
     expect(error.message).to.include('-13')
   })
 
-  it('keeps the session and publishes the error when a renewal reply is invalid', async () => {
+  it('TicketRenewal keeps the session and publishes the error when a renewal reply is invalid', async () => {
     grant(40_000)
     const wrong = new AuthError('does not open')
     opened(() => {
@@ -202,7 +202,7 @@ describe('TicketRenewal', () => {
     ])
   })
 
-  it('reopens the session when the AUTH ticket expires', async () => {
+  it('TicketRenewal reopens the session when the AUTH ticket expires', async () => {
     grant(40_000)
     opened()
     await clock.advance(39_999)
@@ -212,7 +212,7 @@ describe('TicketRenewal', () => {
     expect(sent).to.have.lengthOf(1)
   })
 
-  it('reopens the session when the AUTH ticket expired while the process was suspended', () => {
+  it('TicketRenewal reopens the session when the AUTH ticket expired while the process was suspended', () => {
     grant(40_000)
     opened()
     tickets.add([ticket(ServiceId.Auth, 0, 0)])
@@ -221,7 +221,7 @@ describe('TicketRenewal', () => {
     expect(sent).to.deep.equal([])
   })
 
-  it('retries a renewal every second while there is no session or nothing to renew', async () => {
+  it('TicketRenewal retries a renewal every second while there is no session or nothing to renew', async () => {
     grant(40_000)
     opened()
     session = false
@@ -236,7 +236,7 @@ describe('TicketRenewal', () => {
     expect(sent).to.have.lengthOf(1)
   })
 
-  it('ignores an unsolicited MAuthReply and other message types', async () => {
+  it('TicketRenewal ignores an unsolicited MAuthReply and other message types', async () => {
     expect(renewal.handle(reply())).to.equal(false)
     grant(40_000)
     opened()
@@ -248,7 +248,7 @@ describe('TicketRenewal', () => {
     expect(renewed).to.have.lengthOf(1)
   })
 
-  it('forgets the MAuth in flight when the session ends', async () => {
+  it('TicketRenewal forgets the MAuth in flight when the session ends', async () => {
     grant(40_000)
     opened()
     await clock.advance(30_000)
@@ -261,7 +261,7 @@ describe('TicketRenewal', () => {
     expect(sent).to.have.lengthOf(2)
   })
 
-  it('schedules no renewal without cephx or without tickets', () => {
+  it('TicketRenewal schedules no renewal without cephx or without tickets', () => {
     renewal.sessionOpened({ authenticator: { method: 1 } as never, tickets: undefined })
     expect([clock.sleepers, renewal.validate()]).to.deep.equal([0, false])
     opened()
@@ -270,7 +270,7 @@ describe('TicketRenewal', () => {
 
   const never = new AbortController().signal
 
-  it('demand() requests a service ticket immediately and resolves to true on any reply', async () => {
+  it('TicketRenewal.demand() requests a service ticket immediately and resolves to true on any reply', async () => {
     grant(40_000)
     opened()
     const outcome = renewal.demand(ServiceId.Osd, never)
@@ -283,7 +283,7 @@ describe('TicketRenewal', () => {
     expect(await refused).to.equal(true)
   })
 
-  it('batches ticket demands made during an MAuth into one request a second later', async () => {
+  it('TicketRenewal batches demand() calls made while an MAuth is in flight into one request a second later', async () => {
     grant(40_000)
     opened()
     const services = [ServiceId.Osd, ServiceId.Mgr, ServiceId.Mds]
@@ -300,7 +300,7 @@ describe('TicketRenewal', () => {
     expect(demanded).to.deep.equal(services)
   })
 
-  it('sends one MAuth for concurrent demands for the same service ticket', async () => {
+  it('TicketRenewal sends one MAuth for concurrent demand() calls for the same service ticket', async () => {
     grant(40_000)
     opened()
     const outcomes = Array.from({ length: 20 }, () => renewal.demand(ServiceId.Osd, never))
@@ -311,7 +311,7 @@ describe('TicketRenewal', () => {
     expect({ sent: sent.length, demanded }).to.deep.equal({ sent: 1, demanded: [ServiceId.Osd] })
   })
 
-  it('sends no extra MAuth when a scheduled renewal delivers the demanded ticket', async () => {
+  it('TicketRenewal sends no extra MAuth when a scheduled renewal delivers the ticket that demand() requested', async () => {
     grant(40_000)
     opened(() => {
       grant(40_000)
@@ -324,7 +324,7 @@ describe('TicketRenewal', () => {
     expect({ sent: sent.length, demanded }).to.deep.equal({ sent: 1, demanded: [] })
   })
 
-  it('demand() resolves to false when there is no session or the session ends', async () => {
+  it('TicketRenewal.demand() resolves to false when there is no session or the session ends', async () => {
     expect(await renewal.demand(ServiceId.Osd, never)).to.equal(false)
     grant(40_000)
     opened()
@@ -336,7 +336,7 @@ describe('TicketRenewal', () => {
     expect(await renewal.demand(ServiceId.Osd, never)).to.equal(false)
   })
 
-  it('refetches service tickets after a key rotation, discarding a reply that was already in flight', async () => {
+  it('TicketRenewal refetches service tickets after a key rotation, discarding a reply that was already in flight', async () => {
     const osd = (): Ticket => ticket(ServiceId.Osd, clock.now() + 30_000, clock.now() + 40_000)
     grant(40_000)
     const old = osd()
@@ -356,7 +356,7 @@ describe('TicketRenewal', () => {
     expect(expired).to.deep.equal([])
   })
 
-  it('demand() rejects with the abort reason when its signal is aborted', async () => {
+  it('TicketRenewal.demand() rejects with the abort reason when its signal is aborted', async () => {
     grant(40_000)
     opened()
     const reason = new Error('enough')
@@ -370,7 +370,7 @@ describe('TicketRenewal', () => {
 })
 
 describe('Service key rotation', () => {
-  it("refetches tickets when the monmap's authEpoch increases, but not for the first monmap", async () => {
+  it("TicketRenewal refetches tickets when the monmap's authEpoch increases, but not for the first monmap", async () => {
     const cluster = await createTestCluster({ monitors: 1, keyType: 'aes256k' })
     cluster.state.monmap.update({ authEpoch: 3 })
     const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey })

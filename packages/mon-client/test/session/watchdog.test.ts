@@ -51,7 +51,7 @@ describe('Watchdog', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('probes after 750 ms of inactivity with a request pending and starts a failover after 1.5 s', async () => {
+  it('Watchdog sends a keepalive after 750 ms of inactivity with a request pending, and starts a failover after 1.5 s', async () => {
     await clock.advance(60_000)
     const began = clock.now()
     watchdog.sent(connection)
@@ -59,7 +59,7 @@ describe('Watchdog', () => {
     expect(events).to.deep.equal([`probe at ${began + 750}`, `failover at ${began + 1500}`])
   })
 
-  it('cancels the failover when the monitor acks the keepalive late', async () => {
+  it('Watchdog cancels the failover when the monitor acks the keepalive late', async () => {
     watchdog.sent(connection)
     await clock.advance(2000)
     ack()
@@ -67,7 +67,7 @@ describe('Watchdog', () => {
     expect(events.at(-1)).to.equal(`cancel at ${clock.now()}`)
   })
 
-  it('postpones the probe on any incoming traffic and starts no failover when the probe is acked', async () => {
+  it('Watchdog postpones its keepalive on any incoming traffic, and starts no failover when the keepalive is acked', async () => {
     watchdog.sent(connection)
     await clock.advance(700)
     connection.lastActivity = clock.now()
@@ -79,7 +79,7 @@ describe('Watchdog', () => {
     expect(events).to.have.lengthOf(1)
   })
 
-  it('doubles the probe interval up to 6 s while the monitor keeps acking keepalives', async () => {
+  it('Watchdog doubles the interval between keepalives, up to 6 s, while the monitor keeps acking them', async () => {
     watchdog.sent(connection)
     for (let i = 0, acked = 0; i < 400; i++) {
       await clock.advance(100)
@@ -92,7 +92,7 @@ describe('Watchdog', () => {
     expect(pauses.slice(0, 6)).to.deep.equal([750, 2250, 3750, 6750, 6750, 6750])
   })
 
-  it('does not probe the monitor while no request is pending', async () => {
+  it('Watchdog does not probe the monitor while no request is pending', async () => {
     watchdog.sent(connection)
     hasPendingRequests = false
     await clock.advance(60_000)
@@ -100,7 +100,7 @@ describe('Watchdog', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('starts no failover when the timer fired late because the process was suspended', async () => {
+  it('Watchdog starts no failover when the timer fired late because the process was suspended', async () => {
     watchdog.sent(connection)
     await clock.advance(800)
     stopped = 10_000
@@ -111,7 +111,7 @@ describe('Watchdog', () => {
     expect(events).to.deep.equal(['probe at 750'])
   })
 
-  it('extends the deadline by the transmission time of large messages only', async () => {
+  it('Watchdog extends its deadline by the transmission time of a large message, but not of a small message', async () => {
     watchdog.sent(connection, 160_000)
     for (let i = 0; i < 50; i++) {
       await clock.advance(200)
@@ -122,7 +122,7 @@ describe('Watchdog', () => {
     expect(events).to.deep.equal(['probe at 10750', 'failover at 11500'])
   })
 
-  it('drops the allowance for a large message once the keepalive behind it is acked', async () => {
+  it('Watchdog cancels the deadline extension for a large message once a keepalive sent after that message is acked', async () => {
     watchdog.sent(connection, 160_000)
     await clock.advance(100)
     ack()
@@ -155,14 +155,14 @@ describe('untilHung()', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('probes a monitor after 20 s without messages and resolves 15 s later without a reply', async () => {
+  it('untilHung() sends a test request after 20 s without messages, and resolves if no reply arrives within 15 s', async () => {
     await clock.advance(34_999)
     expect({ probedAt, hungAt }).to.deep.equal({ probedAt: [20_000], hungAt: undefined })
     await clock.advance(1)
     expect(hungAt).to.equal(35_000)
   })
 
-  it('sends no probe while messages arrive and stays pending when a probe gets a reply', async () => {
+  it('untilHung() sends no test request while messages arrive, and stays pending when a test request gets a reply', async () => {
     for (lastMessage = 0; lastMessage < 60_000; lastMessage += 15_000) await clock.advance(15_000)
     expect(probedAt).to.deep.equal([])
     await clock.advance(20_000)

@@ -38,7 +38,7 @@ describe('LatestBuffer', () => {
     expect(buffer.take()).to.equal(12)
   })
 
-  it('LatestBuffer.reset() discards the unread value, and flags the next one only if a value was read before', () => {
+  it('LatestBuffer.reset() discards the unread value, and marks the next value as a reset only if a value had already been read', () => {
     const buffer = new LatestBuffer((value: number, reset) => `${value}${reset ? ' anew' : ''}`)
     buffer.put(update(5))
     buffer.reset()
@@ -63,7 +63,7 @@ describe('LatestBuffer', () => {
     expect(buffer.take()).to.equal(1)
   })
 
-  it('LatestBuffer calls its projection lazily, when a value is read', () => {
+  it('LatestBuffer calls its conversion function lazily, when a value is read', () => {
     let made = 0
     const buffer = new LatestBuffer(() => ++made)
     for (const value of [1, 2, 3]) buffer.put(update(value))

@@ -9,7 +9,7 @@ import type { EncodedOSDMaps } from '../../src/watch/maps.js'
 import type { Update } from '../../src/watch/watcher.js'
 
 describe('LazyMap', () => {
-  it('LazyMap decodes once on first access, and throws a decoding error only then', () => {
+  it('LazyMap decodes its map once, on first access, and throws no decoding error before that access', () => {
     let decoded = 0
     const decode = (r: Reader): { readonly n: number } => {
       decoded++
@@ -67,7 +67,7 @@ describe('OSDMapTracker', () => {
     expect(diff).to.deep.include({ from: 8, to: 10, changes: [] })
   })
 
-  it('100 OSDMapTrackers share one decoded map and one application of each incremental', () => {
+  it('100 OSDMapTrackers share one decoded map, and each incremental is applied only once', () => {
     const trackers = Array.from({ length: 100 }, () => new OSDMapTracker())
     const maps = [update([full(6)], [inc(7)]), update([], [inc(8)])].map(brought => {
       for (const tracker of trackers) tracker.put(brought)

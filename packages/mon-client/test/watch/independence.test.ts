@@ -54,7 +54,7 @@ describe('Independent watchers of one client', () => {
 
     beforeEach(() => start())
 
-    it('a kv watcher resumes after the version of a closed watcher without losing a key', async () => {
+    it('a kv watcher that starts after the last version seen by a closed watcher misses no key', async () => {
       set('a')
       const first = client.watch.kv('app/')
       const { version } = await next(first)
@@ -206,7 +206,7 @@ describe('Independent watchers of one client', () => {
       await import('../../src/watch/decoded-maps.js')
     })
 
-    it('an mdsmap watcher does not get the file system of a closed watcher', async () => {
+    it('a new mdsmap watcher does not receive the map of the file system that a closed watcher was watching', async () => {
       const first = client.watch.mdsmap({ fscid: 2 })
       await next(first)
       await first.return!()
@@ -225,7 +225,7 @@ describe('Independent watchers of one client', () => {
       expect(seen).to.deep.equal([['fs1', 'fs1'], ['fs2']])
     })
 
-    it('an mdsmap watcher follows the default file system to one with a lower epoch, with reset: true', async () => {
+    it('an mdsmap watcher yields reset: true when the default file system changes to a file system with a lower epoch', async () => {
       state.fsmap.update({ legacyClientFscid: 2 })
       const seen = names()
       await settle()
@@ -248,7 +248,7 @@ describe('Independent watchers of one client', () => {
         ...Array.from(incrementals.keys(), epoch => `+${epoch}`)
       ].join()
 
-    it('each new config watcher gets the config after the previous one has closed, with no_mon_config', async () => {
+    it('with no_mon_config, each new config watcher receives the configuration even after the previous watcher has closed', async () => {
       await start({ config: { no_config_file: 'true', no_mon_config: 'true' } })
       for (const onetime of [true, true, false, false]) {
         const watched = client.watch.config({ onetime })
@@ -259,7 +259,7 @@ describe('Independent watchers of one client', () => {
       }
     })
 
-    it('a new watcher gets the latest map, not a stale one in flight for a closed watcher', async () => {
+    it('a new watcher gets the latest map, not a stale map that is still in flight for a closed watcher', async () => {
       await start()
       const first = client.watch.raw('fsmap')
       await next(first)
@@ -327,7 +327,7 @@ describe('Independent watchers of one client', () => {
       )
 
     for (const msMode of ['prefer-secure', 'crc', 'legacy'] as const) {
-      it(`dedicated watcher sessions use the monitor, protocol and connection mode of the main session with msMode ${msMode}`, async () => {
+      it(`a watcher with its own session uses the same monitor, protocol and connection mode as the main session (msMode: ${msMode})`, async () => {
         await start({ msMode })
         client.watch.log()
         client.watch.kv('app/')
@@ -347,7 +347,7 @@ describe('Independent watchers of one client', () => {
       expect(lines).to.deep.equal(['one'])
     })
 
-    it('a dedicated session is closed when its watcher is returned or aborted', async () => {
+    it("a watcher's own monitor session is closed when the watcher's return() is called or its signal is aborted", async () => {
       await start()
       const stop = new AbortController()
       const returned = client.watch.kv('app/')

@@ -32,7 +32,7 @@ describe('Map feeds', () => {
     expect(value.bytes).to.deep.equal(encode(monMapCodec, monmap))
   })
 
-  it('the fsmap and mdsmap feeds read the epoch from the message', () => {
+  it('the decoders of fsmap and mdsmap subscriptions read the epoch from the message', () => {
     const epoch = 7
     for (const [feed, outgoing] of [
       [feeds.fsMapFeed, encodeMessage(fsMap, { epoch, fsmap: bytes })],
@@ -44,7 +44,7 @@ describe('Map feeds', () => {
     }
   })
 
-  it('the mgrmap and servicemap feeds read the epoch from the first field of the encoded map', () => {
+  it('the decoders of mgrmap and servicemap subscriptions read the epoch from the first field of the encoded map', () => {
     for (const [feed, outgoing] of [
       [feeds.mgrMapFeed, encodeMessage(mgrMap, { map: versioned })],
       [feeds.serviceMapFeed, encodeMessage(serviceMap, { serviceMap: versioned })]
@@ -134,7 +134,7 @@ describe('Map feeds', () => {
     expect(() => feeds.mgrDigestFeed.read(message(encodeMessage(mgrDigest, digest)), 'mgrdigest')).to.throw(SyntaxError)
   })
 
-  it('every map feed except osdMapFeed delivers complete snapshots', () => {
+  it('every map subscription except the osdmap delivers complete snapshots', () => {
     const snapshots = Object.entries(feeds).filter(([, feed]) => 'isSnapshot' in feed && feed.isSnapshot)
     expect(snapshots.map(([name]) => name).sort()).to.deep.equal([
       'configFeed',

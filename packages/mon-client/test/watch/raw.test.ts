@@ -9,7 +9,7 @@ import { FSID, received } from '../support/monmaps.js'
 import type { Update } from '../../src/watch/watcher.js'
 
 describe('feedFor()', () => {
-  it('feedFor() returns the feed for each known subscription name', () => {
+  it('feedFor() returns the message type and decoder for each known subscription name', () => {
     expect(feedFor('monmap', undefined)).to.equal(maps.monMapFeed)
     expect(feedFor('osdmap', undefined)).to.equal(maps.osdMapFeed)
     expect(feedFor('fsmap', undefined)).to.equal(maps.fsMapFeed)

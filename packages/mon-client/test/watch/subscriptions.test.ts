@@ -109,7 +109,7 @@ describe('Subscriptions', () => {
     expect(session.sent).to.deep.equal(['fsmap 6', 'osdmap 9 once'])
   })
 
-  it('a new session resubscribes to the unversioned config from 1, and records no version for it', () => {
+  it('a new session resubscribes to the unversioned "config" subscription with start 1, and records no version for it', () => {
     newest('config', {}, feedOf({ read: () => ({ version: undefined, value: 1 }) }))
     handle(0, 0)
     session.sent = []
@@ -163,7 +163,7 @@ describe('Subscriptions', () => {
     expect(session.sent).to.deep.equal(['fsmap 0'])
   })
 
-  it('a new watcher of an incremental feed makes the client resubscribe for a full map', async () => {
+  it('a new watcher of a subscription that delivers incrementals makes the client resubscribe for a full map', async () => {
     const first = every('fsmap')
     handle(10, 11)
     const later = every('fsmap')
@@ -173,7 +173,7 @@ describe('Subscriptions', () => {
     expect(await value(later)).to.equal(20)
   })
 
-  it("resubscribing for an already received version uses the feed's restart() version", () => {
+  it('resubscribing for an already received version starts at the version that Feed.restart() returns', () => {
     const feed = feedOf({
       isSnapshot: false,
       restart: (start, have) => (start > 0n && start === have ? start - 1n : start)
@@ -303,7 +303,7 @@ describe('Subscriptions', () => {
     })
   })
 
-  it('a message is not consumed if its feed attributes it to another subscription', () => {
+  it('a message is not consumed if Feed.read() attributes it to another subscription', () => {
     newest('osdmap', {}, feedOf({ read: () => undefined }))
     expect(subscriptions.handle(map(5))).to.equal(false)
   })
@@ -339,7 +339,7 @@ describe('Subscriptions', () => {
       subscriptions.sessionOpened()
     }
 
-    it('reset detection requests the last known version again, without delivering it twice', async () => {
+    it('cluster reset detection requests the last received version again, without delivering it to watchers twice', async () => {
       const watcher = newest('fsmap')
       newest('osdmap', {}, feedOf({ type: 52 }))
       handle(7)
@@ -365,7 +365,7 @@ describe('Subscriptions', () => {
       expect([await value(watcher), subscriptions.resets]).to.deep.equal([8, 0])
     })
 
-    it('a lower version in reply to the reset probe restarts all subscriptions from that version', async () => {
+    it('when cluster reset detection receives a lower version, all subscriptions restart from that version', async () => {
       const seen: boolean[] = []
       const buffer = new LatestBuffer<number, number>((value, reset) => (seen.push(reset), value))
       const watcher = subscriptions.open('fsmap', feedOf(), buffer)
@@ -400,7 +400,7 @@ describe('Subscriptions', () => {
       expect([await value(one), await value(two)]).to.deep.equal([10, 21])
     })
 
-    it('a cluster reset does not resubscribe the unversioned config', () => {
+    it('a cluster reset does not renew the unversioned "config" subscription', () => {
       newest('fsmap')
       newest('config', {}, feedOf({ type: 52, read: () => ({ version: undefined, value: 1 }) }))
       handle(20)
@@ -465,7 +465,7 @@ describe('Subscriptions', () => {
       }
     })
 
-    it('monmap and mgrmap subscriptions are cancelled with a onetime request from version 0, which does not crash monitors', async () => {
+    it('monmap and mgrmap subscriptions are cancelled with a onetime request from version 0, to avoid crashing the monitor', async () => {
       for (const name of ['monmap', 'mgrmap']) {
         expect(await ended(name, 5)).to.deep.equal([`${name} 0 once`])
       }
@@ -531,7 +531,7 @@ describe('Subscriptions', () => {
       subscribe(90)
     })
 
-    it('subscriptions are renewed half of the MMonSubscribeAck interval after they were sent', async () => {
+    it('subscriptions are renewed when half of the interval in MMonSubscribeAck has passed since they were sent', async () => {
       await clock.advance(4000)
       expect(ack(301)).to.equal(true)
       await clock.advance(300_000)

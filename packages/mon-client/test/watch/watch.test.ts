@@ -160,7 +160,7 @@ describe('createWatch()', () => {
     expect((await next)!.get('debug_mon')).to.equal('3')
   })
 
-  it('watch.health() yields every digest, with changed set only if the health differs', async () => {
+  it('watch.health() yields every MMgrDigest, with changed: true only if the health differs from the previous update', async () => {
     const iterator = watch.health()
     const digest = (status: string): OutgoingMessage =>
       encodeMessage(mgrDigest, {
@@ -196,7 +196,7 @@ describe('createWatch()', () => {
     expect(subscriptions.names).to.deep.equal([])
   })
 
-  it('watch iterators end without an error when the client closes, and later ones are empty', async () => {
+  it('watch iterators end without an error when the client closes, and iterators created afterwards yield nothing', async () => {
     const seen: number[] = []
     const reading = (async () => {
       for await (const { epoch } of watch.osdmap()) seen.push(epoch)

@@ -49,7 +49,7 @@ describe('Watcher', () => {
     expect(ended).to.equal(0)
   })
 
-  it('Watcher advances its position past each update, and skips older versions', async () => {
+  it('Watcher tracks the version of each update, and skips older versions', async () => {
     const watcher = watcherOf({ start: 5 })
     expect(watcher.wanted).to.equal(5n)
     feed(watcher, 2, 4n)
@@ -179,7 +179,7 @@ describe('Watcher', () => {
     })
   })
 
-  it('break in a for await loop ends the Watcher', async () => {
+  it('a break statement in a for await...of loop ends the Watcher', async () => {
     const watcher = watcherOf()
     for (const value of [2, 4, 6]) feed(watcher, value)
     const seen: number[] = []
