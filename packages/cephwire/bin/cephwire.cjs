@@ -18,7 +18,9 @@ const CHECKSUM_BYTES = 4
 const modules = new Map()
 const loadFile = createFileLoader()
 
-/** Returns the exports of `./FILE#CHUNK`, or of a built-in module. */
+/**
+ * Returns the exports of a module. `id` is the name of a Node built-in, or `./FILE#CHUNK` for a chunk of the bundle.
+ */
 function load(id) {
   if (!id.startsWith('./')) return require(id)
   let module = modules.get(id)
@@ -31,7 +33,7 @@ function load(id) {
   return module.exports
 }
 
-/** Returns a function that evaluates a file of the bundle once, and returns its chunks by name. */
+/** Creates a loader function that evaluates each bundle file only once and returns the file's chunks, keyed by name. */
 function createFileLoader() {
   const requireFile = file => require(join(directory, file))
   const cacheDirectory = process.env.NODE_DISABLE_COMPILE_CACHE ? undefined : openCacheDirectory()
@@ -47,8 +49,9 @@ function createFileLoader() {
 }
 
 /**
- * Creates the cache directory if needed. Returns its path, or undefined unless the current user owns the program and is the
- * only one with access to the directory. Cached code is executed, so write access to it equals write access to the program.
+ * Returns the path of the compile cache directory, creating it if needed. Returns undefined if the current user does
+ * not own the installation, or if other users can access the directory. Cached code is executed, so write access to the
+ * cache equals write access to the program.
  */
 function openCacheDirectory() {
   const path = join(directory, 'cache')

@@ -62,7 +62,7 @@ describe('cephwire, packed and installed in an empty folder', function () {
     expect(JSON.parse(stdout)).to.deep.equal({ type: 'v2', addr: '127.0.0.1:3300', nonce: 0 })
   })
 
-  it('the installed cephwire exits with the codes of ceph for a missing ceph.conf and an invalid flag', async () => {
+  it('the installed cephwire uses the same exit codes as ceph for a missing ceph.conf and an invalid flag', async () => {
     expect(await run('--conf', join(directory, 'none'), 'fsid')).to.include({ code: 1, stdout: '' })
     expect(await run('--format', 'nonsense', 'fsid')).to.include({ code: 2, stdout: '' })
   })

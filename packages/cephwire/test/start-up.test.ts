@@ -28,7 +28,7 @@ describe('the start-up of cephwire', () => {
 
   const weight = (modules: ReadonlyMap<string, number>): number => [...modules.values()].reduce((sum, n) => sum + n, 0)
 
-  it('"cephwire fsid" loads the session code, but no other command and no map decoder except the monmap', () => {
+  it('"cephwire fsid" loads only the modules it needs: the monitor client, the messenger and the monmap decoder', () => {
     const modules = program.modulesOf(fsid)
     expect([...modules.keys()]).to.include.members([
       `${src}/main.ts`,
@@ -49,7 +49,7 @@ describe('the start-up of cephwire', () => {
     expect(weight(modules)).to.be.lessThan(150_000)
   })
 
-  it('the code for "cephwire fsid" is bundled into main.cjs and a single session.cjs', () => {
+  it('the bundle keeps the entry point in main.cjs and the modules that "cephwire fsid" imports in session.cjs', () => {
     const version = program.files.get('version')!
     const files = [...program.files].filter(([, text]) => fsid.some(path => text.includes(`//! ${path}\n`)))
     expect(files.map(([name]) => name)).to.deep.equal([`${version}/session.cjs`])

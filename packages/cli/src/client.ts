@@ -35,8 +35,8 @@ export async function commandLine(flags: Flags): Promise<CommandLine> {
 }
 
 /**
- * Rejects a near miss of `--proxy`. Unknown flags are otherwise validated against the cluster's command descriptions, which
- * would take a direct connection that bypasses the intended proxy.
+ * Rejects a flag that looks like a misspelling of `--proxy`. Otherwise the unknown flag would be validated against the
+ * cluster's command descriptions, and fetching those would open a direct connection that bypasses the intended proxy.
  */
 function rejectMisspelledProxy(args: readonly string[]): void {
   for (const arg of args) {
@@ -55,8 +55,8 @@ function withoutDashes(args: readonly string[]): readonly string[] {
 }
 
 /**
- * Returns the connect() options for a command line. CEPH_ARGS is already merged into the command line, with the
- * precedence that the corresponding Ceph program gives it, so the client does not read the variable again.
+ * Returns the connect() options for a command line. The options stop the client from reading CEPH_ARGS, because the
+ * variable has already been merged into the command line with the same precedence as in `ceph`, `rados` or `rbd`.
  */
 export function connectionOptions(
   { flags, overrides }: Pick<CommandLine, 'flags' | 'overrides'>,
@@ -82,7 +82,7 @@ export function connectionOptions(
 }
 
 /**
- * Returns the proxy selected by `--proxy` or ALL_PROXY, if any. The SOCKS client is loaded only in that case.
+ * Returns the proxy selected by `--proxy` or ALL_PROXY, if any. The SOCKS client is loaded only if a proxy is set.
  * @throws UsageError or ProxyError for a malformed URL
  */
 export async function proxyOf(
@@ -95,9 +95,10 @@ export async function proxyOf(
 }
 
 /**
- * Connects to the cluster selected by a command line, through a proxy if one is set. An unusable proxy fails the call
- * immediately. An established client keeps redialling instead, so that it survives a proxy restart.
- * @throws ProxyError, or any error of connect()
+ * Connects to the cluster selected by a command line, through a proxy if one is set. If the proxy is unusable, the
+ * initial connection fails immediately. Once connected, the client retries after proxy errors, so it survives a proxy
+ * restart.
+ * @throws ProxyError, or any error thrown by connect()
  */
 export async function connectCluster(
   line: CommandLine,

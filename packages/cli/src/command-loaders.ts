@@ -21,7 +21,10 @@ export const localCommands: Loaders<LocalCommandName, LocalCommand> = {
   'test-monitor': async () => (await import('./commands/test-monitor.js')).testMonitorCommand
 }
 
-/** Loaders of the flag grammars of `rados` and `rbd`, for recognizing a tool whose name follows its flags. */
+/**
+ * Lazy loaders for the `rados` and `rbd` flag grammars. The grammars are needed to recognize command lines such as `-c
+ * ceph.conf rados ls`, where flags precede the tool name.
+ */
 export const tools: Loaders<ToolName, AnyTool> = {
   rados: async () => (await import('./rados/arguments.js')).radosTool,
   rbd: async () => (await import('./rbd/arguments.js')).rbdTool

@@ -15,7 +15,8 @@ export interface OwnCommand {
   /** Flags specific to this command, keyed by long name. `--format` also has the short form `-f`. */
   readonly flags: Readonly<Record<string, FlagHelp>>
   /**
-   * The `ceph` flags that the command accepts besides the connection flags. Absent if it reads no Ceph configuration.
+   * Global `ceph` flags that the command accepts besides the connection flags. Absent for a command that does not read
+   * the Ceph configuration.
    */
   readonly globalFlags?: readonly CommandFlag[]
   /** Allowed values of the global `--format`. Default: all. */

@@ -29,7 +29,10 @@ export class OutputError extends CephError {
   }
 }
 
-/** CLI flags by the name of the corresponding connect() option, for rewriting messages such as `the option msMode`. */
+/**
+ * Map from connect() option name to CLI flag, used to rewrite error messages that mention an option, such as `the
+ * option msMode`.
+ */
 const flags: Readonly<Record<string, string>> = {
   connectTimeout: '--connect-timeout',
   key: '--key',
@@ -46,7 +49,10 @@ export function messageOf(error: unknown): string {
   return message.replace(OPTION, (_, name: string) => flags[name]!)
 }
 
-/** Returns the message without the text of strerror(3) that mon-client appends. `ceph` prints the errno's name only. */
+/**
+ * Returns an error's message without the strerror(3) text that mon-client appends, because `ceph` prints only the errno
+ * name.
+ */
 export function withoutErrnoText(error: Error): string {
   const { message, errno } = error as Error & { readonly errno: number }
   const isAppended = ['command', 'target'].includes(kindOf(error)) && message.endsWith(` (${errnoText(errno)})`)
@@ -54,9 +60,11 @@ export function withoutErrnoText(error: Error): string {
 }
 
 /**
- * Classifies an error for the exit code tables. Returns `auth`, `command` or `target` for the classes whose code is an
- * errno name, the code for any other CephError, and '' for foreign errors. Classes are recognized by their fields,
- * because importing them would load the client.
+ * Returns the key under which an error is looked up in the exit code tables. Authentication, command and target errors,
+ * whose `code` is an errno name, yield `auth`, `command` and `target`. Any other CephError yields its `code`, and other
+ * errors yield ''.
+ *
+ * Error classes are recognized by their fields, because importing the classes would load the client.
  */
 export function kindOf(error: unknown): string {
   if (isInvalidOption(error)) return 'ERR_CEPH_CONFIG'
@@ -143,7 +151,10 @@ const rules: Readonly<Record<string, Rule>> = {
   auth: denied
 }
 
-/** Exit codes and message prefixes that take precedence once a session has been established. */
+/**
+ * Exit codes and message prefixes for errors that occur after the monitor session is established. They override the
+ * general `rules`.
+ */
 const commandRules: Readonly<Record<string, Rule>> = {
   ERR_CEPH_CONFIG: { exitCode: ExitCode.InvalidCommand, prefix: 'Error EINVAL' },
   target: { exitCode: ExitCode.InvalidCommand, prefix: 'Error EINVAL' },
@@ -185,7 +196,10 @@ function ruleOf(error: unknown, stage: Stage): Rule {
   return (Object.hasOwn(table, kind) ? table[kind] : undefined) ?? unknown
 }
 
-/** Returns whether any monitor rejected the credentials. As with `ceph`, that outranks unreachable monitors. */
+/**
+ * Returns whether any monitor rejected the credentials. As with `ceph`, a rejection is reported even if other monitors
+ * were unreachable.
+ */
 function hasAuthRejection(error: unknown): boolean {
   const attempts: unknown = (error as { readonly attempts?: unknown } | null)?.attempts
   if (!Array.isArray(attempts)) return false

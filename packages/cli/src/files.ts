@@ -31,8 +31,9 @@ export async function inputOf({ inFile }: Flags, io: Io): Promise<Uint8Array | u
 /** Destination of command output: stdout or the `-o` file. */
 export interface Sink {
   /**
-   * Writes the output of one command, which may be empty.
-   * @param prefix the daemon's name when several daemons are addressed. It precedes the output, on stdout only.
+   * Writes the output of one command. The output may be empty.
+   * @param prefix name of the daemon, if the command addresses several daemons. It is printed before the output on
+   *   stdout, but not in a file.
    */
   put(output: Uint8Array, prefix?: string): Promise<void>
   close(): Promise<void>
@@ -110,7 +111,7 @@ export async function changeOwner(
   }
 }
 
-/** Looks up a uid in /etc/passwd or a gid in /etc/group, where it is the third field. */
+/** Looks up a user's uid in /etc/passwd or a group's gid in /etc/group. In both files the id is the third field. */
 async function idOf(kind: string, table: string, name: string): Promise<number> {
   const lines = (await fs.readFile(table, 'utf8')).split('\n')
   const id = lines.map(line => line.split(':')).find(fields => fields[0] === name)?.[2]

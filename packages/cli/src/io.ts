@@ -27,7 +27,7 @@ export interface Io {
   readonly signal: AbortSignal
 }
 
-/** Returns an Io that is also aborted by `signal`. Its streams are still opened lazily. */
+/** Returns a copy of `io` whose abort signal also fires when `signal` does. The streams are still opened lazily. */
 export function withSignal(io: Io, signal: AbortSignal): Io {
   return {
     get stdin() {
@@ -72,9 +72,9 @@ export function withRedactedStderr(io: Io): Io {
 }
 
 /**
- * Writes data that must arrive in full, such as an export or a stream of events.
+ * Writes data that must not be truncated, such as an export or a stream of events.
  *
- * @throws OutputError if the write fails, also with EPIPE
+ * @throws OutputError if the write fails for any reason, including EPIPE
  */
 export function writeData(output: Output, bytes: string | Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -83,10 +83,10 @@ export function writeData(output: Output, bytes: string | Uint8Array): Promise<v
 }
 
 /**
- * Writes a message, a listing or the reply to one command. Ceph's programs ignore a closed pipe for these, so that
- * `ceph status | head -1` succeeds.
+ * Writes a message, a listing or a command's reply. A closed pipe is ignored, as in Ceph's own tools, so that `ceph
+ * status | head -1` succeeds.
  *
- * @throws OutputError if the write fails, except with EPIPE
+ * @throws OutputError if the write fails with an error other than EPIPE
  */
 export async function write(output: Output, bytes: string | Uint8Array): Promise<void> {
   await writeUnlessClosed(output, bytes)

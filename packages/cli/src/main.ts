@@ -5,7 +5,8 @@ import type { Readable } from 'node:stream'
 import type { Io } from './io.js'
 
 /**
- * Window in milliseconds in which a second signal is a duplicate: npx forwards signals that the terminal already sent.
+ * Time window in milliseconds within which a second signal is treated as a duplicate. Under npx, a signal arrives
+ * twice: once from the terminal and once forwarded by npx.
  */
 const DUPLICATE_SIGNAL_MS = 250
 

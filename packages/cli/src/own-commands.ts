@@ -3,12 +3,15 @@
   command-table.ts has their flags and help, and command-loaders.ts their code.
 */
 
-/** Counterparts of Ceph's `rados` and `rbd`. Their flags differ from those of `ceph`, and may precede the name. */
+/**
+ * Names of the built-in commands that replace Ceph's `rados` and `rbd` tools. They have their own flags, which may
+ * precede the tool name.
+ */
 export type ToolName = 'rados' | 'rbd'
 
-/** Commands that parse their own command line instead of using the flags of `ceph`. */
+/** Built-in commands that parse their own command line and do not accept the global `ceph` flags. */
 const localCommandNames = ['completion', 'decode', 'osdmap', 'rados', 'rbd', 'test-monitor'] as const
-/** Commands that use the flags of `ceph` and connect to the cluster. */
+/** Built-in commands that accept the global `ceph` flags and connect to the cluster. */
 const clusterCommandNames = ['doctor', 'mcp', 'ping', 'serve', 'tell', 'top', 'watch'] as const
 /** Commands that use the admin socket of a local daemon. */
 const socketCommandNames = ['daemon', 'daemonperf'] as const

@@ -19,7 +19,8 @@ export interface Proxy {
   /** Returns whether connections to an address go through the proxy. */
   readonly isUsedFor: (addr: EntityAddr) => boolean
   /**
-   * Dial function that rejects with ProxyError if the proxy is at fault. It never falls back to a direct connection.
+   * Function that opens a connection to a daemon. It rejects with ProxyError if the proxy is at fault, and never falls
+   * back to a direct connection.
    */
   readonly dial: Dial
 }
@@ -29,13 +30,15 @@ const DEFAULT_SOCKS_PORT = 1080
 const MAX_CREDENTIAL_BYTES = 255
 
 /**
- * Returns the proxy that --proxy names, or else that of `all_proxy` or `ALL_PROXY`. `NO_PROXY` applies to the variables only.
+ * Returns the proxy named by `--proxy`, or else by the `all_proxy` or `ALL_PROXY` environment variable. `NO_PROXY`
+ * applies only to a proxy from the environment.
  *
- * ALL_PROXY often names an HTTP proxy that is meant for other programs. Such a value must not lock the user out of a cluster
- * that `ceph` reaches, so it results in a warning and direct connections.
+ * ALL_PROXY often names an HTTP proxy that is meant for other programs. Such a value causes a warning and direct
+ * connections instead of an error, so that cephwire still reaches any cluster that `ceph` can reach.
  *
  * @param warn called at most once, before the first connection that ignores ALL_PROXY
- * @throws UsageError for a malformed --proxy; ProxyError for a malformed SOCKS URL in the environment
+ * @throws UsageError for a malformed `--proxy`
+ * @throws ProxyError for a malformed SOCKS URL in the environment
  */
 export function resolveProxy(flag: string | undefined, env: Environment, warn: (message: string) => void): Proxy {
   const variable = env['all_proxy'] ? 'all_proxy' : 'ALL_PROXY'
@@ -121,7 +124,7 @@ function parseNoProxy(list: string): (addr: EntityAddr) => boolean {
   return ({ host }) => exempt[familyOf(host)].check(host, familyOf(host))
 }
 
-/** System error codes for the replies of RFC 1928, by their names in `socks`. */
+/** Map from SOCKS5 reply (RFC 1928), as named by the `socks` package, to the equivalent system error code. */
 const REPLY_CODES: Readonly<Record<string, string>> = {
   NotAllowed: 'EACCES',
   NetworkUnreachable: 'ENETUNREACH',
@@ -152,8 +155,9 @@ async function tunnel(server: SocksServer, name: string, addr: EntityAddr, signa
 }
 
 /**
- * Returns ProxyError if the proxy is at fault, or a connect error if the daemon is unreachable. The error from `socks`
- * contains the password, so it is not attached as the cause.
+ * Converts a failed SOCKS5 connection to an error: ProxyError if the proxy is at fault, or a connect error if the
+ * daemon is unreachable. The original error from the `socks` package contains the password, so it is not attached as
+ * the cause.
  */
 function tunnelError(message: string, hasReplied: boolean, name: string, addr: EntityAddr): Error {
   const unusable = (reason: string): Error => new ProxyError(`Cannot use the proxy ${name}: ${reason}`)

@@ -1,6 +1,9 @@
 import { redactKeys } from '@cephwire/codec'
 
-/** Userinfo of a URL with a password, up to the last `@` on the line: the password may contain spaces, `/` or `@`. */
+/**
+ * Pattern for the `user:password` part of a URL. It matches up to the last `@` on the line, because the password may
+ * contain spaces, `/` or `@`.
+ */
 const URL_CREDENTIALS = /(?<=:\/\/)[^\s:/]{0,256}:[^\n]{0,1024}@/g
 /** Userinfo of a SOCKS URL, even if it is malformed or has no password. */
 const SOCKS_USERINFO = /(?<=socks\w{0,2}:\/\/)\S{1,1024}@/gi

@@ -54,7 +54,10 @@ interface LocalInvocation {
   readonly argv: readonly string[]
 }
 
-/** Finds a local command on a command line. `rados` and `rbd` may follow their flags: `-c ceph.conf rados ls`. */
+/**
+ * Finds a built-in command that parses its own command line, such as `decode`. For `rados` and `rbd`, flags may precede
+ * the command name: `-c ceph.conf rados ls`.
+ */
 async function findLocalCommand(argv: readonly string[]): Promise<LocalInvocation | undefined> {
   if (argv.includes('rbd') && (await isForManager(argv))) return undefined
   const [first = '', ...rest] = argv
@@ -77,7 +80,7 @@ async function runLocalCommand({ name, argv }: LocalInvocation, io: Io): Promise
   return command(argv, io)
 }
 
-/** Runs a command line that uses the flags of `ceph`: a cluster command, or a built-in command such as `top`. */
+/** Runs a command line that uses the global `ceph` flags: a cluster command, or a built-in command such as `top`. */
 async function runWithCephFlags(argv: readonly string[], io: Io): Promise<number> {
   const flags = parseFlags(withCephArgs(argv, io.env['CEPH_ARGS']))
   if (flags.version) {
@@ -97,7 +100,9 @@ async function runWithCephFlags(argv: readonly string[], io: Io): Promise<number
   return (await cephCommandOf(line))(line, io)
 }
 
-/** Runs a built-in command that uses the flags of `ceph`, after rejecting any flag that it would ignore. */
+/**
+ * Runs a built-in command that uses the global `ceph` flags. Any flag that the command would ignore is rejected first.
+ */
 function runOwnCommand(
   name: string,
   { argv, flags }: { readonly argv: readonly string[]; readonly flags: Flags },
@@ -131,7 +136,7 @@ function hasHelpFlag(argv: readonly string[]): boolean {
 /**
  * Loads the handler for a command line that is also valid for `ceph`.
  *
- * @throws UsageError for a local command that follows flags of `ceph`
+ * @throws UsageError if global `ceph` flags precede a command that parses its own command line, such as `decode`
  */
 async function cephCommandOf({ flags, args }: CommandLine): Promise<ClusterCommand> {
   const [first] = args
@@ -145,7 +150,7 @@ async function cephCommandOf({ flags, args }: CommandLine): Promise<ClusterComma
   return (await import('./commands/mon-command.js')).monCommand
 }
 
-/** Handles `help` after flags: `-c ceph.conf help commands`. */
+/** Runs the `help` command when flags precede it, as in `-c ceph.conf help commands`. */
 async function printHelpOf(flags: Flags, io: Io): Promise<number> {
   const rest = flags.rest.toSpliced(flags.rest.indexOf('help'), 1)
   return (await import('./commands/help.js')).printHelp({ ...flags, rest }, io)

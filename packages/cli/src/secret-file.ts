@@ -3,11 +3,13 @@ import { dirname } from 'node:path'
 import type { FileHandle } from 'node:fs/promises'
 
 /**
- * Pattern of commands that may print a secret, such as `auth get`, `fs authorize` and `config-key dump`, also as JSON.
+ * Pattern for commands that may print a secret, such as `auth get`, `fs authorize` and `config-key dump`. It also
+ * matches commands that are given as JSON.
  */
 const SECRET_COMMAND = /auth|key|secret|passw|token|bootstrap/
 /**
- * Pattern of paths such as /dev/stdout: symlinks to this process's own descriptors, which no other user can replace.
+ * Pattern for paths that refer to this process's own file descriptors, such as /dev/stdout. These symlinks are safe to
+ * follow, because no other user can replace them.
  */
 const OWN_DESCRIPTOR = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/self)\/fd\/\d+)$/
 

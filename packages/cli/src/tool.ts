@@ -15,8 +15,8 @@ interface CommonFlags {
 }
 
 /**
- * Merges CEPH_ARGS into a command line like `env_to_vec()` in `rados` and `rbd`: its options come first, so the command
- * line wins. `ceph` has the opposite precedence.
+ * Merges CEPH_ARGS into a `rados` or `rbd` command line, like Ceph's `env_to_vec()`. The options from CEPH_ARGS come
+ * first, so the command line overrides them. In `ceph`, CEPH_ARGS wins instead.
  */
 function withCephArgsFirst(argv: readonly string[], cephArgs = ''): readonly string[] {
   const split = (args: readonly string[]): readonly [options: readonly string[], positional: readonly string[]] =>

@@ -34,7 +34,7 @@ describe('configMessage()', () => {
     expect(configMessage(fsid)).to.equal('Expected a UUID as fsid (x.conf:2 [global])')
   })
 
-  it('configMessage() keeps a location that appears only once in the message', () => {
+  it('configMessage() appends the file or option name if the message does not already mention it', () => {
     const location = { file: 'x.conf', line: 3, column: 1 }
     expect(configMessage(new ConfigError('Not a section', location))).to.equal('Not a section (x.conf:3, column 1)')
     expect(configMessage(new ConfigError('"[" without its "]"', { option: 'mon_host', column: 1 }))).to.equal(

@@ -131,7 +131,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
       }
     })
 
-    it('a key set as any Ceph option in config, CEPH_ARGS or ceph.conf does not leak', async () => {
+    it('a cephx key given as the value of any Ceph option does not leak, whether set in `config`, CEPH_ARGS or ceph.conf', async () => {
       const names = [...(await loadOptions()).keys()]
       const resolved = (options: object, env = {}): Promise<string> =>
         resolveConfig({ conf, ...options }, env).then(printed, (error: unknown) => inspect(error, { showHidden: true }))

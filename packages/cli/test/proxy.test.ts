@@ -136,7 +136,7 @@ describe('--proxy and ALL_PROXY', () => {
     expect(await cephwire(`--proxy socks5://me:${'x'.repeat(256)}@127.0.0.1:${port} fsid`)).to.include({ code: 2 })
   })
 
-  it('doctor redacts the password of a proxy URL that was passed to another flag', async () => {
+  it('`cephwire doctor` redacts the password of a proxy URL that was passed to another flag', async () => {
     const { stdout } = await cephwire('-c socks5://me:w0rd@host doctor')
     expect(stdout).to.include('socks5://***@host').and.to.not.include('w0rd')
   })
@@ -147,7 +147,7 @@ describe('--proxy and ALL_PROXY', () => {
     'socks5://me:open sesame@host:1080',
     'https://me:open s/es@me@proxy.example.com'
   ]) {
-    it(`the password in ${url} is never printed, whichever argument it is passed as`, async () => {
+    it(`the password in ${url} is never printed, whichever argument contains the URL`, async () => {
       const flags = ['-c', '-k', '-K', '-m', '-n', '--id', '--cluster', '-f', '-i', '--ms-mode', '--fsid', '--proxy']
       const lines = [
         ...flags.flatMap(flag => [`${flag} URL fsid`, `${flag} URL doctor`, `rados ${flag} URL lspools`]),
@@ -201,7 +201,7 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
-  it('--prox after -- is an ordinary command argument', async () => {
+  it('--prox after -- is an ordinary command argument, not a misspelled --proxy', async () => {
     expect((await commandLine(parseFlags(['log', '--', '--prox']))).args).to.deep.equal(['log', '--prox'])
   })
 
@@ -241,7 +241,7 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
-  it('doctor probes the monitors through the proxy and reports its address', async () => {
+  it('`cephwire doctor` probes the monitors through the proxy and reports its address', async () => {
     const { checks } = await diagnose(['-c', conf, '--proxy', proxy.url])
     const summary = `Connections go through ${proxy.url} (--proxy)`
     expect(checks).to.deep.include({ check: 'proxy', result: 'ok', summary })
@@ -250,13 +250,13 @@ describe('--proxy and ALL_PROXY', () => {
     expect(proxy.requests.length).to.be.at.least(3)
   })
 
-  it('doctor blames the proxy, not the monitors, if the proxy is down', async () => {
+  it('`cephwire doctor` blames the proxy, not the monitors, if the proxy is down', async () => {
     const found = await diagnose(['-c', conf, '--proxy', DEAD_PROXY])
     expect([found.exitCode, found.problems]).to.deep.equal([1, ['proxy: proxy-unusable']])
     expect(problemOf(found, 'proxy').advice).to.include('  ssh -N -D 1080 BASTION')
   })
 
-  it('doctor reports a monitor that the proxy cannot reach', async () => {
+  it('`cephwire doctor` reports a monitor that the proxy cannot reach', async () => {
     for (const { url } of [proxy, await socksServer({ repliesEarly: true })]) {
       const found = await diagnose(['-c', conf, '-m', 'v2:127.0.0.1:1', '--proxy', url])
       expect(found.problems).to.deep.equal(['monitor: proxy-unreachable'])

@@ -96,13 +96,18 @@ export interface Flags {
   readonly connectTimeout: number | undefined
   /** Interval of a polling command such as `iostat`, in seconds. With zero or less, the command runs once. */
   readonly period: number
-  /** The `--conf`, `--id`, `--name` and `--cluster` flags, normalized for parseCephArgs(). */
+  /**
+   * The `--conf`, `--id`, `--name` and `--cluster` flags with their values, in the form that parseCephArgs() accepts.
+   */
   readonly connection: readonly string[]
   /** Remaining arguments in their original order, including `--` and everything after it. */
   readonly rest: readonly string[]
 }
 
-/** Flags passed on to parseCephArgs(). In `ceph`, `--name` overrides `--id` regardless of order, so it comes later. */
+/**
+ * Flags that are forwarded to parseCephArgs(), in this order. `--name` is listed after `--id` because `ceph` lets
+ * `--name` override `--id` wherever the two appear.
+ */
 const connectionFlags: readonly FlagName[] = ['conf', 'id', 'name', 'cluster']
 
 /**
@@ -145,7 +150,10 @@ export function givenFlags(argv: readonly string[]): readonly FlagName[] {
   return splitFlags(argv).given.map(({ name }) => name)
 }
 
-/** Returns the last `--ms-mode`, except that `secure`, which may come from CEPH_ARGS, is never overridden. */
+/**
+ * Returns the effective `--ms-mode`. If any occurrence is `secure`, including one from CEPH_ARGS, the result is
+ * `secure`. Otherwise the last occurrence wins.
+ */
 function msModeOf(given: readonly FlagValue[]): Flags['msMode'] {
   const modes = given.filter(({ name }) => name === 'msMode').map(({ value }) => oneOf('msMode', msModes, value))
   return modes.includes('secure') ? 'secure' : modes.at(-1)
@@ -182,7 +190,7 @@ interface FlagMatch {
   readonly name: FlagName
   /** Value attached to the flag: `json` in `-fjson` and in `--format=json`. */
   readonly value: string | undefined
-  /** Whether the attached value may be further bundled short flags, as in `-sv`. */
+  /** Whether the characters after a short flag may be more short flags instead of a value, like the `v` in `-sv`. */
   readonly bundle: boolean
 }
 
@@ -226,7 +234,10 @@ function splitFlags(args: readonly string[]): {
   return { given, rest: [...rest, ...args.slice(end)] }
 }
 
-/** Flags that `ceph` lacks. They cannot be abbreviated, so that abbreviations valid for `ceph` stay unambiguous. */
+/**
+ * Flags that exist only in cephwire and must be spelled in full. Allowing abbreviations could make an abbreviation that
+ * `ceph` accepts ambiguous.
+ */
 const exactOnlyFlags: readonly FlagName[] = ['msMode', 'proxy']
 
 function findFlag(arg: string): FlagMatch | undefined {
@@ -259,12 +270,12 @@ function looksLikeFlag(arg: string): boolean {
 }
 
 /**
- * Merges CEPH_ARGS into a command line. As with `ceph`, its arguments come last and therefore win. They are inserted
- * before `injectargs` and `--`, after which `--ms-mode secure` or `--id` would be a command argument with no effect on
- * the connection.
+ * Merges CEPH_ARGS into a command line. As with `ceph`, the arguments from CEPH_ARGS come last and therefore win.
  *
- * `--proxy` is the exception: `ceph` has no such flag, and the environment must not override a proxy that is named on
- * the command line.
+ * They are inserted before any `injectargs` or `--`. After those words, `--ms-mode secure` or `--id` would be treated
+ * as a command argument and would not affect the connection.
+ *
+ * `--proxy`, which `ceph` does not have, is the exception: a proxy named on the command line overrides CEPH_ARGS.
  */
 export function withCephArgs(argv: readonly string[], cephArgs = ''): readonly string[] {
   const args = cephArgs.split(/\s+/).filter(arg => arg !== '')

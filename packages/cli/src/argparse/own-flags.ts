@@ -58,8 +58,8 @@ export function parseOwnFlags<Command extends keyof Table>(
 }
 
 /**
- * Rejects `ceph` flags that a built-in command would silently ignore.
- * @param argv the command line without CEPH_ARGS, whose flags are only defaults for the commands that accept them
+ * Rejects global `ceph` flags that a built-in command would silently ignore.
+ * @param argv the command line without CEPH_ARGS. Flags in CEPH_ARGS are only defaults, so they are not checked.
  * @param format the effective `--format`
  * @throws UsageError
  */

@@ -11,9 +11,9 @@ export interface ToolCommand<Flag extends string = string> {
   readonly summary: string
   /** Additional sentences for the command's help page. */
   readonly details?: string
-  /** The flags that the command accepts. Any other flag is an error. */
+  /** Flags that the subcommand accepts. Any other flag is an error. */
   readonly flags: readonly Flag[]
-  /** Help texts that replace the default for flags whose meaning depends on the command. */
+  /** Per-flag help texts that replace the default text, for flags that have a special meaning in this subcommand. */
   readonly flagHelp?: { readonly [Name in Flag]?: string }
 }
 

@@ -42,9 +42,11 @@ export interface ToolLine<Flags> {
   readonly line: CommandLine
 }
 
-/** Connection flags that are parsed by parseCephArgs() of mon-client. */
+/** Connection flags that are passed on to mon-client's parseCephArgs(). */
 const connectionFlags = ['-c', '--conf', '-n', '--name', '--id', '-k', '--keyring', '-m', '--mon-host']
-/** Connection flags that are not configuration options. parseFlags() reads their values. */
+/**
+ * The `--connect-timeout` flag. Like `--proxy`, it is not a Ceph configuration option, so parseFlags() reads its value.
+ */
 const CONNECT_TIMEOUT = '--connect-timeout'
 const PROXY = '--proxy'
 
@@ -118,7 +120,8 @@ export function notImplemented({ name }: Pick<AnyTool, 'name'>, feature: string)
 }
 
 /**
- * Returns the error message for a valid Ceph command that this tool cannot run, or undefined for any other arguments.
+ * Returns an error message if the arguments name a valid Ceph command that this tool cannot run. Otherwise returns
+ * undefined.
  */
 export function unavailableCommand(
   tool: Pick<AnyTool, 'name' | 'unimplemented'>,
@@ -132,7 +135,8 @@ export function unavailableCommand(
 }
 
 /**
- * Returns the allowed values of each flag for completion: an empty list for free text, undefined for a boolean flag.
+ * Returns the allowed values of each flag, for shell completion. A free-text flag maps to an empty list, and a boolean
+ * flag to undefined.
  */
 export function flagValuesOf({
   valueFlags,
@@ -150,8 +154,8 @@ export function flagValuesOf({
 }
 
 /**
- * Returns the arguments for a tool whose name follows some of its flags, as in `-c ceph.conf rados ls`. Returns
- * undefined if the command line is not for this tool.
+ * Extracts the arguments of `rados` or `rbd` from a command line in which flags precede the tool name, as in `-c
+ * ceph.conf rados ls`. Returns undefined if the command line does not invoke this tool.
  */
 export async function extractToolArgv(tool: AnyTool, argv: readonly string[]): Promise<readonly string[] | undefined> {
   // The name can also be the value of a flag: `-p rbd rbd ls`.

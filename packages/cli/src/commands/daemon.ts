@@ -57,8 +57,8 @@ async function runOnSocket(path: string, args: readonly string[], flags: Flags, 
 }
 
 /**
- * Validates arguments against the daemon's commands and returns the JSON command. Without a match, prints hints and
- * returns undefined.
+ * Validates arguments against the daemon's command descriptions and returns the command as JSON. If no command matches,
+ * prints suggestions and returns undefined.
  */
 async function commandFor(
   path: string,

@@ -121,7 +121,7 @@ export function perfArguments(args: readonly string[]): PerfArguments {
   return { list, priority, patterns, interval: Number(interval), count: lines }
 }
 
-/** Colour settings for the heading lines and the value lines. */
+/** Whether `daemonperf` colours its heading lines and its value lines. */
 interface PerfStyle {
   readonly headings: boolean
   readonly values: boolean

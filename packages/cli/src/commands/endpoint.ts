@@ -31,7 +31,8 @@ export interface Endpoint {
   /**
    * Sends a command and returns its result.
    * @param json the command as JSON text
-   * @param isMgrCommand whether the command descriptions mark it as a manager command. By default the client detects that.
+   * @param isMgrCommand whether the command descriptions mark the command as a manager command. If omitted, the client
+   *   determines this itself.
    */
   send(json: string, input: Uint8Array | undefined, signal: AbortSignal, isMgrCommand?: boolean): Promise<CommandResult>
 }

@@ -11,7 +11,8 @@ export interface Counter {
   /** Whether the counter is monotonic (PERFCOUNTER_COUNTER), so that the delta per interval is shown. */
   readonly isMonotonic: boolean
   /**
-   * Whether the counter is a sum and count of durations (PERFCOUNTER_LONGRUNAVG), shown as the mean in milliseconds.
+   * Whether the counter is a PERFCOUNTER_LONGRUNAVG: a sum of durations with a sample count. It is shown as a mean in
+   * milliseconds.
    */
   readonly isAverage: boolean
 }

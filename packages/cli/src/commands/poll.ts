@@ -15,7 +15,8 @@ const HEADING_ROWS = 3
 const MAX_TIMEOUT_MS = 2 ** 31 - 1
 
 /**
- * Repeats a polling command such as `iostat` until ^C or until it fails. As with `ceph`, the exit code is then still 0.
+ * Repeats a polling command such as `iostat` until the user presses ^C or the command fails. As with `ceph`, the exit
+ * code is 0 in both cases.
  */
 export async function poll(
   endpoint: Endpoint,

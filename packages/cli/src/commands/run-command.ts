@@ -5,7 +5,10 @@ import type { FoundCommand } from '@cephwire/commands/words'
 import type { Io } from '../io.js'
 import type { CommandResult, CommandRequest, Endpoint } from './endpoint.js'
 
-/** Validates a command against the endpoint's descriptions and sends it. Without a match, prints hints and returns EINVAL. */
+/**
+ * Validates a command against the endpoint's command descriptions and sends it. If no description matches, prints
+ * suggestions and returns EINVAL.
+ */
 export async function runCommand(endpoint: Endpoint, request: CommandRequest, io: Io): Promise<CommandResult> {
   const { flags, input } = request
   const shown = withProgress(endpoint, io)
@@ -24,8 +27,8 @@ export async function runCommand(endpoint: Endpoint, request: CommandRequest, io
 }
 
 /**
- * Commands without arguments that exist in every supported release and accept a format. They are sent without
- * `get_command_descriptions`, which saves a round trip.
+ * Commands that are sent without first fetching `get_command_descriptions`, which saves a round trip. Each takes no
+ * arguments, accepts `--format` and exists in every supported release.
  */
 const builtinCommands: ReadonlySet<string> = new Set([
   'fsid',

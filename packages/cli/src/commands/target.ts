@@ -10,7 +10,7 @@ import type { Endpoint } from './endpoint.js'
 /** Recipient of a command: the monitors, one daemon, or all daemons of a type. */
 type Target =
   | { readonly kind: 'monitors' }
-  /** One daemon, or the primary OSD of a PG, named as for client.tell(). */
+  /** A single daemon, or the primary OSD of a PG. `target` is a name that client.tell() accepts. */
   | { readonly kind: 'daemon'; readonly target: string }
   /** All daemons of a type, such as `osd.*`. */
   | { readonly kind: 'wildcard'; readonly target: string }

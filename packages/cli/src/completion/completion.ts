@@ -56,7 +56,10 @@ async function lineOf(before: readonly string[], io: Io): Promise<CommandLine | 
   }
 }
 
-/** Returns the built-in commands that can start a command line. Local commands are not offered after a flag. */
+/**
+ * Returns the built-in command names to offer as the first word of a command line. After a flag, commands that parse
+ * their own command line, such as `decode`, are left out.
+ */
 function firstWords(words: readonly string[], before: readonly string[]): readonly string[] {
   if (words.length > 0) return []
   return before.length === 0 ? ownCommandNames : ownCommandNames.filter(name => !isLocalCommand(name))
@@ -120,11 +123,11 @@ async function fetchCompletions(
 const SHELL_SAFE = /^[\w.:@%+,/=-]+$/
 
 /**
- * Prints one candidate per line. Without candidates, prints a line with one space and then the hint, like `ceph`, which
- * makes the shell show the hint and insert nothing.
+ * Prints one completion candidate per line. If there are no candidates, prints a line containing a single space,
+ * followed by the hint, as `ceph` does. The shell then shows the hint and inserts nothing.
  *
- * With `CEPHWIRE_COMPLETION=described`, each candidate is followed by a tab and its help text, and the line with the
- * space is omitted.
+ * With `CEPHWIRE_COMPLETION=described`, each candidate is followed by a tab and its help text, and the single-space
+ * line is omitted.
  */
 export async function printCandidates(candidates: readonly Candidate[], hint: string, io: Io): Promise<void> {
   const described = io.env['CEPHWIRE_COMPLETION'] === 'described'

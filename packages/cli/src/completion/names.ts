@@ -3,10 +3,13 @@ import { fields, list } from '@cephwire/observe/json'
 import type { ValueKind } from '@cephwire/commands/words'
 import type { Endpoint } from '../commands/endpoint.js'
 
-/** Maximum number of names of one kind that completion offers. */
+/** Maximum number of names, such as pool or OSD names, that shell completion offers for one argument. */
 const MAX_NAMES = 2000
 
-/** For each kind of name, the command that lists the names and a function that extracts them from its JSON output. */
+/**
+ * Lookup table for shell completion. Each kind of name, such as pools, maps to the command that lists the names and a
+ * function that extracts them from the JSON output.
+ */
 const lists: Readonly<Record<ValueKind, readonly [prefix: string, names: (reply: unknown) => readonly unknown[]]>> = {
   pool: ['osd pool ls', listed],
   osd: ['osd ls', listed],

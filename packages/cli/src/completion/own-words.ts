@@ -14,7 +14,10 @@ const toolTables: Readonly<Record<ToolName, () => Promise<CommandTable<ToolComma
 
 const isTool = (name: string): name is ToolName => Object.hasOwn(toolTables, name)
 
-/** Completers for the positional arguments of each built-in command. `before` excludes flags and their values. */
+/**
+ * Completion functions for positional arguments, keyed by built-in command. Each function receives the arguments typed
+ * so far, without flags and flag values.
+ */
 const own: Readonly<Record<string, (before: readonly string[]) => Promise<readonly string[]> | readonly string[]>> = {
   completion: ([shell]) => (shell === undefined ? ['bash', 'fish', 'zsh'] : []),
   async decode([type]) {
@@ -36,7 +39,7 @@ const own: Readonly<Record<string, (before: readonly string[]) => Promise<readon
   daemonperf: () => []
 }
 
-/** Returns the flags specific to a command, each with its allowed values, or with undefined for a boolean flag. */
+/** Returns a map from each command-specific flag to its allowed values. A boolean flag maps to undefined. */
 async function flagsOf(name: string): Promise<Readonly<Record<string, readonly string[] | undefined>>> {
   if (isTool(name)) return flagValuesOf((await toolTables[name]()).tool)
   return Object.fromEntries(
@@ -75,7 +78,9 @@ function refusedFlags(table: CommandTable<ToolCommand>, args: readonly string[])
     .flatMap(([, flags]) => flags)
 }
 
-/** Returns the next word of each command of a tool that starts with `before`. */
+/**
+ * Returns the words that can follow `before` in the name of a `rados` or `rbd` subcommand, such as `ls` after `snap`.
+ */
 async function commandWords(tool: ToolName, before: readonly string[]): Promise<readonly string[]> {
   const names = Object.keys((await toolTables[tool]()).commands).map(name => name.split(' '))
   const matching = names.filter(words => before.every((word, i) => words[i] === word))
@@ -89,11 +94,11 @@ export function formatsOf(name = ''): readonly Format[] {
   return command.globalFlags?.includes('format') === true ? (command.formats ?? formats) : []
 }
 
-/** Key file flags that are parsed by parseCephArgs() of mon-client. Each takes a path. */
+/** Flags that take the path of a keyring or key file. They are parsed by mon-client's parseCephArgs(). */
 const keyFiles = ['-k', '--keyring', '-K', '--keyfile']
 const options = [...keyFiles, '--key', '-m', '--mon-host']
 
-/** Map from the spelling of each flag that takes a value to its name, or to undefined for a configuration option. */
+/** Flags that take a value, as a map from spelling to flag name. A Ceph configuration option maps to undefined. */
 const valuedFlags: ReadonlyMap<string, FlagName | undefined> = new Map<string, FlagName | undefined>([
   ...flagNames.filter(takesValue).flatMap(name => spellings[name].map(flag => [flag, name] as const)),
   ...options.map(flag => [flag, undefined] as const)

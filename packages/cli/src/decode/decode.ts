@@ -45,7 +45,10 @@ export async function decodeCommand(args: readonly string[], io: Io): Promise<nu
   return exitCode
 }
 
-/** Decodes and prints one file. Returns whether it decoded and, in `check` mode, re-encoded to the same bytes. */
+/**
+ * Decodes and prints one file. Returns true if decoding succeeded. In `check` mode, the value must also re-encode to
+ * the same bytes.
+ */
 async function decodeFile(type: Decodable, file: string, mode: Mode, io: Io): Promise<boolean> {
   try {
     const bytes = await readInput(file, io)

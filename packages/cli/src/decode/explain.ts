@@ -19,8 +19,9 @@ interface Row {
 }
 
 /**
- * Returns the lines of a table with the offset, bytes, name and value of each field. A struct shows its length, with its
- * fields below it. A secret shows only its length. The last row has the bytes that were not decoded, if any.
+ * Returns the lines of the `decode --explain` table, which lists the offset, bytes, name and value of each field. A
+ * struct is shown with its length, followed by its fields. For a secret, only the length is shown. Any undecoded bytes
+ * appear in the last row.
  */
 export function explanation(type: Decodable, bytes: Uint8Array): readonly string[] {
   const { fields: all, offset, remaining } = type.explain(bytes)

@@ -30,7 +30,10 @@ export interface Decodable {
   decode(bytes: Uint8Array): Decoded
   /** Returns the fields up to the first decoding error. On success, the first field spans the whole object. */
   explain(bytes: Uint8Array): Explanation
-  /** Whether the encoding contains a key, so that bytes which do not decode must not be printed. */
+  /**
+   * Whether the encoding contains a secret key. If so, undecodable bytes must not be printed, because they could be
+   * part of the key.
+   */
   readonly hasSecret?: boolean
 }
 
@@ -74,7 +77,10 @@ const encodedMessage = record({
   data: blob
 })
 
-/** Wraps a message codec. Accepts a complete message, or a bare front section, which is decoded as the head version. */
+/**
+ * Wraps a message codec as a {@link Decodable}. The input may be a complete message or only its front section. A front
+ * section alone is decoded as the message's HEAD_VERSION.
+ */
 function messageType(codec: MessageCodec<unknown>): Decodable {
   const { name, type, headVersion: version, compatVersion } = codec
   const messageIn = (bytes: Uint8Array): EncodedMessage => {
@@ -103,7 +109,7 @@ function messageType(codec: MessageCodec<unknown>): Decodable {
   }
 }
 
-/** Table of decodable types. Keys are printed with their type, never with their secret. */
+/** Types that `cephwire decode` supports. For a cephx key, only the key type is printed, never the secret. */
 const types: readonly Decodable[] = [
   // @cephwire/codec
   decodable('entity_addr_t', base.entityAddrCodec, base.entityAddrToJson),

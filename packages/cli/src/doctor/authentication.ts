@@ -10,7 +10,7 @@ import type { Check, Problem } from './check.js'
 import type { MonMapSummary } from './mon-status.js'
 import type { ClusterView, Probe } from './probe.js'
 
-/** Identity and settings of the client under diagnosis. */
+/** Identity and settings of the client that `cephwire doctor` is diagnosing. */
 interface ClientIdentity {
   /** Entity name, such as `client.admin`. */
   readonly name: string
@@ -23,7 +23,10 @@ interface ClientIdentity {
 /** Errnos with which a monitor reports that it cannot process authentication yet. */
 const RETRYABLE_ERRNOS: readonly number[] = [-Errno.EAGAIN, -Errno.EBUSY, -Errno.ETIMEDOUT]
 
-/** Returns whether a monitor accepts the connection but does not complete authentication, as when out of quorum. */
+/**
+ * Returns whether a monitor accepted the connection but did not complete authentication. This happens, for example,
+ * when the monitor is out of quorum.
+ */
 export function isAuthStalled(probe: Probe): boolean {
   if (!isReached(probe) || isAuthenticated(probe) || dropsLargePackets(probe)) return false
   const { error, timedOut } = probe
@@ -153,7 +156,10 @@ function keyTypeProblem(type: number, { ciphers = [], release }: MonMapSummary, 
   }
 }
 
-/** Base64 prefix of a key by CEPH_CRYPTO_* type. The type is the first field of an encoded key. */
+/**
+ * Leading characters of a base64-encoded key, keyed by CEPH_CRYPTO_* type. The prefix is fixed because the type is the
+ * first encoded field.
+ */
 const KEY_PREFIXES: Readonly<Record<number, string>> = { 1: 'AQ', 2: 'Ag' }
 
 /** Describes an entity without mon caps. Monitors reject it with EACCES, the same errno as for a wrong key. */

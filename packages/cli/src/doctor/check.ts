@@ -29,7 +29,7 @@ export type CheckResult = 'ok' | 'warning' | 'failed' | 'skipped'
 /** Result of one doctor check, with an explanation and advice if it found a problem. Never contains a secret. */
 export interface Check {
   readonly check: CheckName
-  /** Monitor address that the check applies to, when several are checked. */
+  /** Address of the monitor that this result applies to, if the check runs against several monitors. */
   readonly subject?: string
   readonly result: CheckResult
   /** Machine-readable problem code, such as `wrong-fsid`. */

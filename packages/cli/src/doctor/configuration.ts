@@ -7,8 +7,8 @@ import type { ConfigErrorFields } from '../errors.js'
 import type { Check, Problem } from './check.js'
 
 /**
- * Resolves the configuration as every other command does, and reports the source of each value.
- * @returns the checks and the resolved configuration, which is undefined if it is invalid
+ * Resolves the Ceph configuration in the same way as other commands, and reports where each value came from.
+ * @returns the check results and the resolved configuration, or undefined in place of an invalid configuration
  */
 export async function checkConfiguration(
   options: MonClientOptions,

@@ -33,8 +33,9 @@ function short(version: string): string {
 }
 
 /**
- * Checks that a manager is active, since monitors forward some commands to it. A new cluster needs no manager until it
- * has OSDs. The monitors apply the same rule, but warn only after two minutes (mon_mgr_mkfs_grace).
+ * Checks that a manager is active, since monitors forward some commands to it. A new cluster without OSDs passes even
+ * without a manager. Once OSDs exist, this check warns at once, whereas the monitors wait two minutes
+ * (mon_mgr_mkfs_grace).
  */
 export function checkManager({
   mgrStat,

@@ -63,13 +63,16 @@ function formatReport(checks: readonly Check[], options: { readonly colour: bool
   return [...formatChecks(checks, options), '', verdict(checks), ''].join('\n')
 }
 
-/** Total time budget if `--connect-timeout` is absent or 0. A longer timeout in ceph.conf is ignored. */
+/**
+ * Default time budget for a whole `cephwire doctor` run, used if `--connect-timeout` is absent or 0. A longer timeout
+ * in ceph.conf is ignored.
+ */
 const DEFAULT_TIMEOUT_MS = 10_000
-/** Deadline of each stage, as a fraction of the total time budget. */
+/** Deadline for DNS resolution, as a fraction of the total time budget. The probe deadlines below use the same unit. */
 const DNS_DEADLINE = 0.3
 const PROBES_DEADLINE = 0.6
 const MONMAP_PROBES_DEADLINE = 0.8
-/** Minimum time granted to a stage, even if the time budget is exhausted. */
+/** Minimum time that each stage of `cephwire doctor` gets, even if the total time budget is exhausted. */
 const MIN_STAGE_MS = 500
 /** Maximum number of monitor addresses to probe. No real cluster has more. */
 const MAX_ADDRESSES = 1024
@@ -166,7 +169,7 @@ function checkProbes(
   ]
 }
 
-/** Checks that evaluate replies to monitor commands, and so need a session. */
+/** Doctor checks that evaluate the replies to monitor commands. They require a monitor session. */
 const clusterChecks: readonly [CheckName, (results: QueryResults, entity: string) => Check | readonly Check[]][] = [
   ['caps', checkCaps],
   ['clocks', checkClocks],

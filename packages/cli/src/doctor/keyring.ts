@@ -7,8 +7,8 @@ import type { Credentials, KeySource, ResolvedConfig } from '@cephwire/mon-clien
 import type { Check, Problem } from './check.js'
 
 /**
- * Loads the client's key and checks the keyring. The report shows only the key type.
- * @returns the checks and the credentials, which are undefined if a required key cannot be loaded
+ * Loads the client's key and checks the keyring. The report shows the key's type, never its secret.
+ * @returns the check results and the credentials. The credentials are undefined if a required key cannot be loaded.
  */
 export async function checkKeyring(
   config: ResolvedConfig
@@ -29,7 +29,10 @@ export async function checkKeyring(
   }
 }
 
-/** Returns the first readable key file on the search path, or else the first that fails with EACCES. */
+/**
+ * Returns the first readable key file on the search path. If none is readable, returns the first file that failed with
+ * EACCES.
+ */
 async function fileOf(key: KeySource): Promise<string | undefined> {
   const paths = key.kind === 'key' ? [] : key.kind === 'keyfile' ? [key.path] : key.paths
   let refused: string | undefined

@@ -107,7 +107,9 @@ export interface Target {
   readonly monitor: string
   /** Whether the protocol was guessed because mon_host gives no `v1:` or `v2:` prefix. */
   readonly guessed: boolean
-  /** Use of the address in the configured ms_mode: preferred, fallback after msgr2, or never. */
+  /**
+   * Role of the address under the configured ms_mode: tried first, used as a fallback if msgr2 fails, or never used.
+   */
   readonly use: 'first' | 'fallback' | 'never'
 }
 

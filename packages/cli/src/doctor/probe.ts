@@ -15,7 +15,10 @@ import type { MonMapSummary, MonitorInfo, MonStatus } from './mon-status.js'
 interface ProbeState {
   readonly target: Target
   readonly method: AuthMethod
-  /** Last phase reached: a messenger phase, then PING, MAUTH, MAUTH_MORE, MONMAP, and DONE on success. */
+  /**
+   * Last phase that the probe reached. The messenger's handshake phases come first, then `PING`, `MAUTH`, `MAUTH_MORE`,
+   * `MONMAP` and finally `DONE`.
+   */
   phase: string
   /** Negotiated protocol, such as `msgr2.1`. Undefined until the handshake completes. */
   protocol: string | undefined
@@ -49,8 +52,9 @@ interface ProbeInit {
 }
 
 /**
- * Probes one monitor address, trying each auth method until the monitor supports one. Failures are returned in `error`.
- * @throws only the reason of `init.signal`
+ * Probes one monitor address, trying each auth method until the monitor supports one. A failure is reported in the
+ * result's `error` field, not thrown.
+ * @throws the abort reason if `init.signal` is aborted
  */
 export async function probe(target: Target, init: ProbeInit): Promise<Probe> {
   const [first = 'none', ...others] = init.credentials?.methods ?? ['none' as const]

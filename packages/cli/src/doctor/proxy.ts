@@ -15,7 +15,7 @@ export const bastionAdvice: readonly string[] = [
   ...SSH_COMMANDS
 ]
 
-/** The proxy that the probes use, and its checks. */
+/** Proxy through which `cephwire doctor` probes the monitors, with the check results for that proxy. */
 interface ProxySetup {
   readonly proxy: Proxy | undefined
   /** Returns the proxy checks for the completed probes, or an empty array if no proxy is configured. */
@@ -66,7 +66,10 @@ export function proxyErrorOf({ error }: Probe): ProxyError | undefined {
   return cause instanceof ProxyError ? cause : undefined
 }
 
-/** Describes a monitor that sent no banner through the proxy. `ssh -D` reports success before it connects, and hides the cause. */
+/**
+ * Describes the problem of a monitor that sent no banner through the proxy. The exact cause is unknown, because `ssh
+ * -D` reports success before it has connected to the target.
+ */
 export function unreachableThroughProxy({ target, timedOut, millis }: Probe, failure: string): Problem {
   return {
     problem: 'proxy-unreachable',

@@ -26,7 +26,7 @@ export type QueryResults = Readonly<Record<keyof typeof queries | 'entity', Quer
 /**
  * Opens a monitor session and sends all diagnostic commands concurrently.
  * @param timeout total time for connecting and for all commands, in milliseconds
- * @returns `failure` if no session can be established
+ * @returns the replies and the session, or `{ failure }` with an error message if no session can be established
  * @throws the signal's reason
  */
 export async function queryCluster(

@@ -5,7 +5,10 @@ import { bastionAdvice, proxyErrorOf, unreachableThroughProxy } from './proxy.js
 import type { Check, Problem } from './check.js'
 import type { ClusterView, Probe } from './probe.js'
 
-/** Probe phases after the banner and hello exchange, which prove that the peer is a monitor. */
+/**
+ * Pattern of the probe phases that follow the banner and hello exchange. Reaching one of them proves that the peer is a
+ * monitor.
+ */
 const POST_HELLO_PHASES = /^(AUTH|SESSION|READY|PING|MAUTH|MONMAP|DONE)/
 
 /** Returns whether a monitor responded with the expected protocol, even if it rejected the client later. */
@@ -14,7 +17,10 @@ export function isReached(probe: Probe): boolean {
   return POST_HELLO_PHASES.test(probe.phase) && !isAddressMismatch(probe)
 }
 
-/** Detects an address mismatch: on msgr2, a monitor silently disconnects a client that targets another address. */
+/**
+ * Returns whether the probed address differs from the monitor's own address. Over msgr2, a monitor silently disconnects
+ * a client in that case.
+ */
 function isAddressMismatch({ error, phase, timedOut }: Probe): boolean {
   const code = errorCode(error)
   return (
@@ -29,8 +35,9 @@ export function isSessionFailure({ error, timedOut }: Probe): boolean {
 }
 
 /**
- * Detects a likely MTU problem: the probe stalled at the first reply above 1 KB, which is AUTH_DONE or the ping reply.
- * Monitors send both even without a quorum.
+ * Returns whether a probe suggests an MTU problem: it timed out waiting for the first reply larger than 1 KB, which is
+ * AUTH_DONE or the ping reply. A lost quorum cannot be the cause, because monitors send both replies even without a
+ * quorum.
  */
 export function dropsLargePackets({ timedOut, phase }: Probe): boolean {
   return timedOut && (phase === 'PING' || phase.endsWith('_MORE'))

@@ -3,7 +3,10 @@ import { flagRow } from './page.js'
 import type { FlagName } from '../argparse/flags.js'
 import type { FlagHelp, Row } from './page.js'
 
-/** Help for the `ceph` flags that apply to a command. A built-in command accepts only the flags in its table entry. */
+/**
+ * Help texts for the global `ceph` flags other than the connection flags. A built-in command accepts only those listed
+ * in its command table entry.
+ */
 export const commandFlags = {
   format: { value: formats, help: 'Output format' },
   inFile: { value: 'FILE', help: 'Input of the command; - for stdin' },
@@ -51,7 +54,7 @@ const rowsOf = (flags: Partial<Record<FlagName, FlagHelp>>): readonly Row[] =>
 
 export const commandFlagRows = rowsOf(commandFlags)
 
-/** Help rows of the connection flags, including `-m` and `-k`, which parseCephArgs() of mon-client parses. */
+/** Help rows for the connection flags. They include `-m` and `-k`, which are parsed by mon-client's parseCephArgs(). */
 export const connectionFlagRows: readonly Row[] = [
   flagRow(['-m', '--mon-host'], { value: 'ADDRESSES', help: 'Monitor addresses, as in mon_host' }),
   flagRow(['-k', '--keyring'], { value: 'FILE', help: 'Path of the keyring' }),

@@ -102,7 +102,10 @@ export function ownPage(name: string, command: OwnCommand): Page {
 /** Returns the spellings of a flag from the command table. */
 export const spellingsOf = (flag: string): readonly string[] => (flag === 'format' ? ['-f', '--format'] : [`--${flag}`])
 
-/** Returns the synopsis that precedes a usage error: that of the named command, or else the general one. */
+/**
+ * Returns the synopsis to print before a usage error: the named command's synopsis if it has one, otherwise the general
+ * synopsis.
+ */
 export function shortUsage(name: string | undefined): string {
   const command = ownCommand(name)
   return formatUsage(

@@ -28,7 +28,7 @@ export interface Page {
 
 const MAX_COLUMNS = 100
 const MIN_COLUMNS = 60
-/** Maximum width of a term that shares its line with its description. */
+/** Maximum width of a term in a help list, such as a flag name, for its description to start on the same line. */
 const MAX_TERM_COLUMNS = 30
 
 /** Prints a page on stdout, wrapped to the terminal's width and to at most 100 columns. */

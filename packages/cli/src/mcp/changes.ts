@@ -4,7 +4,10 @@ import { kindOf } from '../watch/kinds.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Change } from '../watch/kinds.js'
 
-/** Watched sources. The cluster log is excluded because its audit channel contains other clients' commands. */
+/**
+ * Cluster state that the MCP change history watches: health and the cluster maps. The cluster log is excluded because
+ * its audit channel contains other clients' commands.
+ */
 const watched = ['health', 'monmap', 'osdmap', 'mgrmap', 'fsmap', 'servicemap'] as const
 
 /** Maximum number of changes kept in the history. */
@@ -21,7 +24,10 @@ export class ChangeHistory {
   #changes: readonly NumberedChange[] = []
   #last = 0
   readonly #listeners = new Set<() => void>()
-  /** Sources whose initial state is still pending. The servicemap is not awaited, since there may be no services. */
+  /**
+   * Names of the watched maps and reports whose first update has not arrived yet. The servicemap is excluded, since a
+   * cluster may have no services.
+   */
   readonly #expected = new Set<string>(watched.filter(name => name !== 'servicemap'))
 
   /** Sequence number of the newest change, or 0 if there is none. */
@@ -29,7 +35,7 @@ export class ChangeHistory {
     return this.#last
   }
 
-  /** Whether the initial state of every awaited source has arrived. */
+  /** Whether the initial health report and all initial maps, except the servicemap, have arrived. */
   get hasStarted(): boolean {
     return this.#expected.size === 0
   }

@@ -9,10 +9,13 @@ import type { Observation } from '@cephwire/observe'
 import type { CommandLine } from '../client.js'
 import type { Io } from '../io.js'
 
-/** Command timeout unless `--rados-mon-op-timeout` is given. The timeout error reports the cause. */
+/**
+ * Default timeout for a monitor command, overridden by `--rados-mon-op-timeout`. The resulting error explains why the
+ * command timed out.
+ */
 const COMMAND_TIMEOUT_MS = 20_000
 
-/** Connected client with the cluster observation and change history that it feeds. */
+/** Connected monitor client, with the live cluster state and the change history that are updated through it. */
 export interface Connected {
   readonly client: MonClient
   readonly observation: Observation

@@ -4,8 +4,8 @@ import type { CommandObject } from '@cephwire/commands/words'
 import type { MonClient } from '@cephwire/mon-client'
 
 /**
- * Config option types that cannot hold a password or key, unlike strings. Mgr module options use the same types. See
- * Option::type_to_c_type_str() in src/common/options.h.
+ * Config option types whose values cannot be a password or key. String options are excluded, because they can. Mgr
+ * module options use the same type names. See Option::type_to_c_type_str() in src/common/options.h.
  */
 const nonSecretTypes: ReadonlySet<string> = new Set([
   'uint',

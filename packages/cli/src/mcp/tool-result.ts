@@ -18,8 +18,9 @@ export interface Paging {
 export const MAX_RESULT_LENGTH = 30_000
 
 /**
- * Builds a tool result of bounded size. A truncated result ends with a note on how to fetch the rest.
- * @param narrowHint another way to narrow the result, named in that note, such as `command arguments`
+ * Builds an MCP tool result of bounded size. A truncated result ends with a note that explains how to fetch the rest.
+ * @param narrowHint an additional way to narrow the result, such as `command arguments`, for the truncation note to
+ *   suggest
  */
 export function toolResult(
   text: string,
@@ -74,7 +75,10 @@ export function failureResult(error: unknown, stage: Stage): ToolResult {
   return errorResult(`${failureOf(error, stage).line}\n${advice}`)
 }
 
-/** Escapes control characters and redacts cephx keys. The allowlist cannot rule out a key in a log line. */
+/**
+ * Escapes control characters and redacts cephx keys. Even an allowlisted command can return a key, for example inside a
+ * log line.
+ */
 function sanitize(text: string): string {
   return redactKeys(escapeText(text))
 }

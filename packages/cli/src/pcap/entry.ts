@@ -64,8 +64,8 @@ function frameEntry(frame: RecordedFrame): Omit<Entry, 'time' | 'from' | 'to'> {
 }
 
 /**
- * Message type numbers that OSDs used among themselves up to Luminous. Later releases reuse them for OSD-monitor
- * messages.
+ * Former names of message type numbers that Ceph has reused. Up to Luminous these numbers were OSD-to-OSD messages;
+ * later releases use them between OSDs and monitors.
  */
 const reused: ReadonlyMap<number, string> = new Map([
   [76, 'MOSDSubOp'],

@@ -9,7 +9,10 @@ import type { JsonObject } from '@cephwire/codec'
 import type { DecodedMessage, MOSDMap } from '@cephwire/messages'
 import type { Message } from '@cephwire/messenger'
 
-/** Summary formatters by message name. For content that may be secret they show only the size. */
+/**
+ * Functions that summarize a message in one line, keyed by message name. Content that may be secret is shown only as a
+ * size.
+ */
 type Texts = {
   readonly [D in DecodedMessage as D['name']]?: (value: D['value'], message: Message) => string
 }
@@ -87,7 +90,10 @@ function range(epochs: readonly number[]): string {
 /** Pattern for commands that may carry a secret, such as `config-key set`, `registry-login` or `rgw_secret` options. */
 const SENSITIVE = /pass|secret|key|token|cred|cert/i
 
-/** Command arguments that hold only identifiers and are always shown, as is the `key` of `config-key` commands. */
+/**
+ * Command arguments that are never redacted, because they hold only identifiers. The `key` argument of `config-key`
+ * commands is not redacted either.
+ */
 const names: ReadonlySet<string> = new Set(['prefix', 'name', 'who', 'entity', 'format', 'target'])
 
 /** Formats a command as JSON. If it may contain a secret, argument values are replaced by their length. */

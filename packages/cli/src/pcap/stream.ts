@@ -31,7 +31,7 @@ export class TcpStream {
   /** Out-of-order segments, sorted by sequence number. */
   #buffered: BufferedSegment[] = []
   #acknowledged: number | undefined
-  /** Sequence number of the FIN, which occupies one sequence number itself. */
+  /** Sequence number of the FIN, once it has been seen. In TCP, the FIN consumes one sequence number. */
   #end: number | undefined
   #heldBytes = 0
 

@@ -26,7 +26,7 @@ export interface PoolContext extends RadosContext {
   readonly objects: Pool | Striper
 }
 
-/** Returns whether to cover all namespaces. `-N` and `--default` override `--all`. */
+/** Returns whether a command applies to all namespaces (`--all`). `-N` and `--default` override `--all`. */
 export const isAllNamespaces = (flags: RadosFlags): boolean =>
   flags.all === true && flags.default !== true && flags.namespace === undefined
 
@@ -41,8 +41,8 @@ export function printUnlessClosed({ stdout }: Io, output: string | Uint8Array): 
 }
 
 /**
- * Prints data that must arrive in full, escaped only on a terminal.
- * @throws OutputError if the write fails, including with EPIPE
+ * Prints data that must not be truncated. Control characters are escaped only on a terminal.
+ * @throws OutputError if the write fails for any reason, including EPIPE
  */
 export function printData({ stdout }: Io, output: string | Uint8Array): Promise<void> {
   return writeData(stdout, printable(stdout, output))
@@ -95,5 +95,8 @@ export function parseInteger(name: string, text: string): number {
 /** Timeout in milliseconds for releasing watches and locks at the end of a command. */
 const CLOSE_TIMEOUT_MS = 2000
 
-/** Closes the client. A command awaits its own writes, so ops that remain after an error or ^C are not worth a long wait. */
+/**
+ * Closes the RADOS client with a short timeout. Commands await their own writes, so ops can only still be in flight
+ * after an error or ^C.
+ */
 export const closeRados = (rados: Rados): Promise<void> => rados.close({ timeout: CLOSE_TIMEOUT_MS })

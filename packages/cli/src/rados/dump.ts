@@ -38,7 +38,10 @@ const superHeaderCodec = record({ magic: u32, version: u32, headerSize: u32, foo
 const headerCodec = versioned({ v: 1, compat: 1 }, { type: u32, size: s64 })
 const footerCodec = versioned({ v: 1, compat: 1 }, { magic: u32 })
 
-/** Codec of the PgBegin section in a `ceph-objectstore-tool` export. The last byte of `more` is the shard id. */
+/**
+ * Codec for the PgBegin section of a `ceph-objectstore-tool` export. The field `more` holds the bytes after the PG id,
+ * and its last byte is the shard id.
+ */
 export const pgBeginCodec = versioned({ v: 3, compat: 2 }, { pgid: pgIdCodec, more: rest })
 /** Codec of the ObjectBegin section. The fields that `rados` adds in version 3 are never read, so they are omitted. */
 export const objectBeginCodec = versioned({ v: 2, compat: 1 }, { object: hobjectCodec, generation: u64, shard: s8 })

@@ -15,7 +15,7 @@ const DATA_SECTION_BYTES = 4 * 1024 * 1024
 const OMAP_SECTION_ENTRIES = 512
 /** Number of objects that are prefetched while the current object is written. */
 const PREFETCH_OBJECTS = 8
-/** Generation of an object that has none: `ghobject_t::NO_GEN`. */
+/** Sentinel generation number for an object without a generation: `ghobject_t::NO_GEN`. */
 const NO_GEN = 2n ** 64n - 1n
 const NO_SHARD = -1
 
@@ -58,7 +58,10 @@ interface PrefetchedObject {
   readonly object: ListedObject
   readonly pool: Pool
   readonly errorPrefix: string
-  /** Results of the first read: data, xattrs, omap header and omap entries. For a small object that is everything. */
+  /**
+   * Results of the first read op on the object: data, xattrs, omap header and omap entries. A small object needs no
+   * further reads.
+   */
   readonly first: Awaited<ReturnType<typeof readFirst>>
 }
 

@@ -55,7 +55,10 @@ export async function* formattedList(
   yield `${isEmpty ? '[' : newline}]${newline}`
 }
 
-/** XML item names for the lists whose item name is not the list name without its final `s`. */
+/**
+ * XML element names for list items, keyed by list name. A list that is not in this table names its items after itself,
+ * without the final `s`.
+ */
 const itemNames: Readonly<Record<string, string>> = {
   cumulative_shard_hashes: 'hash',
   extra_clones: 'snap',

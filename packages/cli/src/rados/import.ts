@@ -47,7 +47,10 @@ export async function importPool(context: PoolContext): Promise<void> {
 
 type Sections = AsyncGenerator<Section, void, undefined>
 
-/** Returns the next section. The generator never finishes: it throws if the input ends before the closing section. */
+/**
+ * Returns the next section of the export file. There is always one, because the generator throws if the input ends
+ * before the closing section.
+ */
 const next = async (sections: Sections): Promise<Section> => (await sections.next()).value as Section
 
 async function importSections(context: PoolContext, sections: Sections): Promise<void> {
@@ -93,7 +96,7 @@ interface ImportDecision {
   readonly shouldWrite: boolean
 }
 
-/** Decides whether to import an object, and if so creates it empty, replacing an existing object. */
+/** Decides whether to import an object. If so, creates an empty object, replacing any existing object of that name. */
 async function prepareObject(
   { flags, op }: PoolContext,
   pool: Pool,
@@ -125,7 +128,7 @@ class ObjectWriter {
   #pendingBytes = 0
   /** Offset of the next write. */
   #offset = 0
-  /** Buffered data at that offset that does not yet fill a stripe. */
+  /** Data that belongs at `#offset` but is held back because it does not yet fill a whole stripe. */
   #remainder = Buffer.alloc(0)
 
   constructor(context: PoolContext, pool: Pool, oid: string) {
@@ -178,7 +181,10 @@ class ObjectWriter {
     this.#pendingBytes = 0
   }
 
-  /** Runs an omap write. Erasure-coded pools do not support omap, in which case it warns and the import continues. */
+  /**
+   * Runs an omap write. If the pool is erasure-coded and therefore lacks omap support, prints a warning and lets the
+   * import continue.
+   */
   async #omap(what: string, op: ReturnType<Pool['writeOp']>): Promise<void> {
     if ((await ignoreErrno('ENOTSUP', op.run(this.#job.op))) !== undefined) return
     await printStderr(this.#job.io, `${what} failed: (95) Operation not supported`)

@@ -69,7 +69,10 @@ export function objectToJson(object: InconsistentObject): object {
 
 const OBJECT_INFO = '_'
 
-/** Internal xattrs that an OSD stores with each object, and the scrub errors that cause each to be printed. */
+/**
+ * Internal xattrs that an OSD stores with each object. Each entry lists the scrub errors for which the xattr is
+ * printed.
+ */
 const internalXattrs: readonly {
   readonly name: string
   readonly attribute: string

@@ -68,7 +68,7 @@ async function execute(command: Command, context: RadosContext): Promise<void> {
 }
 
 /**
- * Checks that a subcommand has its pool and the number of arguments that its synopsis requires.
+ * Checks that `-p POOL` was given if the subcommand needs it, and that the argument count matches the synopsis.
  *
  * @throws UsageError
  */

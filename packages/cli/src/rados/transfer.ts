@@ -92,7 +92,7 @@ export async function append(context: PoolContext): Promise<void> {
 }
 
 /**
- * Reads the FILE argument in blocks, and calls `writeBlock` for one block at a time with its position in the input.
+ * Reads the FILE argument in blocks. Calls `writeBlock` sequentially with each block and its offset in the input.
  *
  * @param verb the activity, such as `putting`, for the progress line and error messages
  */

@@ -64,8 +64,8 @@ const isInvalidArgument = (error: unknown): boolean =>
   ['ERR_INVALID_ARG_VALUE', 'ERR_OUT_OF_RANGE'].includes((error as { readonly code?: string }).code ?? '')
 
 /**
- * Awaits an RBD call, and rethrows its error in the format of `rbd`. Maps invalid arguments to EINVAL, and appends the
- * reason to ENOTSUP, which the errno alone does not explain.
+ * Awaits an RBD call, and rethrows any error with a message formatted like those of `rbd`. An invalid argument is
+ * reported as EINVAL. For ENOTSUP, the underlying reason is appended, because the errno alone is not informative.
  */
 export async function withRbdErrorPrefix<T>(what: string, work: Promise<T>): Promise<T> {
   try {

@@ -38,10 +38,11 @@ export function refuseIgnoredDefaults({ overrides }: CommandLine, flags: readonl
 }
 
 /**
- * Returns the default pool for an image spec without one: `rbd_default_pool` from the command line, ceph.conf or the
- * monitors' configuration database, in that order, or else `rbd`.
+ * Returns the pool to use when an image spec names none. `rbd_default_pool` is looked up on the command line, then in
+ * ceph.conf, then in the monitors' configuration database. If it is not set, the pool is `rbd`.
  * @param timeout milliseconds to wait for the monitors, or 0 for no limit
- * @throws ToolError if the monitors do not send their configuration in time, or the signal's reason
+ * @throws ToolError if the monitors do not send their configuration in time
+ * @throws the signal's reason
  */
 export async function defaultPoolOf(
   mon: MonClient,

@@ -8,11 +8,15 @@ interface Progress {
   readonly until: (work: Promise<void>) => Promise<void>
 }
 
-/** Delay in milliseconds before the rate is first shown, and between updates at the same percentage. */
+/**
+ * Time in milliseconds before the transfer rate is first shown. It is also the minimum interval between redraws while
+ * the percentage is unchanged.
+ */
 const RATE_INTERVAL_MS = 1000
 
 /**
- * Shows the progress of an export on stderr if that is a terminal: the line of `rbd`, followed by rate and time left.
+ * Shows the progress of an export on stderr if stderr is a terminal. The progress line is the same as in Ceph's `rbd`,
+ * with the transfer rate and remaining time appended.
  *
  * @param totalBytes bytes of the image that the export covers, including holes
  */

@@ -127,7 +127,10 @@ export class Terminal {
 const keys = /\x1b\[[\d;]*[A-Za-z~]|\x1bO[A-Z]|[^]/gu
 
 const SUSPEND = '\x1a'
-/** Delay in milliseconds after which a process that is still running assumes that SIGTSTP was ignored. */
+/**
+ * Time in milliseconds to wait after sending SIGTSTP. If the process is still running by then, the signal is assumed to
+ * have been ignored.
+ */
 const SUSPEND_CHECK_MS = 100
 
 function isTtyOutput(output: Output): output is TtyOutput {
@@ -146,8 +149,8 @@ const CSI = '\x1b['
 /** Escape sequence that switches to the alternate screen, hides the cursor and disables line wrapping. */
 export const ENTER = `${CSI}?1049h${CSI}?7l${CSI}?25l${CSI}0m`
 /**
- * Escape sequence that restores the screen and cursor. It clears first, because tmux 3.3 leaves remnants after a
- * resize.
+ * Escape sequence that leaves the alternate screen and restores the cursor. It clears the screen first, because tmux
+ * 3.3 otherwise leaves stray text after a resize.
  */
 export const LEAVE = `${CSI}0m${CSI}2J${CSI}?7h${CSI}?25h${CSI}?1049l`
 

@@ -75,14 +75,14 @@ export function sgr(parameters: string, text: string): string {
 
 type Env = Readonly<Record<string, string | undefined>>
 
-/** Returns whether NO_COLOR is set, which disables even the colours that `ceph` always prints. */
+/** Returns whether NO_COLOR is set. It disables all colours, including those that `ceph` prints unconditionally. */
 export function forbidsColour(env: Env): boolean {
   return (env['NO_COLOR'] ?? '') !== ''
 }
 
 /**
- * Returns whether to use colours: never with NO_COLOR, according to FORCE_COLOR if it is set, and otherwise on a capable
- * TTY.
+ * Returns whether to use colours. NO_COLOR disables them. Otherwise FORCE_COLOR decides if it is set. By default,
+ * colours are used on a TTY that supports them.
  */
 export function wantsColour(output: Output, env: Env): boolean {
   if (forbidsColour(env)) return false

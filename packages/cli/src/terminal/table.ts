@@ -67,7 +67,10 @@ export function boxed(rows: readonly (readonly string[])[]): string {
   return [line(titles!), rule, ...others.map(line)].join('')
 }
 
-/** Flows short items left to right over at most `rows` lines. The last line reports how many items did not fit. */
+/**
+ * Lays out short items side by side, wrapping onto at most `rows` lines. If some items do not fit, the last line shows
+ * how many were left out.
+ */
 export function flow(items: readonly Line[], columns: number, rows: number): Line[] {
   const lines: Line[] = []
   const more = (hidden: number): string => `… ${hidden} more`

@@ -104,7 +104,10 @@ const rate =
   ({ io }: PoolView): string =>
     io === undefined ? '-' : text(io)
 
-/** Minimum column widths that fit `1023 MiB` and `999k`, so that the table stays still as values change. */
+/**
+ * Minimum width of a byte column, enough for `1023 MiB`. Count columns likewise fit `999k`. Fixed minimums keep the
+ * table from shifting as values change.
+ */
 const BYTES_COLUMNS = 8
 const COUNT_COLUMNS = 5
 

@@ -4,7 +4,7 @@ import type { Line, Span, Style } from '../terminal/span.js'
 
 /** Section of the `top` screen, whose height adapts to the available rows. */
 export interface Section {
-  /** Priority when rows are scarce; 0 is the highest. */
+  /** Priority of the section when the terminal has too few rows for all sections. 0 is the highest priority. */
   readonly rank: number
   /** Minimum useful height in rows. */
   readonly minRows: number
@@ -48,7 +48,10 @@ export function gutter(title: string, columns: number, inner: (columns: number) 
   }
 }
 
-/** Lays out sections in `rows` rows. Minimum heights are granted first, in priority order, then the rest is shared. */
+/**
+ * Lays out sections within `rows` terminal rows. Each section first gets its minimum height, in priority order. The
+ * remaining rows are then shared among the sections.
+ */
 export function allot(sections: readonly Section[], rows: number): Line[] {
   const byRank = sections.map((section, i) => ({ ...section, i })).sort((a, b) => a.rank - b.rank)
   let left = Math.max(0, rows)

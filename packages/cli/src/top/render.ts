@@ -19,12 +19,12 @@ interface RenderOptions {
 /** Minimum terminal height for blank separator lines and the monitor table. */
 const MIN_SPACIOUS_ROWS = 40
 
-/** Minimum height with a footer. A smaller terminal needs every row for the cluster. */
+/** Minimum terminal height at which the footer is shown. A smaller terminal uses every row for the cluster status. */
 const MIN_ROWS_WITH_FOOTER = 8
 
 const FOOTER = keysLine({ p: 'pools', o: 'OSDs', w: 'all warnings', '^L': 'redraw', q: 'quit' })
 
-/** Returns the lines of the overview. The last row lists the keys. */
+/** Renders the overview screen of `cephwire top` as lines. The last row lists the key bindings. */
 export function render(model: ClusterModel, { columns, rows, colour }: RenderOptions): readonly string[] {
   const hasFooter = rows >= MIN_ROWS_WITH_FOOTER
   const bodyRows = hasFooter ? rows - 1 : rows

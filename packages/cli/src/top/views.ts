@@ -6,7 +6,7 @@ import { bySeverity, checkLines, headerLine, render } from './render.js'
 import type { Line } from '../terminal/span.js'
 import type { List, Query, Sources } from './lists.js'
 
-/** Access to the cluster for the views of `top`. */
+/** Interface through which the views of `cephwire top` read cluster state and send commands. */
 export interface ClusterSource {
   /** Returns the current cluster model and OSD tree. */
   readonly sources: () => Omit<Sources, 'osdDf'>
@@ -24,7 +24,7 @@ interface View {
   readonly keys: Readonly<Record<string, string>>
   /** Renders the lines that are visible at the given size. */
   readonly lines: (space: Size) => readonly Line[]
-  /** Handles a key press. Returns a view to open, or whether a redraw is needed. */
+  /** Handles a key press. Returns either a new view to open, or a boolean that indicates whether a redraw is needed. */
   readonly press: (key: string) => View | boolean
   /** Called before each redraw. */
   readonly refresh?: () => void
@@ -54,7 +54,7 @@ export class Views {
   #requestedAt = -Infinity
 
   /**
-   * Creates the views of a cluster.
+   * Creates the navigation state, starting at the overview.
    * @param changed called when a command reply requires a redraw
    */
   constructor(cluster: ClusterSource, changed: () => void) {

@@ -26,7 +26,7 @@ export interface Change {
   readonly subject: string
   /** Human-readable description, one unescaped line per difference. */
   readonly lines: readonly string[]
-  /** New state as JSON, in Ceph's format. */
+  /** State of the watched map or report after the change, in Ceph's JSON format. */
   readonly json: Json
 }
 
@@ -44,7 +44,8 @@ interface WatchContext {
 export interface Kind {
   /**
    * Emits each change until the client closes.
-   * @throws MonCommandError if the client lacks the caps, or the signal's reason
+   * @throws MonCommandError if the client lacks the required caps
+   * @throws the signal's reason
    */
   readonly watch: (context: WatchContext) => Promise<void>
 }

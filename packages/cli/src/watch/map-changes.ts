@@ -21,7 +21,10 @@ import type { FSMap, MdsInfo, MgrMap, MonMap, OSDMap, OSDMapDiff, ServiceDaemon,
   Human-readable differences between two epochs of a map. If there is no previous map, the whole map is described.
 */
 
-/** Diffs two `Map`s by key: first the removed entries, then the added and possibly changed ones. */
+/**
+ * Describes the differences between two `Map`s. Calls `removed` for each key that is missing from `after`, then
+ * `changed` for every key in `after`.
+ */
 function differences<K, V>(
   before: ReadonlyMap<K, V>,
   after: ReadonlyMap<K, V>,
@@ -147,7 +150,7 @@ export function quorumChanges(
   return [changes.length === 0 ? quorum : `${quorum}; ${changes.join(', ')}`]
 }
 
-/** Describes the changes of an osdmap epoch, or the OSD counts if there are none to report. */
+/** Describes what changed in an osdmap epoch. If there are no changes to report, returns the OSD counts instead. */
 export function osdMapChanges(map: OSDMap, diff: OSDMapDiff | undefined): readonly string[] {
   if (diff !== undefined && diff.lines.length > 0) return diff.lines
   const { total, up, in: isIn } = countOsds(map)
@@ -181,7 +184,7 @@ function countOsds({ osdState, osdWeight }: OSDMap): { total: number; up: number
   return counts
 }
 
-/** Mgrmap fields that are reported separately or change in every epoch. */
+/** Mgrmap fields that the generic field diff skips, because they are reported separately or change in every epoch. */
 const MGR_IGNORED_FIELDS = [
   'epoch',
   'active_gid',
@@ -229,7 +232,9 @@ function describeActiveMgr({ activeName, activeGid, available }: MgrMap): string
   return `mgr.${activeName} is ${available ? 'active' : 'active (starting)'}`
 }
 
-/** File system fields that are reported separately or change in every epoch. */
+/**
+ * File system fields that the generic field diff skips, because they are reported separately or change in every epoch.
+ */
 const FS_IGNORED_FIELDS = [
   'epoch',
   'modified',
@@ -241,7 +246,9 @@ const FS_IGNORED_FIELDS = [
   'up',
   'info'
 ]
-/** MDS daemon fields that are reported separately or change in every epoch. */
+/**
+ * MDS daemon fields that the generic field diff skips, because they are reported separately or change in every epoch.
+ */
 const MDS_IGNORED_FIELDS = ['name', 'rank', 'incarnation', 'state', 'state_seq', 'laggy_since']
 
 export function fsMapChanges(before: FSMap | undefined, after: FSMap): string[] {

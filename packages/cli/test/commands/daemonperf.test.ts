@@ -64,7 +64,7 @@ describe('perf counters', () => {
     expect(selectCounters('nonsense', undefined, 0)).to.deep.equal([])
   })
 
-  it('daemonperf shows deltas for counters, means in milliseconds for averages, and gauges unchanged', () => {
+  it('`cephwire daemonperf` shows deltas for counters, means in milliseconds for averages, and gauges unchanged', () => {
     const before = { osd: { op: 5, op_latency: { avgcount: 1, sum: 1 } }, throttle: { val: 7 } }
     const now = { osd: { op: 8, op_latency: { avgcount: 3, sum: 1.5 } }, throttle: { val: 6 } }
     expect(counters.map(counter => valueOf(counter, now, before))).to.deep.equal([3, 250, 6])
@@ -72,12 +72,12 @@ describe('perf counters', () => {
     expect(counters.map(counter => valueOf(counter, {}, null))).to.deep.equal([0, 0, 0])
   })
 
-  it('daemonperf aligns counter names and values below their section headings', () => {
+  it('`cephwire daemonperf` aligns counter names and values below their section headings', () => {
     expect(headings(counters, plain)).to.equal('---osd--- throt \nops  l   |value|\n')
     expect(valueLine(counters, [3, 250, 1234567], plain)).to.equal('  3  250 |1234k\n')
   })
 
-  it('daemonperf uses the same colours as ceph', () => {
+  it('`cephwire daemonperf` uses the same colours as ceph', () => {
     const [op] = counters
     const style = { headings: true, values: true }
     expect(headings([op!], style)).to.equal('\x1b[0;34mosd- \n\x1b[0m\x1b[4m\x1b[1;34mops \x1b[0m\x1b[1;34m|\x1b[0m\n')
@@ -104,7 +104,7 @@ describe('perf counters', () => {
     )
   })
 
-  it('daemonperf escapes control characters in section and counter names', () => {
+  it('`cephwire daemonperf` escapes control characters in section and counter names', () => {
     const hostile = selectCounters({ '\x1b[2J': { x: { type: 2, nick: '\x1b[2J', priority: 8 } } }, undefined, 0)
     expect(headings(hostile, plain)).to.not.include('\x1b')
   })

@@ -35,7 +35,7 @@ describe('help for commands that need no cluster', () => {
     expect(io.stdout.text()).to.equal('')
   })
 
-  it('-h among the words of --completion does not print help', async () => {
+  it('-h does not print help when it is part of the command line passed to --completion', async () => {
     const io = fakeIo()
     expect(await run(['--completion', 'decode', '-h', 'MonM'], io)).to.equal(0)
     expect(io.stdout.text()).to.equal('MonMap\n')
@@ -74,7 +74,7 @@ describe('help and completion with a cluster', () => {
     }
   })
 
-  it('a float argument that overflows is rejected, because JSON cannot represent it', async () => {
+  it('cephwire rejects an overflowing float argument such as 1e999, because JSON cannot represent it', async () => {
     const { stderr } = await cephwire(...connection, 'osd', 'blocklist', 'add', '1.2.3.4', '1e999')
     expect(stderr).to.include("1e999 doesn't represent a float")
   })
@@ -118,28 +118,28 @@ describe('help and completion with a cluster', () => {
     }
   })
 
-  it('completion offers the next word of a cluster command', async () => {
+  it('shell completion offers the next word of a cluster command', async () => {
     expect(await offered('config-k')).to.deep.equal(['config-key'])
     expect(await offered('config-key', 'g')).to.deep.equal(['get'])
   })
 
-  it('completion offers built-in commands together with cluster commands', async () => {
+  it('shell completion offers built-in commands together with cluster commands', async () => {
     expect(await offered('wat')).to.deep.equal(['watch'])
     expect(await offered('')).to.include.members(['config-key', 'doctor', 'fsid', 'top', 'watch'])
   })
 
-  it('completion offers config-key keys and monitor names from the cluster', async () => {
+  it('shell completion offers config-key keys and monitor names from the cluster', async () => {
     for (const key of ['mgr/one', 'mgr/two']) await cephwire(...connection, 'config-key', 'set', key, 'x')
     expect(await offered('config-key', 'get', 'mgr/')).to.deep.equal(['mgr/one', 'mgr/two'])
     expect(await offered('tell', 'mon')).to.deep.equal(['mon.a', 'mon.b', 'mon.c'])
   })
 
-  it('completion offers named command arguments together with the global flags', async () => {
+  it('shell completion offers named command arguments together with the global flags', async () => {
     const words = await offered('config-key', 'get', '--')
     expect(words).to.include.members(['--key', '--format'])
   })
 
-  it('completion prints the help of a command as a hint if there are no candidates', async () => {
+  it('shell completion prints the help of a command as a hint if there are no candidates', async () => {
     expect(await offered('config-key', 'set', 'a', '')).to.deep.equal([' ', '#set a key'])
   })
 

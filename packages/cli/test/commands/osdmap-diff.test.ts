@@ -24,7 +24,7 @@ describe('cephwire osdmap diff', () => {
   const file = temporaryDirectory()
   const files = (): [string, string] => [file('before', before), file('after', after)]
 
-  it('osdmap diff prints one line per change, with control characters escaped', async () => {
+  it('`cephwire osdmap diff` prints one line per change, with control characters escaped', async () => {
     const io = fakeIo()
     expect(await run(['osdmap', 'diff', ...files()], io)).to.equal(0)
     expect(io.stdout.text()).to.equal(
@@ -33,7 +33,7 @@ describe('cephwire osdmap diff', () => {
     expect(io.stderr.text()).to.equal('')
   })
 
-  it('osdmap diff -f json prints the changes as structured data', async () => {
+  it('`cephwire osdmap diff -f json` prints the changes as structured data', async () => {
     const io = fakeIo()
     expect(await run(['osdmap', 'diff', '-f', 'json', ...files()], io)).to.equal(0)
     expect(io.stdout.text()).to.include('\\u009b')
@@ -51,26 +51,26 @@ describe('cephwire osdmap diff', () => {
     })
   })
 
-  it('osdmap diff reads one map from stdin and prints nothing for identical maps', async () => {
+  it('`cephwire osdmap diff` reads one map from stdin and prints nothing for identical maps', async () => {
     const io = fakeIo({ stdin: before })
     expect(await run(['osdmap', 'diff', '-', files()[0]], io)).to.equal(0)
     expect(io.stdout.text()).to.equal('')
   })
 
-  it('osdmap diff warns if the maps have different fsids', async () => {
+  it('`cephwire osdmap diff` warns if the maps have different fsids', async () => {
     const io = fakeIo({ stdin: osdMap({ fsid: OTHER }) })
     expect(await run(['osdmap', 'diff', '--format=json', file('before', before), '-'], io)).to.equal(0)
     expect(io.stderr.text()).to.equal(`Warning: the osdmaps belong to different clusters, ${FSID} and ${OTHER}\n`)
   })
 
-  it('osdmap diff reports the file name and offset for a truncated osdmap', async () => {
+  it('`cephwire osdmap diff` reports the file name and offset for a truncated osdmap', async () => {
     const io = fakeIo()
     expect(await run(['osdmap', 'diff', files()[0], file('cut', before.subarray(0, 99))], io)).to.equal(1)
     expect(io.stdout.text()).to.equal('')
     expect(io.stderr.text()).to.match(/^Error: \S*\/cut: not an OSDMap: .* at offset \d+.*\n$/)
   })
 
-  it('osdmap diff reports a missing file and names it only once', async () => {
+  it('`cephwire osdmap diff` reports a missing file and names it only once', async () => {
     const io = fakeIo()
     expect(await run(['osdmap', 'diff', file('absent'), files()[0]], io)).to.equal(1)
     expect(io.stderr.text()).to.equal(
@@ -86,7 +86,7 @@ describe('cephwire osdmap diff', () => {
     })
   }
 
-  it('osdmap diff rejects an unsupported format and an unknown flag', async () => {
+  it('`cephwire osdmap diff` rejects an unsupported format and an unknown flag', async () => {
     expect(await run(['osdmap', 'diff', '-f', 'xml', 'a', 'b'], fakeIo())).to.equal(2)
     expect(await run(['osdmap', 'diff', '--bogus', 'a', 'b'], fakeIo())).to.equal(2)
   })

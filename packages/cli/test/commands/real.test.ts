@@ -38,7 +38,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('completion offers the names of pools, daemons, options and CRUSH rules of a real cluster', async () => {
+    it('shell completion offers the names of pools, daemons, options and CRUSH rules of a real cluster', async () => {
       await cluster.ceph(['osd', 'pool', 'create', 'photos', '1'])
       const names = (...words: string[]): Promise<string> => ours('--completion', ...words).then(({ stdout }) => stdout)
       expect(await names('osd', 'pool', 'get', 'pho')).to.equal('photos\n')

@@ -23,7 +23,7 @@ function cluster(...dumps: readonly Readonly<Record<string, readonly [osd: numbe
 }
 
 describe('--block', () => {
-  it('--block waits for all PGs whose primary is the OSD, and ignores PGs that disappear', async () => {
+  it('"osd deep-scrub --block" waits for all PGs whose primary is the OSD, and ignores PGs that disappear', async () => {
     const { client, sent } = cluster(
       { '1.0': [0, 'a'], '1.1': [0, 'a'], '1.2': [1, 'a'] },
       { '1.0': [0, 'b'], '1.1': [0, 'a'], '1.2': [1, 'a'] },
@@ -37,18 +37,18 @@ describe('--block', () => {
     expect(sent).to.deep.equal(Array(3).fill('{"prefix":"pg dump","dumpcontents":["pgs"],"format":"json"}'))
   })
 
-  it('--block with the target "all" waits for the PGs of every OSD', async () => {
+  it('"osd deep-scrub all --block" waits for the PGs of every OSD', async () => {
     const { client, sent } = cluster({ '1.2': [1, 'a'] }, { '1.2': [1, 'a'] }, { '1.2': [1, 'b'] })
     await (await waitForScrub(client, 'deep-scrub', 'all', fakeIo(), 0)).wait()
     expect(sent).to.have.lengthOf(3)
   })
 
-  it('--block rejects a target that is not an OSD', async () => {
+  it('"osd deep-scrub --block" rejects a target that is not an OSD', async () => {
     const error = await waitForScrub(cluster().client, 'scrub', 'mon.a', fakeIo()).catch((error: unknown) => error)
     expect(error).to.have.property('code', 'ERR_CEPH_CLI_USAGE')
   })
 
-  it('--block stops waiting with AbortError on ^C', async () => {
+  it('"osd deep-scrub --block" stops waiting with AbortError on ^C', async () => {
     const stop = new AbortController()
     const { client } = cluster({ '1.2': [1, 'a'] }, { '1.2': [1, 'a'] })
     const scrub = await waitForScrub(client, 'deep-scrub', '1', fakeIo({ signal: stop.signal }), 60_000)

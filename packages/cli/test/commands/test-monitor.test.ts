@@ -67,7 +67,7 @@ describe('cephwire test-monitor', () => {
     [['--key-type', 'des'], '--key-type takes aes or aes256k'],
     [['--nonsense'], '--nonsense']
   ] as const) {
-    it(`test-monitor rejects "${args.join(' ')}" with its usage and exit code 2`, async () => {
+    it(`\`cephwire test-monitor\` rejects "${args.join(' ')}" with its usage and exit code 2`, async () => {
       const io = fakeIo()
       expect(await run(['test-monitor', ...args], io)).to.equal(2)
       expect(io.stderr.text())

@@ -16,7 +16,7 @@ async function offered(...words: string[]): Promise<readonly string[]> {
 }
 
 describe('--completion without a cluster', () => {
-  it('completion offers the flags that match a prefix', async () => {
+  it('shell completion offers the flags that match a prefix', async () => {
     expect(await offered('--watch-')).to.deep.equal([
       '--watch-channel',
       '--watch-debug',
@@ -28,14 +28,14 @@ describe('--completion without a cluster', () => {
     expect(await offered('-')).to.deep.equal([...flagWords].sort())
   })
 
-  it('completion offers flag values, both as the next word and after =', async () => {
+  it('shell completion offers flag values, both as the next word and after =', async () => {
     expect(await offered('-f', 'js')).to.deep.equal(['json', 'json-pretty'])
     expect(await offered('osd', 'tree', '--format=x')).to.deep.equal(['--format=xml', '--format=xml-pretty'])
     expect(await offered('--ms-mode', 'prefer-')).to.deep.equal(['prefer-crc', 'prefer-secure'])
     expect(await offered('-n', '')).to.deep.equal([])
   })
 
-  it('completion offers the arguments and flags of built-in commands', async () => {
+  it('shell completion offers the arguments and flags of built-in commands', async () => {
     expect(await offered('completion', '')).to.deep.equal(['bash', 'fish', 'zsh'])
     expect(await offered('decode', 'MonM')).to.deep.equal(['MonMap'])
     expect(await offered('decode', '--check', 'MonM')).to.deep.equal(['MonMap'])
@@ -63,7 +63,7 @@ describe('--completion without a cluster', () => {
     expect(await offered('osdmap', 'diff', '--format', '')).to.deep.equal(['json', 'plain'])
   })
 
-  it('completion offers only the flags that a rados or rbd subcommand accepts', async () => {
+  it('shell completion offers only the flags that a rados or rbd subcommand accepts', async () => {
     expect(await offered('rados', 'import', '--'))
       .to.include('--dry-run')
       .and.not.include('--striper')
@@ -71,7 +71,7 @@ describe('--completion without a cluster', () => {
     expect(await offered('rados', 'lock', '')).to.deep.equal(['break', 'get', 'info', 'list'])
   })
 
-  it('completion offers only the formats that a built-in command supports', async () => {
+  it('shell completion offers only the formats that a built-in command supports', async () => {
     expect(await offered('watch', '-f', '')).to.deep.equal(['json', 'plain'])
     expect(await offered('-n', 'client.a', 'watch', 'health', '--format=')).to.deep.equal([
       '--format=json',
@@ -83,11 +83,11 @@ describe('--completion without a cluster', () => {
     expect(await offered('-f', '')).to.have.lengthOf(6)
   })
 
-  it('completion offers nothing after an invalid flag value', async () => {
+  it('shell completion offers nothing after an invalid flag value', async () => {
     expect(await offered('-f', 'nonsense', 'os')).to.deep.equal([])
   })
 
-  it('completion without a cluster offers the built-in commands and reports the connection error', async () => {
+  it('shell completion without a cluster offers the built-in commands and reports the connection error', async () => {
     const io = fakeIo({ env: { CEPH_ARGS: '--no-config-file' } })
     expect(await run(['--completion', 'd'], io)).to.equal(1)
     const lines = io.stdout.text().split('\n').slice(0, -1)
@@ -95,7 +95,7 @@ describe('--completion without a cluster', () => {
     expect(io.stderr.text()).to.match(/^Error .*\n$/)
   })
 
-  it('completion after a ceph flag omits commands such as decode, which must come first', async () => {
+  it('shell completion does not offer commands such as `decode` after a global flag, because they must come first', async () => {
     const io = fakeIo({ env: { CEPH_ARGS: '--no-config-file' } })
     await run(['--completion', '-f', 'json', 'd'], io)
     expect(io.stdout.text().split('\n')).to.include('doctor').and.not.include('decode')
@@ -116,7 +116,7 @@ describe('--completion without a cluster', () => {
 })
 
 describe('flags for configuration options', () => {
-  it('completion spells configuration flags as parseCephArgs() accepts them', async () => {
+  it('every configuration flag that shell completion offers is accepted by parseCephArgs()', async () => {
     const known: readonly string[] = Object.values(spellings).flat()
     const options = flagWords.filter(flag => !known.includes(flag))
     expect(options).to.include.members(['-k', '--key', '--mon-host'])
@@ -181,7 +181,7 @@ describe('namesOf()', () => {
     expect(await namesOf('pool', replyingWith('["--out-file=/x","a-b","-"]'), signal)).to.deep.equal(['a-b'])
   })
 
-  it('namesOf() sends a single command per kind of name', async () => {
+  it('namesOf() sends only one command to list the names for shell completion', async () => {
     const cluster = replyingWith('[]')
     await namesOf('rule', cluster, signal)
     expect(cluster.sent).to.deep.equal(['{"prefix":"osd crush rule ls","format":"json"}'])

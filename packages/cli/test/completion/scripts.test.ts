@@ -74,39 +74,39 @@ for (const shell of Object.keys(completionScripts) as Shell[]) {
     const mode = shell === 'bash' ? '' : 'described'
     const listed = { bash: 'ls', zsh: 'ls:list them', fish: 'ls\tlist them' }[shell]
 
-    it(`the ${shell} script passes all words up to the cursor to --completion and offers the result`, () => {
+    it(`the ${shell} completion script passes all words up to the cursor to --completion and offers the result`, () => {
       const { words, call: recorded } = complete('cephwire -n client.a osd p')
       expect(recorded).to.equal(`${mode}|--completion|-n|client.a|osd|p|`)
       // fish filters out candidates that do not match the partial word.
       expect(words).to.include('pool')
     })
 
-    it(`the ${shell} script passes an empty last word after a trailing space`, () => {
+    it(`the ${shell} completion script passes an empty last word after a trailing space`, () => {
       const { words, call: recorded } = complete('cephwire osd ')
       expect(recorded).to.equal(`${mode}|--completion|osd||`)
       expect([...words].sort()).to.deep.equal([listed, 'pool'].sort())
     })
 
-    it(`the ${shell} script does not call cephwire after a flag that takes a path`, () => {
+    it(`the ${shell} completion script does not call cephwire after a flag that takes a path`, () => {
       for (const flag of ['-c', '--out-file', '--keyfile', '--admin-daemon', '--daemon-output-file']) {
         expect(complete(`cephwire ${flag} /no-such-dir`).call).to.equal('')
       }
     })
 
-    it(`the ${shell} script completes the value in --flag=value`, () => {
+    it(`the ${shell} completion script completes the value in --flag=value`, () => {
       const { words, call: recorded } = complete('cephwire test-monitor --auth=n')
       expect(recorded).to.equal(`${mode}|--completion|test-monitor|--auth=n|`)
       const expected = { bash: ['cephx', 'none'], zsh: ['--auth=cephx', '--auth=none'], fish: ['--auth=none'] }
       expect(words).to.deep.equal(expected[shell])
     })
 
-    it(`the ${shell} script completes words that contain colons`, () => {
+    it(`the ${shell} completion script completes words that contain colons`, () => {
       const { words } = complete('cephwire config-key get mon:')
       const expected = { bash: ['a', 'b'], zsh: ['mon\\:a', 'mon\\:b'], fish: ['mon:a', 'mon:b'] }
       expect(words).to.deep.equal(expected[shell])
     })
 
-    it(`the ${shell} script treats a help line as a hint, not as a candidate`, () => {
+    it(`the ${shell} completion script treats a help line as a hint, not as a candidate`, () => {
       const { words } = complete('cephwire hint')
       expect(words).to.deep.equal({ bash: [' ', '#remove it'], zsh: ['message remove it'], fish: [] }[shell])
     })

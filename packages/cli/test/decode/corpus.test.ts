@@ -73,14 +73,14 @@ describe('ceph-object-corpus through cephwire decode', () => {
 
   for (const { type, objects } of some) {
     const files = objects.flatMap(({ files }) => files)
-    it(`decode prints one JSON line for each of ${files.length} ${type} objects from ${objects.length} releases`, async () => {
+    it(`\`cephwire decode\` prints one JSON line for each of ${files.length} ${type} objects from ${objects.length} releases`, async () => {
       const { exitCode, stderr, lines } = await decodeAll([type], files)
       expect({ exitCode, stderr, lines: lines.length }).to.deep.equal({ exitCode: 0, stderr: '', lines: files.length })
       for (const line of lines) expect(JSON.parse(line)).to.be.an('object')
     })
     if (outdated.has(type)) continue
     const compared = changed.has(type) ? objects.at(-1)!.files : files
-    it(`decode --check re-encodes ${compared.length} ${type} objects to the same bytes`, async () => {
+    it(`\`cephwire decode --check\` re-encodes ${compared.length} ${type} objects to the same bytes`, async () => {
       const { exitCode, stderr } = await decodeAll(['--check', type], compared)
       expect({ exitCode, stderr }).to.deep.equal({
         exitCode: 0,

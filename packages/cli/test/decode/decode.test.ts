@@ -14,7 +14,7 @@ const FSID = '4180c1ff-6a1d-46f0-9360-a2e085628383'
 describe('cephwire decode', () => {
   const file = temporaryDirectory()
 
-  it('decode prints one line of JSON per file', async () => {
+  it('`cephwire decode` prints one line of JSON per file', async () => {
     const io = fakeIo()
     const path = file('uuid', encode(uuidCodec, FSID))
     expect(await run(['decode', 'uuid_d', path, path], io)).to.equal(0)
@@ -22,7 +22,7 @@ describe('cephwire decode', () => {
     expect(io.stderr.text()).to.equal('')
   })
 
-  it('decode reads stdin when the file is -', async () => {
+  it('`cephwire decode` reads stdin when the file is -', async () => {
     const addrs = parseEntityAddrvec('[v2:10.0.0.1:3300/0,v1:[::1]:6789/7]')
     const io = fakeIo({ stdin: encode(entityAddrvecCodec, addrs) })
     expect(await run(['decode', 'entity_addrvec_t', '-'], io)).to.equal(0)
@@ -34,7 +34,7 @@ describe('cephwire decode', () => {
     })
   })
 
-  it('decode reports a malformed file with the offset, and still prints the other files', async () => {
+  it('`cephwire decode` reports a malformed file with the offset, and still prints the other files', async () => {
     const io = fakeIo()
     const bad = file('bad', new Uint8Array(3))
     const good = file('good', encode(uuidCodec, FSID))
@@ -46,13 +46,13 @@ describe('cephwire decode', () => {
     expect(lines[1]).to.include('absent')
   })
 
-  it('decode treats arguments after -- as positional', async () => {
+  it('`cephwire decode` treats arguments after -- as positional', async () => {
     const io = fakeIo()
     expect(await run(['decode', '--', 'uuid_d', '--check'], io)).to.equal(1)
     expect(io.stderr.text()).to.equal("Can't open input file --check: ENOENT: no such file or directory\n")
   })
 
-  it('decode prints the type of a CryptoKey but not its secret', async () => {
+  it('`cephwire decode` prints the type of a CryptoKey but not its secret', async () => {
     const key = CryptoKey.generate(1)
     const io = fakeIo({ stdin: encode(cryptoKeyCodec, key) })
     expect(await run(['decode', 'CryptoKey', '-'], io)).to.equal(0)
@@ -60,7 +60,7 @@ describe('cephwire decode', () => {
     expect(io.stdout.text()).to.not.include(Buffer.from(key.exportSecret()).toString('hex'))
   })
 
-  it('decode accepts the bare front section of a message', async () => {
+  it('`cephwire decode` accepts the front section of a message without its header and footer', async () => {
     const front = encode(monCommand, { version: 0n, fsid: FSID, cmd: ['{"prefix":"status"}'] })
     const io = fakeIo({ stdin: front })
     expect(await run(['decode', '--check', 'MMonCommand', '-'], io)).to.equal(0)
@@ -68,7 +68,7 @@ describe('cephwire decode', () => {
     expect(io.stderr.text()).to.equal('-: encodes to the same bytes\n')
   })
 
-  it('decode --check reports the first offset at which re-encoding differs', async () => {
+  it('`cephwire decode --check` reports the first offset at which re-encoding differs', async () => {
     const entry = { name: { type: 8, id: 'admin' }, rank: { type: 8, num: 4n }, addrs: [], stamp: { sec: 1, nsec: 0 } }
     const bytes = encode(logEntryCodec, { ...entry, seq: 7n, prio: 3, msg: 'hi', channel: 'audit' })
     // Bytes appended by a newer release are dropped, so the struct length differs.
@@ -87,13 +87,13 @@ describe('cephwire decode', () => {
     expect(io.stderr.text()).to.equal('-: encodes to different bytes from offset 2\n')
   })
 
-  it('decode prints 64-bit integers without losing precision', async () => {
+  it('`cephwire decode` prints 64-bit integers without losing precision', async () => {
     const io = fakeIo({ stdin: Buffer.from('01ffffffffffffffff', 'hex') })
     await run(['decode', 'CephXServerChallenge', '-'], io)
     expect(io.stdout.text()).to.equal('{"server_challenge":18446744073709551615}\n')
   })
 
-  it('decode --list prints the supported type names', async () => {
+  it('`cephwire decode --list` prints the supported type names', async () => {
     const io = fakeIo()
     expect(await run(['decode', '--list'], io)).to.equal(0)
     expect(io.stdout.text().split('\n')).to.include.members([

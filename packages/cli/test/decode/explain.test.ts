@@ -34,7 +34,7 @@ async function explained(type: string, bytes: Uint8Array): Promise<string> {
 describe('cephwire decode --explain', () => {
   const file = temporaryDirectory()
 
-  it('decode --explain prints the offset, bytes, name and value of each field, indented by depth', async () => {
+  it('`cephwire decode --explain` prints the offset, bytes, name and value of each field, indented by depth', async () => {
     const addrs = parseEntityAddrvec('[v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/7]')
     expect(await explained('entity_addrvec_t', encode(entityAddrvecCodec, addrs))).to.equal(
       [
@@ -59,7 +59,7 @@ describe('cephwire decode --explain', () => {
     )
   })
 
-  it('decode --explain truncates long fields and counts offsets from the start of the message header', async () => {
+  it('`cephwire decode --explain` truncates long fields and counts offsets from the start of the message header', async () => {
     const front = encode(monCommand, { version: 0n, fsid: FSID, cmd: [`{"prefix":"${'x'.repeat(200)}"}`] })
     const whole = Buffer.concat([new Uint8Array(66), Uint8Array.of(front.length, 0, 0, 0), front, new Uint8Array(8)])
     whole.writeUInt16LE(50, 16)
@@ -75,7 +75,7 @@ describe('cephwire decode --explain', () => {
     expect(of('cmd')[0]).to.match(/ {2}\["\{\\"prefix\\":\\"x+…$/)
   })
 
-  it('decode --explain reports the same offsets and values as an independent decoder', async () => {
+  it('`cephwire decode --explain` reports the same offsets and values as an independent decoder', async () => {
     const bytes = fromHex('0100 f3ffffff')
     const view = createView({ request_type: 'u16', status: 's32' })(bytes)
     const lines = (await explained('CephXResponseHeader', bytes)).split('\n').slice(2, -1)
@@ -100,13 +100,13 @@ describe('cephwire decode --explain', () => {
     ['CephXServiceTicketInfo', encode(cephXServiceTicketInfoCodec, { ticket: authTicketCodec.zero, sessionKey: key })],
     ['CephXAuthorizeReply', encode(cephXAuthorizeReplyCodec, { noncePlusOne: 1n, connectionSecret: secret })]
   ] as const) {
-    it(`decode --explain hides the secret in a ${type}`, async () => {
+    it(`\`cephwire decode --explain\` hides the secret in a ${type}`, async () => {
       const text = await explained(type, bytes)
       expect(text).to.match(/secret +hidden/)
       expect(text).to.not.match(/a[0-9a-f] ?a[0-9a-f]/)
     })
 
-    it(`decode --explain hides the secret in a ${type} truncated at any byte`, () => {
+    it(`\`cephwire decode --explain\` hides the secret in a ${type} truncated at any byte`, () => {
       for (let end = 0; end < bytes.length; end++) {
         const lines = explanation(decodableTypes.get(type)!, bytes.subarray(0, end))
         expect(lines.join('\n'), String(end)).to.not.match(/\ba[0-9a-f] ?a[0-9a-f]/)
@@ -114,7 +114,7 @@ describe('cephwire decode --explain', () => {
     })
   }
 
-  it('decode --explain supports every type of decode --list', () => {
+  it('`cephwire decode --explain` supports every type that --list prints', () => {
     const vector = (name: string): Uint8Array =>
       fromHex(readFileSync(new URL(`../../../maps/test/vectors/${name}.hex`, import.meta.url), 'utf8'))
     const [filesystem] = decode(maps.fsMapCodec, vector('fsmap-18.2.7')).filesystems.values()
@@ -174,7 +174,7 @@ describe('cephwire decode --explain', () => {
     }
   })
 
-  it('decode --explain prints the fields before a decoding error and the remaining bytes, then exits with 1', async () => {
+  it('`cephwire decode --explain` prints the fields before a decoding error and the remaining bytes, then exits with 1', async () => {
     const bytes = encode(monCommand, { version: 0n, fsid: FSID, cmd: ['status'] })
     const io = fakeIo({ stdin: bytes.subarray(0, -2) })
     expect(await run(['decode', '--explain', 'MMonCommand'], io)).to.equal(1)
@@ -188,12 +188,12 @@ describe('cephwire decode --explain', () => {
     )
   })
 
-  it('decode --explain shows bytes that a later release appended to a message, and exits with 0', async () => {
+  it('`cephwire decode --explain` shows bytes that a later release appended to a message, and exits with 0', async () => {
     const bytes = Uint8Array.of(...encode(monCommand, { version: 0n, fsid: FSID, cmd: [] }), 7, 8)
     expect(await explained('MMonCommand', bytes)).to.match(/\n +38 {2}07 08 +\(not decoded\) {2}2 bytes\n$/)
   })
 
-  it('decode --explain exits with 1 for malformed input, and with 2 for --check or a missing type', async () => {
+  it('`cephwire decode --explain` exits with 1 for malformed input, and with 2 if combined with --check or given no type', async () => {
     const io = fakeIo({ stdin: new Uint8Array(3) })
     expect(await run(['decode', '--explain', 'uuid_d'], io)).to.equal(1)
     expect(io.stderr.text()).to.match(/^-: cannot decode uuid_d: .* at offset 0/)

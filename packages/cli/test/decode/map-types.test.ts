@@ -64,7 +64,7 @@ const optionJson = {
 }
 
 describe('cephwire decode: structs nested in maps', () => {
-  it('decode prints ServiceMap::Service and ServiceMap::Daemon as they appear in a servicemap dump', () => {
+  it('`cephwire decode` prints ServiceMap::Service and ServiceMap::Daemon as they appear in a servicemap dump', () => {
     expect(print('ServiceMap::Daemon', maps.serviceDaemonCodec, daemon)).to.deep.equal(daemonJson)
     const service = { daemons: new Map([['x', daemon]]), summary: '1 daemon' }
     expect(print('ServiceMap::Service', maps.serviceCodec, service)).to.deep.equal({
@@ -72,7 +72,7 @@ describe('cephwire decode: structs nested in maps', () => {
     })
   })
 
-  it('decode prints Filesystem, MDSMap, mds_info_t and CompatSet as a real monitor does', () => {
+  it('`cephwire decode` prints Filesystem, MDSMap, mds_info_t and CompatSet as a real monitor does', () => {
     const { filesystems, standbyDaemons, defaultCompat } = decode(maps.fsMapCodec, fromHex(vector('fsmap-18.2.7.hex')))
     const real = JSON.parse(vector('fsmap-18.2.7.json')) as {
       readonly compat: unknown
@@ -88,7 +88,7 @@ describe('cephwire decode: structs nested in maps', () => {
     expect(mdsMaps).to.deep.equal(real.filesystems.map(({ mdsmap }) => mdsmap))
   })
 
-  it('decode prints pool_stat_t, object_stat_collection_t and object_stat_sum_t as a real manager does', () => {
+  it('`cephwire decode` prints pool_stat_t, object_stat_collection_t and object_stat_sum_t as a real manager does', () => {
     const stat = decode(maps.poolStatCodec, fromHex(vector('pool-stat-18.2.7.hex')))
     const real = JSON.parse(vector('pool-stat-18.2.7.json')) as Record<string, unknown>
     expect(print('pool_stat_t', maps.poolStatCodec, stat)).to.deep.equal(real)
@@ -99,7 +99,7 @@ describe('cephwire decode: structs nested in maps', () => {
     })
   })
 
-  it('decode prints MgrMap::ModuleInfo and MgrMap::ModuleOption as they appear in a mgrmap dump', () => {
+  it('`cephwire decode` prints MgrMap::ModuleInfo and MgrMap::ModuleOption as they appear in a mgrmap dump', () => {
     expect(print('MgrMap::ModuleOption', maps.mgrModuleOptionCodec, option)).to.deep.equal(optionJson)
     const info = { name: 'm', canRun: true, errorString: '', moduleOptions: new Map([['log_level', option]]) }
     expect(print('MgrMap::ModuleInfo', maps.mgrModuleInfoCodec, info)).to.deep.equal({
@@ -110,7 +110,7 @@ describe('cephwire decode: structs nested in maps', () => {
     })
   })
 
-  it('decode prints a new pool in an OSDMap::Incremental in the format of pg_pool_t', () => {
+  it('`cephwire decode` prints a new pool in an OSDMap::Incremental in the format of pg_pool_t', () => {
     const pool = maps.createPgPool({ size: 2 })
     const newPools = new Map([[1n, pool]])
     const printed = print(
@@ -123,7 +123,7 @@ describe('cephwire decode: structs nested in maps', () => {
     expect(printed['new_pools']).to.deep.equal({ 1: print('pg_pool_t', maps.pgPoolCodec, pool) })
   })
 
-  it('decode prints an undecodable CRUSH map in an OSDMap::Incremental as hex', () => {
+  it('`cephwire decode` prints an undecodable CRUSH map in an OSDMap::Incremental as hex', () => {
     const crush = Uint8Array.of(1, 2, 3)
     const inc = maps.createOsdMapIncremental({ fsid: FSID, epoch: 2, crush })
     expect(print('OSDMap::Incremental', maps.osdMapIncrementalCodec, inc)).to.deep.include({ crush: '010203' })

@@ -10,7 +10,7 @@ describe('cephwire doctor: configuration', function () {
   this.slow(1000)
   const file = temporaryDirectory()
 
-  it('doctor reports the source of each configuration value', async () => {
+  it('`cephwire doctor` reports the source of each configuration value', async () => {
     const conf = file(
       'ceph.conf',
       '[global]\nfsid = 11111111-2222-3333-4444-555555555555\nmon_host = 10.0.0.1\n[client.x]\nms_mon_client_mode = crc\n'
@@ -65,7 +65,7 @@ describe('cephwire doctor: configuration', function () {
     }
   ]
   for (const { title, conf, problem, advice } of broken) {
-    it(`doctor reports ${title} and exits with 1`, async () => {
+    it(`\`cephwire doctor\` reports ${title} and exits with 1`, async () => {
       const found = await diagnose(['-c', conf(), '-m', CLOSED_PORT])
       expect(found.problems).to.deep.equal([`configuration: ${problem}`])
       expect(found.checks.map(({ check }) => check)).to.deep.equal(['node', 'configuration'])
@@ -74,7 +74,7 @@ describe('cephwire doctor: configuration', function () {
     })
   }
 
-  it('doctor warns about a misspelled section name in ceph.conf', async () => {
+  it('`cephwire doctor` warns about a misspelled section name in ceph.conf', async () => {
     const conf = file('odd.conf', '[global]\n[clinet.admin]\nkeyring = /k\n[osd.1]\n[mon]\n')
     const { checks } = await checkConfiguration({ conf }, {})
     expect(checks[1]).to.deep.equal({

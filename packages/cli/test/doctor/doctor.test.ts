@@ -58,7 +58,7 @@ describe('cephwire doctor', function () {
   }
   const withoutConf = (...args: readonly string[]): readonly string[] => ['--no-config-file', '-k', keyring, ...args]
 
-  it('doctor passes every check on a healthy cluster', async () => {
+  it('`cephwire doctor` passes every check on a healthy cluster', async () => {
     const { exitCode, checks, problems } = await diagnose(withoutConf('-m', cluster.monHost))
     expect(problems).to.deep.equal([])
     expect(checks.map(({ check, result }) => `${check} ${result}`)).to.deep.equal([
@@ -83,13 +83,13 @@ describe('cephwire doctor', function () {
     expect(exitCode).to.equal(0)
   })
 
-  it('doctor warns about --key on the command line and does not print the key', async () => {
+  it('`cephwire doctor` warns about --key on the command line and does not print the key', async () => {
     const { checks, problems } = await diagnose(['--no-config-file', '-m', cluster.monHost, '--key', cluster.adminKey])
     expect(JSON.stringify(checks)).to.not.include(cluster.adminKey.slice(0, 16))
     expect(problems).to.deep.equal(['configuration: key-exposed'])
   })
 
-  it('doctor reports a v1 port that is addressed as v2', async () => {
+  it('`cephwire doctor` reports a v1 port that is addressed as v2', async () => {
     const address = addr('a', 'v1').replace('v1', 'v2')
     const found = await diagnose(withoutConf('-m', address))
     expect(found.problems).to.deep.equal(['monitor: v1-port'])
@@ -110,7 +110,7 @@ describe('cephwire doctor', function () {
     })
   })
 
-  it('doctor reports a v2 port that is addressed as v1', async () => {
+  it('`cephwire doctor` reports a v2 port that is addressed as v1', async () => {
     const found = await diagnose(withoutConf('-m', addr('a', 'v2').replace('v2', 'v1')))
     expect(found.problems).to.deep.equal(['monitor: v2-port'])
     expect(problemOf(found, 'monitor').advice).to.deep.equal([
@@ -119,7 +119,7 @@ describe('cephwire doctor', function () {
     ])
   })
 
-  it('doctor detects the protocol of an address without a v1: or v2: prefix', async () => {
+  it('`cephwire doctor` detects the protocol of an address without a v1: or v2: prefix', async () => {
     for (const protocol of ['v1', 'v2'] as const) {
       const address = addr('a', protocol).slice('v1:'.length)
       const { checks, problems } = await diagnose(withoutConf('-m', address))
@@ -131,7 +131,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor reports an HTTP server on the monitor port', async () => {
+  it('`cephwire doctor` reports an HTTP server on the monitor port', async () => {
     const { port, close } = await listening(createHttpServer())
     try {
       const found = await diagnose(withoutConf('-m', `v2:127.0.0.1:${port}`))
@@ -144,7 +144,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor reports a peer that accepts the connection but never responds', async () => {
+  it('`cephwire doctor` reports a peer that accepts the connection but never responds', async () => {
     const { port, close } = await listening(createServer())
     try {
       const found = await diagnose(withoutConf('-m', `v2:127.0.0.1:${port}`, '--connect-timeout', '1'))
@@ -157,7 +157,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor reports a refused connection and suggests starting the monitor', async () => {
+  it('`cephwire doctor` reports a refused connection and suggests starting the monitor', async () => {
     const { port, close } = await listening(createServer())
     await close()
     const found = await diagnose(withoutConf('-m', `v2:127.0.0.1:${port}`))
@@ -169,13 +169,13 @@ describe('cephwire doctor', function () {
     ])
   })
 
-  it('doctor reports a peer that closes the connection during the handshake', async () => {
+  it('`cephwire doctor` reports a peer that closes the connection during the handshake', async () => {
     cluster.monitor('a').faults.set({ refuseConnections: true })
     const found = await diagnose(withoutConf('-m', addr('a', 'v2')))
     expect(found.problems).to.deep.equal(['monitor: handshake-failed'])
   })
 
-  it('doctor reports an address mismatch for a monitor behind a forwarded port', async () => {
+  it('`cephwire doctor` reports an address mismatch for a monitor behind a forwarded port', async () => {
     const server = createServer(socket => {
       const { host, port } = cluster.monitor('a').v2Addr
       const onward = forward(socket, host, port)
@@ -195,7 +195,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor reports a wrong cephx key', async () => {
+  it('`cephwire doctor` reports a wrong cephx key', async () => {
     const wrong = file('wrong', `[client.admin]\n\tkey = ${WRONG_KEY}\n`)
     chmod(wrong)
     const found = await diagnose(['--no-config-file', '-m', cluster.monHost, '-k', wrong])
@@ -203,7 +203,7 @@ describe('cephwire doctor', function () {
     expect(problemOf(found, 'authentication').advice).to.include('  ceph auth get client.admin')
   })
 
-  it('doctor reports a connection mode that ms_mon_service_mode does not allow', async () => {
+  it('`cephwire doctor` reports a connection mode that ms_mon_service_mode does not allow', async () => {
     const secure = await createTestCluster({ monitors: 1, msModes: ['secure'] })
     try {
       const args = ['--no-config-file', '-m', secure.monHost, '-k', file('secure', secure.keyring), '--ms-mode', 'crc']
@@ -221,7 +221,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor reports that no key is needed when the keyring is missing and the cluster has auth disabled', async () => {
+  it('`cephwire doctor` reports that no key is needed when the keyring is missing and the cluster has auth disabled', async () => {
     const open = await createTestCluster({ monitors: 1, auth: 'none' })
     try {
       const found = await diagnose(['--no-config-file', '-m', open.monHost, '-k', file('nowhere')])
@@ -232,18 +232,18 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor reports that secure mode requires cephx', async () => {
+  it('`cephwire doctor` reports that secure mode requires cephx', async () => {
     const args = ['-m', cluster.monHost, '--ms-mode', 'secure', '--auth-client-required', 'none']
     const found = await diagnose(['--no-config-file', ...args])
     expect(found.problems).to.deep.equal(['connection-mode: secure-needs-cephx', 'authentication: auth-method'])
   })
 
-  it('doctor fails when secure mode is requested and mon_host has only msgr1 addresses', async () => {
+  it('`cephwire doctor` fails when secure mode is requested and mon_host has only msgr1 addresses', async () => {
     const found = await diagnose(withoutConf('-m', `${addr('a', 'v1')},${addr('b', 'v1')}`, '--ms-mode', 'secure'))
     expect(found.problems).to.deep.equal(['mon-host: mon-host-protocol'])
   })
 
-  it('doctor reports a mon_host that mixes monitors of two clusters', async () => {
+  it('`cephwire doctor` reports a mon_host that mixes monitors of two clusters', async () => {
     const other = await createTestCluster({ monitors: 1 })
     try {
       const both = [addr('a', 'v2'), ...cluster.monHost.split(' '), other.monHost].join(' ')
@@ -255,7 +255,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor reports mon caps that lack read access', async () => {
+  it('`cephwire doctor` reports mon caps that lack read access', async () => {
     const { keyText } = cluster.addEntity('client.writer', { caps: { mon: 'allow w' } })
     const mine = file('writer', `[client.writer]\n\tkey = ${keyText}\n`)
     chmod(mine)
@@ -264,7 +264,7 @@ describe('cephwire doctor', function () {
     expect(problemOf(found, 'caps').advice).to.include("  ceph auth caps client.writer mon 'allow r' mgr 'allow r' …")
   })
 
-  it('doctor warns about a missing manager and a down OSD, and names the affected commands', async () => {
+  it('`cephwire doctor` warns about a missing manager and a down OSD, and names the affected commands', async () => {
     cluster.commands.register({ signature: 'pg stat', flags: CommandFlag.Mgr, handler: () => undefined })
     cluster.state.health.set('MGR_DOWN', { summary: 'no active mgr' })
     cluster.state.health.set('OSD_DOWN', { summary: '1 osds down', detail: ['osd.0 (root=default,host=h) is down'] })
@@ -282,7 +282,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor reports a monitor that is out of quorum', async () => {
+  it('`cephwire doctor` reports a monitor that is out of quorum', async () => {
     cluster.monitor('b').leaveQuorum()
     try {
       const found = await diagnose(withoutConf('-m', cluster.monHost, '--connect-timeout', '3'))
@@ -293,7 +293,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor also probes monitors that are in the monmap but not in mon_host', async () => {
+  it('`cephwire doctor` also probes monitors that are in the monmap but not in mon_host', async () => {
     const found = await diagnose(withoutConf('-m', addr('a', 'v2')))
     expect(found.problems).to.deep.equal(['monmap: mon-host-incomplete'])
     const tried = found.checks.filter(({ check }) => check === 'monitor').map(({ subject }) => subject)
@@ -302,7 +302,7 @@ describe('cephwire doctor', function () {
     expect(found.exitCode).to.equal(0)
   })
 
-  it('doctor only warns about an outdated mon_host address when the cluster is healthy', async () => {
+  it('`cephwire doctor` warns, but does not fail, on an outdated mon_host address when the cluster is healthy', async () => {
     const { port, close } = await listening(createServer())
     await close()
     const found = await diagnose(withoutConf('-m', `${cluster.monHost} v2:127.0.0.1:${port}`))
@@ -312,7 +312,7 @@ describe('cephwire doctor', function () {
     expect(note?.summary).to.equal('connection refused; not in the monmap')
   })
 
-  it('doctor only warns about a virtual IP that forwards to a monitor', async () => {
+  it('`cephwire doctor` warns, but does not fail, on a virtual IP that forwards to a monitor', async () => {
     const server = createServer(socket => {
       const { host, port } = cluster.monitor('a').v2Addr
       const onward = forward(socket, host, port)
@@ -327,7 +327,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor reports wrong-fsid, not wrong-key, for monitors of another cluster', async () => {
+  it('`cephwire doctor` reports an fsid mismatch, not a wrong key, when the monitors belong to another cluster', async () => {
     const other = await createTestCluster({ monitors: 1 })
     try {
       const found = await diagnose(withoutConf('-m', other.monHost, '--fsid', cluster.fsid))
@@ -337,7 +337,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor exits with 2 for extra arguments or an unsupported format', async () => {
+  it('`cephwire doctor` exits with 2 for extra arguments or an unsupported format', async () => {
     for (const [args, line] of [
       [['doctor', 'who'], 'doctor: unexpected argument: who'],
       [['doctor', '-f', 'xml'], 'doctor: --format takes plain, json or json-pretty, not xml']
@@ -348,7 +348,7 @@ describe('cephwire doctor', function () {
     }
   })
 
-  it('doctor exits with EINTR when interrupted', async () => {
+  it('`cephwire doctor` exits with EINTR when interrupted', async () => {
     const io = fakeIo({ signal: AbortSignal.abort() })
     expect(await run([...withoutConf('-m', cluster.monHost), 'doctor'], io)).to.equal(4)
     expect(io.stdout.text()).to.equal('')

@@ -45,7 +45,7 @@ describe('cephwire doctor: monitor fault injection', function () {
   }
 
   for (const protocol of ['v1', 'v2'] as const) {
-    it(`doctor finishes in time and never reports success for a faulty monitor that is unusable (${protocol})`, async () => {
+    it(`\`cephwire doctor\` finishes in time and reports a failure whenever an injected fault makes the monitor unusable (${protocol})`, async () => {
       const taken = ownTime()
       const all = await Promise.all(faults.map((fault, i) => diagnosed(protocol, fault, i)))
       for (const [i, { exitCode, checks, problems }] of all.entries()) {
@@ -74,12 +74,12 @@ describe('cephwire doctor: monitor fault injection', function () {
     ['that requires an unsupported feature', { requiredFeatures: 1n << 62n }, ['connection-mode: missing-features']]
   ]
   for (const [title, fault, problems] of named) {
-    it(`doctor diagnoses a monitor ${title}`, async () => {
+    it(`\`cephwire doctor\` diagnoses a monitor ${title}`, async () => {
       expect((await diagnosed('v2', fault, faults.length)).problems).to.deep.equal(problems)
     })
   }
 
-  it('doctor suggests an MTU test when large msgr1 replies are dropped', async () => {
+  it('`cephwire doctor` suggests an MTU test when large msgr1 replies are dropped', async () => {
     const found = await diagnosed('v1', { stallAtBytes: 900 }, faults.length)
     expect(found.problems).to.deep.equal(['session: large-packets-dropped'])
     const { explanation, advice } = problemOf(found, 'session')

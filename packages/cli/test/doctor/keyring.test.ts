@@ -20,14 +20,14 @@ describe('cephwire doctor: keyring', () => {
     return path
   }
 
-  it('doctor reports the key type and the keyring path', async () => {
+  it('`cephwire doctor` reports the key type and the keyring path', async () => {
     const keyring = mode(file('good', `[client.admin]\nkey = ${KEY}\n`), 0o640)
     expect(await runChecks({ keyring: `${file('not-there')},${keyring}` })).to.deep.equal([
       { check: 'keyring', result: 'ok', summary: `A key of type aes for client.admin, from ${keyring}` }
     ])
   })
 
-  it('doctor warns about a world-readable keyring', async () => {
+  it('`cephwire doctor` warns about a world-readable keyring', async () => {
     const keyring = mode(file('open', `[client.admin]\nkey = ${KEY}\n`), 0o644)
     expect((await runChecks({ keyring }))[1]).to.deep.equal({
       check: 'keyring',
@@ -39,7 +39,7 @@ describe('cephwire doctor: keyring', () => {
     })
   })
 
-  it('doctor skips the keyring check when auth_client_required is none', async () => {
+  it('`cephwire doctor` skips the keyring check when auth_client_required is none', async () => {
     const config = { auth_client_required: 'none' }
     expect(await runChecks({ config })).to.deep.equal([
       { check: 'keyring', result: 'skipped', summary: 'Auth method is none: no key is needed' }
@@ -80,7 +80,7 @@ describe('cephwire doctor: keyring', () => {
     }
   ]
   for (const { title, problem, options } of cases) {
-    it(`doctor reports ${title} without printing key material`, async () => {
+    it(`\`cephwire doctor\` reports ${title} without printing key material`, async () => {
       const checks = await runChecks(options())
       expect(checks.map(({ result, problem }) => `${result}: ${problem!}`)).to.deep.equal([`failed: ${problem}`])
       expect(JSON.stringify(checks)).to.not.include(KEY.slice(0, 12)).and.not.include('secret!')

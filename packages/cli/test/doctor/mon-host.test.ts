@@ -15,14 +15,14 @@ const problems = (checks: readonly Check[]): readonly string[] =>
   checks.map(({ result, problem }) => (problem === undefined ? result : `${result}: ${problem}`))
 
 describe('cephwire doctor: mon_host', () => {
-  it('doctor counts a bare IP in mon_host as both a v1 and a v2 address', async () => {
+  it('`cephwire doctor` counts a bare IP in mon_host as both a v1 and a v2 address', async () => {
     const checks = await runChecks({ monHost: '10.0.0.1,v2:10.0.0.2:3300' }, {})
     expect(checks).to.deep.equal([
       { check: 'mon-host', result: 'ok', summary: '3 addresses to try, from the command line' }
     ])
   })
 
-  it('doctor fails when the only host name in mon_host does not resolve', async () => {
+  it('`cephwire doctor` fails when the only host name in mon_host does not resolve', async () => {
     const [check] = await runChecks({ monHost: 'mon1.example.com' }, none)
     expect(check).to.deep.equal({
       check: 'mon-host',
@@ -34,14 +34,14 @@ describe('cephwire doctor: mon_host', () => {
     })
   })
 
-  it('doctor only warns about an unresolvable host name when mon_host has other addresses', async () => {
+  it('`cephwire doctor` warns, but does not fail, on an unresolvable host name when mon_host has other addresses', async () => {
     expect(problems(await runChecks({ monHost: '10.0.0.1,mon1.example.com' }, none))).to.deep.equal([
       'ok',
       'warning: name-unresolved'
     ])
   })
 
-  it('doctor fails when neither mon_host nor DNS SRV provides monitor addresses', async () => {
+  it('`cephwire doctor` fails when neither mon_host nor DNS SRV provides monitor addresses', async () => {
     const resolveSrv = (): Promise<never> => Promise.reject(new Error('no'))
     const [check] = await runChecks({}, { resolveSrv, readResolvConf: () => Promise.resolve('') })
     expect(check).to.deep.include({
@@ -51,7 +51,7 @@ describe('cephwire doctor: mon_host', () => {
     expect(check?.advice).to.include('  mon_host = ADDRESS,ADDRESS')
   })
 
-  it('doctor suggests an SRV record when the mon_dns_srv_name domain has none', async () => {
+  it('`cephwire doctor` suggests an SRV record when the mon_dns_srv_name domain has none', async () => {
     const resolveSrv = (): Promise<never> => Promise.reject(new Error('no'))
     const [check] = await runChecks({ config: { mon_dns_srv_name: 'ceph-mon_example.com' } }, { resolveSrv })
     expect(check).to.deep.include({
@@ -66,7 +66,7 @@ describe('cephwire doctor: mon_host', () => {
     ])
   })
 
-  it('doctor resolves monitors from DNS SRV records', async () => {
+  it('`cephwire doctor` resolves monitors from DNS SRV records', async () => {
     const resolveSrv = (): Promise<{ name: string; port: number; priority: number; weight: number }[]> =>
       Promise.resolve([{ name: 'mon1.example.com', port: 3300, priority: 10, weight: 60 }])
     const lookup = (): Promise<{ address: string }[]> => Promise.resolve([{ address: '10.0.0.1' }])
@@ -76,7 +76,7 @@ describe('cephwire doctor: mon_host', () => {
     ])
   })
 
-  it('doctor reports dns-timeout when name resolution times out', async () => {
+  it('`cephwire doctor` reports the problem `dns-timeout` when name resolution times out', async () => {
     const [check] = await runChecks(
       { monHost: 'mon1.example.com' },
       { lookup: () => new Promise(() => undefined), signal: AbortSignal.abort(new Error('late')) }
@@ -84,7 +84,7 @@ describe('cephwire doctor: mon_host', () => {
     expect(check).to.include({ problem: 'dns-timeout', result: 'failed' })
   })
 
-  it('doctor reports a malformed address in mon_host', async () => {
+  it('`cephwire doctor` reports a malformed address in mon_host', async () => {
     const [check] = await runChecks({ monHost: 'v2:10.0.0.1:x' }, {})
     expect(check).to.include({
       problem: 'mon-host-malformed',

@@ -11,7 +11,7 @@ const denied: QueryResult = { denied: true }
 const timedOut: QueryResult = { failure: 'No answer' }
 
 describe('cephwire doctor: checks of command replies', () => {
-  it('doctor reports clock skew from time-sync-status, naming the monitor and its offset', () => {
+  it('`cephwire doctor` reports clock skew from time-sync-status, naming the monitor and its offset', () => {
     const timeSync = replied({
       time_skew_status: {
         a: { skew: 0, latency: 0, health: 'HEALTH_OK' },
@@ -30,13 +30,13 @@ describe('cephwire doctor: checks of command replies', () => {
     expect(check.advice).to.include('  chronyc tracking')
   })
 
-  it('doctor falls back to MON_CLOCK_SKEW when the leader has not run a time check yet', () => {
+  it('`cephwire doctor` falls back to MON_CLOCK_SKEW when the leader has not run a time check yet', () => {
     const health = replied({ checks: { MON_CLOCK_SKEW: { summary: { message: 'clock skew detected on mon.c' } } } })
     const check = checkClocks({ timeSync: replied({ timechecks: {} }), health })
     expect(check).to.include({ problem: 'clock-skew', summary: 'clock skew detected on mon.c' })
   })
 
-  it('doctor warns when daemons run mixed Ceph versions', () => {
+  it('`cephwire doctor` warns when daemons run mixed Ceph versions', () => {
     const pacific = 'ceph version 16.2.15 (618f440892089921c3e944a991122ddc44e60516) pacific (stable)'
     const reef = 'ceph version 18.2.7 (6b0e988052ec84cf2d4a54ff9bbbc5e720b621ad) reef (stable)'
     const versions = replied({
@@ -68,7 +68,7 @@ describe('cephwire doctor: checks of command replies', () => {
     const healthy = replied({ checks: {} })
     const noOsds = replied({ num_osds: 0, num_up_osds: 0 })
 
-    it('doctor lists the mgr-flagged commands that block when no manager is active', () => {
+    it('`cephwire doctor` lists the manager commands that will block while no manager is active', () => {
       for (const release of ['pacific', 'reef', 'tentacle'] as const) {
         const commands = replied(JSON.parse(descriptionsText(release)))
         const health = mgrDown('HEALTH_WARN')
@@ -83,7 +83,7 @@ describe('cephwire doctor: checks of command replies', () => {
       }
     })
 
-    it('doctor rates a missing manager by the severity of MGR_DOWN, and warns earlier if OSDs exist', () => {
+    it('`cephwire doctor` derives the severity of a missing manager from MGR_DOWN, and warns even without MGR_DOWN if OSDs exist', () => {
       const run = (health: QueryResult, osdStat = noOsds): string =>
         checkManager({ mgrStat: noManager, osdStat, health, commands: timedOut }).result
       expect(run(mgrDown('HEALTH_ERR'))).to.equal('failed')
@@ -93,7 +93,7 @@ describe('cephwire doctor: checks of command replies', () => {
       expect(run(healthy, replied({ num_osds: 1, num_up_osds: 1 }))).to.equal('warning')
     })
 
-    it('doctor warns while the active manager is starting, and passes once it is available', () => {
+    it('`cephwire doctor` warns while the active manager is starting, and passes once it is available', () => {
       const run = (available: boolean): Check => {
         const mgrStat = replied({ epoch: 4, available, active_name: 'x', num_standby: 1 })
         return checkManager({ mgrStat, osdStat: noOsds, health: healthy, commands: timedOut })
@@ -106,7 +106,7 @@ describe('cephwire doctor: checks of command replies', () => {
       })
     })
 
-    it('doctor warns about down/in OSDs, but not about down/out OSDs', () => {
+    it('`cephwire doctor` warns about down/in OSDs, but not about down/out OSDs', () => {
       const osdStat = replied({ epoch: 13, num_osds: 3, num_up_osds: 1, num_in_osds: 2, num_remapped_pgs: 0 })
       const OSD_DOWN = {
         severity: 'HEALTH_WARN',
@@ -132,7 +132,7 @@ describe('cephwire doctor: checks of command replies', () => {
     })
   })
 
-  it('doctor reports unmuted MON_* and AUTH_* health checks and ignores the rest', () => {
+  it('`cephwire doctor` reports unmuted MON_* and AUTH_* health checks and ignores the rest', () => {
     const warn = (message: string): object => ({ severity: 'HEALTH_WARN', summary: { message }, detail: [] })
     const checks = {
       MON_DISK_LOW: warn('mon a is low on available space'),
@@ -163,7 +163,7 @@ describe('cephwire doctor: checks of command replies', () => {
     ])
   })
 
-  it('doctor warns about an entity without mgr caps and does not print its key', () => {
+  it('`cephwire doctor` warns about an entity without mgr caps and does not print its key', () => {
     const entity = replied([{ entity: 'client.x', key: 'SECRET', caps: { mon: 'allow *' } }])
     const check = checkCaps({ ...all(replied({})), entity }, 'client.x')
     expect(check).to.include({ result: 'warning', problem: 'no-mgr-caps', summary: "client.x has mon 'allow *'" })
@@ -171,7 +171,7 @@ describe('cephwire doctor: checks of command replies', () => {
     expect(JSON.stringify(check)).to.not.include('SECRET')
   })
 
-  it('doctor skips the OSD check when OSDs are down and health is unavailable', () => {
+  it('`cephwire doctor` skips the OSD check when OSDs are down and health is unavailable', () => {
     const osdStat = replied({ num_osds: 6, num_up_osds: 3 })
     expect(checkOsds({ osdStat, health: timedOut })).to.include({ result: 'skipped' })
     expect(checkOsds({ osdStat: replied({ num_osds: 6, num_up_osds: 6 }), health: denied })).to.include({
@@ -179,7 +179,7 @@ describe('cephwire doctor: checks of command replies', () => {
     })
   })
 
-  it('doctor skips each check whose command failed or was denied', () => {
+  it('`cephwire doctor` skips a check if the monitor command behind it failed or was denied', () => {
     const checks = [
       checkCaps(all(timedOut), 'client.x'),
       checkClocks(all(timedOut)),

@@ -51,7 +51,7 @@ describe('cephwire doctor: report', () => {
     expect(verdict([skipped('caps', 'none')])).to.equal('No problems found, but the cluster did not reply.')
   })
 
-  it('doctor fails on Node versions before 20.19', () => {
+  it('`cephwire doctor` fails on Node versions before 20.19', () => {
     for (const version of ['20.19.0', '20.20.2', '22.0.0', '24.1.0']) {
       expect(checkNode(version)).to.deep.equal({ check: 'node', result: 'ok', summary: `Node ${version}` })
     }

@@ -109,7 +109,7 @@ describe('a built-in command', () => {
     expect(io.stderr.text()).to.match(/^Error initializing cluster client/)
   })
 
-  it('osdmap or rbd after a ceph flag is a usage error and is not sent to the cluster', async () => {
+  it('`cephwire osdmap` and `cephwire rbd` fail with a usage error when a global ceph flag precedes them', async () => {
     for (const line of ['-f json osdmap diff a b', '-f json rbd ls']) {
       const { exitCode, stderr } = await cephwire(line)
       expect(exitCode).to.equal(2)
@@ -185,7 +185,7 @@ for (const { tool, commands, aliases } of toolTables) {
       }
     })
 
-    it(`an unimplemented ${tool.name} subcommand is reported as such, regardless of its flags`, async () => {
+    it(`an unimplemented ${tool.name} subcommand is reported as not implemented, regardless of its flags`, async () => {
       for (const name of tool.unimplemented.commands) {
         const stderr = `${tool.name}: cephwire does not implement "${name}"; use Ceph's ${tool.name} for it\n`
         for (const rest of ['x', 'x --read-only', '--help']) {
@@ -194,7 +194,7 @@ for (const { tool, commands, aliases } of toolTables) {
       }
     })
 
-    it(`an unimplemented ${tool.name} flag or format is reported as such`, async () => {
+    it(`an unimplemented ${tool.name} flag or format is reported as not implemented`, async () => {
       const { flags, formats } = tool.unimplemented
       for (const flag of [...flags, ...formats.map(format => `--format ${format}`)]) {
         const { exitCode, stderr } = await cephwire(`${tool.name} ls ${flag} x`)

@@ -44,12 +44,12 @@ const found = (line: string): Parameters<typeof permit> => {
 }
 
 describe('MCP command allowlist', () => {
-  it('the MCP allowlist excludes exactly the reviewed set of unsafe read-only commands', () => {
+  it('the read-only commands that the MCP allowlist denies are exactly those reviewed as unsafe', () => {
     const names = new Set(all.filter(command => command.perm === 'r' && !isPermitted(command)).map(nameOf))
     expect([...names].sort()).to.deep.equal(refused.trim().replace(/\s+/g, ' ').split(', '))
   })
 
-  it('the MCP allowlist denies a listed command unless the cluster describes it as read-only', () => {
+  it('the MCP server denies an allowlisted command if the cluster does not describe it as read-only', () => {
     const status = all.find(command => nameOf(command) === 'status')!
     expect(isPermitted(status)).to.equal(true)
     for (const perm of ['rw', 'rx', 'w', '']) expect(isPermitted({ ...status, perm })).to.equal(false)

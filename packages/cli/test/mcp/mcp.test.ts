@@ -46,7 +46,7 @@ describe('cephwire mcp', function () {
     await modern.close()
   })
 
-  it('cluster_state shows health details and the quorum when no manager is active', async () => {
+  it('the MCP tool `cluster_state` shows health details and the quorum when no manager is active', async () => {
     cluster.state.health.set('SLOW_OPS', { summary: '3 slow ops\x1b[2J', detail: ['osd.1 has slow ops'] })
     const { text, isError } = await assistant.call('cluster_state')
     expect(isError).to.equal(false)
@@ -58,7 +58,7 @@ describe('cephwire mcp', function () {
       .and.include('no daemons active')
   })
 
-  it('cluster_changes waits for the next change and returns it', async () => {
+  it('the MCP tool `cluster_changes` waits for the next change and returns it', async () => {
     const { text } = await assistant.call('cluster_changes')
     for (const subject of ['health', 'monmap e1', 'osdmap e1', 'mgrmap e1', 'fsmap e1'])
       expect(text).to.include(` ${subject}: `)
@@ -117,7 +117,7 @@ describe('cephwire mcp', function () {
     expect(text).to.match(/ENOENT: .*nothing/)
   })
 
-  it('ceph_commands lists only the commands on the allowlist', async () => {
+  it('the MCP tool `ceph_commands` lists only the commands on the allowlist', async () => {
     const { text } = await assistant.call('ceph_commands', { contains: 'metadata' })
     expect(text.split('\n')).to.include('mon metadata [<id>]  -- show metadata of the monitors')
     expect((await assistant.call('ceph_commands')).text).to.not.match(/^(auth|config-key|osd set)\b/m)
@@ -149,7 +149,7 @@ describe('cephwire mcp', function () {
     expect(fromManager.text).to.include('within 1000 ms').and.include('the manager may be down')
   })
 
-  it('the MCP ceph tool truncates long output, which from_line pages and contains filters', async () => {
+  it('the MCP ceph tool truncates long output, and supports paging with `from_line` and filtering with `contains`', async () => {
     const lines = Array.from({ length: 5000 }, (_, i) => `osd.${i} is fine`)
     cluster.commands.register({ signature: 'osd df', handler: () => ({ output: `${lines.join('\n')}\n` }) })
     const { text } = await assistant.call('ceph', { command: 'osd df' })

@@ -17,14 +17,14 @@ describe('MCP tool results', () => {
     expect(text).to.include('Continue with "from_line": 2')
   })
 
-  it('an MCP tool result reports the line count when from_line or contains selects nothing', () => {
+  it('an MCP tool result reports the total line count when `from_line` or `contains` matches no line', () => {
     expect(textOf('one\ntwo', { from_line: 3 })).to.equal('[The output has 2 lines]')
     expect(textOf('one\ntwo', { contains: 'three' })).to.equal(
       '[The output has 0 lines containing "three", 2 in total]'
     )
   })
 
-  it('an MCP tool result stays short when the contains filter is very long', () => {
+  it('an MCP tool result stays short when the `contains` filter string is very long', () => {
     expect(textOf('one', { contains: 'x'.repeat(2 * MAX_RESULT_LENGTH) })).to.have.lengthOf.below(200)
   })
 

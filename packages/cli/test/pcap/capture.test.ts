@@ -38,39 +38,39 @@ describe('packetsOf()', () => {
     ['a pcap file with nanosecond timestamps', { nanoseconds: true }]
   ]
   for (const [title, init] of pcaps) {
-    it(`decode --pcap reads ${title}`, async () => {
+    it(`\`cephwire decode --pcap\` reads ${title}`, async () => {
       expect(await decoded(pcapOf(packets, init))).to.deep.equal(good)
     })
   }
 
   for (const order of ['little', 'big'] as const) {
-    it(`decode --pcap reads a ${order}-endian pcapng file and skips unknown blocks`, async () => {
+    it(`\`cephwire decode --pcap\` reads a ${order}-endian pcapng file and skips unknown blocks`, async () => {
       expect(await decoded(pcapngOf(packets, { order }))).to.deep.equal(good)
     })
   }
 
-  it('decode --pcap reads two concatenated pcapng sections', async () => {
+  it('`cephwire decode --pcap` reads two concatenated pcapng sections', async () => {
     const [first, second] = [packets.slice(0, 5), packets.slice(5)]
     const { exitCode, out } = await decoded(Buffer.concat([pcapngOf(first), pcapngOf(second, { order: 'big' })]))
     expect({ exitCode, frames: out.split('\n').length }).to.deep.equal({ exitCode: 0, frames: 7 })
   })
 
   for (const link of ['null', 'loop', 'raw', 'vlan', 'sll', 'sll2'] as const satisfies readonly Link[]) {
-    it(`decode --pcap reads packets with link type ${link}`, async () => {
+    it(`\`cephwire decode --pcap\` reads packets with link type ${link}`, async () => {
       const packets = statusSession().map(init => packet(init, link))
       expect(await decoded(pcapOf(packets, { link }))).to.deep.equal(good)
     })
   }
 
   for (const link of ['ethernet', 'null', 'sll2'] as const satisfies readonly Link[]) {
-    it(`decode --pcap reads IPv6 with an extension header over link type ${link}`, async () => {
+    it(`\`cephwire decode --pcap\` reads IPv6 with an extension header over link type ${link}`, async () => {
       const packets = statusSession().map(init => packet(init, link, 6))
       const out = session('[fd00::1]:50000', '[fd00::2]:3300')
       expect(await decoded(pcapOf(packets, { link }))).to.deep.equal({ ...good, out })
     })
   }
 
-  it('decode --pcap prints the complete frames of a truncated capture, then exits with 1', async () => {
+  it('`cephwire decode --pcap` prints the complete frames of a truncated capture, then exits with 1', async () => {
     const capture = pcapOf(packets)
     const { exitCode, out, err } = await decoded(capture.subarray(0, capture.length - 1))
     expect(exitCode).to.equal(1)
@@ -100,7 +100,7 @@ describe('packetsOf()', () => {
     ]
   ]
   for (const [title, bytes, message] of bad) {
-    it(`decode --pcap rejects ${title} with a one-line error`, async () => {
+    it(`\`cephwire decode --pcap\` rejects ${title} with a one-line error`, async () => {
       expect(await decoded(bytes)).to.deep.equal({ exitCode: 1, out: '', err: `Error: -: ${message}\n` })
     })
   }

@@ -52,7 +52,7 @@ describe('cephwire decode --pcap', () => {
 
   describe('tcpdump captures of `ceph status`', () => {
     for (const name of captures) {
-      it(`decode --pcap prints the expected frames for ${name}`, async () => {
+      it(`\`cephwire decode --pcap\` prints the expected frames for ${name}`, async () => {
         const io = fakeIo()
         expect(await run(['decode', '--pcap', file(name, readCapture(name))], io)).to.equal(0)
         expect(io.stdout.text()).to.equal(readFileSync(new URL(name.replace(/\.pcap.*/, '.txt'), vectors), 'utf8'))
@@ -64,7 +64,7 @@ describe('cephwire decode --pcap', () => {
     })
   })
 
-  it('decode --pcap reassembles retransmitted, reordered and overlapping TCP segments', async () => {
+  it('`cephwire decode --pcap` reassembles retransmitted, reordered and overlapping TCP segments', async () => {
     const packets = statusSession()
     const [first, second, third] = packets.splice(6, 3)
     packets.splice(6, 0, third!, first!, second!, {
@@ -75,7 +75,7 @@ describe('cephwire decode --pcap', () => {
     expect(await lines(packets)).to.deep.equal(status)
   })
 
-  it('decode --pcap reports the missing bytes of a message and resumes at the next one', async () => {
+  it('`cephwire decode --pcap` reports the missing bytes of a message and resumes at the next one', async () => {
     const packets = statusSession()
     packets.splice(8, 1)
     expect(await lines(packets)).to.deep.equal([
@@ -86,7 +86,7 @@ describe('cephwire decode --pcap', () => {
     ])
   })
 
-  it('decode --pcap prints message headers when the snapshot length truncates packets', async () => {
+  it('`cephwire decode --pcap` prints message headers when the snapshot length truncates packets', async () => {
     // Ethernet, IP and TCP take 58 bytes; the preamble, the header and its CRC take 77.
     expect(await lines(statusSession(), { snapLen: 58 + 80 })).to.deep.equal([
       ...status.slice(0, 2),
@@ -97,7 +97,7 @@ describe('cephwire decode --pcap', () => {
     ])
   })
 
-  it('decode --pcap resynchronizes in a capture that starts mid-connection, and reports the skipped bytes', async () => {
+  it('`cephwire decode --pcap` resynchronizes in a capture that starts mid-connection, and reports the skipped bytes', async () => {
     const packets = statusSession()
     expect(await lines(packets.slice(7))).to.deep.equal([
       status[4],
@@ -106,7 +106,7 @@ describe('cephwire decode --pcap', () => {
     ])
   })
 
-  it('decode --pcap separates consecutive connections that reuse the same addresses and ports', async () => {
+  it('`cephwire decode --pcap` separates consecutive connections that reuse the same addresses and ports', async () => {
     const closed: PacketInit = { from: 'server', flags: Flags.Rst }
     expect(await lines([...statusSession(), closed, ...connection([['client', banner]])])).to.deep.equal([
       ...status,
@@ -114,14 +114,14 @@ describe('cephwire decode --pcap', () => {
     ])
   })
 
-  it('decode --pcap exits with 1 when the capture has only non-Ceph connections', async () => {
+  it('`cephwire decode --pcap` exits with 1 when the capture has only non-Ceph connections', async () => {
     const packets = connection([['client', Buffer.from('GET / HTTP/1.1\r\n\r\n')]])
     const io = fakeIo({ stdin: pcapOf(packets.map(init => packet(init))) })
     expect(await run(['decode', '--pcap', '-'], io)).to.equal(1)
     expect([io.stdout.text(), io.stderr.text()]).to.deep.equal(['', 'Error: -: no Ceph connection found\n'])
   })
 
-  it('decode --pcap -f json prints one JSON object per frame', async () => {
+  it('`cephwire decode --pcap -f json` prints one JSON object per frame', async () => {
     const printed = await lines(statusSession(), {}, ['-f', 'json'])
     expect(printed.map(line => JSON.parse(line) as unknown)[2]).to.deep.equal({
       time: 0.0075,
@@ -136,7 +136,7 @@ describe('cephwire decode --pcap', () => {
     })
   })
 
-  it('decode --pcap redacts command arguments that may be secrets', async () => {
+  it('`cephwire decode --pcap` redacts command arguments that may be secrets', async () => {
     const secrets = [
       { prefix: 'config-key set', key: 'some/key', val: 'hunter2' },
       { prefix: 'config set', who: 'client.rgw', name: 'rgw_keystone_admin_password', value: 'hunter2' },
@@ -150,7 +150,7 @@ describe('cephwire decode --pcap', () => {
     expect(printed).to.include('injectargs').and.not.include('hunter2')
   })
 
-  it('decode --pcap escapes terminal control characters in captured commands', async () => {
+  it('`cephwire decode --pcap` escapes terminal control characters in captured commands', async () => {
     const frame = commandFrame(1n, { prefix: 'x\u001b]0;owned\u0007\u009b2J\nnext' })
     for (const flags of [[], ['-f', 'json']]) {
       const printed = await lines(connection([['client', Buffer.concat([banner, frame])]]), {}, flags)
@@ -160,7 +160,7 @@ describe('cephwire decode --pcap', () => {
     }
   })
 
-  it('decode --pcap exits with 1 when stdout is a closed pipe', async () => {
+  it('`cephwire decode --pcap` exits with 1 when stdout is a closed pipe', async () => {
     const { stdin, env, signal, stderr } = fakeIo({ stdin: pcapOf(statusSession().map(init => packet(init))) })
     let writes = 0
     const stdout = {
@@ -179,14 +179,14 @@ describe('cephwire decode --pcap', () => {
     })
   }
 
-  it('decode --pcap reports ENOENT with the name of a missing file', async () => {
+  it('`cephwire decode --pcap` reports ENOENT with the name of a missing file', async () => {
     const io = fakeIo()
     expect(await run(['decode', '--pcap', file('absent')], io)).to.equal(1)
     expect(io.stderr.text()).to.match(/^Error: .*absent: ENOENT: no such file or directory\n$/)
   })
 
   for (const name of captures) {
-    it(`decode --pcap handles randomly corrupted copies of ${name} without an internal error (seeded)`, async () => {
+    it(`\`cephwire decode --pcap\` handles randomly corrupted copies of ${name} without an internal error (seeded)`, async () => {
       const whole = readCapture(name).subarray(0, 24_000)
       const random = createRandom(20261217)
       for (let run_ = 0; run_ < 20; run_++) {

@@ -24,7 +24,7 @@ function nameOf(protocol: RecordedFrame['protocol'], type: number, peers: Record
 describe('entryOf()', () => {
   const { Mon, Osd } = EntityType
 
-  it('decode --pcap names message types 76 and 77, which Ceph reused, by the peer types and protocol', () => {
+  it('`cephwire decode --pcap` uses the peer types and protocol to name message types 76 and 77, whose numbers Ceph has reused', () => {
     expect([76, 77].map(type => nameOf('msgr1', type, [Osd, Osd]))).to.deep.equal(['MOSDSubOp', 'MOSDSubOpReply'])
     expect(nameOf('msgr1', 76, [Osd, undefined])).to.equal('MOSDSubOp')
     expect(nameOf('msgr1', 76, [Osd, Mon])).to.equal('MMonGetPurgedSnaps')

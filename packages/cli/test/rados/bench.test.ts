@@ -40,7 +40,7 @@ describe('cephwire rados bench', () => {
     return `${io.stdout.text()}${io.stderr.text()}= ${code}`
   }
 
-  it('rados bench seq verifies the objects of bench write, and cleanup removes them', async () => {
+  it('"rados bench seq" verifies the objects that "rados bench write" created, and "rados cleanup" removes them', async () => {
     const written = await rados('bench 60 write -t 2 -b 100 -O 300 --max-objects 5 --no-cleanup')
     expect(written).to.match(/Total writes made: {6}15\n/)
     expect((await rados('ls')).match(/_object\d\n/g)).to.have.lengthOf(5)
@@ -97,7 +97,7 @@ describe('cephwire rados bench', () => {
     expect(io.stderr.text()).to.include('Removed 3 objects')
   })
 
-  it("rados bench writes objects smaller than a block, and cleanup removes only this host's benchmark objects", async () => {
+  it('"rados cleanup" finds the small objects of a crashed benchmark, and removes only benchmark objects from this host', async () => {
     expect(await rados('bench 60 write -O 100 --max-objects 3 --no-cleanup --run-name x')).to.match(
       /Write size: +100\n/
     )

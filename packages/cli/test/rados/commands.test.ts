@@ -83,7 +83,7 @@ describe('cephwire rados', () => {
     await printed('-N theirs rm benchmark_data_host_1_object0')
   })
 
-  it('rados get reads from a snapshot by --snapid, and mapext lists the allocated extents', async () => {
+  it('"rados get --snapid" reads from a snapshot, and "rados mapext" lists the allocated extents', async () => {
     await rados('put then -', { stdin: Buffer.from('old') })
     expect(await printed('mksnap one')).to.equal('created pool data snap one\n')
     await rados('put then - --offset 4096', { stdin: Buffer.from('new') })
@@ -133,7 +133,7 @@ describe('cephwire rados', () => {
     await printed('rm habit --force-full')
   })
 
-  it('rados put replaces an object, or overwrites part of it with --offset, also with empty input', async () => {
+  it('"rados put" replaces an object, or writes at --offset, for both empty and non-empty input', async () => {
     await rados('put b -', { stdin: Buffer.from('a long content') })
     await rados('put b - --offset 3', { stdin: Buffer.from('hello') })
     expect(await printed('get b -')).to.equal('a lhelloontent')
@@ -153,13 +153,13 @@ describe('cephwire rados', () => {
     expect(existsSync(file('none'))).to.equal(false)
   })
 
-  it('rados put names the input file that it cannot read', async () => {
+  it('"rados put" includes the file name in the error for an unreadable input file', async () => {
     const { code, stderr } = await rados('put a /no/such/file')
     expect(code).to.equal(1)
     expect(stderr.text()).to.equal('error reading input file /no/such/file: (2) No such file or directory\n')
   })
 
-  it('rados can follow its flags, and reads flags from CEPH_ARGS', async () => {
+  it('"cephwire rados" accepts flags before the word "rados" and in CEPH_ARGS', async () => {
     const io = fakeIo({ env: { CEPH_ARGS: '-p nopool --all' } })
     expect(await run(['-c', conf, '-p', 'data', 'rados', 'ls'], io)).to.equal(0)
     expect(io.stdout.text()).to.include('\tlarge\n')

@@ -57,7 +57,7 @@ const shardsOf = (more: Partial<InconsistentObject>): readonly object[] =>
   (jsonOf(objectToJson({ ...object, ...more })) as { readonly shards: readonly object[] }).shards
 
 describe('cephwire rados list-inconsistent-obj', () => {
-  it('list-inconsistent-obj prints the object info of the authoritative shard', () => {
+  it('`rados list-inconsistent-obj` prints the object info of the authoritative shard', () => {
     expect(jsonOf(objectToJson(object))).to.deep.include({
       object: { name: 'a', nspace: 'ns', locator: '', snap: 'head', version: 4 }
     })
@@ -75,7 +75,7 @@ describe('cephwire rados list-inconsistent-obj', () => {
     })
   })
 
-  it('list-inconsistent-obj prints only the attributes of a shard that are inconsistent', () => {
+  it('`rados list-inconsistent-obj` prints only the attributes of a shard that are inconsistent', () => {
     const plain = { osd: 1, primary: true, shard: 2, errors: [], size: 6, data_digest: '0x0000002a' }
     expect(shardsOf({})).to.deep.equal([plain])
     expect(shardsOf({ errors: ['attr_value_mismatch'] })).to.deep.equal([
@@ -102,7 +102,7 @@ describe('cephwire rados list-inconsistent-obj', () => {
     ])
   })
 
-  it('list-inconsistent-obj prints only the errors of a missing shard, and corrupted attributes as raw text', () => {
+  it('`rados list-inconsistent-obj` prints only the errors of a missing shard, and corrupted attributes as raw text', () => {
     const missing = { ...shard, errors: ['missing'] } as const
     expect(shardsOf({ shards: [missing] })).to.deep.equal([{ osd: 1, primary: true, shard: 2, errors: ['missing'] }])
     const corrupted = { ...shard, errors: ['snapset_corrupted'], attributes: new Map([['snapset', Buffer.from('x')]]) }
@@ -113,7 +113,7 @@ describe('cephwire rados list-inconsistent-obj', () => {
 })
 
 describe('cephwire rados list-inconsistent-snapset', () => {
-  it('list-inconsistent-snapset prints the missing and the extra clones', () => {
+  it('`rados list-inconsistent-snapset` prints the missing and the extra clones', () => {
     const found = { ...objectRef, snapSet, extra: [3n], missing: [1n] }
     const id = { name: 'a', nspace: 'ns', locator: '', snap: 'head' }
     expect(jsonOf(snapSetErrorsToJson({ ...found, errors: ['extra_clones', 'clone_missing'] }))).to.deep.equal({

@@ -105,7 +105,7 @@ for (const release of releasesUnderTest()) {
       expect(await isWriteReadable({ env: { CEPH_ARGS: '--ms-mode secure' } })).to.equal(false)
     })
 
-    it('a secure mode flag encrypts every connection of a command, overriding ceph.conf', async () => {
+    it("requesting secure mode on the command line encrypts all of a command's connections, overriding ceph.conf", async () => {
       const lines: readonly (readonly [Program, ...string[]])[] = [
         ['rados', ...put],
         ['rbd', 'ls'],
@@ -202,7 +202,7 @@ for (const release of releasesUnderTest()) {
       expect(error).to.have.property('message').that.includes('Permission denied')
     })
 
-    it('doctor warns about an unencrypted session in legacy and crc mode', async () => {
+    it('`cephwire doctor` warns about an unencrypted session in legacy and crc mode', async () => {
       for (const mode of ['legacy', 'crc']) {
         const finding = problemOf(await diagnose(['-c', cluster.conf, '--ms-mode', mode]), 'connection-mode')
         expect(finding).to.include({ result: 'warning', problem: 'not-encrypted' })

@@ -38,7 +38,7 @@ for (const release of releasesUnderTest()) {
         .map(line => line.replace(/^\S+ \S+ > \S+ /, ''))
     }
 
-    it('decode --pcap shows a command and its reply size in a live crc mode capture', async () => {
+    it('`cephwire decode --pcap` shows a command and its reply size in a live crc mode capture', async () => {
       let output = ''
       const lines = await captured('crc.pcap', async () => {
         output = (await cluster.ceph(['--ms_mon_client_mode', 'crc', 'status'])).stdout.toString()
@@ -49,13 +49,13 @@ for (const release of releasesUnderTest()) {
       expect(output).to.include('cluster:')
     })
 
-    it('decode --pcap reports that it stops decoding where secure mode begins', async () => {
+    it('`cephwire decode --pcap` reports that it stops decoding where secure mode begins', async () => {
       const lines = await captured('secure.pcap', () => cluster.ceph(['--ms_mon_client_mode', 'secure', 'status']))
       expect(lines).to.include('(secure mode: all that follows is encrypted)')
       expect(lines.filter(line => line.startsWith('MESSAGE'))).to.deep.equal([])
     })
 
-    it("decode --pcap decodes a live capture of cephwire's own msgr1 session", async () => {
+    it("`cephwire decode --pcap` decodes a live capture of cephwire's own msgr1 session", async () => {
       const args = ['-c', cluster.conf, '-k', cluster.keyring, '--ms-mode', 'legacy', 'fsid']
       const lines = await captured('msgr1.pcap', () => run(args, fakeIo()))
       expect(lines.filter(line => line.includes('MMonCommand {"prefix":"fsid"'))).to.have.lengthOf(1)

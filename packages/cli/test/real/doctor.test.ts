@@ -37,7 +37,7 @@ for (const release of releasesUnderTest()) {
       const keys = (): readonly string[] => (auth === 'cephx' ? ['-k', cluster.keyring] : [])
       const modes = auth === 'cephx' ? ['legacy', 'crc', 'secure', 'prefer-crc', 'prefer-secure'] : ['legacy', 'crc']
       for (const mode of modes) {
-        it(`doctor finds no problem on a healthy cluster, other than an unencrypted session (${mode})`, async () => {
+        it(`\`cephwire doctor\` finds no problem on a healthy cluster, other than an unencrypted session (${mode})`, async () => {
           const { exitCode, checks, problems } = await diagnose(['-c', cluster.conf, ...keys(), '--ms-mode', mode])
           expect(problems).to.deep.equal(mode.endsWith('secure') ? [] : ['connection-mode: not-encrypted'])
           expect(exitCode).to.equal(0)
@@ -78,7 +78,7 @@ for (const release of releasesUnderTest()) {
       return keyringOf(entity, stdout.toString().trim())
     }
 
-    it('doctor reports a wrong cephx key', async () => {
+    it('`cephwire doctor` reports a wrong cephx key', async () => {
       const keyring = keyringOf('client.admin', unknownKey(known))
       const found = await diagnose(['-c', cluster.conf, '-k', keyring])
       expect(found.problems).to.deep.equal(['authentication: wrong-key'])
@@ -86,7 +86,7 @@ for (const release of releasesUnderTest()) {
       expect(found.exitCode).to.equal(1)
     })
 
-    it('doctor reports an entity that is not in the auth database', async () => {
+    it('`cephwire doctor` reports an entity that is not in the auth database', async () => {
       const found = await diagnose([
         '-c',
         cluster.conf,
@@ -101,7 +101,7 @@ for (const release of releasesUnderTest()) {
       expect(advice).to.include('  ceph auth get client.nobody')
     })
 
-    it('doctor reports a key type that the cluster does not allow', async () => {
+    it('`cephwire doctor` reports a key type that the cluster does not allow', async () => {
       const found = await diagnose(['-c', cluster.conf, '-k', keyringOf('client.admin', unknownKey(unknown))])
       expect(found.problems).to.deep.equal(['authentication: key-type'])
       const { summary, advice } = problemOf(found, 'authentication')
@@ -113,7 +113,7 @@ for (const release of releasesUnderTest()) {
       else expect(advice).to.not.include(rotate)
     })
 
-    it('doctor reports a missing keyring and still probes every monitor', async () => {
+    it('`cephwire doctor` reports a missing keyring and still probes every monitor', async () => {
       const found = await diagnose(['-c', cluster.conf, '-k', file('missing')])
       expect(found.problems).to.deep.equal(['keyring: keyring-missing'])
       expect(problemOf(found, 'keyring').advice).to.include('  ceph auth get client.admin -o ceph.client.admin.keyring')
@@ -122,76 +122,76 @@ for (const release of releasesUnderTest()) {
       )
     })
 
-    it('doctor reports a malformed keyring', async () => {
+    it('`cephwire doctor` reports a malformed keyring', async () => {
       const found = await diagnose(['-c', cluster.conf, '-k', privateFile('garbled', 'AQ[client.admin\n')])
       expect(found.problems).to.deep.equal(['keyring: keyring-malformed'])
     })
 
-    it('doctor reports a keyring that lacks the requested entity', async () => {
+    it('`cephwire doctor` reports a keyring that lacks the requested entity', async () => {
       const found = await diagnose(['-c', cluster.conf, '-k', cluster.keyring, '-n', 'client.x'])
       expect(found.problems).to.deep.equal(['keyring: key-missing'])
       expect(problemOf(found, 'keyring').summary).to.include('found: mon., client.admin')
     })
 
-    it('doctor reports a v1 port that is addressed as v2', async () => {
+    it('`cephwire doctor` reports a v1 port that is addressed as v2', async () => {
       const found = await diagnose(at(first.v1.port))
       expect(found.problems).to.deep.equal(['monitor: v1-port'])
       expect(problemOf(found, 'monitor').advice).to.include(`  mon_host = v1:127.0.0.1:${first.v1.port}`)
     })
 
-    it('doctor reports a v2 port that is addressed as v1', async () => {
+    it('`cephwire doctor` reports a v2 port that is addressed as v1', async () => {
       const found = await diagnose(at(first.v2.port, 'v1'))
       expect(found.problems).to.deep.equal(['monitor: v2-port'])
       expect(problemOf(found, 'monitor').advice).to.include(`  mon_host = v2:127.0.0.1:${first.v2.port}`)
     })
 
-    it('doctor reports a mon_host name that does not resolve', async () => {
+    it('`cephwire doctor` reports a mon_host name that does not resolve', async () => {
       const found = await diagnose(['--no-config-file', '-k', cluster.keyring, '-m', 'mon1.invalid'])
       expect(found.problems).to.deep.equal(['mon-host: name-unresolved'])
       expect(problemOf(found, 'mon-host').advice).to.include('  getent hosts mon1.invalid')
     })
 
-    it('doctor reports an fsid that differs from the configured one', async () => {
+    it('`cephwire doctor` reports an fsid that differs from the configured one', async () => {
       const fsid = '11111111-2222-3333-4444-555555555555'
       const found = await diagnose(['-c', cluster.conf, '-k', cluster.keyring, '--fsid', fsid])
       expect(found.problems).to.deep.equal(['fsid: wrong-fsid'])
       expect(problemOf(found, 'fsid').advice).to.include(`  fsid = ${cluster.fsid}`)
     })
 
-    it('doctor reports auth method none when the cluster requires cephx', async () => {
+    it('`cephwire doctor` reports a client configured with auth_client_required=none when the cluster requires cephx', async () => {
       const found = await diagnose(['-c', cluster.conf, '--auth-client-required', 'none'])
       expect(found.problems).to.deep.equal(['authentication: auth-method'])
       expect(problemOf(found, 'authentication').advice).to.include('  auth_client_required = cephx')
     })
 
-    it('doctor distinguishes missing mon caps from a wrong key', async () => {
+    it('`cephwire doctor` distinguishes missing mon caps from a wrong key', async () => {
       const keyring = await create('client.osdonly', 'osd', 'allow r')
       const found = await diagnose(['-c', cluster.conf, '-n', 'client.osdonly', '-k', keyring])
       expect(found.problems).to.deep.equal(['authentication: no-mon-caps'])
       expect(problemOf(found, 'authentication').advice).to.include("  ceph auth caps client.osdonly mon 'allow r' …")
     })
 
-    it('doctor reports mon caps that lack read access', async () => {
+    it('`cephwire doctor` reports mon caps that lack read access', async () => {
       const keyring = await create('client.writer', 'mon', 'allow w')
       const found = await diagnose(['-c', cluster.conf, '-n', 'client.writer', '-k', keyring])
       expect(found.problems).to.deep.equal(['caps: mon-caps'])
       expect(problemOf(found, 'caps').advice).to.include("  ceph auth caps client.writer mon 'allow r' mgr 'allow r' …")
     })
 
-    it("doctor finds no problem for a client with only mon 'allow r'", async () => {
+    it("`cephwire doctor` finds no problem for a client with only mon 'allow r'", async () => {
       const keyring = await create('client.reader', 'mon', 'allow r')
       const { exitCode, problems } = await diagnose(['-c', cluster.conf, '-n', 'client.reader', '-k', keyring])
       expect({ exitCode, problems }).to.deep.equal({ exitCode: 0, problems: [] })
     })
 
-    it('doctor also probes monitors that are in the monmap but not in mon_host', async () => {
+    it('`cephwire doctor` also probes monitors that are in the monmap but not in mon_host', async () => {
       const found = await diagnose(at(first.v2.port))
       expect(found.problems).to.deep.equal(['monmap: mon-host-incomplete'])
       expect(problemOf(found, 'monmap').advice).to.include(`  mon_host = ${cluster.monHost}`)
       expect(found.checks.filter(({ check }) => check === 'monitor')).to.have.lengthOf(6)
     })
 
-    it('doctor reports a network path that drops large packets', async () => {
+    it('`cephwire doctor` reports a network path that drops large packets', async () => {
       const { port, close } = await forwarding(first.v2.port, 1000)
       try {
         const found = await diagnose([...at(port), '--connect-timeout', '5'])
@@ -202,7 +202,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('doctor reports an address mismatch for a monitor behind a forwarded port', async () => {
+    it('`cephwire doctor` reports an address mismatch for a monitor behind a forwarded port', async () => {
       const { port, close } = await forwarding(first.v2.port)
       try {
         const found = await diagnose(at(port))
@@ -224,7 +224,7 @@ for (const release of releasesUnderTest()) {
     const runDoctor = (...args: readonly string[]): Promise<Diagnosis> =>
       diagnose(['-c', cluster.conf, '-k', cluster.keyring, ...args])
 
-    it('doctor reports a hung monitor as unresponsive', async () => {
+    it('`cephwire doctor` reports a hung monitor as unresponsive', async () => {
       const last = cluster.monitors[2]!
       last.pause()
       try {
@@ -239,7 +239,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('doctor reports one monitor out of quorum while the other two serve clients', async () => {
+    it('`cephwire doctor` reports that one of three monitors is out of quorum while the other two still serve clients', async () => {
       await cluster.monitors[2]!.kill()
       const found = await cluster.betweenElections(['a', 'b'], () => runDoctor('--connect-timeout', '30'))
       expect(found.problems, JSON.stringify(found.checks)).to.deep.equal(['monitor: refused', 'quorum: out-of-quorum'])
@@ -248,7 +248,7 @@ for (const release of releasesUnderTest()) {
       expect(advice).to.include('  systemctl status ceph-mon@c')
     })
 
-    it('doctor reports a lost quorum and names the monitors to start', async () => {
+    it('`cephwire doctor` reports a lost quorum and names the monitors to start', async () => {
       await cluster.monitors[1]!.kill()
       const left = cluster.monitors[0]!
       while (['leader', 'peon'].includes((await left.status()).state))
@@ -264,7 +264,7 @@ for (const release of releasesUnderTest()) {
       expect(advice).to.include('  systemctl start ceph-mon@b').and.include('  systemctl start ceph-mon@c')
     })
 
-    it('doctor reports a lost quorum over msgr2 alone, where mon_status is unavailable', async () => {
+    it('`cephwire doctor` reports a lost quorum when only msgr2 is used, where mon_status is unavailable', async () => {
       const { port } = cluster.monitors[0]!.v2
       const args = ['--no-config-file', '-k', cluster.keyring, '-m', `v2:127.0.0.1:${port}`, '--connect-timeout', '3']
       const found = await diagnose(args)
@@ -272,7 +272,7 @@ for (const release of releasesUnderTest()) {
       expect(problemOf(found, 'quorum').summary).to.equal(`No quorum: v2:127.0.0.1:${port} is not accepting clients`)
     })
 
-    it('doctor reports a refused connection for each monitor when all are down', async () => {
+    it('`cephwire doctor` reports a refused connection for each monitor when all are down', async () => {
       await cluster.monitors[0]!.kill()
       const found = await runDoctor()
       expect(found.problems).to.deep.equal(['monitor: refused', 'monitor: refused', 'monitor: refused'])
@@ -291,7 +291,7 @@ for (const release of releasesUnderTest()) {
 
     const runDoctor = (): Promise<Diagnosis> => diagnose(['-c', cluster.conf, '-k', cluster.keyring])
 
-    it('doctor finds no problem while the manager and all OSDs are up', async () => {
+    it('`cephwire doctor` finds no problem while the manager and all OSDs are up', async () => {
       const { checks, problems } = await runDoctor()
       expect(problems).to.deep.equal([])
       const summary = checks
@@ -300,7 +300,7 @@ for (const release of releasesUnderTest()) {
       expect(summary).to.deep.equal(['mgr.x is active, 0 on standby', '2 of 2 are up'])
     })
 
-    it('doctor reports a dead manager and a stopped OSD, and names the commands that block', async () => {
+    it('`cephwire doctor` reports a dead manager and a stopped OSD, and names the commands that block', async () => {
       await cluster.daemons.get('mgr.x')!.end('SIGKILL')
       await cluster.ceph(['osd', 'stop', '0'])
       let found = await runDoctor()
@@ -323,7 +323,7 @@ for (const release of releasesUnderTest()) {
   })
 
   describeWithCeph(`cephwire doctor with unusual cluster settings (${release})`, { release }, () => {
-    it('doctor reports a connection mode that ms_mon_service_mode does not allow', async () => {
+    it('`cephwire doctor` reports a connection mode that ms_mon_service_mode does not allow', async () => {
       const settings = { ms_mon_service_mode: 'secure' }
       const cluster = await startCluster({ release, monitors: 1, settings })
       try {
@@ -367,7 +367,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('doctor reports clock skew above mon_clock_drift_allowed', async () => {
+    it('`cephwire doctor` reports clock skew above mon_clock_drift_allowed', async () => {
       // Any skew exceeds a negative limit.
       const settings = { mon_clock_drift_allowed: '-1', mon_timecheck_interval: '1', mon_timecheck_skew_interval: '1' }
       const cluster = await startCluster({ release, monitors: 2, settings })

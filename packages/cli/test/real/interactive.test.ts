@@ -60,7 +60,7 @@ for (const release of releasesUnderTest()) {
       expect(lastLine).to.equal('cephwire: error: unterminated " quote')
     })
 
-    it('interactive mode applies -f only to the line that has it', async () => {
+    it('in interactive mode, -f affects only the line on which it is given', async () => {
       const { stdout } = await ours(client(), Buffer.from('fsid -f json\nfsid\n'))
       expect(stdout).to.match(/^\{"fsid":"[^"]*"\}\n\S+\n\n$/)
     })
@@ -105,7 +105,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('daemon mon.a finds the socket through admin_socket in ceph.conf', async () => {
+    it('`cephwire daemon mon.a` finds the socket through admin_socket in ceph.conf', async () => {
       const conf = file('ceph.conf', `[global]\nadmin_socket = ${cluster.dir}/run/$name.asok\n`)
       const { exitCode, stdout } = await ours(['-c', conf, 'daemon', 'mon.a', 'version', '-f', 'json'])
       expect({ exitCode, stdout }).to.deep.equal({
@@ -122,7 +122,7 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    it('iostat prints the header once and one row per period until interrupted', async () => {
+    it('`cephwire iostat` prints the header once and one row per period until interrupted', async () => {
       const { code, stdout } = await cluster.ceph(['iostat', '-p', '0'])
       if (code !== 0) {
         // A manager in a chroot may lack the dependencies of its modules. A failed command is not polled again.
@@ -149,7 +149,7 @@ for (const release of releasesUnderTest()) {
       expect(exitCode).to.equal(0)
     })
 
-    it('iostat -p 0 prints its single row twice, as ceph does', async () => {
+    it('`cephwire iostat -p 0` prints its single row twice, as ceph does', async () => {
       const io = fakeIo()
       const exitCode = await run(['-c', cluster.conf, '-k', cluster.keyring, 'iostat', '-p', '0'], io)
       const { code, stdout } = await cluster.ceph(['iostat', '-p', '0'])

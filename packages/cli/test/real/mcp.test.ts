@@ -43,7 +43,7 @@ for (const release of releasesUnderTest()) {
       expect(assistant.transcript).to.include('global rgw_keystone_admin_password = (redacted')
     })
 
-    it('cluster_changes and cluster_state stay current after the manager is killed', async () => {
+    it('the MCP tools `cluster_changes` and `cluster_state` stay current after the manager is killed', async () => {
       await cluster.daemons.get('mgr.x')!.end('SIGKILL')
       await cluster.ceph(['osd', 'set', 'noout'])
       const { text } = await assistant.call('cluster_changes', { wait: 10, contains: 'noout' })

@@ -26,7 +26,7 @@ for (const release of releases.filter(release => !haveMsr.includes(release))) {
     })
     after(() => cluster.stop())
 
-    it('a cluster without MSR support accepts a client that advertises it', async () => {
+    it('a cluster without CRUSH MSR support accepts a client that advertises the MSR feature', async () => {
       const mon = await connectToMonitors({ conf: cluster.conf })
       const rules = (await mon.command({ prefix: 'osd crush rule dump', format: 'json' })).json()
       for await (const { map } of mon.watch.osdmap()) {
@@ -72,7 +72,7 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
       expect(crushMapToJson(decode(crushMapCodec, map.crush), 20).rules).to.deep.equal(rules)
     })
 
-    it('status and watch osdmap work on a cluster with an MSR rule', async () => {
+    it('`cephwire status` and `cephwire watch osdmap` work on a cluster with a CRUSH MSR rule', async () => {
       const args = ['-c', cluster.conf, '-k', cluster.keyring]
       const status = fakeIo()
       expect(await run([...args, 'status'], status)).to.equal(0)
@@ -100,7 +100,7 @@ for (const release of releases.filter(release => haveMsr.includes(release))) {
       await rados.close()
     })
 
-    it('placement under an MSR rule matches ceph osd map, also with an OSD out', async () => {
+    it('placement under a CRUSH MSR rule matches `ceph osd map`, including when an OSD is out', async () => {
       for (const change of ['osd set norebalance', 'osd out 1']) {
         await ceph(change)
         let { map } = await newestMap()

@@ -166,7 +166,7 @@ for (const release of releasesUnderTest()) {
     const comparable = (stdout: Buffer): string =>
       stdout.length < 100_000 ? stdout.toString() : `${stdout.length} ${createHash('md5').update(stdout).digest('hex')}`
 
-    it('every command in rbd help is either implemented or reported as not implemented', async () => {
+    it("every command that Ceph's `rbd help` lists is either implemented or reported as not implemented", async () => {
       const help = (await cluster.rbd(['help'])).stdout.toString()
       const names = Array.from(help.matchAll(/^ {4}([a-z][a-z -]*?)(?= {2}| \(|$)/gm), ([, name]) => name!)
       expect(names).to.have.length.above(100)

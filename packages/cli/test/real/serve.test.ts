@@ -55,7 +55,7 @@ for (const release of releasesUnderTest()) {
     const text = async (): Promise<string> => (await read('document.body.innerText')).replace(/\s+/g, ' ')
     const cephOutput = async (...command: string[]): Promise<string> => (await cluster.ceph(command)).stdout.toString()
 
-    it('serve shows the fsid, monitors and OSD tree in a browser', async () => {
+    it('`cephwire serve` shows the fsid, monitors and OSD tree in a browser', async () => {
       await until('complete', async () => /ceph_cluster_total_bytes [1-9]/.test(await metrics()))
       await until('on the page', async () => (await text()).includes('default root'))
       expect((await fetch(new URL('readyz', url))).status).to.equal(200)
@@ -87,7 +87,7 @@ for (const release of releasesUnderTest()) {
       expect(await metrics()).to.include('ceph_osd_up{ceph_daemon="osd.1"} 0')
     })
 
-    it('serve reports stale data when the monitor acks keepalives but sends no health', async () => {
+    it('`cephwire serve` reports stale data when the monitor acks keepalives but stops sending health reports', async () => {
       await cephOutput('tell', 'mon.a', 'config', 'set', 'mon_mgr_digest_period', '3600')
       await until('down in the metrics', async () => (await metrics()).includes('cephwire_up 0'))
       expect(await metrics()).to.not.include('ceph_health_status')

@@ -59,7 +59,7 @@ for (const release of releasesUnderTest()) {
       return tmux
     }
 
-    it('top shows the cluster on 80×24 and 200×50 terminals, and reports a killed monitor', async () => {
+    it('`cephwire top` shows the cluster on 80×24 and 200×50 terminals, and reports a killed monitor', async () => {
       const tmuxes = sizes.map(size => open(size))
       for (const [i, tmux] of tmuxes.entries()) {
         const text = await until(
@@ -117,7 +117,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('top lists the OSDs and shows the metadata of the selected OSD', async () => {
+    it('`cephwire top` lists the OSDs and shows the metadata of the selected OSD', async () => {
       const tmux = open(sizes[0]!)
       await until(tmux, 'the OSD', text => text.includes('1 up, 1 in'))
       tmux.keys('o')
@@ -130,7 +130,7 @@ for (const release of releasesUnderTest()) {
       await until(tmux, 'the overview', text => text.includes('\nsession '))
     })
 
-    it('top restores the terminal and exits with 0 on SIGTERM', async () => {
+    it('`cephwire top` restores the terminal and exits with 0 on SIGTERM', async () => {
       const tmux = open(sizes[0]!, 'NO_COLOR=1')
       await until(tmux, 'health', text => text.startsWith('HEALTH'))
       process.kill(programIn(tmux), 'SIGTERM')
@@ -138,7 +138,7 @@ for (const release of releasesUnderTest()) {
       expect(tmux.cursor).to.equal('1')
     })
 
-    it('top prints one status line per change when stdout is not a terminal', async () => {
+    it('`cephwire top` prints one status line per change when stdout is not a terminal', async () => {
       const stop = new AbortController()
       const io = fakeIo({ signal: stop.signal })
       const whole = /^\S+ HEALTH_\w+.*; mon 3\/3 in quorum a,b,c; mgr x; osd 1: 1 up, 1 in; pgs \d+/m

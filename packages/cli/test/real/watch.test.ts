@@ -40,7 +40,7 @@ for (const release of releasesUnderTest()) {
       return io
     }
 
-    it('watch osdmap reports osdmap flags as they are set and unset', async () => {
+    it('`cephwire watch osdmap` reports osdmap flags as they are set and unset', async () => {
       const set = async (): Promise<void> => {
         await cluster.ceph(['osd', 'set', 'noout'])
         await cluster.ceph(['osd', 'unset', 'noout'])
@@ -60,7 +60,7 @@ for (const release of releasesUnderTest()) {
       ['fsmap', ['fs', 'dump']],
       ['servicemap', ['service', 'dump']]
     ] as const) {
-      it(`watch ${map} -f json prints the same fields as Ceph's dump command`, async () => {
+      it(`\`cephwire watch ${map} -f json\` prints the same fields as Ceph's dump command`, async () => {
         const io = await watched(
           [map, '-f', 'json'],
           () => Promise.resolve(),
@@ -73,7 +73,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('watch kv:PREFIX reports config-keys as they are set and removed', async () => {
+    it('`cephwire watch kv:PREFIX` reports config-keys as they are set and removed', async () => {
       const set = async (): Promise<void> => {
         await cluster.ceph(['config-key', 'set', 'watched/key', 'value'])
         await cluster.ceph(['config-key', 'rm', 'watched/key'])
@@ -87,7 +87,7 @@ for (const release of releasesUnderTest()) {
       ])
     })
 
-    it('watch health reports health checks as they fail and clear', async () => {
+    it('`cephwire watch health` reports health checks as they fail and clear', async () => {
       const set = async (): Promise<void> => {
         await cluster.ceph(['osd', 'set', 'noout'])
       }
@@ -103,7 +103,7 @@ for (const release of releasesUnderTest()) {
     // A new Tentacle cluster does not raise MON_DOWN for minutes.
     if (release === 'tentacle') return
 
-    it('watch health reports MON_DOWN and any reconnect when a monitor is killed', async () => {
+    it('`cephwire watch health` reports MON_DOWN when a monitor is killed', async () => {
       const [, , c] = cluster.monitors
       const io = await watched(
         ['health'],

@@ -95,7 +95,7 @@ describe('Terminal', () => {
 })
 
 describe('Canvas', () => {
-  it('Canvas draws all lines first, and then only changed lines', () => {
+  it('Canvas draws every line of the first frame, and only the changed lines of later frames', () => {
     const canvas = new Canvas()
     expect(canvas.draw(['one', 'two', ''])).to.equal('\x1b[1;1H\x1b[Kone\x1b[2;1H\x1b[Ktwo\x1b[3;1H\x1b[K')
     expect(canvas.draw(['one', 'two', ''])).to.equal('')

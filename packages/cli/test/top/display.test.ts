@@ -47,7 +47,7 @@ describe('top: full-screen view', () => {
     expect(tty.listeners()).to.equal(0)
   })
 
-  it('top draws immediately, and restores the terminal on close', () => {
+  it('`cephwire top` draws immediately, and restores the terminal on close', () => {
     expect(tty.written().startsWith(`${ENTER}\x1b[1;1H\x1b[K`)).to.equal(true)
     expect(tty.newOutput()).to.include('4180c1ff').and.include('\x1b[7;31m')
     display.close()
@@ -55,7 +55,7 @@ describe('top: full-screen view', () => {
     expect(clock.countTimers()).to.equal(0)
   })
 
-  it('top redraws only changed lines, at most five times per second', () => {
+  it('`cephwire top` redraws only changed lines, at most five times per second', () => {
     tty.newOutput()
     for (let i = 0; i <= 100; i++) {
       model = { ...EMPTY_MODEL, ...warning(`now ${i}`) }
@@ -67,7 +67,7 @@ describe('top: full-screen view', () => {
     expect(newOutput).to.not.include('\x1b[2;1H')
   })
 
-  it('top updates the clock every second, and writes nothing if the screen is unchanged', () => {
+  it('`cephwire top` updates the clock every second, and writes nothing if the screen is unchanged', () => {
     tty.newOutput()
     clock.tick(1000)
     expect(tty.newOutput()).to.equal('')
@@ -76,14 +76,14 @@ describe('top: full-screen view', () => {
     expect(tty.newOutput()).to.include('12:00:01')
   })
 
-  it('top redraws the whole screen when the terminal is resized', () => {
+  it('`cephwire top` redraws the whole screen when the terminal is resized', () => {
     tty.newOutput()
     tty.resize(40, 3)
     const newOutput = tty.newOutput()
     expect(newOutput).to.include('\x1b[1;1H').and.include('\x1b[3;1H').and.not.include('\x1b[4;1H')
   })
 
-  it('top shows the key bindings in the last row, ignores unbound keys, and redraws on ^L', () => {
+  it('`cephwire top` shows the key bindings in the last row, ignores unbound keys, and redraws on ^L', () => {
     expect(tty.newOutput()).to.include('\x1b[24;1H').and.include('quit')
     tty.press('x')
     expect(tty.newOutput()).to.equal('')
@@ -92,13 +92,13 @@ describe('top: full-screen view', () => {
   })
 
   for (const key of ['q', '\x03', '\x04']) {
-    it(`top quits on the key ${JSON.stringify(key)}`, () => {
+    it(`\`cephwire top\` quits on the key ${JSON.stringify(key)}`, () => {
       tty.press(key)
       expect(quits).to.equal(1)
     })
   }
 
-  it('top uses no colours when NO_COLOR is set', () => {
+  it('`cephwire top` uses no colours when NO_COLOR is set', () => {
     const plain = fakeTty({ NO_COLOR: '1' })
     const other = openLiveScreen({
       io: plain.io,
@@ -114,7 +114,7 @@ describe('top: full-screen view', () => {
 })
 
 describe('top without a terminal', () => {
-  it('top without a terminal hints at missing caps after 10 s without a health report', () => {
+  it('`cephwire top` without a terminal hints at missing caps after 10 s without a health report', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()
@@ -138,7 +138,7 @@ describe('top without a terminal', () => {
     }
   })
 
-  it('top without a terminal omits PG states when there are no PGs', () => {
+  it('`cephwire top` without a terminal omits PG states when there are no PGs', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()
@@ -160,7 +160,7 @@ describe('top without a terminal', () => {
     }
   })
 
-  it('top without a terminal prints STALE once the last health report is 12 s old', () => {
+  it('`cephwire top` without a terminal prints STALE once the last health report is 12 s old', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()
@@ -178,7 +178,7 @@ describe('top without a terminal', () => {
     }
   })
 
-  it('top without a terminal prints one line per change, at most once per second', () => {
+  it('`cephwire top` without a terminal prints one line per change, at most once per second', () => {
     const clock = FakeTimers.install()
     try {
       const io = fakeIo()

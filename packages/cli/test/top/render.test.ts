@@ -24,7 +24,7 @@ const sizes = [
 describe('top: overview', () => {
   for (const name of situations) {
     for (const [columns, rows] of sizes) {
-      it(`top renders the recorded ${name} cluster as expected on a ${columns}×${rows} terminal`, () => {
+      it(`\`cephwire top\` renders the recorded ${name} cluster as expected on a ${columns}×${rows} terminal`, () => {
         const shown = file(`${name}-${columns}x${rows}.txt`).split('\n').slice(0, rows)
         expect(screen(recorded(name), columns, rows)).to.deep.equal(shown)
       })
@@ -32,7 +32,7 @@ describe('top: overview', () => {
   }
 
   for (const name of [...situations, 'empty']) {
-    it(`top fits the ${name} cluster model into terminals of any size`, () => {
+    it(`\`cephwire top\` fits the ${name} cluster model into terminals of any size`, () => {
       const model = name === 'empty' ? EMPTY_MODEL : recorded(name)
       for (const columns of [1, 2, 9, 10, 11, 20, 40, 79, 81, 132, 300]) {
         for (const rows of [1, 2, 3, 5, 8, 12, 23, 39, 40, 41, 100]) {
@@ -44,7 +44,7 @@ describe('top: overview', () => {
     })
   }
 
-  it('top keeps the header, session and health on a four-row terminal', () => {
+  it('`cephwire top` keeps the header, session and health on a four-row terminal', () => {
     expect(screen(recorded('monitor-stopped'), 80, 4)).to.deep.equal([
       'HEALTH_WARN  c00dce21-5632-44d3-bccb-8fffae1bec5e  16.2.15 pacific      16:04:24',
       'session  mon.a at v2:127.0.0.1:23300/0 for 33s, previously mon.b',
@@ -53,7 +53,7 @@ describe('top: overview', () => {
     ])
   })
 
-  it('top shows NO SESSION and placeholders before any data has arrived', () => {
+  it('`cephwire top` shows NO SESSION and placeholders before any data has arrived', () => {
     expect(screen(EMPTY_MODEL, 80, 24).slice(0, 8)).to.deep.equal([
       'HEALTH …  4180c1ff-6a1d-46f0-9360-a2e085628383  reef                    12:00:00',
       'session   NO SESSION for 12s  hunting for a monitor: connection reset',
@@ -66,7 +66,7 @@ describe('top: overview', () => {
     ])
   })
 
-  it('top groups down OSDs by host and id range in a cluster of 5000 OSDs', () => {
+  it('`cephwire top` groups down OSDs by host and id range in a cluster of 5000 OSDs', () => {
     const down = [
       { host: 'node2', osds: Array.from({ length: 20 }, (_, i) => 40 + i), total: 20, since: 0 },
       { host: 'node3', osds: [71, 73, 74], total: 20, since: 0 },
@@ -85,7 +85,7 @@ describe('top: overview', () => {
     ])
   })
 
-  it('top truncates the list of hosts with down OSDs, and shows how many are hidden', () => {
+  it('`cephwire top` truncates the list of hosts with down OSDs, and shows how many are hidden', () => {
     const down = Array.from({ length: 250 }, (_, i) => ({ host: `node${i}`, osds: [20 * i], total: 20, since: 0 }))
     const osds: OsdsView = { epoch: 7, total: 5000, up: 4750, in: 5000, states: [['down/in', 250]], flags: [], down }
     const text = screen({ ...EMPTY_MODEL, osds }, 80, 24).join('\n')
@@ -93,7 +93,7 @@ describe('top: overview', () => {
     expect(text).to.match(/… 2\d\d more\n/)
   })
 
-  it('top escapes terminal control characters in every string from the cluster', () => {
+  it('`cephwire top` escapes terminal control characters in every string from the cluster', () => {
     const evil = 'x\x1b[2J\n\u202e'
     const { usage, ...healthy } = recorded('healthy')
     const pools = usage!.pools.map(pool => ({ ...pool, name: evil }))
@@ -116,7 +116,7 @@ describe('top: overview', () => {
     }
   })
 
-  it('top renders the same text with and without colours', () => {
+  it('`cephwire top` renders the same text with and without colours', () => {
     const model = recorded('monitor-stopped')
     const options = { columns: 80, rows: 24 }
     const coloured = render(model, { ...options, colour: true })
@@ -126,7 +126,7 @@ describe('top: overview', () => {
     expect(stripped).to.deep.equal(render(model, { ...options, colour: false }))
   })
 
-  it('top lists the key bindings in a footer', () => {
+  it('`cephwire top` lists the key bindings in a footer', () => {
     const lines = render(EMPTY_MODEL, { columns: 80, rows: 24, colour: false })
     expect(lines).to.have.length(24)
     expect(lines[23]).to.equal(' p pools  o OSDs  w all warnings  ^L redraw  q quit')

@@ -60,7 +60,7 @@ describe('top: list and detail views', () => {
   }
   const marked = (): string | undefined => screen().find(line => line.startsWith('> '))
 
-  it('top lists the pools on p, and cycles the sort order on s', async () => {
+  it('`cephwire top` lists the pools when "p" is pressed, and cycles the sort order when "s" is pressed', async () => {
     await press('p')
     expect(screen()[1]).to.equal('pools: 4, by I/O')
     expect(marked()).to.match(/^> poola /)
@@ -70,13 +70,13 @@ describe('top: list and detail views', () => {
     expect(screen().at(-1)).to.include('s sort').and.include('Esc back')
   })
 
-  it('top shows the settings of the selected pool on Enter', async () => {
+  it('`cephwire top` shows the settings of the selected pool when Enter is pressed', async () => {
     await press('p', '\x1b[B', '\r')
     expect(sent).to.deep.equal([{ prefix: 'osd pool get', pool: 'rbd-images', var: 'all' }])
     expect(screen()).to.include.members(['pool rbd-images', 'size: 3', 'min_size: 2'])
   })
 
-  it('top lists the OSDs with their utilization, down OSDs first', async () => {
+  it('`cephwire top` lists the OSDs with their utilization, down OSDs first', async () => {
     await press('o')
     expect(marked()).to.match(/^> osd\.2 +down\/in +node2 +1\.00 +12 +1 MiB +512 KiB +50\.00$/)
     await press('s')
@@ -86,12 +86,12 @@ describe('top: list and detail views', () => {
     expect(sent.at(-1)).to.deep.equal({ prefix: 'osd metadata', id: 1 })
   })
 
-  it('top keeps the selected row visible on a short terminal', async () => {
+  it('`cephwire top` keeps the selected row visible on a short terminal', async () => {
     await press('p', '\x1b[6~')
     expect(screen(6).find(line => line.startsWith('> '))).to.match(/^> device_health/)
   })
 
-  it('top closes one view per Esc until it reaches the overview', async () => {
+  it('`cephwire top` closes one view each time Esc is pressed, until it reaches the overview', async () => {
     const overview = screen()
     await press('p', '\r')
     expect(await press('\x1b')).to.equal(true)
@@ -101,7 +101,7 @@ describe('top: list and detail views', () => {
     expect(await press('\x1b')).to.equal(false)
   })
 
-  it('top scrolls back up when the warning list shrinks', async () => {
+  it('`cephwire top` scrolls back up when the warning list shrinks', async () => {
     const raised = (modules: number): ClusterModel => {
       const detail = Array.from({ length: modules }, (_, i) => `Module ${i} has failed`)
       const check = { code: 'MGR_MODULE_ERROR', severity: 'HEALTH_ERR', message: 'modules', detail, muted: false }
@@ -114,7 +114,7 @@ describe('top: list and detail views', () => {
     expect(screen().join('\n')).to.include('Module 0 has failed')
   })
 
-  it('top shows all health details in a scrollable view on w', async () => {
+  it('`cephwire top` shows all health details in a scrollable view when "w" is pressed', async () => {
     const detail = Array.from({ length: 50 }, (_, i) => `Module ${i} has failed`)
     const check = { code: 'MGR_MODULE_ERROR', severity: 'HEALTH_ERR', message: '50 modules', detail, muted: false }
     const model = { ...recorded('healthy'), health: { at: 0, status: 'HEALTH_ERR', checks: [check] } }

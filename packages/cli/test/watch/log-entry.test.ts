@@ -60,7 +60,7 @@ describe('cluster log formatting', () => {
       message: 'two\nlines'
     })
   })
-  it('watch log prints entries in the format of ceph -w, and warns about lost entries', async () => {
+  it('`cephwire watch log` prints entries in the format of ceph -w, and warns about lost entries', async () => {
     process.env['TZ'] = 'Asia/Kolkata'
     const reported: unknown[] = []
     const entries = [

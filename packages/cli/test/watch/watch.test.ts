@@ -31,7 +31,7 @@ describe('cephwire watch', () => {
     return io
   }
 
-  it('watch health prints status transitions and health checks as they fail and clear', async () => {
+  it('`cephwire watch health` prints status transitions and health checks as they fail and clear', async () => {
     const io = await watched(
       ['health', '--count', '3'],
       [() => cluster.state.health.set('X', { summary: 'bad\x1b[2J' }), () => cluster.state.health.clear('X')]
@@ -46,7 +46,7 @@ describe('cephwire watch', () => {
     expect(io.stderr.text()).to.equal('')
   })
 
-  it("watch health -f json prints one line of Ceph's health JSON per change", async () => {
+  it("`cephwire watch health -f json` prints one line of Ceph's health JSON per change", async () => {
     const io = await watched(
       ['health', '-f', 'json', '--count=2'],
       [() => cluster.state.health.set('X', { summary: 'bad\x1b' })]
@@ -64,7 +64,7 @@ describe('cephwire watch', () => {
   })
 
   for (const map of ['osdmap', 'mgrmap', 'fsmap', 'servicemap'] as const) {
-    it(`watch ${map} prints each new epoch`, async () => {
+    it(`\`cephwire watch ${map}\` prints each new epoch`, async () => {
       const io = await watched([map, '-f', 'json', '--count', '2'], [() => cluster.bump(map)])
       const [first, second] = io.stdout
         .text()
@@ -75,7 +75,7 @@ describe('cephwire watch', () => {
     })
   }
 
-  it('watch monmap prints the monitors and the quorum', async () => {
+  it('`cephwire watch monmap` prints the monitors and the quorum', async () => {
     const io = await watched(['monmap', '--count', '2'], [])
     expect(
       words(io)
@@ -84,13 +84,13 @@ describe('cephwire watch', () => {
     ).to.deep.equal(['monmap e1 mons a at ADDR, b at ADDR, c at ADDR', 'quorum quorum a,b,c'])
   })
 
-  it('watch kv:PREFIX prints the existing config-keys and their removal', async () => {
+  it('`cephwire watch kv:PREFIX` prints the existing config-keys and their removal', async () => {
     cluster.state.configKey.set('app/x', Buffer.from('1'))
     const io = await watched(['kv:app/', '--count', '2'], [() => void cluster.state.configKey.delete('app/x')])
     expect(words(io).map(line => line.replace(/v\d+/, 'vN'))).to.deep.equal(['kv vN app/x = 1', 'kv vN app/x removed'])
   })
 
-  it('watch log warn filters by level, and exits with 0 on ^C', async () => {
+  it('`cephwire watch log` with the level `warn` filters the entries by level, and exits with 0 on ^C', async () => {
     const stop = new AbortController()
     const io = { ...fakeIo(), signal: stop.signal }
     const logged = setInterval(() => {
@@ -102,7 +102,7 @@ describe('cephwire watch', () => {
     expect(io.stdout.text()).to.not.include('ignored')
   })
 
-  it('watch log exits with EACCES and names the required caps when the client lacks them', async () => {
+  it('`cephwire watch log` exits with EACCES and names the required caps when the client lacks them', async () => {
     const { keyText } = cluster.addEntity('client.mute', { caps: { mon: "allow command 'fsid'" } })
     const io = fakeIo()
     const keyring = path('mute', `[client.mute]\nkey = ${keyText}\n`)
@@ -110,7 +110,7 @@ describe('cephwire watch', () => {
     expect(io.stderr.text()).to.equal('Error EACCES: monitors send the log only to a client with the caps "mon r"\n')
   }).timeout(60_000)
 
-  it('watch exits with 1 when stdout is a closed pipe', async () => {
+  it('`cephwire watch` exits with 1 when stdout is a closed pipe', async () => {
     const io = fakeIo()
     const removed = Object.assign(new Error('write EPIPE'), { code: 'EPIPE' })
     const stdout = { write: (_: unknown, written: (error: Error) => void) => written(removed) }
@@ -139,7 +139,7 @@ describe('cephwire watch', () => {
 })
 
 describe('reportSession()', () => {
-  it('watch reports a lost session and the reconnect on stderr, but not the initial session', async () => {
+  it('`cephwire watch` reports a lost monitor session and the reconnection on stderr, but not the initial connection', async () => {
     const io = fakeIo()
     let now = 0
     const have = (monitor: string) => ({ state: 'have_session', monitor, addr: 'x', globalId: 7n }) as const
