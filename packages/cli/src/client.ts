@@ -145,6 +145,7 @@ export async function withClient(
 ): Promise<number> {
   await warnAboutKey(line, io)
   let client: MonClient
+  // Aborting `lifetime` cancels the connection attempt, and later destroys the connected client.
   const lifetime = new AbortController()
   const interrupt = (): void => lifetime.abort(io.signal.reason)
   const unsubscribe = (): void => io.signal.removeEventListener('abort', interrupt)

@@ -5,14 +5,14 @@ import type { Flags } from './argparse/flags.js'
 import type { AnyTool } from './argparse/tool-line.js'
 import type { CommandLine } from './client.js'
 import type { Io } from './io.js'
-import type { ClusterCommandName, LocalCommandName, SocketCommandName, ToolName } from './own-commands.js'
+import type { ClusterCommandName, StandaloneCommandName, SocketCommandName, ToolName } from './own-commands.js'
 
 type Loaders<Name extends string, T> = Readonly<Record<Name, () => Promise<T>>>
 
 /** Handler of a command that parses its own command line. */
-type LocalCommand = (argv: readonly string[], io: Io) => Promise<number>
+type StandaloneCommand = (argv: readonly string[], io: Io) => Promise<number>
 
-export const localCommands: Loaders<LocalCommandName, LocalCommand> = {
+export const standaloneCommands: Loaders<StandaloneCommandName, StandaloneCommand> = {
   completion: async () => (await import('./completion/scripts.js')).completionScript,
   decode: async () => (await import('./decode/decode.js')).decodeCommand,
   osdmap: async () => (await import('./commands/osdmap-diff.js')).osdMapDiffCommand,

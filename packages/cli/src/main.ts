@@ -31,7 +31,8 @@ process.on('SIGTERM', () => onSignal(128 + 15))
 const withoutErrors = (stream: Writable): Writable => stream.on('error', () => undefined)
 
 /**
- * Opens stdin. `process.stdin` is empty for a block device or a directory, so these are read through the descriptor.
+ * Opens stdin. `process.stdin` is empty for a block device or a directory, so these are read through the descriptor: a
+ * block device then yields its data, and a directory fails with EISDIR instead of looking like empty input.
  */
 function openStdin(): Readable {
   const kind = fstatSync(0)

@@ -10,21 +10,25 @@
 export type ToolName = 'rados' | 'rbd'
 
 /** Built-in commands that parse their own command line and do not accept the global `ceph` flags. */
-const localCommandNames = ['completion', 'decode', 'osdmap', 'rados', 'rbd', 'test-monitor'] as const
+const standaloneCommandNames = ['completion', 'decode', 'osdmap', 'rados', 'rbd', 'test-monitor'] as const
 /** Built-in commands that accept the global `ceph` flags and connect to the cluster. */
 const clusterCommandNames = ['doctor', 'mcp', 'ping', 'serve', 'tell', 'top', 'watch'] as const
 /** Commands that use the admin socket of a local daemon. */
 const socketCommandNames = ['daemon', 'daemonperf'] as const
 
-export type LocalCommandName = (typeof localCommandNames)[number]
+export type StandaloneCommandName = (typeof standaloneCommandNames)[number]
 export type ClusterCommandName = (typeof clusterCommandNames)[number]
 export type SocketCommandName = (typeof socketCommandNames)[number]
-export type OwnCommandName = LocalCommandName | ClusterCommandName | SocketCommandName
+export type OwnCommandName = StandaloneCommandName | ClusterCommandName | SocketCommandName
 
-export const ownCommandNames: readonly string[] = [...localCommandNames, ...clusterCommandNames, ...socketCommandNames]
+export const ownCommandNames: readonly string[] = [
+  ...standaloneCommandNames,
+  ...clusterCommandNames,
+  ...socketCommandNames
+]
 
-export function isLocalCommand(name: string): name is LocalCommandName {
-  return (localCommandNames as readonly string[]).includes(name)
+export function isStandaloneCommand(name: string): name is StandaloneCommandName {
+  return (standaloneCommandNames as readonly string[]).includes(name)
 }
 
 /** Prefixes of the manager commands that start with `rbd`. These go to the cluster, not to the `rbd` tool. */

@@ -1,14 +1,14 @@
 import { parseFlags, withCephArgs } from './argparse/flags.js'
-import { clusterCommands, localCommands, socketCommands, tools } from './command-loaders.js'
+import { clusterCommands, standaloneCommands, socketCommands, tools } from './command-loaders.js'
 import { ExitCode, UsageError, failureOf } from './errors.js'
 import { withRedactedStderr, write } from './io.js'
-import { isLocalCommand, isManagerCommand } from './own-commands.js'
+import { isStandaloneCommand, isManagerCommand } from './own-commands.js'
 import { version } from './version.js'
 import type { Flags } from './argparse/flags.js'
 import type { CommandLine } from './client.js'
 import type { ClusterCommand } from './command-loaders.js'
 import type { Io } from './io.js'
-import type { LocalCommandName } from './own-commands.js'
+import type { StandaloneCommandName } from './own-commands.js'
 
 /**
  * Runs one `cephwire` command line. Errors are reported on stderr, not thrown.
@@ -44,13 +44,13 @@ async function dispatch(argv: readonly string[], io: Io): Promise<number> {
   if (argv[0] === '--completion') {
     return (await import('./completion/completion.js')).runCompletion(argv.slice(1), io)
   }
-  const local = await findLocalCommand(argv)
-  return local === undefined ? runWithCephFlags(argv, io) : runLocalCommand(local, io)
+  const standalone = await findStandaloneCommand(argv)
+  return standalone === undefined ? runWithCephFlags(argv, io) : runStandaloneCommand(standalone, io)
 }
 
 /** A command that parses its own command line, such as `rados` or `decode`, with its arguments. */
-interface LocalInvocation {
-  readonly name: LocalCommandName
+interface StandaloneInvocation {
+  readonly name: StandaloneCommandName
   readonly argv: readonly string[]
 }
 
@@ -58,10 +58,11 @@ interface LocalInvocation {
  * Finds a built-in command that parses its own command line, such as `decode`. For `rados` and `rbd`, flags may precede
  * the command name: `-c ceph.conf rados ls`.
  */
-async function findLocalCommand(argv: readonly string[]): Promise<LocalInvocation | undefined> {
+async function findStandaloneCommand(argv: readonly string[]): Promise<StandaloneInvocation | undefined> {
+  // `rbd task …` and similar lines are manager commands, not commands of the rbd tool.
   if (argv.includes('rbd') && (await isForManager(argv))) return undefined
   const [first = '', ...rest] = argv
-  if (isLocalCommand(first)) return { name: first, argv: rest }
+  if (isStandaloneCommand(first)) return { name: first, argv: rest }
   if (!first.startsWith('-')) return undefined
   for (const name of (['rados', 'rbd'] as const).filter(name => argv.includes(name))) {
     const { extractToolArgv } = await import('./argparse/tool-line.js')
@@ -71,12 +72,12 @@ async function findLocalCommand(argv: readonly string[]): Promise<LocalInvocatio
   return undefined
 }
 
-async function runLocalCommand({ name, argv }: LocalInvocation, io: Io): Promise<number> {
+async function runStandaloneCommand({ name, argv }: StandaloneInvocation, io: Io): Promise<number> {
   // `rados` and `rbd` handle --help themselves, because they have a page for each subcommand.
   if (!Object.hasOwn(tools, name) && hasHelpFlag(argv)) {
     return (await import('./commands/help.js')).printHelp(parseFlags([name]), io)
   }
-  const command = await localCommands[name]()
+  const command = await standaloneCommands[name]()
   return command(argv, io)
 }
 
@@ -144,7 +145,7 @@ async function cephCommandOf({ flags, args }: CommandLine): Promise<ClusterComma
   if (first === undefined) return (await import('./commands/interactive.js')).interactive
   if (first === 'pg' && /^\d+\.[\da-f]+$/i.test(args[1] ?? '')) return clusterCommands.tell()
   if (first === 'help') return (_line, io) => printHelpOf(flags, io)
-  if (isLocalCommand(first) && !isManagerCommand(args)) {
+  if (isStandaloneCommand(first) && !isManagerCommand(args)) {
     throw new UsageError(`${first} does not take the flags of ceph; "cephwire ${first} --help" lists its own`)
   }
   return (await import('./commands/mon-command.js')).monCommand

@@ -50,12 +50,12 @@ export async function runTool<Flags extends CommonFlags>(
   }
 ): Promise<number> {
   try {
-    const line = await tool.parse(withCephArgsFirst(argv, io.env['CEPH_ARGS']))
-    const { args } = line.line
+    const parsed = await tool.parse(withCephArgsFirst(argv, io.env['CEPH_ARGS']))
+    const { args } = parsed.line
     if (args[0] === 'help') await printToolHelp(await tool.help(), args.slice(1), io)
-    else if (line.flags.help === true) await printToolHelp(await tool.help(), args, io)
-    else if (line.flags.version === true) await write(io.stdout, `cephwire version ${version()}\n`)
-    else return await tool.run(line, io)
+    else if (parsed.flags.help === true) await printToolHelp(await tool.help(), args, io)
+    else if (parsed.flags.version === true) await write(io.stdout, `cephwire version ${version()}\n`)
+    else return await tool.run(parsed, io)
     return ExitCode.Ok
   } catch (error) {
     if (!CephError.isCephError(error) && !isInvalidOption(error)) throw error

@@ -9,7 +9,7 @@ import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { flagNames, spellings, takesValue } from '../src/argparse/flags.js'
 import { commandTable } from '../src/command-table.js'
-import { clusterCommands, localCommands, socketCommands, tools } from '../src/command-loaders.js'
+import { clusterCommands, standaloneCommands, socketCommands, tools } from '../src/command-loaders.js'
 import { temporaryDirectory } from './support/files.js'
 import { fakeIo } from './support/io.js'
 import { Assistant } from './support/mcp.js'
@@ -206,7 +206,7 @@ for (const keyType of ['aes', 'aes256k'] as const) {
         for (const [command, { flags: own }] of Object.entries(commandTable)) {
           for (const flag of Object.keys(own)) await tryLine([command, `--${flag}`, text])
         }
-        for (const command of Object.keys({ ...localCommands, ...clusterCommands, ...socketCommands })) {
+        for (const command of Object.keys({ ...standaloneCommands, ...clusterCommands, ...socketCommands })) {
           await tryLine([command, text])
         }
         await tryLine([text])

@@ -132,18 +132,18 @@ export class IoContext {
   run<T>(
     operation: string | undefined,
     oid: string,
-    request: readonly Step<unknown>[],
+    opSteps: readonly Step<unknown>[],
     resultOf: (outcome: Outcome) => T,
     options: ReadOpOptions & WriteOpOptions = NONE,
     overrides: Overrides = NONE
   ): Promise<T> {
     checkName(oid, 'object')
     checkMtime(options.mtime)
-    if (operation === undefined) return this.#submit(oid, request, resultOf, options, overrides)
+    if (operation === undefined) return this.#submit(oid, opSteps, resultOf, options, overrides)
     let trace: RadosOpTrace | undefined
     return traceOp(
-      () => (trace = this.#traceOf(operation, oid, steps.inputBytes(request))),
-      () => this.#submit(oid, request, resultOf, options, overrides, trace)
+      () => (trace = this.#traceOf(operation, oid, steps.inputBytes(opSteps))),
+      () => this.#submit(oid, opSteps, resultOf, options, overrides, trace)
     )
   }
 
@@ -159,7 +159,7 @@ export class IoContext {
 
   #submit<T>(
     oid: string,
-    request: readonly Step<unknown>[],
+    opSteps: readonly Step<unknown>[],
     resultOf: (outcome: Outcome) => T,
     { signal, timeout = this.client.timeout, mtime, ordered = false, readPolicy }: ReadOpOptions & WriteOpOptions,
     overrides: Overrides,
@@ -167,9 +167,10 @@ export class IoContext {
   ): Promise<T> {
     const { client, view } = this
     const ref = this.refOf(oid)
-    const writes = request.some(steps.writes)
+    // The opcode of a class method call does not show whether it writes, so its caller says so.
+    const writes = overrides.writes ?? opSteps.some(steps.writes)
     if (writes && view.snapshot !== undefined) return Promise.reject(new RadosError(Errno.EROFS, ref))
-    const needsPrimary = ordered || request.some(steps.needsPrimary)
+    const needsPrimary = ordered || opSteps.some(steps.needsPrimary)
     const fullFlag = view.full === undefined ? 0 : fullFlags[view.full]
     return client.submit(
       {
@@ -177,8 +178,8 @@ export class IoContext {
         ref,
         locator: overrides.locator ?? this.locator,
         oid,
-        steps: request,
-        writes: overrides.writes ?? writes,
+        steps: opSteps,
+        writes,
         freesSpace: overrides.freesSpace ?? false,
         isKeepalive: overrides.isKeepalive ?? false,
         snapid: overrides.snapid ?? view.snapshot,

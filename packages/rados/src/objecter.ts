@@ -55,6 +55,9 @@ import type { OsdSession } from './osd-session.js'
 import type { Target } from './target.js'
 import type { ThrottleLimits } from './throttle.js'
 
+/** Ceph's errno for a blocklisted client is an alias of ESHUTDOWN. */
+const EBLOCKLISTED = Errno.ESHUTDOWN
+
 /** Callback for the MWatchNotify messages of one watch or notify. */
 export type WatchNotifyListener = (event: MWatchNotify, data: Uint8Array) => void
 
@@ -123,7 +126,7 @@ export class Objecter {
    */
   submit(given: Request): Promise<Outcome> {
     return new Promise((resolve, reject) => {
-      const request = this.#writes.after(given)
+      const request = this.#writes.orderAfterWrites(given)
       const { signal, linger, isKeepalive = false } = request
       signal?.throwIfAborted()
       this.throwIfStopped(request)
@@ -145,15 +148,17 @@ export class Objecter {
       if (request.writes && !isKeepalive) cleanups.push(this.#writes.add(request.oid))
       this.#ops.set(op.tid, op)
       this.#deadlines.opStarted(op)
-      if (op.bypassesThrottle) this.#admit(op)
-      else cleanups.push((op.dequeue = this.#throttle.acquire(bytes, () => this.#admit(op))))
+      if (op.bypassesThrottle) return this.#admit(op)
+      // The throttle calls #admit() synchronously if it has capacity, which is the usual case.
+      op.dequeue = this.#throttle.acquire(bytes, () => this.#admit(op))
+      cleanups.push(op.dequeue)
     })
   }
 
   /** Dispatches an op that has passed the throttle, or releases its capacity if the op is already being cancelled. */
   #admit(op: Op): void {
     if (this.#isCancelled(op)) return this.#releaseThrottle(op)
-    op.state = 'blocked'
+    op.state = 'blocked' // until #dispatch() hands the op to a session
     this.#admitted.set(op.tid, op)
     this.#dispatch(op)
   }
@@ -185,7 +190,9 @@ export class Objecter {
     } catch (error) {
       return this.#fail(op, mapError(op, error))
     }
+    // The pool is not in this osdmap.
     if (target === undefined) return void this.#checkPoolDeleted(op, map.epoch)
+    // The op cannot be sent with this osdmap.
     if ('reason' in target) return this.#block(op, target)
     if (this.#blockerOf(op) === op) this.#blockers.delete(objectKey(op))
     op.timeoutCause = undefined
@@ -221,8 +228,8 @@ export class Objecter {
     if (reply.result >= 0) return this.#complete(op, reply, data)
     // A replica that cannot serve a read returns EAGAIN: retry on the primary.
     if (reply.result === -Errno.EAGAIN && op.target!.isReplica) return this.#resubmit(op, { chooseReplica: undefined })
-    if (reply.result !== -Errno.ESHUTDOWN) return this.#fail(op, errorForResult(reply.result, op.request.ref))
-    // EBLOCKLISTED. This attempt was not executed, but an earlier one may have been: OSDs check the blocklist first.
+    if (reply.result !== -EBLOCKLISTED) return this.#fail(op, errorForResult(reply.result, op.request.ref))
+    // The client is fenced. This attempt was not executed, but an earlier one may have been: OSDs check the blocklist first.
     op.attempts--
     this.#fence()
   }
@@ -234,6 +241,7 @@ export class Objecter {
       const outputs = outputsOf(request, reply, data)
       const outcome = { version: reply.userVersion, outputs, globalId: op.globalId, bytesReceived: data.length }
       if (request.steps.every(({ copiesOutput }) => copiesOutput)) releaseBuffer(data)
+      // If earlier writes to this object are still in flight, a full OSD may have dropped them.
       if (this.#writes.count(request.oid) > 1) fullPool.markOvertaken(op, this.#admitted.values())
       if (this.#finish(op)) op.resolve(outcome)
     } catch (cause) {

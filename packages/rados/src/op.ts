@@ -136,6 +136,7 @@ export function encodeOp(op: Op, features: bigint, globalId: bigint): OutgoingMe
         OsdFlag.KnownRedir |
         (writes ? OsdFlag.Write : OsdFlag.Read) |
         (attempts > 0 ? OsdFlag.Retry : 0) |
+        // This flag lets a replica serve the read. It suits every read policy, since the client has chosen the OSD already.
         (target!.isReplica ? OsdFlag.LocalizeReads : 0) |
         flags,
       mtime: utimeFromMillis(writes ? (mtime?.getTime() ?? Date.now()) : 0),
@@ -234,7 +235,7 @@ export function outputsOf(
     const output = data.subarray(at, (at += ops[i]!.payloadLen))
     const rval = rvals[i]!
     if ((step.flags & OsdOpFlag.FailOk) !== 0 && rval < 0) return errorForResult(rval, ref)
-    // The end of a listing is reported in the result of the op, not in that of the step.
+    // Fall back to the result of the whole op, which is where a listing reports its end.
     return step.read(output, rval || result)
   })
 }

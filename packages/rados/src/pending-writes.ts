@@ -32,7 +32,7 @@ export class PendingWrites {
   }
 
   /** Returns the request, changed to an ordered read from the primary if a write to its object is in flight. */
-  after(request: Request): Request {
+  orderAfterWrites(request: Request): Request {
     if (request.writes || request.isKeepalive === true || !this.#counts.has(request.oid)) return request
     // Writes do not change snapshots.
     const order = request.snapid === undefined ? ORDERED : 0

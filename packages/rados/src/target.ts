@@ -79,7 +79,7 @@ export function calcTarget(map: OSDMap, spec: TargetSpec): Target | TimeoutCause
   if (actingPrimary < 0) return timeoutCause('no-primary', noPrimary(map, pg, osds))
   const { shard, intervals } = pgInfoOf(map, osds, pool, pg)
   // When a pool becomes full, its OSDs drop all writes that were sent before.
-  const interval = intervals[full && spec.writes ? 1 : 0]
+  const interval = full && spec.writes ? intervals.full : intervals.normal
   const osd = pool.type === PoolType.Erasure ? actingPrimary : (spec.chooseReplica?.(acting, map) ?? actingPrimary)
   return { osd, isReplica: osd !== actingPrimary, locator, pg, hash, shard, epoch: map.epoch, interval }
 }
@@ -88,17 +88,17 @@ export function calcTarget(map: OSDMap, spec: TargetSpec): Target | TimeoutCause
 interface PgInfo {
   readonly shard: number
   /** Interval keys of the PG: the normal key, and the key for writes while the pool is full. */
-  readonly intervals: readonly [string, string]
+  readonly intervals: { readonly normal: string; readonly full: string }
 }
 
 /** Cache of the shard and interval keys of each PG, keyed by the PG's mapping, which is computed once per osdmap. */
-const groups = new WeakMap<PgOsds, PgInfo>()
+const pgInfos = new WeakMap<PgOsds, PgInfo>()
 
 /** Osdmap flags whose change starts a new PG interval. */
 const INTERVAL_FLAGS = OSDMapFlag.SORTBITWISE | OSDMapFlag.RECOVERY_DELETES
 
 function pgInfoOf(map: OSDMap, osds: PgOsds, pool: PgPool, pg: PgId): PgInfo {
-  const known = groups.get(osds)
+  const known = pgInfos.get(osds)
   if (known !== undefined) return known
   const { acting, up, actingPrimary, upPrimary } = osds
   const shard = pool.type === PoolType.Erasure ? primaryShard(pool, osds) : -1
@@ -110,9 +110,9 @@ function pgInfoOf(map: OSDMap, osds: PgOsds, pool: PgPool, pg: PgId): PgInfo {
   const peering = [bucketCount, bucketTarget, bucketBarrier, mandatoryMember]
   const flags = [pool.flags & PoolFlag.EC_OPTIMIZATIONS, map.flags & INTERVAL_FLAGS]
   const interval = [...mapping, ...sizes, ...peering, ...flags].join(' ')
-  const group: PgInfo = { shard, intervals: [interval, `${interval} full`] }
-  groups.set(osds, group)
-  return group
+  const info: PgInfo = { shard, intervals: { normal: interval, full: `${interval} full` } }
+  pgInfos.set(osds, info)
+  return info
 }
 
 /**

@@ -92,9 +92,10 @@ export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags e
     else throw new UsageError(needsValue(arg))
   }
   const { connectTimeout, proxy, ...flags } = given
-  const ownFlags = typeof connectTimeout === 'string' ? [`${CONNECT_TIMEOUT}=${connectTimeout}`] : []
-  if (typeof proxy === 'string') ownFlags.push(`${PROXY}=${proxy}`)
-  const line = await commandLine({ ...parseFlags(ownFlags), rest: others })
+  // These two flags are shared with the `ceph` command line, so its parser validates them.
+  const cephFlags = typeof connectTimeout === 'string' ? [`${CONNECT_TIMEOUT}=${connectTimeout}`] : []
+  if (typeof proxy === 'string') cephFlags.push(`${PROXY}=${proxy}`)
+  const line = await commandLine({ ...parseFlags(cephFlags), rest: others })
   // A negative number is a value.
   const unknownFlag = line.args.find(arg => /^-[^\d]/.test(arg))
   if (unknownFlag !== undefined) {

@@ -6,7 +6,7 @@ import { GET_DESCRIPTIONS, daemon, monitors } from '../commands/endpoint.js'
 import { targetOf } from '../commands/target.js'
 import { ExitCode } from '../errors.js'
 import { write } from '../io.js'
-import { isLocalCommand, ownCommandNames } from '../own-commands.js'
+import { isStandaloneCommand, ownCommandNames } from '../own-commands.js'
 import { escapeLine } from '../terminal/escape.js'
 import { namesOf } from './names.js'
 import { flagValues, flagWords, formatsOf, ownWords } from './own-words.js'
@@ -30,7 +30,7 @@ export async function runCompletion(args: readonly string[], io: Io): Promise<nu
     await printCandidates(withNames(nothing, words, partial), '', io)
     return ExitCode.Ok
   }
-  if (isLocalCommand(before[0] ?? '')) return offer((await ownWords(before, partial)) ?? [])
+  if (isStandaloneCommand(before[0] ?? '')) return offer((await ownWords(before, partial)) ?? [])
   const dashes = before.includes('--')
   const line = await lineOf(before, io)
   // A line that ends with a flag may still lack the value.
@@ -62,7 +62,7 @@ async function lineOf(before: readonly string[], io: Io): Promise<CommandLine | 
  */
 function firstWords(words: readonly string[], before: readonly string[]): readonly string[] {
   if (words.length > 0) return []
-  return before.length === 0 ? ownCommandNames : ownCommandNames.filter(name => !isLocalCommand(name))
+  return before.length === 0 ? ownCommandNames : ownCommandNames.filter(name => !isStandaloneCommand(name))
 }
 
 /** Timeout in seconds for connecting and for each reply during completion. It is short because the user is waiting. */

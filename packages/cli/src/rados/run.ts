@@ -1,5 +1,5 @@
 import { decodeByteString } from '@cephwire/codec'
-import { connect, ignoreErrno, Striper } from '@cephwire/rados'
+import { connect as connectRados, ignoreErrno, Striper } from '@cephwire/rados'
 import { findCommand, refusedFlag } from '../argparse/tool-commands.js'
 import { withClient } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
@@ -31,13 +31,14 @@ export async function runRados({ flags, line }: RadosLine, io: Io): Promise<numb
   checkArguments(name, command, args, flags)
   const timeout = timeoutOf(line)
 
-  // After ^C, `bench` still removes its objects, which may take long. The others release a lock or a watch.
+  // These commands need the client after ^C: `bench` removes its objects, and `lock`, `watch` and `--striper` release a
+  // lock or a watch.
   const keepOpenOnInterrupt = ['bench', 'lock', 'watch'].includes(line.args[0]!) || flags.striper === true
   return withClient(
     line,
     io,
     async mon => {
-      const rados = await connect({ mon, timeout })
+      const rados = await connectRados({ mon, timeout })
       try {
         await execute(command, { rados, args, flags, io, op: { signal: io.signal } })
         return ExitCode.Ok
@@ -74,6 +75,7 @@ async function execute(command: Command, context: RadosContext): Promise<void> {
  */
 function checkArguments(name: string, command: Command, args: readonly string[], flags: RadosFlags): void {
   const needsPool = command.scope !== 'cluster' && (name !== 'ls' || flags.pgid === undefined)
+  // With --input-file, the VALUE argument comes from the file.
   const synopsis = flags.inputFile === undefined ? command.args : command.args.replace(/ \[?VALUE]?$/, '')
   const problem = needsPool && flags.pool === undefined ? 'needs a pool' : argumentCountError(args, synopsis)
   if (problem === undefined) return
@@ -96,6 +98,7 @@ function checkFlags(name: string, command: Command, flags: RadosFlags): void {
   if (flags.createPool === true && flags.pool === undefined) throw new UsageError('rados: --create needs a pool')
   if (flags.dryRun === true && flags.createPool === true)
     throw new UsageError('rados: --dry-run cannot --create a pool')
+  // Validate only, so that an invalid size fails before the client connects.
   for (const flag of ['offset', 'blockSize', 'objectSize', 'concurrentIos', 'maxObjects', 'snapid'] as const) {
     parseSize(
       flag.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`),
@@ -149,11 +152,12 @@ async function poolOfPgid(rados: Rados, pgid: string, { pool }: RadosFlags, io: 
 
 /** Compares the argument count with a synopsis. Returns an error message, or undefined if the count is valid. */
 function argumentCountError(args: readonly string[], usage: string): string | undefined {
+  // Flags in the synopsis are not positional arguments.
   const placeholders = usage.split(' ').filter(placeholder => !/^(?:\[?--.*)?$/.test(placeholder))
   if (args.length < placeholders.filter(placeholder => !placeholder.startsWith('[')).length)
     return 'needs more arguments'
-  const isFull = args.length > placeholders.length && placeholders.at(-1)?.endsWith('...') !== true
-  return isFull ? `does not accept the extra argument ${JSON.stringify(args[placeholders.length])}` : undefined
+  const hasTooMany = args.length > placeholders.length && placeholders.at(-1)?.endsWith('...') !== true
+  return hasTooMany ? `does not accept the extra argument ${JSON.stringify(args[placeholders.length])}` : undefined
 }
 
 async function snapshotById(pool: Pool, id: number, { signal }: Io): Promise<PoolSnapshot> {

@@ -73,7 +73,8 @@ export async function put(context: PoolContext): Promise<void> {
   const start = parseSize('offset', flags.offset, 0)
   await uploadBlocks(context, 'putting', async (block, position) => {
     if (block.length === 0) {
-      // The input is empty: the object becomes `start` zero bytes.
+      // As with Ceph's `rados put`, empty input discards the old content even with --offset: the object becomes `start`
+      // zero bytes.
       await objects.writeFull(oid, block, op)
       if (start > 0) await objects.truncate(oid, start, op)
     } else if (position === 0 && flags.offset === undefined) {

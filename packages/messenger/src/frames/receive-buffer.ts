@@ -121,9 +121,14 @@ export class SocketReads {
     this.#filledDestination = length === destination?.length && !isShared
     this.destination =
       destination !== undefined && length < destination.length ? destination.subarray(length) : undefined
-    if (!isShared) this.#received(bytes)
-    else if (destination === undefined || length > destination.length) this.#received(Buffer.from(bytes))
-    else {
+    if (!isShared) {
+      // The socket has read directly into the destination.
+      this.#received(bytes)
+    } else if (destination === undefined || length > destination.length) {
+      // The next read overwrites the shared buffer, so the bytes are copied out.
+      this.#received(Buffer.from(bytes))
+    } else {
+      // The destination was set too late for this read, so the bytes are copied into it.
       destination.set(bytes)
       this.#received(destination.subarray(0, length))
     }

@@ -25,9 +25,10 @@ export const loadWords = (): Promise<typeof Words> => (words ??= import('@cephwi
  */
 export class CommandRouter {
   readonly #context: TellContext
+  /** Validator from the last successful fetch of the command descriptions. It is valid only for that session. */
   #cached: { readonly session: unknown; readonly describe: (given: CommandInput) => ResolvedCommand } | undefined
   /** Validates a command against the last fetched descriptions, or rethrows the error of that fetch. */
-  #fetched: ((command: CommandInput) => ResolvedCommand) | undefined
+  #resolveWithLastFetch: ((command: CommandInput) => ResolvedCommand) | undefined
   /** The pending request for the command descriptions; undefined once its reply has been parsed. */
   #fetching: Request<CommandReply> | undefined
   /**
@@ -50,6 +51,7 @@ export class CommandRouter {
     if (match.kind === 'needs-descriptions') return this.#runDescribed(given, undefined, options, trace)
     // A malformed command takes the same path as a matched one: prepareCommand() throws the error for it.
     const builtIn = match.command as MonCommand
+    // Queue behind the commands that wait for descriptions, to keep the call order.
     if (this.#queued > 0) return this.#runDescribed(given, prepareCommand(builtIn, options.input).json, options)
     return this.#context.requests.run(commandRequest(this.#context.monmaps.monmap.fsid, builtIn, options))
   }
@@ -75,14 +77,15 @@ export class CommandRouter {
       this.#queued++
       try {
         described = await this.#afterFetch(options, () =>
-          builtIn === undefined ? this.#fetched!(given) : { command: builtIn, isMgrCommand: false }
+          builtIn === undefined ? this.#resolveWithLastFetch!(given) : { command: builtIn, isMgrCommand: false }
         )
       } finally {
         this.#queued--
       }
     }
     const { command: resolved, isMgrCommand } = described
-    // A line that is left after validation is a whole prefix, so errors and diagnostics may show all of it.
+    // A string that has passed validation is a bare prefix without secret arguments, so errors and diagnostics may show
+    // it.
     const command = isCommandLine(resolved) ? { prefix: resolved } : resolved
     if (trace !== undefined) {
       trace.operation = prepareCommand(command, undefined).prefix
@@ -114,6 +117,7 @@ export class CommandRouter {
     const { requests, monmaps } = this.#context
     const { fsid } = monmaps.monmap
     const shared = this.#fetching ?? { ...commandRequest(fsid, DESCRIBE, { timeout: 0 }), background: true }
+    // A placeholder that is never sent. It gives this caller its own timeout and signal while `shared` is in flight.
     const waiting = requests.run({
       ...commandRequest(fsid, DESCRIBE, { input, signal, timeout }),
       waitsFor: shared,
@@ -132,9 +136,9 @@ export class CommandRouter {
       const descriptions = parseDescriptions(output)
       const describe = (given: CommandInput): ResolvedCommand => resolveCommand(given, descriptions)
       this.#cached = { session: keeper.session, describe }
-      this.#fetched = describe
+      this.#resolveWithLastFetch = describe
     } catch (error) {
-      this.#fetched = () => {
+      this.#resolveWithLastFetch = () => {
         throw error
       }
     }

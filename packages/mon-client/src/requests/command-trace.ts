@@ -45,6 +45,7 @@ export function traceCommand(
   run: (context: CommandTrace | undefined) => Promise<CommandReply>
 ): Promise<CommandReply> {
   let context: CommandTrace | undefined
+  const sentAsIs = target === undefined ? undefined : command
   return trace(
     () =>
       (context = {
@@ -53,7 +54,7 @@ export function traceCommand(
         target: redactKeys(target ?? 'mon'),
         bytesSent: sizeOf(input)
       }),
-    () => (context === undefined ? run(undefined) : runTraced(context, run, target === undefined ? undefined : command))
+    () => (context === undefined ? run(undefined) : runTraced(context, run, sentAsIs))
   )
 }
 
@@ -67,7 +68,7 @@ async function runTraced(
   sentAsIs: unknown
 ): Promise<CommandReply> {
   const reply = await run(context)
-  // Text may contain arguments by mistake. A daemon accepts it only if all of it is the prefix.
+  // The command has succeeded, so a string was a bare prefix without secret arguments, and is safe to show.
   if (isCommandLine(sentAsIs)) context.operation = redactKeys(sentAsIs.trim())
   context.bytesReceived = reply.output.length
   return reply

@@ -156,6 +156,7 @@ export function commandRequest(
     inputBytes: input?.length ?? 0,
     replyType: monCommandAck.type,
     readOnly: isReadOnly(line ?? prefix),
+    // No specific hints, but the presence of this object makes a timeout ping the monitor to find its cause.
     timeoutHints: {},
     decode: reply => decodeCommandReply(reply, prefix, line),
     signal,
@@ -170,6 +171,7 @@ export function encodeCommand(
   fsid: string,
   tid: bigint
 ): OutgoingMessage {
+  // `version: 0n` is the PaxosServiceMessage field, not the message version.
   const { type, version, compatVersion, front } = encodeMessage(monCommand, { version: 0n, fsid, cmd: [json] })
   const message = { type, version, compatVersion, front, tid }
   return input === undefined ? message : { ...message, data: input }
@@ -204,7 +206,7 @@ export function commandReplyOf(
     try {
       return JSON.parse(text()) as T
     } catch {
-      // A daemon accepts a line only if all of it is the prefix.
+      // The command has succeeded, so `line` is a bare prefix without secret arguments, and is safe to show.
       throw new CommandOutputError(line ?? prefix, output)
     }
   }
