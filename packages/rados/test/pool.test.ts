@@ -276,7 +276,7 @@ describe('Pool with test OSDs', () => {
     expect(text(await then.read('s'))).to.equal('one')
     const error = await then.writeFull('s', bytes('three')).catch((error: unknown) => error)
     expect(error).to.include({ code: 'EROFS' })
-    const exec = await then.exec('s', 'lock', 'lock', { writes: true }).catch((error: unknown) => error)
+    const exec = await then.exec('s', 'lock', 'lock', '', { writes: true }).catch((error: unknown) => error)
     expect(exec).to.include({ code: 'EROFS' })
     expect(text(await pool.read('s'))).to.equal('two')
     // An object created later does not exist in the snapshot.
